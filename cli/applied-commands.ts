@@ -3,6 +3,9 @@ import type { AppliedCommand } from '../client/commands/applied.ts';
 import { printable } from '../client/compute-node/status-text.ts';
 import { formatTable, formatTimeSince } from './table.ts';
 
+/** For a page. `holdfast history` shows all that are kept. */
+export const SHOWN_COMMANDS = 5;
+
 /** Empty if there are none. */
 export function renderAppliedCommands(commands: readonly AppliedCommand[], nowMs: number, width: number): string {
   if (commands.length === 0) return '';

@@ -1,6 +1,8 @@
-/** `holdfast get`: describes one rollout or lists objects, once or continuously (`--watch`). */
+/** `holdfast get`: describes one rollout or release, or lists objects, once or continuously (`--watch`). */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
+import { readReleaseOverview } from '../client/release/overview.ts';
+import type { ReleaseKey } from '../client/release/read.ts';
 import { readRolloutOverview } from '../client/rollout/overview.ts';
 import { isWorkloadKind } from '../client/workload/adapters.ts';
 import type { WorkloadKey } from '../client/workload/view.ts';
@@ -13,9 +15,11 @@ import {
   addNamespaceOption,
   addTemporalOptions,
   type TemporalFlags,
+  temporalNamespaceOf,
   toTargetArgs,
 } from './options.ts';
 import { addOutputOption, type CliOutput, type Format, formatOutput, type OutputFlags, readFormat } from './output.ts';
+import { renderRelease } from './release/page.ts';
 import { renderRollout } from './rollout-page.ts';
 import { Screen } from './screen.ts';
 import { parseTarget } from './targets.ts';
@@ -35,6 +39,8 @@ Examples:
   holdfast get gamedeployment lobby -w     watch the same rollout
   holdfast get gamedeployments -A          list GameDeployments in all namespaces
   holdfast get gsts/arena                  show the rollout of a GameStatefulSet
+  holdfast get release/shards              show the stages of a Release, and what it waits for
+  holdfast get releases                    list Releases
   holdfast get hooks                       list HookRuns with their metric, last value and next measurement
   holdfast get hook/drain-lobby-0          show a HookRun with its recent measurements
   holdfast get hooks -n games -o json      list HookRuns as JSON
@@ -48,11 +54,11 @@ export function addGetCommand(program: Command): void {
   const command = program
     .command('get')
     .description(
-      'Shows the rollout of a workload, the measurements of a HookRun or the state of a VM or a disk. Without a name, lists all objects of the kind.',
+      'Shows the rollout of a workload, the stages of a Release, the measurements of a HookRun or the state of a VM or a disk. Without a name, lists all objects of the kind.',
     )
     .argument(
       '<kind[/name]>',
-      'gamedeployment (gd), gamestatefulset (gsts), deployment (deploy), hookrun (hook, hr), imageloader, computenode (vm), computedisk (disk) or computenodebackup (backup), optionally followed by /<name>',
+      'gamedeployment (gd), gamestatefulset (gsts), deployment (deploy), release, hookrun (hook, hr), imageloader, computenode (vm), computedisk (disk) or computenodebackup (backup), optionally followed by /<name>',
     )
     .argument('[name]', 'name of the object, if the first argument is only a kind')
     .option('-w, --watch', 'keep running and refresh the output when it changes')
@@ -70,6 +76,7 @@ async function get(args: string[], flags: GetFlags): Promise<void> {
     const scope = flags.allNamespaces === true ? undefined : namespace;
     const { kind, name } = target;
     if (isWorkloadKind(kind) && name !== undefined) await showRollout(client, { kind, namespace, name }, flags, format);
+    else if (kind === 'Release' && name !== undefined) await showRelease(client, { namespace, name }, flags, format);
     else await show(() => readList(client, target, scope), flags, format);
   });
 }
@@ -87,6 +94,18 @@ async function showRollout(client: KubernetesClient, key: WorkloadKey, flags: Ge
     };
     await show(read, flags, format);
   });
+}
+
+async function showRelease(client: KubernetesClient, key: ReleaseKey, flags: GetFlags, format: Format): Promise<void> {
+  const temporalNamespace = temporalNamespaceOf(flags);
+  const read = async (): Promise<CliOutput> => {
+    const overview = await readReleaseOverview(client, key);
+    const { release, outcome, commands } = overview;
+    const { kind, metadata, spec, status } = release;
+    const data = { kind, ...key, generation: metadata.generation, version: spec.version, outcome, commands, status };
+    return { text: renderRelease(overview, { nowMs: Date.now(), width: terminalWidth(), temporalNamespace }), data };
+  };
+  await show(read, flags, format);
 }
 
 /** Prints once, or with `--watch` until interrupted. A read that fails while watching is reported and retried. */

@@ -1,13 +1,18 @@
-/** `holdfast history`: lists a workload's revisions, or shows the template of one. */
+/** `holdfast history`: lists a workload's revisions or shows the template of one, or lists the versions and the log of a Release. */
 import type { Command } from 'commander';
 import { listAppliedCommands } from '../client/commands/applied.ts';
+import { toReleaseHistory } from '../client/release/history.ts';
+import { readReleaseOverview } from '../client/release/overview.ts';
 import { findEntry, readHistory } from '../client/revisions/history.ts';
+import type { WorkloadKey } from '../client/workload/view.ts';
 import { UserFacingError } from '../core/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { renderHistory, renderRevision } from './history-page.ts';
-import { addClusterOptions, addNamespaceOption, addWorkloadArguments, toTargetArgs } from './options.ts';
-import { addOutputOption, formatOutput, type OutputFlags, readFormat } from './output.ts';
-import { parseWorkloadTarget } from './targets.ts';
+import { addClusterOptions, addNamespaceOption, addWorkloadOrReleaseArguments, toTargetArgs } from './options.ts';
+import { addOutputOption, type CliOutput, formatOutput, type OutputFlags, readFormat } from './output.ts';
+import { renderReleaseHistory } from './release/history-page.ts';
+import { parseWorkloadOrRelease } from './targets.ts';
+import { listWidth } from './terminal.ts';
 
 interface HistoryFlags extends NamespaceFlags, OutputFlags {
   revision?: string;
@@ -21,14 +26,16 @@ Examples:
   holdfast history gsts/arena --revision 2       show the template of revision 2
   holdfast history gd/lobby --revision 2 --diff  compare revision 2 with spec.template
   holdfast history gd/lobby -o json              print JSON, including the step log of each rollout
+  holdfast history release/shards                list the versions of a Release, and its log
 
 The names under VERIFIED USER are those of Commands. BY repeats the step log, whose names anyone with access to Temporal can choose.
-A Deployment stores no step log, and no outcome of a rollout that Holdfast did not run.`;
+A Deployment stores no step log, and no outcome of a rollout that Holdfast did not run.
+In the log of a Release, VERIFIED is yes if a Command proves the name, and unknown if that Command is no longer kept.`;
 
 export function addHistoryCommand(program: Command): void {
-  const command = addWorkloadArguments(program.command('history'))
+  const command = addWorkloadOrReleaseArguments(program.command('history'))
     .description(
-      'Lists the revisions of a workload with their rollout outcomes, or shows the pod template of one revision.',
+      'Lists the revisions of a workload with their rollout outcomes, or shows the pod template of one revision. For a Release, lists its versions and its log.',
     )
     .option('--revision <n>', 'show the pod template of this revision, given by number or name')
     .option('--diff', 'with --revision, show the diff from that revision to the current spec.template')
@@ -40,16 +47,32 @@ export function addHistoryCommand(program: Command): void {
 
 async function history(args: string[], flags: HistoryFlags): Promise<void> {
   const format = readFormat(flags);
-  const target = parseWorkloadTarget(args);
-  if (flags.diff && flags.revision === undefined)
+  const { kind, name } = parseWorkloadOrRelease(args);
+  const output = await (kind === 'Release' ? readVersions(name, flags) : readRevisions({ kind, name }, flags));
+  process.stdout.write(formatOutput(output, format));
+}
+
+function readRevisions(target: Omit<WorkloadKey, 'namespace'>, flags: HistoryFlags): Promise<CliOutput> {
+  const { revision, diff = false } = flags;
+  if (diff && revision === undefined)
     throw new UserFacingError('--diff needs --revision: the revision to compare with spec.template', { exitCode: 2 });
-  await withCluster(flags, async (client, namespace) => {
+  return withCluster(flags, async (client, namespace) => {
     const found = await readHistory(client, { ...target, namespace });
-    const { revision, diff = false } = flags;
-    const output =
-      revision === undefined
-        ? renderHistory(found, Date.now(), await listAppliedCommands(client, found.workload))
-        : renderRevision(found, findEntry(found, revision), diff);
-    process.stdout.write(formatOutput(output, format));
+    return revision === undefined
+      ? renderHistory(found, Date.now(), await listAppliedCommands(client, found.workload))
+      : renderRevision(found, findEntry(found, revision), diff);
+  });
+}
+
+function readVersions(name: string, flags: HistoryFlags): Promise<CliOutput> {
+  const flag = (['revision', 'diff'] as const).find((each) => flags[each] !== undefined);
+  if (flag !== undefined) {
+    const message = `--${flag} does not apply to a Release, which has no pod template: name one of its members`;
+    throw new UserFacingError(message, { exitCode: 2 });
+  }
+  return withCluster(flags, async (client, namespace) => {
+    const { release, commands } = await readReleaseOverview(client, { namespace, name });
+    const data = toReleaseHistory(release, commands);
+    return { text: renderReleaseHistory(data, Date.now(), listWidth()), data };
   });
 }

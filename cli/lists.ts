@@ -3,12 +3,13 @@
 import { listAppliedCommands } from '../client/commands/applied.ts';
 import { listBackups, listDisks, listVms } from '../client/compute-node/read.ts';
 import { listHookRuns, listImageLoaders, type ObjectQuery } from '../client/objects.ts';
+import { listReleases } from '../client/release/read.ts';
 import { listWorkloads } from '../client/workload/adapters.ts';
 import type { WorkloadStatusView, WorkloadView } from '../client/workload/view.ts';
 import { countMeasurements } from '../core/hooks/metric-result.ts';
 import { REPLICA_FAILURE } from '../core/outcome/deployment.ts';
 import { HOOK_RUN_TYPE_LABEL } from '../core/well-known-keys.ts';
-import { COMPUTE_DISK, COMPUTE_NODE, COMPUTE_NODE_BACKUP, HOOK_RUN, IMAGE_LOADER } from '../crds/api.ts';
+import { COMPUTE_DISK, COMPUTE_NODE, COMPUTE_NODE_BACKUP, HOOK_RUN, IMAGE_LOADER, RELEASE } from '../crds/api.ts';
 import type { ComputeDisk } from '../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../crds/compute/compute-node.ts';
 import type { HookRun } from '../crds/hook-run.ts';
@@ -21,18 +22,16 @@ import { diskColumns, renderDisk } from './compute-node/disk-page.ts';
 import { computeNodeColumns, renderComputeNode } from './compute-node/page.ts';
 import { renderHookRun } from './hook-page.ts';
 import type { CliOutput } from './output.ts';
+import { releaseColumns } from './release/page.ts';
 import { type Columns, formatTable, formatTimeSince, formatTimeUntil } from './table.ts';
 import type { Target } from './targets.ts';
-import { terminalWidth } from './terminal.ts';
+import { listWidth } from './terminal.ts';
 
 /** The columns that move below their row if a list is wider than the terminal. */
 const OVERFLOW_COLUMNS = ['MESSAGE', 'VALUE', 'TYPE', 'METRIC', 'ROLLOUT', 'REASON', 'STORAGE', 'NODE', 'CLUSTER'];
 
-/** In a pipe each object stays on one line, for grep and awk. */
-const listWidth = (): number => (process.stdout.isTTY ? terminalWidth() : Number.POSITIVE_INFINITY);
-
 /**
- * Lists all objects of the kind, or only the named one. A named workload has its own page instead. An undefined
+ * Lists all objects of the kind, or only the named one. A named workload or Release has its own page instead. An undefined
  * `namespace` means all namespaces.
  */
 export async function readList(
@@ -50,6 +49,8 @@ export async function readList(
       return renderList(await listBackups(client, query), backupColumns, namespace);
     case IMAGE_LOADER.kind:
       return renderList(await listImageLoaders(client, query), imageLoaderColumns, namespace);
+    case RELEASE.kind:
+      return renderList(await listReleases(client, query), releaseColumns, namespace);
     case HOOK_RUN.kind:
       return appendMeasurements(renderList(await listHookRuns(client, query), hookRunColumns, namespace), name);
     default:

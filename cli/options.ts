@@ -11,6 +11,10 @@ export interface TemporalFlags {
   temporalNamespace?: string;
 }
 
+/** For suggested commands, where no connection tells the namespace. */
+export const temporalNamespaceOf = (flags: TemporalFlags): string | undefined =>
+  flags.temporalNamespace ?? process.env.TEMPORAL_NAMESPACE;
+
 export function addClusterOptions(command: Command): Command {
   return command
     .option(
@@ -38,8 +42,15 @@ export const WORKLOAD_HELP =
 /** Accepts a workload as `<kind>/<name>` or `<kind> <name>`. */
 export function addWorkloadArguments(command: Command): Command {
   return command
-    .argument('<kind/name>', WORKLOAD_HELP)
+    .argument('<workload/name>', WORKLOAD_HELP)
     .argument('[name]', 'name of the workload, if the first argument is only a kind');
+}
+
+/** Like `addWorkloadArguments`, for a command that also takes a Release. */
+export function addWorkloadOrReleaseArguments(command: Command): Command {
+  return command
+    .argument('<kind/name>', `${WORKLOAD_HELP}, or release/<name>`)
+    .argument('[name]', 'name of the workload or Release, if the first argument is only a kind');
 }
 
 /** Collects the positional arguments for `parseTarget`. */

@@ -14,6 +14,13 @@ test.each(['abort', 'retry', 'skip'])(
 
 test.each([
   ['skip deploy/web --pod web-a', '--pod does not apply to a Deployment, whose pods have no lifecycle hooks'],
+  ['skip release/shards --pod web-a', '--pod does not apply to a Release: name the member that owns the pod'],
+  ['status release', 'Missing name: use release/<name>'],
+  ['history release/shards --revision 2', expect.stringMatching(/^--revision does not apply to a Release/)],
+  ['history release/shards --diff', expect.stringMatching(/^--diff does not apply to a Release/)],
+  ['rollback release/shards', expect.stringMatching(/^A Release has no pod template/)],
+  ['restart release/shards', expect.stringMatching(/^A Release has no pod template/)],
+  ['set image release/shards game=game:2', expect.stringMatching(/^A Release has no pod template/)],
   [
     'resume gd/lobby --by ana --via kubernetes',
     '--by cannot be used with --via kubernetes, which records your own name',

@@ -1,10 +1,11 @@
 /** `holdfast pause`, `resume`, `skip`, `retry`, `abort` and `promote`. A rejected command exits with code 1. */
 import type { Command } from 'commander';
 import type { WithCluster } from '../client/connections.ts';
+import { sendReleaseCommand } from '../client/release/commands.ts';
 import { isPodMissing, sendRolloutCommand } from '../client/rollout/commands.ts';
 import { describeNoPodHooks } from '../core/commands/route.ts';
 import { UserFacingError } from '../core/errors.ts';
-import { ROLLOUT_TARGETS } from '../core/rollout/target.ts';
+import { ROLLOUT_TARGETS, type RolloutKind } from '../core/rollout/target.ts';
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../core/rollout/types.ts';
 import { getContextNamespace, type NamespaceFlags, withCluster } from './cluster.ts';
 import { addPathOptions, type PathFlags, sendCommand } from './command-path.ts';
@@ -12,10 +13,10 @@ import {
   addClusterOptions,
   addNamespaceOption,
   addTemporalOptions,
-  addWorkloadArguments,
+  addWorkloadOrReleaseArguments,
   toTargetArgs,
 } from './options.ts';
-import { parseWorkloadTarget } from './targets.ts';
+import { parseWorkloadOrRelease } from './targets.ts';
 import { getLocalUserName } from './user-name.ts';
 
 interface CommandFlags extends NamespaceFlags, PathFlags {
@@ -32,6 +33,14 @@ const DESCRIPTIONS: Record<RolloutCommand, string> = {
     'Retries a failed step or background hook, failed lifecycle hooks of pods or failed image pulls, or restarts an aborted rollout.',
   abort: 'Aborts a rollout and returns all pods to the stable revision, without changing the spec.',
   promote: 'Skips all remaining steps of a rollout.',
+};
+const RELEASE_HELP: Record<RolloutCommand, string> = {
+  pause: 'admits no further member until `resume`, even with a new version. Admitted rollouts go on.',
+  resume: "ends `pause`, or else the stage's pause, or else continues after a halt.",
+  skip: 'passes what it now waits for: a hook, a pause, a window, or the members or clusters that it names.',
+  retry: 'runs a failed hook again, restarts failed members, or undoes an abort.',
+  abort: 'returns the members of the current stage to their stable revisions. Earlier stages stay updated.',
+  promote: 'turns off the remaining hooks, pauses and windows. The order and maxConcurrent still apply.',
 };
 /** Help text of `--pod`, for the commands that accept it. */
 const POD_OPTIONS: Partial<Record<RolloutCommand, string>> = {
@@ -52,15 +61,22 @@ export function addRolloutCommands(program: Command): void {
   for (const commandName of ROLLOUT_COMMANDS) addRolloutCommand(program, commandName);
 }
 
+const formatHelpFooter = (commandName: RolloutCommand): string =>
+  [
+    `\nFor a Release: ${RELEASE_HELP[commandName]}\n\nExamples:`,
+    ...EXAMPLES[commandName].map((rest) => `  holdfast ${commandName} gamedeployment/lobby -n games ${rest}`.trimEnd()),
+    `  holdfast ${commandName} release/shards -n games`,
+  ].join('\n');
+
 function addRolloutCommand(program: Command, commandName: RolloutCommand): void {
-  const command = addWorkloadArguments(program.command(commandName))
+  const command = addWorkloadOrReleaseArguments(program.command(commandName))
     .description(DESCRIPTIONS[commandName])
-    .option('--step <n>', 'reject the command unless the rollout is at this step, counted from 0')
-    .option('--reason <text>', 'reason to record in the step log of the rollout')
-    .addHelpText(
-      'after',
-      `\nExamples:\n${EXAMPLES[commandName].map((rest) => `  holdfast ${commandName} gamedeployment/lobby -n games ${rest}`.trimEnd()).join('\n')}`,
-    );
+    .option(
+      '--step <n>',
+      'reject the command unless the rollout is at this step, or the Release at this stage, counted from 0',
+    )
+    .option('--reason <text>', 'reason to record in the log of the rollout or Release')
+    .addHelpText('after', formatHelpFooter(commandName));
   const podOption = POD_OPTIONS[commandName];
   if (podOption !== undefined) command.option('--pod <name>', podOption);
   addTemporalOptions(addClusterOptions(addNamespaceOption(addPathOptions(command)))).action(
@@ -69,34 +85,46 @@ function addRolloutCommand(program: Command, commandName: RolloutCommand): void 
 }
 
 async function send(commandName: RolloutCommand, args: string[], flags: CommandFlags): Promise<void> {
-  const target = parseWorkloadTarget(args);
+  const target = parseWorkloadOrRelease(args);
   const input = {
     ...readStep(flags),
     ...(flags.reason && { reason: flags.reason }),
     ...readPod(flags),
   };
   const namespace = flags.namespace ?? (await getContextNamespace(flags));
-  const key = { ...target, namespace };
+  const { kind, name } = target;
   const useCluster: WithCluster = (use) => withCluster({ ...flags, namespace }, use);
   const { pod } = input;
-  if (pod !== undefined && !ROLLOUT_TARGETS[key.kind].hasPodHooks)
-    throw new UserFacingError(`--${describeNoPodHooks(key.kind)}`, { exitCode: 2 });
+  if (pod !== undefined) requirePodHooks(kind);
   // Check before sending, because the command may cause the pod to be deleted.
   const isMissing = pod !== undefined && (await isPodMissing(useCluster, { namespace, name: pod }));
-  const by = flags.by ?? getLocalUserName();
+  const update = { by: flags.by ?? getLocalUserName(), ...input };
   const response = await sendCommand(
     flags,
     { namespace, target, verb: commandName, ...input },
     {
       fromCommand: ({ message = '' }) => message,
       sendToTemporal: (withTemporal) =>
-        sendRolloutCommand({ withCluster: useCluster, withTemporal }, key, commandName, { by, ...input }),
+        kind === 'Release'
+          ? sendReleaseCommand(withTemporal, { namespace, name }, commandName, update)
+          : sendRolloutCommand(
+              { withCluster: useCluster, withTemporal },
+              { kind, namespace, name },
+              commandName,
+              update,
+            ),
     },
   );
   process.stdout.write(`${response}\n`);
   // The hook of a deleted pod may still be waiting for a command, so a missing pod is not an error. Warn in case of a
   // typo.
   if (isMissing) process.stderr.write(`holdfast: there is no pod ${pod} in namespace ${namespace}\n`);
+}
+
+function requirePodHooks(kind: RolloutKind | 'Release'): void {
+  if (kind === 'Release')
+    throw new UserFacingError('--pod does not apply to a Release: name the member that owns the pod', { exitCode: 2 });
+  if (!ROLLOUT_TARGETS[kind].hasPodHooks) throw new UserFacingError(`--${describeNoPodHooks(kind)}`, { exitCode: 2 });
 }
 
 function readStep({ step }: CommandFlags): Pick<CommandInput, 'step'> {

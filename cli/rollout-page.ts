@@ -8,15 +8,12 @@ import { isBackgroundEntry } from '../core/rollout/background-hook.ts';
 import { toSteps } from '../core/rollout/steps-hash.ts';
 import type { RolloutResult, Step, StepLogEntry } from '../core/rollout/types.ts';
 import type { RolloutReport } from '../workflows/rollout/query.ts';
-import { renderAppliedCommands } from './applied-commands.ts';
+import { renderAppliedCommands, SHOWN_COMMANDS } from './applied-commands.ts';
 import { formatUpdatedReplicas } from './lists.ts';
 import { renderConditions } from './rollout-conditions.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
 import { formatAge, formatTable, formatTimeSince } from './table.ts';
 import { formatProgressBar, wrapText } from './terminal.ts';
-
-/** `holdfast history` shows all that are kept. */
-const SHOWN_COMMANDS = 5;
 
 /** Lines are at most `width` long, unless one name is longer. The result has no trailing newline. */
 export function renderRollout(overview: RolloutOverview, nowMs: number, width: number): string {

@@ -1,7 +1,10 @@
-/** `holdfast status`: follows a rollout, and reports its outcome as an exit code. */
+/** `holdfast status`: follows a rollout or a release, and reports its outcome as an exit code. */
 import type { Command } from 'commander';
-import { type FollowResult, waitForRollout } from '../client/rollout/follow.ts';
-import { formatWorkloadName } from '../client/workload/view.ts';
+import { printable } from '../client/compute-node/status-text.ts';
+import { waitForRelease } from '../client/release/follow.ts';
+import type { ReleaseOutcome } from '../client/release/outcome.ts';
+import { waitForRollout } from '../client/rollout/follow.ts';
+import { formatWorkloadName, type WorkloadKey } from '../client/workload/view.ts';
 import { UserFacingError } from '../core/errors.ts';
 import { parseDurationMs } from '../core/hooks/duration.ts';
 import type { RolloutOutcome } from '../core/outcome/outcome.ts';
@@ -10,12 +13,14 @@ import {
   addClusterOptions,
   addNamespaceOption,
   addTemporalOptions,
-  addWorkloadArguments,
+  addWorkloadOrReleaseArguments,
   type TemporalFlags,
+  temporalNamespaceOf,
   toTargetArgs,
 } from './options.ts';
+import { formatMemberBar, renderActions } from './release/page.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
-import { parseWorkloadTarget } from './targets.ts';
+import { parseWorkloadOrRelease } from './targets.ts';
 import { optionalTemporalConnector } from './temporal.ts';
 import { formatProgressBar, terminalWidth, wrapText } from './terminal.ts';
 
@@ -32,20 +37,23 @@ const ENDINGS: Record<RolloutOutcome['state'], { exitCode: number; verb: string 
 
 const HELP = `
 Exit codes:
-  0  completed: all pods are updated and available
-  1  the workload cannot be read
+  0  completed: all pods are updated and available, or all stages have passed
+  1  the workload or Release cannot be read
   2  invalid arguments
-  3  paused until a user acts; a timed pause is waited out
-  4  failed, aborted, or superseded by another template
-  5  timed out; the rollout continues
+  3  paused until a user acts; a timed pause or a closed window is waited out
+  4  failed, aborted, or superseded by another template or version
+  5  timed out; the rollout or release continues
 
 Examples:
   kubectl apply -f lobby.yaml && holdfast status gd/lobby --timeout 10m
-  holdfast resume deploy/web && holdfast status deploy/web`;
+  holdfast resume deploy/web && holdfast status deploy/web
+  kubectl apply -f shards/ && holdfast status release/shards`;
 
 export function addStatusCommand(program: Command): void {
-  const command = addWorkloadArguments(program.command('status'))
-    .description('Follows the rollout of the current template until it completes, pauses or fails.')
+  const command = addWorkloadOrReleaseArguments(program.command('status'))
+    .description(
+      'Follows the rollout of the current template, or the release of the current version, until it completes, pauses or fails.',
+    )
     .option('--timeout <duration>', 'how long to wait, such as 90s or 10m; 0 waits without limit', '0')
     .addHelpText('after', HELP);
   addTemporalOptions(addClusterOptions(addNamespaceOption(command))).action(
@@ -54,16 +62,56 @@ export function addStatusCommand(program: Command): void {
 }
 
 async function status(args: string[], flags: StatusFlags): Promise<void> {
-  const target = parseWorkloadTarget(args);
+  const { kind, name } = parseWorkloadOrRelease(args);
   const timeoutMs = readTimeoutMs(flags.timeout);
   // A closed pipe ends the command early, which must not look like a completed rollout.
   process.exitCode = 1;
-  const options = { timeoutMs, onProgress: createProgressPrinter() };
-  const result = await withCluster(flags, (client, namespace) =>
-    waitForRollout(client, optionalTemporalConnector(flags), { ...target, namespace }, options),
+  const ending = await (kind === 'Release'
+    ? followRelease(name, flags, timeoutMs)
+    : followWorkload({ kind, name }, flags, timeoutMs));
+  process.exitCode = ENDINGS[ending.outcome.state].exitCode;
+  process.stdout.write(`${renderEnding(ending, terminalWidth())}\n`);
+}
+
+interface Ending {
+  subject: string;
+  outcome: Pick<RolloutOutcome, 'state' | 'reason' | 'message'>;
+  bar?: string;
+  suggestions?: string;
+}
+
+async function followWorkload(
+  target: Omit<WorkloadKey, 'namespace'>,
+  flags: StatusFlags,
+  timeoutMs: number,
+): Promise<Ending> {
+  const print = createProgressPrinter();
+  const onProgress = ({ pods, message }: RolloutOutcome): void => print(pods && formatProgressBar(pods), message);
+  const { workload, outcome, rollout } = await withCluster(flags, (client, namespace) =>
+    waitForRollout(client, optionalTemporalConnector(flags), { ...target, namespace }, { timeoutMs, onProgress }),
   );
-  process.exitCode = ENDINGS[result.outcome.state].exitCode;
-  process.stdout.write(`${renderResult(result, flags.temporalNamespace, terminalWidth())}\n`);
+  const temporalNamespace = temporalNamespaceOf(flags);
+  return {
+    subject: `The rollout of ${formatWorkloadName(workload)}`,
+    outcome,
+    bar: outcome.pods && formatProgressBar(outcome.pods),
+    suggestions: rollout && renderSuggestions({ workload, rollout, temporalNamespace }, terminalWidth()),
+  };
+}
+
+async function followRelease(name: string, flags: StatusFlags, timeoutMs: number): Promise<Ending> {
+  const print = createProgressPrinter();
+  const onProgress = ({ counts, message }: ReleaseOutcome): void => print(counts && formatMemberBar(counts), message);
+  const result = await withCluster(flags, (client, namespace) =>
+    waitForRelease(client, { namespace, name }, { timeoutMs, onProgress }),
+  );
+  const { outcome } = result;
+  return {
+    subject: `The release ${name}`,
+    outcome,
+    bar: outcome.counts && formatMemberBar(outcome.counts),
+    suggestions: renderActions(result, temporalNamespaceOf(flags), terminalWidth()),
+  };
 }
 
 /** Also accepts a number of seconds, as `holdfast vm` does. */
@@ -74,28 +122,19 @@ function readTimeoutMs(text: string): number {
 }
 
 /** Prints the progress only when it has changed. */
-function createProgressPrinter(): (outcome: RolloutOutcome) => void {
+function createProgressPrinter(): (bar: string | undefined, message: string) => void {
   let printed = '';
-  return ({ pods, message }) => {
-    const lines = [...(pods ? [formatProgressBar(pods)] : []), wrapText(message, terminalWidth(), pods ? '  ' : '')];
-    const text = lines.join('\n');
+  return (bar, message) => {
+    const text = [...(bar ? [bar] : []), wrapText(printable(message), terminalWidth(), bar ? '  ' : '')].join('\n');
     if (text !== printed) process.stdout.write(`${text}\n`);
     printed = text;
   };
 }
 
-function renderResult(result: FollowResult, temporalNamespace: string | undefined, width: number): string {
-  const { workload, outcome, rollout } = result;
-  const { state, reason, message, pods } = outcome;
-  const subject = `The rollout of ${formatWorkloadName(workload)} ${ENDINGS[state].verb}`;
-  if (state === 'progressing') return wrapText(`${subject}. It continues.`, width);
-  const summary = state === 'completed' ? `${subject}.` : `${subject} (${reason}): ${message}.`;
-  const namespace = temporalNamespace ?? process.env.TEMPORAL_NAMESPACE;
-  return [
-    pods && formatProgressBar(pods),
-    wrapText(summary, width),
-    rollout && renderSuggestions({ workload, rollout, temporalNamespace: namespace }, width),
-  ]
-    .filter(Boolean)
-    .join('\n');
+function renderEnding({ subject, outcome, bar, suggestions }: Ending, width: number): string {
+  const { state, reason, message } = outcome;
+  const sentence = `${subject} ${ENDINGS[state].verb}`;
+  if (state === 'progressing') return wrapText(`${sentence}. It continues.`, width);
+  const summary = state === 'completed' ? `${sentence}.` : `${sentence} (${reason}): ${printable(message)}.`;
+  return [bar, wrapText(summary, width), suggestions].filter(Boolean).join('\n');
 }

@@ -12,6 +12,7 @@ import {
   GAME_STATEFUL_SET,
   HOOK_RUN,
   IMAGE_LOADER,
+  RELEASE,
 } from '../crds/api.ts';
 
 /** A target without a name means all objects of the kind. */
@@ -32,6 +33,7 @@ export const KIND_ALIASES: readonly { kind: ObjectKind; aliases: readonly string
     aliases: [COMPUTE_NODE_BACKUP.singular, COMPUTE_NODE_BACKUP.plural, 'backup', 'backups'],
   },
   { kind: IMAGE_LOADER.kind, aliases: [IMAGE_LOADER.singular, IMAGE_LOADER.plural] },
+  { kind: RELEASE.kind, aliases: [RELEASE.singular, RELEASE.plural] },
 ];
 
 /** Parses `<kind>/<name>`, `<kind> <name>` or `<kind>`. @throws UserFacingError with exit code 2 for other input. */
@@ -59,17 +61,33 @@ export function parseVmName(arg: string): string {
   throw new UserFacingError(`${withArticle(kind)} is not a VM: name a computenode`, { exitCode: 2 });
 }
 
-/** @throws UserFacingError with exit code 2 if the name is missing or the kind is not a workload. */
+export const isWorkloadOrRelease = (kind: ObjectKind): kind is WorkloadKind | 'Release' =>
+  isWorkloadKind(kind) || kind === RELEASE.kind;
+
+/** @throws UserFacingError with exit code 2 if the name is missing, or the kind is neither a workload nor Release. */
+export function parseWorkloadOrRelease(args: readonly string[]): { kind: WorkloadKind | 'Release'; name: string } {
+  const { kind, name } = parseTarget(args);
+  if (!isWorkloadOrRelease(kind)) throw hasNoRollouts(kind, 'a gamestatefulset, a deployment or a release');
+  return { kind, name: requireName(kind, name) };
+}
+
+/** For commands that change the template. @throws UserFacingError with exit code 2 unless a workload is named. */
 export function parseWorkloadTarget(args: readonly string[]): { kind: WorkloadKind; name: string } {
   const { kind, name } = parseTarget(args);
-  if (!isWorkloadKind(kind)) {
+  if (kind === RELEASE.kind) {
     throw new UserFacingError(
-      `${withArticle(kind)} has no rollouts: name a gamedeployment, a gamestatefulset or a deployment`,
-      {
-        exitCode: 2,
-      },
+      'A Release has no pod template: name one of its members. To undo its current stage, use `holdfast abort`; to undo earlier stages, release the earlier templates as a new version',
+      { exitCode: 2 },
     );
   }
-  if (name !== undefined) return { kind, name };
+  if (!isWorkloadKind(kind)) throw hasNoRollouts(kind, 'a gamestatefulset or a deployment');
+  return { kind, name: requireName(kind, name) };
+}
+
+const hasNoRollouts = (kind: ObjectKind, others: string): Error =>
+  new UserFacingError(`${withArticle(kind)} has no rollouts: name a gamedeployment, ${others}`, { exitCode: 2 });
+
+function requireName(kind: ObjectKind, name: string | undefined): string {
+  if (name !== undefined) return name;
   throw new UserFacingError(`Missing name: use ${kind.toLowerCase()}/<name>`, { exitCode: 2 });
 }

@@ -31,7 +31,7 @@ export function addTemplateCommands(program: Command): void {
     .description('Changes the pod template of a workload.')
     .command('image')
     .description('Sets the images of containers or init containers, which starts a rollout.')
-    .argument('<kind/name>', WORKLOAD_HELP)
+    .argument('<workload/name>', WORKLOAD_HELP)
     .argument('<container=image...>', 'the new image of each container; the name * means all other containers')
     .addHelpText('after', SET_IMAGE_EXAMPLES);
   addEditOptions(setImage).action((first: string, rest: string[], flags: EditFlags) => {

@@ -10,6 +10,9 @@ export function terminalWidth(fallback: number = DEFAULT_WIDTH): number {
   return Math.max(MIN_WIDTH, process.stdout.columns || Number(process.env.COLUMNS) || fallback);
 }
 
+/** In a pipe each row of a list stays on one line, for grep and awk. */
+export const listWidth = (): number => (process.stdout.isTTY ? terminalWidth() : Number.POSITIVE_INFINITY);
+
 /**
  * Breaks lines between words. A command in backticks stays on one line if it fits, so that it can be copied. The first
  * line starts with `indent`, and the others with `hangingIndent`.
@@ -42,10 +45,14 @@ function fillLines(words: readonly string[], firstRoom: number, room: number): s
 
 /** `[████████▒▒▒▒░░░░░░░░] 2/5 updated and ready`. The middle shade is for updated pods that are not ready. */
 export function formatProgressBar({ desired, updated, updatedReady }: PodProgress): string {
-  const ready = countCells(updatedReady, desired);
-  const starting = Math.max(0, countCells(updated, desired) - ready);
-  const bar = `${'█'.repeat(ready)}${'▒'.repeat(starting)}`.padEnd(BAR_CELLS, '░');
-  return `[${bar}] ${updatedReady}/${desired} updated and ready`;
+  return `${formatBar(updatedReady, updated, desired)} ${updatedReady}/${desired} updated and ready`;
+}
+
+/** `begun` includes `done`. */
+export function formatBar(done: number, begun: number, total: number): string {
+  const full = countCells(done, total);
+  const shaded = Math.max(0, countCells(begun, total) - full);
+  return `[${`${'█'.repeat(full)}${'▒'.repeat(shaded)}`.padEnd(BAR_CELLS, '░')}]`;
 }
 
 /** The bar is empty only without any pod, and full only with all of them. */

@@ -12,6 +12,7 @@ import {
   imageLoaders,
   namespaces,
   type ResourceType,
+  releases,
 } from '../kubernetes/resource-types.ts';
 import { adapterOf, isWorkloadKind } from './workload/adapters.ts';
 import type { WorkloadKind } from './workload/view.ts';
@@ -22,6 +23,7 @@ const OTHER_TYPES = {
   ComputeNodeBackup: computeNodeBackups,
   ComputeDisk: computeDisks,
   ImageLoader: imageLoaders,
+  Release: releases,
 };
 
 export type ObjectKind = WorkloadKind | keyof typeof OTHER_TYPES;

@@ -4,7 +4,7 @@ import type { ObjectKind } from '../../client/objects.ts';
 import { isWorkloadKind } from '../../client/workload/adapters.ts';
 import type { NamespaceFlags } from '../cluster.ts';
 import { FORMATS } from '../output.ts';
-import { KIND_ALIASES, parseTarget, type Target } from '../targets.ts';
+import { isWorkloadOrRelease, KIND_ALIASES, parseTarget, type Target } from '../targets.ts';
 
 /** What must be read from the kubeconfig or the cluster. */
 export type NameQuery =
@@ -77,7 +77,8 @@ type KindFilter = (kind: ObjectKind) => boolean;
 /** The kinds that an argument accepts, by its name. */
 const KIND_FILTERS: Readonly<Record<string, KindFilter>> = {
   'kind[/name]': () => true,
-  'kind/name': isWorkloadKind,
+  'kind/name': isWorkloadOrRelease,
+  'workload/name': isWorkloadKind,
   'deploy/name': (kind) => kind === 'Deployment',
 };
 

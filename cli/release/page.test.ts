@@ -1,0 +1,63 @@
+import { expect, test } from 'vitest';
+import { judgeRelease } from '../../client/release/outcome.ts';
+import type { Release } from '../../crds/release/release.ts';
+import { edited, releaseAt } from '../../test/support/fixtures/release-views.ts';
+import { renderRelease } from './page.ts';
+
+const nowMs = Date.parse('2030-01-01T00:10:00Z');
+const render = (release: Release): string =>
+  renderRelease({ release, outcome: judgeRelease(release), commands: [] }, { nowMs, width: 80 });
+
+test('shows the stages, the next window, the admitted members, unavailable clusters and the next command', () => {
+  const release = releaseAt('WaitingForWindow', {
+    message: 'Stage europe waits for a window; go on with `holdfast skip release/shards -n games`.',
+    stage: { updating: 1, startTime: '2030-01-01T00:06:00Z', nextWindowTime: '2030-01-01T03:10:00Z' },
+    admitted: [{ member: 'eu/gamedeployment/eu-4', generation: 2 }],
+    unavailableClusters: [{ name: 'asia', reason: 'ClusterUnreachable', message: 'connection refused' }],
+  });
+  expect(render(release)).toMatchInlineSnapshot(`
+    "Release games/shards: version 1.42, Paused, started 10m ago
+    WaitingForWindow: Stage europe waits for a window
+    The next window of stage europe opens in 3h, at 2030-01-01T03:10:00Z
+
+    [█████▒░░░░░░░░░░░░░░] 5/20 members updated
+        STEP   STAGE    STATE      UPDATED   UPDATING   FAILED   SINCE
+    ✔   0      test     Passed     2/2       0          0        5m
+    ▶   1      europe   Updating   3/10      1          0        4m
+    ·   2      asia     Pending    0/8       0          0
+
+    Admitted: eu/gamedeployment/eu-4
+
+    UNAVAILABLE CLUSTER   REASON               MESSAGE
+    asia                  ClusterUnreachable   connection refused
+
+    To update this stage outside its windows:
+      holdfast skip release/shards -n games --step 1"
+  `);
+});
+
+test('shows the time left in a pause', () => {
+  const release = releaseAt('PausedByStage', { stage: { phase: 'Pause', pauseEndTime: '2030-01-01T00:55:00Z' } });
+  expect(render(release)).toContain('The pause of stage europe ends in 45m, at 2030-01-01T00:55:00Z');
+});
+
+test('a blocked release keeps the hint of its message', () => {
+  const message = 'eu-1 is paused; use `holdfast skip release/shards`';
+  expect(render(releaseAt('MemberPaused', { message }))).toContain(`MemberPaused: ${message}`);
+});
+
+test("a hook's message cannot send escape sequences, and keeps its semicolons", () => {
+  const message = 'Hook failed: a; b\x1b[2J; run `holdfast retry release/shards`';
+  expect(render(releaseAt('HookFailed', { message }))).toContain('HookFailed: Hook failed: a; b [2J\n');
+});
+
+test('suggests nothing from the status of an earlier version', () => {
+  const page = render(edited(releaseAt('HookFailed'), '1.43'));
+  expect(page).toContain('version 1.43; the status is still that of 1.42\nWaiting for the controller');
+  expect(page).not.toContain('holdfast');
+});
+
+test('lists only the first of many admitted members', () => {
+  const admitted = Array.from({ length: 100 }, (_, index) => ({ member: `deployment/s${index}`, generation: 1 }));
+  expect(render(releaseAt('UpdatingMembers', { admitted }))).toMatch(/deployment\/s9\s+and\s+90\s+more/);
+});

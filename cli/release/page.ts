@@ -1,0 +1,111 @@
+/** Renders a Release for `holdfast get`. */
+import { printable } from '../../client/compute-node/status-text.ts';
+import { type MemberCounts, type ReleaseOutcome, sumCounts } from '../../client/release/outcome.ts';
+import type { ReleaseOverview } from '../../client/release/overview.ts';
+import { holdfastCommand, temporalNamespaceFlags } from '../../core/rollout/command-text.ts';
+import type { Release } from '../../crds/release/release.ts';
+import { renderAppliedCommands, SHOWN_COMMANDS } from '../applied-commands.ts';
+import { type Columns, formatAge, formatTable, formatTimeSince } from '../table.ts';
+import { formatBar, wrapCommand, wrapText } from '../terminal.ts';
+import { describeWaits, renderStages } from './stages.ts';
+
+/** `-o json` has all of them. */
+const SHOWN_MEMBERS = 10;
+
+export interface PageOptions {
+  nowMs: number;
+  width: number;
+  temporalNamespace?: string;
+}
+
+/** Lines are at most `width` long, unless one name is longer. The result has no trailing newline. */
+export function renderRelease(overview: ReleaseOverview, { nowMs, width, temporalNamespace }: PageOptions): string {
+  const { release, outcome, commands } = overview;
+  const wrap = (...lines: string[]): string =>
+    lines
+      .filter(Boolean)
+      .map((line) => wrapText(printable(line), width, '', '  '))
+      .join('\n');
+  return [
+    wrap(renderHeader(release, nowMs), describeOutcome(outcome), ...describeWaits(release, nowMs)),
+    [outcome.counts && formatMemberBar(outcome.counts), renderStages(release, nowMs, width)].filter(Boolean).join('\n'),
+    wrap(...describeDetails(overview)),
+    renderUnavailableClusters(release, width),
+    renderAppliedCommands(commands.slice(-SHOWN_COMMANDS), nowMs, width),
+    renderActions(overview, temporalNamespace, width),
+  ]
+    .filter((part) => part !== '')
+    .join('\n\n');
+}
+
+function renderHeader({ metadata: { namespace, name }, spec, status = {} }: Release, nowMs: number): string {
+  const { version, phase, startTime, completionTime } = status;
+  const title = `Release ${namespace}/${name}: version ${spec.version}`;
+  if (version === undefined || phase === undefined) return title;
+  if (version !== spec.version) return `${title}; the status is still that of ${version}`;
+  if (startTime === undefined) return `${title}, ${phase}`;
+  if (completionTime === undefined) return `${title}, ${phase}, started ${formatTimeSince(startTime, nowMs)} ago`;
+  const took = formatAge(Date.parse(startTime), Date.parse(completionTime));
+  return `${title}, ${phase} ${formatTimeSince(completionTime, nowMs)} ago after ${took}`;
+}
+
+const describeOutcome = ({ state, reason, message, counts }: ReleaseOutcome): string =>
+  state === 'completed' || counts === undefined ? message : `${reason}: ${message}`;
+
+export const formatMemberBar = ({ members, updated, updating }: MemberCounts): string =>
+  `${formatBar(updated, updated + updating, Math.max(1, members))} ${updated}/${members} members updated`;
+
+function describeDetails({ release: { status = {} }, outcome }: ReleaseOverview): string[] {
+  const { admitted = [], retrying = [], skipped = [], freeze, promoted } = status;
+  const list = (label: string, names: string[]): string => {
+    const more = names.length > SHOWN_MEMBERS ? ` and ${names.length - SHOWN_MEMBERS} more` : '';
+    return names.length === 0 ? '' : `${label}: ${names.slice(0, SHOWN_MEMBERS).join(', ')}${more}`;
+  };
+  return [
+    list(
+      'Admitted',
+      admitted.map(({ member }) => member),
+    ),
+    list('Restarting', retrying),
+    list('Skipped', skipped),
+    promoted ? 'Promoted: the remaining hooks, pauses and windows of this version are off.' : '',
+    // A freeze also outlasts a completed or failed version.
+    freeze && outcome.reason !== 'PausedByUser' ? `Frozen until \`resume\`: ${freeze.message}` : '',
+  ];
+}
+
+function renderUnavailableClusters({ status }: Release, width: number): string {
+  const rows = (status?.unavailableClusters ?? []).map(({ name, reason, message }) => [
+    name,
+    reason,
+    printable(message),
+  ]);
+  if (rows.length === 0) return '';
+  return formatTable(['UNAVAILABLE CLUSTER', 'REASON', 'MESSAGE'], rows, { width, overflow: ['MESSAGE'] });
+}
+
+/** Ready-to-paste commands. Empty if the release needs none. */
+export function renderActions(
+  { release, outcome }: Pick<ReleaseOverview, 'release' | 'outcome'>,
+  temporalNamespace: string | undefined,
+  width: number,
+): string {
+  const lines = outcome.actions.flatMap(({ verb, step, purpose }) => {
+    const flags = [...temporalNamespaceFlags(temporalNamespace), ...(step === undefined ? [] : [`--step ${step}`])];
+    return [`To ${purpose}:`, wrapCommand(holdfastCommand(verb, release, ...flags), width)];
+  });
+  return lines.join('\n');
+}
+
+export const releaseColumns: Columns<Release> = {
+  NAME: ({ metadata }) => metadata.name,
+  VERSION: ({ spec, status }) => status?.version ?? spec.version,
+  PHASE: ({ status }) => status?.phase ?? 'Pending',
+  STAGE: ({ status }) => status?.currentStage ?? '',
+  UPDATED: ({ status }) => {
+    const { updated, members } = sumCounts(status?.stages ?? []);
+    return `${updated}/${members}`;
+  },
+  REASON: ({ status }) => status?.conditions?.find(({ type }) => type === 'Ready')?.reason ?? '',
+  AGE: ({ metadata }, nowMs) => formatTimeSince(metadata.creationTimestamp, nowMs),
+};

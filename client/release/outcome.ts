@@ -1,0 +1,71 @@
+/** Decides from the status of a Release how it stands, and what a user can do next. */
+import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
+import type { ReleaseReason } from '../../core/release/reasons.ts';
+import type { RolloutCommand } from '../../core/rollout/types.ts';
+import type { Release } from '../../crds/release/release.ts';
+import type { StageStatus } from '../../crds/release/status.ts';
+
+export type MemberCounts = Pick<StageStatus, 'members' | 'updated' | 'updating' | 'failed'>;
+
+export interface ReleaseAction {
+  verb: RolloutCommand;
+  /** The index of the stage. With it, a repeated command cannot act on the next stage. */
+  step?: number;
+  /** Follows "To". */
+  purpose: string;
+}
+
+/** Printed as is by `holdfast get -o json`, so the names must not change. */
+export interface ReleaseOutcome extends Pick<RolloutOutcome, 'state' | 'reason' | 'message'> {
+  /** Of all stages. Absent while the status describes an earlier spec. */
+  counts?: MemberCounts;
+  actions: ReleaseAction[];
+}
+
+const ABORT: ReleaseAction = { verb: 'abort', purpose: "roll the stage's members back" };
+
+/** A blocked release has none: its remedy depends on the details, so its message keeps the hint. */
+const ACTIONS: Partial<Record<string, (step: number) => ReleaseAction[]>> = {
+  PausedByUser: () => [{ verb: 'resume', purpose: 'resume' }],
+  PausedByStage: (step) => [{ verb: 'resume', step, purpose: 'end the pause' }, ABORT],
+  WaitingForWindow: (step) => [{ verb: 'skip', step, purpose: 'update this stage outside its windows' }],
+  HookFailed: (step) => [
+    { verb: 'retry', step, purpose: 'run the hook again' },
+    { verb: 'skip', step, purpose: 'continue without it' },
+    ABORT,
+  ],
+  MembersFailed: (step) => [
+    { verb: 'retry', step, purpose: 'restart the failed members' },
+    { verb: 'skip', step, purpose: 'continue without them' },
+    ABORT,
+  ],
+  ReleaseAborted: () => [{ verb: 'retry', purpose: 'try this version again' }],
+} satisfies Partial<Record<ReleaseReason, (step: number) => ReleaseAction[]>>;
+
+const HINT = /; [^;]*`holdfast [^;]*$/;
+
+export function judgeRelease({ metadata, status = {} }: Release): ReleaseOutcome {
+  const current = status.conditions?.filter(({ observedGeneration }) => observedGeneration === metadata.generation);
+  const ready = current?.find(({ type }) => type === 'Ready');
+  if (ready === undefined) return { ...NOT_OBSERVED, actions: [] };
+  const { stages = [], retrying = [] } = status;
+  const { reason = '', message = '' } = ready;
+  const step = stages.findIndex(({ name }) => name === status.currentStage);
+  const actions = ACTIONS[reason]?.(step) ?? [];
+  const text = (actions.length === 0 ? message : message.replace(HINT, '')).replace(/\.$/, '');
+  const details = { reason, message: text, counts: sumCounts(stages), actions };
+  if (ready.status === 'True') return { state: 'completed', ...details };
+  // The members that `retry` has yet to restart still count as failed.
+  if (reason === 'MembersFailed' && retrying.length > 0)
+    return { state: 'progressing', ...details, message: 'Restarting the failed members', actions: [] };
+  if (current?.some(({ type, status: value }) => type === 'Stalled' && value === 'True'))
+    return { state: 'failed', ...details };
+  const isTimed = stages[step]?.pauseEndTime !== undefined;
+  const waitsForUser = reason === 'PausedByUser' || (reason === 'PausedByStage' && !isTimed);
+  return { state: waitsForUser ? 'paused' : 'progressing', ...details };
+}
+
+export function sumCounts(stages: readonly StageStatus[]): MemberCounts {
+  const sum = (field: keyof MemberCounts): number => stages.reduce((total, stage) => total + stage[field], 0);
+  return { members: sum('members'), updated: sum('updated'), updating: sum('updating'), failed: sum('failed') };
+}

@@ -1,0 +1,22 @@
+/** Reads Releases. All their state is in the status, so no read needs Temporal. */
+import { UserFacingError } from '../../core/errors.ts';
+import type { Release } from '../../crds/release/release.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import { releases } from '../../kubernetes/resource-types.ts';
+import { listObjects, type ObjectQuery } from '../objects.ts';
+
+export interface ReleaseKey {
+  namespace: string;
+  name: string;
+}
+
+/** @throws UserFacingError if the Release does not exist. */
+export async function readRelease(client: KubernetesClient, { namespace, name }: ReleaseKey): Promise<Release> {
+  const release = await findObject(client, releases, { namespace, name });
+  if (release === undefined) throw new UserFacingError(`There is no release/${name} in namespace ${namespace}`);
+  return release;
+}
+
+export const listReleases = (client: KubernetesClient, query: ObjectQuery): Promise<Release[]> =>
+  listObjects(client, releases, query);
