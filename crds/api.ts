@@ -38,6 +38,7 @@ export const HOLDFAST_GROUP = 'holdfast.dev';
 export const HOLDFAST_API_VERSION = `${HOLDFAST_GROUP}/${API_VERSION_NAME}` as const;
 export const COMMAND = { kind: 'Command', plural: 'commands', singular: 'command' } as const;
 export const RELEASE = { kind: 'Release', plural: 'releases', singular: 'release' } as const;
+export const NOTIFIER = { kind: 'Notifier', plural: 'notifiers', singular: 'notifier' } as const;
 /** The ValidatingAdmissionPolicy, and its binding, that authorize Commands. */
 export const COMMAND_POLICY = 'holdfast-commands';
 /** The ClusterRole for the account that a Release uses in another cluster. */

@@ -13,6 +13,7 @@ import { gameStatefulSetDefinition } from './game-stateful-set.ts';
 import { hookRunDefinition } from './hook-run.ts';
 import { hookTemplateDefinition } from './hook-template.ts';
 import { imageLoaderDefinition } from './image-loader.ts';
+import { notifierDefinition } from './notifier.ts';
 import { releaseDefinition } from './release/release.ts';
 import { toValidation } from './rule.ts';
 import { type StructuralSchema, toStructural } from './structural.ts';
@@ -32,6 +33,7 @@ export const KIND_DEFINITIONS: readonly KindDefinition[] = [
   computeNodeBackupDefinition,
   commandDefinition,
   releaseDefinition,
+  notifierDefinition,
 ];
 
 /** A CustomResourceDefinition as plain JSON. Only the fields that callers read are typed. */

@@ -127,7 +127,23 @@ rules:
     resources:
       - events
     verbs:
+      - list
+      - watch
       - create
+      - patch
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - notifiers
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - notifiers/status
+    verbs:
       - patch
   - apiGroups:
       - holdfast.dev

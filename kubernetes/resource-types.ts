@@ -15,6 +15,7 @@ import {
   HOOK_RUN,
   HOOK_TEMPLATE,
   IMAGE_LOADER,
+  NOTIFIER,
   RELEASE,
 } from '../crds/api.ts';
 import type { Command } from '../crds/command.ts';
@@ -38,6 +39,7 @@ import type {
   Secret,
 } from '../crds/kubernetes.ts';
 import type { LimitRange } from '../crds/limit-range.ts';
+import type { Notifier } from '../crds/notifier.ts';
 import type { Release } from '../crds/release/release.ts';
 
 /** A GroupVersionResource with its kind and scope. `T` is the object type, used only at compile time. */
@@ -150,6 +152,12 @@ export const commands: ResourceType<Command> = {
 };
 export const releases: ResourceType<Release> = {
   ...RELEASE,
+  group: HOLDFAST_GROUP,
+  version: API_VERSION_NAME,
+  namespaced: true,
+};
+export const notifiers: ResourceType<Notifier> = {
+  ...NOTIFIER,
   group: HOLDFAST_GROUP,
   version: API_VERSION_NAME,
   namespaced: true,

@@ -11,6 +11,7 @@ import {
   HOOK_RUN,
   HOOK_TEMPLATE,
   IMAGE_LOADER,
+  NOTIFIER,
   RELEASE,
 } from '../crds/api.ts';
 import { MEMBER_VERBS } from '../crds/command.ts';
@@ -68,7 +69,10 @@ export const RULES: PolicyRule[] = [
   rule('', ['secrets'], ['get']),
   rule('apps', ['controllerrevisions'], [...WATCH, 'create', 'patch', 'delete']),
   rule('', ['nodes'], WATCH),
-  rule('', ['events'], ['create', 'patch']),
+  // Events are read only in namespaces that have a Notifier.
+  rule('', ['events'], ['list', 'watch', 'create', 'patch']),
+  rule(HOLDFAST_GROUP, [NOTIFIER.plural], WATCH),
+  rule(HOLDFAST_GROUP, [`${NOTIFIER.plural}/status`], ['patch']),
   rule(HOLDFAST_GROUP, [COMMAND.plural], [...WATCH, 'patch', 'delete']),
   rule(HOLDFAST_GROUP, [`${COMMAND.plural}/status`], ['patch']),
   rule(HOLDFAST_GROUP, [RELEASE.plural], WATCH),

@@ -12,6 +12,7 @@ import {
   HOOK_RUN,
   HOOK_TEMPLATE,
   IMAGE_LOADER,
+  NOTIFIER,
 } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { object } from './objects.ts';
@@ -26,6 +27,7 @@ const VIEW_RULES: PolicyRule[] = [
   rule(API_GROUP, SCALES, ['get']),
   rule(COMPUTE_GROUP, [COMPUTE_NODE.plural, COMPUTE_DISK.plural, COMPUTE_NODE_BACKUP.plural], WATCH),
   rule(HOLDFAST_GROUP, [COMMAND.plural], WATCH),
+  rule(HOLDFAST_GROUP, [NOTIFIER.plural], WATCH),
 ];
 
 const EDIT_RULES: PolicyRule[] = [
@@ -38,6 +40,12 @@ const EDIT_RULES: PolicyRule[] = [
   rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...POWER_COMMANDS, ...MIGRATION_COMMANDS]),
 ];
 
+/** Hooks and Notifiers both send requests from the controller's pod. */
+const HOOK_AUTHOR_RULES: PolicyRule[] = [
+  rule(API_GROUP, HOOKS, [...WATCH, ...WRITE]),
+  rule(HOLDFAST_GROUP, [NOTIFIER.plural], [...WATCH, ...WRITE]),
+];
+
 function clusterRole(name: string, rules: PolicyRule[], aggregatesTo: string[]): KubernetesObject {
   const labels = Object.fromEntries(aggregatesTo.map((role) => [`${RBAC_GROUP}/aggregate-to-${role}`, 'true']));
   return object(`${RBAC_GROUP}/v1`, 'ClusterRole', { name, ...(aggregatesTo.length > 0 && { labels }) }, { rules });
@@ -46,5 +54,5 @@ function clusterRole(name: string, rules: PolicyRule[], aggregatesTo: string[]):
 export const userRoleObjects = (): KubernetesObject[] => [
   clusterRole('holdfast-view', VIEW_RULES, ['view', 'edit', 'admin']),
   clusterRole('holdfast-edit', EDIT_RULES, ['edit', 'admin']),
-  clusterRole('holdfast-hook-author', [rule(API_GROUP, HOOKS, [...WATCH, ...WRITE])], []),
+  clusterRole('holdfast-hook-author', HOOK_AUTHOR_RULES, []),
 ];

@@ -7824,3 +7824,256 @@ spec:
                         maxLength: 64
                         format: date-time
                         description: Time at which it ended.
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: notifiers.holdfast.dev
+  annotations:
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  group: holdfast.dev
+  names:
+    kind: Notifier
+    listKind: NotifierList
+    plural: notifiers
+    singular: notifier
+  scope: Namespaced
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      additionalPrinterColumns:
+        - name: FORMAT
+          type: string
+          jsonPath: .spec.format
+        - name: READY
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: REASON
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: LAST_ATTEMPT
+          type: string
+          jsonPath: .status.lastAttempt.result
+        - name: AGE
+          type: date
+          jsonPath: .metadata.creationTimestamp
+        - name: MESSAGE
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+          priority: 1
+      subresources:
+        status: {}
+      schema:
+        openAPIV3Schema:
+          description: Notifier sends a Slack or CloudEvents message when a rollout, a Release or a VM in its namespace pauses, fails, is aborted or completes.
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+              properties:
+                name:
+                  type: string
+                  maxLength: 63
+            spec:
+              description: Specification of the Notifier.
+              type: object
+              required:
+                - format
+                - secretName
+              properties:
+                format:
+                  type: string
+                  enum:
+                    - Slack
+                    - CloudEvents
+                  description: "`Slack` for an incoming webhook, or `CloudEvents` for version 1.0 in structured mode."
+                secretName:
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                  description: A Secret in the same namespace. Its key `url` has the URL, and the optional key `authorization` the value of that header.
+                events:
+                  description: Which of `Paused`, `Failed`, `Aborted` and `Completed` to send. Defaults to all.
+                  minItems: 1
+                  maxItems: 4
+                  type: array
+                  items:
+                    type: string
+                    enum:
+                      - Paused
+                      - Failed
+                      - Aborted
+                      - Completed
+                selector:
+                  description: Selects workloads, Releases, VMs and backups by their own labels. Defaults to the whole namespace.
+                  type: object
+                  properties:
+                    matchLabels:
+                      description: Labels that an object must have, with exactly these values.
+                      type: object
+                      maxProperties: 64
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                    matchExpressions:
+                      description: Label requirements that an object must all meet, in addition to `matchLabels`.
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: object
+                        required:
+                          - key
+                          - operator
+                        x-kubernetes-validations:
+                          - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                            message: In and NotIn need values; Exists and DoesNotExist take none.
+                            reason: FieldValueInvalid
+                            fieldPath: .values
+                        properties:
+                          key:
+                            type: string
+                            minLength: 1
+                            maxLength: 317
+                            description: The label key that the requirement applies to.
+                          operator:
+                            type: string
+                            enum:
+                              - In
+                              - NotIn
+                              - Exists
+                              - DoesNotExist
+                            description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
+                          values:
+                            description: Label values, for `In` and `NotIn`.
+                            maxItems: 256
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 63
+            status:
+              description: Most recently observed state. Written by the controller.
+              default:
+                observedGeneration: -1
+              type: object
+              properties:
+                observedGeneration:
+                  description: The `metadata.generation` that this status describes, or -1 before the first reconcile.
+                  type: integer
+                  minimum: -1
+                  format: int64
+                conditions:
+                  description: The `Ready` condition, which is True if the Secret has a URL that may be called.
+                  maxItems: 64
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                    properties:
+                      type:
+                        type: string
+                        minLength: 1
+                        maxLength: 316
+                        description: Type of the condition, such as `Ready`.
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                        description: "`True`, `False` or `Unknown`."
+                      reason:
+                        description: Machine-readable reason for the status, in CamelCase.
+                        type: string
+                        maxLength: 1024
+                      message:
+                        description: Human-readable explanation of the status.
+                        type: string
+                        maxLength: 32768
+                      lastTransitionTime:
+                        description: Time at which the condition last changed its status.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                      observedGeneration:
+                        description: The `metadata.generation` that the condition was computed from.
+                        type: integer
+                        minimum: 0
+                        format: int64
+                lastAttempt:
+                  description: The latest attempt to deliver a message.
+                  type: object
+                  required:
+                    - time
+                    - result
+                    - message
+                    - workflowId
+                  properties:
+                    time:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: Time at which the attempt ended.
+                    result:
+                      type: string
+                      enum:
+                        - Delivered
+                        - Retrying
+                        - Failed
+                      description: "`Delivered`, `Retrying`, or `Failed` if given up."
+                    message:
+                      type: string
+                      maxLength: 1024
+                      description: What the message was about, and why it was not delivered.
+                    workflowId:
+                      type: string
+                      maxLength: 255
+                      description: The workflow that sends the message.
+                lastFailure:
+                  description: The last attempt of the latest message that was given up.
+                  type: object
+                  required:
+                    - time
+                    - result
+                    - message
+                    - workflowId
+                  properties:
+                    time:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: Time at which the attempt ended.
+                    result:
+                      type: string
+                      enum:
+                        - Delivered
+                        - Retrying
+                        - Failed
+                      description: "`Delivered`, `Retrying`, or `Failed` if given up."
+                    message:
+                      type: string
+                      maxLength: 1024
+                      description: What the message was about, and why it was not delivered.
+                    workflowId:
+                      type: string
+                      maxLength: 255
+                      description: The workflow that sends the message.
+                handledUntil:
+                  description: Earlier events have been handled, so a new leader skips them.
+                  type: string
+                  maxLength: 64
+                  format: date-time

@@ -45,6 +45,14 @@ rules:
       - get
       - list
       - watch
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - notifiers
+    verbs:
+      - get
+      - list
+      - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -124,6 +132,19 @@ rules:
     resources:
       - hooktemplates
       - hookruns
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+      - update
+      - patch
+      - delete
+      - deletecollection
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - notifiers
     verbs:
       - get
       - list

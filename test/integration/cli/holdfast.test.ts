@@ -53,7 +53,7 @@ describe('install', () => {
   test('--dry-run prints the manifests and changes nothing', async () => {
     const { stdout, code } = await installation.holdfast(['install', '--dry-run']);
     expect(code).toBe(0);
-    expect(stdout.match(/^kind: CustomResourceDefinition$/gm)).toHaveLength(10);
+    expect(stdout.match(/^kind: CustomResourceDefinition$/gm)).toHaveLength(12);
     expect(stdout).toMatch(/^kind: ClusterRoleBinding$/m);
     expect(stdout.match(/^kind: ValidatingAdmissionPolicy$/gm)).toHaveLength(1);
     expect(stdout).not.toContain('holdfast-write-paused');
