@@ -1,6 +1,7 @@
 /** `holdfast get`: describes one rollout or release, or lists objects, once or continuously (`--watch`). */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
+import { findMembership } from '../client/release/membership.ts';
 import { readReleaseOverview } from '../client/release/overview.ts';
 import type { ReleaseKey } from '../client/release/read.ts';
 import { readRolloutOverview } from '../client/rollout/overview.ts';
@@ -89,7 +90,8 @@ async function showRollout(client: KubernetesClient, key: WorkloadKey, flags: Ge
       const { metadata, spec, status } = overview.workload;
       const identity = { ...key, generation: metadata.generation, replicas: spec.replicas };
       const { rollout, revisions, commands } = overview;
-      const data = { ...identity, rollout, revisions, commands, status };
+      const release = findMembership(overview.workload, rollout);
+      const data = { ...identity, rollout, revisions, commands, release, status };
       return { text: renderRollout(overview, Date.now(), terminalWidth()), data };
     };
     await show(read, flags, format);

@@ -101,6 +101,7 @@ export function formatRolloutColumn({ spec, status }: WorkloadView): string {
   if (conditions.some(({ type }) => type === REPLICA_FAILURE)) return REPLICA_FAILURE;
   if (status?.updateRevision === status?.currentRevision) return status?.moving === true ? 'Moving' : 'Done';
   if (status?.prewarm?.phase === 'Pulling') return `Prewarming ${status.prewarm.succeeded}/${status.prewarm.desired}`;
+  if (conditions.some(({ reason }) => reason === 'PausedByRelease')) return 'PausedByRelease';
   const { length } = spec.updateStrategy?.canary?.steps ?? [];
   const step = length === 0 ? '' : ` at step ${status?.currentStepIndex ?? 0} of ${length}`;
   const isPaused = (status?.pauseConditions ?? []).length > 0 || spec.updateStrategy?.paused === true;

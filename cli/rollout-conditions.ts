@@ -13,6 +13,12 @@ const HEALTHY_STATUS: Readonly<Record<string, string>> = {
   Degraded: 'False',
 };
 
+const ROLLOUT_REASONS: ReadonlySet<string> = new Set([
+  ...HALTED_ROLLOUT_REASONS,
+  'RolloutInProgress',
+  'PausedByRelease',
+]);
+
 export function renderConditions(overview: RolloutOverview, width: number): string {
   const conditions = overview.workload.status?.conditions ?? [];
   const seen = new Set<string>();
@@ -31,6 +37,6 @@ export function renderConditions(overview: RolloutOverview, width: number): stri
 function describeCondition({ reason = '', message = '' }: Condition, { workload, rollout }: RolloutOverview): string {
   if (reason === 'DeploymentPaused' || (reason === 'Prewarming' && workload.status?.prewarm !== undefined)) return '';
   // The page starts with the message of a running rollout, and has a progress bar.
-  const isInHeader = rollout.from === 'run' && (HALTED_ROLLOUT_REASONS.has(reason) || reason === 'RolloutInProgress');
+  const isInHeader = rollout.from === 'run' && ROLLOUT_REASONS.has(reason);
   return [isInHeader ? '' : withoutHints(message), textAfterHints(message)].filter(Boolean).join('. ');
 }

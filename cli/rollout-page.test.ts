@@ -222,3 +222,28 @@ test('takes the update revision from the running rollout if the status lags', ()
   expect(page).toMatch(/^r1 +3 +3 +stable$/m);
   expect(page).toMatch(/^r2 +2 +2 +update$/m);
 });
+
+describe.each(['Waiting', 'Updated'] as const)('a member of a Release at the gate %s', (gate) => {
+  const release = { name: 'shards', gate };
+  const pause = gate === 'Waiting' ? ({ reason: 'PausedByRelease', startedAtMs: NOW } as const) : undefined;
+  const view = { ...report.view, stepIndex: pause ? 0 : 4, pause, release };
+  const conditions = [
+    { type: 'Paused', status: 'True', reason: 'PausedByRelease', message: '', lastTransitionTime: '' } as const,
+  ];
+
+  test.each<RolloutLookup>([
+    { from: 'run', report: { ...report, view }, startedAt: '2030-01-01T00:05:00Z' },
+    { from: 'status', why: 'no worker responded' },
+  ])('is pointed to the Release and to skip, according to the $from', (rollout) => {
+    const given = overview(rollout, { release, conditions, pauseConditions: pause && [{ reason: pause.reason }] });
+    given.workload.metadata.labels = { 'holdfast.dev/release': 'shards' };
+    given.workload.metadata.annotations = { 'holdfast.dev/version': '1.42' };
+    const page = renderRollout(given, NOW);
+    expect(page).toContain(`Member of release/shards at version 1.42; gate: ${gate}`);
+    expect(page.match(/(?:holdfast|kubectl) \S+ \S+/g)).toEqual([
+      'holdfast get release/shards',
+      'holdfast skip gamedeployment/lobby',
+    ]);
+    expect(page).not.toContain('▶');
+  });
+});

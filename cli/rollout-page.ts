@@ -1,12 +1,16 @@
 /** Renders a workload and its rollout for `holdfast get`. */
 
+import { printable } from '../client/compute-node/status-text.ts';
+import { findMembership } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import type { RevisionCount } from '../client/workload/view.ts';
 import { withoutHints } from '../core/outcome/status-messages.ts';
 import { describePulls } from '../core/prewarm/progress.ts';
 import { isBackgroundEntry } from '../core/rollout/background-hook.ts';
+import { isGateEntry } from '../core/rollout/release-gate.ts';
 import { toSteps } from '../core/rollout/steps-hash.ts';
 import type { RolloutResult, Step, StepLogEntry } from '../core/rollout/types.ts';
+import { MEMBER_VERSION_ANNOTATION } from '../core/well-known-keys.ts';
 import type { RolloutReport } from '../workflows/rollout/query.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from './applied-commands.ts';
 import { formatUpdatedReplicas } from './lists.ts';
@@ -19,7 +23,7 @@ import { formatProgressBar, wrapText } from './terminal.ts';
 export function renderRollout(overview: RolloutOverview, nowMs: number, width: number): string {
   const wrap = (...lines: string[]): string => lines.map((line) => wrapText(line, width, '', '  ')).join('\n');
   return [
-    wrap(renderWorkloadHeader(overview)),
+    wrap(renderWorkloadHeader(overview), ...renderMembership(overview)),
     wrap(overview.deprecation ?? ''),
     wrap(...renderRolloutHeader(overview, nowMs)),
     wrap(renderPrewarm(overview)),
@@ -39,6 +43,14 @@ function renderWorkloadHeader({ workload: { kind, metadata, spec, status = {} } 
   const lagNote = observed < generation ? `, not yet observed by the controller (observed generation ${observed})` : '';
   const { readyReplicas = 0 } = status;
   return `${kind} ${namespace}/${name}: ${readyReplicas} of ${spec.replicas ?? 1} ready, ${formatUpdatedReplicas(status)} updated; generation ${generation}${lagNote}`;
+}
+
+function renderMembership({ workload, rollout }: RolloutOverview): string[] {
+  const membership = findMembership(workload, rollout);
+  if (membership === undefined) return [];
+  const { name, version, gate } = membership;
+  const versionNote = version ? `at version ${printable(version)}` : `without ${MEMBER_VERSION_ANNOTATION}`;
+  return [`Member of release/${name} ${versionNote}${gate === undefined ? '' : `; gate: ${gate}`}`];
 }
 
 function renderRolloutHeader({ workload, rollout }: RolloutOverview, nowMs: number): string[] {
@@ -97,7 +109,9 @@ function renderSteps(overview: RolloutOverview, nowMs: number, width: number): s
   const isRunning = rollout.from === 'run';
   const steps = isRunning ? rollout.report.steps : toSteps(workload.spec);
   if (steps.length === 0 || rollout.from === 'nothing') return '';
-  const index = isRunning ? rollout.report.view.stepIndex : (workload.status?.currentStepIndex ?? steps.length);
+  const reached = isRunning ? rollout.report.view.stepIndex : (workload.status?.currentStepIndex ?? steps.length);
+  // No step begins before the admission.
+  const index = findMembership(workload, rollout)?.gate === 'Waiting' ? -1 : reached;
   const log = isRunning ? rollout.report.log : [];
   const stored = workload.status?.pauseConditions?.[0];
   const pause = isRunning ? rollout.report.view.pause : stored && { startedAtMs: Date.parse(stored.startTime ?? '') };
@@ -118,7 +132,7 @@ interface StepProgress {
 }
 
 function buildStepRow(step: Step, position: number, { index, pause, isAborted, log, nowMs }: StepProgress): string[] {
-  const entries = log.filter((entry) => entry.step === position && !isBackgroundEntry(entry));
+  const entries = log.filter((entry) => entry.step === position && !isBackgroundEntry(entry) && !isGateEntry(entry));
   const last = entries.at(-1);
   const description = describeStep(step);
   if (position > index) return ['·', String(position), description, '', '', ''];

@@ -1,5 +1,6 @@
 /** Suggests ready-to-paste commands for a paused or aborted rollout, one for each thing that the user can do. */
 
+import { findMembership, getReleaseCommand } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import { pausedPathOf } from '../client/workload/adapters.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
@@ -19,7 +20,14 @@ export function renderSuggestions(state: RolloutState, width: number): string {
   const { isAborted, pauseReason, step } = readPosition(state);
   const skipsSteps = rollout.from === 'run' && rollout.report.view.skipReason !== undefined;
   if (isAborted) return suggest(skipsSteps ? 'To start again:' : 'To start again at step 0:', holdfast('retry'));
-  if (pauseReason === undefined) return '';
+  const membership = findMembership(workload, rollout);
+  if (membership?.waiting) {
+    const skip = suggest('To go on without the Release:', holdfast('skip'));
+    const get = suggest('To see what the Release waits for:', getReleaseCommand(membership.name, workload));
+    return membership.deleted ? skip : `${get}\n${skip}`;
+  }
+  // `PausedByRelease` is left over for a moment after the label was removed.
+  if (pauseReason === undefined || pauseReason === 'PausedByRelease') return '';
   // Commands cannot override `paused` in the spec.
   if (pauseReason === 'PausedByUser' && workload.spec.updateStrategy?.paused === true)
     return wrapText(`To resume, set ${pausedPathOf(workload)} to false.`, width);

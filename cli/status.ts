@@ -91,11 +91,13 @@ async function followWorkload(
     waitForRollout(client, optionalTemporalConnector(flags), { ...target, namespace }, { timeoutMs, onProgress }),
   );
   const temporalNamespace = temporalNamespaceOf(flags);
+  // The workflow is not asked about a wait for a Release, so that the Release has some seconds to end it.
+  const source = outcome.reason === 'PausedByRelease' ? ({ from: 'status', why: '' } as const) : rollout;
   return {
     subject: `The rollout of ${formatWorkloadName(workload)}`,
     outcome,
     bar: outcome.pods && formatProgressBar(outcome.pods),
-    suggestions: rollout && renderSuggestions({ workload, rollout, temporalNamespace }, terminalWidth()),
+    suggestions: source && renderSuggestions({ workload, rollout: source, temporalNamespace }, terminalWidth()),
   };
 }
 

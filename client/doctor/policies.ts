@@ -23,7 +23,8 @@ export async function checkPolicies(context: DoctorContext): Promise<Finding[]> 
     },
   );
   if (lists === undefined) {
-    const message = 'This cluster has no admission policies, so Commands are rejected and the CLI needs Temporal';
+    const message =
+      'This cluster has no admission policies, so Commands are rejected, the CLI needs Temporal and Releases admit no member';
     return [warning(message, 'Upgrade to Kubernetes 1.30 or newer.')];
   }
   const wanted = expectedOfKind<Policy>(context, admissionPolicies.kind);

@@ -14,6 +14,7 @@ import {
   gameStatefulSets,
   hookRuns,
   persistentVolumeClaims,
+  releases,
 } from '../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
 import { type CheckResult, type Finding, orOk, problem, runChecks, warning } from './findings.ts';
@@ -30,6 +31,7 @@ const TRIAL_TEMPORAL_CLAIM = 'data-holdfast-temporal-0';
 export const checkBeforeUninstall = (context: DoctorContext): Promise<CheckResult[]> =>
   runChecks({
     rollouts: () => findOpenRollouts(context),
+    releases: () => findOpenReleases(context),
     deployments: () => findManagedDeployments(context),
     vms: () => findVms(context),
     drains: () => findWaitingDrains(context),
@@ -47,15 +49,29 @@ const hasOpenRollout = ({ status }: GameWorkload): boolean =>
 async function findOpenRollouts({ client }: DoctorContext): Promise<Finding[]> {
   const games = [...(await listAll(client, gameDeployments)), ...(await listAll(client, gameStatefulSets))];
   const plain = (await listAll(client, deployments)).filter((deployment) => readRecord(deployment) !== undefined);
-  const findings = [...games.filter(hasOpenRollout), ...plain]
+  const findings = [...games.filter(hasOpenRollout), ...plain].map((workload) => {
+    const target = argsOf(workload);
+    // `promote` does not end the wait for a Release.
+    const verb = workload.status?.conditions?.some(({ reason }) => reason === 'PausedByRelease') ? 'skip' : 'promote';
+    return problem(
+      `${target} has an open rollout`,
+      `Let it finish, or run \`holdfast ${verb} ${target}\` or \`holdfast rollback ${target}\`.`,
+    );
+  });
+  return orOk(findings, 'No rollout is open');
+}
+
+async function findOpenReleases({ client }: DoctorContext): Promise<Finding[]> {
+  const findings = (await listAll(client, releases))
+    .filter(({ spec, status }) => status?.phase !== 'Completed' || status.version !== spec.version)
     .map(argsOf)
     .map((target) =>
       problem(
-        `${target} has an open rollout`,
-        `Let it finish, or run \`holdfast promote ${target}\` or \`holdfast rollback ${target}\`.`,
+        `${target} has not completed`,
+        `Let it finish, or run \`holdfast promote ${target}\` or \`kubectl delete ${target}\`.`,
       ),
     );
-  return orOk(findings, 'No rollout is open');
+  return orOk(findings, 'No Release is open');
 }
 
 async function findManagedDeployments({ client, installation }: DoctorContext): Promise<Finding[]> {

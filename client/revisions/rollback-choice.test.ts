@@ -150,3 +150,12 @@ describe('rollback description', () => {
     ]);
   });
 });
+
+test('a member waits for its Release, unless it returns to the stable revision', () => {
+  const effects = (history: History): string => {
+    history.workload.metadata.labels = { 'holdfast.dev/release': 'shards' };
+    return describeRollback(history, chooseRollbackTarget(history, undefined)).join('\n');
+  };
+  expect(effects(aHistory())).toContain('The rollout waits until release/shards admits it');
+  expect(effects(aMidRolloutHistory())).not.toContain('release/shards');
+});

@@ -9,6 +9,7 @@ import { SUSPEND_ANNOTATION } from '../../core/well-known-keys.ts';
 import { isSuspended } from '../../core/workload/suspension.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { OperationError } from '../errors.ts';
+import { describeAdmission } from '../release/membership.ts';
 import { pausedPathOf } from '../workload/adapters.ts';
 import { formatWorkloadName, type HistoryEntry } from '../workload/view.ts';
 import { findEntry, formatHistoryEntry, type History } from './history.ts';
@@ -89,6 +90,7 @@ export function describeRollback(history: History, entry: HistoryEntry): string[
   return [
     summary,
     describeChange(history, entry),
+    ...(entry.name === stable?.name ? [] : describeAdmission(workload, false)),
     ...(updateStrategy?.paused === true ? [`No pod is updated while ${pausedPathOf(workload)} is true.`] : []),
     ...(isSuspended(history.workload.metadata)
       ? [`No pod is changed while the workload has the annotation ${SUSPEND_ANNOTATION}.`]

@@ -4,6 +4,7 @@ import { isPausedByUser } from '../../core/deployment/forms.ts';
 import { findNewReplicaSet, outcomeOf, revisionOf, withoutHash } from '../../core/deployment/replica-sets.ts';
 import { failedLoaderName, RECORD_CONDITION, readRecord } from '../../core/deployment/rollout-record.ts';
 import { findReplicaFailure, judgeDeployment, REPLICA_FAILURE } from '../../core/outcome/deployment.ts';
+import { toReleaseStatus } from '../../core/rollout/release-gate.ts';
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -58,7 +59,7 @@ async function toView(deployment: Deployment, sets: ReplicaSet[]): Promise<Workl
   const { apiVersion, kind, metadata, spec, status = {} } = deployment;
   const settings = readCanarySettings(deployment);
   const record = readRecord(deployment);
-  const { phase, stepIndex, pause } = record?.last?.view ?? {};
+  const { phase, stepIndex, pause, release } = record?.last?.view ?? {};
   const updateRevision = findNewReplicaSet(deployment, sets)?.metadata.name ?? record?.to;
   const updateStrategy = {
     paused: isPausedByUser(deployment),
@@ -78,6 +79,7 @@ async function toView(deployment: Deployment, sets: ReplicaSet[]): Promise<Workl
       updateRevision,
       currentStepIndex: stepIndex,
       pauseConditions: pause && [{ reason: pause.reason }],
+      release: release && toReleaseStatus(release),
     },
   };
 }

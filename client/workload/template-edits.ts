@@ -4,6 +4,7 @@ import { RESTARTED_AT } from '../../core/pods/in-place/diff.ts';
 import { formatRfc3339, parseTimestampMs } from '../../core/util/timestamps.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { type JsonPatchOperation, mergePatch, type Patch } from '../../kubernetes/patches.ts';
+import { describeAdmission } from '../release/membership.ts';
 import { adapterOf, pausedPathOf, readWorkload } from './adapters.ts';
 import { releaseFields } from './release-fields.ts';
 import { formatWorkloadName, type WorkloadKey, type WorkloadView } from './view.ts';
@@ -42,7 +43,9 @@ export async function editTemplate(
     throw new UserFacingError(`${formatWorkloadName(workload)} was not changed: ${formatErrorLine(cause)}`, { cause });
   });
   const warnings = dryRun ? [] : await releaseFields(client, type, { before: workload, after });
-  return { workload, changes, holds: describeHolds(workload), warnings };
+  const { currentRevision, updateRevision } = workload.status ?? {};
+  const holds = [...describeHolds(workload), ...describeAdmission(workload, currentRevision !== updateRevision)];
+  return { workload, changes, holds, warnings };
 }
 
 function describeHolds(workload: WorkloadView): string[] {

@@ -35,6 +35,7 @@ type StatusField =
   | 'pauseConditions'
   | 'canary'
   | 'prewarm'
+  | 'release'
   | 'moving';
 
 export interface WorkloadStatusView extends Pick<GameWorkloadStatus, StatusField> {

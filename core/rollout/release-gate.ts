@@ -2,7 +2,10 @@
  * The two waits of a member of a Release: for admission before the first step, and for confirmation after the last pod,
  * so that an abort can still return to the stable revision. The functions that return nothing mutate the state.
  */
+
+import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
+import { formatRfc3339 } from '../util/timestamps.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
 import { currentStep, isAwaitingAdmission, isoSeconds, type RolloutState } from './state.ts';
 import { closeEntry, ensureEntry } from './step-log.ts';
@@ -10,6 +13,8 @@ import type { CommandInput, ReleaseView, StepLogEntry } from './types.ts';
 
 const ADMISSION_ENTRY = 'admission by the release';
 const CONFIRMATION_ENTRY = 'confirmation by the release';
+
+export const isGateEntry = ({ what }: StepLogEntry): boolean => what === ADMISSION_ENTRY || what === CONFIRMATION_ENTRY;
 
 /** A return to the stable revision never waits. Nor does a first revision, which has nothing to keep. */
 export const needsAdmission = (rollout: { fromRevision: string; toRevision: string }): boolean =>
@@ -78,6 +83,12 @@ export function releaseViewOf(state: RolloutState): ReleaseView | undefined {
   const gate: ReleaseGate = isAwaitingConfirmation(state) ? 'Updated' : state.release.gate;
   return { name, gate, ...(deletedAtMs === undefined ? {} : { deletedAtMs }) };
 }
+
+export const toReleaseStatus = ({ name, gate, deletedAtMs }: ReleaseView): GameWorkloadStatus['release'] => ({
+  name,
+  gate,
+  ...(deletedAtMs === undefined ? {} : { deletionTime: formatRfc3339(deletedAtMs) }),
+});
 
 export function describeGateWait(state: RolloutState): string {
   const { name, deletedAtMs } = state.release!;

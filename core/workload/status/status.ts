@@ -6,8 +6,8 @@ import type { GameStatefulSetStatus } from '../../../crds/game-stateful-set.ts';
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { assessPrewarm } from '../../prewarm/hold.ts';
+import { toReleaseStatus } from '../../rollout/release-gate.ts';
 import { hashSteps, stepsOf } from '../../rollout/steps-hash.ts';
-import type { ReleaseView } from '../../rollout/types.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { formatLabelSelector } from '../../util/label-selector.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
@@ -135,12 +135,6 @@ function rolloutFields(input: StatusInput): RolloutFields {
   const isDone = planInput.updateRevision === planInput.stableRevision;
   return { currentStepIndex: isDone ? steps.length : 0, currentStepHash: hashSteps(steps), canary };
 }
-
-const toReleaseStatus = ({ name, gate, deletedAtMs }: ReleaseView): RolloutFields['release'] => ({
-  name,
-  gate,
-  ...(deletedAtMs === undefined ? {} : { deletionTime: formatRfc3339(deletedAtMs) }),
-});
 
 /**
  * Returns the most recently consumed resume values. Includes those in the stored status, so that a workflow that lost
