@@ -26,10 +26,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A controller's cache of {{ $labels.store }} is stale. See holdfast_watch_failures_total.
+      # The waiting time includes that for a Release, so this rule and HoldfastPauseForgotten count from the end of that wait.
       - alert: HoldfastNeedsPerson
         expr: >-
           max by (kind, namespace, name, reason) (holdfast_workload_waiting_seconds{reason=~"WorkflowTaskFailed|RevisionRefused|NameTooLong|GateFailed|PostInplaceHookFailed|PausedByStepBasedHook|PausedByLostRun|HookTemplateMissing|HookArgumentUnresolved|InvalidTemplate|PodCreateFailed|MoveRefused|RevisionMissing|FailedScale"})
           > 600
+          unless on (kind, namespace, name) max_over_time(holdfast_workload_waiting_seconds{reason="PausedByRelease"}[10m])
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} is blocked: {{ $labels.reason }}."
@@ -39,10 +41,18 @@ groups:
         annotations:
           summary: "{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} exceeded progressDeadlineSeconds."
       - alert: HoldfastPauseForgotten
-        expr: max by (kind, namespace, name) (holdfast_workload_waiting_seconds{reason="PausedByCanaryPauseStep"}) > 86400
+        expr: >-
+          max by (kind, namespace, name) (holdfast_workload_waiting_seconds{reason="PausedByCanaryPauseStep"}) > 86400
+          unless on (kind, namespace, name) max_over_time(holdfast_workload_waiting_seconds{reason="PausedByRelease"}[1d])
         labels: { severity: info }
         annotations:
           summary: "{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} has been paused for more than a day."
+      - alert: HoldfastReleaseStalled
+        expr: max by (namespace, name, reason) (holdfast_release_stalled) == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Release {{ $labels.namespace }}/{{ $labels.name }} is stalled: {{ $labels.reason }}. See holdfast get."
       - alert: HoldfastReconcileRequestsFail
         expr: sum(increase(holdfast_bells_total{result="failed"}[15m])) > 0
         for: 15m
