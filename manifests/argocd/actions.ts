@@ -10,6 +10,8 @@ interface ActionSet {
   prelude: string;
   /** A Lua expression for each verb. */
   enabledIf: Partial<Record<Verb, string>>;
+  /** Lua statements that bind `resume` and `skip` to the position that Argo CD sees. */
+  pin?: string;
 }
 
 /** The format of `resource.customizations.actions.*` in argocd-cm. */
@@ -19,6 +21,15 @@ export interface ResourceActions {
   definitions: { name: string; 'action.lua': string }[];
 }
 
+/** Keeps a repeated click from passing the next step too. The status of a Deployment has neither field. */
+const PIN_TO_STEP = lua`
+  local status = obj.status or {}
+  if status.currentRevision ~= status.updateRevision then
+    command.spec.step = status.currentStepIndex
+    command.spec.revision = status.updateRevision
+  end
+`;
+
 const rolloutActions = (isOpen: string): ActionSet => ({
   prelude: lua`
   local stall = (conditions.Stalled or {}).reason
@@ -27,13 +38,14 @@ const rolloutActions = (isOpen: string): ActionSet => ({
   `,
   enabledIf: {
     pause: 'isActive and pause ~= "PausedByUser"',
-    resume: 'isActive and pause',
+    resume: 'isActive and pause and pause ~= "PausedByRelease"',
     // Lifecycle hooks can also fail outside a rollout.
     skip: 'isActive or stall == "GateFailed" or stall == "PostInplaceHookFailed"',
     retry: 'stall',
     abort: 'isActive',
-    promote: 'isActive',
+    promote: 'isActive and pause ~= "PausedByRelease"',
   },
+  pin: PIN_TO_STEP,
 });
 
 export const GAME_WORKLOAD_ACTIONS: ActionSet = rolloutActions('status.updateRevision ~= status.currentRevision');
@@ -50,6 +62,31 @@ export const DEPLOYMENT_ACTIONS: ActionSet = {
   `,
 };
 
+export const RELEASE_ACTIONS: ActionSet = {
+  prelude: lua`
+  local reason = (conditions.Ready or {}).reason
+  local isActive = status.currentStage and status.phase ~= "Aborted"
+  `,
+  enabledIf: {
+    pause: 'not status.freeze',
+    resume: 'status.freeze or reason == "PausedByStage" or status.phase == "Halted"',
+    skip: 'isActive and reason ~= "PausedByUser"',
+    // It also reopens a completed release, for members that were edited without a new version.
+    retry: 'status.phase == "Halted" or status.phase == "Aborted" or status.phase == "Completed"',
+    abort: 'isActive',
+    promote: 'isActive and not status.promoted',
+  },
+  pin: lua`
+  local status = obj.status or {}
+  command.spec.revision = status.version
+  for index, stage in ipairs(status.stages or {}) do
+    if stage.name == status.currentStage then
+      command.spec.step = index - 1
+    end
+  end
+  `,
+};
+
 export const COMPUTE_NODE_ACTIONS: ActionSet = {
   prelude: 'local isStopped = status.phase == "Stopped"',
   enabledIf: { start: 'status.phase ~= "Running"', stop: 'not isStopped', restart: 'not isStopped' },
@@ -59,7 +96,7 @@ export const COMPUTE_NODE_ACTIONS: ActionSet = {
 const nameOf = (verb: string): string => `holdfast-${verb}`;
 
 /** `user` is the Kubernetes user that Argo CD's API server acts as. */
-export function buildActions({ prelude, enabledIf }: ActionSet, user: string): ResourceActions {
+export function buildActions({ prelude, enabledIf, pin = '' }: ActionSet, user: string): ResourceActions {
   const entries = Object.entries(enabledIf).map(
     ([verb, when]) => `  ["${nameOf(verb)}"] = { disabled = not (${when}) },`,
   );
@@ -68,22 +105,13 @@ export function buildActions({ prelude, enabledIf }: ActionSet, user: string): R
     'discovery.lua': [OBJECT_HELPERS, prelude, 'return {', ...entries, '}', ''].join('\n'),
     definitions: Object.keys(enabledIf).map((verb) => ({
       name: nameOf(verb),
-      'action.lua': `${createCommand(verb, user)}\n`,
+      'action.lua': `${createCommand(verb, user, pin)}\n`,
     })),
   };
 }
 
-/** Keeps a repeated click from passing the next step too. The status of a Deployment has neither field. */
-const PIN_TO_STEP = lua`
-  local status = obj.status or {}
-  if status.currentRevision ~= status.updateRevision then
-    command.spec.step = status.currentStepIndex
-    command.spec.revision = status.updateRevision
-  end
-`;
-
 /** The owner reference makes Argo CD show the Command and its result below the target. */
-const createCommand = (verb: string, user: string): string => lua`
+const createCommand = (verb: string, user: string, pin: string): string => lua`
   local name = obj.metadata.name
   local owner = { apiVersion = obj.apiVersion, kind = obj.kind, name = name, uid = obj.metadata.uid }
   local command = {
@@ -93,6 +121,6 @@ const createCommand = (verb: string, user: string): string => lua`
     spec = { target = { kind = obj.kind, name = name }, verb = "${verb}" },
   }
   command.spec.user = ${toLuaString(user)}
-  ${verb === 'resume' || verb === 'skip' ? PIN_TO_STEP : ''}
+  ${verb === 'resume' || verb === 'skip' ? pin : ''}
   return { { operation = "create", resource = command } }
 `;

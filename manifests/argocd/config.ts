@@ -1,7 +1,13 @@
 /** The keys that Holdfast adds to Argo CD's ConfigMap argocd-cm. */
 import { stringify } from 'yaml';
 import { API_GROUP, COMPUTE_GROUP, HOLDFAST_GROUP } from '../../crds/api.ts';
-import { buildActions, COMPUTE_NODE_ACTIONS, DEPLOYMENT_ACTIONS, GAME_WORKLOAD_ACTIONS } from './actions.ts';
+import {
+  buildActions,
+  COMPUTE_NODE_ACTIONS,
+  DEPLOYMENT_ACTIONS,
+  GAME_WORKLOAD_ACTIONS,
+  RELEASE_ACTIONS,
+} from './actions.ts';
 import * as health from './health.ts';
 
 /** By `<group>_<kind>`. */
@@ -16,6 +22,7 @@ const HEALTH_CHECKS = {
   [`${COMPUTE_GROUP}_ComputeNodeBackup`]: health.BACKUP_HEALTH,
   [`${COMPUTE_GROUP}_ComputeCluster`]: health.COMPUTE_CLUSTER_HEALTH,
   [`${HOLDFAST_GROUP}_Command`]: health.COMMAND_HEALTH,
+  [`${HOLDFAST_GROUP}_Release`]: health.RELEASE_HEALTH,
 };
 
 const ACTIONS = {
@@ -23,6 +30,7 @@ const ACTIONS = {
   [`${API_GROUP}_GameStatefulSet`]: GAME_WORKLOAD_ACTIONS,
   apps_Deployment: DEPLOYMENT_ACTIONS,
   [`${COMPUTE_GROUP}_ComputeNode`]: COMPUTE_NODE_ACTIONS,
+  [`${HOLDFAST_GROUP}_Release`]: RELEASE_ACTIONS,
 };
 
 export const argoCdConfig = (user: string): Record<string, string> =>

@@ -46,6 +46,9 @@ export const GAME_WORKLOAD_HEALTH: string = lua`
   ${byReadyCondition('waits[ready.reason] and "Suspended" or "Progressing"')}
 `;
 
+/** The phase Paused covers a user's pause, a stage's pause and a closed window. */
+export const RELEASE_HEALTH: string = byReadyCondition('status.phase == "Paused" and "Suspended" or "Progressing"');
+
 export const IMAGE_LOADER_HEALTH: string = byReadyCondition('"Progressing"');
 
 export const BACKUP_HEALTH: string = byReadyCondition('"Progressing"');

@@ -5,6 +5,7 @@ import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
 import { argoCdConfig } from '../../../manifests/argocd/config.ts';
 import { SCENARIOS } from '../../model/scenarios/all.ts';
 import { InOrderRunner } from '../../model/scenarios/run-in-order.ts';
+import { edited, releaseAt } from '../../support/fixtures/release-views.ts';
 import { ARGO_CD_USER, actionsOf, getHealth, listEnabledActions, runAction } from './argocd.ts';
 
 function build(kind: string, status: object = {}, spec: object = {}, metadata: object = {}) {
@@ -64,6 +65,19 @@ describe('health', () => {
     ['a game workload at a pause', build('GameDeployment', having('Ready:PausedByCanaryPauseStep')), 'Suspended'],
     ['one held by its partition', build('GameStatefulSet', having('Ready:PartitionReached')), 'Suspended'],
     ['one that is not observed', build('GameDeployment', { ...STALE, ...having('Ready:Ready') }), 'Progressing'],
+    ['a member that waits for its Release', build('GameDeployment', having('Ready:PausedByRelease')), 'Suspended'],
+    ['a Deployment that does', canary(having('Paused:PausedByRelease', 'RolloutState:Progressing')), 'Suspended'],
+    ['a Release that moves', releaseAt('UpdatingMembers'), 'Progressing'],
+    ['a frozen one', releaseAt('PausedByUser'), 'Suspended'],
+    ["one at a stage's pause", releaseAt('PausedByStage'), 'Suspended'],
+    ['one that waits for a window', releaseAt('WaitingForWindow'), 'Suspended'],
+    ['one that is blocked', releaseAt('VersionMismatch'), 'Progressing'],
+    ['one that stays blocked', releaseAt('ClusterUnreachable', { isStalled: true }), 'Degraded'],
+    ['a halted one', releaseAt('HookFailed'), 'Degraded'],
+    ['an aborted one', releaseAt('ReleaseAborted'), 'Degraded'],
+    ['a completed one', releaseAt('ReleaseCompleted'), 'Healthy'],
+    ['a new version after a completed one', edited(releaseAt('ReleaseCompleted'), '1.43'), 'Progressing'],
+    ['a new version after an aborted one', edited(releaseAt('ReleaseAborted'), '1.43'), 'Progressing'],
     ['a running hook', build('HookRun', { phase: 'Running' }), 'Progressing'],
     ['a successful hook', build('HookRun', { phase: 'Successful' }), 'Healthy'],
     ['a failed hook', build('HookRun', { phase: 'Failed' }), 'Degraded'],
@@ -121,32 +135,51 @@ describe('actions', () => {
     ['a failed pre-delete hook', build('GameDeployment', having('Stalled:GateFailed')), ['retry', 'skip']],
     ['an ordinary Deployment', plain(), []],
     ['a canary that moves', canary(having('RolloutState:Progressing')), ['abort', 'pause', 'promote', 'skip']],
+    [
+      'a member that waits',
+      canary(having('RolloutState:Paused', 'Paused:PausedByRelease')),
+      ['abort', 'pause', 'skip'],
+    ],
+    ["a stage's pause", releaseAt('PausedByStage'), ['abort', 'pause', 'promote', 'resume', 'skip']],
+    ['a closed window', releaseAt('WaitingForWindow'), ['abort', 'pause', 'promote', 'skip']],
+    ['a freeze', releaseAt('PausedByUser', { freeze: { time: '', message: '' } }), ['abort', 'promote', 'resume']],
+    ['a halted Release', releaseAt('HookFailed'), ['abort', 'pause', 'promote', 'resume', 'retry', 'skip']],
+    ['an aborted Release', releaseAt('ReleaseAborted'), ['pause', 'retry']],
+    ['a completed Release', releaseAt('ReleaseCompleted'), ['pause', 'retry']],
     ['a running VM', build('ComputeNode', { phase: 'Running' }), ['restart', 'stop']],
     ['a stopped VM', build('ComputeNode', { phase: 'Stopped' }), ['start']],
   ])('are enabled as fits %s', async (_, object, verbs) => {
     expect(await listEnabledActions(object)).toEqual(verbs.map((verb) => `holdfast-${verb}`));
   });
 
-  it.each([paused, canary(), build('ComputeNode')])('of a $kind create valid Commands', async (object) => {
-    const { definitions, mergeBuiltinActions } = actionsOf(object);
-    expect(mergeBuiltinActions).toBe(true);
-    for (const { name } of definitions) {
-      const created = await runAction(object, name);
-      const spec = {
-        target: { kind: object.kind, name: 'lobby' },
-        verb: name.replace('holdfast-', ''),
-        user: ARGO_CD_USER,
-      };
-      const metadata = { generateName: 'lobby-', namespace: 'games' };
-      expect(created).toMatchObject([{ operation: 'create', resource: { kind: 'Command', metadata, spec } }]);
-      expect(commandDefinition.spec.parse(created[0]?.resource.spec)).toEqual(created[0]?.resource.spec);
-    }
-  });
+  it.each([paused, canary(), build('ComputeNode'), build('Release')])(
+    'of a $kind create valid Commands',
+    async (object) => {
+      const { definitions, mergeBuiltinActions } = actionsOf(object);
+      expect(mergeBuiltinActions).toBe(true);
+      for (const { name } of definitions) {
+        const created = await runAction(object, name);
+        const spec = {
+          target: { kind: object.kind, name: 'lobby' },
+          verb: name.replace('holdfast-', ''),
+          user: ARGO_CD_USER,
+        };
+        const metadata = { generateName: 'lobby-', namespace: 'games' };
+        expect(created).toMatchObject([{ operation: 'create', resource: { kind: 'Command', metadata, spec } }]);
+        expect(commandDefinition.spec.parse(created[0]?.resource.spec)).toEqual(created[0]?.resource.spec);
+      }
+    },
+  );
 
   it('bind resume to the current step, and keep any user name as text', async () => {
     const user = 'a"b\\1\n  ]] -- ü😀';
     const [created] = await runAction(paused, 'holdfast-resume', user);
     expect(created?.resource.spec).toMatchObject({ step: 0, revision: 'lobby-2', user });
+  });
+
+  it('bind resume of a Release to its version and stage', async () => {
+    const [created] = await runAction(releaseAt('PausedByStage'), 'holdfast-resume');
+    expect(created?.resource.spec).toMatchObject({ step: 1, revision: '1.42' });
   });
 });
 

@@ -10,6 +10,7 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { SCENARIOS } from '../../model/scenarios/all.ts';
 import { InOrderRunner } from '../../model/scenarios/run-in-order.ts';
+import { edited, releaseAt } from '../../support/fixtures/release-views.ts';
 import { makeInput, makeView, NOW_MS, paused, ROLLOUT_DUE } from '../../support/fixtures/status.ts';
 import { type KstatusResult, runKstatus } from './kstatus.ts';
 
@@ -40,6 +41,18 @@ const ROWS: Row[] = [
     makeInput({ ...ROLLOUT_DUE, ...pausedByUser }, { view: makeView() }),
     'InProgress',
     'PausedByUser',
+  ],
+  [
+    'waits for admission by its Release',
+    makeInput(ROLLOUT_DUE, { view: paused('PausedByRelease') }),
+    'InProgress',
+    'PausedByRelease',
+  ],
+  [
+    'waits for confirmation by its Release',
+    makeInput(ROLLOUT_DUE, { view: makeView({ release: { name: 'shards', gate: 'Updated' } }) }),
+    'InProgress',
+    'PausedByRelease',
   ],
   ['paused by the user with nothing to update', makeInput(pausedByUser), 'Current', 'AllPodsAvailable'],
   [
@@ -122,8 +135,8 @@ describe.each(KINDS)('%s', (kind) => {
 
   it('is InProgress after an unobserved edit, even if the rollout was aborted', async () => {
     const conditions = buildConditions(makeInput(ROLLOUT_DUE, { view: makeView({ phase: 'Aborted' }) }), kind);
-    const edited = buildObject(kind, { observedGeneration: GENERATION - 1, conditions });
-    expect(await getKstatus(edited)).toMatchObject({
+    const unobserved = buildObject(kind, { observedGeneration: GENERATION - 1, conditions });
+    expect(await getKstatus(unobserved)).toMatchObject({
       status: 'InProgress',
       message: expect.stringContaining('generation'),
     });
@@ -146,6 +159,23 @@ describe.each(KINDS)('%s', (kind) => {
     const status = { observedGeneration: GENERATION, conditions: buildConditions(makeInput(), kind) };
     const terminating = buildObject(kind, status, { deletionTimestamp: '2026-11-30T06:00:00Z' });
     expect((await getKstatus(terminating))?.status).toBe('Terminating');
+  });
+});
+
+describe('Release', () => {
+  it.each([
+    ['progressing', releaseAt('UpdatingMembers'), 'InProgress'],
+    ['paused', releaseAt('WaitingForWindow'), 'InProgress'],
+    ['blocked', releaseAt('VersionMismatch'), 'InProgress'],
+    ['blocked for long', releaseAt('ClusterUnreachable', { isStalled: true }), 'Failed'],
+    ['halted', releaseAt('HookFailed'), 'Failed'],
+    ['aborted', releaseAt('ReleaseAborted'), 'Failed'],
+    ['completed', releaseAt('ReleaseCompleted'), 'Current'],
+    ['a new version after a completed one', edited(releaseAt('ReleaseCompleted'), '1.43'), 'InProgress'],
+    ['a new version after an aborted one', edited(releaseAt('ReleaseAborted'), '1.43'), 'InProgress'],
+    ['not yet observed', { ...releaseAt('Connecting'), status: { observedGeneration: -1 } }, 'InProgress'],
+  ])('%s', async (_, release, status) => {
+    expect(await getKstatus(release)).toMatchObject({ status });
   });
 });
 
