@@ -22,6 +22,7 @@ import { deleteProtectionObjects } from '../manifests/delete-protection.ts';
 import { NATIVE_CONTROLLER_USERS } from '../manifests/deployment-policies.ts';
 import { deploymentObjects } from '../manifests/deployments.ts';
 import { execHookObjects, hookKindObjects, rbacObjects } from '../manifests/rbac.ts';
+import { releasePolicyObjects } from '../manifests/release-policy.ts';
 import { userRoleObjects } from '../manifests/user-roles.ts';
 import { writePausedObjects } from '../manifests/write-paused.ts';
 import { readConfig } from '../workers/config.ts';
@@ -133,6 +134,7 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
   return [
     ...crds,
     ...commandPolicyObjects(),
+    ...releasePolicyObjects(),
     ...rbacObjects(),
     ...userRoleObjects(),
     ...hookKindObjects(hooks.kinds),
@@ -178,6 +180,10 @@ async function apply(client: KubernetesClient, object: KubernetesObject): Promis
     const isUnsupported = type.group === admissionPolicies.group && isApiError(cause, 'notFound');
     if (isUnsupported && object.metadata.name === COMMAND_POLICY) {
       printLine(`${object.kind} ${COMMAND_POLICY} skipped: before Kubernetes 1.30, commands need access to Temporal`);
+      return;
+    }
+    if (isUnsupported && releasePolicyObjects().some(({ metadata }) => metadata.name === object.metadata.name)) {
+      printLine(`${object.kind} ${object.metadata.name} skipped: Releases need Kubernetes 1.30`);
       return;
     }
     const reason = isUnsupported

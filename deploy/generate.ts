@@ -13,6 +13,7 @@ import {
 import { DEPLOYMENT_RULES } from '../manifests/deployments.ts';
 import { nodeAgentDaemonSet, nodeAgentDependencies } from '../manifests/node-agent.ts';
 import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, LEADER_ELECTION_RULES, RULES, rbacObjects } from '../manifests/rbac.ts';
+import { releasePolicyObjects } from '../manifests/release-policy.ts';
 import { userRoleObjects } from '../manifests/user-roles.ts';
 import { memberAccountObjects, VM_CONTROLLER_RULES, vmAgentAccessObjects } from '../manifests/vm-rbac.ts';
 import { WRITE_PAUSED_RULES, writePausedObjects } from '../manifests/write-paused.ts';
@@ -88,6 +89,7 @@ const FILES: Record<string, string> = {
   'chart/generated/rules.yaml': yamlFile('manifests/rbac.ts', [chartRules]),
   'chart/generated/search-attributes.yaml': yamlFile('workflows/search-attributes.ts', [SEARCH_ATTRIBUTES]),
   'chart/generated/command-policy.yaml': yamlFile('manifests/command-policy.ts', commandPolicyObjects()),
+  'chart/generated/release-policy.yaml': yamlFile('manifests/release-policy.ts', releasePolicyObjects()),
   'chart/generated/user-roles.yaml': yamlFile('manifests/user-roles.ts', userRoleObjects()),
   'chart/generated/delete-protection.yaml': yamlFile('manifests/delete-protection.ts', deleteProtectionObjects()),
   'chart/generated/deployment-policies.yaml': yamlFile('manifests/deployment-policies.ts', [chartDeploymentPolicies]),

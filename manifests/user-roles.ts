@@ -13,10 +13,13 @@ import {
   HOOK_TEMPLATE,
   IMAGE_LOADER,
   NOTIFIER,
+  RELEASE,
+  RELEASE_MEMBER_ROLE,
 } from '../crds/api.ts';
+import { MEMBER_VERBS } from '../crds/command.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { object } from './objects.ts';
-import { type PolicyRule, RBAC_GROUP, rule, WATCH, WORKLOADS } from './rbac.ts';
+import { type PolicyRule, RBAC_GROUP, RELEASE_MEMBER_RULES, rule, WATCH, WORKLOADS } from './rbac.ts';
 
 const WRITE = ['create', 'update', 'patch', 'delete', 'deletecollection'];
 const HOOKS = [HOOK_TEMPLATE.plural, HOOK_RUN.plural];
@@ -26,8 +29,7 @@ const VIEW_RULES: PolicyRule[] = [
   rule(API_GROUP, [...WORKLOADS, ...HOOKS, IMAGE_LOADER.plural], WATCH),
   rule(API_GROUP, SCALES, ['get']),
   rule(COMPUTE_GROUP, [COMPUTE_NODE.plural, COMPUTE_DISK.plural, COMPUTE_NODE_BACKUP.plural], WATCH),
-  rule(HOLDFAST_GROUP, [COMMAND.plural], WATCH),
-  rule(HOLDFAST_GROUP, [NOTIFIER.plural], WATCH),
+  rule(HOLDFAST_GROUP, [COMMAND.plural, RELEASE.plural, NOTIFIER.plural], WATCH),
 ];
 
 const EDIT_RULES: PolicyRule[] = [
@@ -35,8 +37,10 @@ const EDIT_RULES: PolicyRule[] = [
   rule(API_GROUP, SCALES, ['update', 'patch']),
   // Commands record who did what, so their senders can neither change nor delete them.
   rule(HOLDFAST_GROUP, [COMMAND.plural], ['create']),
-  rule(API_GROUP, [...WORKLOADS], [...ROLLOUT_COMMANDS]),
-  rule('apps', ['deployments'], [...ROLLOUT_COMMANDS]),
+  rule(HOLDFAST_GROUP, [RELEASE.plural], [...WRITE, ...ROLLOUT_COMMANDS]),
+  // Without the member verbs, a user could neither write a Release nor bind the role for one in another cluster.
+  rule(API_GROUP, [...WORKLOADS], [...ROLLOUT_COMMANDS, ...MEMBER_VERBS]),
+  rule('apps', ['deployments'], [...ROLLOUT_COMMANDS, ...MEMBER_VERBS]),
   rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...POWER_COMMANDS, ...MIGRATION_COMMANDS]),
 ];
 
@@ -55,4 +59,5 @@ export const userRoleObjects = (): KubernetesObject[] => [
   clusterRole('holdfast-view', VIEW_RULES, ['view', 'edit', 'admin']),
   clusterRole('holdfast-edit', EDIT_RULES, ['edit', 'admin']),
   clusterRole('holdfast-hook-author', HOOK_AUTHOR_RULES, []),
+  clusterRole(RELEASE_MEMBER_ROLE, RELEASE_MEMBER_RULES, []),
 ];

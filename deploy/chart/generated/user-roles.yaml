@@ -41,13 +41,7 @@ rules:
       - holdfast.dev
     resources:
       - commands
-    verbs:
-      - get
-      - list
-      - watch
-  - apiGroups:
-      - holdfast.dev
-    resources:
+      - releases
       - notifiers
     verbs:
       - get
@@ -89,6 +83,22 @@ rules:
     verbs:
       - create
   - apiGroups:
+      - holdfast.dev
+    resources:
+      - releases
+    verbs:
+      - create
+      - update
+      - patch
+      - delete
+      - deletecollection
+      - pause
+      - resume
+      - skip
+      - retry
+      - abort
+      - promote
+  - apiGroups:
       - tkex.tencent.com
     resources:
       - gamedeployments
@@ -100,6 +110,9 @@ rules:
       - retry
       - abort
       - promote
+      - admit
+      - confirm
+      - abandon
   - apiGroups:
       - apps
     resources:
@@ -111,6 +124,9 @@ rules:
       - retry
       - abort
       - promote
+      - admit
+      - confirm
+      - abandon
   - apiGroups:
       - compute.holdfast.dev
     resources:
@@ -154,3 +170,62 @@ rules:
       - patch
       - delete
       - deletecollection
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: holdfast-release-member
+rules:
+  - apiGroups:
+      - tkex.tencent.com
+    resources:
+      - gamedeployments
+      - gamestatefulsets
+    verbs:
+      - get
+      - list
+      - watch
+      - admit
+      - confirm
+      - abandon
+      - abort
+      - retry
+  - apiGroups:
+      - apps
+    resources:
+      - deployments
+    verbs:
+      - get
+      - list
+      - watch
+      - admit
+      - confirm
+      - abandon
+      - abort
+      - retry
+  - apiGroups:
+      - apps
+    resources:
+      - replicasets
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - compute.holdfast.dev
+    resources:
+      - computenodes
+    verbs:
+      - get
+      - list
+      - watch
+      - restart
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - commands
+    verbs:
+      - get
+      - list
+      - watch
+      - create

@@ -1,4 +1,6 @@
 {{- /* Without the policy the controller rejects Commands, and the CLI sends commands to Temporal. */}}
 {{- if and (include "holdfast.hasController" .) (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
 {{ .Files.Get "generated/command-policy.yaml" }}
+---
+{{ .Files.Get "generated/release-policy.yaml" }}
 {{- end }}
