@@ -23,6 +23,7 @@ const HEALTH_CHECKS = {
   [`${COMPUTE_GROUP}_ComputeCluster`]: health.COMPUTE_CLUSTER_HEALTH,
   [`${HOLDFAST_GROUP}_Command`]: health.COMMAND_HEALTH,
   [`${HOLDFAST_GROUP}_Release`]: health.RELEASE_HEALTH,
+  [`${HOLDFAST_GROUP}_Notifier`]: health.NOTIFIER_HEALTH,
 };
 
 const ACTIONS = {

@@ -51,6 +51,9 @@ export const RELEASE_HEALTH: string = byReadyCondition('status.phase == "Paused"
 
 export const IMAGE_LOADER_HEALTH: string = byReadyCondition('"Progressing"');
 
+/** A failed delivery does not count, because it would fail every sync until the next message. */
+export const NOTIFIER_HEALTH: string = byReadyCondition('"Degraded"');
+
 export const BACKUP_HEALTH: string = byReadyCondition('"Progressing"');
 
 /** A new cluster has no nodes until its node agents have started. */

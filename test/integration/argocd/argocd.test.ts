@@ -99,6 +99,8 @@ describe('health', () => {
     ['a ready cluster', build('ComputeCluster', having('Ready:Ready')), 'Healthy'],
     ['a cluster without agents', build('ComputeCluster', having('Ready:NoNodes')), 'Progressing'],
     ['an unreachable cluster', build('ComputeCluster', having('Ready:ClusterUnreachable')), 'Degraded'],
+    ['a configured Notifier', build('Notifier', having('Ready:Ready')), 'Healthy'],
+    ['one without its Secret', build('Notifier', having('Ready:SecretMissing')), 'Degraded'],
     ['an applied Command', build('Command', { phase: 'Applied' }), 'Healthy'],
     ['an expired Command', build('Command', { phase: 'Expired' }), 'Degraded'],
   ])('%s', async (_, object, status) => {

@@ -94,6 +94,8 @@ describe('the chart', () => {
     const example = (kind: string) =>
       parseAllDocuments(readFileSync(join(import.meta.dirname, `../crds/manifests/${kind}.yaml`), 'utf8'))[0]?.toJS();
     await cluster.apply({ ...example('computenode'), metadata: { name: 'vm' } });
+    const spec = { version: '2', stages: [{ name: 'all' }] };
+    await cluster.apply({ apiVersion: 'holdfast.dev/v1alpha1', kind: 'Release', metadata: { name: 'shards' }, spec });
     const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'lobby-a', uid: 'uid', controller: true }];
     const labels = { 'hookrun-type': 'pre-delete-step' };
     await cluster.apply({ ...example('hookrun'), metadata: { name: 'players', labels, ownerReferences } });
@@ -102,6 +104,7 @@ describe('the chart', () => {
     expect(findings).toEqual(
       matching({
         rollouts: /^problem: gamedeployment\/lobby -n default has an open rollout/,
+        releases: /^problem: release\/shards -n default has not completed/,
         deployments: /^problem: deployment\/web -n default is opted in/,
         vms: /^problem: computenode\/vm -n default exists/,
         drains: /^problem: The removal of pod\/lobby-a waits for hookrun\/players/,
