@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { NOW, RECREATE, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
+import { RELEASE_LABEL } from '../well-known-keys.ts';
 import { sizeOf } from './replica-sets.ts';
 import { planScaleOut } from './scale-out.ts';
 
@@ -23,6 +24,14 @@ it.each<[string, SimulatedDeployment, number, string]>([
   ['creates no first ReplicaSet', new SimulatedDeployment({}, []), 3, ''],
 ])('%s', (_, cluster, replicas, want) => {
   expect(scaleTo(cluster, replicas)).toBe(want);
+});
+
+it('scales a member of a Release that was edited at zero replicas at its stable revision', () => {
+  const cluster = new SimulatedDeployment({ replicas: 0 }, [0, 0], {});
+  cluster.deployment.metadata.labels = { [RELEASE_LABEL]: 'shards' };
+  cluster.setImage(3).run();
+  expect(scaleTo(cluster, 2)).toBe('0/2');
+  expect(cluster.run().sizes).toBe('0/2');
 });
 
 it('does not continue a Recreate', () => {

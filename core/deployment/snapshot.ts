@@ -5,6 +5,7 @@ import type { ImageLoader } from '../../crds/image-loader.ts';
 import { isPausedByBackgroundHook } from '../rollout/background-hook.ts';
 import { needsAdmission } from '../rollout/release-gate.ts';
 import { isControlledBy } from '../util/ownership.ts';
+import { RELEASE_LABEL } from '../well-known-keys.ts';
 import { type Budget, resolveBudget } from './budget.ts';
 import { conditionsOf, findCondition } from './conditions.ts';
 import { type Form, formOf, isPausedByUser, isRecreate } from './forms.ts';
@@ -148,7 +149,8 @@ function readRevisions(given: DeploymentInput): Revisions {
   const newSet = findNewReplicaSet(deployment, sets) ?? buildReplicaSet(deployment, sets);
   const oldSets = sets.filter((set) => set !== newSet);
   const settings = typeof input.settings === 'object' ? input.settings : undefined;
-  const all = { input, deployment, form, settings, sets, newSet, oldSets, usesLabels };
+  const isMember = Boolean(deployment.metadata.labels?.[RELEASE_LABEL]);
+  const all = { input, deployment, form, settings, sets, newSet, oldSets, usesLabels, isMember };
   return { ...all, ...findProblem(input, all) };
 }
 

@@ -14,6 +14,8 @@ export interface ReplicaSets {
   oldSets: ReplicaSet[];
   /** The annotation form, in which the native controller runs the first revision and a label marks the stable one. */
   usesLabels: boolean;
+  /** A member of a Release keeps its stable revision at zero replicas too, or a scale-out would precede its stage. */
+  isMember: boolean;
 }
 
 /** Returns the record of a new rollout, if the template needs one. */
@@ -25,7 +27,8 @@ export function openRollout(all: ReplicaSets, previous: RolloutRecord | undefine
   // A first revision that never served is nothing to keep or to return to.
   const isFirst = previous ? previous.from === previous.to && !previous.rolledBack : usesLabels && held === undefined;
   const hasNeverServed = isFirst && sumOf(sets, availableOf) === 0;
-  const stable = findStable(all, previous) ?? held ?? findOldestActive(oldSets);
+  const idle = all.isMember ? oldSets.toSorted(lowestRevisionFirst).at(-1) : undefined;
+  const stable = findStable(all, previous) ?? held ?? findOldestActive(oldSets) ?? idle;
   const from = stable === undefined || hasNeverServed ? to : stable.metadata.name;
   const record = { from, to, rolledBack: (previous?.from ?? held?.metadata.name) === to, spec: '' };
   const wasAborted = usesLabels && previous === undefined && from !== to && isHeldAs(newSet, 'aborted');

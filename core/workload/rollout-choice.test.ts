@@ -1,5 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { canSkipRollout, isRejectionOutdated, markRevisionStable, needsDryRun } from './rollout-choice.ts';
+import { aWorkload } from '../../test/support/fixtures/pods.ts';
+import { RELEASE_LABEL } from '../well-known-keys.ts';
+import {
+  canSkipRollout,
+  isFirstCreation,
+  isRejectionOutdated,
+  markRevisionStable,
+  needsDryRun,
+} from './rollout-choice.ts';
 import { newWorkloadState, type WorkloadState } from './state.ts';
 
 const buildObservation = (changes: object = {}) => ({
@@ -11,6 +19,24 @@ const buildObservation = (changes: object = {}) => ({
 const state = (changes: Partial<WorkloadState> = {}) => ({ ...newWorkloadState(), ...changes });
 const dryRun = { revision: 'r2', generation: 4 };
 const invalid = { revision: 'r2', message: 'The API server rejected spec.template' };
+
+describe('isFirstCreation, without pods', () => {
+  const member = { [RELEASE_LABEL]: 'shards' };
+
+  it.each<[string, Record<string, string>, number, object, boolean]>([
+    ['is true for an edit at zero replicas', {}, 0, {}, true],
+    ['is true for an edit while the last pod is replaced', {}, 1, {}, true],
+    ['is false for a member at zero replicas', member, 0, {}, false],
+    ['is false for a member that has always had zero replicas', member, 0, { hasNeverServed: true }, false],
+    ['is false for a member whose last pod is replaced', member, 1, {}, false],
+    ['is true for a new member', member, 1, { stableRevision: 'r2' }, true],
+    ['is true for a member whose first template did not start', member, 1, { hasNeverServed: true }, true],
+  ])('%s', (_title, labels, replicas, changes, want) => {
+    const workload = aWorkload({ replicas });
+    workload.metadata.labels = labels;
+    expect(isFirstCreation({ ...buildObservation(), workload, pods: [], ...changes })).toBe(want);
+  });
+});
 
 describe('needsDryRun', () => {
   it.each<[string, WorkloadState, ReturnType<typeof buildObservation>, boolean]>([

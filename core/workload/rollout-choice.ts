@@ -1,6 +1,7 @@
 /** Decides whether a template change starts a rollout, and between which revisions. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isReady, isTerminal } from '../pods/predicates.ts';
+import { RELEASE_LABEL } from '../well-known-keys.ts';
 import type { PlanInput } from './plan/types.ts';
 import type { WorkloadState } from './state.ts';
 
@@ -24,12 +25,16 @@ type Creation = Pick<
 
 /**
  * True if there is nothing to roll out to: no pod is running or terminating, or the template changed before any pod of
- * the initial creation became ready.
+ * the initial creation became ready. A member of a Release keeps its stable revision even without pods, or the next pod
+ * would get the new one before its stage.
  */
 export function isFirstCreation(creation: Creation): boolean {
   const { workload, pods, hasNeverServed, updateRevision, stableRevision } = creation;
-  if (workload.spec.replicas === 0 || pods.every(isTerminal)) return true;
-  return hasNeverServed === true && updateRevision !== stableRevision && !pods.some(isReady);
+  const isEdited = updateRevision !== stableRevision;
+  const isHeld = isEdited && Boolean(workload.metadata.labels?.[RELEASE_LABEL]);
+  if (workload.spec.replicas === 0) return !isHeld;
+  if (!isHeld && pods.every(isTerminal)) return true;
+  return hasNeverServed === true && isEdited && !pods.some(isReady);
 }
 
 /** True if the update revision becomes the stable revision without a rollout. */
