@@ -1,6 +1,6 @@
 /** The admission policies that let a Release act only where its author could. They need Kubernetes 1.30. */
 import type { KubernetesObject } from '../crds/kubernetes.ts';
-import { LOCAL_CLUSTER, MAX_CLUSTERS } from '../crds/release/stage.ts';
+import { LOCAL_CLUSTER, MAX_CLUSTERS } from '../crds/release/constants.ts';
 import { releases } from '../kubernetes/resource-types.ts';
 import { policyObjects } from './objects.ts';
 import { RELEASE_MEMBER_RULES } from './rbac.ts';

@@ -5,6 +5,7 @@ import { setUpDeployments } from './deployment/feature.ts';
 import type { FeatureSetup } from './feature.ts';
 import { setUpHooks } from './hooks/feature.ts';
 import { setUpPrewarming } from './prewarm/feature.ts';
+import { setUpReleases } from './release/feature.ts';
 import { setUpWorkloads } from './workload/feature.ts';
 
 export const FEATURES: readonly FeatureSetup[] = [
@@ -14,4 +15,5 @@ export const FEATURES: readonly FeatureSetup[] = [
   setUpDeployments,
   setUpComputeNodes,
   setUpCommands,
+  setUpReleases,
 ];

@@ -7,6 +7,7 @@ export { computeNode } from './compute-node/compute-node.ts';
 export { deployment } from './deployment/deployment.ts';
 export { hookRun } from './hooks/hook-run.ts';
 export { prewarm } from './prewarm/prewarm.ts';
+export { release } from './release/release.ts';
 export { rollout } from './rollout/rollout.ts';
 export { workload } from './workload/workload.ts';
 

@@ -107,7 +107,7 @@ export async function readHookResult(
 export async function cancelStepHookRun(
   { client }: Pick<Ports, 'client'>,
   { namespace, hookRun: name }: { namespace: string; hookRun: string },
-  { signal }: Attempt,
+  { signal }: Pick<Attempt, 'signal'>,
 ): Promise<void> {
   try {
     const run = await client.get(hookRuns, { namespace, name }, { signal });

@@ -12,7 +12,7 @@ test('shows the stages, the next window, the admitted members, unavailable clust
   const release = releaseAt('WaitingForWindow', {
     message: 'Stage europe waits for a window; go on with `holdfast skip release/shards -n games`.',
     stage: { updating: 1, startTime: '2030-01-01T00:06:00Z', nextWindowTime: '2030-01-01T03:10:00Z' },
-    admitted: [{ member: 'eu/gamedeployment/eu-4', generation: 2 }],
+    admitted: [{ member: 'eu/gamedeployment/eu-4', cluster: 'eu', generation: 2 }],
     unavailableClusters: [{ name: 'asia', reason: 'ClusterUnreachable', message: 'connection refused' }],
   });
   expect(render(release)).toMatchInlineSnapshot(`
@@ -58,6 +58,10 @@ test('suggests nothing from the status of an earlier version', () => {
 });
 
 test('lists only the first of many admitted members', () => {
-  const admitted = Array.from({ length: 100 }, (_, index) => ({ member: `deployment/s${index}`, generation: 1 }));
+  const admitted = Array.from({ length: 100 }, (_, index) => ({
+    member: `deployment/s${index}`,
+    cluster: 'eu',
+    generation: 1,
+  }));
   expect(render(releaseAt('UpdatingMembers', { admitted }))).toMatch(/deployment\/s9\s+and\s+90\s+more/);
 });

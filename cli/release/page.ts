@@ -66,7 +66,10 @@ function describeDetails({ release: { status = {} }, outcome }: ReleaseOverview)
       'Admitted',
       admitted.map(({ member }) => member),
     ),
-    list('Restarting', retrying),
+    list(
+      'Restarting',
+      retrying.map(({ member }) => member),
+    ),
     list('Skipped', skipped),
     promoted ? 'Promoted: the remaining hooks, pauses and windows of this version are off.' : '',
     // A freeze also outlasts a completed or failed version.

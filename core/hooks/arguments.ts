@@ -22,6 +22,7 @@ const BUILT_IN_NAMES = ['PodName', 'PodNamespace', 'PodIP', 'HostIP', 'PodContai
 
 /** These need no declaration either, but must match exactly. */
 const ROLLOUT_NAMES = ['WorkloadName', 'WorkloadNamespace', 'StableRevision', 'CanaryRevision'] as const;
+const RELEASE_NAMES = ['ReleaseName', 'ReleaseVersion', 'StageName'] as const;
 
 /**
  * Merges template defaults, the step's arguments (`given`) and `builtIns`. Later values win. The HookRun must not be
@@ -84,6 +85,10 @@ export function rolloutArguments(
   return ROLLOUT_NAMES.flatMap((name) => (values[name] ? [{ name, value: values[name] }] : []));
 }
 
+/** Returns the built-in arguments of the hook of a Release's stage. */
+export const releaseArguments = (values: Record<(typeof RELEASE_NAMES)[number], string>): GivenArgument[] =>
+  RELEASE_NAMES.map((name) => ({ name, value: values[name] }));
+
 /** Gives the template's arguments a value where they have none. Templates may already use these names for their own. */
 export function withDefaults(declared: readonly HookArgument[], defaults: readonly GivenArgument[]): HookArgument[] {
   const missing = defaults.filter(({ name }) => !declared.some((own) => own.name === name && own.value !== undefined));
@@ -92,5 +97,8 @@ export function withDefaults(declared: readonly HookArgument[], defaults: readon
 
 /** Built-in arguments are supplied by the controller and need no declaration. */
 export function isBuiltInArgument(name: string): boolean {
-  return BUILT_IN_NAMES.some((word) => name.includes(word)) || ROLLOUT_NAMES.some((known) => known === name);
+  return (
+    BUILT_IN_NAMES.some((word) => name.includes(word)) ||
+    [...ROLLOUT_NAMES, ...RELEASE_NAMES].some((known) => known === name)
+  );
 }

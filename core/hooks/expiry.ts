@@ -22,7 +22,8 @@ export function expiresAtMs({
   if (ttlSecondsAfterFinished === undefined || !isTerminal(status?.phase) || Number.isNaN(finishedAtMs))
     return undefined;
   const ttlMs = ttlSecondsAfterFinished * 1000;
-  return finishedAtMs + (isCanaryStepRun({ metadata }) ? Math.max(ttlMs, MIN_STEP_RUN_TTL_MS) : ttlMs);
+  const isAwaited = isCanaryStepRun({ metadata }) || metadata.labels?.[HOOK_RUN_TYPE_LABEL] === 'release-stage';
+  return finishedAtMs + (isAwaited ? Math.max(ttlMs, MIN_STEP_RUN_TTL_MS) : ttlMs);
 }
 
 export const isCanaryStepRun = ({ metadata }: Pick<HookRun, 'metadata'>): boolean =>

@@ -35,12 +35,18 @@ import {
 export const DROPPED_ARGUMENTS_ANNOTATION = 'holdfast.dev/dropped-arguments';
 
 /** Values of the label `hookrun-type`. */
-export type HookRunType = 'canary-step' | 'pre-delete-step' | 'pre-inplace-step' | 'post-inplace-step';
+export type HookRunType =
+  | 'canary-step'
+  | 'pre-delete-step'
+  | 'pre-inplace-step'
+  | 'post-inplace-step'
+  | 'release-stage';
 
 /** Determines the name and labels of a run. `gate` denotes a lifecycle hook. */
 export type HookRunPurpose =
   | { type: 'canary'; revision: string; stepIndex: number; attempt: number }
   | { type: 'background'; revision: string; attempt: number }
+  | { type: 'release'; name: string; attempt: number }
   | {
       type: 'gate';
       gate: LifecycleHookType;
@@ -103,6 +109,7 @@ function isUnusedBuiltIn({ spec }: HookTemplate, purpose: HookRunPurpose, { name
 }
 
 function hookRunName(purpose: HookRunPurpose, templateName: string): string {
+  if (purpose.type === 'release') return purpose.name;
   if (purpose.type === 'canary') {
     const { revision, stepIndex, attempt } = purpose;
     return canaryRunName({ updateRevision: revision, stepIndex, templateName, attempt });
@@ -142,6 +149,8 @@ function assemble(
 }
 
 function buildLabels(purpose: HookRunPurpose): Record<string, string> {
+  if (purpose.type === 'release')
+    return { [HOOK_RUN_TYPE_LABEL]: 'release-stage', [ATTEMPT_LABEL]: String(purpose.attempt) };
   if (purpose.type !== 'gate') {
     return {
       [HOOK_RUN_TYPE_LABEL]: 'canary-step',

@@ -35,7 +35,7 @@ export type MemberState =
   | 'Failed'
   | 'Current';
 
-export interface Member {
+export interface Member extends Judgment {
   /** `gamedeployment/lobby`, or `eu/gamedeployment/lobby` in another cluster. */
   id: string;
   cluster: string;
@@ -45,6 +45,10 @@ export interface Member {
   generation: number;
   labels: Record<string, string>;
   version: string | undefined;
+  lastCommand?: Command;
+}
+
+export interface Judgment {
   state: MemberState;
   /** Absent without an open rollout. */
   gate?: ReleaseGate;
@@ -56,7 +60,8 @@ export interface Member {
   hadFailed?: boolean;
   /** Why it has failed, is paused or is unmanaged. It changes only when that cause does. */
   cause?: string;
-  lastCommand?: Command;
+  /** It has been told that its Release was deleted. */
+  isAbandoned?: boolean;
 }
 
 export interface ClusterProblem {
@@ -69,10 +74,12 @@ export interface ClusterProblem {
 export type ClusterState = { state: 'ready' } | { state: 'connecting' } | ({ state: 'failed' } & ClusterProblem);
 
 /** Only a ready cluster has members. */
-export type ClusterView = ClusterState & { name: string; members: Member[] };
+export type ClusterView = ClusterState & { name: string; address?: string; members: Member[] };
 
 /** A Command to create, without what only its cluster knows. */
 export interface MemberCommand {
+  /** The ID of the member. */
+  member: string;
   cluster: string;
   /** Follows from the member and its previous Command, so that two attempts create only one. */
   name: string;

@@ -84,4 +84,5 @@ function noticeLines({ notices }: RolloutState): string[] {
 }
 
 /** Keeps user-supplied text from breaking the table or injecting HTML. */
-const escapeCell = (text: string) => text.replace(/[\r\n]+/g, ' ').replace(/[|<>]/g, (sign) => `\\${sign}`);
+export const escapeCell = (text: string): string =>
+  text.replace(/[\r\n]+/g, ' ').replace(/[|<>]/g, (sign) => `\\${sign}`);

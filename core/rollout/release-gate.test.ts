@@ -63,7 +63,7 @@ describe('after the last pod', () => {
   test('it stays open, and new pods get the new revision', () => {
     const rollout = updated().advanceTime(3600);
     expect([gateOf(rollout), rollout.result, rollout.state.view.pause]).toEqual(['Updated', undefined, undefined]);
-    expect(rollout.allowance).toEqual({ revision: 'lobby-new', partition: 0, paused: false });
+    expect(rollout.allowance).toEqual({ revision: 'lobby-new', partition: 'spec', paused: false });
   });
 
   test('confirm completes it', () => {

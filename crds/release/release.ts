@@ -5,7 +5,8 @@ import type { CustomResource, KindDefinition } from '../custom-resource.ts';
 import { dnsLabel, listByKey, objectName } from '../primitives.ts';
 import { withRules } from '../rule.ts';
 import { UNOBSERVED_STATUS } from '../workload-status.ts';
-import { LOCAL_CLUSTER, MAX_CLUSTERS, MAX_STAGES, stageSchema } from './stage.ts';
+import { LOCAL_CLUSTER, MAX_CLUSTERS, MAX_STAGES } from './constants.ts';
+import { stageSchema } from './stage.ts';
 import { type ReleaseStatus, releaseStatusSchema } from './status.ts';
 
 const clusterSchema = withRules(

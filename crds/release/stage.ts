@@ -4,13 +4,7 @@ import { hookStepSchema } from '../hook-step.ts';
 import type { IntOrString } from '../kubernetes.ts';
 import { count, dnsLabel, intOrCappedPercentInList, secondsOrDuration } from '../primitives.ts';
 import { objectSelectorSchema } from '../selector.ts';
-
-export const MAX_STAGES = 32;
-export const MAX_CLUSTERS = 32;
-export const MAX_MEMBERS = 1_000;
-/** The name of the Release's own cluster. */
-export const LOCAL_CLUSTER = 'local';
-export const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'] as const;
+import { MAX_CLUSTERS, WEEKDAYS } from './constants.ts';
 
 const MINUTES_PER_WEEK = 7 * 24 * 60;
 

@@ -2,13 +2,9 @@
 import { z } from 'zod';
 import { conditionSchema } from '../condition.ts';
 import { count, listByKey, objectName, timestamp } from '../primitives.ts';
-import { MAX_CLUSTERS, MAX_MEMBERS, MAX_STAGES } from './stage.ts';
+import { MAX_CLUSTERS, MAX_LOG_ENTRIES, MAX_MEMBERS, MAX_PAST_VERSIONS, MAX_SKIPPED, MAX_STAGES } from './constants.ts';
 
 export const RELEASE_PHASES = ['Progressing', 'Paused', 'Blocked', 'Halted', 'Aborted', 'Completed'] as const;
-export const MAX_LOG_ENTRIES = 100;
-export const MAX_PAST_VERSIONS = 10;
-/** Members, clusters and stages can be skipped. */
-export const MAX_SKIPPED = 2 * MAX_MEMBERS;
 
 const text = z.string().max(4096);
 const word = z.string().max(64);
@@ -35,8 +31,20 @@ const stageStatusSchema = z.object({
 
 const slotSchema = z.object({
   member: memberId.describe('The member, as `[<cluster>/]<kind>/<name>`.'),
+  cluster: word.describe('Its cluster.'),
   generation: z.int().min(0).describe('Its `metadata.generation` when it was admitted.'),
   revision: objectName.optional().describe('The revision that was admitted.'),
+});
+
+const retrySchema = z.object({
+  member: memberId.describe('The member.'),
+  afterCommand: word.optional().describe('UID of the last Command that it had got before.'),
+});
+
+const commandFailureSchema = z.object({
+  member: memberId.describe('The member that the Command is for.'),
+  message: text.describe('Why it failed.'),
+  retryTime: timestamp.optional().describe('If it could not be created: the time of the next attempt.'),
 });
 
 const stopSchema = z.object({
@@ -86,7 +94,11 @@ export const releaseStatusSchema = z.object({
     .max(MAX_MEMBERS)
     .optional()
     .describe('Members that count against `maxConcurrent`. Each is stored before it is admitted.'),
-  retrying: z.array(memberId).max(MAX_MEMBERS).optional().describe('Failed members that `retry` has yet to restart.'),
+  retrying: z
+    .array(retrySchema)
+    .max(MAX_MEMBERS)
+    .optional()
+    .describe('Failed members that `retry` has yet to restart.'),
   skipped: z.array(memberId).max(MAX_SKIPPED).optional().describe('What `skip` has passed in this version.'),
   freeze: stopSchema.optional().describe('Set by `pause` until `resume`. It outlasts the version.'),
   abort: stopSchema
@@ -94,7 +106,7 @@ export const releaseStatusSchema = z.object({
     .optional()
     .describe('Set until `retry` or a new version.'),
   promoted: z.boolean().optional().describe('`promote` has turned off the hooks, pauses and windows of this version.'),
-  commandFailure: stopSchema.optional().describe('Why the last Commands could not be created.'),
+  commandFailure: commandFailureSchema.optional().describe('A Command that a member still needs, and that has failed.'),
   hookRuns: count.optional().describe('Number of HookRuns so far. It makes their names unique.'),
   lastCommand: z
     .object({

@@ -28,6 +28,7 @@ const ACTIONS: Readonly<Record<HookRunType, string>> = {
   'pre-inplace-step': 'preinplace',
   'post-inplace-step': 'postinplace',
   'canary-step': 'canary',
+  'release-stage': 'release',
 };
 
 /** Values of the `status` label for finished runs. Dashboards filter on `error`. */

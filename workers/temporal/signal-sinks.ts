@@ -6,7 +6,13 @@ import { formatErrorLine } from '../../core/errors.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import { referenceTo } from '../../kubernetes/event-format.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
-import { apiVersionOf, deployments, imageLoaders, type ResourceType } from '../../kubernetes/resource-types.ts';
+import {
+  apiVersionOf,
+  deployments,
+  imageLoaders,
+  type ResourceType,
+  releases,
+} from '../../kubernetes/resource-types.ts';
 import type { SignalSinks } from '../../workflows/ignored-signals.ts';
 
 type SinkPorts = Pick<RecorderPorts, 'client' | 'recorder' | 'log'>;
@@ -16,6 +22,7 @@ const TYPES: readonly ResourceType[] = [
   workloadTypeOf('GameStatefulSet'),
   deployments,
   imageLoaders,
+  releases,
 ];
 
 export function createSignalSinks(ports: SinkPorts): InjectedSinks<SignalSinks> {

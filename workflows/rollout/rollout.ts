@@ -8,6 +8,7 @@ import { createRolloutState, restoreRolloutState } from '../../core/rollout/init
 import { nextAction, stepWait, type Wait } from '../../core/rollout/next-action.ts';
 import { ROLLOUT_VERSION } from '../../core/rollout/state.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
+import { StepTimer } from '../step-timer.ts';
 import {
   cancelHookRun,
   checkBackgroundRun,
@@ -20,7 +21,6 @@ import {
 import { RolloutDisplay } from './display.ts';
 import { type RolloutContext, registerHandlers, turnCancelIntoAbort } from './handlers.ts';
 import type { RolloutArgs } from './start.ts';
-import { StepTimer } from './step-timer.ts';
 
 /** Far below the server's limits, so that a full replay takes about a second. */
 const EVENTS_PER_RUN = 2_000;

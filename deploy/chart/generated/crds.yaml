@@ -7645,12 +7645,17 @@ spec:
                     type: object
                     required:
                       - member
+                      - cluster
                       - generation
                     properties:
                       member:
                         type: string
                         maxLength: 340
                         description: The member, as `[<cluster>/]<kind>/<name>`.
+                      cluster:
+                        type: string
+                        maxLength: 64
+                        description: Its cluster.
                       generation:
                         type: integer
                         description: Its `metadata.generation` when it was admitted.
@@ -7666,8 +7671,18 @@ spec:
                   maxItems: 1000
                   type: array
                   items:
-                    type: string
-                    maxLength: 340
+                    type: object
+                    required:
+                      - member
+                    properties:
+                      member:
+                        type: string
+                        maxLength: 340
+                        description: The member.
+                      afterCommand:
+                        description: UID of the last Command that it had got before.
+                        type: string
+                        maxLength: 64
                 skipped:
                   description: What `skip` has passed in this version.
                   maxItems: 2000
@@ -7714,21 +7729,25 @@ spec:
                   description: "`promote` has turned off the hooks, pauses and windows of this version."
                   type: boolean
                 commandFailure:
-                  description: Why the last Commands could not be created.
+                  description: A Command that a member still needs, and that has failed.
                   type: object
                   required:
-                    - time
+                    - member
                     - message
                   properties:
-                    time:
+                    member:
                       type: string
-                      maxLength: 64
-                      format: date-time
-                      description: Time at which it began.
+                      maxLength: 340
+                      description: The member that the Command is for.
                     message:
                       type: string
                       maxLength: 4096
-                      description: Who or what caused it.
+                      description: Why it failed.
+                    retryTime:
+                      description: "If it could not be created: the time of the next attempt."
+                      type: string
+                      maxLength: 64
+                      format: date-time
                 hookRuns:
                   description: Number of HookRuns so far. It makes their names unique.
                   type: integer

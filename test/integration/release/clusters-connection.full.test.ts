@@ -34,6 +34,7 @@ const whenState = (expected: object, secret?: string) =>
   expect.poll(() => remote(secret).state, POLL).toMatchObject(expected);
 
 const command = (name: string, verb: 'admit' | 'promote' = 'admit'): MemberCommand => ({
+  member: 'gamedeployment/shard',
   cluster: 'eu',
   name,
   release: 'shards',

@@ -1,7 +1,7 @@
 /** Who may write a Release, on a real API server with the roles and policies of `holdfast install`. */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { HOLDFAST_API_VERSION, RELEASE_MEMBER_ROLE } from '../../../crds/api.ts';
-import { MAX_CLUSTERS } from '../../../crds/release/stage.ts';
+import { MAX_CLUSTERS } from '../../../crds/release/constants.ts';
 import { RELEASE_MEMBER_RULES, rule } from '../../../manifests/rbac.ts';
 import { createAccount } from '../commands/accounts.ts';
 import { Installation } from '../workers/installation.ts';

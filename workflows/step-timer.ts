@@ -1,6 +1,6 @@
 /** A timer that keeps running while its wait is unchanged, so that the UI timeline shows one bar per wait. */
 import { CancellationScope, isCancellation, sleep } from '@temporalio/workflow';
-import type { Wait } from '../../core/rollout/next-action.ts';
+import type { Wait } from '../core/rollout/next-action.ts';
 
 /** A wait without a deadline still needs a timer to appear in the timeline. It is restarted after a year. */
 const YEAR_MS = 365 * 24 * 3_600_000;

@@ -1,0 +1,49 @@
+/**
+ * Implements `abandonMembers`. The members of a deleted Release keep waiting, because letting them all go would restart
+ * every shard at once. They are told, so that their status and an event say why.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import { planCommands } from '../../core/release/member-commands.ts';
+import type { ClusterState, Member } from '../../core/release/types.ts';
+import type { ReleaseCluster } from '../../crds/release/release.ts';
+import { sendCommands } from './apply-plan.ts';
+import { connect, type ReleasePorts, readMembers } from './ports.ts';
+import type { ReleaseKey } from './types.ts';
+
+const POLL_MS = 500;
+/** Covers an expired Command and its repetition. */
+const NO_PROGRESS_MS = 90_000;
+const MAX_LISTED = 20;
+
+const isUntold = ({ gate = 'Passed', isAbandoned }: Member): boolean => gate !== 'Passed' && !isAbandoned;
+
+const mayRecover = (cluster: ClusterState): boolean =>
+  cluster.state === 'connecting' || (cluster.state === 'failed' && cluster.reason === 'ClusterUnreachable');
+
+export async function abandonMembers(
+  ports: ReleasePorts,
+  { namespace, name }: ReleaseKey,
+  specClusters: ReleaseCluster[],
+  signal: AbortSignal,
+): Promise<string[]> {
+  let fewest = { count: Number.POSITIVE_INFINITY, atMs: ports.nowMs() };
+  for (;;) {
+    const nowMs = ports.nowMs();
+    const clusters = connect(ports, namespace, specClusters);
+    // A cluster whose Secret was deleted with the Release keeps its connection for a moment.
+    const members = [...clusters].flatMap(([cluster, each]) => readMembers(cluster, each, name));
+    const unread = [...clusters].filter(([, { state }]) => mayRecover(state));
+    const left = [
+      ...unread.map(([cluster]) => `cluster ${cluster}`),
+      ...members.filter((member) => isUntold(member) || member.state === 'Pending').map(({ id }) => id),
+    ];
+    if (left.length < fewest.count) fewest = { count: left.length, atMs: nowMs };
+    if (left.length === 0 || nowMs - fewest.atMs > NO_PROGRESS_MS) return left.slice(0, MAX_LISTED);
+    const orders = members.filter(isUntold).map((member) => ({ member, verb: 'abandon' as const }));
+    const reason = `release ${namespace}/${name} was deleted`;
+    await sendCommands(clusters, planCommands(orders, { release: name, reason, nowMs }), signal);
+    await delay(POLL_MS, undefined, { signal });
+    const successor = ports.releases.get({ namespace, name });
+    if (successor !== undefined && successor.metadata.deletionTimestamp === undefined) return [];
+  }
+}

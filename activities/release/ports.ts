@@ -1,0 +1,68 @@
+/** What the activities and the controller of Releases depend on, and the planner's input from their caches. */
+import type { ReleaseInput } from '../../core/release/draft.ts';
+import { toMember } from '../../core/release/member.ts';
+import type { ClusterView, Member, MemberObjects } from '../../core/release/types.ts';
+import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
+import type { Release, ReleaseCluster } from '../../crds/release/release.ts';
+import type { StoreReader } from '../../kubernetes/store-reader.ts';
+import { CONTROLLER_INDEX, type RecorderPorts } from '../ports.ts';
+import type { MemberCluster, MemberClusters } from './clusters/types.ts';
+import type { ReleaseKey } from './types.ts';
+
+export interface ReleasePorts extends Pick<RecorderPorts, 'client' | 'recorder' | 'nowMs' | 'log'> {
+  stores: Pick<RecorderPorts['stores'], 'hookRuns' | 'hookTemplates'>;
+  releases: StoreReader<Release>;
+  memberClusters: MemberClusters;
+}
+
+export const keyOf = ({ metadata: { namespace = '', name } }: Release): ReleaseKey => ({ namespace, name });
+
+/** By name, with the local cluster first. */
+export function connect(
+  { memberClusters }: ReleasePorts,
+  releaseNamespace: string,
+  clusters: ReleaseCluster[] = [],
+): Map<string, MemberCluster> {
+  return new Map([
+    [LOCAL_CLUSTER, memberClusters.get({ releaseNamespace })],
+    ...clusters.map(({ name, kubeconfigSecret, namespace = releaseNamespace }): [string, MemberCluster] => [
+      name,
+      memberClusters.get({ releaseNamespace, remote: { kubeconfigSecret, namespace } }),
+    ]),
+  ]);
+}
+
+export function readInput(ports: ReleasePorts, release: Release): ReleaseInput {
+  const { hookRuns, hookTemplates } = ports.stores;
+  const { namespace, name } = keyOf(release);
+  const clusters = [...connect(ports, namespace, release.spec.clusters)].map(([clusterName, cluster]): ClusterView => {
+    const { state, address } = cluster;
+    const members = state.state === 'ready' ? readMembers(clusterName, cluster, name) : [];
+    return { ...state, name: clusterName, address, members };
+  });
+  return {
+    release,
+    clusters,
+    hookRuns: hookRuns.byIndex(CONTROLLER_INDEX, release.metadata.uid ?? ''),
+    findHookTemplate: (template) => hookTemplates.get({ namespace, name: template }),
+    nowMs: ports.nowMs(),
+  };
+}
+
+/** Each change of one member causes a plan, which would otherwise compare the templates of all Deployments again. */
+const judged = new WeakMap<object, { from: MemberObjects; member: Member }>();
+
+export function readMembers(clusterName: string, cluster: MemberCluster, release: string): Member[] {
+  return cluster.members(release).map((from) => {
+    const known = judged.get(from.object);
+    if (known?.member.cluster === clusterName && hasSameDependents(known.from, from)) return known.member;
+    const member = toMember(clusterName, from);
+    judged.set(from.object, { from, member });
+    return member;
+  });
+}
+
+const hasSameDependents = (left: MemberObjects, right: MemberObjects): boolean =>
+  left.lastCommand === right.lastCommand &&
+  left.replicaSets.length === right.replicaSets.length &&
+  left.replicaSets.every((set, index) => set === right.replicaSets[index]);

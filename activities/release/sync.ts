@@ -1,0 +1,90 @@
+/** Implements `syncRelease` and `applyReleaseCommand`. Both read the Release from the API server, and members from caches. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { applyReleaseCommand, type ReleaseCommand } from '../../core/release/commands.ts';
+import { renderReleaseDetails } from '../../core/release/details.ts';
+import { planRelease, type ReleasePlan } from '../../core/release/planner.ts';
+import type { Release } from '../../crds/release/release.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import { releases } from '../../kubernetes/resource-types.ts';
+import { performActions, storeStatus } from './apply-plan.ts';
+import { type ReleasePorts, readInput } from './ports.ts';
+import type { ReleaseActivities, ReleaseKey, ReleaseReport } from './types.ts';
+
+const MAX_LISTED_CHANGES = 20;
+/** How long a command waits for a cluster that is connecting, before it is rejected. */
+const UNDECIDED_TIMEOUT_MS = 3_000;
+const POLL_MS = 100;
+
+/** @throws ApiError (retryable). */
+export function syncRelease(ports: ReleasePorts, key: ReleaseKey, signal: AbortSignal): Promise<ReleaseReport | null> {
+  return withRelease(ports, key, signal, async (release) => {
+    const plan = planRelease(readInput(ports, release));
+    const stored = await performActions(ports, await storeStatus(ports, release, plan, signal), plan, signal);
+    return toReport(stored, plan);
+  });
+}
+
+/** Only stores the command's effect in the status. The sync that follows acts on it. @throws ApiError (retryable). */
+export async function storeCommand(
+  ports: ReleasePorts,
+  key: ReleaseKey,
+  command: ReleaseCommand,
+  signal: AbortSignal,
+): ReturnType<ReleaseActivities['applyReleaseCommand']> {
+  const deadlineMs = ports.nowMs() + UNDECIDED_TIMEOUT_MS;
+  for (;;) {
+    const result = await withRelease(ports, key, signal, async (release) => {
+      const last = release.status?.lastCommand;
+      if (last?.id === command.id) return { response: last.response };
+      const applied = applyReleaseCommand(readInput(ports, release), command);
+      if ('rejection' in applied) return applied;
+      await storeStatus(ports, release, applied.plan, signal);
+      return { response: applied.response };
+    });
+    if (result === null) return { rejection: `release/${key.name} does not exist` };
+    if ('response' in result) return result;
+    if (!result.mayChange || ports.nowMs() >= deadlineMs) return { rejection: result.rejection };
+    await delay(POLL_MS, undefined, { signal });
+  }
+}
+
+/** Reads the Release again after a conflict. Returns null if it is gone. */
+async function withRelease<T>(
+  { client }: ReleasePorts,
+  key: ReleaseKey,
+  signal: AbortSignal,
+  work: (release: Release) => Promise<T>,
+): Promise<T | null> {
+  for (;;) {
+    const release = await findObject(client, releases, key, { signal });
+    if (release === undefined || release.metadata.deletionTimestamp !== undefined) return null;
+    try {
+      return await work(release);
+    } catch (error) {
+      if (!isApiError(error, 'conflict')) throw error;
+    }
+  }
+}
+
+function toReport(release: Release, { wait, events, commands }: ReleasePlan): ReleaseReport {
+  const { spec, status = {} } = release;
+  const { reason = wait.reason, message = wait.message } = status.conditions?.[0] ?? {};
+  const stageIndex = spec.stages.findIndex(({ name }) => name === status.currentStage);
+  const changes = [
+    ...events.map((event) => event.message),
+    ...commands.map((each) => `${each.spec.verb} ${each.member}`),
+  ];
+  const more = changes.length - MAX_LISTED_CHANGES;
+  return {
+    version: status.version,
+    phase: status.phase,
+    reason,
+    message,
+    stageIndex: stageIndex < 0 ? spec.stages.length : stageIndex,
+    untilMs: wait.untilMs,
+    changes: more > 0 ? [...changes.slice(0, MAX_LISTED_CHANGES), `and ${more} more`] : changes,
+    details: renderReleaseDetails(release),
+    clusters: spec.clusters ?? [],
+  };
+}

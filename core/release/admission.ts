@@ -1,0 +1,91 @@
+/** Admits the members of a stage, in name order, inside its windows and up to `maxConcurrent`. */
+import type { Slot } from '../../crds/release/status.ts';
+import { resolveIntOrPercent } from '../util/int-or-percent.ts';
+import { formatRfc3339 } from '../util/timestamps.ts';
+import { findOtherVersions } from './blockers.ts';
+import { type Draft, hasVersion, type StageDraft, skipKey, timeOf, type Wait } from './draft.ts';
+import { commandFor, listMembers } from './text.ts';
+import type { Member } from './types.ts';
+import { findWindow, type WindowState } from './windows.ts';
+
+export const isAdmissible = (draft: Draft, member: Member): boolean =>
+  member.state === 'Waiting' && hasVersion(draft, member);
+
+/**
+ * A slot is stored before its Command is created, and kept until the member is seen to be done. Counting only the members
+ * that are seen updating would miss a Command on its way, and trust a cache that may be behind.
+ */
+export function freeSlots(draft: Draft): void {
+  const members = new Map(draft.clusters.flatMap((cluster) => cluster.members).map((each) => [each.id, each]));
+  const unread = draft.clusters.filter(({ state }) => state !== 'ready').map(({ name }) => name);
+  const isTaken = ({ member: id, cluster, generation, revision }: Slot): boolean => {
+    const member = members.get(id);
+    if (member === undefined) return unread.includes(cluster);
+    if (member.generation < generation || member.state === 'Pending' || member.state === 'Updating') return true;
+    return member.state === 'Waiting' && member.revision === revision;
+  };
+  draft.status.admitted = draft.status.admitted?.filter(isTaken);
+}
+
+/** Includes members that a user has let go ahead. */
+export function listUpdating({ status }: Draft, { members }: StageDraft): Member[] {
+  const slots = new Set(status.admitted?.map(({ member }) => member));
+  return members.filter(({ id, state }) => state === 'Updating' || slots.has(id));
+}
+
+/** Returns undefined once no member is updating or waiting for it. */
+export function admitMembers(draft: Draft, stage: StageDraft): Wait | undefined {
+  const waiting = stage.members.filter((member) => isAdmissible(draft, member));
+  const window = waiting.length > 0 ? findStageWindow(draft, stage) : undefined;
+  if (window?.isOpen === false) {
+    stage.status.nextWindowTime = formatRfc3339(window.opensAtMs);
+    if (!stage.members.some(({ state }) => state === 'Updating')) return waitForWindow(draft, stage, window.opensAtMs);
+  } else fillSlots(draft, stage, waiting, window?.closesAtMs);
+  return waitForUpdates(draft, stage);
+}
+
+function findStageWindow({ status, skipped, nowMs }: Draft, { spec }: StageDraft): WindowState | undefined {
+  const isAnyTime = spec.windows === undefined || status.promoted || skipped.has(skipKey('windows', spec.name));
+  return isAnyTime ? undefined : findWindow(spec.windows ?? [], nowMs);
+}
+
+function fillSlots(draft: Draft, stage: StageDraft, waiting: Member[], notAfterMs: number | undefined): void {
+  const updating = new Set(listUpdating(draft, stage));
+  const limit = resolveIntOrPercent(stage.spec.maxConcurrent ?? 1, stage.members.length, 'up') ?? 1;
+  const next = waiting.filter((member) => !updating.has(member)).slice(0, Math.max(0, limit - updating.size));
+  const slots = next.map(({ id, cluster, generation, revision }) => ({ member: id, cluster, generation, revision }));
+  draft.status.admitted = [...(draft.status.admitted ?? []), ...slots];
+  if (next.length > 0) stage.status.startTime ??= timeOf(draft);
+  for (const member of [...waiting.filter((each) => updating.has(each)), ...next])
+    draft.orders.push({ member, verb: member.kind === 'ComputeNode' ? 'restart' : 'admit', notAfterMs });
+}
+
+function waitForWindow(draft: Draft, stage: StageDraft, opensAtMs: number): Wait {
+  const { name } = stage.spec;
+  return {
+    reason: 'WaitingForWindow',
+    message: withOtherVersions(draft, stage, `The next window of stage ${name} opens at ${formatRfc3339(opensAtMs)}`),
+    hint: `update the stage now with ${commandFor(draft, 'skip')}`,
+    skips: [skipKey('windows', name)],
+    untilMs: opensAtMs,
+  };
+}
+
+export function waitForUpdates(draft: Draft, stage: StageDraft): Wait | undefined {
+  const updating = listUpdating(draft, stage);
+  if (updating.length === 0) return undefined;
+  // Those that need a user come first, so that they are named.
+  const named = updating.toSorted(
+    (left, right) => Number(right.cause !== undefined) - Number(left.cause !== undefined),
+  );
+  const message = withOtherVersions(draft, stage, `Stage ${stage.spec.name} is updating ${listMembers(named)}`);
+  // Without a controller in its cluster, a member keeps its slot for good.
+  const skips = updating.every(({ state }) => state === 'Pending') ? updating.map(({ id }) => id) : undefined;
+  return { reason: 'UpdatingMembers', message, skips };
+}
+
+/** A forgotten member should be noticed before the window, and not after all the others. */
+function withOtherVersions(draft: Draft, stage: StageDraft, message: string): string {
+  const others = findOtherVersions(draft, stage);
+  return others === undefined ? message : `${message}. ${others.message}`;
+}

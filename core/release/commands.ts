@@ -1,0 +1,170 @@
+/** Applies the user commands to a Release: pause, resume, skip, retry, abort and promote. */
+import { MAX_SKIPPED } from '../../crds/release/constants.ts';
+import type { CommandInput, RolloutCommand } from '../rollout/types.ts';
+import {
+  addLogEntry,
+  createDraft,
+  type Draft,
+  findCurrentStage,
+  type ReleaseInput,
+  reopenStage,
+  type StageDraft,
+  timeOf,
+  type Wait,
+  withHint,
+} from './draft.ts';
+import { listFailed, startAbort, startRetries } from './failures.ts';
+import { planDraft, type ReleasePlan } from './planner.ts';
+import { listLeftBehind } from './stages.ts';
+
+export interface ReleaseCommand {
+  /** Unique for each signal or update. */
+  id: string;
+  verb: RolloutCommand;
+  input: CommandInput;
+}
+
+export type ReleaseCommandResult = { plan: ReleasePlan; response: string } | { rejection: string; mayChange?: true };
+
+interface Situation {
+  draft: Draft;
+  wait: Wait;
+  /** Undefined once the release has completed. */
+  stage: StageDraft | undefined;
+  input: CommandInput;
+}
+
+/** Changes the draft's status and says what was done, or returns undefined if the command does not apply. */
+type Handler = (situation: Situation) => string | undefined;
+
+export function applyReleaseCommand(input: ReleaseInput, command: ReleaseCommand): ReleaseCommandResult {
+  const draft = createDraft(input);
+  const before = planDraft(draft);
+  const situation = { draft, wait: before.wait, stage: findCurrentStage(draft), input: command.input };
+  const rejection = findRejection(situation, command.verb);
+  if (rejection !== undefined) return { rejection };
+  const { by, commandUid, reason } = command.input;
+  const done = HANDLERS[command.verb](situation);
+  if (done === undefined) {
+    const text = `${NOTHING_TO_DO[command.verb]}. ${withHint(before.wait.message, before.wait.hint)}`;
+    return { rejection: text, mayChange: before.wait.isUndecided };
+  }
+  // The first plan only tells what the release waits for. The slots that it has filled were never stored.
+  const stored = new Set(input.release.status?.admitted?.map(({ member }) => member));
+  draft.status.admitted = draft.status.admitted?.filter(({ member }) => stored.has(member));
+  addLogEntry(draft, { reason: command.verb, message: reason ? `${done} (${reason})` : done, by, commandUid });
+  const after = planDraft(createDraft({ ...input, release: { ...input.release, status: draft.status } }));
+  const response = `${done}. ${withHint(after.wait.message, after.wait.hint)}`;
+  const status = { ...after.status, lastCommand: { id: command.id, response } };
+  return { plan: { ...after, status, isChanged: true, events: [...before.events, ...after.events] }, response };
+}
+
+function findRejection({ draft, stage, input }: Situation, verb: RolloutCommand): string | undefined {
+  const { version } = draft.release.spec;
+  if (input.pod !== undefined) return 'pod does not apply to a Release: send the command to the member';
+  if (input.version !== undefined && input.version !== version)
+    return `The release is of version ${version}, not ${input.version}`;
+  if (input.step !== undefined && input.step !== stage?.index)
+    return `The release is ${stage ? `at stage ${stage.index} (${stage.spec.name})` : 'complete'}, not at stage ${input.step}`;
+  const endsFreeze = verb === 'resume' && draft.status.freeze !== undefined;
+  if (draft.status.abort && verb !== 'retry' && verb !== 'pause' && !endsFreeze)
+    return 'The release is aborted: send retry to run its stage again, or set a new spec.version';
+  return undefined;
+}
+
+const NOTHING_TO_DO: Record<RolloutCommand, string> = {
+  pause: 'Already paused',
+  resume: 'Nothing to resume',
+  skip: 'Nothing to skip',
+  retry: 'Nothing to retry now',
+  abort: 'Nothing to abort: to undo a stage that has passed, revert its members',
+  promote: 'Nothing to promote',
+};
+
+const HANDLERS: Record<RolloutCommand, Handler> = { pause, resume, skip, retry, abort, promote };
+
+const describeSender = ({ by = 'a command', reason }: CommandInput): string =>
+  reason ? `by ${by} (${reason})` : `by ${by}`;
+
+function pause({ draft, input }: Situation): string | undefined {
+  if (draft.status.freeze) return undefined;
+  draft.status.freeze = { time: timeOf(draft), message: `Paused ${describeSender(input)}` };
+  return 'No further member is admitted or confirmed';
+}
+
+function resume(situation: Situation): string | undefined {
+  const { draft, wait } = situation;
+  if (draft.status.freeze === undefined)
+    return ['PausedByStage', 'HookFailed', 'MembersFailed'].includes(wait.reason) ? skip(situation) : undefined;
+  delete draft.status.freeze;
+  return 'Resumed';
+}
+
+function skip({ draft, wait, stage }: Situation): string | undefined {
+  if (stage === undefined) return undefined;
+  const { status, spec } = stage;
+  if (wait.reason === 'PausedByStage') {
+    status.phase = 'Confirming';
+    status.pauseEndTime = timeOf(draft);
+    return `Ended the pause of stage ${spec.name}`;
+  }
+  if (wait.reason === 'RunningHook' || wait.reason === 'HookFailed') {
+    status.phase = 'Pause';
+    delete status.hookFailure;
+    return `Skipped the hook of stage ${spec.name}`;
+  }
+  if (wait.skips === undefined) return undefined;
+  draft.status.skipped = [...draft.skipped, ...wait.skips].slice(-MAX_SKIPPED);
+  const [first, ...others] = wait.skips;
+  return `Skipped ${first?.replace(':', ' ')}${others.length > 0 ? ` and ${others.length} more` : ''} in this version`;
+}
+
+function retry({ draft, wait, stage }: Situation): string | undefined {
+  if (stage === undefined) return retryLeftBehind(draft);
+  if (wait.reason === 'HookFailed') {
+    delete stage.status.hookRun;
+    delete stage.status.hookFailure;
+    return `Running the hook of stage ${stage.spec.name} again`;
+  }
+  const failed = listFailed(draft, stage.members);
+  if (draft.status.abort === undefined) {
+    startRetries(draft, failed);
+    return draft.status.retrying?.length ? `Retrying the failed members of stage ${stage.spec.name}` : undefined;
+  }
+  // An abort that arrives after the retry would count as a new failure.
+  if (draft.orders.length > 0 && draft.status.commandFailure === undefined) return undefined;
+  delete draft.status.abort;
+  const open = draft.stages.filter(({ status }) => status.phase !== 'Passed' && status.phase !== 'Pending');
+  open.forEach(reopenStage);
+  startRetries(
+    draft,
+    draft.stages.flatMap(({ members }) =>
+      listFailed(draft, members).filter((each) => each.isAborted || failed.includes(each)),
+    ),
+  );
+  return `Running stage ${stage.spec.name} again`;
+}
+
+function retryLeftBehind(draft: Draft): string | undefined {
+  const stages = draft.stages.filter((stage) => listLeftBehind(draft, stage).length > 0);
+  if (stages.length === 0) return undefined;
+  stages.forEach(reopenStage);
+  startRetries(
+    draft,
+    stages.flatMap((stage) => listFailed(draft, listLeftBehind(draft, stage))),
+  );
+  for (const field of ['completionTime', 'skipped', 'promoted'] as const) delete draft.status[field];
+  return `Running ${stages.length === 1 ? 'stage' : 'the stages'} ${stages.map(({ spec }) => spec.name).join(', ')} again`;
+}
+
+function abort({ draft, stage, input }: Situation): string | undefined {
+  if (stage === undefined) return undefined;
+  startAbort(draft, `Requested ${describeSender(input)}`);
+  return `The members of stage ${stage.spec.name} return to their stable revisions`;
+}
+
+function promote({ draft, stage }: Situation): string | undefined {
+  if (stage === undefined || draft.status.promoted) return undefined;
+  draft.status.promoted = true;
+  return 'Promoted: the remaining hooks, pauses and windows of this version are skipped';
+}

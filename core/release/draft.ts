@@ -1,0 +1,169 @@
+/** The state that the parts of one plan share. They change `status` and add to `events`, `orders` and `newHookRun`. */
+import type { CommandSpec } from '../../crds/command.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
+import type { HookTemplate } from '../../crds/hook-template.ts';
+import { LOCAL_CLUSTER, MAX_LOG_ENTRIES, MAX_PAST_VERSIONS } from '../../crds/release/constants.ts';
+import type { Release } from '../../crds/release/release.ts';
+import type { Stage } from '../../crds/release/stage.ts';
+import type { ReleaseLogEntry, ReleaseStatus, StageStatus } from '../../crds/release/status.ts';
+import { matchesLabelSelector } from '../util/label-selector.ts';
+import { formatRfc3339 } from '../util/timestamps.ts';
+import type { StatusEvent } from '../workload/status/events.ts';
+import { formatStatusMessage, truncateToBytes } from '../workload/status/message.ts';
+import type { ReleaseReason } from './reasons.ts';
+import type { ClusterView, Member } from './types.ts';
+
+export interface ReleaseInput {
+  release: Release;
+  /** `local`, then those of the spec. */
+  clusters: ClusterView[];
+  /** Those that the Release owns. */
+  hookRuns: readonly HookRun[];
+  findHookTemplate(name: string): HookTemplate | undefined;
+  nowMs: number;
+}
+
+export interface StageDraft {
+  index: number;
+  spec: Stage;
+  status: StageStatus;
+  /** Without what was skipped. */
+  clusters: ClusterView[];
+  /** In name order, and with those that were skipped. */
+  allMembers: Member[];
+  members: Member[];
+}
+
+/** A Command that a member needs. It may have been sent already. */
+export interface Order {
+  member: Member;
+  verb: CommandSpec['verb'];
+  notAfterMs?: number;
+}
+
+/** What the release waits for. */
+export interface Wait {
+  reason: ReleaseReason;
+  message: string;
+  /** How to go on. */
+  hint?: string;
+  /** What `skip` would add to `status.skipped`. */
+  skips?: string[];
+  untilMs?: number;
+  /** The answer is moments away, so the last status is a better report than this one. */
+  isUndecided?: true;
+}
+
+export interface Draft extends ReleaseInput {
+  status: ReleaseStatus;
+  stages: StageDraft[];
+  unmatched: Member[];
+  skipped: ReadonlySet<string>;
+  events: StatusEvent[];
+  orders: Order[];
+  newHookRun?: HookRun;
+}
+
+const MAX_LOG_MESSAGE_BYTES = 300;
+
+/** The keys of `status.skipped`, besides the IDs of members. */
+export const skipKey = (what: 'cluster' | 'stage' | 'hook' | 'windows', name: string): string => `${what}:${name}`;
+
+export const clustersOf = (stage: Stage): string[] => stage.clusters ?? [LOCAL_CLUSTER];
+
+export const findCurrentStage = ({ stages }: Draft): StageDraft | undefined =>
+  stages.find(({ status }) => status.phase !== 'Passed');
+
+export const hasVersion = ({ release }: Draft, { version }: Member): boolean => version === release.spec.version;
+
+export const timeOf = ({ nowMs }: Pick<Draft, 'nowMs'>): string => formatRfc3339(nowMs);
+
+export function createDraft(input: ReleaseInput): Draft {
+  const { spec, status: stored = {} } = input.release;
+  const isNewVersion = stored.version !== spec.version;
+  const status = structuredClone(isNewVersion ? startVersion(input, stored) : stored);
+  const skipped = new Set(status.skipped);
+  const usable = input.clusters.filter(({ name }) => !skipped.has(skipKey('cluster', name)));
+  const isKept = ({ id, cluster }: Member): boolean => !skipped.has(id) && !skipped.has(skipKey('cluster', cluster));
+  const byStage = Map.groupBy(input.clusters.flatMap(({ members }) => members).sort(inNameOrder), (member) =>
+    spec.stages.findIndex((stage) => isInStage(stage, member)),
+  );
+  const stages = spec.stages.map((stage, index): StageDraft => {
+    const allMembers = byStage.get(index) ?? [];
+    return {
+      index,
+      spec: stage,
+      status: status.stages?.find(({ name }) => name === stage.name) ?? newStageStatus(stage.name),
+      clusters: usable.filter(({ name }) => clustersOf(stage).includes(name)),
+      allMembers,
+      members: allMembers.filter(isKept),
+    };
+  });
+  status.stages = stages.map((stage) => stage.status);
+  const unmatched = (byStage.get(-1) ?? []).filter(isKept);
+  const draft: Draft = { ...input, status, stages, unmatched, skipped, events: [], orders: [] };
+  if (isNewVersion) announce(draft, 'Normal', 'ReleaseStarted', `Version ${spec.version} begins at the first stage`);
+  return draft;
+}
+
+const isInStage = (stage: Stage, { cluster, labels }: Member): boolean =>
+  clustersOf(stage).includes(cluster) && matchesLabelSelector(stage.selector ?? {}, labels);
+
+/** Numeric, so that shard-2 comes before shard-10. */
+const { compare } = new Intl.Collator('en', { numeric: true });
+const inNameOrder = (left: Member, right: Member): number =>
+  compare(left.name, right.name) || compare(left.id, right.id);
+
+const newStageStatus = (name: string): StageStatus => ({
+  name,
+  phase: 'Pending',
+  members: 0,
+  updated: 0,
+  updating: 0,
+  failed: 0,
+});
+
+/** Members that the old version admitted still count against `maxConcurrent`, and a freeze is not about one version. */
+function startVersion(input: ReleaseInput, old: ReleaseStatus): ReleaseStatus {
+  const { conditions, admitted, freeze, hookRuns, lastCommand, log, history = [] } = old;
+  const { version, startTime = timeOf(input), completionTime, abort } = old;
+  const outcome = completionTime ? 'Completed' : abort ? 'Aborted' : 'Superseded';
+  const endTime = completionTime ?? abort?.time ?? timeOf(input);
+  const ended = version === undefined ? [] : [{ version, outcome, startTime, endTime } as const];
+  return {
+    ...{ conditions, admitted, freeze, hookRuns, lastCommand, log },
+    version: input.release.spec.version,
+    startTime: timeOf(input),
+    history: [...history, ...ended].slice(-MAX_PAST_VERSIONS),
+  };
+}
+
+/** Returns the stage to its updates. Its hook and its pause run again afterwards. */
+export function reopenStage({ status }: StageDraft): void {
+  status.phase = 'Updating';
+  for (const field of ['hookRun', 'hookFailure', 'pauseStartTime', 'pauseEndTime', 'completionTime'] as const)
+    delete status[field];
+}
+
+export function addLogEntry(draft: Draft, entry: Omit<ReleaseLogEntry, 'time' | 'version' | 'stage'>): void {
+  const message = truncateToBytes(entry.message, MAX_LOG_MESSAGE_BYTES);
+  const position = { time: timeOf(draft), version: draft.release.spec.version };
+  const stage = findCurrentStage(draft)?.spec.name;
+  draft.status.log = [...(draft.status.log ?? []), { ...position, stage, ...entry, message }].slice(-MAX_LOG_ENTRIES);
+}
+
+/** Adds a Kubernetes event and a log entry. Only the event has the hint. */
+export function announce(
+  draft: Draft,
+  type: StatusEvent['type'],
+  reason: string,
+  message: string,
+  hint?: string,
+): void {
+  draft.events.push({ type, reason, message: withHint(message, hint) });
+  addLogEntry(draft, { reason, message });
+}
+
+/** Leaves room for the hint, which a long message would otherwise push out. */
+export const withHint = (message: string, hint: string | undefined): string =>
+  formatStatusMessage(hint === undefined ? message : `${truncateToBytes(message.replace(/\.$/, ''), 600)}; ${hint}`);

@@ -1,0 +1,89 @@
+/** Halts a release when its stage fails, and returns the members of an aborted one to their stable revisions. */
+import { isFinished } from '../commands/lifetime.ts';
+import { resolveIntOrPercent } from '../util/int-or-percent.ts';
+import { type Draft, findCurrentStage, hasVersion, type StageDraft, timeOf, type Wait } from './draft.ts';
+import { finishedAtMs } from './member-commands.ts';
+import { commandFor, listMembers } from './text.ts';
+import type { Member } from './types.ts';
+
+/** How long a member's status gets to show that `retry` has worked. */
+const RETRY_GRACE_MS = 5_000;
+
+/** A failure under another version says nothing about this one. */
+export const listFailed = (draft: Draft, members: Member[]): Member[] =>
+  members.filter((member) => member.state === 'Failed' && hasVersion(draft, member));
+
+/** A halt because of members is not stored, so it ends when they recover. */
+export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
+  const { name, maxFailed = 0 } = stage.spec;
+  const hint = `try again with ${commandFor(draft, 'retry')}, go on regardless with ${commandFor(draft, 'skip')}, or undo the stage with ${commandFor(draft, 'abort')}`;
+  const { hookFailure } = stage.status;
+  if (hookFailure !== undefined)
+    return { reason: 'HookFailed', message: `The hook of stage ${name} failed: ${hookFailure}`, hint };
+  const limit = resolveIntOrPercent(maxFailed, stage.allMembers.length, 'down') ?? 0;
+  const failed = listFailed(draft, stage.members);
+  if (failed.length > limit) {
+    const count = failed.length === 1 ? 'A member' : `${failed.length} members`;
+    const message = `${count} of stage ${name} failed, and maxFailed is ${maxFailed}: ${listMembers(failed)}`;
+    return { reason: 'MembersFailed', message, hint, skips: failed.map(({ id }) => id) };
+  }
+  // An autoscaler's edit of a failed member must not open a gap for the next admission.
+  const unsure = stage.members.filter(({ hadFailed }) => hadFailed);
+  if (failed.length + unsure.length <= limit) return undefined;
+  const message = `Stage ${name} waits for members to report their status: ${listMembers(unsure)}`;
+  return { reason: 'UpdatingMembers', message, skips: unsure.map(({ id }) => id), isUndecided: true };
+}
+
+export function startAbort(draft: Draft, message: string): void {
+  draft.status.abort = { time: timeOf(draft), message };
+  delete draft.status.retrying;
+}
+
+/**
+ * A member that still waits is aborted too, because it may have an admission on its way, or pods of a superseded version.
+ * That happens only once, so that it does not hit the next edit.
+ */
+export function abortMembers(draft: Draft): Wait {
+  const abort = draft.status.abort!;
+  const stage = findCurrentStage(draft);
+  const waiting = abort.delivered ? [] : (stage?.members ?? []).filter((member) => hasVersion(draft, member));
+  const open = [
+    ...waiting.filter(({ gate }) => gate === 'Waiting'),
+    ...draft.clusters.flatMap(({ members }) => members).filter(({ gate }) => gate === 'Admitted' || gate === 'Updated'),
+  ].filter(({ isAborted }) => !isAborted);
+  draft.orders.push(...open.map((member) => ({ member, verb: 'abort' as const })));
+  const unread = (stage?.clusters ?? []).filter(({ state }) => state !== 'ready').map(({ name }) => `cluster ${name}`);
+  const left = [...open, ...waiting.filter(({ state }) => state === 'Pending')];
+  if (left.length === 0 && unread.length === 0) abort.delivered = true;
+  const rest = [...unread, ...(left.length > 0 ? [listMembers(left)] : [])].join(', ');
+  const progress = abort.delivered ? '' : `. Not yet aborted: ${rest}`;
+  return {
+    reason: 'ReleaseAborted',
+    message: `Version ${draft.release.spec.version} was aborted in stage ${stage?.spec.name}. ${abort.message}${progress}`,
+    hint: `set a new spec.version, or try again with ${commandFor(draft, 'retry')}`,
+  };
+}
+
+/** A restart is the only update of a VM, and is not repeated. */
+export function startRetries(draft: Draft, failed: Member[]): void {
+  draft.status.retrying = failed
+    .filter(({ kind }) => kind !== 'ComputeNode')
+    .map(({ id, lastCommand }) => ({ member: id, afterCommand: lastCommand?.metadata.uid }));
+}
+
+/** Sends `retry` to each member once. Their failures do not count until that has had its effect. */
+export function retryMembers(draft: Draft): Wait | undefined {
+  const members = new Map(draft.stages.flatMap((stage) => stage.members).map((member) => [member.id, member]));
+  const retrying: Member[] = [];
+  draft.status.retrying = draft.status.retrying?.filter(({ member: id, afterCommand }) => {
+    const member = members.get(id);
+    if (member?.state !== 'Failed' && member?.hadFailed !== true) return false;
+    const command = member.lastCommand?.metadata.uid === afterCommand ? undefined : member.lastCommand;
+    if (command && isFinished(command) && draft.nowMs > finishedAtMs(command) + RETRY_GRACE_MS) return false;
+    if (command === undefined) draft.orders.push({ member, verb: 'retry' });
+    retrying.push(member);
+    return true;
+  });
+  if (retrying.length === 0) return undefined;
+  return { reason: 'UpdatingMembers', message: `Retrying ${listMembers(retrying)}` };
+}

@@ -1,0 +1,87 @@
+/** Turns orders into Commands. An order is repeated in every plan, so the member's last Command decides if one is due. */
+import type { Command } from '../../crds/command.ts';
+import type { ReleaseStatus } from '../../crds/release/status.ts';
+import { expiresAtMs, isFinished } from '../commands/lifetime.ts';
+import { shortHash } from '../util/hash.ts';
+import { formatRfc3339 } from '../util/timestamps.ts';
+import { formatStatusMessage } from '../workload/status/message.ts';
+import type { Order } from './draft.ts';
+import type { MemberCommand } from './types.ts';
+
+/** Also gives the member's status time to show what a Command did. */
+const RESEND_MS = 10_000;
+/** A Command expires after a minute, so a whole stage cannot be sent at once. */
+const MAX_PENDING = 50;
+/** Longer than that minute, which is counted on the other cluster's clock. */
+const NOT_AFTER_MS = 600_000;
+
+interface Sender {
+  release: string;
+  /** Recorded with each Command. */
+  reason: string;
+  nowMs: number;
+}
+
+/** A Command stays Pending if its cluster has no controller. */
+export const finishedAtMs = (command: Command): number =>
+  isFinished(command) ? Date.parse(command.status?.completionTime ?? '') || 0 : expiresAtMs(command);
+
+/** A member can be stalled without a rollout, and a VM has no revisions. */
+const revisionOf = ({ member, verb }: Order): string | undefined =>
+  verb === 'retry' || verb === 'restart' ? undefined : member.revision;
+
+function findSent(order: Order): Command | undefined {
+  const { lastCommand } = order.member;
+  const isSame = lastCommand?.spec.verb === order.verb && lastCommand.spec.revision === revisionOf(order);
+  // The order of a retry ends with its Command, so an earlier one belongs to another retry.
+  return isSame && order.verb !== 'retry' ? lastCommand : undefined;
+}
+
+export function planCommands(orders: Order[], sender: Sender): MemberCommand[] {
+  const isDue = (sent: Command | undefined): boolean => !sent || sender.nowMs >= finishedAtMs(sent) + RESEND_MS;
+  const due = orders.filter((order) => isDue(findSent(order)));
+  const pending = orders.map(findSent).filter((sent) => sent && !isFinished(sent) && !isDue(sent));
+  const room = MAX_PENDING - pending.length;
+  // Small batches would cost a workflow task for each Command.
+  if (room < Math.min(due.length, MAX_PENDING / 2)) return [];
+  return due.slice(0, room).map((order) => buildCommand(order, sender));
+}
+
+function buildCommand(order: Order, { release, reason, nowMs }: Sender): MemberCommand {
+  const { member, verb, notAfterMs = Number.POSITIVE_INFINITY } = order;
+  const revision = revisionOf(order);
+  const identity = [release, member.uid, verb, revision, member.lastCommand?.metadata.uid].join();
+  const prefix = member.name.slice(0, 200).replace(/[.-]+$/, '');
+  const notAfter = formatRfc3339(Math.min(nowMs + NOT_AFTER_MS, notAfterMs));
+  return {
+    member: member.id,
+    cluster: member.cluster,
+    name: `${prefix}-${verb}-${shortHash(identity)}`,
+    release,
+    spec: { target: { kind: member.kind, name: member.name }, verb, revision, reason, notAfter },
+  };
+}
+
+type Failure = NonNullable<ReleaseStatus['commandFailure']>;
+
+/** A failure is kept while its member needs the Command, so that the status does not change with each attempt. */
+export function findCommandFailure(orders: Order[], stored: Failure | undefined, nowMs: number): Failure | undefined {
+  if (orders.some(({ member }) => member.id === stored?.member)) return stored;
+  for (const order of orders) {
+    const sent = findSent(order);
+    if (sent === undefined || sent.status?.phase === 'Applied' || nowMs < finishedAtMs(sent)) continue;
+    const cause = sent.status?.message ?? 'no controller has answered it';
+    return { member: order.member.id, message: describeCommandFailure(order.verb, order.member.id, cause) };
+  }
+  return undefined;
+}
+
+export const describeCommandFailure = (verb: string, member: string, cause: string): string =>
+  formatStatusMessage(`The Command ${verb} for ${member} failed: ${cause}`).replace(/\.$/, '');
+
+/** The failure to store if a Command cannot be created. No Command is sent until `retryTime`. */
+export const toCreateFailure = ({ member, spec }: MemberCommand, cause: string, nowMs: number): Failure => ({
+  member,
+  message: describeCommandFailure(spec.verb, member, cause),
+  retryTime: formatRfc3339(nowMs + RESEND_MS),
+});

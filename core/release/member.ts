@@ -1,0 +1,105 @@
+/** Judges a member from its status, as `holdfast status` does. */
+import { CANARY_ANNOTATION } from '../../crds/api.ts';
+import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
+import type { ReleaseGate } from '../../crds/workload-status.ts';
+import { hasCanaryAnnotation, isPausedByUser } from '../deployment/forms.ts';
+import { findHeldStable } from '../deployment/held.ts';
+import { findNewReplicaSet, isActive, outcomeOf } from '../deployment/replica-sets.ts';
+import { readRecord } from '../deployment/rollout-record.ts';
+import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
+import { judgeDeployment } from '../outcome/deployment.ts';
+import { judgeGameWorkload } from '../outcome/game-workload.ts';
+import { NOT_OBSERVED, type RolloutOutcome } from '../outcome/outcome.ts';
+import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
+import type { Judgment, Member, MemberObjects } from './types.ts';
+import { judgeVm } from './vm-member.ts';
+
+export function toMember(cluster: string, objects: MemberObjects): Member {
+  const { object, lastCommand } = objects;
+  const { name, uid = '', generation = 0, labels = {}, annotations } = object.metadata;
+  const id = `${cluster === LOCAL_CLUSTER ? '' : `${cluster}/`}${object.kind.toLowerCase()}/${name}`;
+  const version = annotations?.[MEMBER_VERSION_ANNOTATION];
+  return { id, cluster, kind: object.kind, name, uid, generation, labels, version, lastCommand, ...judge(objects) };
+}
+
+function judge({ object, replicaSets, lastCommand }: MemberObjects): Judgment {
+  if (object.kind === 'ComputeNode') return judgeVm(object, lastCommand);
+  return object.kind === 'Deployment' ? judgePlainDeployment(object, replicaSets) : judgeGameMember(object);
+}
+
+interface Rollout {
+  outcome: RolloutOutcome;
+  isOpen: boolean;
+  isPausedInSpec: boolean;
+  gate: ReleaseGate | undefined;
+  revision: string | undefined;
+  isAbandoned: boolean;
+}
+
+function judgeGameMember(workload: GameWorkload): Judgment {
+  const { spec, status = {} } = workload;
+  const { release, updateRevision, currentRevision } = status;
+  return judgeRollout(workload, {
+    outcome: judgeGameWorkload(workload),
+    isOpen: release !== undefined || updateRevision !== currentRevision,
+    isPausedInSpec: spec.updateStrategy?.paused === true,
+    gate: release?.gate,
+    revision: updateRevision,
+    isAbandoned: release?.deletionTime !== undefined,
+  });
+}
+
+function judgePlainDeployment(deployment: Deployment, sets: ReplicaSet[]): Judgment {
+  const outcome = judgeDeployment(deployment, sets);
+  const record = readRecord(deployment);
+  const cause = findWhyUnmanaged(deployment, sets, outcome);
+  if (cause !== undefined) return { state: 'Unmanaged', cause, isAvailable: false, isAborted: false };
+  const newSet = findNewReplicaSet(deployment, sets);
+  const isStable = newSet !== undefined && (findHeldStable(sets) ?? sets.find(isActive) ?? newSet) === newSet;
+  const release = record?.last?.view.release;
+  const judgment = judgeRollout(deployment, {
+    outcome,
+    isOpen: record !== undefined || !isStable,
+    isPausedInSpec: isPausedByUser(deployment),
+    gate: release?.gate,
+    revision: record?.to,
+    isAbandoned: release?.deletedAtMs !== undefined,
+  });
+  // Its steps wait for pods, which may never come. A game workload without pods has no rollout at all.
+  return outcome.reason === SCALED_TO_ZERO.reason ? { ...judgment, state: 'Current', cause: undefined } : judgment;
+}
+
+/** Holdfast labels the stable ReplicaSet of a Deployment with the annotation, in both modes. */
+function findWhyUnmanaged(deployment: Deployment, sets: ReplicaSet[], { state }: RolloutOutcome): string | undefined {
+  if (!hasCanaryAnnotation(deployment)) return `it lacks the annotation ${CANARY_ANNOTATION}, for which "{}" is enough`;
+  const isIgnored = state === 'completed' && sets.every((set) => outcomeOf(set) === undefined);
+  return isIgnored ? 'its controller does not run with --deployments (chart value deployments.mode)' : undefined;
+}
+
+function judgeRollout(workload: GameWorkload | Deployment, rollout: Rollout): Judgment {
+  const { outcome, gate, revision, isAbandoned } = rollout;
+  const { conditions = [], availableReplicas = 0 } = workload.status ?? {};
+  const isTrue = (wanted: string): boolean =>
+    conditions.some(({ type, status }) => type === wanted && status === 'True');
+  // The condition alone would accept a single pod that crashes, if `maxUnavailable` is 1.
+  const isAvailable = workload.spec.replicas === 0 || (isTrue('Available') && availableReplicas > 0);
+  if (outcome.reason === NOT_OBSERVED.reason)
+    return { state: 'Pending', isAvailable, isAborted: false, hadFailed: isTrue('Stalled') };
+  const isAborted = outcome.reason === 'RolloutAborted';
+  return { ...findState(rollout), gate, revision, isAvailable, isAborted, isAbandoned };
+}
+
+function findState({ outcome, isOpen, isPausedInSpec, gate }: Rollout): Pick<Judgment, 'state' | 'cause'> {
+  // Messages have pod counts and times, which would change the status of the Release again and again.
+  const { reason } = outcome;
+  if (outcome.state === 'failed') return { state: 'Failed', cause: reason };
+  if (!isOpen) return { state: 'Current' };
+  const isPausedByOwner = outcome.state === 'paused' && reason !== 'PausedByRelease';
+  const pause = isPausedByOwner ? reason : isPausedInSpec ? 'PausedByUser' : undefined;
+  if (gate === 'Updated') return { state: 'Updated' };
+  if (gate === 'Admitted' || gate === 'Passed') return { state: 'Updating', cause: pause };
+  if (pause !== undefined) return { state: 'Paused', cause: pause };
+  return { state: gate === undefined ? 'Pending' : 'Waiting' };
+}

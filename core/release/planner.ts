@@ -1,0 +1,69 @@
+/**
+ * The Release planner: a pure function from a Release and its members to its next status and the Commands to send. The
+ * status must be stored first. All state is in it, so any process can continue after any write.
+ */
+import type { HookRun } from '../../crds/hook-run.ts';
+import type { ReleaseStatus } from '../../crds/release/status.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
+import type { StatusEvent } from '../workload/status/events.ts';
+import { freeSlots } from './admission.ts';
+import { memberWait } from './blockers.ts';
+import { createDraft, type Draft, type ReleaseInput, type Wait } from './draft.ts';
+import { findCommandFailure, planCommands } from './member-commands.ts';
+import { PHASE_BY_REASON } from './reasons.ts';
+import { findUnwantedHookRuns } from './stage-hook.ts';
+import { advanceRelease } from './stages.ts';
+import { finishStatus } from './status.ts';
+import type { MemberCommand } from './types.ts';
+
+export interface ReleasePlan {
+  status: ReleaseStatus;
+  /** False if the stored status is up to date, or is a better report than an undecided plan. */
+  isChanged: boolean;
+  wait: Wait;
+  events: StatusEvent[];
+  commands: MemberCommand[];
+  hookRuns: { create: HookRun[]; terminate: HookRun[]; remove: HookRun[] };
+}
+
+export function planRelease(input: ReleaseInput): ReleasePlan {
+  const plan = planDraft(createDraft(input));
+  const { metadata, status: stored = {} } = input.release;
+  if (!plan.wait.isUndecided || stored.observedGeneration !== metadata.generation) return plan;
+  const hookRuns = { create: [], terminate: [], remove: [] };
+  return { status: stored, isChanged: false, wait: plan.wait, events: [], commands: [], hookRuns };
+}
+
+export function planDraft(draft: Draft): ReleasePlan {
+  const { release, status, nowMs } = draft;
+  freeSlots(draft);
+  for (const stage of draft.stages) delete stage.status.nextWindowTime;
+  const wait = withCommandFailure(draft, advanceRelease(draft));
+  const { namespace, name } = release.metadata;
+  const sender = { release: name, reason: `release ${namespace}/${name}, version ${release.spec.version}`, nowMs };
+  const isBackingOff = nowMs < Date.parse(status.commandFailure?.retryTime ?? '');
+  const next = finishStatus(draft, wait);
+  return {
+    status: next,
+    isChanged: canonicalJson(next) !== canonicalJson(release.status ?? {}),
+    wait,
+    events: draft.events,
+    commands: isBackingOff ? [] : planCommands(draft.orders, sender),
+    hookRuns: { create: draft.newHookRun ? [draft.newHookRun] : [], ...findUnwantedHookRuns(draft) },
+  };
+}
+
+function withCommandFailure(draft: Draft, wait: Wait): Wait {
+  const failure = findCommandFailure(draft.orders, draft.status.commandFailure, draft.nowMs);
+  draft.status.commandFailure = failure;
+  if (failure === undefined) return wait;
+  if (PHASE_BY_REASON[wait.reason] !== 'Progressing')
+    return { ...wait, message: `${wait.message}. ${failure.message}` };
+  // What fails for one member most likely fails for all in its cluster.
+  const { cluster } = draft.orders.find(({ member }) => member.id === failure.member)?.member ?? {};
+  const members = draft.orders.map(({ member }) => member).filter((member) => member.cluster === cluster);
+  return memberWait(draft, 'CommandFailed', failure.message, members);
+}
+
+export const hasActions = ({ commands, hookRuns }: ReleasePlan): boolean =>
+  commands.length > 0 || Object.values(hookRuns).some((runs) => runs.length > 0);

@@ -1,0 +1,86 @@
+/** Completes a Release's status with its counts and conditions, and announces what has changed. */
+import type { Condition } from '../../crds/kubernetes.ts';
+import type { ReleaseStatus } from '../../crds/release/status.ts';
+import { stampConditions } from '../util/conditions.ts';
+import type { StatusEvent } from '../workload/status/events.ts';
+import { listUpdating } from './admission.ts';
+import { announce, type Draft, findCurrentStage, hasVersion, type StageDraft, type Wait, withHint } from './draft.ts';
+import { listFailed } from './failures.ts';
+import { PHASE_BY_REASON, type ReleaseReason } from './reasons.ts';
+
+/** A tool applies a Release and its members one by one, and kstatus would take a moment's gap for a failure. */
+const STALLED_AFTER_MS = 60_000;
+
+const EVENT_TYPES: Partial<Record<ReleaseReason, StatusEvent['type']>> = {
+  PausedByUser: 'Normal',
+  PausedByStage: 'Normal',
+  WaitingForWindow: 'Normal',
+  ReleaseCompleted: 'Normal',
+};
+
+export function finishStatus(draft: Draft, wait: Wait): ReleaseStatus {
+  const { status, release, nowMs } = draft;
+  const previous = release.status ?? {};
+  for (const stage of draft.stages) countMembers(draft, stage);
+  status.observedGeneration = release.metadata.generation;
+  status.phase = PHASE_BY_REASON[wait.reason];
+  status.currentStage = findCurrentStage(draft)?.spec.name;
+  status.unavailableClusters = draft.clusters.flatMap((cluster) => {
+    if (cluster.state === 'failed') return { name: cluster.name, reason: cluster.reason, message: cluster.message };
+    const stored = previous.unavailableClusters?.find(({ name }) => name === cluster.name);
+    return cluster.state === 'connecting' && stored ? stored : [];
+  });
+  // A new version has the whole time again.
+  const carried = previous.version === status.version ? (previous.conditions ?? []) : [];
+  const conditions = listConditions(wait, carried, nowMs);
+  status.conditions = stampConditions(
+    { metadata: release.metadata, status: { conditions: carried } },
+    conditions,
+    nowMs,
+  );
+  announceWait(draft, wait, carried);
+  return omitEmptyLists(status);
+}
+
+/** Keeps the last counts while a cluster cannot be read. */
+function countMembers(draft: Draft, stage: StageDraft): void {
+  const { status, allMembers, clusters } = stage;
+  if (clusters.some(({ state }) => state !== 'ready')) return;
+  const done = allMembers.filter(({ state }) => state === 'Updated' || state === 'Current');
+  status.members = allMembers.length;
+  status.updated = done.filter((member) => hasVersion(draft, member)).length;
+  status.updating = listUpdating(draft, stage).length;
+  status.failed = listFailed(draft, allMembers).length;
+}
+
+function listConditions(wait: Wait, previous: Condition[], nowMs: number): Condition[] {
+  const phase = PHASE_BY_REASON[wait.reason];
+  const cause = { reason: wait.reason, message: withHint(wait.message, wait.hint) };
+  const blockedSince = previous.find(({ type }) => type === 'Blocked')?.lastTransitionTime;
+  const isStuck = wait.reason === 'InvalidSpec' || nowMs - Date.parse(blockedSince ?? '') >= STALLED_AFTER_MS;
+  const isStalled = phase === 'Halted' || phase === 'Aborted' || (phase === 'Blocked' && isStuck);
+  const whenTrue = (type: string, isTrue: boolean): Condition[] => (isTrue ? [{ type, status: 'True', ...cause }] : []);
+  return [
+    { type: 'Ready', status: phase === 'Completed' ? 'True' : 'False', ...cause },
+    phase === 'Paused'
+      ? { type: 'Paused', status: 'True', ...cause }
+      : { type: 'Paused', status: 'False', reason: 'NotPaused', message: 'Nothing is paused.' },
+    ...whenTrue('Blocked', phase === 'Blocked'),
+    ...whenTrue('Stalled', isStalled),
+  ];
+}
+
+function announceWait(draft: Draft, wait: Wait, previous: Condition[]): void {
+  const { status, release } = draft;
+  const isStalled = status.conditions?.some(({ type }) => type === 'Stalled');
+  const eventType = isStalled ? 'Warning' : EVENT_TYPES[wait.reason];
+  const before = previous.find(({ type }) => type === (isStalled ? 'Stalled' : 'Ready'));
+  const isNew = before?.reason !== wait.reason || release.status?.currentStage !== status.currentStage;
+  if (eventType !== undefined && isNew) announce(draft, eventType, wait.reason, wait.message, wait.hint);
+}
+
+/** The JSON round trip drops undefined fields, so that the result equals what the API server returns. */
+const omitEmptyLists = (status: ReleaseStatus): ReleaseStatus =>
+  JSON.parse(
+    JSON.stringify(status, (_, value: unknown) => (Array.isArray(value) && value.length === 0 ? undefined : value)),
+  ) as ReleaseStatus;

@@ -1,0 +1,26 @@
+/** Formats the parts of a Release's messages. */
+import { holdfastCommand } from '../rollout/command-text.ts';
+import type { RolloutCommand } from '../rollout/types.ts';
+import { truncateText } from '../util/truncate.ts';
+import type { Draft } from './draft.ts';
+import type { Member } from './types.ts';
+
+const MAX_NAMED = 3;
+
+/** `gamedeployment/a (RolloutAborted), gamedeployment/b, gamedeployment/c and 7 more` */
+export function listMembers(
+  members: readonly Member[],
+  detail: (member: Member) => string | undefined = ({ cause }) => cause,
+): string {
+  const named = members.slice(0, MAX_NAMED).map((member) => {
+    const text = detail(member);
+    return text === undefined ? member.id : `${member.id} (${text})`;
+  });
+  return `${named.join(', ')}${members.length > MAX_NAMED ? ` and ${members.length - MAX_NAMED} more` : ''}`;
+}
+
+export const describeVersion = ({ version }: Member): string =>
+  version === undefined ? 'none' : JSON.stringify(truncateText(version, 64));
+
+export const commandFor = ({ release }: Draft, command: RolloutCommand): string =>
+  `\`${holdfastCommand(command, release)}\``;

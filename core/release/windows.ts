@@ -1,0 +1,31 @@
+/** Finds the maintenance window of a moment. Time zone data changes, so no workflow may call this. */
+import { DateTime, IANAZone } from 'luxon';
+import { WEEKDAYS } from '../../crds/release/constants.ts';
+import type { ReleaseWindow } from '../../crds/release/stage.ts';
+
+export type WindowState = { isOpen: true; closesAtMs: number } | { isOpen: false; opensAtMs: number };
+
+/** A window lasts up to a week, and opens at least once in one. A day is added for changes of the offset. */
+const DAY_OFFSETS = Array.from({ length: 17 }, (_, index) => index - 8);
+
+export const isKnownTimeZone = (name: string): boolean => IANAZone.create(name).isValid;
+
+export function findWindow(windows: readonly ReleaseWindow[], nowMs: number): WindowState {
+  const spans = windows.flatMap((window) => listSpans(window, nowMs));
+  const open = spans.filter(({ startMs, endMs }) => startMs <= nowMs && nowMs < endMs);
+  if (open.length > 0) return { isOpen: true, closesAtMs: Math.max(...open.map(({ endMs }) => endMs)) };
+  return { isOpen: false, opensAtMs: Math.min(...spans.map(({ startMs }) => startMs).filter((ms) => ms > nowMs)) };
+}
+
+/** A start that daylight saving skips moves forward by the gap. One that occurs twice counts the first time. */
+function listSpans(window: ReleaseWindow, nowMs: number): { startMs: number; endMs: number }[] {
+  const { days = WEEKDAYS, start, minutes, timeZone = 'UTC' } = window;
+  const zone = IANAZone.create(timeZone);
+  const [hour, minute] = start.split(':').map(Number);
+  const today = DateTime.fromMillis(nowMs, { zone }).setZone('UTC', { keepLocalTime: true });
+  return DAY_OFFSETS.map((offset) => today.plus({ days: offset }))
+    .filter(({ weekday }) => days.some((day) => day === WEEKDAYS[weekday - 1]))
+    .map(({ year, month, day }) => DateTime.fromObject({ year, month, day, hour, minute }, { zone }))
+    .map((time) => Math.min(...time.getPossibleOffsets().map((each) => each.toMillis())))
+    .map((startMs) => ({ startMs, endMs: startMs + minutes * 60_000 }));
+}

@@ -1,0 +1,13 @@
+/** The limits and fixed names of a Release. They are apart from its schema, so that `core` can import them. */
+
+export const MAX_STAGES = 32;
+export const MAX_CLUSTERS = 32;
+export const MAX_MEMBERS = 1_000;
+export const MAX_LOG_ENTRIES = 100;
+export const MAX_PAST_VERSIONS = 10;
+/** Members, clusters, stages, hooks and windows can be skipped. */
+export const MAX_SKIPPED = 2 * MAX_MEMBERS;
+
+/** The name of the Release's own cluster. */
+export const LOCAL_CLUSTER = 'local';
+export const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'] as const;

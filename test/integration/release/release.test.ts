@@ -1,0 +1,66 @@
+/** The main path of a Release, with the controller's own permissions. The full tier has the order, faults and clusters. */
+import { expect, test } from 'vitest';
+import { eventually } from '../../support/eventually.ts';
+import { useOperator } from '../../support/operator.ts';
+import { aMember, aRelease, listOf, readImages, ringStage, serveCheck, untilRelease } from './fixture.ts';
+
+const FLAGS = ['--deployments=opt-in'];
+const cluster = useOperator(
+  {
+    components: ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'],
+    nodes: 1,
+    prepare: async () => ({ install: FLAGS, controller: [...FLAGS, '--hook-allow=127.0.0.1/32'] }),
+  },
+  'releases,gamedeployments,gamestatefulsets,deployments,commands',
+);
+
+const STAGES = [
+  ringStage('test', { hook: { templateName: 'check' }, pause: {}, onFailure: 'abort' }),
+  ringStage('live', { maxConcurrent: 2 }),
+];
+const manifests = (version: string) =>
+  listOf([
+    aMember('web', { release: 'shards', ring: 'live', version, kind: 'Deployment' }),
+    aMember('world', { release: 'shards', ring: 'live', version, kind: 'GameStatefulSet' }),
+    aMember('lobby', { release: 'shards', ring: 'test', version }),
+    aRelease('shards', version, STAGES),
+  ]);
+const untilImages = (lobby: string, others: string) =>
+  expect
+    .poll(() => readImages(cluster), { timeout: 60_000, interval: 200 })
+    .toEqual({ lobby: `game:${lobby}`, web: `game:${others}`, world: `game:${others}` });
+
+test('a bad version is undone in the first stage, and a good one passes all stages', async () => {
+  const checked: string[] = [];
+  const isGood = async (version: string, stage: string) => {
+    checked.push(`${stage} ${version} ${Object.values(await readImages(cluster)).join()}`);
+    return version !== '2';
+  };
+  await cluster.apply(await serveCheck(isGood));
+  await cluster.apply(manifests('1'));
+  await untilRelease(cluster, 'shards', 'ReleaseCompleted');
+
+  await cluster.apply(manifests('2'));
+  const aborted = await untilRelease(cluster, 'shards', 'ReleaseAborted', 'test');
+  expect(aborted.message).toContain('The hook of stage test failed');
+  await untilImages('1', '1');
+
+  await cluster.apply(manifests('3'));
+  await untilRelease(cluster, 'shards', 'PausedByStage', 'test');
+  await untilImages('3', '1');
+  expect(await cluster.holdfast('get', 'release/shards')).toContain('holdfast resume release/shards');
+  await expect(cluster.holdfast('resume', 'gamestatefulset/world')).rejects.toThrow('Waiting for release/shards');
+  expect(await cluster.holdfast('resume', 'release/shards')).toContain('Ended the pause of stage test');
+  const { status } = await untilRelease(cluster, 'shards', 'ReleaseCompleted');
+  await untilImages('3', '3');
+  expect(checked).toEqual(['test 2 game:2,game:1,game:1', 'test 3 game:3,game:1,game:1']);
+  expect(status?.history?.map(({ version, outcome }) => `${version} ${outcome}`)).toEqual(['1 Completed', '2 Aborted']);
+
+  await cluster.apply(aMember('world', { release: 'shards', ring: 'live', version: '4', kind: 'GameStatefulSet' }));
+  await cluster.waitFor('gamestatefulset/world', 'Paused');
+  await cluster.kubectl('delete', 'release/shards');
+  await eventually('the member says that its Release is gone', async () =>
+    /world.*was deleted/.test(await cluster.kubectl('get', 'events', '--field-selector=reason=ReleaseDeleted')),
+  );
+  await untilImages('3', '3');
+});

@@ -1,0 +1,94 @@
+/** Wakes the workflow of a Release only if its plan has something to do, so that a waiting release adds no history. */
+import { NAMESPACE_INDEX } from '../../activities/ports.ts';
+import { keyOf, type ReleasePorts, readInput } from '../../activities/release/ports.ts';
+import type { ReleaseArgs } from '../../activities/release/types.ts';
+import { formatErrorLine } from '../../core/errors.ts';
+import { hasActions, planRelease } from '../../core/release/planner.ts';
+import { controllerOf } from '../../core/util/ownership.ts';
+import { RELEASE } from '../../crds/api.ts';
+import type { Release } from '../../crds/release/release.ts';
+import type { Unsubscribe } from '../../kubernetes/listeners.ts';
+import { releaseId } from '../../workflows/ids.ts';
+import { buildWake, type Controller } from '../dispatch/controller.ts';
+import { hasChanged } from '../dispatch/predicates.ts';
+import type { EventQueue } from '../dispatch/work-queue.ts';
+import { WorkflowIds } from '../dispatch/workflow-ids.ts';
+
+const IDS = new WorkflowIds([RELEASE.kind], releaseId);
+/** Collects the changes of members that finish together. */
+const CHECK_DELAY_MS = 50;
+const REQUEST_INTERVAL_MS = 100;
+/** Finds what time alone changes, and status changes that are not urgent. */
+const SCAN_INTERVAL_MS = 2_000;
+
+const idOf = ({ metadata }: Release): string => releaseId(metadata);
+
+export function createReleaseController(ports: ReleasePorts): Controller {
+  return {
+    workflow: {
+      type: 'release',
+      ids: IDS,
+      start({ namespace, name }, { reason }) {
+        const release = ports.releases.get({ namespace, name });
+        if (release === undefined) return 'deleted';
+        const args: ReleaseArgs = { key: keyOf(release), clusters: release.spec.clusters ?? [] };
+        const summary = `Release ${namespace}/${name}`;
+        return { args: [args], wake: buildWake(release, reason), summary, workload: idOf(release) };
+      },
+    },
+    watch: (queue) => watchReleases(ports, queue),
+    expectedIds: () => ports.releases.list().map(idOf),
+    scans: [{ everyMs: SCAN_INTERVAL_MS, find: createScan(ports) }],
+    requestIntervalMs: REQUEST_INTERVAL_MS,
+    isIdle: () => ports.releases.size === 0,
+  };
+}
+
+/** `report`: only counts or messages differ. */
+function findWork(ports: ReleasePorts, release: Release): 'urgent' | 'report' | undefined {
+  if (release.metadata.deletionTimestamp !== undefined) return undefined;
+  try {
+    const plan = planRelease(readInput(ports, release));
+    if (hasActions(plan) || plan.events.length > 0) return 'urgent';
+    return plan.isChanged ? 'report' : undefined;
+  } catch (error) {
+    ports.log.warn({ ...keyOf(release), problem: formatErrorLine(error) }, 'failed to check a Release');
+    return undefined;
+  }
+}
+
+/** A report waits for the second scan that finds it, because each edit of a member changes the counts for a moment. */
+function createScan(ports: ReleasePorts): () => string[] {
+  let outdated = new Set<string>();
+  return () => {
+    const found = ports.releases.list().map((release) => ({ id: idOf(release), work: findWork(ports, release) }));
+    const due = found.filter(({ id, work }) => work === 'urgent' || (work === 'report' && outdated.has(id)));
+    outdated = new Set(found.filter(({ id, work }) => work === 'report' && !outdated.has(id)).map(({ id }) => id));
+    return due.map(({ id }) => id);
+  };
+}
+
+function watchReleases(ports: ReleasePorts, queue: EventQueue): Unsubscribe[] {
+  const timers = new Map<string, NodeJS.Timeout>();
+  const check = (namespace: string): void => {
+    timers.delete(namespace);
+    for (const release of ports.releases.byIndex(NAMESPACE_INDEX, namespace))
+      if (findWork(ports, release) === 'urgent') queue.enqueue(idOf(release), 'members', 'object');
+  };
+  const checkSoon = (namespace = ''): void => {
+    if (!timers.has(namespace)) timers.set(namespace, setTimeout(check, CHECK_DELAY_MS, namespace));
+  };
+  return [
+    ports.releases.onChange((change) => {
+      const id = idOf(change.object);
+      if (hasChanged(change, ({ metadata }) => `${metadata.uid} ${metadata.generation} ${metadata.deletionTimestamp}`))
+        queue.enqueue(id, change.kind, 'object');
+      if (change.kind === 'deleted') queue.forget(id);
+    }),
+    ports.memberClusters.onChange(checkSoon),
+    ports.stores.hookRuns.onChange(({ object }) => {
+      if (controllerOf(object)?.kind === RELEASE.kind) checkSoon(object.metadata.namespace);
+    }),
+    () => timers.forEach(clearTimeout),
+  ];
+}

@@ -1,0 +1,75 @@
+/** Queues the user commands of a Release. The loop applies them one at a time, because each changes the stored status. */
+import {
+  ApplicationFailure,
+  CancellationScope,
+  setDefaultSignalHandler,
+  setDefaultUpdateHandler,
+  setHandler,
+  uuid4,
+} from '@temporalio/workflow';
+import type { ReleaseActivities } from '../../activities/release/types.ts';
+import type { ReleaseCommand } from '../../core/release/commands.ts';
+import { ROLLOUT_COMMANDS, type RolloutCommand } from '../../core/rollout/types.ts';
+import { reportIgnoredSignal } from '../ignored-signals.ts';
+import { parseCommandInput } from '../message-validation.ts';
+import { commandSignal, commandUpdate } from '../messages.ts';
+
+type Result = Awaited<ReturnType<ReleaseActivities['applyReleaseCommand']>>;
+
+export interface QueuedCommand {
+  command: ReleaseCommand;
+  resolve(result: Result): void;
+}
+
+const DESCRIPTIONS: Record<RolloutCommand, string> = {
+  pause: 'Admits and confirms no further member until resume',
+  resume: 'Ends a pause, or goes on after a failure',
+  skip: 'Passes what the release waits for: a hook, a pause, a window, members or a cluster',
+  retry: 'Runs a failed hook, failed members or an aborted stage again',
+  abort: "Returns the stage's members to their stable revisions",
+  promote: 'Skips the remaining hooks, pauses and windows',
+};
+
+const KNOWN_COMMANDS = ROLLOUT_COMMANDS.join(', ');
+
+/** Call before the first await. */
+export function registerCommands(queue: QueuedCommand[]): void {
+  for (const verb of ROLLOUT_COMMANDS) {
+    const description = `${DESCRIPTIONS[verb]}; {by?, reason?, step?, version?}, where step is the index of a stage`;
+    setHandler(commandSignal(verb), (message) => onSignal(queue, verb, message), { description });
+    setHandler(commandUpdate(verb), (message) => onUpdate(queue, verb, message), { description });
+  }
+  setDefaultSignalHandler((name) =>
+    reportIgnoredSignal(`unknown signal ${name}: this workflow takes ${KNOWN_COMMANDS}`),
+  );
+  setDefaultUpdateHandler((name) => {
+    throw refusal(`unknown update ${name}: this workflow takes ${KNOWN_COMMANDS}`);
+  });
+  // As for a rollout. The workflow stays open for `retry`.
+  void CancellationScope.current().cancelRequested.catch(() =>
+    onSignal(queue, 'abort', { by: 'temporal workflow cancel' }),
+  );
+}
+
+function enqueue(queue: QueuedCommand[], verb: RolloutCommand, message: unknown): Promise<Result> {
+  const input = parseCommandInput(message);
+  if (typeof input === 'string') return Promise.resolve({ rejection: input });
+  return new Promise((resolve) => {
+    queue.push({ command: { id: uuid4(), verb, input }, resolve });
+  });
+}
+
+/** A signal has no response, so a rejection goes to an event. */
+async function onSignal(queue: QueuedCommand[], verb: RolloutCommand, message: unknown): Promise<void> {
+  const result = await enqueue(queue, verb, message);
+  if ('rejection' in result) reportIgnoredSignal(`signal ${verb} was rejected: ${result.rejection}`);
+}
+
+async function onUpdate(queue: QueuedCommand[], verb: RolloutCommand, message: unknown): Promise<string> {
+  const result = await enqueue(queue, verb, message);
+  if ('rejection' in result) throw refusal(result.rejection);
+  return result.response;
+}
+
+const refusal = (message: string): ApplicationFailure =>
+  ApplicationFailure.create({ message, type: 'Refused', nonRetryable: true });

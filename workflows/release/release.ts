@@ -1,0 +1,116 @@
+/**
+ * Workflow `release/<namespace>/<name>`. It runs as long as the Release exists, and is the only writer of its status.
+ * That status holds the whole position, so a new run continues where a terminated one stopped.
+ */
+import {
+  allHandlersFinished,
+  CancellationScope,
+  condition,
+  continueAsNew,
+  log,
+  proxyActivities,
+  setCurrentDetails,
+  setHandler,
+  upsertSearchAttributes,
+  workflowInfo,
+} from '@temporalio/workflow';
+import type { ReleaseActivities, ReleaseArgs, ReleaseKey, ReleaseReport } from '../../activities/release/types.ts';
+import type { Wait } from '../../core/rollout/next-action.ts';
+import { wake } from '../messages.ts';
+import { RELEASE_QUEUE } from '../queues.ts';
+import { pausedAttribute, phaseAttribute, stepAttribute } from '../search-attributes.ts';
+import { StepTimer } from '../step-timer.ts';
+import { type QueuedCommand, registerCommands } from './commands.ts';
+
+const activities = proxyActivities<ReleaseActivities>({
+  taskQueue: RELEASE_QUEUE,
+  startToCloseTimeout: '30m',
+  heartbeatTimeout: '10s',
+  retry: { initialInterval: '1s', maximumInterval: '15s' },
+});
+
+/** Far below the server's limits, so that a full replay takes about a second. */
+const EVENTS_PER_RUN = 2_000;
+/** The worker's clock may be behind Temporal's, and would then report the same time again. */
+const MIN_TIMER_MS = 1_000;
+
+export async function release(args: ReleaseArgs): Promise<void> {
+  const loop = new ReleaseLoop(args);
+  await CancellationScope.nonCancellable(() => loop.run());
+}
+
+class ReleaseLoop {
+  readonly #key: ReleaseKey;
+  readonly #commands: QueuedCommand[] = [];
+  readonly #timer = new StepTimer();
+  #clusters: ReleaseArgs['clusters'];
+  #needsSync = false;
+  #attributes = '';
+
+  constructor({ key, clusters }: ReleaseArgs) {
+    this.#key = key;
+    this.#clusters = clusters;
+    setHandler(wake, () => {
+      this.#needsSync = true;
+    });
+    registerCommands(this.#commands);
+  }
+
+  async run(): Promise<void> {
+    for (;;) {
+      await this.#applyCommands();
+      if (workflowInfo().historyLength > EVENTS_PER_RUN && (await this.#isQuiet()))
+        await continueAsNew<typeof release>({ key: this.#key, clusters: this.#clusters });
+      this.#needsSync = false;
+      const report = await activities.syncRelease(this.#key);
+      this.#timer.set(report ? timerFor(report) : undefined);
+      if (report === null) {
+        await this.#abandonMembers();
+        if ((await this.#isQuiet()) && !this.#needsSync) return;
+        continue;
+      }
+      this.#clusters = report.clusters;
+      this.#show(report);
+      await condition(() => this.#needsSync || this.#commands.length > 0 || this.#timer.isDue);
+    }
+  }
+
+  async #applyCommands(): Promise<void> {
+    for (let next = this.#commands.shift(); next !== undefined; next = this.#commands.shift()) {
+      const { verb, input } = next.command;
+      const summary = `${verb} by ${input.by ?? 'a command'}`.slice(0, 90);
+      next.resolve(await activities.applyReleaseCommand.executeWithOptions({ summary }, [this.#key, next.command]));
+    }
+  }
+
+  /** Waits until every command has its response. Returns false if another one arrives first. */
+  async #isQuiet(): Promise<boolean> {
+    await condition(() => allHandlersFinished() || this.#commands.length > 0);
+    return this.#commands.length === 0;
+  }
+
+  async #abandonMembers(): Promise<void> {
+    const untold = await activities.abandonMembers(this.#key, this.#clusters);
+    if (untold.length > 0) log.warn('could not tell every member that its Release was deleted', { untold });
+  }
+
+  /** Current details are free, but an upsert of search attributes adds a history event. */
+  #show({ details, phase = 'Progressing', stageIndex }: ReleaseReport): void {
+    setCurrentDetails(details);
+    const attributes = `${phase} ${stageIndex}`;
+    if (attributes === this.#attributes) return;
+    this.#attributes = attributes;
+    upsertSearchAttributes([
+      { key: phaseAttribute, value: phase },
+      { key: stepAttribute, value: stageIndex },
+      { key: pausedAttribute, value: phase === 'Paused' || phase === 'Halted' },
+    ]);
+  }
+}
+
+/** A timer also runs for a wait without an end, because it draws a bar in the UI timeline. */
+function timerFor({ version, phase, reason, stageIndex, untilMs }: ReleaseReport): Wait | undefined {
+  if (phase === 'Completed') return undefined;
+  const summary = `${version}, stage ${stageIndex}: ${reason}`;
+  return { key: summary, summary, untilMs: untilMs && Math.max(untilMs, Date.now() + MIN_TIMER_MS) };
+}
