@@ -1,5 +1,6 @@
 /** Writes a Deployment's status. Patches are used, because cached objects lack the last-applied annotation. */
 import { conditionsOf } from '../../core/deployment/conditions.ts';
+import { findCompletion } from '../../core/deployment/events.ts';
 import { hasCanaryAnnotation } from '../../core/deployment/forms.ts';
 import { REVISION_ANNOTATION } from '../../core/deployment/replica-sets.ts';
 import {
@@ -11,10 +12,11 @@ import {
 } from '../../core/deployment/rollout-record.ts';
 import type { Deployment, DeploymentStatus } from '../../crds/deployment.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
+import { referenceTo } from '../../kubernetes/event-format.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { deployments } from '../../kubernetes/resource-types.ts';
-import type { Ports } from '../ports.ts';
+import type { Ports, RecorderPorts } from '../ports.ts';
 import type { StoreAllowanceRequest } from '../rollout/types.ts';
 
 type StatusPorts = Pick<Ports, 'client' | 'nowMs'>;
@@ -51,7 +53,7 @@ export function patchRecord(
 
 /** Implements `storeAllowance`. Does nothing if the Deployment is gone or has a newer record. @throws ApiError (retryable). */
 export async function storeAllowance(
-  ports: StatusPorts,
+  ports: StatusPorts & Pick<RecorderPorts, 'recorder'>,
   { key, uid, toRevision, ...permit }: StoreAllowanceRequest,
   signal: AbortSignal,
 ): Promise<void> {
@@ -65,6 +67,11 @@ export async function storeAllowance(
       // Without the annotation, no ReplicaSet is labeled at the end of a rollout.
       const isOver = isCompleted(next) && !hasCanaryAnnotation(deployment);
       await patchRecord(ports, deployment, isOver ? undefined : next, signal);
+      const event = findCompletion(record, next);
+      if (event !== undefined) {
+        const { type, reason, message: note } = event;
+        ports.recorder.record({ regarding: referenceTo(deployment), action: 'Sync', type, reason, note });
+      }
       return;
     } catch (error) {
       if (!isApiError(error, 'conflict') || conflicts === MAX_CONFLICTS) throw error;

@@ -11,6 +11,7 @@ import { matchesLabelSelector } from '../util/label-selector.ts';
 import { hasController } from '../util/ownership.ts';
 import { WORKLOAD_REVISION_LABEL } from '../well-known-keys.ts';
 import { conditionsOf } from './conditions.ts';
+import { describeStart } from './events.ts';
 import { formOf, isPausedByUser } from './forms.ts';
 import { findExpiredReplicaSets, planAnnotatedRollback } from './history.ts';
 import { planLabels } from './labels.ts';
@@ -98,7 +99,8 @@ function planRecord({ deployment, form, record, isRecordNew, input }: Snapshot):
     type === 'Progressing' && form === 'annotation' && isRecordNew;
   const kept = conditionsOf(deployment).filter((condition) => !isOutdated(condition));
   const conditions = withRecord(kept, isRecordNew ? record : undefined, input.nowMs);
-  return { type: 'write-status', status: { ...deployment.status, conditions }, events: [] };
+  const events = isRecordNew && record ? [describeStart(record)] : [];
+  return { type: 'write-status', status: { ...deployment.status, conditions }, events };
 }
 
 function planNewSetUpdate({ deployment, newSet: set, oldSets, problem }: Snapshot): DeploymentAction | undefined {

@@ -4,6 +4,7 @@ import { isPausedByRelease } from '../rollout/release-gate.ts';
 import type { EventNote } from '../workload/state.ts';
 import { formatStatusMessage } from '../workload/status/message.ts';
 import { conditionsOf, findCondition, withCondition } from './conditions.ts';
+import { findMissedDeadline } from './events.ts';
 import { isPausedByUser } from './forms.ts';
 import { deadlineMsOf } from './native-status.ts';
 import { type Progress, trackProgress } from './paused-form.ts';
@@ -32,15 +33,19 @@ export function withRolloutStatus(snapshot: Snapshot, base: DeploymentCondition[
   const isLate = endsAtMs !== undefined && endsAtMs <= input.nowMs;
   const problems = { Paused: findPause(snapshot), Stalled: findStall(snapshot, isLate) };
   let conditions = withRecord(base, snapshot.record && { ...snapshot.record, progress }, input.nowMs);
-  const events: EventNote[] = [];
+  const events = findMissedDeadline(deployment, base);
   for (const type of ['Paused', 'Stalled'] as const) {
     const problem = problems[type] && { ...problems[type], message: formatStatusMessage(problems[type].message) };
     conditions = withCondition(conditions, type, problem && { status: 'True', ...problem }, input.nowMs);
-    if (problem !== undefined && findCondition(conditionsOf(deployment), type)?.message !== problem.message)
+    if (problem !== undefined && isNew(problem, findCondition(conditionsOf(deployment), type)))
       events.push(toEvent(snapshot, EVENT_TYPES[type], problem));
   }
   return { conditions, events, recheckAtMs: isLate ? undefined : endsAtMs };
 }
+
+/** The message of an abort changes once the pods are back, but it is still the same abort. */
+const isNew = ({ reason, message }: Problem, stored: DeploymentCondition | undefined): boolean =>
+  reason === 'RolloutAborted' ? stored?.reason !== reason : stored?.message !== message;
 
 function toEvent({ record }: Snapshot, type: EventNote['type'], problem: Problem): EventNote {
   const isLeftWaiting = problem.reason === 'PausedByRelease' && record?.last?.view.release?.deletedAtMs !== undefined;

@@ -37,6 +37,13 @@ describe('computeStatusEvents', () => {
       stepTwo,
       ['Normal SetStepIndex', 'Normal PausedByCanaryPauseStep'],
     ],
+    [
+      'a rollout reaches the next pause between two status writes',
+      stepTwo,
+      makeInput(due, { view: makeView({ stepIndex: 2, pause }) }),
+      ['Normal SetStepIndex', 'Normal PausedByCanaryPauseStep'],
+    ],
+    ['a pause that lasts emits no further event', stepTwo, stepTwo, []],
     ['a rollout is resumed', stepTwo, makeInput(due, { view: makeView({ stepIndex: 1 }) }), ['Normal RolloutResumed']],
     [
       'a rollout completes',

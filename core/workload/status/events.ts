@@ -26,7 +26,11 @@ export function computeStatusEvents(
     ...rolloutStarted(previous, next, hadRollout),
     ...stepChanged(previous, next),
     ...releaseDeleted(previous, next, after.Paused),
-    ...pauseChanged(before.Paused, after.Paused, after.Progressing?.reason === 'RolloutAborted'),
+    ...pauseChanged(
+      isAtNextPause(previous, next, after.Paused) ? undefined : before.Paused,
+      after.Paused,
+      after.Progressing?.reason === 'RolloutAborted',
+    ),
     ...progressChanged(before.Progressing, after.Progressing, hadRollout),
     ...becameTrue(before.Degraded, after.Degraded),
     ...revisionMissing(before.Stalled, after.Stalled),
@@ -85,6 +89,12 @@ const UNPLANNED_PAUSE_REASONS: ReadonlySet<string> = new Set([
   'PausedByPrewarm',
   'PausedByLostRun',
 ]);
+
+/** A rollout can go from one pause to the next, as after a `resume` or a `retry`, without a status write in between. */
+const isAtNextPause = (previous: GameWorkloadStatus, next: GameWorkloadStatus, paused?: Condition): boolean =>
+  (paused?.reason === 'PausedByCanaryPauseStep' || paused?.reason === 'PausedByStepBasedHook') &&
+  (previous.currentStepIndex !== next.currentStepIndex ||
+    previous.pauseConditions?.[0]?.startTime !== next.pauseConditions?.[0]?.startTime);
 
 /** An abort also ends a pause, but must not emit RolloutResumed. */
 function pauseChanged(before: Condition | undefined, after: Condition | undefined, isAborted: boolean): StatusEvent[] {
