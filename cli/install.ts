@@ -21,6 +21,7 @@ import { commandPolicyObjects } from '../manifests/command-policy.ts';
 import { deleteProtectionObjects } from '../manifests/delete-protection.ts';
 import { NATIVE_CONTROLLER_USERS } from '../manifests/deployment-policies.ts';
 import { deploymentObjects } from '../manifests/deployments.ts';
+import { NOTIFIER_POLICY, notifierPolicyObjects } from '../manifests/notifier-policy.ts';
 import { execHookObjects, hookKindObjects, rbacObjects } from '../manifests/rbac.ts';
 import { releasePolicyObjects } from '../manifests/release-policy.ts';
 import { userRoleObjects } from '../manifests/user-roles.ts';
@@ -135,6 +136,7 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
     ...crds,
     ...commandPolicyObjects(),
     ...releasePolicyObjects(),
+    ...notifierPolicyObjects(),
     ...rbacObjects(),
     ...userRoleObjects(),
     ...hookKindObjects(hooks.kinds),
@@ -184,6 +186,10 @@ async function apply(client: KubernetesClient, object: KubernetesObject): Promis
     }
     if (isUnsupported && releasePolicyObjects().some(({ metadata }) => metadata.name === object.metadata.name)) {
       printLine(`${object.kind} ${object.metadata.name} skipped: Releases need Kubernetes 1.30`);
+      return;
+    }
+    if (isUnsupported && object.metadata.name === NOTIFIER_POLICY) {
+      printLine(`${object.kind} ${NOTIFIER_POLICY} skipped: before Kubernetes 1.30, a Notifier can name any Secret`);
       return;
     }
     const reason = isUnsupported

@@ -12,6 +12,7 @@ import {
 } from '../manifests/deployment-policies.ts';
 import { DEPLOYMENT_RULES } from '../manifests/deployments.ts';
 import { nodeAgentDaemonSet, nodeAgentDependencies } from '../manifests/node-agent.ts';
+import { notifierPolicyObjects } from '../manifests/notifier-policy.ts';
 import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, LEADER_ELECTION_RULES, RULES, rbacObjects } from '../manifests/rbac.ts';
 import { releasePolicyObjects } from '../manifests/release-policy.ts';
 import { userRoleObjects } from '../manifests/user-roles.ts';
@@ -90,6 +91,7 @@ const FILES: Record<string, string> = {
   'chart/generated/search-attributes.yaml': yamlFile('workflows/search-attributes.ts', [SEARCH_ATTRIBUTES]),
   'chart/generated/command-policy.yaml': yamlFile('manifests/command-policy.ts', commandPolicyObjects()),
   'chart/generated/release-policy.yaml': yamlFile('manifests/release-policy.ts', releasePolicyObjects()),
+  'chart/generated/notifier-policy.yaml': yamlFile('manifests/notifier-policy.ts', notifierPolicyObjects()),
   'chart/generated/user-roles.yaml': yamlFile('manifests/user-roles.ts', userRoleObjects()),
   'chart/generated/delete-protection.yaml': yamlFile('manifests/delete-protection.ts', deleteProtectionObjects()),
   'chart/generated/deployment-policies.yaml': yamlFile('manifests/deployment-policies.ts', [chartDeploymentPolicies]),

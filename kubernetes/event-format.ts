@@ -43,6 +43,9 @@ export interface EventTimes {
   series?: { count: number; lastObservedTime: string };
 }
 
+/** The `reportingComponent` of the controller's events. */
+export const EVENT_SOURCE = 'holdfast';
+
 const MAX_NOTE_BYTES = 1024;
 const MAX_FIELD_LENGTH = 128;
 const MAX_NAME_LENGTH = 200;

@@ -4,6 +4,7 @@ import type { Logger } from 'pino';
 import { WriteLimiter } from '../activities/pods/write-limiter.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
+import { EVENT_SOURCE } from '../kubernetes/event-format.ts';
 import { createEventRecorder } from '../kubernetes/event-recorder.ts';
 import { startAdmission } from './admission/start.ts';
 import { Caches, watchSharedStores } from './caches.ts';
@@ -100,7 +101,7 @@ function createPorts(
   const { client, log } = parts;
   const onWriteError = (error: unknown): void =>
     log.warn({ problem: formatErrorLine(error) }, 'failed to write an event');
-  const recorder = createEventRecorder({ client, controller: 'holdfast', instance: identity, onWriteError });
+  const recorder = createEventRecorder({ client, controller: EVENT_SOURCE, instance: identity, onWriteError });
   shutdown.add(() => recorder.flush());
   return {
     ...parts,

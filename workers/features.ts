@@ -4,6 +4,7 @@ import { setUpComputeNodes } from './compute-node/feature.ts';
 import { setUpDeployments } from './deployment/feature.ts';
 import type { FeatureSetup } from './feature.ts';
 import { setUpHooks } from './hooks/feature.ts';
+import { setUpNotifiers } from './notifier/feature.ts';
 import { setUpPrewarming } from './prewarm/feature.ts';
 import { setUpReleases } from './release/feature.ts';
 import { setUpWorkloads } from './workload/feature.ts';
@@ -16,4 +17,5 @@ export const FEATURES: readonly FeatureSetup[] = [
   setUpComputeNodes,
   setUpCommands,
   setUpReleases,
+  setUpNotifiers,
 ];

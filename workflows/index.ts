@@ -6,6 +6,7 @@ export { computeNodeBackup } from './compute-node/backup/compute-node-backup.ts'
 export { computeNode } from './compute-node/compute-node.ts';
 export { deployment } from './deployment/deployment.ts';
 export { hookRun } from './hooks/hook-run.ts';
+export { notification } from './notifier/notification.ts';
 export { prewarm } from './prewarm/prewarm.ts';
 export { release } from './release/release.ts';
 export { rollout } from './rollout/rollout.ts';

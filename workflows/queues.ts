@@ -10,6 +10,8 @@ export const MOVE_QUEUE = 'holdfast-move';
 export const HOOK_QUEUE = 'holdfast-hooks';
 /** Image pulls. */
 export const PREWARM_QUEUE = 'holdfast-prewarm';
+/** The requests of Notifiers. */
+export const NOTIFICATION_QUEUE = 'holdfast-notifications';
 /** Only release 0.1.0 polls it, to elect its leader. */
 export const CLUSTER_IDENTITY_QUEUE = 'holdfast-doorbell';
 /** The steps of ComputeNodes and ComputeNodeBackups. */

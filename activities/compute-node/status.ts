@@ -1,4 +1,5 @@
 /** Writes a ComputeNode's status and its events. */
+import { FAIL_ACTION, isNewFailure, isWarningPhase } from '../../core/compute-node/event-actions.ts';
 import { TOO_MANY_MOVES } from '../../core/compute-node/migration/target.ts';
 import type { Cause } from '../../core/compute-node/observation.ts';
 import { deservesWarningEvent } from '../../core/compute-node/warnings.ts';
@@ -11,7 +12,6 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import type { VmPorts } from './ports.ts';
 
-const WARNING_PHASES = new Set(['Failed', 'Lost', 'Unknown']);
 const MAX_CONFLICTS = 5;
 
 /** Skips an unchanged status. @throws a conflict if the object has changed since `vm` was read. */
@@ -31,9 +31,10 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
   const before = vm.status ?? {};
   const { phase = 'Pending', reason, message, power, stepError } = status;
   if (phase !== before.phase || reason !== before.reason)
-    recordEvent(ports, vm, WARNING_PHASES.has(phase) ? 'Warning' : 'Normal', {
+    recordEvent(ports, vm, isWarningPhase(phase) ? 'Warning' : 'Normal', {
       reason: reason ?? phase,
       message: message ?? `The VM is ${phase}`,
+      action: isNewFailure(before, status) ? FAIL_ACTION : undefined,
     });
   const isWaitingForTurn = stepError?.reason === TOO_MANY_MOVES.reason;
   if (
@@ -76,14 +77,14 @@ export function recordEvent(
   { recorder }: VmPorts,
   { apiVersion, kind, metadata }: ComputeNode | ComputeNodeBackup,
   type: 'Normal' | 'Warning',
-  { reason, message }: Cause,
+  { reason, message, action = 'Reconcile' }: Cause & { action?: string },
 ): void {
   const { namespace, name, uid } = metadata;
   recorder.record({
     regarding: { apiVersion, kind, namespace, name, uid },
     type,
     reason,
-    action: 'Reconcile',
+    action,
     note: message,
   });
 }

@@ -61,6 +61,12 @@ export class HookAgents {
     return agent;
   }
 
+  /** Applies the rules of a request without sending one. @throws AddressDenied, or a DNS error. */
+  async check(url: URL): Promise<void> {
+    if (this.#proxies.for(url) === undefined) await this.#guard.resolve(url);
+    else await this.#guard.checkProxied(url);
+  }
+
   /** Closes all connections, including those in use. */
   async close(): Promise<void> {
     const agents = [...this.#agents.values()];

@@ -29,6 +29,8 @@ export interface HookHttpResponse {
   contentType: string;
   /** Empty if `wantsBody` returned false. */
   text: string;
+  /** The `Retry-After` header. */
+  retryAfter?: string;
 }
 
 interface SendOptions {
@@ -77,10 +79,11 @@ async function sendOnce(httpRequest: HookHttpRequest, { route, deadline }: SendO
     return { location: headers.location?.toString() };
   }
   const contentType = headers['content-type']?.toString() ?? 'no content type';
-  if (httpRequest.wantsBody(statusCode)) return { status: statusCode, contentType, text: await readText(body) };
+  const head = { status: statusCode, contentType, retryAfter: headers['retry-after']?.toString() };
+  if (httpRequest.wantsBody(statusCode)) return { ...head, text: await readText(body) };
   // Drain the body to release the connection.
   await body.dump();
-  return { status: statusCode, contentType, text: '' };
+  return { ...head, text: '' };
 }
 
 /** Rejects redirects to another host or from https to http, because the headers may contain secrets. */

@@ -27,7 +27,7 @@ const TARGET_CORDONED: Cause = { reason: 'TargetCordoned', message: 'The target 
 export const AGENT_GAVE_UP: Cause = { reason: 'TransferFailed', message: 'An agent ended the move' };
 
 /** False if the move was only called off, which says nothing about the next one. */
-export const countsAsFailure = ({ reason }: Migration): boolean =>
+export const countsAsFailure = ({ reason }: Pick<Migration, 'reason'>): boolean =>
   ![DELETED, UNCORDONED, REBOOT_FORBIDDEN, POWER_CHANGED, TARGET_CORDONED].some((cause) => cause.reason === reason);
 
 /** Applies before there is a target too. */

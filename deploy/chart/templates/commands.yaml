@@ -3,4 +3,6 @@
 {{ .Files.Get "generated/command-policy.yaml" }}
 ---
 {{ .Files.Get "generated/release-policy.yaml" }}
+---
+{{ .Files.Get "generated/notifier-policy.yaml" }}
 {{- end }}

@@ -1,0 +1,83 @@
+/** Implements `sendNotification`. Each attempt reads the Notifier and its Secret again, so a correction applies to it. */
+import { formatErrorLine } from '../../core/errors.ts';
+import { toCloudEvent } from '../../core/notifier/cloud-event.ts';
+import { formatHeadline } from '../../core/notifier/notification.ts';
+import { planRetry, type SendFailure } from '../../core/notifier/retry.ts';
+import { toSlackMessage } from '../../core/notifier/slack.ts';
+import { formatRfc3339 } from '../../core/util/timestamps.ts';
+import type { DeliveryAttempt, Notifier } from '../../crds/notifier.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import { mergePatch } from '../../kubernetes/patches.ts';
+import { notifiers } from '../../kubernetes/resource-types.ts';
+import type { HookAgents } from '../hooks/http/agents.ts';
+import type { Logger } from '../ports.ts';
+import { type Payload, post } from './post.ts';
+import { resolveReceiver } from './receiver.ts';
+import type { SendRequest, SendResult } from './types.ts';
+
+export interface SendPorts {
+  client: Pick<KubernetesClient, 'get' | 'patch'>;
+  agents: Pick<HookAgents, 'check' | 'route'>;
+  log: Logger;
+  nowMs: () => number;
+  countAttempt(notifier: Notifier, result: DeliveryAttempt['result']): void;
+}
+
+/** With the request's own timeout, this fits in the activity's. */
+const STATUS_TIMEOUT_MS = 5_000;
+
+/** @throws ApiError (retryable) or the abort reason, both only if the receiver has not answered. */
+export async function sendNotification(
+  ports: SendPorts,
+  request: SendRequest,
+  signal: AbortSignal,
+): Promise<SendResult> {
+  const notifier = await findObject(ports.client, notifiers, request.notifier, { signal });
+  if (notifier?.metadata.uid !== request.notifier.uid) return { result: 'NotifierDeleted' };
+  const receiver = await resolveReceiver(ports, notifier, signal);
+  const failure: SendFailure | undefined =
+    'reason' in receiver
+      ? { cause: receiver.message }
+      : await post(ports, receiver, buildPayload(notifier, request), signal);
+  if (failure === undefined) {
+    await report(ports, notifier, request, 'Delivered');
+    return { result: 'Delivered' };
+  }
+  const { cause } = failure;
+  const retryInMs = planRetry(failure, request.attempt, Math.random());
+  await report(ports, notifier, request, retryInMs === undefined ? 'Failed' : 'Retrying', cause);
+  return retryInMs === undefined ? { result: 'Failed', cause } : { result: 'Retrying', cause, retryInMs };
+}
+
+function buildPayload({ metadata, spec }: Notifier, { id, notification }: SendRequest): Payload {
+  return spec.format === 'Slack'
+    ? { contentType: 'application/json; charset=utf-8', body: toSlackMessage(notification) }
+    : {
+        contentType: 'application/cloudevents+json; charset=utf-8',
+        body: toCloudEvent(notification, id, metadata.name),
+      };
+}
+
+/** Never throws, because a retry of the activity would send the message again. */
+async function report(
+  { client, log, nowMs, countAttempt }: SendPorts,
+  notifier: Notifier,
+  { workflowId, notification }: SendRequest,
+  result: DeliveryAttempt['result'],
+  cause?: string,
+): Promise<void> {
+  const headline = `"${formatHeadline(notification)}"`;
+  const message = cause === undefined ? `Sent ${headline}` : `Could not send ${headline}: ${cause}`;
+  const lastAttempt: DeliveryAttempt = { time: formatRfc3339(nowMs()), result, message, workflowId };
+  const status = { lastAttempt, ...(result === 'Failed' && { lastFailure: lastAttempt }) };
+  countAttempt(notifier, result);
+  if (result === 'Failed') log.warn({ workflowId, problem: cause }, 'gave up on a notification');
+  const { metadata } = notifier;
+  const options = { subresource: 'status', signal: AbortSignal.timeout(STATUS_TIMEOUT_MS) } as const;
+  try {
+    await client.patch(notifiers, metadata, mergePatch({ uid: metadata.uid }, { status }), options);
+  } catch (error) {
+    log.warn({ workflowId, problem: formatErrorLine(error) }, "failed to write a Notifier's status");
+  }
+}

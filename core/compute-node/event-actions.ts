@@ -1,0 +1,23 @@
+/**
+ * The `action` of the events that Notifiers send. A reason does not identify them, because the reasons of a phase are an
+ * open set, and step errors use them too.
+ */
+
+export const FAIL_ACTION = 'Fail';
+export const COMPLETE_ACTION = 'Complete';
+
+interface Phase {
+  phase?: string;
+  reason?: string;
+}
+
+const WARNING_PHASES: ReadonlySet<string> = new Set(['Failed', 'Lost', 'Unknown']);
+const CRASH_REASONS: ReadonlySet<string> = new Set(['Crashed', 'GuestPanicked']);
+
+export const isWarningPhase = (phase = ''): boolean => WARNING_PHASES.has(phase);
+
+/** A VM keeps the reason of a crash until it runs again, so only the change that brings the reason counts. */
+export function isNewFailure(before: Phase, { phase, reason = '' }: Phase): boolean {
+  if (isWarningPhase(phase)) return true;
+  return CRASH_REASONS.has(reason) && before.reason !== reason && before.phase !== 'Failed';
+}

@@ -1,0 +1,144 @@
+/**
+ * Decides which Kubernetes events become messages. Where one cause emits two events, only one of them is listed. See
+ * docs/guides/notifications.md.
+ */
+import { DNS_NAME_PATTERN, MAX_DNS_NAME } from '../../crds/api.ts';
+import type { NotifierEvent } from '../../crds/notifier.ts';
+import { COMPLETE_ACTION, FAIL_ACTION } from '../compute-node/event-actions.ts';
+import { countsAsFailure } from '../compute-node/migration/abort.ts';
+import { ABORTED } from '../compute-node/migration/record.ts';
+import { PHASE_BY_REASON } from '../release/reasons.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
+import type { RecordedEvent, SubjectKind } from './types.ts';
+
+export interface Rule {
+  event: NotifierEvent;
+  /** The `holdfast` command that deals with it. Without one, a failure suggests a look at the object. */
+  verb?: 'resume' | 'retry' | 'skip';
+  /** Holdfast retries this on its own, so a repetition of the event is the same failure. */
+  isRecurring?: true;
+  /** The same event is a mere notice unless the object is `Stalled` for this reason. */
+  needsStall?: true;
+}
+
+/** An event that may become a message. */
+export interface Occurrence extends Rule {
+  /** Differs for each occurrence, and is the same for every leader. */
+  key: string;
+  atMs: number;
+  subject: { kind: SubjectKind; namespace: string; name: string; uid: string };
+  reason: string;
+  message: string;
+}
+
+type Rules = Readonly<Record<string, Rule>>;
+
+const FAILED: Rule = { event: 'Failed' };
+const RECURRING: Rule = { event: 'Failed', isRecurring: true };
+const RETRYABLE: Rule = { event: 'Failed', verb: 'retry' };
+const RESUMABLE: Rule = { event: 'Paused', verb: 'resume' };
+const COMPLETED: Rule = { event: 'Completed' };
+
+const ROLLOUT_RULES: Rules = {
+  PausedByUser: RESUMABLE,
+  PausedByCanaryPauseStep: RESUMABLE,
+  PausedByLostRun: RESUMABLE,
+  PrewarmFailed: RETRYABLE,
+  ProgressDeadlineExceeded: FAILED,
+  ReleaseDeleted: { event: 'Failed', verb: 'skip' },
+  RolloutAborted: { event: 'Aborted', verb: 'retry' },
+  RolloutCompleted: COMPLETED,
+};
+
+const GAME_WORKLOAD_RULES: Rules = {
+  ...ROLLOUT_RULES,
+  PartitionReached: { event: 'Paused' },
+  PausedByStepBasedHook: RETRYABLE,
+  GateFailed: RETRYABLE,
+  PostInplaceHookFailed: RETRYABLE,
+  HookTemplateMissing: FAILED,
+  HookArgumentUnresolved: FAILED,
+  InvalidTemplate: FAILED,
+  InPlaceNotPossible: { event: 'Failed', needsStall: true },
+  HotPatchFailed: FAILED,
+  ResizeFailed: FAILED,
+  FailedScale: FAILED,
+  RevisionMissing: FAILED,
+  PodCreateFailed: RECURRING,
+  RevisionRefused: RECURRING,
+  WorkflowTaskFailed: RECURRING,
+};
+
+const DEPLOYMENT_RULES: Rules = {
+  ...ROLLOUT_RULES,
+  ScaledToZero: { event: 'Paused' },
+  HookFailed: RETRYABLE,
+  InvalidCanaryAnnotation: FAILED,
+  InvalidRevision: FAILED,
+  AdmissionPolicyMissing: FAILED,
+  PolicyBypassed: FAILED,
+  ReplicaSetCreateError: RECURRING,
+  WriteRejected: RECURRING,
+};
+
+const BLOCKED_REASONS = Object.entries(PHASE_BY_REASON).filter(([, phase]) => phase === 'Blocked');
+
+const RELEASE_RULES: Rules = {
+  ...Object.fromEntries(BLOCKED_REASONS.map(([reason]) => [reason, FAILED])),
+  PausedByUser: RESUMABLE,
+  PausedByStage: RESUMABLE,
+  WaitingForWindow: { event: 'Paused' },
+  HookFailed: RETRYABLE,
+  MembersFailed: RETRYABLE,
+  ReleaseAborted: { event: 'Aborted', verb: 'retry' },
+  ReleaseCompleted: COMPLETED,
+};
+
+const VM_RULES: Rules = {
+  Migrated: COMPLETED,
+  DrainBlocked: FAILED,
+  ChangeBlocked: FAILED,
+  DiskAtRisk: FAILED,
+};
+
+const lookUp = <T>(table: Readonly<Record<string, T>>, key = ''): T | undefined =>
+  Object.hasOwn(table, key) ? table[key] : undefined;
+
+/** A Deployment's failure can also be the reason of `Paused`, which emits a Normal event. */
+function findByReason(rules: Rules, { reason, type }: RecordedEvent): Rule | undefined {
+  const rule = lookUp(rules, reason);
+  return rule?.event === 'Failed' && type !== 'Warning' ? undefined : rule;
+}
+
+function findVmRule(event: RecordedEvent): Rule | undefined {
+  if (event.action === FAIL_ACTION) return RECURRING;
+  if (event.reason !== 'MigrationFailed') return findByReason(VM_RULES, event);
+  // The message starts with the reason of the move.
+  const [reason] = event.message?.split(':') ?? [];
+  return reason !== ABORTED && countsAsFailure({ reason }) ? FAILED : { event: 'Aborted' };
+}
+
+const RULE_FINDERS: Readonly<Record<SubjectKind, (event: RecordedEvent) => Rule | undefined>> = {
+  GameDeployment: (event) => findByReason(GAME_WORKLOAD_RULES, event),
+  GameStatefulSet: (event) => findByReason(GAME_WORKLOAD_RULES, event),
+  Deployment: (event) => findByReason(DEPLOYMENT_RULES, event),
+  Release: (event) => findByReason(RELEASE_RULES, event),
+  ComputeNode: findVmRule,
+  ComputeNodeBackup: ({ action }) => lookUp({ [FAIL_ACTION]: FAILED, [COMPLETE_ACTION]: COMPLETED }, action),
+};
+
+const DNS_NAME = new RegExp(DNS_NAME_PATTERN);
+const WORD = /^[A-Za-z0-9]{1,128}$/;
+
+/** Returns undefined for an event that is no message, is malformed, or is about an object in another namespace. */
+export function classify(event: RecordedEvent): Occurrence | undefined {
+  const { metadata, series, reason = '', message = '' } = event;
+  const { kind, namespace, name = '', uid } = event.involvedObject;
+  const rule = lookUp(RULE_FINDERS, kind)?.(event);
+  if (rule === undefined || namespace === undefined || namespace !== metadata.namespace) return undefined;
+  const atMs = parseTimestampMs(series?.lastObservedTime ?? event.eventTime);
+  const isName = name.length <= MAX_DNS_NAME && DNS_NAME.test(name);
+  if (uid === undefined || Number.isNaN(atMs) || !isName || !WORD.test(reason)) return undefined;
+  const key = `${metadata.uid}/${rule.isRecurring ? 1 : (series?.count ?? 1)}`;
+  return { ...rule, key, atMs, subject: { kind: kind as SubjectKind, namespace, name, uid }, reason, message };
+}

@@ -1,0 +1,65 @@
+import { expect, test } from 'vitest';
+import { occurrence, subject } from '../../test/support/fixtures/notifiers.ts';
+import { buildNotification, formatHeadline } from './notification.ts';
+
+const MEMBER = { 'holdfast.dev/release': 'shards' };
+const showing = (type: string, reason: string) => [{ type, status: 'True' as const, reason }];
+
+test('has the object, the step, the cause without its hints, and the next command', () => {
+  const message =
+    'Step 1 is paused since 2026-03-03T04:01:00Z until someone resumes it; resume with `holdfast resume`.';
+  const status = { currentStepIndex: 1, conditions: showing('Paused', 'PausedByCanaryPauseStep') };
+  expect(buildNotification(occurrence('PausedByCanaryPauseStep', { message }), subject({}, status))).toEqual({
+    event: 'Paused',
+    time: '2026-03-03T04:01:00.000Z',
+    object: { kind: 'GameDeployment', namespace: 'games', name: 'lobby', uid: 'uid-of-lobby' },
+    reason: 'PausedByCanaryPauseStep',
+    message: 'Step 1 is paused until someone resumes it',
+    step: 1,
+    command: 'holdfast resume gamedeployment/lobby -n games',
+  });
+});
+
+test('has no step once the object has moved on', () => {
+  const notification = buildNotification(occurrence('PausedByUser'), subject({}, { currentStepIndex: 3 }));
+  expect(notification).toMatchObject({ event: 'Paused' });
+  expect(notification?.step).toBeUndefined();
+});
+
+test('names the stage and the version of a Release, which its own label does not make a member', () => {
+  const status = { currentStage: 'europe', version: '1.42', conditions: showing('Ready', 'PausedByStage') };
+  expect(buildNotification(occurrence('PausedByStage', {}, 'Release'), subject(MEMBER, status))).toMatchObject({
+    stage: 'europe',
+    version: '1.42',
+    release: undefined,
+    command: 'holdfast resume release/lobby -n games',
+  });
+});
+
+test.each([
+  ['PausedByCanaryPauseStep', undefined],
+  ['RolloutCompleted', undefined],
+  ['GateFailed', 'shards'],
+  ['RolloutAborted', 'shards'],
+  ['ReleaseDeleted', 'shards'],
+])('a member sends only failures: %s', (reason, release) => {
+  expect(buildNotification(occurrence(reason), subject(MEMBER))?.release).toBe(release);
+});
+
+test('InPlaceNotPossible is a failure only if the pods are not recreated instead', () => {
+  const build = (type: string) =>
+    buildNotification(
+      occurrence('InPlaceNotPossible'),
+      subject({}, { conditions: showing(type, 'InPlaceNotPossible') }),
+    );
+  expect([build('Degraded')?.event, build('Stalled')?.event]).toEqual([undefined, 'Failed']);
+});
+
+test('an event about an earlier object of the name is dropped', () => {
+  expect(buildNotification(occurrence('GateFailed'), { metadata: { name: 'lobby', uid: 'new' } })).toBeUndefined();
+});
+
+test('the headline of a move does not say that the VM has completed', () => {
+  const notification = buildNotification(occurrence('Migrated', {}, 'ComputeNode'), subject())!;
+  expect(formatHeadline(notification)).toBe('The move of ComputeNode games/lobby completed');
+});

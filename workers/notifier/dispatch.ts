@@ -1,0 +1,106 @@
+/**
+ * Turns the events of one namespace into workflows. There are two queues, so that objects are read right after their
+ * event, also while Temporal is unavailable.
+ */
+import { createHash } from 'node:crypto';
+import type { NotificationInput } from '../../activities/notifier/types.ts';
+import { type Logger, NAMESPACE_INDEX } from '../../activities/ports.ts';
+import { formatErrorLine } from '../../core/errors.ts';
+import { classify, type Occurrence } from '../../core/notifier/classify.ts';
+import { buildNotification, type Subject } from '../../core/notifier/notification.ts';
+import { messageKey, selectsLabels, wantsOccurrence } from '../../core/notifier/select.ts';
+import type { RecordedEvent, SubjectKind } from '../../core/notifier/types.ts';
+import type { Notifier } from '../../crds/notifier.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import { COMMAND_TARGETS, computeNodeBackups, type ResourceType } from '../../kubernetes/resource-types.ts';
+import type { StoreReader } from '../../kubernetes/store-reader.ts';
+import { SerialQueue } from './serial-queue.ts';
+
+export interface DispatchPorts {
+  client: Pick<KubernetesClient, 'get'>;
+  log: Logger;
+  notifiers: Pick<StoreReader<Notifier>, 'byIndex'>;
+  /** Must be idempotent. */
+  start(input: NotificationInput): Promise<void>;
+}
+
+interface Pending {
+  occurrence: Occurrence;
+  isBacklog: boolean;
+}
+
+const SUBJECT_TYPES: Readonly<Record<SubjectKind, ResourceType>> = {
+  ...COMMAND_TARGETS,
+  ComputeNodeBackup: computeNodeBackups,
+};
+/** An API server that has just started refuses requests for a moment. A lasting refusal must not block the queue. */
+const MAX_REFUSALS = 4;
+const ID_LENGTH = 32;
+
+export class NotificationDispatcher {
+  readonly #ports: DispatchPorts;
+  readonly #signal: AbortSignal;
+  readonly #lookups: SerialQueue<Pending>;
+  readonly #starts: SerialQueue<NotificationInput>;
+  #newestAtMs = 0;
+
+  constructor(ports: DispatchPorts, namespace: string, signal: AbortSignal) {
+    const warn = (message: string) => (error: unknown) =>
+      ports.log.warn({ namespace, problem: formatErrorLine(error) }, message);
+    this.#ports = ports;
+    this.#signal = signal;
+    this.#lookups = new SerialQueue({
+      handle: (pending, attempt) => this.#lookUp(pending, attempt),
+      onError: warn('failed to read the object of a notification; retrying'),
+      signal,
+    });
+    this.#starts = new SerialQueue({
+      handle: (input) => ports.start(input),
+      onError: warn('failed to start a notification; retrying'),
+      signal,
+    });
+  }
+
+  /** The time of the newest occurrence, or undefined while any has no workflow yet. */
+  get newestHandledAtMs(): number | undefined {
+    return this.#lookups.isIdle && this.#starts.isIdle ? this.#newestAtMs : undefined;
+  }
+
+  add(event: RecordedEvent, isBacklog: boolean): void {
+    const occurrence = classify(event);
+    if (occurrence === undefined) return;
+    this.#newestAtMs = Math.max(this.#newestAtMs, occurrence.atMs);
+    this.#lookups.add({ occurrence, isBacklog });
+  }
+
+  async #lookUp({ occurrence, isBacklog }: Pending, attempt: number): Promise<void> {
+    const { namespace } = occurrence.subject;
+    const candidates = this.#ports.notifiers
+      .byIndex(NAMESPACE_INDEX, namespace)
+      .filter((notifier) => wantsOccurrence(notifier, occurrence, isBacklog));
+    const object = candidates.length > 0 ? await this.#read(occurrence, attempt) : undefined;
+    const notification = object && buildNotification(occurrence, object);
+    if (object === undefined || notification === undefined) return;
+    for (const notifier of candidates.filter((each) => selectsLabels(each, object.metadata.labels))) {
+      const { name, uid = '' } = notifier.metadata;
+      const hash = createHash('sha256').update(messageKey(notifier, occurrence, notification));
+      this.#starts.add({
+        id: hash.digest('hex').slice(0, ID_LENGTH),
+        notifier: { namespace, name, uid },
+        notification,
+      });
+    }
+  }
+
+  /** Reads past the caches, which may not have the status that the event reports yet. */
+  async #read({ subject }: Occurrence, attempt: number): Promise<Subject | undefined> {
+    try {
+      return await findObject(this.#ports.client, SUBJECT_TYPES[subject.kind], subject, { signal: this.#signal });
+    } catch (error) {
+      if (isApiError(error, 'forbidden', 'invalid') && attempt >= MAX_REFUSALS) return undefined;
+      throw error;
+    }
+  }
+}
