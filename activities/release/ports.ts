@@ -2,6 +2,7 @@
 import type { ReleaseInput } from '../../core/release/draft.ts';
 import { toMember } from '../../core/release/member.ts';
 import type { ClusterView, Member, MemberObjects } from '../../core/release/types.ts';
+import { applyDeadline } from '../../core/release/vm-member.ts';
 import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
 import type { Release, ReleaseCluster } from '../../crds/release/release.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
@@ -35,17 +36,18 @@ export function connect(
 export function readInput(ports: ReleasePorts, release: Release): ReleaseInput {
   const { hookRuns, hookTemplates } = ports.stores;
   const { namespace, name } = keyOf(release);
+  const nowMs = ports.nowMs();
   const clusters = [...connect(ports, namespace, release.spec.clusters)].map(([clusterName, cluster]): ClusterView => {
     const { state, address } = cluster;
     const members = state.state === 'ready' ? readMembers(clusterName, cluster, name) : [];
-    return { ...state, name: clusterName, address, members };
+    return { ...state, name: clusterName, address, members: members.map((member) => applyDeadline(member, nowMs)) };
   });
   return {
     release,
     clusters,
     hookRuns: hookRuns.byIndex(CONTROLLER_INDEX, release.metadata.uid ?? ''),
     findHookTemplate: (template) => hookTemplates.get({ namespace, name: template }),
-    nowMs: ports.nowMs(),
+    nowMs,
   };
 }
 

@@ -18,7 +18,7 @@ export interface MemberObjects {
 
 /**
  * - `Pending`: its status does not describe its spec yet.
- * - `Unmanaged`: nothing holds back its rollout.
+ * - `Unmanaged`: nothing holds back its rollout, or a restart would not update the VM.
  * - `Waiting`: for admission.
  * - `Paused`: by its owner, before admission.
  * - `Updated`: all pods are, and its rollout stays open for confirmation.
@@ -60,6 +60,8 @@ export interface Judgment {
   hadFailed?: boolean;
   /** Why it has failed, is paused or is unmanaged. It changes only when that cause does. */
   cause?: string;
+  /** When an `Updating` VM counts as failed. A workload reports its own progress deadline. */
+  deadline?: { atMs: number; cause: string };
   /** It has been told that its Release was deleted. */
   isAbandoned?: boolean;
 }

@@ -1,17 +1,122 @@
-/** Judges a VM as a member of a Release, which restarts it if it has the condition RestartRequired. */
+/** Judges a VM as a member of a Release, which restarts it once to apply a change of its spec. */
 import type { Command } from '../../crds/command.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
-import type { Judgment } from './types.ts';
+import type { Condition } from '../../crds/kubernetes.ts';
+import { createdAtMs, isFinished, OUTCOME_UNKNOWN } from '../commands/lifetime.ts';
+import { listChangedFields } from '../compute-node/machine-change.ts';
+import { activeMigration } from '../compute-node/migration/record.ts';
+import type { Judgment, Member } from './types.ts';
 
-export function judgeVm({ metadata, status }: ComputeNode, lastCommand: Command | undefined): Judgment {
-  const isTrue = (wanted: string): boolean =>
-    status?.conditions?.some(({ type, status: value }) => type === wanted && value === 'True') === true;
-  const isStopped = status?.power?.state === 'Stopped';
-  const base = { isAvailable: isStopped || isTrue('Ready'), isAborted: false };
-  if (status?.observedGeneration !== metadata.generation) return { ...base, state: 'Pending' };
-  const { phase = 'Pending', sequence = 0 } = lastCommand?.status ?? {};
-  const isSent = lastCommand !== undefined && phase === 'Pending';
-  const isRestarting = phase === 'Applied' && ((status?.power?.observedSequence ?? 0) < sequence || !base.isAvailable);
-  if (isSent || isRestarting) return { ...base, state: 'Updating' };
-  return { ...base, state: isTrue('RestartRequired') && !isStopped ? 'Waiting' : 'Current' };
+type Verdict = Pick<Judgment, 'state' | 'cause' | 'deadline'>;
+
+/** How long a guest may take to be ready after its shutdown. It is the default progress deadline of a Deployment. */
+const BOOT_DEADLINE_MS = 600_000;
+
+/** A restart keeps the pod and its qemu, unless the spec has changed. */
+const NEEDS_STOP: Readonly<Record<string, string>> = {
+  RuntimeUpgrade: 'a restart does not apply its new qemu: stop it, then start it',
+  AgentUpgrade: 'a restart does not apply its new agent: stop it, delete its pod, then start it',
+};
+
+const conditionOf = ({ status }: ComputeNode, type: string): Condition | undefined =>
+  status?.conditions?.find((each) => each.type === type);
+const isReady = (vm: ComputeNode): boolean => conditionOf(vm, 'Ready')?.status === 'True';
+const transitionMs = (condition: Condition | undefined): number => Date.parse(condition?.lastTransitionTime ?? '');
+const describePhase = ({ status }: ComputeNode): string => status?.reason ?? status?.phase ?? 'Pending';
+
+/** A guest can also power itself off. */
+const isOff = ({ status }: ComputeNode): boolean => status?.power?.state === 'Stopped' || status?.phase === 'Stopped';
+
+export function judgeVm(vm: ComputeNode, lastCommand: Command | undefined): Judgment {
+  const { generation } = vm.metadata;
+  const base = { revision: String(generation), isAvailable: isOff(vm) || isReady(vm), isAborted: false };
+  const restart = lastCommand && judgeRestart(vm, lastCommand);
+  if (restart?.state === 'Updating' || vm.status?.observedGeneration === generation)
+    return { ...base, ...(restart ?? judgeChange(vm)) };
+  const cause = vm.status?.power === undefined ? describePhase(vm) : undefined;
+  return { ...base, state: 'Pending', cause, hadFailed: restart?.state === 'Failed' };
+}
+
+/** A judgment depends only on the objects, so that it can be kept until they change. This adds the time. */
+export function applyDeadline(member: Member, nowMs: number): Member {
+  const { deadline } = member;
+  return deadline === undefined || nowMs < deadline.atMs
+    ? member
+    : { ...member, state: 'Failed', cause: deadline.cause };
+}
+
+/**
+ * Returns undefined if the Command had no effect, has done its work, or a user has sent a later request. Anything else
+ * must keep the VM from `Waiting`, in which it would be restarted again.
+ */
+function judgeRestart(vm: ComputeNode, command: Command): Verdict | undefined {
+  const { power, phase } = vm.status ?? {};
+  const allowedMs = vm.spec.terminationGracePeriodSeconds * 1000 + BOOT_DEADLINE_MS;
+  const updating = (sinceMs: number, cause: string): Verdict => ({
+    state: 'Updating',
+    deadline: { atMs: sinceMs + allowedMs, cause },
+  });
+  if (!isFinished(command)) return updating(createdAtMs(command), 'no controller has answered its restart');
+  const sentAtMs = Date.parse(command.status?.completionTime ?? '');
+  const sequence = findSequence(vm, command, sentAtMs);
+  if (power === undefined || sequence === undefined || power.sequence > sequence) return undefined;
+  const notBack = `not ready after its restart: ${describePhase(vm)}`;
+  // The Command and the VM arrive on separate watches, so the VM may not show the request yet.
+  if (power.sequence < sequence) return updating(sentAtMs, notBack);
+  const required = conditionOf(vm, 'RestartRequired');
+  // A condition that began after the restart is about a later change, which may be the fix for a failure.
+  const isChangedAgain = required?.reason === 'SpecChanged' && transitionMs(required) > sentAtMs;
+  if (isChangedAgain && power.restart?.result !== 'Pending') return undefined;
+  const isDown = !isReady(vm) && !(transitionMs(conditionOf(vm, 'Ready')) > sentAtMs + allowedMs);
+  // Until the agent has seen the request, a failure can be the one that the restart is meant to end.
+  if (isDown && phase === 'Failed' && power.observedSequence === sequence) return { state: 'Failed', cause: notBack };
+  if (isDown && power.state === 'Running') return updating(sentAtMs, notBack);
+  return isOff(vm) ? undefined : findUnapplied(vm, command);
+}
+
+/** The number of the Command's request. If that is unknown, it counts as the latest one until a user sends another. */
+function findSequence({ status }: ComputeNode, command: Command, sentAtMs: number): number | undefined {
+  if (command.status?.reason !== OUTCOME_UNKNOWN) return command.status?.sequence;
+  return Date.parse(status?.power?.lastCommandAt ?? '') > sentAtMs ? undefined : status?.power?.sequence;
+}
+
+function findUnapplied(vm: ComputeNode, command: Command): Verdict | undefined {
+  if (vm.status?.refusedChange !== undefined)
+    return { state: 'Failed', cause: 'its change was taken back: see its condition ChangeBlocked' };
+  if (conditionOf(vm, 'RestartRequired')?.reason !== 'SpecChanged') return undefined;
+  const isUnknown = command.status?.reason === OUTCOME_UNKNOWN;
+  const problem = isUnknown ? 'the outcome of its restart is unknown' : 'its restart did not apply the change';
+  return { state: 'Failed', cause: `${problem}: restart it yourself` };
+}
+
+function judgeChange(vm: ComputeNode): Verdict {
+  const { placement, power, phase } = vm.status ?? {};
+  // A stopped VM takes every change at its next start.
+  if (isOff(vm) || placement === undefined) return { state: 'Current' };
+  const obstacle = findLastingObstacle(vm);
+  const required = conditionOf(vm, 'RestartRequired')?.reason;
+  // The condition appears only once the change has its reservation, which is after `observedGeneration` has risen.
+  if (required !== 'SpecChanged' && listChangedFields(vm, placement).length > 0)
+    return obstacle === undefined ? { state: 'Pending' } : { state: 'Unmanaged', cause: obstacle };
+  if (required === undefined) return { state: 'Current' };
+  const cause = required === 'SpecChanged' ? obstacle : (NEEDS_STOP[required] ?? required);
+  if (cause !== undefined) return { state: 'Unmanaged', cause };
+  if (power?.restart?.result === 'Pending') {
+    const deadline = { atMs: Date.parse(power.restart.notAfter), cause: `still restarting: ${describePhase(vm)}` };
+    return { state: 'Updating', deadline };
+  }
+  if (vm.status?.activeCopy !== undefined) return { state: 'Paused', cause: 'a backup is under way' };
+  if (activeMigration(vm) !== undefined) return { state: 'Paused', cause: 'a move is under way' };
+  // A request to an unreachable VM would be carried out at any later time, whatever the windows say.
+  const takesRequests = phase === 'Running' || phase === 'Failed';
+  return takesRequests ? { state: 'Waiting' } : { state: 'Pending', cause: describePhase(vm) };
+}
+
+/** Why a restart would reboot the guest without applying the change. */
+function findLastingObstacle(vm: ComputeNode): string | undefined {
+  const blocked = conditionOf(vm, 'ChangeBlocked')?.reason;
+  if (blocked !== undefined && blocked !== 'NodeAgentNotReady') return `its change is blocked: ${blocked}`;
+  if (conditionOf(vm, 'DiskAtRisk') !== undefined) return 'its pod cannot be replaced: see its condition DiskAtRisk';
+  const isMoving = conditionOf(vm, 'Placed')?.reason === 'MovePending';
+  return isMoving ? 'a restart does not apply spec.placement.nodeName: stop it, then start it' : undefined;
 }

@@ -6,6 +6,7 @@ import {
   isCopy,
   isFinished,
   NOT_VERIFIED,
+  OUTCOME_UNKNOWN,
   TARGET_UID_LABEL,
 } from '../../core/commands/lifetime.ts';
 import { findPolicyGap } from '../../core/commands/policy.ts';
@@ -48,7 +49,7 @@ const NOT_DELIVERED = expired(
   'NotDelivered',
   'The Command expired before it could be delivered, and had no effect. Check spec.notAfter, and that the controller runs and reaches Temporal',
 );
-const UNKNOWN = expired('OutcomeUnknown', 'Temporal did not confirm the command, which may have taken effect');
+const UNKNOWN = expired(OUTCOME_UNKNOWN, 'Temporal did not confirm the command, which may have taken effect');
 const COPIED = expired('Copied', 'The Command is a copy of an earlier one, such as from a backup, and had no effect');
 
 /** @throws if the Command is still pending, and needs another attempt. */

@@ -1,0 +1,103 @@
+import { expect, it } from 'vitest';
+import type { CommandStatus } from '../../crds/command.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import { aCommand, at, CREATED_MS } from '../../test/support/fixtures/commands.ts';
+import { scenario } from '../../test/support/fixtures/vm-scenario.ts';
+import type { Member } from './types.ts';
+import { applyDeadline, judgeVm } from './vm-member.ts';
+
+const condition = (type: string, reason: string, seconds = -1, status = 'True') => ({
+  ...{ type, status, reason },
+  lastTransitionTime: at(seconds),
+});
+const READY = condition('Ready', 'Running', -100);
+const CHANGED = condition('RestartRequired', 'SpecChanged');
+const down = (seconds: number) => condition('Ready', 'Starting', seconds, 'False');
+const RESIZED = { resources: { vcpus: 2, memoryMiB: 128 } };
+
+function aVm(conditions: object[], status: object = {}, power: object = {}, spec: object = {}): ComputeNode {
+  const { vm } = scenario({ spec, metadata: { generation: 2 } });
+  Object.assign(vm.status, { observedGeneration: 2, conditions, power: { ...vm.status.power, ...power } }, status);
+  return vm;
+}
+
+const restartWith = (status?: CommandStatus) =>
+  aCommand({ target: { kind: 'ComputeNode', name: 'db' }, verb: 'restart' }, status);
+const APPLIED = restartWith({ phase: 'Applied', sequence: 2, completionTime: at(0.5) });
+const UNKNOWN = restartWith({ phase: 'Expired', reason: 'OutcomeUnknown', completionTime: at(660) });
+const REQUESTED = { sequence: 2, restart: { sequence: 2, result: 'Pending', notAfter: at(3600) } };
+const DONE = { sequence: 2, observedSequence: 2, restart: { sequence: 2, result: 'Completed' } };
+
+it.each<[string, ComputeNode, string, string?]>([
+  ['is unchanged', aVm([READY]), 'Current'],
+  ['has a change that is not observed', aVm([READY], { observedGeneration: 1 }), 'Pending'],
+  ['has a change that is not reserved yet', aVm([READY], {}, {}, RESIZED), 'Pending'],
+  ['has a change', aVm([READY, CHANGED], {}, {}, RESIZED), 'Waiting'],
+  ['has crashed, and has a change', aVm([down(-9), CHANGED], { phase: 'Failed' }), 'Waiting'],
+  ['was told to stop', aVm([CHANGED], { phase: 'Stopping' }, { state: 'Stopped' }), 'Current'],
+  ['has powered itself off', aVm([CHANGED], { phase: 'Stopped' }), 'Current'],
+  ['is unreachable', aVm([CHANGED], { phase: 'Unknown', reason: 'NodeUnreachable' }), 'Pending', 'NodeUnreachable'],
+  ['is being restarted by a user', aVm([down(-1), CHANGED], { phase: 'Restarting' }, REQUESTED), 'Updating'],
+  ['is being backed up', aVm([READY, CHANGED], { activeCopy: {} }), 'Paused', 'backup'],
+  ['is being moved', aVm([READY, CHANGED], { migration: { phase: 'Copying' } }), 'Paused', 'move'],
+  ['has an old qemu', aVm([READY, condition('RestartRequired', 'RuntimeUpgrade')]), 'Unmanaged', 'stop it'],
+  ['has an old agent', aVm([READY, condition('RestartRequired', 'AgentUpgrade')]), 'Unmanaged', 'delete its pod'],
+  [
+    'has an old qemu and a change that is not reserved yet',
+    aVm([READY, condition('RestartRequired', 'RuntimeUpgrade')], {}, {}, RESIZED),
+    'Pending',
+  ],
+  ['has no room', aVm([READY, condition('ChangeBlocked', 'NoCapacity')], {}, {}, RESIZED), 'Unmanaged', 'NoCapacity'],
+  ['would lose a claim', aVm([READY, CHANGED, condition('DiskAtRisk', 'ClaimTerminating')]), 'Unmanaged', 'DiskAtRisk'],
+  ['should move', aVm([READY, CHANGED, condition('Placed', 'MovePending')]), 'Unmanaged', 'nodeName'],
+])('a VM that %s', (_, vm, state, cause) => {
+  const judgment = judgeVm(vm, undefined);
+  expect([judgment.state, judgment.cause]).toEqual([state, cause && expect.stringContaining(cause)]);
+});
+
+it.each<[string, ComputeNode, string]>([
+  ['does not show the request yet', aVm([READY, CHANGED]), 'Updating'],
+  ['shuts down', aVm([down(0), CHANGED], { phase: 'Restarting' }, REQUESTED), 'Updating'],
+  ['still shows an earlier failure', aVm([down(-9), CHANGED], { phase: 'Failed' }, REQUESTED), 'Updating'],
+  ['is edited meanwhile', aVm([down(0)], { observedGeneration: 1 }, REQUESTED), 'Updating'],
+  ['boots', aVm([down(0)], { reason: 'GuestNotReady' }, DONE), 'Updating'],
+  ['powers itself off', aVm([down(0)], { phase: 'Stopped' }, DONE), 'Updating'],
+  ['is ready', aVm([READY], {}, DONE), 'Current'],
+  ['fails', aVm([down(0)], { phase: 'Failed' }, DONE), 'Failed'],
+  ['fails a day later', aVm([down(86_400)], { phase: 'Failed' }, DONE), 'Current'],
+  ['still needs it', aVm([READY, CHANGED], {}, DONE), 'Failed'],
+  ['has its change taken back', aVm([READY], { refusedChange: {} }, DONE, RESIZED), 'Failed'],
+  ['gets another change', aVm([READY, condition('RestartRequired', 'SpecChanged', 5)], {}, DONE), 'Waiting'],
+  [
+    'fails, and gets a fix',
+    aVm([down(0), condition('RestartRequired', 'SpecChanged', 5)], { phase: 'Failed' }, DONE),
+    'Waiting',
+  ],
+  ['is stopped by a user', aVm([down(0)], { phase: 'Stopped' }, { sequence: 3, state: 'Stopped' }), 'Current'],
+])('after its restart, a VM that %s', (_, vm, state) => {
+  expect(judgeVm(vm, APPLIED).state).toBe(state);
+});
+
+it('waits again only after a Command that is known to have had no effect', () => {
+  const vm = aVm([READY, CHANGED]);
+  expect(judgeVm(vm, restartWith()).state).toBe('Updating');
+  expect(judgeVm(vm, restartWith({ phase: 'Rejected', reason: 'Refused' })).state).toBe('Waiting');
+  expect(judgeVm(vm, restartWith({ phase: 'Expired', reason: 'NotDelivered' })).state).toBe('Waiting');
+  expect(judgeVm(vm, UNKNOWN)).toMatchObject({ state: 'Failed', cause: expect.stringContaining('unknown') });
+  expect(judgeVm(aVm([READY], {}, DONE), UNKNOWN).state).toBe('Current');
+});
+
+it('remembers a failure while a later edit is not observed', () => {
+  const vm = aVm([down(0)], { phase: 'Failed', observedGeneration: 1 }, DONE);
+  expect(judgeVm(vm, APPLIED)).toMatchObject({ state: 'Pending', hadFailed: true });
+});
+
+it('fails a VM that is not ready ten minutes after its grace period', () => {
+  const vm = aVm([down(0)], { reason: 'GuestNotReady' }, DONE, { terminationGracePeriodSeconds: 60 });
+  const member = judgeVm(vm, APPLIED) as Member;
+  expect(applyDeadline(member, CREATED_MS + 660_000).state).toBe('Updating');
+  expect(applyDeadline(member, CREATED_MS + 661_000)).toMatchObject({
+    state: 'Failed',
+    cause: 'not ready after its restart: GuestNotReady',
+  });
+});
