@@ -10,7 +10,18 @@ const DAY_OFFSETS = Array.from({ length: 17 }, (_, index) => index - 8);
 
 export const isKnownTimeZone = (name: string): boolean => IANAZone.create(name).isValid;
 
+/** A lookup takes milliseconds, and each change of a member causes a plan. */
+const known = new WeakMap<object, { fromMs: number; untilMs: number; state: WindowState }>();
+
 export function findWindow(windows: readonly ReleaseWindow[], nowMs: number): WindowState {
+  const last = known.get(windows);
+  if (last !== undefined && last.fromMs <= nowMs && nowMs < last.untilMs) return last.state;
+  const state = lookUp(windows, nowMs);
+  known.set(windows, { fromMs: nowMs, untilMs: state.isOpen ? state.closesAtMs : state.opensAtMs, state });
+  return state;
+}
+
+function lookUp(windows: readonly ReleaseWindow[], nowMs: number): WindowState {
   const spans = windows.flatMap((window) => listSpans(window, nowMs));
   const open = spans.filter(({ startMs, endMs }) => startMs <= nowMs && nowMs < endMs);
   if (open.length > 0) return { isOpen: true, closesAtMs: Math.max(...open.map(({ endMs }) => endMs)) };

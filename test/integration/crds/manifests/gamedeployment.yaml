@@ -118,6 +118,7 @@ status:
     pauseStartTime: "2026-01-02T03:04:05Z"
     backgroundHookRun: background-lobby-65bb57b6b5-errors
     currentStepHookRun: canary-lobby-65bb57b6b5-3-drained
+  release: { name: shards, gate: Waiting, deletionTime: "2026-01-02T03:04:05Z" }
   consumedResume: [lobby-65bb57b6b5/0]
   preDeleteHookCondition:
     - { podName: lobby-x7k2p, startTime: "2026-01-02T03:04:05Z", phase: Running }

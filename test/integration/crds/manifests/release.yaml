@@ -1,0 +1,60 @@
+apiVersion: holdfast.dev/v1alpha1
+kind: Release
+metadata:
+  name: shards
+spec:
+  version: "1.42"
+  clusters: [{ name: eu, kubeconfigSecret: eu, namespace: games }]
+  stages:
+    - name: test
+      selector:
+        matchLabels: { ring: test }
+        matchExpressions: [{ key: tier, operator: In, values: [game] }]
+      hook:
+        templateName: logins
+        args: [{ name: limit, value: "5" }]
+        activeDeadlineSeconds: 600
+        ttlSecondsAfterFinished: 3600
+      pause: { duration: 1h }
+      onFailure: abort
+    - name: europe
+      clusters: [local, eu]
+      maxConcurrent: 10%
+      maxFailed: 1
+      windows: [{ days: [Tue], start: "04:00", minutes: 180, timeZone: Europe/Berlin }]
+status:
+  observedGeneration: 1
+  version: "1.42"
+  phase: Aborted
+  conditions:
+    - { type: Ready, status: "False", reason: ReleaseAborted, message: Aborted., lastTransitionTime: "2026-01-02T03:04:05Z", observedGeneration: 1 }
+  currentStage: test
+  startTime: "2026-01-02T03:04:05Z"
+  completionTime: "2026-01-02T03:04:05Z"
+  stages:
+    - name: test
+      phase: Hook
+      members: 3
+      updated: 1
+      updating: 1
+      failed: 1
+      startTime: "2026-01-02T03:04:05Z"
+      nextWindowTime: "2026-01-02T03:04:05Z"
+      hookRun: release-shards-test-x7k2p-1
+      hookFailure: HookRun release-shards-test-x7k2p-1 is Failed
+      pauseStartTime: "2026-01-02T03:04:05Z"
+      pauseEndTime: "2026-01-02T03:04:05Z"
+      completionTime: "2026-01-02T03:04:05Z"
+  unavailableClusters: [{ name: eu, reason: ClusterUnreachable, message: It does not respond }]
+  admitted: [{ member: gamedeployment/test-1, cluster: local, generation: 2, revision: test-1-65bb57b6b5 }]
+  retrying: [{ member: gamedeployment/test-2, afterCommand: 5f0c }]
+  skipped: ["cluster:eu"]
+  freeze: { time: "2026-01-02T03:04:05Z", message: Paused by ana }
+  abort: { time: "2026-01-02T03:04:05Z", message: Requested by ana, delivered: true }
+  promoted: true
+  commandFailure: { member: gamedeployment/test-1, message: Forbidden, retryTime: "2026-01-02T03:04:05Z" }
+  hookRuns: 1
+  lastCommand: { id: 9a1e, response: Resumed }
+  log:
+    - { time: "2026-01-02T03:04:05Z", version: "1.42", stage: test, reason: abort, message: Aborted, by: ana, commandUid: 5f0c }
+  history: [{ version: "1.41", outcome: Completed, startTime: "2026-01-02T03:04:05Z", endTime: "2026-01-02T03:04:05Z" }]
