@@ -35,10 +35,11 @@ const DESCRIPTIONS: Record<RolloutCommand, string> = {
   promote: 'Skips all remaining steps of a rollout.',
 };
 const RELEASE_HELP: Record<RolloutCommand, string> = {
-  pause: 'admits no further member until `resume`, even with a new version. Admitted rollouts go on.',
+  pause: 'admits and confirms no member until `resume`, even with a new version. Admitted rollouts go on.',
   resume: "ends `pause`, or else the stage's pause, or else continues after a halt.",
-  skip: 'passes what it now waits for: a hook, a pause, a window, or the members or clusters that it names.',
-  retry: 'runs a failed hook again, restarts failed members, or undoes an abort.',
+  skip: 'passes what it now waits for: a hook, a pause, a window, or the members or clusters that it names.\nThose stay out of this version.',
+  retry:
+    'runs a failed hook again, restarts failed members, or undoes an abort.\nOnce it has completed: updates the members that still wait with its version.',
   abort: 'returns the members of the current stage to their stable revisions. Earlier stages stay updated.',
   promote: 'turns off the remaining hooks, pauses and windows. The order and maxConcurrent still apply.',
 };

@@ -77,7 +77,8 @@ interface Ending {
   subject: string;
   outcome: Pick<RolloutOutcome, 'state' | 'reason' | 'message'>;
   bar?: string;
-  suggestions?: string;
+  /** Follows the summary. */
+  advice?: string;
 }
 
 async function followWorkload(
@@ -97,7 +98,7 @@ async function followWorkload(
     subject: `The rollout of ${formatWorkloadName(workload)}`,
     outcome,
     bar: outcome.pods && formatProgressBar(outcome.pods),
-    suggestions: source && renderSuggestions({ workload, rollout: source, temporalNamespace }, terminalWidth()),
+    advice: source && renderSuggestions({ workload, rollout: source, temporalNamespace }, terminalWidth()),
   };
 }
 
@@ -109,10 +110,14 @@ async function followRelease(name: string, flags: StatusFlags, timeoutMs: number
   );
   const { outcome } = result;
   return {
-    subject: `The release ${name}`,
+    subject: `The Release ${name}`,
     outcome,
     bar: outcome.counts && formatMemberBar(outcome.counts),
-    suggestions: renderActions(result, temporalNamespaceOf(flags), terminalWidth()),
+    // The message of a completed release names the members that it has left behind.
+    advice:
+      outcome.state === 'completed'
+        ? wrapText(`${printable(outcome.message)}.`, terminalWidth())
+        : renderActions(result, temporalNamespaceOf(flags), terminalWidth()),
   };
 }
 
@@ -133,10 +138,10 @@ function createProgressPrinter(): (bar: string | undefined, message: string) => 
   };
 }
 
-function renderEnding({ subject, outcome, bar, suggestions }: Ending, width: number): string {
+function renderEnding({ subject, outcome, bar, advice }: Ending, width: number): string {
   const { state, reason, message } = outcome;
   const sentence = `${subject} ${ENDINGS[state].verb}`;
   if (state === 'progressing') return wrapText(`${sentence}. It continues.`, width);
   const summary = state === 'completed' ? `${sentence}.` : `${sentence} (${reason}): ${printable(message)}.`;
-  return [bar, wrapText(summary, width), suggestions].filter(Boolean).join('\n');
+  return [bar, wrapText(summary, width), advice].filter(Boolean).join('\n');
 }

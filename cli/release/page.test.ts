@@ -10,23 +10,26 @@ const render = (release: Release): string =>
 
 test('shows the stages, the next window, the admitted members, unavailable clusters and the next command', () => {
   const release = releaseAt('WaitingForWindow', {
-    message: 'Stage europe waits for a window; go on with `holdfast skip release/shards -n games`.',
+    message:
+      'The next window of stage europe opens at 2030-01-01T03:10:00Z; go on with `holdfast skip release/shards -n games`.',
     stage: { updating: 1, startTime: '2030-01-01T00:06:00Z', nextWindowTime: '2030-01-01T03:10:00Z' },
     admitted: [{ member: 'eu/gamedeployment/eu-4', cluster: 'eu', generation: 2 }],
+    skipped: ['hook:test', 'cluster:us', 'deployment/web'],
     unavailableClusters: [{ name: 'asia', reason: 'ClusterUnreachable', message: 'connection refused' }],
   });
   expect(render(release)).toMatchInlineSnapshot(`
     "Release games/shards: version 1.42, Paused, started 10m ago
-    WaitingForWindow: Stage europe waits for a window
-    The next window of stage europe opens in 3h, at 2030-01-01T03:10:00Z
+    WaitingForWindow: The next window of stage europe opens at 2030-01-01T03:10:00Z
+      (in 3h)
 
     [█████▒░░░░░░░░░░░░░░] 5/20 members updated
-        STEP   STAGE    STATE      UPDATED   UPDATING   FAILED   SINCE
-    ✔   0      test     Passed     2/2       0          0        5m
-    ▶   1      europe   Updating   3/10      1          0        4m
-    ·   2      asia     Pending    0/8       0          0
+        STEP   STAGE    STATE           UPDATED   UPDATING   FAILED   SINCE
+    ✔   0      test     Passed          2/2       0          0        5m
+    ▶   1      europe   Window closed   3/10      1          0        4m
+    ·   2      asia     Pending         0/8       0          0
 
     Admitted: eu/gamedeployment/eu-4
+    Skipped: the hook of stage test, cluster us, deployment/web
 
     UNAVAILABLE CLUSTER   REASON               MESSAGE
     asia                  ClusterUnreachable   connection refused
@@ -38,7 +41,7 @@ test('shows the stages, the next window, the admitted members, unavailable clust
 
 test('shows the time left in a pause', () => {
   const release = releaseAt('PausedByStage', { stage: { phase: 'Pause', pauseEndTime: '2030-01-01T00:55:00Z' } });
-  expect(render(release)).toContain('The pause of stage europe ends in 45m, at 2030-01-01T00:55:00Z');
+  expect(render(release)).toContain('The pause of stage europe ends at 2030-01-01T00:55:00Z (in 45m)');
 });
 
 test('a blocked release keeps the hint of its message', () => {

@@ -27,7 +27,7 @@ export function renderRelease(overview: ReleaseOverview, { nowMs, width, tempora
       .map((line) => wrapText(printable(line), width, '', '  '))
       .join('\n');
   return [
-    wrap(renderHeader(release, nowMs), describeOutcome(outcome), ...describeWaits(release, nowMs)),
+    wrap(renderHeader(release, nowMs), ...describeWaits(describeOutcome(outcome), release, nowMs)),
     [outcome.counts && formatMemberBar(outcome.counts), renderStages(release, nowMs, width)].filter(Boolean).join('\n'),
     wrap(...describeDetails(overview)),
     renderUnavailableClusters(release, width),
@@ -70,12 +70,15 @@ function describeDetails({ release: { status = {} }, outcome }: ReleaseOverview)
       'Restarting',
       retrying.map(({ member }) => member),
     ),
-    list('Skipped', skipped),
+    list('Skipped', skipped.map(describeSkipped)),
     promoted ? 'Promoted: the remaining hooks, pauses and windows of this version are off.' : '',
-    // A freeze also outlasts a completed or failed version.
-    freeze && outcome.reason !== 'PausedByUser' ? `Frozen until \`resume\`: ${freeze.message}` : '',
+    // The message of a failure does not mention a freeze.
+    freeze && !outcome.message.includes(freeze.message) ? `Frozen until \`resume\`: ${freeze.message}` : '',
   ];
 }
+
+/** Anything but a member is stored as `<what>:<name>`. */
+const describeSkipped = (key: string): string => key.replace(/^(windows|hook):/, 'the $1 of stage ').replace(':', ' ');
 
 function renderUnavailableClusters({ status }: Release, width: number): string {
   const rows = (status?.unavailableClusters ?? []).map(({ name, reason, message }) => [

@@ -1,4 +1,5 @@
 /** Renders the stages of a Release, and the times at which they go on. */
+import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { ReleaseStatus, StageStatus } from '../../crds/release/status.ts';
 import { formatAge, formatTable, formatTimeSince } from '../table.ts';
@@ -12,8 +13,7 @@ export function renderStages({ spec, status = {} }: Release, nowMs: number, widt
     ...[markOf(stage, status), String(index), stage.name, describeState(stage, status)],
     ...[`${stage.updated}/${stage.members}`, String(stage.updating), String(stage.failed)],
     formatTimeSince(stage.completionTime ?? stage.pauseStartTime ?? stage.startTime, nowMs),
-    // The schema, which defines the name of the local cluster, is too slow to load for a constant.
-    spec.stages.find(({ name }) => name === stage.name)?.clusters?.join(', ') ?? 'local',
+    spec.stages.find(({ name }) => name === stage.name)?.clusters?.join(', ') ?? LOCAL_CLUSTER,
   ]);
   const headings = ['', 'STEP', 'STAGE', 'STATE', 'UPDATED', 'UPDATING', 'FAILED', 'SINCE'];
   return formatTable(hasClusters ? [...headings, 'CLUSTERS'] : headings, rows, { width, overflow: ['CLUSTERS'] });
@@ -25,19 +25,26 @@ function markOf({ name, phase }: StageStatus, status: ReleaseStatus): string {
   return status.phase === 'Halted' || status.phase === 'Aborted' ? '✘' : '▶';
 }
 
-function describeState({ name, phase, hookFailure }: StageStatus, status: ReleaseStatus): string {
+function describeState({ name, phase, hookFailure, nextWindowTime }: StageStatus, status: ReleaseStatus): string {
   if (name === status.currentStage && status.phase === 'Aborted') return 'Aborted';
+  if (phase === 'Updating' && nextWindowTime !== undefined) return 'Window closed';
   return phase === 'Hook' && hookFailure !== undefined ? 'Hook failed' : phase;
 }
 
-/** One line for a running or failed hook, for a timed pause, and for each stage whose windows are closed. */
-export function describeWaits({ status = {} }: Release, nowMs: number): string[] {
-  if (status.phase === 'Aborted') return [];
-  const when = (time: string): string => `in ${formatAge(nowMs, Date.parse(time))}, at ${time}`;
-  return (status.stages ?? []).flatMap(({ name, phase, hookRun, pauseEndTime, nextWindowTime }) => {
-    if (phase === 'Hook' && hookRun) return [`Hook of stage ${name}: hookrun/${hookRun}`];
-    if (phase === 'Pause' && pauseEndTime) return [`The pause of stage ${name} ends ${when(pauseEndTime)}`];
-    const needsWindow = phase === 'Pending' || phase === 'Updating';
-    return needsWindow && nextWindowTime ? [`The next window of stage ${name} opens ${when(nextWindowTime)}`] : [];
-  });
+/** Returns `message` with the time that is left, and a line for each hook, pause or window that it does not mention. */
+export function describeWaits(message: string, { status = {} }: Release, nowMs: number): string[] {
+  const lines = [message];
+  const addTime = (subject: string, time: string): void => {
+    const withTimeLeft = `${time} (in ${formatAge(nowMs, Date.parse(time))})`;
+    if (message.includes(time)) lines[0] = message.replace(time, withTimeLeft);
+    else lines.push(`${subject} at ${withTimeLeft}`);
+  };
+  const stages = status.phase === 'Aborted' ? [] : (status.stages ?? []);
+  for (const { name, phase, hookRun, pauseEndTime, nextWindowTime } of stages) {
+    if (phase === 'Hook' && hookRun && !message.includes(hookRun))
+      lines.push(`Hook of stage ${name}: hookrun/${hookRun}`);
+    if (phase === 'Pause' && pauseEndTime) addTime(`The pause of stage ${name} ends`, pauseEndTime);
+    if (nextWindowTime) addTime(`The next window of stage ${name} opens`, nextWindowTime);
+  }
+  return lines;
 }

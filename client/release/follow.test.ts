@@ -30,7 +30,6 @@ test.each([
   ['progressing VersionMismatch', releaseAt('VersionMismatch')],
   ['failed VersionMismatch', releaseAt('VersionMismatch', { isStalled: true })],
   ['failed MembersFailed', releaseAt('MembersFailed')],
-  ['progressing MembersFailed', releaseAt('MembersFailed', { retrying: [{ member: 'gamedeployment/eu-1' }] })],
   ['failed ReleaseAborted', releaseAt('ReleaseAborted')],
   ['progressing NotObserved', edited(COMPLETED, '1.43')],
   ['progressing NotObserved', edited(releaseAt('ReleaseAborted'))],

@@ -39,7 +39,7 @@ const ACTIONS: Partial<Record<string, (step: number) => ReleaseAction[]>> = {
     { verb: 'skip', step, purpose: 'continue without them' },
     ABORT,
   ],
-  ReleaseAborted: () => [{ verb: 'retry', purpose: 'try this version again' }],
+  ReleaseAborted: () => [{ verb: 'retry', purpose: 'try again without a new spec.version' }],
 } satisfies Partial<Record<ReleaseReason, (step: number) => ReleaseAction[]>>;
 
 const HINT = /; [^;]*`holdfast [^;]*$/;
@@ -48,16 +48,13 @@ export function judgeRelease({ metadata, status = {} }: Release): ReleaseOutcome
   const current = status.conditions?.filter(({ observedGeneration }) => observedGeneration === metadata.generation);
   const ready = current?.find(({ type }) => type === 'Ready');
   if (ready === undefined) return { ...NOT_OBSERVED, actions: [] };
-  const { stages = [], retrying = [] } = status;
+  const { stages = [] } = status;
   const { reason = '', message = '' } = ready;
   const step = stages.findIndex(({ name }) => name === status.currentStage);
   const actions = ACTIONS[reason]?.(step) ?? [];
   const text = (actions.length === 0 ? message : message.replace(HINT, '')).replace(/\.$/, '');
   const details = { reason, message: text, counts: sumCounts(stages), actions };
   if (ready.status === 'True') return { state: 'completed', ...details };
-  // The members that `retry` has yet to restart still count as failed.
-  if (reason === 'MembersFailed' && retrying.length > 0)
-    return { state: 'progressing', ...details, message: 'Restarting the failed members', actions: [] };
   if (current?.some(({ type, status: value }) => type === 'Stalled' && value === 'True'))
     return { state: 'failed', ...details };
   const isTimed = stages[step]?.pauseEndTime !== undefined;

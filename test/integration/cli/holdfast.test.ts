@@ -192,6 +192,16 @@ describe('a paused rollout', () => {
     expect(result.code).toBe(code);
   });
 
+  test('get says what a Release waits for', async () => {
+    const spec = { version: '1', stages: [{ name: 'all' }] };
+    const release = { apiVersion: 'holdfast.dev/v1alpha1', kind: 'Release', metadata: { name: 'shards' }, spec };
+    await installation.kubectl(['apply', '-f', '-'], release);
+    await installation.kubectl(['wait', 'release/shards', '--for=condition=Blocked', '--timeout=60s']);
+    const { stdout } = await installation.holdfast(['get', 'release/shards']);
+    expect(stdout).toMatch(/^Release default\/shards: version 1, Blocked.*\nEmptyStage: .*\n▶ +0 +all /s);
+    await installation.kubectl(['delete', 'release/shards']);
+  });
+
   test('get -w writes to a pipe only when the output changes', async () => {
     const watch = installation.watch(['get', 'gd/lobby', '-w']);
     const list = installation.watch(['get', 'gd', '-w', '-o', 'json']);
