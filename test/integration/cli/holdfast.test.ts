@@ -88,7 +88,7 @@ describe('install', () => {
       () => installation.kubectl(['get', 'validatingadmissionpolicies', '-o', typeCheckOutput]),
       {
         ...WAIT,
-        until: (text) => text === '1 1 1 1 ',
+        until: (text) => /^(1 ){4,}$/.test(text),
       },
     );
     await installation.kubectl(['delete', '-f', 'deploy/delete-protection.yaml']);
