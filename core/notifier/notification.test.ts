@@ -3,12 +3,19 @@ import { occurrence, subject } from '../../test/support/fixtures/notifiers.ts';
 import { buildNotification, formatHeadline } from './notification.ts';
 
 const MEMBER = { 'holdfast.dev/release': 'shards' };
-const showing = (type: string, reason: string) => [{ type, status: 'True' as const, reason }];
+const IN_ROLLOUT = { currentRevision: 'lobby-1', updateRevision: 'lobby-2' };
+const showing = (type: string, reason: string, message = 'Something happened.') => [
+  { type, status: 'True' as const, reason, message },
+];
 
 test('has the object, the step, the cause without its hints, and the next command', () => {
   const message =
     'Step 1 is paused since 2026-03-03T04:01:00Z until someone resumes it; resume with `holdfast resume`.';
-  const status = { currentStepIndex: 1, conditions: showing('Paused', 'PausedByCanaryPauseStep') };
+  const status = {
+    ...IN_ROLLOUT,
+    currentStepIndex: 1,
+    conditions: showing('Paused', 'PausedByCanaryPauseStep', message),
+  };
   expect(buildNotification(occurrence('PausedByCanaryPauseStep', { message }), subject({}, status))).toEqual({
     event: 'Paused',
     time: '2026-03-03T04:01:00.000Z',
@@ -20,9 +27,16 @@ test('has the object, the step, the cause without its hints, and the next comman
   });
 });
 
-test('has no step once the object has moved on', () => {
-  const notification = buildNotification(occurrence('PausedByUser'), subject({}, { currentStepIndex: 3 }));
-  expect(notification).toMatchObject({ event: 'Paused' });
+test.each([
+  ['the rollout has moved on', IN_ROLLOUT],
+  [
+    'the reason is now that of a later step',
+    { ...IN_ROLLOUT, conditions: showing('Degraded', 'GateFailed', 'Later.') },
+  ],
+  ['there is no rollout', { conditions: showing('Degraded', 'GateFailed') }],
+])('has no step if %s', (_, status) => {
+  const notification = buildNotification(occurrence('GateFailed'), subject({}, { ...status, currentStepIndex: 3 }));
+  expect(notification).toMatchObject({ event: 'Failed' });
   expect(notification?.step).toBeUndefined();
 });
 

@@ -11,7 +11,14 @@ import type { Notification, SubjectKind } from './types.ts';
 
 /** An object of any `SubjectKind`. */
 export interface Subject extends KubernetesObject {
-  status?: { conditions?: Condition[]; currentStepIndex?: number; currentStage?: string; version?: string };
+  status?: {
+    conditions?: Condition[];
+    currentStepIndex?: number;
+    currentRevision?: string;
+    updateRevision?: string;
+    currentStage?: string;
+    version?: string;
+  };
 }
 
 const MAX_MESSAGE_LENGTH = 1024;
@@ -26,25 +33,28 @@ export function buildNotification(occurrence: Occurrence, object: Subject): Noti
   if (object.metadata.uid !== subject.uid) return undefined;
   if (release && (event === 'Paused' || event === 'Completed')) return undefined;
   if (needsStall && !conditions.some(({ type }) => type === 'Stalled')) return undefined;
-  // An object that has moved on no longer shows where the event happened.
-  const position = conditions.length > 0 ? findPosition(occurrence, object) : {};
   return {
     event,
     time: new Date(occurrence.atMs).toISOString(),
     object: subject,
     reason,
     message: truncateText(ROLLOUT_KINDS.includes(subject.kind) ? withoutHints(message) : message, MAX_MESSAGE_LENGTH),
-    ...position,
+    ...findPosition(occurrence, object, conditions),
     release: release || undefined,
     command: suggestCommand(occurrence),
   };
 }
 
-function findPosition({ subject, event }: Occurrence, object: Subject): Partial<Notification> {
-  const { currentStepIndex, currentStage, version } = object.status ?? {};
-  if (subject.kind === 'Release') return { stage: currentStage, version };
-  if (event === 'Completed') return {};
-  if (subject.kind !== 'Deployment') return { step: currentStepIndex };
+/** `conditions` are those with the event's reason. An object that has moved on no longer shows where it happened. */
+function findPosition(
+  { subject, event, message }: Occurrence,
+  object: Subject,
+  conditions: Condition[],
+): Partial<Notification> {
+  const { currentStepIndex, currentRevision, updateRevision, currentStage, version } = object.status ?? {};
+  if (subject.kind === 'Release') return conditions.length > 0 ? { stage: currentStage, version } : {};
+  if (event === 'Completed' || !conditions.some((condition) => condition.message === message)) return {};
+  if (subject.kind !== 'Deployment') return currentRevision === updateRevision ? {} : { step: currentStepIndex };
   const view = readRecord(object as Deployment)?.last?.view;
   return { step: view?.stepCount ? view.stepIndex : undefined };
 }

@@ -7,6 +7,7 @@ import { events, gameDeployments, namespaces } from '../../../kubernetes/resourc
 import { eventually } from '../../support/eventually.ts';
 import { useOperator } from '../../support/operator.ts';
 import { RESPONSE_BODY, startReceiver, WEBHOOK_PATH, WEBHOOK_TOKEN } from '../../support/webhook-receiver.ts';
+import { serveCheck } from '../release/fixture.ts';
 import { gameDeployment } from '../workers/installation.ts';
 import { notifierIn, PATIENT, receiveEvents, summarize } from './fixture.ts';
 
@@ -25,8 +26,8 @@ const operator = useOperator(
 /** A namespace with the GameDeployment `lobby`, whose rollouts pause at step 1. */
 async function setUp(namespace: string) {
   await operator.cluster.create(namespaces, { metadata: { name: namespace } });
-  const setImage = (image: string) =>
-    operator.apply({ ...gameDeployment('lobby', image, PAUSE), metadata: { namespace, name: 'lobby' } });
+  const setImage = (image: string, strategy: object = PAUSE) =>
+    operator.apply({ ...gameDeployment('lobby', image, strategy), metadata: { namespace, name: 'lobby' } });
   await setImage('game:1');
   await operator.kubectl('wait', '-n', namespace, 'gd/lobby', '--for=condition=Ready', '--timeout=90s');
   const lobby = await operator.cluster.get(gameDeployments, { namespace, name: 'lobby' });
@@ -96,6 +97,21 @@ test('each pause, abort and completion is one Slack message, in which a reason s
     'completed (RolloutCompleted)',
   ]);
   expect(receiver.requests[1]?.body).toContain('&lt;!channel&gt; *look*');
+});
+
+test('a failed hook is one message, with its step', async () => {
+  const { notifier, setImage, command } = await setUp('hook');
+  const receiver = await startReceiver();
+  await notifier.connect(receiver);
+  await operator.apply({ ...(await serveCheck(() => false)), metadata: { namespace: 'hook', name: 'check' } });
+  const args = ['ReleaseVersion', 'StageName'].map((name) => ({ name, value: 'any' }));
+  await setImage('game:2', { canary: { steps: [{ partition: 2 }, { hook: { templateName: 'check', args } }] } });
+  await receiveEvents(receiver, 1);
+  await command('skip');
+  expect((await receiveEvents(receiver, 2)).map(({ data }) => data)).toMatchObject([
+    { reason: 'PausedByStepBasedHook', step: 1, command: 'holdfast retry gamedeployment/lobby -n hook' },
+    { reason: 'RolloutCompleted' },
+  ]);
 });
 
 test('retries after 429, 500 and no answer, and reports a refusal', async () => {
@@ -209,4 +225,19 @@ test('holdfast-hook-author may write a Notifier, but only for a Secret that its 
   await operator.kubectl('create', 'role', 'reader', '--verb=get', '--resource=secrets', '--resource-name=webhook');
   await operator.kubectl('create', 'rolebinding', 'reader', '--role=reader', '--user=ada');
   await expect.poll(tryCreate, poll).toContain('notifier.holdfast.dev/ops created');
+});
+
+test('the event watches of 300 namespaces hold up neither each other nor a rollout', async () => {
+  const names = Array.from({ length: 300 }, (_, index) => `many-${index}`);
+  for (const name of names) {
+    await operator.cluster.create(namespaces, { metadata: { name } });
+    await notifierIn(operator.cluster, name).create();
+  }
+  const { notifier, setImage } = await setUp('last');
+  const receiver = await startReceiver();
+  await notifier.connect(receiver);
+  await setImage('game:2');
+  expect(summarize(await receiveEvents(receiver, 1))).toEqual([
+    'gamedeployment/lobby rollout.paused PausedByCanaryPauseStep',
+  ]);
 });
