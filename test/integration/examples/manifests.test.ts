@@ -65,7 +65,7 @@ describe.each(EXAMPLES)('examples/$folder', ({ files, readme, objects, workloads
   test('its HookTemplates are valid, and every referenced one exists', () => {
     const problems = Object.values(hookTemplates).flatMap(({ spec }) => validateHookTemplate(spec));
     expect(problems).toEqual([]);
-    const referenced = [...JSON.stringify(workloads).matchAll(/"templateName":"([^"]+)"/g)].map(([, name]) => name);
+    const referenced = [...JSON.stringify(objects).matchAll(/"templateName":"([^"]+)"/g)].map(([, name]) => name);
     expect(Object.keys(hookTemplates)).toEqual(expect.arrayContaining(referenced));
   });
 });
