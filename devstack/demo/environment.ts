@@ -7,10 +7,11 @@ import { quoteShellArg } from '../environment.ts';
 import { type Operator, withOperator } from '../operator.ts';
 import { run } from '../run.ts';
 import type { Devstack } from '../stack.ts';
-import { type LobbyAdmin, startLobbyAdmin } from './lobby-admin.ts';
+import type { AdminServer } from './admin-server.ts';
+import { startLobbyAdmin } from './lobby-admin.ts';
 
 export interface DemoEnvironment extends Operator {
-  admin: LobbyAdmin;
+  admin: AdminServer;
   workload: { namespace: string; name: string };
   /** `performance.now()` when the operator became ready. */
   startedAt: number;

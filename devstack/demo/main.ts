@@ -1,4 +1,4 @@
-/** npm run demo: runs a complete canary rollout on a devstack, with a pause that the user resumes, or boots or moves a VM. */
+/** npm run demo: runs a canary rollout or a release on a devstack, with a pause that the user resumes, or boots or moves a VM. */
 import { parseArgs } from 'node:util';
 import { abortOnInterrupt } from '../interruption.ts';
 import { type OperatorFlags, withOperator } from '../operator.ts';
@@ -6,15 +6,19 @@ import { withVmOperator } from '../vm/operator.ts';
 import { runDeploymentDemo } from './deployment.ts';
 import { withDemoEnvironment } from './environment.ts';
 import { runMigrationDemo } from './migration.ts';
+import { runReleaseDemo } from './release/scenario.ts';
 import { runDemoScenario } from './scenario.ts';
 import { runVmDemo } from './vm.ts';
 
-const HELP = `Usage: npm run demo -- [deployment | vm | migration] [options]
+const HELP = `Usage: npm run demo -- [deployment | release | vm | migration] [options]
 
 Starts real servers and the operator, deploys a lobby of 20 pods, changes its image and shows the rollout. At the pause it
 prints the resume commands and waits for you. The first run downloads or builds the servers, which takes a few minutes.
 
 With "deployment", the canary is that of a plain apps/v1 Deployment, next to the native controller.
+
+With "release", a Release takes two versions through five workloads. The first stage's hook stops the bad one, which is
+undone there. The good one passes all three stages, with a pause that waits for you.
 
 With "vm", it boots a virtual machine on a real node instead, writes to its disk, stops and starts it, and reads the file
 back. That needs root, Debian on x86-64 and some packages, which it lists if they are missing.
@@ -54,8 +58,16 @@ async function main(): Promise<void> {
       log('stopping the servers');
     });
   }
+  if (name === 'release') {
+    return withOperator({ log, signal: abortOnInterrupt(), userAgent: 'holdfast-demo' }, async (operator) => {
+      await runReleaseDemo(operator, values.yes);
+      log('stopping the servers');
+    });
+  }
   if (name !== '')
-    throw new Error(`there is no demo "${name}": use "deployment", "vm", "migration", or no name for the rollout demo`);
+    throw new Error(
+      `there is no demo "${name}": use "deployment", "release", "vm", "migration", or no name for the rollout demo`,
+    );
   await withDemoEnvironment(log, abortOnInterrupt(), async (demo) => {
     await runDemoScenario(demo, values.yes);
     log('stopping the servers');

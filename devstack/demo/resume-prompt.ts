@@ -3,43 +3,47 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { getLocalUserName } from '../../cli/user-name.ts';
-import { rolloutId } from '../../workflows/ids.ts';
+import { releaseId, rolloutId } from '../../workflows/ids.ts';
 import { quoteShellArg } from '../environment.ts';
 import type { Devstack } from '../stack.ts';
 import type { DemoEnvironment } from './environment.ts';
 
-/** `kind` defaults to `gamedeployment`. */
-type Workload = DemoEnvironment['workload'] & { kind?: string };
+/** Leaves the user time to explore before resuming. */
+export const RESUME_TIMEOUT_MS = 12 * 3_600_000;
 
-const getRolloutId = (workload: Workload): string => rolloutId({ kind: 'gamedeployment', ...workload });
+/** A workload or a Release, paused at step or stage 1. `kind` defaults to `gamedeployment`. */
+type Target = DemoEnvironment['workload'] & { kind?: string };
+
+const getWorkflowId = (target: Target): string =>
+  target.kind === 'release' ? releaseId(target) : rolloutId({ kind: 'gamedeployment', ...target });
 
 /** Arguments of the `temporal` CLI that send the resume signal. `by` appears in the rollout summary. */
-export function buildResumeSignalArgs(workload: Workload, by: string): string[] {
+export function buildResumeSignalArgs(target: Target, by: string): string[] {
   const message = JSON.stringify({ by, step: 1 });
-  return ['workflow', 'signal', '-w', getRolloutId(workload), '--name', 'resume', '--input', message];
+  return ['workflow', 'signal', '-w', getWorkflowId(target), '--name', 'resume', '--input', message];
 }
 
 /** The commands work regardless of the other terminal's PATH and of Temporal settings in `inherited`. */
 export function formatResumePrompt(
   { binaries, env, kubeconfig }: Pick<Devstack, 'binaries' | 'env' | 'kubeconfig'>,
-  workload: Workload,
+  target: Target,
   inherited: NodeJS.ProcessEnv,
 ): string {
   const { TEMPORAL_ADDRESS: address = '', TEMPORAL_NAMESPACE: namespace = '', TEMPORAL_UI: ui } = env;
   const envPrefix = buildEnvPrefix(inherited, env.TEMPORAL_CONFIG_FILE ?? '');
   const temporalCommand = [
-    ...[binaries.temporal, ...buildResumeSignalArgs(workload, getLocalUserName() ?? 'user')],
+    ...[binaries.temporal, ...buildResumeSignalArgs(target, getLocalUserName() ?? 'user')],
     ...['--address', address, '--namespace', namespace],
   ];
   const holdfastCommand = [
-    ...['npm', 'run', '-s', 'holdfast', '--', 'resume', `${workload.kind ?? 'gamedeployment'}/${workload.name}`],
+    ...['npm', 'run', '-s', 'holdfast', '--', 'resume', `${target.kind ?? 'gamedeployment'}/${target.name}`],
     ...['--kubeconfig', kubeconfig, '--temporal-address', address, '--temporal-namespace', namespace],
   ];
   return [
-    'The canary is paused. Resume it from another terminal with one of:',
+    `The ${target.kind === 'release' ? 'release' : 'canary'} is paused. Resume it from another terminal with one of:`,
     `  ${[...envPrefix, ...temporalCommand].map(quoteShellArg).join(' ')}`,
     `  ${[...envPrefix, ...holdfastCommand].map(quoteShellArg).join(' ')}`,
-    `Workflow history: ${ui}/namespaces/${namespace}/workflows/${encodeURIComponent(getRolloutId(workload))}`,
+    `Workflow history: ${ui}/namespaces/${namespace}/workflows/${encodeURIComponent(getWorkflowId(target))}`,
     'Ctrl-C stops everything.',
   ].join('\n');
 }

@@ -5,13 +5,11 @@ import type { RolloutOverview } from '../../client/rollout/overview.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
 import type { DemoEnvironment } from './environment.ts';
 import { type WatchOptions, watchRollout } from './live-view.ts';
-import { buildResumeSignalArgs, formatResumePrompt } from './resume-prompt.ts';
+import { buildResumeSignalArgs, formatResumePrompt, RESUME_TIMEOUT_MS } from './resume-prompt.ts';
 import { formatDemoSummary } from './summary.ts';
 
 const EXAMPLE = join(dirname(dirname(import.meta.dirname)), 'examples', 'lobby');
 const STEP_TIMEOUT_MS = 120_000;
-/** Leaves the user time to explore before resuming. */
-const RESUME_TIMEOUT_MS = 12 * 3_600_000;
 
 /** @throws Error if the rollout does not complete. */
 export async function runDemoScenario(demo: DemoEnvironment, autoResume: boolean): Promise<void> {

@@ -103,6 +103,28 @@ if (IS_FULL) {
     expect(demo.lines).toContainEqual(expect.stringContaining('20 of 20 ready, 4 updated'));
   });
 
+  test('the release demo undoes the bad version and completes the good one', { timeout: DEMO_MS }, async () => {
+    const demo = new Demo('release', '--yes');
+    expect(await demo.exited, demo.lines.slice(-30).join('\n')).toBe(0);
+    const rows = demo.lines.slice(demo.lines.findIndex((line) => line.includes('PODS THAT HAD 1.42')) + 1).slice(0, 5);
+    const withoutTimes = rows.map((line) => line.split(/ {3,}/).toSpliced(4, 1).join(' | '));
+    expect(withoutTimes).toEqual([
+      'test | realm-test | 3 | 3 × 1.41 | 3 × 1.43',
+      'beta | realm-beta | 0 | 3 × 1.41 | 3 × 1.43',
+      'live | realm-1 | 0 | 3 × 1.41 | 3 × 1.43',
+      'live | realm-2 | 0 | 3 × 1.41 | 3 × 1.43',
+      'live | realm-3 | 0 | 3 × 1.41 | 3 × 1.43',
+    ]);
+    expect(demo.lines).toContainEqual(expect.stringMatching(/Most realms in an update at once: [12]\./));
+  });
+
+  test('the release demo completes with the printed signal command', { timeout: DEMO_MS }, async () => {
+    const demo = new Demo('release');
+    await runInShell(await demo.waitForLine(' workflow signal '));
+    expect(await demo.exited, demo.lines.slice(-30).join('\n')).toBe(0);
+    expect(demo.lines).toContainEqual(expect.stringContaining('1.43 passed all three in order'));
+  });
+
   test('the printed signal command resumes, and the summary names the user', { timeout: DEMO_MS }, async () => {
     const demo = new Demo();
     await runInShell(await demo.waitForLine(' workflow signal '));
