@@ -1,6 +1,8 @@
 /** Command-line arguments of `npm run bench`. */
 import { parseArgs } from 'node:util';
+import { MAX_MEMBERS } from '../crds/release/constants.ts';
 import { CONTENDERS, type Contender } from './contenders.ts';
+import { MIN_MEMBERS } from './release/objects.ts';
 import { ROWS, type SpeedOptions } from './speed/measure.ts';
 import { KINDS, type Kind } from './workloads.ts';
 
@@ -12,6 +14,7 @@ export const PARTS = [
   'large',
   'herd',
   'deployments',
+  'release',
   'planner',
   'placement',
   'vm',
@@ -38,12 +41,14 @@ export interface BenchArguments extends SpeedOptions {
   largePods: number[];
   /** Workload counts of the `herd` part. */
   workloadCounts: number[];
-  /** How long the `herd` part measures idle workloads. */
+  /** How long the `herd` and `deployments` parts measure idle workloads, and the `release` part each wait. */
   idleSeconds: number;
   /** Deployment count of the `deployments` part, which rolls each `deploymentRounds` times. */
   deployments: number;
   deploymentRounds: number;
   idleDeployments: number;
+  /** Member count of the `release` part. */
+  members: number;
   /** How often the `vm` part repeats each measurement. */
   vmRounds: number;
   /** How many live moves the `migration` part makes on each side. */
@@ -66,6 +71,7 @@ Starts local clusters and compares Holdfast with the native Deployment controlle
                        herd       the same per workload, as their number grows; idle cost  25 minutes
                        growth     large and herd
                        deployments  Deployments of 20 pods, against the native controller  15 minutes
+                       release    a Release of many members, against no Release            15 minutes
                        planner    one plan of 10,000 pods                                  30 seconds
                        placement  one VM placement among 1,000 nodes                       10 seconds
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
@@ -78,7 +84,7 @@ Starts local clusters and compares Holdfast with the native Deployment controlle
                        many       roll many small workloads, with CPU time
                        edit       roll one small workload: time to the first pod write, and history size
   --kind KIND        gamedeployment (default), or gamestatefulset with the Parallel policy
-  --cpu-profile DIR  speed, growth: write V8 CPU profiles of Holdfast's threads to DIR/CONTENDER
+  --cpu-profile DIR  speed, growth, release: write V8 CPU profiles of Holdfast's threads to DIR/CONTENDER
   --pods N           speed: pods of the large workload (default 1000)
   --workloads N      speed: number of small workloads (default 100)
   --pods-each N      speed, herd: pods per small workload (default 10)
@@ -90,12 +96,13 @@ Starts local clusters and compares Holdfast with the native Deployment controlle
   --large-pods N,N   large: numbers of pods (default 1000,3000,10000)
   --workload-counts N,N
                      herd: numbers of workloads (default 100,300,1000)
-  --idle-seconds N   herd (first size), deployments: idle measurement time (default 60)
+  --idle-seconds N   herd (first size), deployments, release: idle measurement time (default 60)
   --deployments N    deployments: number of Deployments (default 50)
   --deployment-rounds N
                      deployments: rolls of each Deployment (default 3)
   --idle-deployments N
                      deployments: number of Deployments without pods for the idle measurement (default 1000)
+  --members N        release: number of members, from ${MIN_MEMBERS} to ${MAX_MEMBERS} (default ${MAX_MEMBERS})
   --vm-rounds N      vm: repetitions of each measurement (default 5)
   --migration-rounds N
                      migration: live moves on each side (default 3)
@@ -125,6 +132,7 @@ const OPTIONS = {
   deployments: { type: 'string', default: '50' },
   'deployment-rounds': { type: 'string', default: '3' },
   'idle-deployments': { type: 'string', default: '1000' },
+  members: { type: 'string', default: String(MAX_MEMBERS) },
   'vm-rounds': { type: 'string', default: '5' },
   'migration-rounds': { type: 'string', default: '3' },
   'downtime-rounds': { type: 'string', default: '3' },
@@ -156,6 +164,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     deployments: readCount('--deployments', values.deployments, 1),
     deploymentRounds: readCount('--deployment-rounds', values['deployment-rounds'], 1),
     idleDeployments: readCount('--idle-deployments', values['idle-deployments'], 1),
+    members: readCount('--members', values.members, MIN_MEMBERS, MAX_MEMBERS),
     vmRounds: readCount('--vm-rounds', values['vm-rounds'], 1),
     migrationRounds: readCount('--migration-rounds', values['migration-rounds'], 1),
     downtimeRounds: readCount('--downtime-rounds', values['downtime-rounds'], 1),
@@ -182,8 +191,8 @@ function readKind(text: string): Kind {
   return kind;
 }
 
-function readCount(flag: string, text: string, minimum: number): number {
+function readCount(flag: string, text: string, minimum: number, maximum = 99_999): number {
   const value = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN;
-  if (value >= minimum) return value;
-  throw new Error(`${flag} must be a whole number from ${minimum} to 99999, not "${text}"`);
+  if (value >= minimum && value <= maximum) return value;
+  throw new Error(`${flag} must be a whole number from ${minimum} to ${maximum}, not "${text}"`);
 }

@@ -41,3 +41,15 @@ export async function readHistories(temporal: Operator['temporal'], ...workflowI
   }
   return cost;
 }
+
+/** Follows the chain of continue-as-new from the current run, because the list of runs can lag behind. */
+export async function countChainEvents({ workflow }: Operator['temporal'], workflowId: string): Promise<number> {
+  let count = 0;
+  let runId: string | undefined;
+  do {
+    const events = (await workflow.getHandle(workflowId, runId).fetchHistory()).events ?? [];
+    count += events.length;
+    runId = events[0]?.workflowExecutionStartedEventAttributes?.continuedExecutionRunId || undefined;
+  } while (runId !== undefined);
+  return count;
+}

@@ -19,6 +19,8 @@ import { type MigrationResult, measureMigration } from './migration/measure.ts';
 import { formatMigrationReport } from './migration/report.ts';
 import { formatPlacementTime, measurePlacement } from './placement.ts';
 import { measurePlanner } from './planner.ts';
+import { measureRelease } from './release/measure.ts';
+import { formatReleaseReport } from './release/report.ts';
 import { formatHookLoad, formatPlannerTime, formatSlowRollout, PLANNED_PODS } from './report.ts';
 import { measureSlowRollout, type SlowRollout } from './slow-rollout.ts';
 import { measureSpeed } from './speed/measure.ts';
@@ -123,6 +125,9 @@ async function main(): Promise<void> {
   const growth = await runGrowthParts(options, run);
   const deployments = await runDeploymentsPart(options, signal);
   if (deployments) print(formatDeploymentReport(deployments));
+  const { members, idleSeconds } = options;
+  const release = parts.includes('release') ? await measureRelease({ members, idleSeconds }, run) : undefined;
+  if (release) print(formatReleaseReport(release));
   const planner = parts.includes('planner') ? measurePlanner(PLANNED_PODS) : undefined;
   if (planner) print(planner.map(formatPlannerTime).join('\n'));
   const placement = parts.includes('placement') ? measurePlacement() : undefined;
@@ -133,7 +138,7 @@ async function main(): Promise<void> {
   if (migration) print(formatMigrationReport(migration));
   const downtime = await runDowntimePart(options, signal);
   if (downtime) print(formatDowntimeReport(downtime));
-  const results = { speed, slow, hooks, growth, deployments, planner, placement, vm, migration, downtime };
+  const results = { speed, slow, hooks, growth, deployments, release, planner, placement, vm, migration, downtime };
   if (json) console.log(JSON.stringify({ processors: availableParallelism(), ...results }, undefined, 2));
 }
 

@@ -1,6 +1,8 @@
 /** One watch of all benchmark pods. It judges every contender alike, and costs the API server less than polling. */
 import { EventEmitter, once } from 'node:events';
-import type { KubernetesClient, WatchOptions } from '../kubernetes/client.ts';
+import type { Pod } from '../crds/kubernetes.ts';
+import { type Change, watchChanges } from '../devstack/watch.ts';
+import type { KubernetesClient } from '../kubernetes/client.ts';
 import { pods } from '../kubernetes/resource-types.ts';
 import { PodCounts } from './pod-counts.ts';
 import { NAMESPACE } from './workloads.ts';
@@ -27,6 +29,10 @@ export class PodWatch {
     return watch;
   }
 
+  onChange(listener: (change: Change<Pod>) => void): void {
+    this.#changes.on('pod', listener);
+  }
+
   stop(): void {
     this.#stopped.abort();
   }
@@ -50,22 +56,13 @@ export class PodWatch {
     }
   }
 
-  async #run(cluster: KubernetesClient, startVersion: string): Promise<void> {
-    const { signal } = this.#stopped;
-    let resourceVersion: string | undefined = startVersion;
-    // The API server closes a watch that times out or falls behind.
-    while (!signal.aborted) {
-      const options: WatchOptions = { namespace: NAMESPACE, resourceVersion, timeoutSeconds: 3_600, signal };
-      for await (const event of cluster.watch(pods, options)) {
-        if (event.type === 'BOOKMARK') {
-          resourceVersion = event.resourceVersion;
-          continue;
-        }
-        resourceVersion = event.object.metadata.resourceVersion;
-        this.counts.apply(event.type, event.object);
-        this.events++;
-        this.#changes.emit('change');
-      }
-    }
+  #run(cluster: KubernetesClient, resourceVersion: string): Promise<void> {
+    const options = { namespace: NAMESPACE, resourceVersion, signal: this.#stopped.signal };
+    return watchChanges(cluster, pods, options, (change) => {
+      this.counts.apply(change.type, change.object);
+      this.events++;
+      this.#changes.emit('pod', change);
+      this.#changes.emit('change');
+    });
   }
 }

@@ -9,7 +9,8 @@ const WINDOW_MS = 1_000;
 /** All processes together. */
 const QUIET_CORES = 0.25;
 
-export async function waitUntilQuiet({ contender, operator, podWatch }: Testbed): Promise<void> {
+/** `openRollouts` may stay open, because they wait for a Release. */
+export async function waitUntilQuiet({ contender, operator, podWatch }: Testbed, openRollouts = 0): Promise<void> {
   const check = async (): Promise<boolean> => {
     const [eventsBefore, cpuBefore] = [podWatch.events, await readCpuTime(operator)];
     await delay(WINDOW_MS);
@@ -20,7 +21,7 @@ export async function waitUntilQuiet({ contender, operator, podWatch }: Testbed)
     const { count } = await operator.temporal.workflow.count(
       "WorkflowType = 'rollout' AND ExecutionStatus = 'Running'",
     );
-    if (count > 0) throw new Error(`${count} rollouts are running`);
+    if (count > openRollouts) throw new Error(`${count} rollouts are running`);
     return true;
   };
   await waitFor(check, { what: 'a quiet cluster', timeoutMs: SETTLE_TIMEOUT_MS, intervalMs: 0 });

@@ -4,13 +4,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { GrowthResult } from '../../../bench/growth/measure.ts';
+import type { ReleaseResult } from '../../../bench/release/measure.ts';
 import type { SpeedResult } from '../../../bench/speed/measure.ts';
 import { run } from '../../../devstack/run.ts';
 import { ROOT } from '../../support/commands.ts';
 
 vi.setConfig({ testTimeout: 420_000 });
 
-const bench = async (...args: string[]): Promise<{ speed: SpeedResult; growth: GrowthResult[] }> =>
+const bench = async (
+  ...args: string[]
+): Promise<{ speed: SpeedResult; growth: GrowthResult[]; release: ReleaseResult }> =>
   JSON.parse(await run(process.execPath, ['bench/main.ts', '--json', ...args], { cwd: ROOT }));
 
 test('the benchmark measures every row for the native controller and for Holdfast', async () => {
@@ -38,4 +41,17 @@ test('the benchmark measures one size of an in-place update, and profiles the co
   expect(growth).toMatchObject([{ contender: 'in-place', unit: 'pod', workloads: 1, podsEach: 4 }]);
   expect(growth[0]?.roll.cpuMs.operator).toBeGreaterThan(0);
   expect(readdirSync(join(dir, 'in-place'))).toContainEqual(expect.stringMatching(/\.cpuprofile$/));
+});
+
+test('the benchmark measures the refills, the waits and the history of a release', async () => {
+  const { release } = await bench('--parts=release', '--members=20', '--idle-seconds=1');
+  expect(release.stages).toMatchObject([
+    { members: 6, maxConcurrent: 1, refills: { count: 5 } },
+    { members: 14, maxConcurrent: 10, refills: { count: 4 } },
+  ]);
+  for (const { seconds, events, cpuMs, refills } of release.stages)
+    for (const figure of [seconds, events, cpuMs.operator, refills.fromAvailable.firstWrite.medianMs])
+      expect(figure).toBeGreaterThan(0);
+  expect(release.withoutRelease.seconds).toBeGreaterThan(0);
+  for (const wait of Object.values(release.waits)) expect(wait.scalings).toBeGreaterThan(0);
 });
