@@ -80,6 +80,7 @@ export class RolloutClient {
       firstNumber: Math.max(0, ...numbers) + 1,
       spec,
       skipReason,
+      followsAbort: record.followsAbort,
       resumeAt: record.startsAborted && { stepIndex: 0, paused: false, aborted: true },
     });
     // A run that is taken over responds with its allowance.
@@ -125,7 +126,7 @@ export class RolloutClient {
   #start(
     { metadata: { uid = '' } }: Deployment,
     { from: fromRevision, to: toRevision, rolledBack }: RolloutRecord,
-    rest: Pick<StartRolloutRequest, 'number' | 'firstNumber' | 'spec' | 'skipReason' | 'resumeAt'>,
+    rest: Pick<StartRolloutRequest, 'number' | 'firstNumber' | 'spec' | 'skipReason' | 'followsAbort' | 'resumeAt'>,
   ): Promise<StartedRollout> {
     return startRollout(
       this.#ports.runs,

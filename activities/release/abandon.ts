@@ -5,6 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { planCommands } from '../../core/release/member-commands.ts';
 import type { ClusterState, Member } from '../../core/release/types.ts';
+import { formatRfc3339 } from '../../core/util/timestamps.ts';
 import type { ReleaseCluster } from '../../crds/release/release.ts';
 import { sendCommands } from './apply-plan.ts';
 import { connect, type ReleasePorts, readMembers } from './ports.ts';
@@ -15,7 +16,8 @@ const POLL_MS = 500;
 const NO_PROGRESS_MS = 90_000;
 const MAX_LISTED = 20;
 
-const isUntold = ({ gate = 'Passed', isAbandoned }: Member): boolean => gate !== 'Passed' && !isAbandoned;
+const needsNotice = ({ gate = 'Passed', lastCommand }: Member, reason: string): boolean =>
+  gate !== 'Passed' && !(lastCommand?.spec.reason === reason && lastCommand.status?.phase === 'Applied');
 
 const mayRecover = (cluster: ClusterState): boolean =>
   cluster.state === 'connecting' || (cluster.state === 'failed' && cluster.reason === 'ClusterUnreachable');
@@ -26,6 +28,8 @@ export async function abandonMembers(
   specClusters: ReleaseCluster[],
   signal: AbortSignal,
 ): Promise<string[]> {
+  const reason = `release ${namespace}/${name} was deleted at ${formatRfc3339(ports.nowMs())}`;
+  const isUntold = (member: Member): boolean => needsNotice(member, reason);
   let fewest = { count: Number.POSITIVE_INFINITY, atMs: ports.nowMs() };
   for (;;) {
     const nowMs = ports.nowMs();
@@ -40,7 +44,6 @@ export async function abandonMembers(
     if (left.length < fewest.count) fewest = { count: left.length, atMs: nowMs };
     if (left.length === 0 || nowMs - fewest.atMs > NO_PROGRESS_MS) return left.slice(0, MAX_LISTED);
     const orders = members.filter(isUntold).map((member) => ({ member, verb: 'abandon' as const }));
-    const reason = `release ${namespace}/${name} was deleted`;
     await sendCommands(clusters, planCommands(orders, { release: name, reason, nowMs }), signal);
     await delay(POLL_MS, undefined, { signal });
     const successor = ports.releases.get({ namespace, name });

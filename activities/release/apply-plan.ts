@@ -1,11 +1,13 @@
 /** Performs a Release's plan. */
 import pLimit from 'p-limit';
-import { UserFacingError } from '../../core/errors.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { toCreateFailure } from '../../core/release/member-commands.ts';
 import type { ReleasePlan } from '../../core/release/planner.ts';
 import type { MemberCommand } from '../../core/release/types.ts';
+import { truncateText } from '../../core/util/truncate.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
 import type { Release } from '../../crds/release/release.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
+import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
 import { referenceTo } from '../../kubernetes/event-format.ts';
 import { hookRuns, releases } from '../../kubernetes/resource-types.ts';
 import { hookRunType } from '../ports.ts';
@@ -42,10 +44,13 @@ export async function performActions(
 ): Promise<Release> {
   const clusters = connect(ports, keyOf(release).namespace, release.spec.clusters);
   const [failure] = await sendCommands(clusters, plan.commands, signal);
-  await changeHookRuns(ports, plan.hookRuns, signal);
-  if (failure === undefined) return release;
-  const commandFailure = toCreateFailure(failure.command, failure.cause, ports.nowMs());
-  const status = { ...release.status, commandFailure };
+  const refusal = await createHookRuns(ports, plan.hookRuns.create, signal);
+  await endHookRuns(ports, plan.hookRuns, signal);
+  if (failure === undefined && refusal === undefined) return release;
+  const status = structuredClone(release.status ?? {});
+  if (failure) status.commandFailure = toCreateFailure(failure.command, failure.cause, ports.nowMs());
+  const stage = status.stages?.find(({ name }) => name === status.currentStage);
+  if (stage && refusal) stage.hookFailure = refusal;
   return await storeStatus(ports, release, { status, isChanged: true, events: [] }, signal);
 }
 
@@ -67,25 +72,41 @@ export async function sendCommands(
   return results.flat();
 }
 
-async function changeHookRuns(
-  ports: ReleasePorts,
-  { create, terminate, remove }: ReleasePlan['hookRuns'],
+/** Retrying what a quota or a policy refuses would keep the workflow from taking commands. */
+const isRefusal = (error: unknown): error is ApiError => isApiError(error, 'forbidden', 'invalid', 'badRequest');
+
+/** Returns why one was refused. */
+async function createHookRuns(
+  { client, stores }: ReleasePorts,
+  runs: HookRun[],
   signal: AbortSignal,
-): Promise<void> {
-  const { client, stores } = ports;
-  for (const run of create) {
-    await client.create(hookRunType, run, { signal }).catch(ignore('alreadyExists'));
+): Promise<string | undefined> {
+  for (const run of runs) {
+    try {
+      await client.create(hookRunType, run, { signal });
+    } catch (error) {
+      if (isRefusal(error)) return truncateText(`its HookRun could not be created: ${formatErrorLine(error)}`, 500);
+      if (!isApiError(error, 'alreadyExists')) throw error;
+    }
     const isCached = (): boolean => stores.hookRuns.get(run.metadata) !== undefined;
     await stores.hookRuns.waitFor(isCached, { timeoutMs: CACHE_TIMEOUT_MS, signal });
   }
-  for (const { metadata } of terminate)
-    await cancelStepHookRun(ports, { namespace: metadata.namespace ?? '', hookRun: metadata.name }, { signal });
-  for (const { metadata } of remove)
-    await client.delete(hookRuns, metadata, { uid: metadata.uid, signal }).catch(ignore('notFound'));
+  return undefined;
 }
 
-const ignore =
-  (kind: 'alreadyExists' | 'notFound') =>
-  (error: unknown): void => {
-    if (!isApiError(error, kind)) throw error;
+async function endHookRuns(
+  ports: ReleasePorts,
+  { terminate, remove }: ReleasePlan['hookRuns'],
+  signal: AbortSignal,
+): Promise<void> {
+  const onError = (error: unknown): void => {
+    if (isRefusal(error)) ports.log.warn({ problem: formatErrorLine(error) }, "failed to end a Release's HookRun");
+    else if (!isApiError(error, 'notFound')) throw error;
   };
+  for (const {
+    metadata: { namespace = '', name: hookRun },
+  } of terminate)
+    await cancelStepHookRun(ports, { namespace, hookRun }, { signal }).catch(onError);
+  for (const { metadata } of remove)
+    await ports.client.delete(hookRuns, metadata, { uid: metadata.uid, signal }).catch(onError);
+}

@@ -86,6 +86,7 @@ export interface StartRolloutRequest {
     'steps' | 'stepsHash' | 'pausedByUser' | 'resumeToken' | 'progressDeadlineSeconds' | 'safeguards'
   >;
   skipReason?: SkipReason;
+  followsAbort?: true;
   /** The step and pause state from which to continue a terminated workflow run. */
   resumeAt?: ResumePoint;
   /** The caller takes the first allowance of a new run from the result, if possible, and not from a signal. */

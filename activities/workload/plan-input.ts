@@ -14,6 +14,7 @@ import {
   toRevisions,
 } from '../../core/revisions/revisions.ts';
 import { nonDefaultNamespace } from '../../core/rollout/command-text.ts';
+import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import type { Blocker, IssuedPod, Plan, PlanInput, Revision, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -212,17 +213,19 @@ export function planWithBlockers({ input, blockers }: Pick<ObservedState, 'input
  * through the rollout steps.
  */
 function recoverStable(
-  { status, spec }: GameWorkload,
+  { metadata, status, spec }: GameWorkload,
   { pods }: RelatedObjects,
   revisions: Revision[],
   updateRevision: string,
 ): string {
   const podRevisions = new Set(pods.filter(isActive).map(revisionOf));
-  if (spec.replicas === 0 || podRevisions.size === 0) return updateRevision;
   const isRecorded = (name: string) => revisions.some((revision) => revision.name === name);
   const isKnown = (name: string | undefined) => name !== undefined && (isRecorded(name) || podRevisions.has(name));
   const recorded = [status?.canary?.revision, status?.currentRevision].find(isKnown);
-  if (recorded !== undefined) return recorded;
+  const hasPods = spec.replicas !== 0 && podRevisions.size > 0;
+  // The next pod of a Release's member must not get the template before its stage.
+  if (recorded !== undefined && (hasPods || metadata.labels?.[RELEASE_LABEL])) return recorded;
+  if (!hasPods) return updateRevision;
   const oldest = oldestLiveRevision(revisions, podRevisions)?.name ?? updateRevision;
   const missing = [...podRevisions].filter((name) => name !== '' && !isRecorded(name)).sort();
   return oldest === updateRevision ? (missing[0] ?? oldest) : oldest;

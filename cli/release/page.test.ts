@@ -13,7 +13,7 @@ test('shows the stages, the next window, the admitted members, unavailable clust
     message:
       'The next window of stage europe opens at 2030-01-01T03:10:00Z; go on with `holdfast skip release/shards -n games`.',
     stage: { updating: 1, startTime: '2030-01-01T00:06:00Z', nextWindowTime: '2030-01-01T03:10:00Z' },
-    admitted: [{ member: 'eu/gamedeployment/eu-4', cluster: 'eu', generation: 2 }],
+    admitted: [{ member: 'eu/gamedeployment/eu-4', cluster: 'eu', uid: 'uid', generation: 2 }],
     skipped: ['hook:test', 'cluster:us', 'deployment/web'],
     unavailableClusters: [{ name: 'asia', reason: 'ClusterUnreachable', message: 'connection refused' }],
   });
@@ -64,6 +64,7 @@ test('lists only the first of many admitted members', () => {
   const admitted = Array.from({ length: 100 }, (_, index) => ({
     member: `deployment/s${index}`,
     cluster: 'eu',
+    uid: 'uid',
     generation: 1,
   }));
   expect(render(releaseAt('UpdatingMembers', { admitted }))).toMatch(/deployment\/s9\s+and\s+90\s+more/);

@@ -1,7 +1,9 @@
 /** Renders a Release for `holdfast get`. */
+
 import { printable } from '../../client/compute-node/status-text.ts';
 import { type MemberCounts, type ReleaseOutcome, sumCounts } from '../../client/release/outcome.ts';
 import type { ReleaseOverview } from '../../client/release/overview.ts';
+import { describeSkipped } from '../../core/release/text.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../core/rollout/command-text.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from '../applied-commands.ts';
@@ -76,9 +78,6 @@ function describeDetails({ release: { status = {} }, outcome }: ReleaseOverview)
     freeze && !outcome.message.includes(freeze.message) ? `Frozen until \`resume\`: ${freeze.message}` : '',
   ];
 }
-
-/** Anything but a member is stored as `<what>:<name>`. */
-const describeSkipped = (key: string): string => key.replace(/^(windows|hook):/, 'the $1 of stage ').replace(':', ' ');
 
 function renderUnavailableClusters({ status }: Release, width: number): string {
   const rows = (status?.unavailableClusters ?? []).map(({ name, reason, message }) => [

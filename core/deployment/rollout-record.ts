@@ -29,6 +29,8 @@ export interface RolloutRecord {
   spec: string;
   /** The rollout was aborted before a restore dropped the status. Removed once the workflow has started. */
   startsAborted?: true;
+  /** For a member of a Release: the previous rollout was aborted, and its pods may still be returning. */
+  followsAbort?: true;
   /** Absent until the workflow has started. */
   last?: Permit;
   /** The sequence number for which `reached` was sent. */

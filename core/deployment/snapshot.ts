@@ -69,7 +69,7 @@ export function buildSnapshot(input: DeploymentInput): Snapshot {
   const keptName = form === 'annotation' ? stableName : record?.from;
   const stable = oldSets.find(({ metadata }) => metadata.name === keptName);
   const { allowance, view } = record?.last ?? {};
-  const isAborted = isRecordAborted(record);
+  const isAborted = isRecordAborted(record) || view?.release?.isReturning === true;
   const target = (isAborted || record === undefined) && stable !== undefined ? stable : newSet;
   const isUnadmitted = !isAborted && awaitsAdmission(record, rolloutSpec);
   const hasSteps = rolloutSpec.steps.length > 0 || isUnadmitted;

@@ -2,6 +2,7 @@
 
 import type { ReplicaSet } from '../../crds/deployment.ts';
 import { isPausedByBackgroundHook } from '../rollout/background-hook.ts';
+import { isUndoing } from '../rollout/release-gate.ts';
 import { findHeldStable, isHeldAs } from './held.ts';
 import { availableOf, isActive, lowestRevisionFirst, revisionOf, sizeOf, sumOf } from './replica-sets.ts';
 import type { RolloutRecord } from './rollout-record.ts';
@@ -32,7 +33,8 @@ export function openRollout(all: ReplicaSets, previous: RolloutRecord | undefine
   const from = stable === undefined || hasNeverServed ? to : stable.metadata.name;
   const record = { from, to, rolledBack: (previous?.from ?? held?.metadata.name) === to, spec: '' };
   const wasAborted = usesLabels && previous === undefined && from !== to && isHeldAs(newSet, 'aborted');
-  return wasAborted ? { ...record, startsAborted: true } : record;
+  if (wasAborted) return { ...record, startsAborted: true };
+  return all.isMember && isUndoing(previous?.last?.view) ? { ...record, followsAbort: true } : record;
 }
 
 function isCurrent({ sets, newSet, oldSets, usesLabels }: ReplicaSets): boolean {

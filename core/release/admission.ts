@@ -18,9 +18,10 @@ export const isAdmissible = (draft: Draft, member: Member): boolean =>
 export function freeSlots(draft: Draft): void {
   const members = new Map(draft.clusters.flatMap((cluster) => cluster.members).map((each) => [each.id, each]));
   const unread = draft.clusters.filter(({ state }) => state !== 'ready').map(({ name }) => name);
-  const isTaken = ({ member: id, cluster, generation, revision }: Slot): boolean => {
+  const isTaken = ({ member: id, cluster, uid, generation, revision }: Slot): boolean => {
     const member = members.get(id);
     if (member === undefined) return unread.includes(cluster);
+    if (member.uid !== uid) return false;
     if (member.generation < generation || member.state === 'Pending' || member.state === 'Updating') return true;
     return member.state === 'Waiting' && member.revision === revision;
   };
@@ -53,7 +54,13 @@ function fillSlots(draft: Draft, stage: StageDraft, waiting: Member[], notAfterM
   const updating = new Set(listUpdating(draft, stage));
   const limit = resolveIntOrPercent(stage.spec.maxConcurrent ?? 1, stage.members.length, 'up') ?? 1;
   const next = waiting.filter((member) => !updating.has(member)).slice(0, Math.max(0, limit - updating.size));
-  const slots = next.map(({ id, cluster, generation, revision }) => ({ member: id, cluster, generation, revision }));
+  const slots = next.map(({ id, cluster, uid, generation, revision }) => ({
+    member: id,
+    cluster,
+    uid,
+    generation,
+    revision,
+  }));
   draft.status.admitted = [...(draft.status.admitted ?? []), ...slots];
   if (next.length > 0) stage.status.startTime ??= timeOf(draft);
   for (const member of [...waiting.filter((each) => updating.has(each)), ...next])

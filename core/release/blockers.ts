@@ -2,6 +2,7 @@
 import { LOCAL_CLUSTER, MAX_MEMBERS } from '../../crds/release/constants.ts';
 import { MEMBER_VERSION_ANNOTATION, RELEASE_LABEL } from '../well-known-keys.ts';
 import { clustersOf, type Draft, hasVersion, type StageDraft, skipKey, type Wait } from './draft.ts';
+import { isLeftAborted } from './failures.ts';
 import type { ReleaseReason } from './reasons.ts';
 import { findHookProblem } from './stage-hook.ts';
 import { commandFor, describeVersion, listMembers } from './text.ts';
@@ -126,6 +127,14 @@ export function findOtherVersions(draft: Draft, { spec, members }: StageDraft): 
   return memberWait(draft, 'VersionMismatch', message, others);
 }
 
+function findLeftAborted(draft: Draft, { members }: StageDraft): Wait | undefined {
+  const aborted = members.filter((member) => isLeftAborted(draft, member));
+  if (aborted.length === 0) return undefined;
+  const message = `The template that an earlier version aborted is still that of ${listMembers(aborted, () => undefined)}`;
+  const hint = `change it, run it again with ${commandFor(draft, 'retry')}, or leave it out with ${commandFor(draft, 'skip')}`;
+  return { ...memberWait(draft, 'MemberAborted', message, aborted), hint };
+}
+
 /** Returns why a stage in which no member is updating is not done. Failures within `maxFailed` do not count. */
 export function findUnsettledMembers(draft: Draft, stage: StageDraft): Wait | undefined {
   const members = stage.members.filter(({ state }) => state !== 'Failed');
@@ -136,6 +145,7 @@ export function findUnsettledMembers(draft: Draft, stage: StageDraft): Wait | un
   };
   return (
     findOtherVersions(draft, stage) ??
+    findLeftAborted(draft, stage) ??
     check('MemberPaused', 'members that are paused', ({ state }) => state === 'Paused') ??
     check('MemberUnavailable', 'members to be available', ({ isAvailable }) => !isAvailable) ??
     check('UpdatingMembers', 'members to report their status', ({ state }) => state === 'Pending')

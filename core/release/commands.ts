@@ -5,17 +5,18 @@ import {
   addLogEntry,
   createDraft,
   type Draft,
+  describeWait,
   findCurrentStage,
   type ReleaseInput,
   reopenStage,
   type StageDraft,
   timeOf,
   type Wait,
-  withHint,
 } from './draft.ts';
-import { listFailed, startAbort, startRetries } from './failures.ts';
+import { listRetriable, startAbort, startRetries } from './failures.ts';
 import { planDraft, type ReleasePlan } from './planner.ts';
 import { listLeftBehind } from './stages.ts';
+import { describeSkipped } from './text.ts';
 
 export interface ReleaseCommand {
   /** Unique for each signal or update. */
@@ -44,9 +45,9 @@ export function applyReleaseCommand(input: ReleaseInput, command: ReleaseCommand
   const rejection = findRejection(situation, command.verb);
   if (rejection !== undefined) return { rejection };
   const { by, commandUid, reason } = command.input;
-  const done = HANDLERS[command.verb](situation);
+  const done = HANDLERS[command.verb]({ ...situation, stage: before.wait.stage ?? situation.stage });
   if (done === undefined) {
-    const text = `${NOTHING_TO_DO[command.verb]}. ${withHint(before.wait.message, before.wait.hint)}`;
+    const text = `${NOTHING_TO_DO[command.verb]}. ${describeWait(before.wait)}`;
     return { rejection: text, mayChange: before.wait.isUndecided };
   }
   // The first plan only tells what the release waits for. The slots that it has filled were never stored.
@@ -54,7 +55,7 @@ export function applyReleaseCommand(input: ReleaseInput, command: ReleaseCommand
   draft.status.admitted = draft.status.admitted?.filter(({ member }) => stored.has(member));
   addLogEntry(draft, { reason: command.verb, message: reason ? `${done} (${reason})` : done, by, commandUid });
   const after = planDraft(createDraft({ ...input, release: { ...input.release, status: draft.status } }));
-  const response = `${done}. ${withHint(after.wait.message, after.wait.hint)}`;
+  const response = `${done}. ${describeWait(after.wait)}`;
   const status = { ...after.status, lastCommand: { id: command.id, response } };
   return { plan: { ...after, status, isChanged: true, events: [...before.events, ...after.events] }, response };
 }
@@ -115,8 +116,8 @@ function skip({ draft, wait, stage }: Situation): string | undefined {
   }
   if (wait.skips === undefined) return undefined;
   draft.status.skipped = [...draft.skipped, ...wait.skips].slice(-MAX_SKIPPED);
-  const [first, ...others] = wait.skips;
-  return `Skipped ${first?.replace(':', ' ')}${others.length > 0 ? ` and ${others.length} more` : ''} in this version`;
+  const [first = '', ...others] = wait.skips;
+  return `Skipped ${describeSkipped(first)}${others.length > 0 ? ` and ${others.length} more` : ''} in this version`;
 }
 
 function retry({ draft, wait, stage }: Situation): string | undefined {
@@ -126,7 +127,7 @@ function retry({ draft, wait, stage }: Situation): string | undefined {
     delete stage.status.hookFailure;
     return `Running the hook of stage ${stage.spec.name} again`;
   }
-  const failed = listFailed(draft, stage.members);
+  const failed = listRetriable(draft, stage.members);
   if (draft.status.abort === undefined) {
     startRetries(draft, failed);
     return draft.status.retrying?.length ? `Retrying the failed members of stage ${stage.spec.name}` : undefined;
@@ -139,7 +140,7 @@ function retry({ draft, wait, stage }: Situation): string | undefined {
   startRetries(
     draft,
     draft.stages.flatMap(({ members }) =>
-      listFailed(draft, members).filter((each) => each.isAborted || failed.includes(each)),
+      listRetriable(draft, members).filter((each) => each.isAborted || failed.includes(each)),
     ),
   );
   return `Running stage ${stage.spec.name} again`;
@@ -151,7 +152,7 @@ function retryLeftBehind(draft: Draft): string | undefined {
   stages.forEach(reopenStage);
   startRetries(
     draft,
-    stages.flatMap((stage) => listFailed(draft, listLeftBehind(draft, stage))),
+    stages.flatMap((stage) => listRetriable(draft, listLeftBehind(draft, stage))),
   );
   for (const field of ['completionTime', 'skipped', 'promoted'] as const) delete draft.status[field];
   return `Running ${stages.length === 1 ? 'stage' : 'the stages'} ${stages.map(({ spec }) => spec.name).join(', ')} again`;
@@ -160,7 +161,7 @@ function retryLeftBehind(draft: Draft): string | undefined {
 function abort({ draft, stage, input }: Situation): string | undefined {
   if (stage === undefined) return undefined;
   startAbort(draft, `Requested ${describeSender(input)}`);
-  return `The members of stage ${stage.spec.name} return to their stable revisions`;
+  return 'Open rollouts return to their stable revisions';
 }
 
 function promote({ draft, stage }: Situation): string | undefined {

@@ -39,6 +39,8 @@ export interface Order {
   member: Member;
   verb: CommandSpec['verb'];
   notAfterMs?: number;
+  /** No stage waits for it. */
+  isLate?: true;
 }
 
 /** What the release waits for. */
@@ -50,6 +52,10 @@ export interface Wait {
   /** What `skip` would add to `status.skipped`. */
   skips?: string[];
   untilMs?: number;
+  /** Set for a failure, which can be that of a later stage while an earlier one runs again. */
+  stage?: StageDraft;
+  /** Progress, which the condition shows and the event and the log do not. */
+  detail?: string;
   /** The answer is moments away, so the last status is a better report than this one. */
   isUndecided?: true;
 }
@@ -75,6 +81,10 @@ export const findCurrentStage = ({ stages }: Draft): StageDraft | undefined =>
   stages.find(({ status }) => status.phase !== 'Passed');
 
 export const hasVersion = ({ release }: Draft, { version }: Member): boolean => version === release.spec.version;
+
+/** The `spec.reason` of the Commands of this version. */
+export const commandReasonOf = ({ release: { metadata, spec } }: Draft): string =>
+  `release ${metadata.namespace}/${metadata.name}, version ${spec.version}`;
 
 export const timeOf = ({ nowMs }: Pick<Draft, 'nowMs'>): string => formatRfc3339(nowMs);
 
@@ -130,7 +140,13 @@ function startVersion(input: ReleaseInput, old: ReleaseStatus): ReleaseStatus {
   const outcome = completionTime ? 'Completed' : abort ? 'Aborted' : 'Superseded';
   const endTime = completionTime ?? abort?.time ?? timeOf(input);
   const ended = version === undefined ? [] : [{ version, outcome, startTime, endTime } as const];
+  const stages = old.stages?.map(({ name, phase, startTime: began, superseded }) => ({
+    ...newStageStatus(name),
+    // An abort has undone the stage already.
+    superseded: phase === 'Passed' ? undefined : began && !abort?.delivered ? version : superseded,
+  }));
   return {
+    stages,
     ...{ conditions, admitted, freeze, hookRuns, lastCommand, log },
     version: input.release.spec.version,
     startTime: timeOf(input),
@@ -164,6 +180,9 @@ export function announce(
   addLogEntry(draft, { reason, message });
 }
 
+export const describeWait = ({ message, detail, hint }: Wait): string =>
+  withHint(detail === undefined ? message : `${message}. ${detail}`, hint);
+
 /** Leaves room for the hint, which a long message would otherwise push out. */
-export const withHint = (message: string, hint: string | undefined): string =>
+const withHint = (message: string, hint: string | undefined): string =>
   formatStatusMessage(hint === undefined ? message : `${truncateToBytes(message.replace(/\.$/, ''), 600)}; ${hint}`);

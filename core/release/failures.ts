@@ -1,7 +1,14 @@
 /** Halts a release when its stage fails, and returns the members of an aborted one to their stable revisions. */
-import { isFinished } from '../commands/lifetime.ts';
 import { resolveIntOrPercent } from '../util/int-or-percent.ts';
-import { type Draft, findCurrentStage, hasVersion, type StageDraft, timeOf, type Wait } from './draft.ts';
+import {
+  commandReasonOf,
+  type Draft,
+  findCurrentStage,
+  hasVersion,
+  type StageDraft,
+  timeOf,
+  type Wait,
+} from './draft.ts';
 import { finishedAtMs } from './member-commands.ts';
 import { commandFor, listMembers } from './text.ts';
 import type { Member } from './types.ts';
@@ -9,9 +16,16 @@ import type { Member } from './types.ts';
 /** How long a member's status gets to show that `retry` has worked. */
 const RETRY_GRACE_MS = 5_000;
 
-/** A failure under another version says nothing about this one. */
-export const listFailed = (draft: Draft, members: Member[]): Member[] =>
+/** An earlier version aborted this very revision. That is no new failure, and running it again is the user's choice. */
+export const isLeftAborted = (draft: Draft, { isAborted, revision, lastCommand }: Member): boolean =>
+  isAborted && lastCommand?.spec.revision === revision && lastCommand?.spec.reason !== commandReasonOf(draft);
+
+/** What `retry` is for. A failure under another version says nothing about this one. */
+export const listRetriable = (draft: Draft, members: Member[]): Member[] =>
   members.filter((member) => member.state === 'Failed' && hasVersion(draft, member));
+
+export const listFailed = (draft: Draft, members: Member[]): Member[] =>
+  listRetriable(draft, members).filter((member) => !isLeftAborted(draft, member));
 
 /** A halt because of members is not stored, so it ends when they recover. */
 export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
@@ -19,13 +33,13 @@ export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
   const hint = `try again with ${commandFor(draft, 'retry')}, go on regardless with ${commandFor(draft, 'skip')}, or undo the stage with ${commandFor(draft, 'abort')}`;
   const { hookFailure } = stage.status;
   if (hookFailure !== undefined)
-    return { reason: 'HookFailed', message: `The hook of stage ${name} failed: ${hookFailure}`, hint };
+    return { reason: 'HookFailed', message: `The hook of stage ${name} failed: ${hookFailure}`, hint, stage };
   const limit = resolveIntOrPercent(maxFailed, stage.allMembers.length, 'down') ?? 0;
   const failed = listFailed(draft, stage.members);
   if (failed.length > limit) {
     const count = failed.length === 1 ? 'A member' : `${failed.length} members`;
     const message = `${count} of stage ${name} failed, and maxFailed is ${maxFailed}: ${listMembers(failed)}`;
-    return { reason: 'MembersFailed', message, hint, skips: failed.map(({ id }) => id) };
+    return { reason: 'MembersFailed', message, hint, stage, skips: failed.map(({ id }) => id) };
   }
   // An autoscaler's edit of a failed member must not open a gap for the next admission.
   const unsure = stage.members.filter(({ hadFailed }) => hadFailed);
@@ -46,26 +60,31 @@ export function startAbort(draft: Draft, message: string): void {
 export function abortMembers(draft: Draft): Wait {
   const abort = draft.status.abort!;
   const stage = findCurrentStage(draft);
-  const waiting = abort.delivered ? [] : (stage?.members ?? []).filter((member) => hasVersion(draft, member));
+  const stages = draft.stages.filter((each) => each === stage || each.status.superseded !== undefined);
+  const members = stages.flatMap((each) => each.members).filter((member) => hasVersion(draft, member));
+  const waiting = abort.delivered ? [] : members;
   const open = [
     ...waiting.filter(({ gate }) => gate === 'Waiting'),
-    ...draft.clusters.flatMap(({ members }) => members).filter(({ gate }) => gate === 'Admitted' || gate === 'Updated'),
+    ...draft.clusters
+      .flatMap((cluster) => cluster.members)
+      .filter(({ gate }) => gate === 'Admitted' || gate === 'Updated'),
   ].filter(({ isAborted }) => !isAborted);
   draft.orders.push(...open.map((member) => ({ member, verb: 'abort' as const })));
   const unread = (stage?.clusters ?? []).filter(({ state }) => state !== 'ready').map(({ name }) => `cluster ${name}`);
   const left = [...open, ...waiting.filter(({ state }) => state === 'Pending')];
   if (left.length === 0 && unread.length === 0) abort.delivered = true;
   const rest = [...unread, ...(left.length > 0 ? [listMembers(left)] : [])].join(', ');
-  const progress = abort.delivered ? '' : `. Not yet aborted: ${rest}`;
   return {
     reason: 'ReleaseAborted',
-    message: `Version ${draft.release.spec.version} was aborted in stage ${stage?.spec.name}. ${abort.message}${progress}`,
+    message: `Version ${draft.release.spec.version} was aborted in stage ${stage?.spec.name}. ${abort.message}`,
+    detail: abort.delivered ? undefined : `Not yet aborted: ${rest}`,
     hint: `set a new spec.version, or try again with ${commandFor(draft, 'retry')}`,
   };
 }
 
 /** A restart is the only update of a VM, and is not repeated. */
 export function startRetries(draft: Draft, failed: Member[]): void {
+  delete draft.status.outages;
   draft.status.retrying = failed
     .filter(({ kind }) => kind !== 'ComputeNode')
     .map(({ id, lastCommand }) => ({ member: id, afterCommand: lastCommand?.metadata.uid }));
@@ -79,7 +98,7 @@ export function retryMembers(draft: Draft): Wait | undefined {
     const member = members.get(id);
     if (member?.state !== 'Failed' && member?.hadFailed !== true) return false;
     const command = member.lastCommand?.metadata.uid === afterCommand ? undefined : member.lastCommand;
-    if (command && isFinished(command) && draft.nowMs > finishedAtMs(command) + RETRY_GRACE_MS) return false;
+    if (command && draft.nowMs > finishedAtMs(command) + RETRY_GRACE_MS) return false;
     if (command === undefined) draft.orders.push({ member, verb: 'retry' });
     retrying.push(member);
     return true;

@@ -37,7 +37,11 @@ function findSent(order: Order): Command | undefined {
   return isSame && order.verb !== 'retry' ? lastCommand : undefined;
 }
 
-export function planCommands(orders: Order[], sender: Sender): MemberCommand[] {
+/** Each cluster has its own limit, so that one without a controller does not keep an abort from the others. */
+export const planCommands = (orders: Order[], sender: Sender): MemberCommand[] =>
+  [...Map.groupBy(orders, ({ member }) => member.cluster).values()].flatMap((each) => planBatch(each, sender));
+
+function planBatch(orders: Order[], sender: Sender): MemberCommand[] {
   const isDue = (sent: Command | undefined): boolean => !sent || sender.nowMs >= finishedAtMs(sent) + RESEND_MS;
   const due = orders.filter((order) => isDue(findSent(order)));
   const pending = orders.map(findSent).filter((sent) => sent && !isFinished(sent) && !isDue(sent));
@@ -79,7 +83,7 @@ export function findCommandFailure(orders: Order[], stored: Failure | undefined,
 export const describeCommandFailure = (verb: string, member: string, cause: string): string =>
   formatStatusMessage(`The Command ${verb} for ${member} failed: ${cause}`).replace(/\.$/, '');
 
-/** The failure to store if a Command cannot be created. No Command is sent until `retryTime`. */
+/** The failure to store if a Command cannot be created. None is sent to that cluster until `retryTime`. */
 export const toCreateFailure = ({ member, spec }: MemberCommand, cause: string, nowMs: number): Failure => ({
   member,
   message: describeCommandFailure(spec.verb, member, cause),

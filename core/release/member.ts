@@ -35,7 +35,6 @@ interface Rollout {
   isPausedInSpec: boolean;
   gate: ReleaseGate | undefined;
   revision: string | undefined;
-  isAbandoned: boolean;
 }
 
 function judgeGameMember(workload: GameWorkload): Judgment {
@@ -47,7 +46,6 @@ function judgeGameMember(workload: GameWorkload): Judgment {
     isPausedInSpec: spec.updateStrategy?.paused === true,
     gate: release?.gate,
     revision: updateRevision,
-    isAbandoned: release?.deletionTime !== undefined,
   });
 }
 
@@ -65,7 +63,6 @@ function judgePlainDeployment(deployment: Deployment, sets: ReplicaSet[]): Judgm
     isPausedInSpec: isPausedByUser(deployment),
     gate: release?.gate,
     revision: record?.to,
-    isAbandoned: release?.deletedAtMs !== undefined,
   });
   // Its steps wait for pods, which may never come. A game workload without pods has no rollout at all.
   return outcome.reason === SCALED_TO_ZERO.reason ? { ...judgment, state: 'Current', cause: undefined } : judgment;
@@ -79,16 +76,17 @@ function findWhyUnmanaged(deployment: Deployment, sets: ReplicaSet[], { state }:
 }
 
 function judgeRollout(workload: GameWorkload | Deployment, rollout: Rollout): Judgment {
-  const { outcome, gate, revision, isAbandoned } = rollout;
+  const { outcome, gate, revision } = rollout;
   const { conditions = [], availableReplicas = 0 } = workload.status ?? {};
   const isTrue = (wanted: string): boolean =>
     conditions.some(({ type, status }) => type === wanted && status === 'True');
+  const isDown = workload.spec.replicas !== 0 && availableReplicas === 0;
   // The condition alone would accept a single pod that crashes, if `maxUnavailable` is 1.
-  const isAvailable = workload.spec.replicas === 0 || (isTrue('Available') && availableReplicas > 0);
+  const isAvailable = workload.spec.replicas === 0 || (isTrue('Available') && !isDown);
   if (outcome.reason === NOT_OBSERVED.reason)
     return { state: 'Pending', isAvailable, isAborted: false, hadFailed: isTrue('Stalled') };
   const isAborted = outcome.reason === 'RolloutAborted';
-  return { ...findState(rollout), gate, revision, isAvailable, isAborted, isAbandoned };
+  return { ...findState(rollout), gate, revision, isAvailable, isAborted, isDown };
 }
 
 function findState({ outcome, isOpen, isPausedInSpec, gate }: Rollout): Pick<Judgment, 'state' | 'cause'> {

@@ -43,6 +43,16 @@ describe('stages', () => {
     expect(release.settle().sent).toEqual([]);
   });
 
+  test('a member that is created again does not inherit its slot', () => {
+    const release = new ReleaseScenario([stageOf('a')], ring('a', 2)).settle();
+    expect(
+      release
+        .set('a-1', { ...CURRENT, uid: 'new', generation: 1 })
+        .settle()
+        .sent.at(-1),
+    ).toBe('admit a-2');
+  });
+
   test('Commands go out in batches', () => {
     const release = new ReleaseScenario([stageOf('a', { maxConcurrent: '100%' })], ring('a', 120));
     release.deliversAtOnce = false;
@@ -120,6 +130,70 @@ describe('failures', () => {
     expect(release.named('Waiting')).toEqual(['a-1']);
     expect(release.editSpec({ version: '3' }).settle().position).toBe('a VersionMismatch');
     expect(release.editMember('a-1', '3').editMember('a-2', '3').settle().finishAll().position).toMatch(/Completed/);
+  });
+
+  test('a template that the last version aborted blocks the next one, and does not abort it', () => {
+    const release = new ReleaseScenario([stageOf('a', { onFailure: 'abort' })], ring('a', 2)).settle();
+    release.set('a-1', STALLED).settle().editSpec({ version: '3' }).set('a-1', { version: '3' }).editMember('a-2', '3');
+    expect([release.settle().finish().position, release.named('Updated')]).toEqual(['a MemberAborted', ['a-2']]);
+    release.send('retry');
+    expect(release.finish().position).toBe('- ReleaseCompleted');
+  });
+
+  test('an abort also undoes the stage in which the last version was superseded', () => {
+    const release = new ReleaseScenario([stageOf('a'), stageOf('b'), stageOf('c')], ['a-1', 'b-1', 'c-1']);
+    release.settle().finish().editSpec({ version: '3' });
+    for (const id of ['a-1', 'b-1', 'c-1']) release.editMember(id, '3');
+    release.settle().send('abort');
+    expect(release.named('Failed')).toEqual(['a-1', 'b-1']);
+  });
+
+  test('a later stage is still watched while an earlier one runs again', () => {
+    const stages = [stageOf('a', { pause: {} }), stageOf('b', { onFailure: 'abort' })];
+    const release = new ReleaseScenario(stages, ['a-1', 'b-1']).settle().finish();
+    release.send('resume');
+    release.editMember('a-1', '2').settle().set('b-1', STALLED).settle();
+    expect(release.message).toMatch(/aborted.*member of stage b failed/);
+  });
+
+  test('a member that crashes now and then during the pause does not pass, and fails in the end', () => {
+    const stages = [stageOf('a', { pause: { duration: 60 }, onFailure: 'abort' })];
+    const release = new ReleaseScenario(stages, ['a-1']).settle().finish();
+    for (let round = 0; round < 13; round += 1) {
+      release.set('a-1', { isDown: true, isAvailable: false }).settle().advanceTime(40);
+      release.set('a-1', { isDown: false, isAvailable: true }).settle().advanceTime(10);
+    }
+    expect([release.sent, release.position]).toEqual([['admit a-1', 'abort a-1'], 'a ReleaseAborted']);
+  });
+
+  test('a member whose pod was replaced passes once it has been up for a minute', () => {
+    const release = new ReleaseScenario([stageOf('a', { pause: { duration: 10 } })], ['a-1']).settle().finish();
+    release.set('a-1', { isDown: true }).settle().set('a-1', { isDown: false }).settle();
+    expect(release.advanceTime(59).message).toContain('a-1 (it lost all its pods)');
+    expect(release.advanceTime(1).position).toBe('- ReleaseCompleted');
+  });
+
+  test('a cluster without a controller does not keep an abort from the others', () => {
+    const names = [...ring('eu/a', 60), 'us/a-99'];
+    const release = new ReleaseScenario([stageOf('a', { clusters: ['eu', 'us'] })], names, ['eu', 'us']);
+    release.deliversAtOnce = false;
+    release.send('abort');
+    expect(release.sent).toContain('abort us/a-99');
+  });
+
+  test('a confirmation that keeps failing can be skipped, and then blocks no other stage', () => {
+    const release = new ReleaseScenario([stageOf('a'), stageOf('b')], ['a-1', 'b-1']).settle();
+    release.deliversAtOnce = false;
+    expect(release.finish().deliver('refused').settle().position).toBe('a CommandFailed');
+    release.send('skip');
+    expect([release.position, release.message]).toEqual(['b UpdatingMembers', expect.stringContaining('refused')]);
+  });
+
+  test('a retry that gets no answer ends', () => {
+    const release = new ReleaseScenario([stageOf('a')], ['a-1']).settle().set('a-1', STALLED).settle();
+    release.deliversAtOnce = false;
+    release.send('retry');
+    expect(release.advanceTime(70).position).toBe('a MembersFailed');
   });
 
   test('an abort reaches a cluster that was unreachable', () => {

@@ -8,8 +8,9 @@ import { canonicalJson } from '../util/canonical-json.ts';
 import type { StatusEvent } from '../workload/status/events.ts';
 import { freeSlots } from './admission.ts';
 import { memberWait } from './blockers.ts';
-import { createDraft, type Draft, type ReleaseInput, type Wait } from './draft.ts';
+import { commandReasonOf, createDraft, type Draft, type Order, type ReleaseInput, type Wait } from './draft.ts';
 import { findCommandFailure, planCommands } from './member-commands.ts';
+import { trackOutages } from './outages.ts';
 import { PHASE_BY_REASON } from './reasons.ts';
 import { findUnwantedHookRuns } from './stage-hook.ts';
 import { advanceRelease } from './stages.ts';
@@ -37,32 +38,40 @@ export function planRelease(input: ReleaseInput): ReleasePlan {
 export function planDraft(draft: Draft): ReleasePlan {
   const { release, status, nowMs } = draft;
   freeSlots(draft);
+  trackOutages(draft);
   for (const stage of draft.stages) delete stage.status.nextWindowTime;
   const wait = withCommandFailure(draft, advanceRelease(draft));
-  const { namespace, name } = release.metadata;
-  const sender = { release: name, reason: `release ${namespace}/${name}, version ${release.spec.version}`, nowMs };
+  const sender = { release: release.metadata.name, reason: commandReasonOf(draft), nowMs };
   const isBackingOff = nowMs < Date.parse(status.commandFailure?.retryTime ?? '');
+  const avoided = isBackingOff ? findFailedOrder(draft)?.member.cluster : undefined;
+  const orders = draft.orders.filter(({ member }) => member.cluster !== avoided);
   const next = finishStatus(draft, wait);
   return {
     status: next,
     isChanged: canonicalJson(next) !== canonicalJson(release.status ?? {}),
     wait,
     events: draft.events,
-    commands: isBackingOff ? [] : planCommands(draft.orders, sender),
+    commands: planCommands(orders, sender),
     hookRuns: { create: draft.newHookRun ? [draft.newHookRun] : [], ...findUnwantedHookRuns(draft) },
   };
 }
 
+const findFailedOrder = ({ orders, status }: Draft): Order | undefined =>
+  orders.find(({ member }) => member.id === status.commandFailure?.member);
+
 function withCommandFailure(draft: Draft, wait: Wait): Wait {
-  const failure = findCommandFailure(draft.orders, draft.status.commandFailure, draft.nowMs);
-  draft.status.commandFailure = failure;
-  if (failure === undefined) return wait;
-  if (PHASE_BY_REASON[wait.reason] !== 'Progressing')
-    return { ...wait, message: `${wait.message}. ${failure.message}` };
+  const { orders, status, nowMs } = draft;
+  const awaited = orders.filter(({ isLate }) => !isLate);
+  const blocking = findCommandFailure(awaited, status.commandFailure, nowMs);
+  status.commandFailure = blocking ?? findCommandFailure(orders, status.commandFailure, nowMs);
+  if (status.commandFailure === undefined) return wait;
+  const { message } = status.commandFailure;
+  if (blocking === undefined || PHASE_BY_REASON[wait.reason] !== 'Progressing')
+    return { ...wait, detail: wait.detail === undefined ? message : `${wait.detail}. ${message}` };
   // What fails for one member most likely fails for all in its cluster.
-  const { cluster } = draft.orders.find(({ member }) => member.id === failure.member)?.member ?? {};
-  const members = draft.orders.map(({ member }) => member).filter((member) => member.cluster === cluster);
-  return memberWait(draft, 'CommandFailed', failure.message, members);
+  const cluster = findFailedOrder(draft)?.member.cluster;
+  const members = awaited.map(({ member }) => member).filter((member) => member.cluster === cluster);
+  return memberWait(draft, 'CommandFailed', message, members);
 }
 
 export const hasActions = ({ commands, hookRuns }: ReleasePlan): boolean =>

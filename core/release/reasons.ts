@@ -17,6 +17,7 @@ export const PHASE_BY_REASON = {
   UnmatchedMember: 'Blocked',
   UnmanagedMember: 'Blocked',
   VersionMismatch: 'Blocked',
+  MemberAborted: 'Blocked',
   MemberPaused: 'Blocked',
   MemberUnavailable: 'Blocked',
   HookCannotRun: 'Blocked',

@@ -47,15 +47,20 @@ function reopenEditedStages(draft: Draft): void {
 
 /** Returns undefined if the stage has moved to its next part. */
 function advanceStage(draft: Draft, stage: StageDraft): Wait | undefined {
-  recordHookResult(draft, stage);
   const clusterWait = findClusterWait(draft, stage.clusters);
+  // A later stage that has begun can fail while this one runs again.
+  const begun = draft.stages.filter(({ status }) => status.phase !== 'Passed' && status.startTime !== undefined);
+  const open = [...new Set([stage, ...begun])];
+  for (const each of open) recordHookResult(draft, each);
   // A member that is not visible would drop out of the retries, and its failure would count again.
   const retries = clusterWait === undefined ? retryMembers(draft) : undefined;
-  const failure = retries ?? (draft.status.retrying?.length ? undefined : findFailure(draft, stage));
-  if (failure && stage.spec.onFailure === 'abort' && failure.reason !== 'UpdatingMembers') {
-    startAbort(draft, failure.message);
+  const failures = draft.status.retrying?.length ? [] : open.flatMap((each) => findFailure(draft, each) ?? []);
+  const fatal = failures.find((each) => each.stage?.spec.onFailure === 'abort');
+  if (fatal !== undefined) {
+    startAbort(draft, fatal.message);
     return abortMembers(draft);
   }
+  const failure = retries ?? failures[0];
   // Without all members, neither the lack of a failure nor the limit of `maxFailed` is certain.
   if (clusterWait?.isUndecided) return clusterWait;
   return failure ?? findFreeze(draft) ?? clusterWait ?? findSetupMistake(draft) ?? advancePart(draft, stage);
@@ -116,15 +121,21 @@ function runPause(draft: Draft, { spec, status }: StageDraft): Wait | undefined 
     status.pauseStartTime ??= formatRfc3339(Math.ceil(draft.nowMs / 1000) * 1000);
     const { durationSeconds } = pause;
     const resume = commandFor(draft, 'resume');
+    const undo = `or undo the stage with ${commandFor(draft, 'abort')}`;
     const subject = `Stage ${spec.name} is updated, and paused until`;
     if (durationSeconds === undefined) {
       delete status.pauseEndTime;
-      return { reason: 'PausedByStage', message: `${subject} someone resumes it`, hint: `go on with ${resume}` };
+      return {
+        reason: 'PausedByStage',
+        message: `${subject} someone resumes it`,
+        hint: `go on with ${resume}, ${undo}`,
+      };
     }
     const untilMs = Date.parse(status.pauseStartTime) + durationSeconds * 1000;
     status.pauseEndTime = formatRfc3339(untilMs);
     const message = `${subject} ${status.pauseEndTime}`;
-    if (draft.nowMs < untilMs) return { reason: 'PausedByStage', message, hint: `end it now with ${resume}`, untilMs };
+    if (draft.nowMs < untilMs)
+      return { reason: 'PausedByStage', message, hint: `end it now with ${resume}, ${undo}`, untilMs };
   }
   status.phase = 'Confirming';
   return undefined;
@@ -138,6 +149,7 @@ function confirmStage(draft: Draft, { spec, status, members }: StageDraft): Wait
   announce(draft, 'Normal', 'StagePassed', `Stage ${spec.name} has passed`);
   status.phase = 'Passed';
   status.completionTime = timeOf(draft);
+  delete status.superseded;
   return undefined;
 }
 
@@ -146,7 +158,8 @@ function confirmLateMembers(draft: Draft): void {
   if (draft.status.freeze) return;
   for (const { allMembers } of draft.stages.filter((stage) => stage.status.phase === 'Passed'))
     for (const member of allMembers)
-      if (member.state === 'Updated' && hasVersion(draft, member)) draft.orders.push({ member, verb: 'confirm' });
+      if (member.state === 'Updated' && hasVersion(draft, member))
+        draft.orders.push({ member, verb: 'confirm', isLate: true });
 }
 
 /** The members that `retry` would take up after the release has completed. */

@@ -4,7 +4,15 @@ import type { ReleaseStatus } from '../../crds/release/status.ts';
 import { stampConditions } from '../util/conditions.ts';
 import type { StatusEvent } from '../workload/status/events.ts';
 import { listUpdating } from './admission.ts';
-import { announce, type Draft, findCurrentStage, hasVersion, type StageDraft, type Wait, withHint } from './draft.ts';
+import {
+  announce,
+  type Draft,
+  describeWait,
+  findCurrentStage,
+  hasVersion,
+  type StageDraft,
+  type Wait,
+} from './draft.ts';
 import { listFailed } from './failures.ts';
 import { PHASE_BY_REASON, type ReleaseReason } from './reasons.ts';
 
@@ -55,7 +63,7 @@ function countMembers(draft: Draft, stage: StageDraft): void {
 
 function listConditions(wait: Wait, previous: Condition[], nowMs: number): Condition[] {
   const phase = PHASE_BY_REASON[wait.reason];
-  const cause = { reason: wait.reason, message: withHint(wait.message, wait.hint) };
+  const cause = { reason: wait.reason, message: describeWait(wait) };
   const blockedSince = previous.find(({ type }) => type === 'Blocked')?.lastTransitionTime;
   const isStuck = wait.reason === 'InvalidSpec' || nowMs - Date.parse(blockedSince ?? '') >= STALLED_AFTER_MS;
   const isStalled = phase === 'Halted' || phase === 'Aborted' || (phase === 'Blocked' && isStuck);

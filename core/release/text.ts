@@ -24,3 +24,7 @@ export const describeVersion = ({ version }: Member): string =>
 
 export const commandFor = ({ release }: Draft, command: RolloutCommand): string =>
   `\`${holdfastCommand(command, release)}\``;
+
+/** Anything but a member is stored as `<what>:<name>`. */
+export const describeSkipped = (key: string): string =>
+  key.replace(/^(windows|hook):/, 'the $1 of stage ').replace(':', ' ');

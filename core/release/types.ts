@@ -62,8 +62,8 @@ export interface Judgment {
   cause?: string;
   /** When an `Updating` VM counts as failed. A workload reports its own progress deadline. */
   deadline?: { atMs: number; cause: string };
-  /** It has been told that its Release was deleted. */
-  isAbandoned?: boolean;
+  /** It needs pods, and none is available. */
+  isDown?: boolean;
 }
 
 export interface ClusterProblem {

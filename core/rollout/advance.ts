@@ -7,7 +7,7 @@ import { backgroundHookOf, isBackgroundHookOpen, syncBackgroundHook } from './ba
 import { abortAtDeadline, abortRollout } from './exit-steps.ts';
 import { requestHookRun } from './hook-step.ts';
 import { resetClock, runClock } from './progress-deadline.ts';
-import { isAwaitingConfirmation, logGateWait } from './release-gate.ts';
+import { endReturn, isAwaitingConfirmation, logGateWait } from './release-gate.ts';
 import { currentStep, isHalted, type RolloutState, type StepHook, type StepPart } from './state.ts';
 import { closeAllEntries, closeEntry, ensureEntry } from './step-log.ts';
 import { hasSpecPartition } from './target.ts';
@@ -18,6 +18,7 @@ const NEXT_PART: Record<StepPart, StepPart | undefined> = { partition: 'hook', h
 
 /** Passes all completed step parts, then updates the allowance, the progress deadline and the view. */
 export function advance(state: RolloutState, nowMs: number): void {
+  endReturn(state);
   syncBackgroundHook(state, nowMs);
   abortIfBackgroundHookFailed(state, nowMs);
   do {

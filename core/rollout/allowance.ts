@@ -21,6 +21,7 @@ export function effectivePartition(steps: Step[], index: number): Allowance['par
 /** An aborted rollout returns all pods to the stable revision, within `maxUnavailable`. */
 export function allowanceOf(state: RolloutState): Allowance {
   if (state.aborted) return { revision: state.fromRevision, partition: 0, paused: false };
+  if (state.release?.isReturning) return { revision: state.fromRevision, partition: 0, paused: isPaused(state) };
   if (isAwaitingAdmission(state)) return { revision: state.toRevision, partition: ALL_OLD, paused: true };
   const isUnlimited = state.rolledBack || (!hasSpecPartition(state) && state.steps.length === 0);
   const partition = isUnlimited ? 0 : effectivePartition(state.steps, state.stepIndex);

@@ -22,7 +22,7 @@ import { viewOf } from './view.ts';
  */
 export function createRolloutState(start: RolloutStart, nowMs: number): RolloutState {
   const state = emptyState(start, nowMs);
-  openGate(state, start.resumeAt?.release, nowMs);
+  openGate(state, start, nowMs);
   state.allowance = allowanceOf(state);
   if (state.skipReason) logSkippedSteps(state, state.skipReason, nowMs);
   if (start.resumeAt) restorePosition(state, start.resumeAt, nowMs);

@@ -1,4 +1,4 @@
-/** Applies what a Release sends to the rollout of a member. Repeating one of these commands changes nothing. */
+/** Applies what a Release sends to the rollout of a member. Repeating one of these commands is harmless. */
 import type { MEMBER_VERBS } from '../../crds/command.ts';
 import { advance } from './advance.ts';
 import type { CommandResult } from './commands.ts';
@@ -21,7 +21,7 @@ export function applyMemberCommand(
   draft.messages += 1;
   if (command === 'admit' && isAwaitingAdmission(draft)) moveGate(draft, 'Admitted', 'done', message, nowMs);
   if (command === 'confirm') moveGate(draft, 'Passed', 'done', message, nowMs);
-  if (command === 'abandon') draft.release!.deletedAtMs ??= nowMs;
+  if (command === 'abandon') draft.release!.deletedAtMs = nowMs;
   advance(draft, nowMs);
   return { state: draft, response: describeRollout(draft) };
 }

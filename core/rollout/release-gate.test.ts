@@ -6,6 +6,7 @@ import type { Step } from './types.ts';
 
 const safeguards = { release: 'shards' };
 const HELD = { revision: 'lobby-new', partition: '100%', paused: true };
+const RETURN = { revision: 'lobby-old', partition: 0, paused: false };
 
 const waiting = (steps: Step[] = [], start: Partial<RolloutStart> = {}) =>
   new RolloutScenario(steps, { safeguards, ...start });
@@ -49,6 +50,17 @@ describe('before admission', () => {
     expect([rollout.allowance, gateOf(rollout)]).toEqual([HELD, 'Waiting']);
   });
 
+  test('the pods of an aborted predecessor keep returning, also in a new run', () => {
+    const rollout = waiting([], { followsAbort: true });
+    expect([rollout.allowance, replace(rollout).allowance]).toEqual([RETURN, RETURN]);
+    expect([rollout.reach(0).allowance, gateOf(rollout)]).toEqual([HELD, 'Waiting']);
+  });
+
+  test('an admission during that return does not take it for its own pods', () => {
+    const rollout = admitted([], { followsAbort: true });
+    expect([rollout.allowance?.revision, gateOf(rollout)]).toEqual(['lobby-new', 'Admitted']);
+  });
+
   test('a return to the stable revision does not wait', () => {
     const rollout = waiting([], { toRevision: 'lobby-old', rolledBack: true }).reach(0);
     expect(rollout.result?.outcome).toBe('Completed');
@@ -82,7 +94,8 @@ describe('after the last pod', () => {
     expect(rollout.allowance?.revision).toBe('lobby-old');
     expect(rollout.sendFromRelease('confirm')).toMatch(/^rejected: The rollout is aborted/);
     rollout.send('retry');
-    expect([rollout.allowance, gateOf(rollout)]).toEqual([HELD, 'Waiting']);
+    expect(rollout.allowance).toEqual(RETURN);
+    expect([rollout.reach(0).allowance, gateOf(rollout)]).toEqual([HELD, 'Waiting']);
   });
 
   test('the background hook keeps measuring', () => {

@@ -7,9 +7,9 @@ import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
-import { currentStep, isAwaitingAdmission, isoSeconds, type RolloutState } from './state.ts';
+import { currentStep, isAwaitingAdmission, isoSeconds, type RolloutStart, type RolloutState } from './state.ts';
 import { closeEntry, ensureEntry } from './step-log.ts';
-import type { CommandInput, ReleaseView, StepLogEntry } from './types.ts';
+import type { CommandInput, ReleaseView, RolloutView, StepLogEntry } from './types.ts';
 
 const ADMISSION_ENTRY = 'admission by the release';
 const CONFIRMATION_ENTRY = 'confirmation by the release';
@@ -20,11 +20,15 @@ export const isGateEntry = ({ what }: StepLogEntry): boolean => what === ADMISSI
 export const needsAdmission = (rollout: { fromRevision: string; toRevision: string }): boolean =>
   rollout.fromRevision !== rollout.toRevision;
 
-/** `stored` is the gate of the run that this one replaces. */
-export function openGate(state: RolloutState, stored: ReleaseView | undefined, nowMs: number): void {
+/** Whether the successor of a rollout with this view has to finish an abort. */
+export const isUndoing = (view: RolloutView | null | undefined): boolean =>
+  view?.phase === 'Aborted' || view?.release?.isReturning === true;
+
+/** A run that replaces a terminated one takes over its gate. */
+export function openGate(state: RolloutState, { resumeAt, followsAbort }: RolloutStart, nowMs: number): void {
   const name = state.safeguards?.release;
   if (name === undefined) return;
-  const { gate = 'Waiting', deletedAtMs } = stored ?? {};
+  const { gate = 'Waiting', deletedAtMs, isReturning = followsAbort } = resumeAt?.release ?? {};
   const restored = gate === 'Updated' ? 'Admitted' : gate;
   state.release = {
     name,
@@ -32,6 +36,12 @@ export function openGate(state: RolloutState, stored: ReleaseView | undefined, n
     sinceMs: nowMs,
     ...(deletedAtMs === undefined ? {} : { deletedAtMs }),
   };
+  if (isReturning && isAwaitingAdmission(state)) state.release.isReturning = true;
+}
+
+/** Call while `reached` is still about the allowance of the return. */
+export function endReturn({ release, reached }: RolloutState): void {
+  if (release?.isReturning && reached !== undefined) delete release.isReturning;
 }
 
 /** Follows an edit of the release label. A rollout that has begun without one does not wait. */
@@ -60,10 +70,10 @@ export function moveGate(
   state.release = { name: state.release.name, gate, sinceMs: nowMs };
 }
 
-/** Another attempt needs another admission, so that it keeps to the windows and to `maxConcurrent`. */
+/** Another attempt needs another admission, so that it keeps to the windows and to `maxConcurrent`. Until then, the abort goes on. */
 export function closeGateForRetry(state: RolloutState, nowMs: number): void {
   if (state.release !== undefined && state.release.gate !== 'Passed')
-    Object.assign(state.release, { gate: 'Waiting', sinceMs: nowMs });
+    Object.assign(state.release, { gate: 'Waiting', sinceMs: nowMs, isReturning: true });
 }
 
 /** Unlike the first wait, this one does not pause the allowance, because new pods must get the new revision. */
@@ -79,9 +89,9 @@ export function logGateWait(state: RolloutState, nowMs: number): void {
 
 export function releaseViewOf(state: RolloutState): ReleaseView | undefined {
   if (state.release === undefined) return undefined;
-  const { name, deletedAtMs } = state.release;
+  const { name, deletedAtMs, isReturning } = state.release;
   const gate: ReleaseGate = isAwaitingConfirmation(state) ? 'Updated' : state.release.gate;
-  return { name, gate, ...(deletedAtMs === undefined ? {} : { deletedAtMs }) };
+  return { name, gate, ...(isReturning && { isReturning }), ...(deletedAtMs === undefined ? {} : { deletedAtMs }) };
 }
 
 export const toReleaseStatus = ({ name, gate, deletedAtMs }: ReleaseView): GameWorkloadStatus['release'] => ({
@@ -98,7 +108,7 @@ export function describeGateWait(state: RolloutState): string {
   const loss =
     deletedAtMs === undefined
       ? ''
-      : `, but that Release was deleted at ${isoSeconds(deletedAtMs)} and has to be created again`;
+      : `. That Release was deleted at ${isoSeconds(deletedAtMs)}, so this wait has no end unless it was created again`;
   return `${wait}${loss}; to go on without it, use holdfast skip or remove the label ${RELEASE_LABEL}`;
 }
 

@@ -5,6 +5,7 @@ import type {
   BackgroundRunView,
   CommandInput,
   PauseReason,
+  ReleaseView,
   ResumePoint,
   RolloutPhase,
   RolloutView,
@@ -84,6 +85,8 @@ export interface RolloutStart {
   progressDeadlineSeconds?: number;
   safeguards?: Safeguards;
   skipReason?: SkipReason;
+  /** A member's rollout supersedes an aborted one, whose pods must not stay while it waits for admission. */
+  followsAbort?: true;
   /** Defaults to `default`. */
   temporalNamespace?: string;
   /** Set if this run replaces a terminated one. */
@@ -126,7 +129,7 @@ export interface RolloutState {
   delivery?: { failures: number; retryAtMs: number };
 
   /** Set for a member of a Release. The gate `Updated` follows from the rest of the state. */
-  release?: { name: string; gate: 'Waiting' | 'Admitted' | 'Passed'; sinceMs: number; deletedAtMs?: number };
+  release?: { name: string; gate: 'Waiting' | 'Admitted' | 'Passed'; sinceMs: number } & Omit<ReleaseView, 'gate'>;
   /** Set by a pause step or a failed step hook. */
   pause?: StepPause;
   /** Set by the `pause` command or a lost run. */

@@ -32,6 +32,8 @@ export interface Safeguards {
 export interface ReleaseView {
   name: string;
   gate: ReleaseGate;
+  /** While `Waiting`: the pods of an aborted predecessor are still returning to the stable revision. */
+  isReturning?: true;
   /** When the Release reported its own deletion. */
   deletedAtMs?: number;
 }

@@ -20,6 +20,9 @@ const stageStatusSchema = z.object({
   updated: count.describe('Members that have the version on all pods, or needed no update.'),
   updating: count.describe('Members that are admitted and not yet updated.'),
   failed: count.describe('Members that are stalled or aborted.'),
+  superseded: word
+    .optional()
+    .describe('An earlier version that the stage began and did not pass. Pods may still have it.'),
   startTime: timestamp.optional().describe('Time at which the first member was admitted, or the hook began.'),
   nextWindowTime: timestamp.optional().describe('Time at which the next window opens, while all are closed.'),
   hookRun: objectName.optional().describe("Name of the HookRun of the stage's hook."),
@@ -32,6 +35,7 @@ const stageStatusSchema = z.object({
 const slotSchema = z.object({
   member: memberId.describe('The member, as `[<cluster>/]<kind>/<name>`.'),
   cluster: word.describe('Its cluster.'),
+  uid: word.describe('Its UID.'),
   generation: z.int().min(0).describe('Its `metadata.generation` when it was admitted.'),
   revision: objectName.optional().describe('The revision that was admitted.'),
 });
@@ -45,6 +49,12 @@ const commandFailureSchema = z.object({
   member: memberId.describe('The member that the Command is for.'),
   message: text.describe('Why it failed.'),
   retryTime: timestamp.optional().describe('If it could not be created: the time of the next attempt.'),
+});
+
+const outageSchema = z.object({
+  member: memberId.describe('The member.'),
+  since: timestamp.describe('Time at which it first had no available pod.'),
+  upSince: timestamp.optional().describe('Time since which it has had one again.'),
 });
 
 const stopSchema = z.object({
@@ -94,6 +104,11 @@ export const releaseStatusSchema = z.object({
     .max(MAX_MEMBERS)
     .optional()
     .describe('Members that count against `maxConcurrent`. Each is stored before it is admitted.'),
+  outages: z
+    .array(outageSchema)
+    .max(MAX_MEMBERS)
+    .optional()
+    .describe('Updated members that have lost all their pods, and have not been up for a minute since.'),
   retrying: z
     .array(retrySchema)
     .max(MAX_MEMBERS)

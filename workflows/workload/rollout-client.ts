@@ -4,6 +4,7 @@ import { getExternalWorkflowHandle, proxyActivities, proxyLocalActivities } from
 import type { RolloutActivities, StartRolloutRequest } from '../../activities/rollout/types.ts';
 import type { Observation, RolloutSpec } from '../../activities/workload/types.ts';
 import { resumePointOf } from '../../core/rollout/initial-state.ts';
+import { isUndoing } from '../../core/rollout/release-gate.ts';
 import { recordProgress } from '../../core/workload/progress.ts';
 import type { RolloutChoice } from '../../core/workload/rollout-choice.ts';
 import {
@@ -67,6 +68,7 @@ export async function beginRollout(
     ...choice,
     spec: observation.spec,
     ...(skipReason === undefined ? {} : { skipReason }),
+    ...(observation.spec.safeguards?.release && isUndoing(state.rollout?.view) && { followsAbort: true }),
     ...resumeAt,
     ...options,
   };

@@ -79,7 +79,8 @@ function stepChanged(previous: GameWorkloadStatus, next: GameWorkloadStatus): St
 
 /** A member that is still updating reports it once it waits. */
 function releaseDeleted(previous: GameWorkloadStatus, next: GameWorkloadStatus, paused?: Condition): StatusEvent[] {
-  const isNew = previous.release?.deletionTime === undefined || previous.release.gate !== next.release?.gate;
+  const isNew =
+    previous.release?.deletionTime !== next.release?.deletionTime || previous.release?.gate !== next.release?.gate;
   const isLeftWaiting = next.release?.deletionTime !== undefined && paused?.reason === 'PausedByRelease';
   return isNew && isLeftWaiting ? event('Warning', 'ReleaseDeleted', paused.message) : [];
 }

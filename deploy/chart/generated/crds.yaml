@@ -7580,6 +7580,10 @@ spec:
                         minimum: 0
                         maximum: 2147483647
                         format: int32
+                      superseded:
+                        description: An earlier version that the stage began and did not pass. Pods may still have it.
+                        type: string
+                        maxLength: 64
                       startTime:
                         description: Time at which the first member was admitted, or the hook began.
                         type: string
@@ -7646,6 +7650,7 @@ spec:
                     required:
                       - member
                       - cluster
+                      - uid
                       - generation
                     properties:
                       member:
@@ -7656,6 +7661,10 @@ spec:
                         type: string
                         maxLength: 64
                         description: Its cluster.
+                      uid:
+                        type: string
+                        maxLength: 64
+                        description: Its UID.
                       generation:
                         type: integer
                         description: Its `metadata.generation` when it was admitted.
@@ -7666,6 +7675,30 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 253
+                outages:
+                  description: Updated members that have lost all their pods, and have not been up for a minute since.
+                  maxItems: 1000
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - member
+                      - since
+                    properties:
+                      member:
+                        type: string
+                        maxLength: 340
+                        description: The member.
+                      since:
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                        description: Time at which it first had no available pod.
+                      upSince:
+                        description: Time since which it has had one again.
+                        type: string
+                        maxLength: 64
+                        format: date-time
                 retrying:
                   description: Failed members that `retry` has yet to restart.
                   maxItems: 1000

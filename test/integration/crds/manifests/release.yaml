@@ -27,7 +27,14 @@ status:
   version: "1.42"
   phase: Aborted
   conditions:
-    - { type: Ready, status: "False", reason: ReleaseAborted, message: Aborted., lastTransitionTime: "2026-01-02T03:04:05Z", observedGeneration: 1 }
+    - {
+        type: Ready,
+        status: "False",
+        reason: ReleaseAborted,
+        message: Aborted.,
+        lastTransitionTime: "2026-01-02T03:04:05Z",
+        observedGeneration: 1,
+      }
   currentStage: test
   startTime: "2026-01-02T03:04:05Z"
   completionTime: "2026-01-02T03:04:05Z"
@@ -38,6 +45,7 @@ status:
       updated: 1
       updating: 1
       failed: 1
+      superseded: "1.41"
       startTime: "2026-01-02T03:04:05Z"
       nextWindowTime: "2026-01-02T03:04:05Z"
       hookRun: release-shards-test-x7k2p-1
@@ -46,7 +54,8 @@ status:
       pauseEndTime: "2026-01-02T03:04:05Z"
       completionTime: "2026-01-02T03:04:05Z"
   unavailableClusters: [{ name: eu, reason: ClusterUnreachable, message: It does not respond }]
-  admitted: [{ member: gamedeployment/test-1, cluster: local, generation: 2, revision: test-1-65bb57b6b5 }]
+  admitted: [{ member: gamedeployment/test-1, cluster: local, uid: 7c1d, generation: 2, revision: test-1-65bb57b6b5 }]
+  outages: [{ member: gamedeployment/test-3, since: "2026-01-02T03:04:05Z", upSince: "2026-01-02T03:04:35Z" }]
   retrying: [{ member: gamedeployment/test-2, afterCommand: 5f0c }]
   skipped: ["cluster:eu"]
   freeze: { time: "2026-01-02T03:04:05Z", message: Paused by ana }
@@ -56,5 +65,13 @@ status:
   hookRuns: 1
   lastCommand: { id: 9a1e, response: Resumed }
   log:
-    - { time: "2026-01-02T03:04:05Z", version: "1.42", stage: test, reason: abort, message: Aborted, by: ana, commandUid: 5f0c }
+    - {
+        time: "2026-01-02T03:04:05Z",
+        version: "1.42",
+        stage: test,
+        reason: abort,
+        message: Aborted,
+        by: ana,
+        commandUid: 5f0c,
+      }
   history: [{ version: "1.41", outcome: Completed, startTime: "2026-01-02T03:04:05Z", endTime: "2026-01-02T03:04:05Z" }]
