@@ -69,7 +69,7 @@ hooks:
   dialect: Holdfast
 # Kinds besides Pod that hooks may read and annotate, for example [deployments.v1.apps=Deployment].
 hookKinds: []
-# Lets the controller read Secrets in all namespaces, because a HookTemplate may name one. VMs need it too.
+# Lets the controller read Secrets in all namespaces, because a HookTemplate, Notifier or Release may name one. VMs need it too.
 hookSecrets: true
 execHooks:
   # Lets hooks run commands in pods. The controller gets pods/exec in all namespaces.
@@ -80,7 +80,7 @@ busyboxImage: ""
 writePaused: false
 # Rejects the deletion of workloads unless their label io.tencent.bcs.dev/deletion-allow permits it. Needs Kubernetes 1.30.
 deleteProtection: false
-# Adds Holdfast's kinds and commands to the ClusterRoles view, edit and admin. See docs/security.md.
+# Adds Holdfast's kinds and commands to the ClusterRoles view, edit and admin, and the unbound roles. See docs/security.md.
 userRoles: true
 
 # apps/v1 Deployments. See docs/guides/deployments.md.

@@ -5,7 +5,7 @@
 import type { ClusterProblem } from '../../../core/release/types.ts';
 import { RELEASE_MEMBER_ROLE } from '../../../crds/api.ts';
 import type { CommandSpec } from '../../../crds/command.ts';
-import { isPermanentTlsError } from '../../../kubernetes/connection-errors.ts';
+import { errorCode, isPermanentTlsError } from '../../../kubernetes/connection-errors.ts';
 import { type ApiError, isApiError } from '../../../kubernetes/errors.ts';
 import { commands, type ResourceType } from '../../../kubernetes/resource-types.ts';
 
@@ -29,6 +29,10 @@ export function findRefusal(failures: readonly WatchFailure[], namespace: string
   }
   if (failures.some(({ error }) => isPermanentTlsError(error))) {
     const message = "The TLS handshake fails: check the server's address and the certificates in the kubeconfig";
+    return { reason: 'InvalidKubeconfig', message };
+  }
+  if (failures.some(({ error }) => errorCode(error)?.startsWith('ERR_OSSL_'))) {
+    const message = 'client-certificate-data and client-key-data in the kubeconfig are not a certificate and its key';
     return { reason: 'InvalidKubeconfig', message };
   }
   const missing = failures.filter(({ error }) => isApiError(error, 'notFound'));

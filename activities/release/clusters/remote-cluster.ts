@@ -121,9 +121,12 @@ export class RemoteCluster implements MemberCluster {
       const message = `The controller may not read Secret ${secret.name}`;
       return await this.#update(undefined, { reason: 'SecretMissing', message });
     }
-    // An outage of the controller's own cluster says nothing about this one.
-    if (isApiError(error) || performance.now() - this.#lastUsableAt < UNREACHABLE_AFTER_MS) return;
-    const message = `The host in the kubeconfig of Secret ${secret.name} cannot be resolved`;
+    // An outage of the controller's own cluster says nothing about an open connection to this one.
+    if (isApiError(error) && this.#session !== undefined) return;
+    if (performance.now() - this.#lastUsableAt < UNREACHABLE_AFTER_MS) return;
+    const message = isApiError(error)
+      ? `Secret ${secret.name} cannot be read`
+      : `The host in the kubeconfig of Secret ${secret.name} cannot be resolved`;
     if (this.#problem?.message !== message)
       log.warn({ ...secret, problem: formatErrorLine(error) }, 'cannot connect with a kubeconfig Secret');
     await this.#update(undefined, { reason: 'ClusterUnreachable', message });

@@ -87,6 +87,9 @@ test('each mistake in the Secret is named, and its correction is picked up', asy
   await whenState({ reason: 'InvalidKubeconfig', message: expect.stringContaining('certificate-authority is not') });
   await cluster.apply(kubeconfigSecret('eu', withCluster({})));
   await whenState({ reason: 'InvalidKubeconfig', message: expect.stringContaining('The TLS handshake fails') });
+  const garbled = account.kubeconfig.replace('"token"', '"client-certificate-data":"eA==","client-key-data"');
+  await cluster.apply(kubeconfigSecret('eu', garbled));
+  await whenState({ reason: 'InvalidKubeconfig', message: expect.stringContaining('not a certificate and its key') });
   await cluster.apply(kubeconfigSecret('eu', account.kubeconfig.replace(account.token, 'expired')));
   await whenState({ reason: 'ClusterForbidden', message: expect.stringContaining('rejects the credentials') });
   await cluster.apply(kubeconfigSecret('eu', account.kubeconfig));

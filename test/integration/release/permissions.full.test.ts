@@ -1,8 +1,12 @@
 /** Who may write a Release, on a real API server with the roles and policies of `holdfast install`. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { HOLDFAST_API_VERSION, RELEASE_MEMBER_ROLE } from '../../../crds/api.ts';
 import { MAX_CLUSTERS } from '../../../crds/release/constants.ts';
+import { sanitizeKubeconfig } from '../../../kubernetes/inline-kubeconfig.ts';
 import { RELEASE_MEMBER_RULES, rule } from '../../../manifests/rbac.ts';
+import { commandsFor, ROOT } from '../../support/commands.ts';
 import { createAccount } from '../commands/accounts.ts';
 import { Installation } from '../workers/installation.ts';
 
@@ -92,6 +96,18 @@ test('the admin of a namespace can bind the role for a Release in another cluste
   await expect
     .poll(() => kubectlAs('owner', line), POLL)
     .toContain('rolebinding.rbac.authorization.k8s.io/hub created');
+});
+
+test("the guide's commands create a Secret with which a Release can act", async () => {
+  const { exec, get, kubectl } = commandsFor(installation.stack.env);
+  const guide = readFileSync(join(ROOT, 'docs/guides/release-clusters.md'), 'utf8');
+  const [, script = ''] = /^MEMBER=.*\n([\s\S]*?)```/m.exec(guide) ?? [];
+  await kubectl('create', 'namespace', 'games');
+  await exec('bash', ['-ec', `MEMBER=devstack HUB=devstack\n${script}`]);
+  const { data } = await get('secret/eu', '--namespace=games');
+  const path = join(installation.stack.dir, 'eu.kubeconfig');
+  writeFileSync(path, sanitizeKubeconfig(Buffer.from(data.kubeconfig, 'base64')));
+  expect(await kubectl('--kubeconfig', path, 'auth', 'can-i', 'admit', 'deployments', '-n', 'games')).toBe('yes\n');
 });
 
 test('doctor finds the permissions and the policies in order, and notices a missing policy', async () => {
