@@ -151,7 +151,8 @@ describe('holdfast install', () => {
     expect(await doctor()).toMatchObject(
       matching({
         crds: /^problem: Different from .*: imageloaders/,
-        permissions: /^problem: .* may not get deployments.*holdfast install --deployments=opt-in --delete-protection/,
+        permissions:
+          /^problem: .* may not patch deployments\/status.*holdfast install --deployments=opt-in --delete-protection/,
         policies: /^problem: The policy holdfast-replica-sets has no binding/,
         temporal: /^problem: .* serves another cluster \(kube-system other/,
       }),
