@@ -6,7 +6,7 @@ import { formatErrorLine } from '../../core/errors.ts';
 import { hasActions, planRelease } from '../../core/release/planner.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import { RELEASE } from '../../crds/api.ts';
-import type { Release } from '../../crds/release/release.ts';
+import type { Release, ReleaseCluster } from '../../crds/release/release.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import { releaseId } from '../../workflows/ids.ts';
 import { buildWake, type Controller } from '../dispatch/controller.ts';
@@ -24,23 +24,38 @@ const SCAN_INTERVAL_MS = 2_000;
 const idOf = ({ metadata }: Release): string => releaseId(metadata);
 
 export function createReleaseController(ports: ReleasePorts): Controller {
+  /** The other clusters of deleted Releases, by workflow ID. */
+  const deleted = new Map<string, ReleaseCluster[]>();
+  let hasScanned = false;
   return {
     workflow: {
       type: 'release',
       ids: IDS,
-      start({ namespace, name }, { reason }) {
+      // A deleted Release gets a workflow too, because its members must be told even if the last run was terminated.
+      start({ namespace, name }, { key, reason }) {
         const release = ports.releases.get({ namespace, name });
-        if (release === undefined) return 'deleted';
-        const args: ReleaseArgs = { key: keyOf(release), clusters: release.spec.clusters ?? [] };
+        const clusters = (release ? release.spec.clusters : deleted.get(key)) ?? [];
+        const args: ReleaseArgs = { key: { namespace, name }, clusters };
         const summary = `Release ${namespace}/${name}`;
-        return { args: [args], wake: buildWake(release, reason), summary, workload: idOf(release) };
+        return { args: [args], wake: buildWake(release, reason), summary, workload: key };
       },
     },
-    watch: (queue) => watchReleases(ports, queue),
+    watch: (queue) => [
+      ports.releases.onChange(({ kind, object }) => {
+        if (kind === 'deleted' && object.spec.clusters) deleted.set(idOf(object), object.spec.clusters);
+        else deleted.delete(idOf(object));
+      }),
+      ...watchReleases(ports, queue),
+    ],
     expectedIds: () => ports.releases.list().map(idOf),
     scans: [{ everyMs: SCAN_INTERVAL_MS, find: createScan(ports) }],
     requestIntervalMs: REQUEST_INTERVAL_MS,
-    isIdle: () => ports.releases.size === 0,
+    // The first scan finds the terminated workflow of a Release that was deleted while there was no leader.
+    isIdle() {
+      const isIdle = hasScanned && ports.releases.size === 0;
+      hasScanned = true;
+      return isIdle;
+    },
   };
 }
 

@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest';
+import type { ReleasePorts } from '../../activities/release/ports.ts';
+import type { Release } from '../../crds/release/release.ts';
+import { FakeTemporal, runsOf } from '../../test/support/fixtures/dispatch.ts';
+import { sendRequest } from '../dispatch/reconcile-sender.ts';
+import { WorkQueue } from '../dispatch/work-queue.ts';
+import { createTerminatedScan } from '../dispatch/workflow-scans.ts';
+import { createReleaseController } from './controller.ts';
+
+const ID = 'release/games/shards';
+type Listener = (change: { kind: 'deleted'; object: Partial<Release> }) => void;
+
+/** A controller in a cluster without Releases. */
+function setUp() {
+  const listeners: Listener[] = [];
+  const releases = { size: 0, get: () => undefined, onChange: (listener: Listener) => listeners.push(listener) };
+  const unchanging = { onChange: () => undefined };
+  const ports = { releases, memberClusters: unchanging, stores: { hookRuns: unchanging } };
+  return {
+    controller: createReleaseController(ports as unknown as ReleasePorts),
+    listeners,
+    temporal: new FakeTemporal(),
+  };
+}
+
+test('starts a workflow for a deleted Release, with the clusters that it had', async () => {
+  const { controller, listeners, temporal } = setUp();
+  const key = { namespace: 'games', name: 'shards' };
+  const clusters = [{ name: 'eu', kubeconfigSecret: 'eu' }];
+  controller.watch(new WorkQueue());
+  for (const listener of listeners)
+    listener({ kind: 'deleted', object: { metadata: key, spec: { version: '1', stages: [], clusters } } });
+  await sendRequest(temporal.client, controller, { key: ID, reason: 'deleted' });
+  expect(temporal.calls).toMatchObject([{ start: 'release', workflowId: ID, args: [{ key, clusters }] }]);
+});
+
+test('looks for terminated workflows once after an election, even without Releases', async () => {
+  const { controller, temporal } = setUp();
+  temporal.list = () => runsOf(ID);
+  const scan = createTerminatedScan(temporal.client, controller, Date.now);
+  expect([await scan.find(), await scan.find()]).toEqual([[ID], []]);
+  expect(temporal.queries).toHaveLength(1);
+});
