@@ -50,10 +50,17 @@ function findStageWindow({ status, skipped, nowMs }: Draft, { spec }: StageDraft
   return isAnyTime ? undefined : findWindow(spec.windows ?? [], nowMs);
 }
 
+/** Its rollout has begun, and has yet to report a gate. It keeps its turn, or the fix of a failed member would be overtaken. */
+const isStarting = (draft: Draft, member: Member): boolean =>
+  member.state === 'Pending' && member.revision !== undefined && hasVersion(draft, member);
+
 function fillSlots(draft: Draft, stage: StageDraft, waiting: Member[], notAfterMs: number | undefined): void {
   const updating = new Set(listUpdating(draft, stage));
   const limit = resolveIntOrPercent(stage.spec.maxConcurrent ?? 1, stage.members.length, 'up') ?? 1;
-  const next = waiting.filter((member) => !updating.has(member)).slice(0, Math.max(0, limit - updating.size));
+  const next = stage.members
+    .filter((member) => !updating.has(member) && (isAdmissible(draft, member) || isStarting(draft, member)))
+    .slice(0, Math.max(0, limit - updating.size))
+    .filter((member) => isAdmissible(draft, member));
   const slots = next.map(({ id, cluster, uid, generation, revision }) => ({
     member: id,
     cluster,

@@ -38,6 +38,12 @@ describe('stages', () => {
     expect(release.settle().editMember('a-1', '2').advanceTime(5).sent).toEqual(['admit a-2']);
   });
 
+  test('a member whose rollout has yet to report its gate keeps its turn', () => {
+    const release = new ReleaseScenario([stageOf('a')], ring('a', 2)).set('a-1', { state: 'Pending', gate: undefined });
+    expect([release.settle().position, release.sent]).toEqual(['a UpdatingMembers', []]);
+    expect(release.editMember('a-1', '2').settle().sent).toEqual(['admit a-1']);
+  });
+
   test('a member that a user has let go counts against maxConcurrent', () => {
     const release = new ReleaseScenario([stageOf('a')], ring('a', 2)).set('a-2', { state: 'Updating', gate: 'Passed' });
     expect(release.settle().sent).toEqual([]);
