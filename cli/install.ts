@@ -24,7 +24,7 @@ import { deploymentObjects } from '../manifests/deployments.ts';
 import { NOTIFIER_POLICY, notifierPolicyObjects } from '../manifests/notifier-policy.ts';
 import { execHookObjects, hookKindObjects, rbacObjects } from '../manifests/rbac.ts';
 import { releasePolicyObjects } from '../manifests/release-policy.ts';
-import { userRoleObjects } from '../manifests/user-roles.ts';
+import { releaseMemberRole, userRoleObjects } from '../manifests/user-roles.ts';
 import { writePausedObjects } from '../manifests/write-paused.ts';
 import { readConfig } from '../workers/config.ts';
 import { addVmInstallOptions, type VmInstallFlags, vmObjects } from './install-vms.ts';
@@ -139,6 +139,7 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
     ...notifierPolicyObjects(),
     ...rbacObjects(),
     ...userRoleObjects(),
+    releaseMemberRole(),
     ...hookKindObjects(hooks.kinds),
     ...execHooks,
     ...protection,

@@ -15,7 +15,7 @@ import { nodeAgentDaemonSet, nodeAgentDependencies } from '../manifests/node-age
 import { notifierPolicyObjects } from '../manifests/notifier-policy.ts';
 import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, LEADER_ELECTION_RULES, RULES, rbacObjects } from '../manifests/rbac.ts';
 import { releasePolicyObjects } from '../manifests/release-policy.ts';
-import { userRoleObjects } from '../manifests/user-roles.ts';
+import { releaseMemberRole, userRoleObjects } from '../manifests/user-roles.ts';
 import { memberAccountObjects, VM_CONTROLLER_RULES, vmAgentAccessObjects } from '../manifests/vm-rbac.ts';
 import { WRITE_PAUSED_RULES, writePausedObjects } from '../manifests/write-paused.ts';
 import { readVersion } from '../workers/version.ts';
@@ -92,6 +92,7 @@ const FILES: Record<string, string> = {
   'chart/generated/command-policy.yaml': yamlFile('manifests/command-policy.ts', commandPolicyObjects()),
   'chart/generated/release-policy.yaml': yamlFile('manifests/release-policy.ts', releasePolicyObjects()),
   'chart/generated/notifier-policy.yaml': yamlFile('manifests/notifier-policy.ts', notifierPolicyObjects()),
+  'chart/generated/release-member-role.yaml': yamlFile('manifests/user-roles.ts', [releaseMemberRole()]),
   'chart/generated/user-roles.yaml': yamlFile('manifests/user-roles.ts', userRoleObjects()),
   'chart/generated/delete-protection.yaml': yamlFile('manifests/delete-protection.ts', deleteProtectionObjects()),
   'chart/generated/deployment-policies.yaml': yamlFile('manifests/deployment-policies.ts', [chartDeploymentPolicies]),

@@ -59,5 +59,7 @@ export const userRoleObjects = (): KubernetesObject[] => [
   clusterRole('holdfast-view', VIEW_RULES, ['view', 'edit', 'admin']),
   clusterRole('holdfast-edit', EDIT_RULES, ['edit', 'admin']),
   clusterRole('holdfast-hook-author', HOOK_AUTHOR_RULES, []),
-  clusterRole(RELEASE_MEMBER_ROLE, RELEASE_MEMBER_RULES, []),
 ];
+
+/** For the account of a Release in another cluster. It is unbound, so it is installed even without the user roles. */
+export const releaseMemberRole = (): KubernetesObject => clusterRole(RELEASE_MEMBER_ROLE, RELEASE_MEMBER_RULES, []);

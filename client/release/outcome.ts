@@ -51,14 +51,17 @@ export function judgeRelease({ metadata, status = {} }: Release): ReleaseOutcome
   const { stages = [] } = status;
   const { reason = '', message = '' } = ready;
   const step = stages.findIndex(({ name }) => name === status.currentStage);
-  const actions = ACTIONS[reason]?.(step) ?? [];
+  // Neither `retry` nor `abort` helps VMs that have failed, and the message then has their own hint.
+  const isAboutVms = reason === 'MembersFailed' && message.includes('restart them yourself');
+  const actions = isAboutVms ? [] : (ACTIONS[reason]?.(step) ?? []);
   const text = (actions.length === 0 ? message : message.replace(HINT, '')).replace(/\.$/, '');
   const details = { reason, message: text, counts: sumCounts(stages), actions };
   if (ready.status === 'True') return { state: 'completed', ...details };
   if (current?.some(({ type, status: value }) => type === 'Stalled' && value === 'True'))
     return { state: 'failed', ...details };
   const isTimed = stages[step]?.pauseEndTime !== undefined;
-  const waitsForUser = reason === 'PausedByUser' || (reason === 'PausedByStage' && !isTimed);
+  const waitsForUser =
+    reason === 'PausedByUser' || reason === 'PausedByMember' || (reason === 'PausedByStage' && !isTimed);
   return { state: waitsForUser ? 'paused' : 'progressing', ...details };
 }
 

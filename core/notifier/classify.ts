@@ -87,6 +87,7 @@ const RELEASE_RULES: Rules = {
   ...Object.fromEntries(BLOCKED_REASONS.map(([reason]) => [reason, FAILED])),
   PausedByUser: RESUMABLE,
   PausedByStage: RESUMABLE,
+  PausedByMember: { event: 'Paused' },
   WaitingForWindow: { event: 'Paused' },
   HookFailed: RETRYABLE,
   MembersFailed: RETRYABLE,

@@ -23,13 +23,13 @@ export interface Subject extends KubernetesObject {
 
 const MAX_MESSAGE_LENGTH = 1024;
 const ROLLOUT_KINDS: readonly SubjectKind[] = ['GameDeployment', 'GameStatefulSet', 'Deployment'];
-const MEMBER_KINDS: readonly SubjectKind[] = [...ROLLOUT_KINDS, 'ComputeNode'];
 
 /** Returns undefined if nothing is to be sent. `object` is the current object of the subject's name. */
 export function buildNotification(occurrence: Occurrence, object: Subject): Notification | undefined {
   const { event, subject, reason, message, needsStall } = occurrence;
   const conditions = object.status?.conditions?.filter((condition) => condition.reason === reason) ?? [];
-  const release = MEMBER_KINDS.includes(subject.kind) ? object.metadata.labels?.[RELEASE_LABEL] : undefined;
+  // What a VM reports is not about its Release, which only restarts it.
+  const release = ROLLOUT_KINDS.includes(subject.kind) ? object.metadata.labels?.[RELEASE_LABEL] : undefined;
   if (object.metadata.uid !== subject.uid) return undefined;
   if (release && (event === 'Paused' || event === 'Completed')) return undefined;
   if (needsStall && !conditions.some(({ type }) => type === 'Stalled')) return undefined;

@@ -88,6 +88,10 @@ function waitForWindow(draft: Draft, stage: StageDraft, opensAtMs: number): Wait
 export function waitForUpdates(draft: Draft, stage: StageDraft): Wait | undefined {
   const updating = listUpdating(draft, stage);
   if (updating.length === 0) return undefined;
+  if (updating.every(({ state, cause }) => state === 'Updating' && cause !== undefined)) {
+    const message = `Stage ${stage.spec.name} waits for a user to go on with ${listMembers(updating)}`;
+    return { reason: 'PausedByMember', message };
+  }
   // Those that need a user come first, so that they are named.
   const named = updating.toSorted(
     (left, right) => Number(right.cause !== undefined) - Number(left.cause !== undefined),

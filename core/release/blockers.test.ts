@@ -47,7 +47,7 @@ test('a block is Stalled, with one event, only after a minute', () => {
 test('an unreachable cluster blocks only its own stage, and can be caught up after a skip', () => {
   const release = withCluster('ClusterUnreachable').settle().finish();
   expect([release.position, release.status.unavailableClusters?.[0]?.name]).toEqual(['b ClusterUnreachable', 'eu']);
-  expect(release.send('skip')).toMatch(/^Skipped cluster eu/);
+  expect(release.send('skip')).toMatch(/^Skipped cluster eu.*passed all stages, without cluster eu/);
   release.clusters.eu = { state: 'ready' };
   expect(release.settle().message).toMatch(/passed all stages.*eu\/b-1/);
   release.send('retry');

@@ -148,6 +148,6 @@ export function findUnsettledMembers(draft: Draft, stage: StageDraft): Wait | un
     findLeftAborted(draft, stage) ??
     check('MemberPaused', 'members that are paused', ({ state }) => state === 'Paused') ??
     check('MemberUnavailable', 'members to be available', ({ isAvailable }) => !isAvailable) ??
-    check('UpdatingMembers', 'members to report their status', ({ state }) => state === 'Pending')
+    check('UpdatingMembers', 'members that are busy or have yet to report', ({ state }) => state === 'Pending')
   );
 }

@@ -39,7 +39,9 @@ export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
   if (failed.length > limit) {
     const count = failed.length === 1 ? 'A member' : `${failed.length} members`;
     const message = `${count} of stage ${name} failed, and maxFailed is ${maxFailed}: ${listMembers(failed)}`;
-    return { reason: 'MembersFailed', message, hint, stage, skips: failed.map(({ id }) => id) };
+    const vmHint = `fix or restart them yourself, or go on regardless with ${commandFor(draft, 'skip')}`;
+    const areVms = failed.every(({ kind }) => kind === 'ComputeNode');
+    return { reason: 'MembersFailed', message, hint: areVms ? vmHint : hint, stage, skips: failed.map(({ id }) => id) };
   }
   // An autoscaler's edit of a failed member must not open a gap for the next admission.
   const unsure = stage.members.filter(({ hadFailed }) => hadFailed);
@@ -65,9 +67,7 @@ export function abortMembers(draft: Draft): Wait {
   const waiting = abort.delivered ? [] : members;
   const open = [
     ...waiting.filter(({ gate }) => gate === 'Waiting'),
-    ...draft.clusters
-      .flatMap((cluster) => cluster.members)
-      .filter(({ gate }) => gate === 'Admitted' || gate === 'Updated'),
+    ...draft.stages.flatMap((each) => each.allMembers).filter(({ gate }) => gate === 'Admitted' || gate === 'Updated'),
   ].filter(({ isAborted }) => !isAborted);
   draft.orders.push(...open.map((member) => ({ member, verb: 'abort' as const })));
   const unread = (stage?.clusters ?? []).filter(({ state }) => state !== 'ready').map(({ name }) => `cluster ${name}`);

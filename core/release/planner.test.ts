@@ -59,6 +59,12 @@ describe('stages', () => {
     ).toBe('admit a-2');
   });
 
+  test("a member's own pause pauses the release once nothing else is updating", () => {
+    const release = new ReleaseScenario([stageOf('a', { maxConcurrent: 2 })], ring('a', 2)).settle();
+    expect(release.set('a-1', { cause: 'PausedByCanaryPauseStep' }).settle().position).toBe('a UpdatingMembers');
+    expect([release.finish(['a-2']).position, release.events.at(-1)]).toEqual(['a PausedByMember', 'PausedByMember']);
+  });
+
   test('Commands go out in batches', () => {
     const release = new ReleaseScenario([stageOf('a', { maxConcurrent: '100%' })], ring('a', 120));
     release.deliversAtOnce = false;
@@ -254,7 +260,13 @@ describe('edits', () => {
 
   test('after completion, an edit waits and is named', () => {
     const release = new ReleaseScenario([stageOf('a')], ['a-1']).settle().finish().editMember('a-1', '2').settle();
-    expect([release.position, release.named('Waiting')]).toEqual(['- ReleaseCompleted', ['a-1']]);
-    expect(release.message).toMatch(/edited since: a-1.*holdfast retry release\/shards -n games/);
+    expect([release.position, release.named('Waiting')]).toEqual(['- NewVersionNeeded', ['a-1']]);
+    expect(release.message).toMatch(/since then wait: a-1.*holdfast retry release\/shards -n games/);
+    expect(
+      release
+        .set('a-1', CURRENT)
+        .settle()
+        .events.filter((reason) => reason === 'ReleaseCompleted'),
+    ).toHaveLength(1);
   });
 });

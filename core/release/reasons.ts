@@ -10,6 +10,8 @@ export const PHASE_BY_REASON = {
   PausedByUser: 'Paused',
   /** It waits for `resume`, unless the stage has `pauseEndTime`. */
   PausedByStage: 'Paused',
+  /** Every member that is updating waits for a user at a step of its own. */
+  PausedByMember: 'Paused',
   WaitingForWindow: 'Paused',
   InvalidSpec: 'Blocked',
   TooManyMembers: 'Blocked',
@@ -17,6 +19,7 @@ export const PHASE_BY_REASON = {
   UnmatchedMember: 'Blocked',
   UnmanagedMember: 'Blocked',
   VersionMismatch: 'Blocked',
+  NewVersionNeeded: 'Blocked',
   MemberAborted: 'Blocked',
   MemberPaused: 'Blocked',
   MemberUnavailable: 'Blocked',

@@ -10,6 +10,7 @@ import {
   hasVersion,
   reopenStage,
   type StageDraft,
+  skipKey,
   timeOf,
   type Wait,
 } from './draft.ts';
@@ -168,14 +169,27 @@ export const listLeftBehind = (draft: Draft, { allMembers }: StageDraft): Member
     (member) => isAdmissible(draft, member) || (member.state === 'Failed' && member.gate && hasVersion(draft, member)),
   );
 
+/** A member that waits although nobody has skipped it must not look released, to `holdfast status` or to Flux. */
 function describeCompletion(draft: Draft): Wait {
-  const { release, status } = draft;
-  const left = draft.stages.flatMap((stage) => listLeftBehind(draft, stage));
-  const sentences = [
-    `Version ${release.spec.version} has passed all stages`,
-    ...(status.freeze ? [`${status.freeze.message}, which holds the next version`] : []),
-    ...(left.length > 0 ? [`Not updated, or edited since: ${listMembers(left)}`] : []),
-  ];
+  const { release, status, stages } = draft;
+  const passed = `Version ${release.spec.version} has passed all stages`;
   const hint = `set a new spec.version, or update them with ${commandFor(draft, 'retry')}`;
-  return { reason: 'ReleaseCompleted', message: sentences.join('. '), hint: left.length > 0 ? hint : undefined };
+  const edited = stages.flatMap(({ members }) => members).filter((member) => isAdmissible(draft, member));
+  if (edited.length > 0)
+    return {
+      reason: 'NewVersionNeeded',
+      message: `${passed}, but edits since then wait: ${listMembers(edited)}`,
+      hint,
+    };
+  const left = stages.flatMap((stage) => listLeftBehind(draft, stage));
+  const clusters = draft.clusters.filter(
+    ({ name, state }) => state === 'failed' && draft.skipped.has(skipKey('cluster', name)),
+  );
+  const names = [...clusters.map(({ name }) => `cluster ${name}`), ...(left.length > 0 ? [listMembers(left)] : [])];
+  return {
+    reason: 'ReleaseCompleted',
+    message: names.length === 0 ? passed : `${passed}, without ${names.join(', ')}`,
+    detail: status.freeze && `${status.freeze.message}, which holds the next version`,
+    hint: left.length > 0 ? hint : undefined,
+  };
 }

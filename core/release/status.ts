@@ -22,6 +22,7 @@ const STALLED_AFTER_MS = 60_000;
 const EVENT_TYPES: Partial<Record<ReleaseReason, StatusEvent['type']>> = {
   PausedByUser: 'Normal',
   PausedByStage: 'Normal',
+  PausedByMember: 'Normal',
   WaitingForWindow: 'Normal',
   ReleaseCompleted: 'Normal',
 };
@@ -84,7 +85,8 @@ function announceWait(draft: Draft, wait: Wait, previous: Condition[]): void {
   const eventType = isStalled ? 'Warning' : EVENT_TYPES[wait.reason];
   const before = previous.find(({ type }) => type === (isStalled ? 'Stalled' : 'Ready'));
   const isNew = before?.reason !== wait.reason || release.status?.currentStage !== status.currentStage;
-  if (eventType !== undefined && isNew) announce(draft, eventType, wait.reason, wait.message, wait.hint);
+  const isRepeated = wait.reason === 'ReleaseCompleted' && before?.reason === 'NewVersionNeeded';
+  if (eventType !== undefined && isNew && !isRepeated) announce(draft, eventType, wait.reason, wait.message, wait.hint);
 }
 
 /** The JSON round trip drops undefined fields, so that the result equals what the API server returns. */

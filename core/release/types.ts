@@ -17,7 +17,7 @@ export interface MemberObjects {
 }
 
 /**
- * - `Pending`: its status does not describe its spec yet.
+ * - `Pending`: its status does not describe its spec yet, or a VM is busy.
  * - `Unmanaged`: nothing holds back its rollout, or a restart would not update the VM.
  * - `Waiting`: for admission.
  * - `Paused`: by its owner, before admission.

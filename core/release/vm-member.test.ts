@@ -38,8 +38,8 @@ it.each<[string, ComputeNode, string, string?]>([
   ['has powered itself off', aVm([CHANGED], { phase: 'Stopped' }), 'Current'],
   ['is unreachable', aVm([CHANGED], { phase: 'Unknown', reason: 'NodeUnreachable' }), 'Pending', 'NodeUnreachable'],
   ['is being restarted by a user', aVm([down(-1), CHANGED], { phase: 'Restarting' }, REQUESTED), 'Updating'],
-  ['is being backed up', aVm([READY, CHANGED], { activeCopy: {} }), 'Paused', 'backup'],
-  ['is being moved', aVm([READY, CHANGED], { migration: { phase: 'Copying' } }), 'Paused', 'move'],
+  ['is being backed up', aVm([READY, CHANGED], { activeCopy: {} }), 'Pending', 'backup'],
+  ['is being moved', aVm([READY, CHANGED], { migration: { phase: 'Copying' } }), 'Pending', 'move'],
   ['has an old qemu', aVm([READY, condition('RestartRequired', 'RuntimeUpgrade')]), 'Unmanaged', 'stop it'],
   ['has an old agent', aVm([READY, condition('RestartRequired', 'AgentUpgrade')]), 'Unmanaged', 'delete its pod'],
   [

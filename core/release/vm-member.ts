@@ -105,8 +105,8 @@ function judgeChange(vm: ComputeNode): Verdict {
     const deadline = { atMs: Date.parse(power.restart.notAfter), cause: `still restarting: ${describePhase(vm)}` };
     return { state: 'Updating', deadline };
   }
-  if (vm.status?.activeCopy !== undefined) return { state: 'Paused', cause: 'a backup is under way' };
-  if (activeMigration(vm) !== undefined) return { state: 'Paused', cause: 'a move is under way' };
+  if (vm.status?.activeCopy !== undefined) return { state: 'Pending', cause: 'a backup is under way' };
+  if (activeMigration(vm) !== undefined) return { state: 'Pending', cause: 'a move is under way' };
   // A request to an unreachable VM would be carried out at any later time, whatever the windows say.
   const takesRequests = phase === 'Running' || phase === 'Failed';
   return takesRequests ? { state: 'Waiting' } : { state: 'Pending', cause: describePhase(vm) };

@@ -137,3 +137,12 @@ describe('mergeEvents', () => {
     expect(mergeEvents(transitions.map(toEvent), [toEvent('Pods')]).map(({ reason }) => reason)).toEqual(expected);
   });
 });
+
+it('reports no completion when pods can be created again outside a rollout', () => {
+  const next = computeStatus(makeInput());
+  const conditions = next.conditions?.map((each) =>
+    each.type === 'Progressing' ? { ...each, status: 'False' as const, reason: 'PodCreateFailed' } : each,
+  );
+  expect(computeStatusEvents({ ...next, conditions }, next)).toEqual([]);
+  expect(computeStatusEvents({ ...next, conditions, currentRevision: 'lobby-old' }, next)).toHaveLength(1);
+});

@@ -22,6 +22,11 @@ export function computeStatusEvents(
   const hadRollout = hasTargetChanged(previous, next) && next.updateRevision === lastRolloutTarget;
   const before = byType(previous.conditions);
   const after = byType(next.conditions);
+  // Pods can be created again, as after a quota was raised. No rollout has ended.
+  const isRecovery =
+    before.Progressing?.reason === 'PodCreateFailed' &&
+    after.Progressing?.reason === 'RolloutCompleted' &&
+    previous.currentRevision === next.currentRevision;
   const all = [
     ...rolloutStarted(previous, next, hadRollout),
     ...stepChanged(previous, next),
@@ -31,7 +36,7 @@ export function computeStatusEvents(
       after.Paused,
       after.Progressing?.reason === 'RolloutAborted',
     ),
-    ...progressChanged(before.Progressing, after.Progressing, hadRollout),
+    ...(isRecovery ? [] : progressChanged(before.Progressing, after.Progressing, hadRollout)),
     ...becameTrue(before.Degraded, after.Degraded),
     ...revisionMissing(before.Stalled, after.Stalled),
   ];

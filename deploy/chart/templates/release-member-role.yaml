@@ -1,0 +1,3 @@
+{{- if include "holdfast.hasController" . }}
+{{ .Files.Get "generated/release-member-role.yaml" }}
+{{- end }}
