@@ -15,6 +15,7 @@ import {
 } from './draft.ts';
 import { listFailed } from './failures.ts';
 import { PHASE_BY_REASON, type ReleaseReason } from './reasons.ts';
+import type { Member } from './types.ts';
 
 /** A tool applies a Release and its members one by one, and kstatus would take a moment's gap for a failure. */
 const STALLED_AFTER_MS = 60_000;
@@ -51,15 +52,26 @@ export function finishStatus(draft: Draft, wait: Wait): ReleaseStatus {
   return omitEmptyLists(status);
 }
 
-/** Keeps the last counts while a cluster cannot be read. */
+/**
+ * Keeps the last counts while a cluster cannot be read. A member is `Pending` for a moment after each edit, so it keeps
+ * its place in the counts: otherwise an autoscaler would add history to a release that only waits.
+ */
 function countMembers(draft: Draft, stage: StageDraft): void {
   const { status, allMembers, clusters } = stage;
   if (clusters.some(({ state }) => state !== 'ready')) return;
-  const done = allMembers.filter(({ state }) => state === 'Updated' || state === 'Current');
+  const atVersion = allMembers.filter((member) => hasVersion(draft, member));
+  const done = atVersion.filter(({ state }) => state === 'Updated' || state === 'Current');
+  const pending = atVersion.filter(({ state }) => state === 'Pending');
+  const recount = (last: number, certain: Member[], unsure: Member[]): number =>
+    Math.max(certain.length, Math.min(last, certain.length + unsure.length));
   status.members = allMembers.length;
-  status.updated = done.filter((member) => hasVersion(draft, member)).length;
+  status.updated = recount(status.updated, done, pending);
   status.updating = listUpdating(draft, stage).length;
-  status.failed = listFailed(draft, allMembers).length;
+  status.failed = recount(
+    status.failed,
+    listFailed(draft, allMembers),
+    pending.filter(({ hadFailed }) => hadFailed),
+  );
 }
 
 function listConditions(wait: Wait, previous: Condition[], nowMs: number): Condition[] {

@@ -44,7 +44,7 @@ test('the benchmark measures one size of an in-place update, and profiles the co
 });
 
 test('the benchmark measures the refills, the waits and the history of a release', async () => {
-  const { release } = await bench('--parts=release', '--members=20', '--idle-seconds=1');
+  const { release } = await bench('--parts=release', '--members=20', '--idle-seconds=8');
   expect(release.stages).toMatchObject([
     { members: 6, maxConcurrent: 1, refills: { count: 5 } },
     { members: 14, maxConcurrent: 10, refills: { count: 4 } },
@@ -53,5 +53,8 @@ test('the benchmark measures the refills, the waits and the history of a release
     for (const figure of [seconds, events, cpuMs.operator, refills.fromAvailable.firstWrite.medianMs])
       expect(figure).toBeGreaterThan(0);
   expect(release.withoutRelease.seconds).toBeGreaterThan(0);
-  for (const wait of Object.values(release.waits)) expect(wait.scalings).toBeGreaterThan(0);
+  for (const wait of Object.values(release.waits)) {
+    expect(wait.scalings).toBeGreaterThan(0);
+    expect(wait.events).toBe(0);
+  }
 });
