@@ -41,7 +41,7 @@ Exit codes:
   1  the workload or Release cannot be read
   2  invalid arguments
   3  paused until a user acts; a timed pause or a closed window is waited out
-  4  failed, aborted, blocked for a minute, or superseded by another template or version
+  4  failed, aborted, blocked for too long, or superseded by another template or version
   5  timed out; the rollout or release continues
 
 Examples:

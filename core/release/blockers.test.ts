@@ -37,11 +37,17 @@ test.each<[string, () => ReleaseScenario, string]>([
   expect(release.message).toContain(text);
 });
 
-test('a block is Stalled, with one event, only after a minute', () => {
-  const release = withLaterStage({}).set('a-1', { version: '1' }).settle().advanceTime(59);
+test.each([
+  ['MemberPaused', { state: 'Paused' as const }, 60],
+  ['VersionMismatch', { version: '1' }, 600],
+])('%s is Stalled, with one event, only after a delay', (reason, change, seconds) => {
+  const release = withLaterStage({})
+    .set('a-1', change)
+    .settle()
+    .advanceTime(seconds - 1);
   expect(release.condition('Stalled')).toBeUndefined();
-  expect(release.advanceTime(1).advanceTime(600).condition('Stalled')?.reason).toBe('VersionMismatch');
-  expect(release.events.filter((reason) => reason === 'VersionMismatch')).toHaveLength(1);
+  expect(release.advanceTime(1).advanceTime(600).condition('Stalled')?.reason).toBe(reason);
+  expect(release.events.filter((each) => each === reason)).toHaveLength(1);
 });
 
 test('an unreachable cluster blocks only its own stage, and can be caught up after a skip', () => {

@@ -19,6 +19,12 @@ import type { Member } from './types.ts';
 
 /** A tool applies a Release and its members one by one, and kstatus would take a moment's gap for a failure. */
 const STALLED_AFTER_MS = 60_000;
+/** Pods can take minutes to start, and GitOps tools in other clusters minutes to apply a commit. */
+const DELAYS_MS: Partial<Record<ReleaseReason, number>> = {
+  InvalidSpec: 0,
+  MemberUnavailable: 600_000,
+  VersionMismatch: 600_000,
+};
 
 const EVENT_TYPES: Partial<Record<ReleaseReason, StatusEvent['type']>> = {
   PausedByUser: 'Normal',
@@ -78,7 +84,8 @@ function listConditions(wait: Wait, previous: Condition[], nowMs: number): Condi
   const phase = PHASE_BY_REASON[wait.reason];
   const cause = { reason: wait.reason, message: describeWait(wait) };
   const blockedSince = previous.find(({ type }) => type === 'Blocked')?.lastTransitionTime;
-  const isStuck = wait.reason === 'InvalidSpec' || nowMs - Date.parse(blockedSince ?? '') >= STALLED_AFTER_MS;
+  const blockedMs = blockedSince === undefined ? 0 : nowMs - Date.parse(blockedSince);
+  const isStuck = blockedMs >= (DELAYS_MS[wait.reason] ?? STALLED_AFTER_MS);
   const isStalled = phase === 'Halted' || phase === 'Aborted' || (phase === 'Blocked' && isStuck);
   const whenTrue = (type: string, isTrue: boolean): Condition[] => (isTrue ? [{ type, status: 'True', ...cause }] : []);
   return [
