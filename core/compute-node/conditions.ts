@@ -2,7 +2,7 @@
 import type { Condition } from '../../crds/kubernetes.ts';
 import { isNodeLocal } from './disks/disk.ts';
 import { GUEST_NOT_READY } from './guest-readiness.ts';
-import { isPodOutdated, listChangedFields } from './machine-change.ts';
+import { isPodOutdated, listChangedFields, needsSameAddress } from './machine-change.ts';
 import { liveMigratable } from './migration/summary.ts';
 import { type Instance, isPlaced, type Observation, type Vm } from './observation.ts';
 import { findUnreachable, type Summary } from './phase.ts';
@@ -75,9 +75,8 @@ function restartRequired(vm: Vm, instance: Instance): Condition | undefined {
   return hasOutdatedQemu(instance) ? { ...required, reason: 'RuntimeUpgrade', message } : undefined;
 }
 
-function addressMayChange({ spec: { network } }: Vm): Condition | undefined {
-  if (network.mode !== 'Bridge' || network.addressing !== 'Static' || network.podAnnotations !== undefined)
-    return undefined;
+function addressMayChange(vm: Vm): Condition | undefined {
+  if (!needsSameAddress(vm)) return undefined;
   const message =
     'spec.network.addressing is Static, but spec.network.podAnnotations requests no fixed address. The guest loses its network if the pod gets another one';
   return { type: 'AddressMayChange', status: 'True', reason: 'NoFixedAddress', message };

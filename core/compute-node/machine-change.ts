@@ -71,6 +71,10 @@ export function isPodOutdated(vm: PlacedVm, pod: Pod): boolean {
     : annotationOf(pod) !== allocationAnnotation(nextPlacement);
 }
 
+/** The guest has a static address, and a new pod may get another. */
+export const needsSameAddress = ({ spec: { network } }: ComputeNode): boolean =>
+  network.mode === 'Bridge' && network.addressing === 'Static' && network.podAnnotations === undefined;
+
 type ChangeStatus = Pick<PlacedVm['status'], 'placement' | 'nextPlacement' | 'refusedChange'>;
 
 /** Completes a change whose pod is scheduled, and gives up one that is no longer wanted or possible. */

@@ -5,6 +5,7 @@ import type { Observation } from './observation.ts';
 import { planVm } from './plan.ts';
 import { findContainerProblem } from './pod-problems.ts';
 import { imagePatch, metadataPatch } from './pod-updates.ts';
+import { nextStep } from './steps.ts';
 
 const DELETING = { deletionTimestamp: NOW };
 const CLAIM = { root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 } };
@@ -200,4 +201,16 @@ test('only an annotation with the UID of the rebuilt cluster restores a VM into 
       OPTIONS,
     ).step;
   expect([stepOf('new', 'new'), stepOf('new', 'newer'), stepOf('new')]).toEqual(['placeVm', undefined, undefined]);
+});
+
+test.each([
+  ['a member of a Release', { 'holdfast.dev/release': 'vms' }, 'deleteVmPod'],
+  ['another VM', {}, 'updateVmPod'],
+])('the restart of %s with an old qemu', (_, labels, step) => {
+  const { vm, instance } = scenario({ metadata: { labels } });
+  instance.runtime!.vmImage = 'qemu:2';
+  expect(nextStep(vm, instance, 0)).toBeUndefined();
+  const request = { mode: 'Soft', gracePeriodSeconds: 30, fallback: 'Hard', notAfter: '2100-01-01T00:00:00Z' };
+  Object.assign(vm.status.power, { sequence: 2, restart: { ...request, sequence: 2, result: 'Pending' } });
+  expect(nextStep(vm, instance, 0)).toBe(step);
 });

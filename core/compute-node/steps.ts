@@ -2,11 +2,12 @@
 
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isTerminating } from '../pods/predicates.ts';
+import { RELEASE_LABEL } from '../well-known-keys.ts';
 import { isHeldByCopy } from './backup/active-copy.ts';
 import { isCopy, isNodeLocal } from './disks/disk.ts';
 import { claimExpansion } from './disks/growth.ts';
 import { findTerminatingClaim, listClaimPatches } from './disks/protection.ts';
-import { isPodOutdated, needsReservation } from './machine-change.ts';
+import { isPodOutdated, needsReservation, needsSameAddress } from './machine-change.ts';
 import { awaitsRollBack } from './migration/advance.ts';
 import { isAlive, isReceiver, isReplacingReceiver } from './migration/peer.ts';
 import { activeMigration, isUndecided } from './migration/record.ts';
@@ -21,7 +22,7 @@ import {
   type PlacedVm,
   type Vm,
 } from './observation.ts';
-import { imagePatch, metadataPatch } from './pod-updates.ts';
+import { hasOutdatedAgent, hasOutdatedQemu, imagePatch, metadataPatch } from './pod-updates.ts';
 import { cutsPower } from './power.ts';
 import { awaitsRecovery, isTooYoungToReplace } from './recovery.ts';
 
@@ -106,19 +107,34 @@ function shouldReplacePod(vm: PlacedVm, pod: Pod, instance: Instance): boolean {
   // A Pending pod has no qemu container, for example because its volume cannot be attached on this node.
   const isOff = isPoweredOff(instance) || pod.status?.phase === 'Pending';
   if (isMoving(vm) && isOff) return true;
-  if (!isPodOutdated(vm, pod)) return false;
   const delivered = deliveredSequence(pod);
+  if (!isPodOutdated(vm, pod)) return isUpgradedByRestart(vm, instance) && isRestarting(vm, delivered);
   if (delivered === undefined && agent?.state !== 'running') return true;
   const isConfirmed = vm.status.nextPlacement === undefined || change !== undefined;
   if (!isConfirmed || node !== 'Ready' || runtime === undefined || awaitsRecovery(vm)) return false;
   if (isOff && agent?.state !== 'running') return true;
-  const { state, sequence, restart } = vm.status.power;
+  const { state, sequence } = vm.status.power;
   // Without a pod the VM would also be moved, which only a stop may cause.
   if (isMoving(vm) || state !== 'Running' || sequence <= (delivered ?? 0)) return false;
-  // The kubelet always cuts the power in the end, which a restart with fallback None does not allow.
-  const isRestarting =
-    restart?.result === 'Pending' && restart.fallback === 'Hard' && restart.sequence > (delivered ?? 0);
-  return isRestarting || agent?.state === 'failed';
+  return isRestarting(vm, delivered) || agent?.state === 'failed';
+}
+
+/** The kubelet always cuts the power in the end, which a restart with fallback None does not allow. */
+function isRestarting({ status: { power } }: PlacedVm, delivered = 0): boolean {
+  const { state, restart } = power;
+  const isPending = restart?.result === 'Pending' && restart.sequence > delivered;
+  return state === 'Running' && isPending && restart.fallback === 'Hard';
+}
+
+/**
+ * A restart is all that a Release can ask for, so that of a member also applies a new qemu or agent. Other VMs keep their
+ * pod, and with it their address.
+ */
+function isUpgradedByRestart(vm: PlacedVm, instance: Instance): boolean {
+  const isOutdated = hasOutdatedQemu(instance) || hasOutdatedAgent(instance);
+  const canReplace = instance.node === 'Ready' && instance.runtime !== undefined && !awaitsRecovery(vm);
+  const isMember = Boolean(vm.metadata.labels?.[RELEASE_LABEL]);
+  return isMember && isOutdated && canReplace && !isMoving(vm) && !needsSameAddress(vm);
 }
 
 function nextUpkeepStep(vm: PlacedVm, instance: Instance): Step | undefined {

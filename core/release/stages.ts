@@ -174,7 +174,9 @@ function describeCompletion(draft: Draft): Wait {
   const { release, status, stages } = draft;
   const passed = `Version ${release.spec.version} has passed all stages`;
   const hint = `set a new spec.version, or update them with ${commandFor(draft, 'retry')}`;
-  const edited = stages.flatMap(({ members }) => members).filter((member) => isAdmissible(draft, member));
+  // Nobody has edited a VM that waits because Holdfast was upgraded.
+  const isEdited = (member: Member): boolean => isAdmissible(draft, member) && member.cause === undefined;
+  const edited = stages.flatMap(({ members }) => members).filter(isEdited);
   if (edited.length > 0)
     return {
       reason: 'NewVersionNeeded',

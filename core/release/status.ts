@@ -84,7 +84,7 @@ function listConditions(wait: Wait, previous: Condition[], nowMs: number): Condi
   const phase = PHASE_BY_REASON[wait.reason];
   const cause = { reason: wait.reason, message: describeWait(wait) };
   const blockedSince = previous.find(({ type }) => type === 'Blocked')?.lastTransitionTime;
-  const blockedMs = blockedSince === undefined ? 0 : nowMs - Date.parse(blockedSince);
+  const blockedMs = blockedSince ? nowMs - Date.parse(blockedSince) : 0;
   const isStuck = blockedMs >= (DELAYS_MS[wait.reason] ?? STALLED_AFTER_MS);
   const isStalled = phase === 'Halted' || phase === 'Aborted' || (phase === 'Blocked' && isStuck);
   const whenTrue = (type: string, isTrue: boolean): Condition[] => (isTrue ? [{ type, status: 'True', ...cause }] : []);

@@ -58,7 +58,7 @@ export interface Judgment {
   isAborted: boolean;
   /** For a `Pending` member: its last status showed a failure. */
   hadFailed?: boolean;
-  /** Why it has failed, is paused or is unmanaged. It changes only when that cause does. */
+  /** Why it has failed, is paused or is unmanaged, or the upgrade that a VM waits for. It changes only when that cause does. */
   cause?: string;
   /** When an `Updating` VM counts as failed. A workload reports its own progress deadline. */
   deadline?: { atMs: number; cause: string };

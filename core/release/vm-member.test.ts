@@ -40,8 +40,19 @@ it.each<[string, ComputeNode, string, string?]>([
   ['is being restarted by a user', aVm([down(-1), CHANGED], { phase: 'Restarting' }, REQUESTED), 'Updating'],
   ['is being backed up', aVm([READY, CHANGED], { activeCopy: {} }), 'Pending', 'backup'],
   ['is being moved', aVm([READY, CHANGED], { migration: { phase: 'Copying' } }), 'Pending', 'move'],
-  ['has an old qemu', aVm([READY, condition('RestartRequired', 'RuntimeUpgrade')]), 'Unmanaged', 'stop it'],
-  ['has an old agent', aVm([READY, condition('RestartRequired', 'AgentUpgrade')]), 'Unmanaged', 'delete its pod'],
+  ['has an old qemu', aVm([READY, condition('RestartRequired', 'RuntimeUpgrade')]), 'Waiting', 'RuntimeUpgrade'],
+  [
+    'has an old qemu and a static address',
+    aVm(
+      [READY, condition('RestartRequired', 'RuntimeUpgrade')],
+      {},
+      {},
+      { network: { mode: 'Bridge', addressing: 'Static' } },
+    ),
+    'Unmanaged',
+    'static address',
+  ],
+  ['has an old agent', aVm([READY, condition('RestartRequired', 'AgentUpgrade')]), 'Waiting', 'AgentUpgrade'],
   [
     'has an old qemu and a change that is not reserved yet',
     aVm([READY, condition('RestartRequired', 'RuntimeUpgrade')], {}, {}, RESIZED),

@@ -1,9 +1,9 @@
-/** Judges a VM as a member of a Release, which restarts it once to apply a change of its spec. */
+/** Judges a VM as a member of a Release, which restarts it once to apply a change of its spec or an upgrade. */
 import type { Command } from '../../crds/command.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
 import { createdAtMs, isFinished, OUTCOME_UNKNOWN } from '../commands/lifetime.ts';
-import { listChangedFields } from '../compute-node/machine-change.ts';
+import { listChangedFields, needsSameAddress } from '../compute-node/machine-change.ts';
 import { activeMigration } from '../compute-node/migration/record.ts';
 import type { Judgment, Member } from './types.ts';
 
@@ -12,11 +12,7 @@ type Verdict = Pick<Judgment, 'state' | 'cause' | 'deadline'>;
 /** How long a guest may take to be ready after its shutdown. It is the default progress deadline of a Deployment. */
 const BOOT_DEADLINE_MS = 600_000;
 
-/** A restart keeps the pod and its qemu, unless the spec has changed. */
-const NEEDS_STOP: Readonly<Record<string, string>> = {
-  RuntimeUpgrade: 'a restart does not apply its new qemu: stop it, then start it',
-  AgentUpgrade: 'a restart does not apply its new agent: stop it, delete its pod, then start it',
-};
+const NEEDS_STOP = 'a new pod may not have its static address: see its condition RestartRequired';
 
 const conditionOf = ({ status }: ComputeNode, type: string): Condition | undefined =>
   status?.conditions?.find((each) => each.type === type);
@@ -65,7 +61,7 @@ function judgeRestart(vm: ComputeNode, command: Command): Verdict | undefined {
   if (power.sequence < sequence) return updating(sentAtMs, notBack);
   const required = conditionOf(vm, 'RestartRequired');
   // A condition that began after the restart is about a later change, which may be the fix for a failure.
-  const isChangedAgain = required?.reason === 'SpecChanged' && transitionMs(required) > sentAtMs;
+  const isChangedAgain = transitionMs(required) > sentAtMs;
   if (isChangedAgain && power.restart?.result !== 'Pending') return undefined;
   const isDown = !isReady(vm) && !(transitionMs(conditionOf(vm, 'Ready')) > sentAtMs + allowedMs);
   // Until the agent has seen the request, a failure can be the one that the restart is meant to end.
@@ -83,7 +79,7 @@ function findSequence({ status }: ComputeNode, command: Command, sentAtMs: numbe
 function findUnapplied(vm: ComputeNode, command: Command): Verdict | undefined {
   if (vm.status?.refusedChange !== undefined)
     return { state: 'Failed', cause: 'its change was taken back: see its condition ChangeBlocked' };
-  if (conditionOf(vm, 'RestartRequired')?.reason !== 'SpecChanged') return undefined;
+  if (conditionOf(vm, 'RestartRequired') === undefined) return undefined;
   const isUnknown = command.status?.reason === OUTCOME_UNKNOWN;
   const problem = isUnknown ? 'the outcome of its restart is unknown' : 'its restart did not apply the change';
   return { state: 'Failed', cause: `${problem}: restart it yourself` };
@@ -99,7 +95,8 @@ function judgeChange(vm: ComputeNode): Verdict {
   if (required !== 'SpecChanged' && listChangedFields(vm, placement).length > 0)
     return obstacle === undefined ? { state: 'Pending' } : { state: 'Unmanaged', cause: obstacle };
   if (required === undefined) return { state: 'Current' };
-  const cause = required === 'SpecChanged' ? obstacle : (NEEDS_STOP[required] ?? required);
+  const upgrade = required === 'SpecChanged' ? undefined : required;
+  const cause = upgrade !== undefined && needsSameAddress(vm) ? NEEDS_STOP : obstacle;
   if (cause !== undefined) return { state: 'Unmanaged', cause };
   if (power?.restart?.result === 'Pending') {
     const deadline = { atMs: Date.parse(power.restart.notAfter), cause: `still restarting: ${describePhase(vm)}` };
@@ -109,7 +106,7 @@ function judgeChange(vm: ComputeNode): Verdict {
   if (activeMigration(vm) !== undefined) return { state: 'Pending', cause: 'a move is under way' };
   // A request to an unreachable VM would be carried out at any later time, whatever the windows say.
   const takesRequests = phase === 'Running' || phase === 'Failed';
-  return takesRequests ? { state: 'Waiting' } : { state: 'Pending', cause: describePhase(vm) };
+  return takesRequests ? { state: 'Waiting', cause: upgrade } : { state: 'Pending', cause: describePhase(vm) };
 }
 
 /** Why a restart would reboot the guest without applying the change. */

@@ -4,6 +4,7 @@ import { ALLOCATION_ANNOTATION, SYSTEM_NAMESPACE, VM_CONTAINER } from '../../../
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { commands, computeNodes } from '../../../kubernetes/resource-types.ts';
 import { policyObjects } from '../../../manifests/objects.ts';
+import { eventually } from '../../support/eventually.ts';
 import { computeNode } from '../../support/fixtures/compute-nodes.ts';
 import { type ControlPlane, startControlPlane } from '../compute-node/fixture.ts';
 import { aRelease, listOf, ringStage, untilRelease } from './fixture.ts';
@@ -111,7 +112,7 @@ test('a change that is taken back halts the release, and a corrected version goe
   });
 });
 
-test('VMs that need a stop for their new qemu are named, and not restarted', async () => {
+test('a new qemu is named by the completed release, and retry applies it in stages', async () => {
   const before = await listRestarted();
   await cluster.kubectl(
     'set',
@@ -122,8 +123,16 @@ test('VMs that need a stop for their new qemu are named, and not restarted', asy
     SYSTEM_NAMESPACE,
   );
   for (const name of ['trial', 'db-1', 'db-2']) await cluster.waitFor(`computenode/${name}`, 'RestartRequired');
-  await cluster.apply(manifests('5', 384));
-  const { message } = await untilRelease(cluster, 'vms', 'UnmanagedMember');
-  expect(message).toMatch(/computenode\/trial \(a restart does not apply its new qemu: stop it, then start it\)/);
+  await eventually('the release names the VMs', async () =>
+    (await untilRelease(cluster, 'vms', 'ReleaseCompleted')).message.includes('computenode/trial (RuntimeUpgrade)'),
+  );
   expect(await listRestarted()).toEqual(before);
+
+  transitions.length = 0;
+  await cluster.holdfast('retry', 'release/vms');
+  await untilRelease(cluster, 'vms', 'PausedByStage', 'test');
+  await cluster.holdfast('resume', 'release/vms');
+  expect((await untilRelease(cluster, 'vms', 'ReleaseCompleted')).message).toBe('Version 4 has passed all stages.');
+  expect(transitions).toEqual(['trial', 'db-1', 'db-2'].flatMap((name) => [`${name} down`, `${name} up`]));
+  expect(await cluster.kubectl('get', 'computenodes', '--output=json')).not.toContain('RestartRequired');
 });
