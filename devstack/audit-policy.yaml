@@ -20,5 +20,7 @@ rules:
           - hookruns
           - hookruns/status
       - group: apps
-        resources: [controllerrevisions]
+        resources: [controllerrevisions, deployments, deployments/scale, deployments/status]
+      - group: holdfast.dev
+        resources: [releases, releases/status, commands]
   - level: None

@@ -78,8 +78,12 @@ export class ChaosFixture {
   }
 
   /** Starts a controller behind its own proxy. */
-  async startOperator(checkout = ROOT, env: Record<string, string> = {}): Promise<Operator> {
-    const proxy = await startFaultProxy({ target: { kubeconfigPath: this.stack.kubeconfig } });
+  async startOperator(
+    checkout = ROOT,
+    env: Record<string, string> = {},
+    countedResources?: readonly string[],
+  ): Promise<Operator> {
+    const proxy = await startFaultProxy({ target: { kubeconfigPath: this.stack.kubeconfig }, countedResources });
     const options = await this.#controllerOptions(proxy, checkout, env);
     const operator = { proxy, controller: await startWithRetries(options), readyUrl: options.readyUrl };
     this.#operators.add(operator);
