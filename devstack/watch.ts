@@ -6,6 +6,9 @@ import type { WatchEvent } from '../kubernetes/watch-stream.ts';
 
 export type Change<T> = Exclude<WatchEvent<T>, { type: 'BOOKMARK' }>;
 
+/** Shorter than the client's idle timeout, because a resource that never changes may get no bookmarks. */
+const WATCH_SECONDS = 90;
+
 /** Runs until `signal` aborts. Without a `resourceVersion`, it starts with the existing objects. */
 export async function watchChanges<T extends KubernetesObject>(
   cluster: KubernetesClient,
@@ -16,7 +19,7 @@ export async function watchChanges<T extends KubernetesObject>(
   let { resourceVersion } = options;
   // The API server closes a watch that times out or falls behind.
   while (!options.signal.aborted) {
-    for await (const event of cluster.watch(type, { ...options, resourceVersion, timeoutSeconds: 3_600 })) {
+    for await (const event of cluster.watch(type, { ...options, resourceVersion, timeoutSeconds: WATCH_SECONDS })) {
       resourceVersion = event.type === 'BOOKMARK' ? event.resourceVersion : event.object.metadata.resourceVersion;
       if (event.type !== 'BOOKMARK') onChange(event);
     }

@@ -64,7 +64,7 @@ function judgePlainDeployment(deployment: Deployment, sets: ReplicaSet[]): Judgm
     gate: release?.gate,
     revision: record?.to,
   });
-  // Its steps wait for pods, which may never come. A game workload without pods has no rollout at all.
+  // Its steps wait for pods, which may never come.
   return outcome.reason === SCALED_TO_ZERO.reason ? { ...judgment, state: 'Current', cause: undefined } : judgment;
 }
 
