@@ -71,7 +71,7 @@ Starts local clusters and compares Holdfast with the native Deployment controlle
                        herd       the same per workload, as their number grows; idle cost  25 minutes
                        growth     large and herd
                        deployments  Deployments of 20 pods, against the native controller  15 minutes
-                       release    a Release of many members, against no Release            15 minutes
+                       release    a Release of many members, against no Release            17 minutes
                        planner    one plan of 10,000 pods                                  30 seconds
                        placement  one VM placement among 1,000 nodes                       10 seconds
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
