@@ -83,7 +83,10 @@ export const releaseStatusSchema = z.object({
   observedGeneration: z.int().min(-1).optional().describe('The generation that this status is about, or -1.'),
   version: word.optional().describe('The version that this status is about.'),
   phase: z.enum(RELEASE_PHASES).optional().describe('Summary of the conditions.'),
-  conditions: listByKey(conditionSchema, 'type').optional().describe('`Ready`, `Paused`, `Blocked` and `Stalled`.'),
+  conditions: listByKey(conditionSchema, 'type')
+    .max(8)
+    .optional()
+    .describe('`Ready`, `Paused`, `Blocked` and `Stalled`.'),
   currentStage: word.optional().describe('Name of the first stage that has not passed.'),
   startTime: timestamp.optional().describe('Time at which the release of this version began.'),
   completionTime: timestamp.optional().describe('Time at which the last stage passed.'),

@@ -17,7 +17,8 @@ import { variants } from '../support/tier.ts';
 const hostState = () => ({
   links: readdirSync('/sys/class/net'),
   files: ['/proc/mounts', '/proc/sys/vm/overcommit_memory', '/proc/sys/kernel/panic'].map((file) =>
-    readFileSync(file, 'utf8'),
+    // Another test file mounts and unmounts small disks at the same time.
+    readFileSync(file, 'utf8').replace(/^.*\/holdfast-storage-.*\n/gm, ''),
   ),
   folders: ['/var/lib/kubelet', '/var/lib/cni', '/var/log/pods', '/run/containerd', '/opt/containerd'].filter(
     existsSync,

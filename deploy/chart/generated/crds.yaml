@@ -7474,6 +7474,7 @@ spec:
                     - Completed
                 conditions:
                   description: "`Ready`, `Paused`, `Blocked` and `Stalled`."
+                  maxItems: 8
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:

@@ -81,7 +81,8 @@ describe('rendering', () => {
 
   test('userRoles: false omits the roles for users, and Kubernetes 1.29 gets no admission policy', async () => {
     const objects = await renderChart(cluster, { userRoles: false }, '--kube-version=1.29.4-eks-1');
-    expect(Object.keys(objects).join()).not.toMatch(/holdfast-(view|edit|hook-author|release)|AdmissionPolicy/);
+    expect(Object.keys(objects).join()).not.toMatch(/holdfast-(view|edit|hook-author)|AdmissionPolicy/);
+    expect(objects).toHaveProperty(['ClusterRole/holdfast-release-member']);
   });
 
   test('hookSecrets: false removes only the permission to read Secrets', async () => {

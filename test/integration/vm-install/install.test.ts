@@ -1,10 +1,12 @@
 /** Installing VM support with the chart and with `holdfast install`, against a real API server. */
+
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { sanitizeKubeconfig } from '../../../kubernetes/inline-kubeconfig.ts';
+import { RELEASE_MEMBER_RULES } from '../../../manifests/rbac.ts';
 import { SETTINGS } from '../../../workers/config.ts';
 import { readVersion } from '../../../workers/version.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
@@ -38,13 +40,15 @@ describe('rendering', () => {
     return objects['Deployment/holdfast'].spec.template.spec.containers[0].args;
   };
 
-  test('by default, only the CRDs, Commands and the roles for users concern VMs', async () => {
+  test('by default, only the CRDs, Commands, Releases and the roles for users concern VMs', async () => {
     for (const objects of [await renderChart(cluster), await renderInstall()]) {
       const others = Object.values(objects).filter(
         ({ kind, metadata }) =>
-          kind !== 'CustomResourceDefinition' && !/^holdfast-(commands|view|edit)$/.test(metadata.name),
+          kind !== 'CustomResourceDefinition' &&
+          !/^holdfast-(commands|view|edit|release-members?)$/.test(metadata.name),
       );
-      expect(JSON.stringify(others)).not.toMatch(/-vm|compute/);
+      const forReleases = JSON.stringify(RELEASE_MEMBER_RULES.find(({ resources }) => resources[0] === 'computenodes'));
+      expect(JSON.stringify(others).replace(forReleases, '')).not.toMatch(/-vm|compute/);
     }
   });
 
@@ -53,7 +57,7 @@ describe('rendering', () => {
     const objects = await renderChart(cluster, { vm: ENABLED });
     expect(objects).toMatchObject(wanted);
     expect(objects[DAEMON_SET].spec.template.spec.containers[0].args).toEqual(['node', '--accelerator', 'kvm']);
-    expect(Object.keys(objects).join()).not.toContain('member');
+    expect(Object.keys(objects).join()).not.toMatch(/(?<!release-)member/);
   });
 
   test('vm.member equals --vm-member, and has no controller, CRD or Temporal', async () => {
