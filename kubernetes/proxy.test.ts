@@ -1,5 +1,6 @@
 import { createServer } from 'node:http';
 import { expect, it, onTestFinished } from 'vitest';
+import { kubeconfigFor } from '../test/support/fixtures/kubeconfig.ts';
 import { listenForTest } from '../test/support/loopback-server.ts';
 import { Credentials } from './credentials.ts';
 import { ProxySettings } from './proxy.ts';
@@ -30,14 +31,6 @@ it.each<[noProxy: string, direct: string[], proxied: string[]]>([
   const settings = new ProxySettings({ HTTP_PROXY: PROXY, NO_PROXY: noProxy });
   expect([...direct, ...proxied].filter((host) => settings.for(new URL(`http://${host}`)))).toEqual(proxied);
 });
-
-const kubeconfigFor = (cluster: object): string =>
-  JSON.stringify({
-    clusters: [{ name: 'c', cluster: { server: 'https://api.test', ...cluster } }],
-    users: [{ name: 'u', user: {} }],
-    contexts: [{ name: 'x', context: { cluster: 'c', user: 'u' } }],
-    'current-context': 'x',
-  });
 
 it('calls the API server through HTTPS_PROXY, unless the kubeconfig has a proxy-url', async () => {
   const tunnels: string[] = [];

@@ -2,27 +2,11 @@
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { LOCAL_CLUSTER, MAX_CLUSTERS } from '../crds/release/constants.ts';
 import { releases } from '../kubernetes/resource-types.ts';
-import { policyObjects } from './objects.ts';
+import { authorPolicy, inNamespace, secretValidation } from './author-policy.ts';
 import { RELEASE_MEMBER_RULES } from './rbac.ts';
 
 /** The cost limits of CEL allow two authorization checks in an expression, and 28 in a policy. */
 const SECRETS_PER_POLICY = 16;
-
-const inNamespace = (group: string, resource: string): string =>
-  `authorizer.group("${group}").resource("${resource}").namespace(request.namespace)`;
-
-/** Finalizers, labels and annotations can be changed by anyone who may write the Release. */
-function releasePolicy(name: string, spec: { variables?: object[]; validations: object[] }): KubernetesObject[] {
-  const { group, version, plural } = releases;
-  const operations = ['CREATE', 'UPDATE'];
-  return policyObjects(name, {
-    matchConstraints: {
-      resourceRules: [{ apiGroups: [group], apiVersions: [version], resources: [plural], operations }],
-    },
-    matchConditions: [{ name: 'spec-changes', expression: 'oldObject == null || object.spec != oldObject.spec' }],
-    ...spec,
-  });
-}
 
 /** `list` stands for the three verbs that read. */
 function memberPolicy(): KubernetesObject[] {
@@ -32,7 +16,7 @@ function memberPolicy(): KubernetesObject[] {
     ),
   );
   const coversLocal = `!has(stage.clusters) || "${LOCAL_CLUSTER}" in stage.clusters`;
-  return releasePolicy('holdfast-release-members', {
+  return authorPolicy('holdfast-release-members', releases, {
     variables: [
       { name: 'stage', expression: `object.spec.stages.map(stage, ${coversLocal}).indexOf(true)` },
       {
@@ -48,19 +32,12 @@ function memberPolicy(): KubernetesObject[] {
   });
 }
 
-function secretValidation(index: number): object {
-  const field = `spec.clusters[${index}].kubeconfigSecret`;
-  return {
-    expression: `variables.count <= ${index} || ${inNamespace('', 'secrets')}.name(object.${field}).check("get").allowed()`,
-    messageExpression: `"${field}: " + request.userInfo.username + " may not get Secret " + object.${field}`,
-    reason: 'Forbidden',
-  };
-}
-
 function secretPolicies(): KubernetesObject[] {
-  const validations = Array.from({ length: MAX_CLUSTERS }, (_, index) => secretValidation(index));
+  const validations = Array.from({ length: MAX_CLUSTERS }, (_, index) =>
+    secretValidation(`spec.clusters[${index}].kubeconfigSecret`, `variables.count <= ${index}`),
+  );
   return Array.from({ length: Math.ceil(MAX_CLUSTERS / SECRETS_PER_POLICY) }, (_, part) =>
-    releasePolicy(`holdfast-release-secrets-${part + 1}`, {
+    authorPolicy(`holdfast-release-secrets-${part + 1}`, releases, {
       variables: [{ name: 'count', expression: 'has(object.spec.clusters) ? size(object.spec.clusters) : 0' }],
       validations: validations.slice(part * SECRETS_PER_POLICY, (part + 1) * SECRETS_PER_POLICY),
     }),

@@ -1,6 +1,6 @@
 /** Signal and update definitions. Their names must not change. */
 
-import { defineSignal, defineUpdate } from '@temporalio/workflow';
+import { ApplicationFailure, defineSignal, defineUpdate } from '@temporalio/workflow';
 import type {
   Allow,
   Blocked,
@@ -29,3 +29,6 @@ export const finished = defineSignal<[Finished]>('finished');
 export const commandSignal = (command: RolloutCommand) => defineSignal<[CommandInput?]>(command);
 /** A user command as an update, which returns the result or fails with the reason. */
 export const commandUpdate = (command: RolloutCommand | MemberVerb) => defineUpdate<string, [CommandInput?]>(command);
+/** The failure of an update whose command is rejected. */
+export const rejectionFailure = (message: string): ApplicationFailure =>
+  ApplicationFailure.create({ message, type: 'Refused', nonRetryable: true });

@@ -4,12 +4,11 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { planCommands } from '../../core/release/member-commands.ts';
-import type { ClusterState, Member } from '../../core/release/types.ts';
+import type { ClusterState, Member, ReleaseKey } from '../../core/release/types.ts';
 import { formatRfc3339 } from '../../core/util/timestamps.ts';
 import type { ReleaseCluster } from '../../crds/release/release.ts';
 import { sendCommands } from './apply-plan.ts';
 import { connect, type ReleasePorts, readMembers } from './ports.ts';
-import type { ReleaseKey } from './types.ts';
 
 const POLL_MS = 500;
 /** Covers an expired Command and its repetition. */

@@ -1,14 +1,13 @@
 /** What the activities and the controller of Releases depend on, and the planner's input from their caches. */
 import type { ReleaseInput } from '../../core/release/draft.ts';
 import { toMember } from '../../core/release/member.ts';
-import type { ClusterView, Member, MemberObjects } from '../../core/release/types.ts';
+import type { ClusterView, Member, MemberObjects, ReleaseKey } from '../../core/release/types.ts';
 import { applyDeadline } from '../../core/release/vm-member.ts';
 import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
 import type { Release, ReleaseCluster } from '../../crds/release/release.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { CONTROLLER_INDEX, type RecorderPorts } from '../ports.ts';
 import type { MemberCluster, MemberClusters } from './clusters/types.ts';
-import type { ReleaseKey } from './types.ts';
 
 export interface ReleasePorts extends Pick<RecorderPorts, 'client' | 'recorder' | 'nowMs' | 'log'> {
   stores: Pick<RecorderPorts['stores'], 'hookRuns' | 'hookTemplates'>;
@@ -51,20 +50,18 @@ export function readInput(ports: ReleasePorts, release: Release): ReleaseInput {
   };
 }
 
-/** Each change of one member causes a plan, which would otherwise compare the templates of all Deployments again. */
-const judged = new WeakMap<object, { from: MemberObjects; member: Member }>();
+/**
+ * Each change of one member causes a plan, which would otherwise compare the templates of all Deployments again. A
+ * cluster returns the same `MemberObjects` until one of them changes.
+ */
+const judged = new WeakMap<MemberObjects, Member>();
 
 export function readMembers(clusterName: string, cluster: MemberCluster, release: string): Member[] {
-  return cluster.members(release).map((from) => {
-    const known = judged.get(from.object);
-    if (known?.member.cluster === clusterName && hasSameDependents(known.from, from)) return known.member;
-    const member = toMember(clusterName, from);
-    judged.set(from.object, { from, member });
+  return cluster.members(release).map((objects) => {
+    const known = judged.get(objects);
+    if (known?.cluster === clusterName) return known;
+    const member = toMember(clusterName, objects);
+    judged.set(objects, member);
     return member;
   });
 }
-
-const hasSameDependents = (left: MemberObjects, right: MemberObjects): boolean =>
-  left.lastCommand === right.lastCommand &&
-  left.replicaSets.length === right.replicaSets.length &&
-  left.replicaSets.every((set, index) => set === right.replicaSets[index]);

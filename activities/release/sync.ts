@@ -3,13 +3,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { applyReleaseCommand, type ReleaseCommand } from '../../core/release/commands.ts';
 import { renderReleaseDetails } from '../../core/release/details.ts';
 import { planRelease, type ReleasePlan } from '../../core/release/planner.ts';
+import type { ReleaseKey } from '../../core/release/types.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { releases } from '../../kubernetes/resource-types.ts';
 import { performActions, storeStatus } from './apply-plan.ts';
 import { type ReleasePorts, readInput } from './ports.ts';
-import type { ReleaseActivities, ReleaseKey, ReleaseReport } from './types.ts';
+import type { ReleaseActivities, ReleaseReport } from './types.ts';
 
 const MAX_LISTED_CHANGES = 20;
 /** How long a command waits for a cluster that is connecting, before it is rejected. */

@@ -1,11 +1,7 @@
 import type { ReleaseCommand } from '../../core/release/commands.ts';
+import type { ReleaseKey } from '../../core/release/types.ts';
 import type { ReleaseCluster } from '../../crds/release/release.ts';
 import type { ReleaseStatus } from '../../crds/release/status.ts';
-
-export interface ReleaseKey {
-  namespace: string;
-  name: string;
-}
 
 export interface ReleaseArgs {
   key: ReleaseKey;

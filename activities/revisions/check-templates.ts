@@ -5,6 +5,7 @@
 import { claimNames, newClaim } from '../../core/pods/volume-claims.ts';
 import { toWorkloadFieldPath } from '../../core/revisions/dry-run-field.ts';
 import { findUnknownTemplateFields } from '../../core/revisions/unknown-fields.ts';
+import { truncateList } from '../../core/util/truncate.ts';
 import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import type { Revision } from '../../core/workload/plan/types.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
@@ -69,7 +70,6 @@ async function findUnknownClaimFields(
 }
 
 function describeUnknownFields(fields: string[]): string {
-  const more = fields.length > MAX_NAMED_FIELDS ? ` and ${fields.length - MAX_NAMED_FIELDS} more` : '';
   const subject = fields.length === 1 ? 'An unknown field has' : 'Unknown fields have';
-  return formatStatusMessage(`${subject} no effect: ${fields.slice(0, MAX_NAMED_FIELDS).join(', ')}${more}`);
+  return formatStatusMessage(`${subject} no effect: ${truncateList(fields, MAX_NAMED_FIELDS)}`);
 }

@@ -5,6 +5,7 @@
 
 import { shouldReleasePod } from '../../core/pods/adoption.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
+import { hasReleaseLabel } from '../../core/release/label.ts';
 import {
   findEqualRevision,
   getReferencedRevisionNames,
@@ -14,7 +15,6 @@ import {
   toRevisions,
 } from '../../core/revisions/revisions.ts';
 import { nonDefaultNamespace } from '../../core/rollout/command-text.ts';
-import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import type { Blocker, IssuedPod, Plan, PlanInput, Revision, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -224,7 +224,7 @@ function recoverStable(
   const recorded = [status?.canary?.revision, status?.currentRevision].find(isKnown);
   const hasPods = spec.replicas !== 0 && podRevisions.size > 0;
   // The next pod of a Release's member must not get the template before its stage.
-  if (recorded !== undefined && (hasPods || metadata.labels?.[RELEASE_LABEL])) return recorded;
+  if (recorded !== undefined && (hasPods || hasReleaseLabel({ metadata }))) return recorded;
   if (!hasPods) return updateRevision;
   const oldest = oldestLiveRevision(revisions, podRevisions)?.name ?? updateRevision;
   const missing = [...podRevisions].filter((name) => name !== '' && !isRecorded(name)).sort();

@@ -5,6 +5,7 @@ import { type MemberCounts, type ReleaseOutcome, sumCounts } from '../../client/
 import type { ReleaseOverview } from '../../client/release/overview.ts';
 import { describeSkipped } from '../../core/release/text.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../core/rollout/command-text.ts';
+import { truncateList } from '../../core/util/truncate.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from '../applied-commands.ts';
 import { type Columns, formatAge, formatTable, formatTimeSince } from '../table.ts';
@@ -59,10 +60,8 @@ export const formatMemberBar = ({ members, updated, updating }: MemberCounts): s
 
 function describeDetails({ release: { status = {} }, outcome }: ReleaseOverview): string[] {
   const { admitted = [], retrying = [], skipped = [], freeze, promoted } = status;
-  const list = (label: string, names: string[]): string => {
-    const more = names.length > SHOWN_MEMBERS ? ` and ${names.length - SHOWN_MEMBERS} more` : '';
-    return names.length === 0 ? '' : `${label}: ${names.slice(0, SHOWN_MEMBERS).join(', ')}${more}`;
-  };
+  const list = (label: string, names: string[]): string =>
+    names.length === 0 ? '' : `${label}: ${truncateList(names, SHOWN_MEMBERS)}`;
   return [
     list(
       'Admitted',

@@ -1,5 +1,6 @@
 /** The results of `holdfast doctor`. */
 import { formatErrorLine } from '../../core/errors.ts';
+import { truncateList } from '../../core/util/truncate.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 
 /** Only a `problem` fails the command. */
@@ -35,7 +36,4 @@ function describeFailure(error: unknown): Finding[] {
 const MAX_LISTED = 5;
 
 /** `a, b, c, d, e and 3 more`. */
-export function listSome(names: readonly string[]): string {
-  const rest = names.length - MAX_LISTED;
-  return `${names.slice(0, MAX_LISTED).join(', ')}${rest > 0 ? ` and ${rest} more` : ''}`;
-}
+export const listSome = (names: readonly string[]): string => truncateList(names, MAX_LISTED);

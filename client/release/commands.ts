@@ -1,10 +1,10 @@
 /** Sends `resume` and the other commands to the workflow of a Release, as updates. */
 import { UserFacingError } from '../../core/errors.ts';
+import type { ReleaseKey } from '../../core/release/types.ts';
 import type { CommandInput, RolloutCommand } from '../../core/rollout/types.ts';
 import { releaseId } from '../../workflows/ids.ts';
 import { requireTemporal, type WithTemporal } from '../connections.ts';
 import { sendUpdate } from '../send-update.ts';
-import type { ReleaseKey } from './read.ts';
 
 /** Returns what the workflow did. @throws UserFacingError if the command is rejected, times out or finds no workflow. */
 export function sendReleaseCommand(

@@ -2,11 +2,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatErrorLine } from '../../core/errors.ts';
 import { NOT_OBSERVED } from '../../core/outcome/outcome.ts';
+import type { ReleaseKey } from '../../core/release/types.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiServerOutage } from '../../kubernetes/errors.ts';
 import { judgeRelease, type ReleaseOutcome } from './outcome.ts';
-import { type ReleaseKey, readRelease } from './read.ts';
+import { readRelease } from './read.ts';
 
 /** As a result, an outcome that is still `progressing` means that the time is up. */
 export interface ReleaseObservation {

@@ -1,8 +1,9 @@
 /** How a workload stands with the Release that it is a member of. */
+
+import { hasCanaryAnnotation } from '../../core/deployment/forms.ts';
 import { holdfastCommand } from '../../core/rollout/command-text.ts';
 import { isPausedByRelease } from '../../core/rollout/release-gate.ts';
 import { MEMBER_VERSION_ANNOTATION, RELEASE_LABEL } from '../../core/well-known-keys.ts';
-import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
 import type { RolloutLookup } from '../rollout/overview.ts';
 import type { WorkloadView } from '../workload/view.ts';
@@ -23,7 +24,7 @@ export interface Membership {
 export function findMembership(workload: WorkloadView, rollout?: RolloutLookup): Membership | undefined {
   const { kind, metadata, status = {} } = workload;
   const name = metadata.labels?.[RELEASE_LABEL];
-  const isManaged = kind !== 'Deployment' || metadata.annotations?.[CANARY_ANNOTATION] !== undefined;
+  const isManaged = kind !== 'Deployment' || hasCanaryAnnotation(workload);
   if (!name || !isManaged) return undefined;
   const identity = { name, version: metadata.annotations?.[MEMBER_VERSION_ANNOTATION] };
   if (rollout?.from === 'run') {

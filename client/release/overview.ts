@@ -1,9 +1,11 @@
 /** Reads a Release with what a page shows about it. */
+
+import type { ReleaseKey } from '../../core/release/types.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { type AppliedCommand, listAppliedCommands } from '../commands/applied.ts';
 import { judgeRelease, type ReleaseOutcome } from './outcome.ts';
-import { type ReleaseKey, readRelease } from './read.ts';
+import { readRelease } from './read.ts';
 
 export interface ReleaseOverview {
   release: Release;

@@ -1,15 +1,11 @@
 /** Reads Releases. All their state is in the status, so no read needs Temporal. */
 import { UserFacingError } from '../../core/errors.ts';
+import type { ReleaseKey } from '../../core/release/types.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { releases } from '../../kubernetes/resource-types.ts';
 import { listObjects, type ObjectQuery } from '../objects.ts';
-
-export interface ReleaseKey {
-  namespace: string;
-  name: string;
-}
 
 /** @throws UserFacingError if the Release does not exist. */
 export async function readRelease(client: KubernetesClient, { namespace, name }: ReleaseKey): Promise<Release> {

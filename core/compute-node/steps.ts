@@ -2,7 +2,7 @@
 
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isTerminating } from '../pods/predicates.ts';
-import { RELEASE_LABEL } from '../well-known-keys.ts';
+import { hasReleaseLabel } from '../release/label.ts';
 import { isHeldByCopy } from './backup/active-copy.ts';
 import { isCopy, isNodeLocal } from './disks/disk.ts';
 import { claimExpansion } from './disks/growth.ts';
@@ -133,7 +133,7 @@ function isRestarting({ status: { power } }: PlacedVm, delivered = 0): boolean {
 function isUpgradedByRestart(vm: PlacedVm, instance: Instance): boolean {
   const isOutdated = hasOutdatedQemu(instance) || hasOutdatedAgent(instance);
   const canReplace = instance.node === 'Ready' && instance.runtime !== undefined && !awaitsRecovery(vm);
-  const isMember = Boolean(vm.metadata.labels?.[RELEASE_LABEL]);
+  const isMember = hasReleaseLabel(vm);
   return isMember && isOutdated && canReplace && !isMoving(vm) && !needsSameAddress(vm);
 }
 

@@ -12,7 +12,7 @@ export type DeploymentMode = 'replace' | 'opt-in';
  */
 export type Form = 'replace' | 'annotation' | 'paused';
 
-export const hasCanaryAnnotation = ({ metadata }: Deployment): boolean =>
+export const hasCanaryAnnotation = ({ metadata }: Pick<Deployment, 'metadata'>): boolean =>
   metadata.annotations?.[CANARY_ANNOTATION] !== undefined;
 
 export const isRecreate = ({ spec }: Deployment): boolean => spec.strategy?.type === 'Recreate';

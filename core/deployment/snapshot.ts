@@ -2,10 +2,10 @@
 import type { CanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { ImageLoader } from '../../crds/image-loader.ts';
+import { hasReleaseLabel } from '../release/label.ts';
 import { isPausedByBackgroundHook } from '../rollout/background-hook.ts';
 import { needsAdmission } from '../rollout/release-gate.ts';
 import { isControlledBy } from '../util/ownership.ts';
-import { RELEASE_LABEL } from '../well-known-keys.ts';
 import { type Budget, resolveBudget } from './budget.ts';
 import { conditionsOf, findCondition } from './conditions.ts';
 import { type Form, formOf, isPausedByUser, isRecreate } from './forms.ts';
@@ -149,7 +149,7 @@ function readRevisions(given: DeploymentInput): Revisions {
   const newSet = findNewReplicaSet(deployment, sets) ?? buildReplicaSet(deployment, sets);
   const oldSets = sets.filter((set) => set !== newSet);
   const settings = typeof input.settings === 'object' ? input.settings : undefined;
-  const isMember = Boolean(deployment.metadata.labels?.[RELEASE_LABEL]);
+  const isMember = hasReleaseLabel(deployment);
   const all = { input, deployment, form, settings, sets, newSet, oldSets, usesLabels, isMember };
   return { ...all, ...findProblem(input, all) };
 }

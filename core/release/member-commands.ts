@@ -80,7 +80,7 @@ export function findCommandFailure(orders: Order[], stored: Failure | undefined,
   return undefined;
 }
 
-export const describeCommandFailure = (verb: string, member: string, cause: string): string =>
+const describeCommandFailure = (verb: string, member: string, cause: string): string =>
   formatStatusMessage(`The Command ${verb} for ${member} failed: ${cause}`).replace(/\.$/, '');
 
 /** The failure to store if a Command cannot be created. None is sent to that cluster until `retryTime`. */

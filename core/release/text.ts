@@ -1,7 +1,7 @@
 /** Formats the parts of a Release's messages. */
 import { holdfastCommand } from '../rollout/command-text.ts';
 import type { RolloutCommand } from '../rollout/types.ts';
-import { truncateText } from '../util/truncate.ts';
+import { truncateList, truncateText } from '../util/truncate.ts';
 import type { Draft } from './draft.ts';
 import type { Member } from './types.ts';
 
@@ -12,11 +12,10 @@ export function listMembers(
   members: readonly Member[],
   detail: (member: Member) => string | undefined = ({ cause }) => cause,
 ): string {
-  const named = members.slice(0, MAX_NAMED).map((member) => {
+  return truncateList(members, MAX_NAMED, (member) => {
     const text = detail(member);
     return text === undefined ? member.id : `${member.id} (${text})`;
   });
-  return `${named.join(', ')}${members.length > MAX_NAMED ? ` and ${members.length - MAX_NAMED} more` : ''}`;
 }
 
 export const describeVersion = ({ version }: Member): string =>

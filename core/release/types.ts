@@ -6,6 +6,11 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
 import type { ReleaseReason } from './reasons.ts';
 
+export interface ReleaseKey {
+  namespace: string;
+  name: string;
+}
+
 export type MemberObject = GameWorkload | Deployment | ComputeNode;
 
 export interface MemberObjects {

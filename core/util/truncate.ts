@@ -7,3 +7,9 @@ export function truncateText(text: string, length: number): string {
   const head = text.slice(0, length - 1).replace(/[\uD800-\uDBFF]$/, '');
   return `${head.toWellFormed()}…`;
 }
+
+/** `a, b, c and 7 more`. `format` is called only for the items that are shown. */
+export function truncateList<T>(items: readonly T[], count: number, format: (item: T) => string = String): string {
+  const shown = items.slice(0, count).map(format).join(', ');
+  return items.length > count ? `${shown} and ${items.length - count} more` : shown;
+}

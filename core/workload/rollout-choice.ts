@@ -1,7 +1,7 @@
 /** Decides whether a template change starts a rollout, and between which revisions. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isReady, isTerminal } from '../pods/predicates.ts';
-import { RELEASE_LABEL } from '../well-known-keys.ts';
+import { hasReleaseLabel } from '../release/label.ts';
 import type { PlanInput } from './plan/types.ts';
 import type { WorkloadState } from './state.ts';
 
@@ -31,7 +31,7 @@ type Creation = Pick<
 export function isFirstCreation(creation: Creation): boolean {
   const { workload, pods, hasNeverServed, updateRevision, stableRevision } = creation;
   const isEdited = updateRevision !== stableRevision;
-  const isHeld = isEdited && Boolean(workload.metadata.labels?.[RELEASE_LABEL]);
+  const isHeld = isEdited && hasReleaseLabel(workload);
   if (workload.spec.replicas === 0) return !isHeld;
   if (!isHeld && pods.every(isTerminal)) return true;
   return hasNeverServed === true && isEdited && !pods.some(isReady);

@@ -1,4 +1,6 @@
 /** Summarizes waves for the audit trail and as Kubernetes events. Event reasons match those of the BCS operators. */
+
+import { truncateList } from '../util/truncate.ts';
 import type { Move, MoveAction, UnresolvedWrite } from './plan/types.ts';
 import { writeKey } from './plan/unresolved-writes.ts';
 import type { EventNote } from './state.ts';
@@ -131,10 +133,9 @@ export function waveEvents(moves: Move[], results: WaveResult[]): EventNote[] {
 
 function successEvent({ reason, prefix, suffix = '' }: EventRule, names: string[]): EventNote[] {
   if (names.length === 0) return [];
-  const rest = names.length > MAX_NAMES_PER_EVENT ? ` and ${names.length - MAX_NAMES_PER_EVENT} more` : '';
   const pods = names.length === 1 ? 'pod' : `${names.length} pods:`;
-  const listed = names.slice(0, MAX_NAMES_PER_EVENT).join(', ');
-  return [{ type: 'Normal', reason, message: `${prefix} ${pods} ${listed}${rest}${suffix}` }];
+  const listed = truncateList(names, MAX_NAMES_PER_EVENT);
+  return [{ type: 'Normal', reason, message: `${prefix} ${pods} ${listed}${suffix}` }];
 }
 
 function rejectionEvent(moves: Move[], { unresolved, refusal }: WaveResult): EventNote[] {

@@ -49,7 +49,7 @@ export const stageSchema = z.object({
     .describe("Number or percentage (rounded up) of the stage's members that update at once. Defaults to 1."),
   maxFailed: intOrCappedPercentInList
     .optional()
-    .describe('Number or percentage (rounded down) of members that may be stalled or aborted. Defaults to 0.'),
+    .describe('Number or percentage (rounded down) of members that may fail. Defaults to 0.'),
   windows: z
     .array(windowSchema)
     .min(1)

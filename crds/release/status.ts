@@ -19,7 +19,9 @@ const stageStatusSchema = z.object({
   members: count.describe('Number of members, as last seen if one of its clusters is unreachable.'),
   updated: count.describe('Members that have the version on all pods, or needed no update.'),
   updating: count.describe('Members that are admitted and not yet updated.'),
-  failed: count.describe('Members that are stalled or aborted.'),
+  failed: count.describe(
+    'Members that are stalled or aborted, keep losing all their pods, or are VMs whose restart failed.',
+  ),
   superseded: word
     .optional()
     .describe('An earlier version that the stage began and did not pass. Pods may still have it.'),

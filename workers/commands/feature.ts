@@ -7,7 +7,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { commands } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import type { Feature, FeatureContext, FeaturePorts } from '../feature.ts';
-import { waitUntilInstalled } from '../optional-resource.ts';
+import { fillOnceInstalled } from '../optional-resource.ts';
 import { type AttemptPorts, attemptCommand } from './attempt.ts';
 import { createRuns, type Runs } from './runs.ts';
 
@@ -23,11 +23,7 @@ const targetKeyOf = ({ metadata, spec: { target } }: Command): string =>
 export function setUpCommands({ ports, caches }: FeatureContext): Feature {
   const store = caches.createStore<Command>({ indexes: { [TARGET_INDEX]: (command) => [targetKeyOf(command)] } });
   let runs: Runs | undefined;
-  const watchCommands = (signal: AbortSignal): Promise<void> =>
-    waitUntilInstalled(ports, commands, signal).then(
-      () => caches.fill(commands, store),
-      () => undefined,
-    );
+  const watchCommands = fillOnceInstalled({ ports, caches }, commands, store);
   return {
     loops: [watchCommands],
     leaderTasks: [() => startDelivery({ ...ports, store, runs: () => runs })],

@@ -12,7 +12,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { computeClusters, computeNodeBackups, computeNodes } from '../../kubernetes/resource-types.ts';
 import { VM_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
-import { waitUntilInstalled } from '../optional-resource.ts';
+import { fillOnceInstalled } from '../optional-resource.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { readVersion } from '../version.ts';
 import { createBackupController } from './backup/controller.ts';
@@ -61,11 +61,7 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
     ...exposeVmMetrics(metrics.registry, sources),
   };
   const { loops = [], leaderTasks } = setUpComputeDisks(context, { ...ports, computeClusters: members });
-  const watchBackups = (signal: AbortSignal): Promise<void> =>
-    waitUntilInstalled(context.ports, computeNodeBackups, signal).then(
-      () => caches.fill(computeNodeBackups, backups),
-      () => undefined,
-    );
+  const watchBackups = fillOnceInstalled(context, computeNodeBackups, backups);
   const activities = { ...createVmActivities(ports), ...createBackupActivities(ports) };
   return {
     loops: [...loops, watchBackups],

@@ -8,7 +8,7 @@ import type { Notifier } from '../../crds/notifier.ts';
 import { notifiers } from '../../kubernetes/resource-types.ts';
 import { NOTIFICATION_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
-import { waitUntilInstalled } from '../optional-resource.ts';
+import { fillOnceInstalled } from '../optional-resource.ts';
 import { readTemporalOptions } from '../temporal/connection.ts';
 import { startNotifying } from './leader-task.ts';
 import { createAttemptCounter } from './metrics.ts';
@@ -24,11 +24,7 @@ export function setUpNotifiers({ config, ports, caches, onStop }: FeatureContext
   onStop(() => agents.close());
   const countAttempt = createAttemptCounter(ports.metrics.registry, store);
   const temporal = Promise.withResolvers<Client>();
-  const watchNotifiers = (signal: AbortSignal): Promise<void> =>
-    waitUntilInstalled(ports, notifiers, signal).then(
-      () => caches.fill(notifiers, store),
-      () => undefined,
-    );
+  const watchNotifiers = fillOnceInstalled({ ports, caches }, notifiers, store);
   return {
     loops: [watchNotifiers],
     leaderTasks: [

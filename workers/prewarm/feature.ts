@@ -7,7 +7,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { imageLoaders, pods } from '../../kubernetes/resource-types.ts';
 import { PREWARM_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
-import { waitUntilInstalled } from '../optional-resource.ts';
+import { fillOnceInstalled } from '../optional-resource.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { createPrewarmController, PREWARM_IDS } from './controller.ts';
 
@@ -20,11 +20,7 @@ export function setUpPrewarming({ ports: shared, caches }: FeatureContext): Feat
     pullPods: caches.watch(pods, { indexes: { [WORKFLOW_INDEX]: workflowIdsOf }, labelSelector: PULL_POD_KEY }),
     imageLoaders: caches.createStore<ImageLoader>(),
   };
-  const watchImageLoaders = (signal: AbortSignal): Promise<void> =>
-    waitUntilInstalled(ports, imageLoaders, signal).then(
-      () => caches.fill(imageLoaders, ports.imageLoaders),
-      () => undefined,
-    );
+  const watchImageLoaders = fillOnceInstalled({ ports, caches }, imageLoaders, ports.imageLoaders);
   return {
     loops: [watchImageLoaders],
     workers: () => [

@@ -7,7 +7,7 @@ import { pause } from '../../kubernetes/deadline.ts';
 import { releases } from '../../kubernetes/resource-types.ts';
 import { RELEASE_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
-import { waitUntilInstalled } from '../optional-resource.ts';
+import { fillOnceInstalled } from '../optional-resource.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { createReleaseController } from './controller.ts';
 import { setUpMemberClusters } from './member-clusters.ts';
@@ -21,11 +21,7 @@ export function setUpReleases(context: FeatureContext): Feature {
   const memberClusters = setUpMemberClusters(context);
   const ports = { ...withRejectedStatusEvents(context.ports), releases: store, memberClusters };
   exposeReleaseMetrics(ports.metrics.registry, store);
-  const watchReleases = (signal: AbortSignal): Promise<void> =>
-    waitUntilInstalled(ports, releases, signal).then(
-      () => caches.fill(releases, store),
-      () => undefined,
-    );
+  const watchReleases = fillOnceInstalled(context, releases, store);
   return {
     loops: [watchReleases, (signal) => keepConnected(ports, signal)],
     workers: () => [{ taskQueue: RELEASE_QUEUE, activities: createReleaseActivities(ports) }],

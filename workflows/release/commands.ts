@@ -1,6 +1,5 @@
 /** Queues the user commands of a Release. The loop applies them one at a time, because each changes the stored status. */
 import {
-  ApplicationFailure,
   CancellationScope,
   setDefaultSignalHandler,
   setDefaultUpdateHandler,
@@ -12,7 +11,7 @@ import type { ReleaseCommand } from '../../core/release/commands.ts';
 import { ROLLOUT_COMMANDS, type RolloutCommand } from '../../core/rollout/types.ts';
 import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { parseCommandInput } from '../message-validation.ts';
-import { commandSignal, commandUpdate } from '../messages.ts';
+import { commandSignal, commandUpdate, rejectionFailure } from '../messages.ts';
 
 type Result = Awaited<ReturnType<ReleaseActivities['applyReleaseCommand']>>;
 
@@ -43,7 +42,7 @@ export function registerCommands(queue: QueuedCommand[]): void {
     reportIgnoredSignal(`unknown signal ${name}: this workflow takes ${KNOWN_COMMANDS}`),
   );
   setDefaultUpdateHandler((name) => {
-    throw refusal(`unknown update ${name}: this workflow takes ${KNOWN_COMMANDS}`);
+    throw rejectionFailure(`unknown update ${name}: this workflow takes ${KNOWN_COMMANDS}`);
   });
   // As for a rollout. The workflow stays open for `retry`.
   void CancellationScope.current().cancelRequested.catch(() =>
@@ -67,9 +66,6 @@ async function onSignal(queue: QueuedCommand[], verb: RolloutCommand, message: u
 
 async function onUpdate(queue: QueuedCommand[], verb: RolloutCommand, message: unknown): Promise<string> {
   const result = await enqueue(queue, verb, message);
-  if ('rejection' in result) throw refusal(result.rejection);
+  if ('rejection' in result) throw rejectionFailure(result.rejection);
   return result.response;
 }
-
-const refusal = (message: string): ApplicationFailure =>
-  ApplicationFailure.create({ message, type: 'Refused', nonRetryable: true });

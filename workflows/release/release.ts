@@ -14,7 +14,8 @@ import {
   upsertSearchAttributes,
   workflowInfo,
 } from '@temporalio/workflow';
-import type { ReleaseActivities, ReleaseArgs, ReleaseKey, ReleaseReport } from '../../activities/release/types.ts';
+import type { ReleaseActivities, ReleaseArgs, ReleaseReport } from '../../activities/release/types.ts';
+import type { ReleaseKey } from '../../core/release/types.ts';
 import type { Wait } from '../../core/rollout/next-action.ts';
 import { wake } from '../messages.ts';
 import { RELEASE_QUEUE } from '../queues.ts';

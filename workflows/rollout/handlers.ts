@@ -41,6 +41,7 @@ import {
   finished,
   progressed,
   reached,
+  rejectionFailure,
   revise,
   supersede,
 } from '../messages.ts';
@@ -155,9 +156,6 @@ function evaluateCommand(
   if ('rejection' in applied) throw rejectionFailure(applied.rejection);
   return applied;
 }
-
-const rejectionFailure = (message: string) =>
-  ApplicationFailure.create({ message, type: 'Refused', nonRetryable: true });
 
 type Apply<T> = (state: RolloutState, message: T, nowMs: number) => RolloutState;
 

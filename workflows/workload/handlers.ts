@@ -1,11 +1,5 @@
 /** Signal and update handlers of the workload. They only change the state, and the reconcile loop acts on it. */
-import {
-  ApplicationFailure,
-  setDefaultSignalHandler,
-  setDefaultUpdateHandler,
-  setHandler,
-  workflowInfo,
-} from '@temporalio/workflow';
+import { setDefaultSignalHandler, setDefaultUpdateHandler, setHandler, workflowInfo } from '@temporalio/workflow';
 import type { CommandInput } from '../../core/rollout/types.ts';
 import {
   findHookCommandRejection,
@@ -18,7 +12,7 @@ import { addWorkloadNotice } from '../../core/workload/state.ts';
 import { recordAllowance } from '../../core/workload/state-updates.ts';
 import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { isAllow, isWake, parseCommandInput } from '../message-validation.ts';
-import { allow, commandSignal, commandUpdate, wake } from '../messages.ts';
+import { allow, commandSignal, commandUpdate, rejectionFailure, wake } from '../messages.ts';
 import type { WorkloadContext } from './context.ts';
 import type { WaveRunner } from './wave-runner.ts';
 
@@ -76,9 +70,6 @@ function requireValidCommand(context: WorkloadContext, command: HookCommand, mes
   if (typeof input === 'string') throw rejectionFailure(input);
   return input;
 }
-
-const rejectionFailure = (message: string) =>
-  ApplicationFailure.create({ message, type: 'Refused', nonRetryable: true });
 
 function onCommandSignal(context: WorkloadContext, command: HookCommand, message: unknown): void {
   const input = validateCommand(context, command, message);

@@ -2,17 +2,13 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { ApiError } from '../../../kubernetes/errors.ts';
 import { ProxySettings } from '../../../kubernetes/proxy.ts';
+import { kubeconfigFor } from '../../../test/support/fixtures/kubeconfig.ts';
 import { AddressPolicy } from '../../hooks/http/addresses.ts';
 import { ConnectionGuard } from '../../hooks/http/guard.ts';
 import { createMemberClusters } from './registry.ts';
 
 const REF = { releaseNamespace: 'games', remote: { kubeconfigSecret: 'eu', namespace: 'games' } };
-const KUBECONFIG = JSON.stringify({
-  clusters: [{ name: 'c', cluster: { server: 'https://api.test' } }],
-  users: [{ name: 'u', user: {} }],
-  contexts: [{ name: 'x', context: { cluster: 'c', user: 'u' } }],
-  'current-context': 'x',
-});
+const KUBECONFIG = kubeconfigFor({});
 
 const failWith = (reason: 'forbidden' | 'unavailable') => () =>
   Promise.reject(new ApiError('refused', { reason, sent: true }));

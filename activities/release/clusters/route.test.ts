@@ -3,20 +3,13 @@ import { expect, it, onTestFinished } from 'vitest';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
 import { ProxySettings } from '../../../kubernetes/proxy.ts';
 import { nodes } from '../../../kubernetes/resource-types.ts';
+import { kubeconfigFor } from '../../../test/support/fixtures/kubeconfig.ts';
 import { listenForTest } from '../../../test/support/loopback-server.ts';
 import { AddressPolicy } from '../../hooks/http/addresses.ts';
 import { ConnectionGuard } from '../../hooks/http/guard.ts';
 import { checkRoute } from './route.ts';
 
 const [ALLOWED, DENIED] = ['127.0.0.1', '127.0.0.2'];
-
-const kubeconfigFor = (cluster: object): string =>
-  JSON.stringify({
-    clusters: [{ name: 'c', cluster: { server: 'https://api.test', ...cluster } }],
-    users: [{ name: 'u', user: {} }],
-    contexts: [{ name: 'x', context: { cluster: 'c', user: 'u' } }],
-    'current-context': 'x',
-  });
 
 function rules(addressOf: (host: string) => string, env = {}) {
   const policy = new AddressPolicy({ deny: [DENIED], allow: [] });

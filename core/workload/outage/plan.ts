@@ -2,10 +2,10 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
 import { isActive, revisionOf } from '../../pods/predicates.ts';
+import { hasReleaseLabel } from '../../release/label.ts';
 import { effectivePartition } from '../../rollout/allowance.ts';
 import { hashSteps, stepsOf, toSteps } from '../../rollout/steps-hash.ts';
 import { isPercent } from '../../util/int-or-percent.ts';
-import { RELEASE_LABEL } from '../../well-known-keys.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { getSpecPartition, resolvePartition, resolveReplicas } from '../plan/limits.ts';
 import type { Move, Plan, PlanInput } from '../plan/types.ts';
@@ -44,7 +44,7 @@ function recoverLimits(workload: GameWorkload): RolloutLimits {
     pauses.some(({ reason }) => reason === 'PausedByStepBasedHook');
   // A member's status has no gate until its rollout has reported.
   const { gate = 'Waiting' } = status.release ?? {};
-  const isMember = Boolean(workload.metadata.labels?.[RELEASE_LABEL]);
+  const isMember = hasReleaseLabel(workload);
   const isUnadmitted = isMember && gate === 'Waiting' && status.updateRevision !== status.currentRevision;
   if (hasFailed || isUnadmitted) return { partition: 0, maxUpdated: 0 };
   // The status has the partition for the replica count of that time, so a scale-out needs the value as it was written.

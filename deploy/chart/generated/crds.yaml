@@ -7338,7 +7338,7 @@ spec:
                         pattern: ^([1-9][0-9]?|100)%$
                         x-kubernetes-int-or-string: true
                       maxFailed:
-                        description: Number or percentage (rounded down) of members that may be stalled or aborted. Defaults to 0.
+                        description: Number or percentage (rounded down) of members that may fail. Defaults to 0.
                         minimum: 0
                         maximum: 2147483647
                         maxLength: 12
@@ -7577,7 +7577,7 @@ spec:
                         format: int32
                       failed:
                         type: integer
-                        description: Members that are stalled or aborted.
+                        description: Members that are stalled or aborted, keep losing all their pods, or are VMs whose restart failed.
                         minimum: 0
                         maximum: 2147483647
                         format: int32
