@@ -1,0 +1,32 @@
+/** The endpoints of the dashboard's server. The page ships with the server, so none of this is a public interface. */
+import type { Action, PageState, TargetKey } from './pages.ts';
+
+/** GET, with `namespace` for the fleet, or `kind`, `namespace` and `name` for one object. Sends `PageEvent`s. */
+export const STREAM_PATH = '/api/stream';
+/** POST a `CommandBody`. The response is a `Reply`, also for an error. */
+export const COMMANDS_PATH = '/api/commands';
+/** A WebSocket, with `namespace` and `name`. */
+export const CONSOLE_PATH = '/api/console';
+
+/** A browser cannot set the headers of a WebSocket, so the token follows this prefix in a subprotocol. */
+export const TOKEN_PROTOCOL_PREFIX = 'holdfast.token.';
+
+/** An idle stream sends a comment this often, so that the page can tell silence from a lost connection. */
+export const HEARTBEAT_MS = 5_000;
+
+export type PageEvent =
+  /** `nowMs` corrects for a wrong clock in the browser. */
+  | { type: 'snapshot'; state: PageState; nowMs: number }
+  /** A JSON merge patch of the previous state. */
+  | { type: 'patch'; patch: unknown };
+
+export interface CommandBody extends Pick<Action, 'verb' | 'step' | 'revision'> {
+  target: TargetKey;
+  /** Of the target on screen. Another object of the same name does not get the command. */
+  uid: string;
+  reason?: string;
+}
+
+export interface Reply {
+  message: string;
+}

@@ -1,0 +1,257 @@
+/** What each page shows. Times are ISO 8601. */
+
+export const TARGET_KINDS = ['GameDeployment', 'GameStatefulSet', 'Deployment', 'Release', 'ComputeNode'] as const;
+export type TargetKind = (typeof TARGET_KINDS)[number];
+
+export interface TargetKey {
+  kind: TargetKind;
+  namespace: string;
+  name: string;
+}
+
+export interface PageState {
+  user?: string;
+  cluster?: string;
+  /** Why the content may be out of date. */
+  outage?: string;
+  /** Absent while it loads. */
+  content?: Content;
+}
+
+export type Content = ProblemPage | FleetPage | WorkloadPage | ReleasePage | VmPage;
+
+export interface ProblemPage {
+  type: 'problem';
+  reason: 'forbidden' | 'notFound' | 'notInstalled';
+  message: string;
+}
+
+/** A part of a page that needs objects of its own, which may be slow to read or forbidden. */
+export type Section<T> = { state: 'loading' } | { state: 'refused'; message: string } | { state: 'ready'; data: T };
+
+/** In order of urgency. The first two need a person. */
+export const TONES = ['failed', 'waiting', 'progressing', 'queued', 'healthy', 'idle'] as const;
+export type Tone = (typeof TONES)[number];
+
+export interface Badge {
+  tone: Tone;
+  label: string;
+}
+
+export interface Status extends Badge {
+  message: string;
+  since?: string;
+  /** The wait ends by itself at this time. */
+  until?: string;
+}
+
+export interface Progress {
+  done: number;
+  total: number;
+  /** Such as `updated`. */
+  unit: string;
+}
+
+export interface Row extends TargetKey {
+  status: Status;
+  /** Such as `Step 2`, or the stage of a Release. */
+  position?: string;
+  progress?: Progress;
+  /** The images of a workload, the version of a Release or the size of a VM. */
+  detail: string;
+  release?: string;
+}
+
+export interface FleetPage {
+  type: 'fleet';
+  /** Absent for all namespaces. */
+  namespace?: string;
+  /** The user may not list all namespaces, so this is the default one. */
+  isNarrowed?: boolean;
+  /** Keyed, so that a change of one row sends only that row. */
+  rows: Record<string, Row>;
+  forbiddenKinds: TargetKind[];
+}
+
+export interface Action {
+  verb: string;
+  label: string;
+  step?: number;
+  revision?: string;
+  emphasis?: 'primary' | 'danger';
+  /** What will happen. If set, the page asks first. */
+  consequence?: string;
+}
+
+export interface Fact {
+  label: string;
+  value: string;
+}
+
+export interface ConditionRow {
+  type: string;
+  status: string;
+  reason?: string;
+  message?: string;
+  since?: string;
+}
+
+export interface Activity {
+  time?: string;
+  what: string;
+  by?: string;
+  /** A Command proves `by`. */
+  isVerified?: boolean;
+  detail?: string;
+}
+
+export interface ObjectPage extends Row {
+  uid: string;
+  /** Only those that the user may send. */
+  actions: Action[];
+  /** The user may send none of the commands that apply now. */
+  isReadOnly: boolean;
+  facts: Fact[];
+  conditions: ConditionRow[];
+  /** Newest first. */
+  activity: Section<Activity[]>;
+  workflow: { id: string; url?: string };
+}
+
+export interface StepRow {
+  parts: string[];
+  state: 'done' | 'current' | 'pending';
+  /** The last command that was sent for this step of this rollout. */
+  command?: Activity;
+}
+
+/** In order of urgency. */
+export const POD_STATES = ['Failing', 'In hook', 'Updating', 'Not ready', 'Terminating', 'Ready'] as const;
+export type PodState = (typeof POD_STATES)[number];
+
+export type RevisionRole = 'stable' | 'update' | 'old';
+
+export interface PodRow {
+  name: string;
+  revision: string;
+  state: PodState;
+  detail?: string;
+  node?: string;
+  restarts: number;
+  createdAt?: string;
+}
+
+export interface Pods {
+  total: number;
+  revisions: { name: string; role: RevisionRole; counts: Partial<Record<PodState, number>> }[];
+  /** The most urgent ones. */
+  pods: PodRow[];
+}
+
+export interface Point {
+  time: string;
+  verdict: string;
+  value?: string;
+  number?: number;
+  message?: string;
+}
+
+export interface MetricPlot {
+  name: string;
+  badge: Badge;
+  /** Such as `Succeeds if result < 0.05`. */
+  rules: string[];
+  /** The bounds of those conditions that compare the result with a number. */
+  thresholds: number[];
+  measured: number;
+  points: Point[];
+}
+
+export interface HookCard {
+  name: string;
+  title: string;
+  badge: Badge;
+  message?: string;
+  startedAt?: string;
+  metrics: MetricPlot[];
+}
+
+export interface RevisionRow {
+  name: string;
+  number: number;
+  role: RevisionRole;
+  images: string;
+  createdAt: string;
+  outcome?: Badge;
+  startedAt?: string;
+  endedAt?: string;
+  log: Activity[];
+}
+
+export interface Revisions {
+  /** Newest first. */
+  history: RevisionRow[];
+  diff?: { from: string; to: string; text: string };
+}
+
+export interface WorkloadPage extends ObjectPage {
+  type: 'workload';
+  /** The last one is the update of the remaining pods. Empty without canary steps. */
+  steps: StepRow[];
+  backgroundHook?: string;
+  pods: Section<Pods>;
+  hooks: Section<HookCard[]>;
+  revisions: Section<Revisions>;
+}
+
+export interface GridCell {
+  badge: Badge;
+  message?: string;
+  members: number;
+  updated: number;
+  updating: number;
+  failed: number;
+  /** The most urgent members. Only those in the dashboard's cluster have a `key`. */
+  tiles: { name: string; badge: Badge; key?: TargetKey }[];
+}
+
+export interface StageRow {
+  name: string;
+  badge: Badge;
+  isCurrent: boolean;
+  /** Its concurrency, windows, hook and pause. */
+  rules: string[];
+  /** By cluster name, for the clusters of the stage. */
+  cells: { cluster: string; cell: GridCell }[];
+}
+
+export interface ReleasePage extends ObjectPage {
+  type: 'release';
+  clusters: string[];
+  stages: StageRow[];
+  hooks: Section<HookCard[]>;
+  versions: { version: string; outcome: Badge; startedAt?: string; endedAt?: string }[];
+}
+
+export interface MigrationCard {
+  badge: Badge;
+  route: string;
+  message: string;
+  percent?: number;
+  phases: { phase: string; at: string }[];
+}
+
+export interface BackupRow {
+  name: string;
+  badge: Badge;
+  size?: string;
+  createdAt?: string;
+  message?: string;
+}
+
+export interface VmPage extends ObjectPage {
+  type: 'vm';
+  migration?: MigrationCard;
+  backups: Section<BackupRow[]>;
+  console: 'available' | 'forbidden' | 'notRunning';
+}
