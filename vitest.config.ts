@@ -4,7 +4,7 @@ import { DurationSequencer } from './test/runner/sequencer.ts';
 import { IS_FULL, IS_QUICK } from './test/support/tier.ts';
 
 const UNIT_TESTS = [
-  '{crds,core,workflows,activities,kubernetes,workers,client,cli,manifests,deploy,devstack,bench,vm-agent}/**/*.test.ts',
+  '{crds,core,workflows,activities,kubernetes,workers,client,cli,dashboard,manifests,deploy,devstack,bench,vm-agent}/**/*.test.ts',
   'test/{model,runner}/**/*.test.ts',
 ];
 /** These mock a module, so they cannot share loaded modules with other files. */

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, copyFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DefaultLogger } from '@temporalio/worker';
+import { buildAssets, PREBUILT_ASSETS } from '../dashboard/server/assets-folder.ts';
 import { bundleWorkflows, PREBUILT_BUNDLE } from '../workers/temporal/workflow-bundle.ts';
 
 const ROOT = dirname(import.meta.dirname);
@@ -15,3 +16,4 @@ chmodSync(join(DIST, 'cli', 'main.js'), 0o755);
 copyFileSync(join(ROOT, LOADER_SCRIPT), join(DIST, LOADER_SCRIPT));
 const { code } = await bundleWorkflows(join(ROOT, 'workflows', 'index.ts'), new DefaultLogger('WARN'));
 writeFileSync(join(DIST, PREBUILT_BUNDLE), code);
+await buildAssets(join(DIST, PREBUILT_ASSETS));

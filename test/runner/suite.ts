@@ -17,6 +17,8 @@ const printHeading = (line: string) => console.log(`\n== ${line}`);
 /** Static checks. Each counts as one test. */
 const CHECKS: readonly { name: string; command: readonly string[] }[] = [
   { name: 'types', command: ['tsc', '-p', '.'] },
+  { name: 'types of the dashboard in the browser', command: ['tsc', '-p', 'dashboard/web'] },
+  { name: 'types of the browser tests', command: ['tsc', '-p', 'test/integration/dashboard'] },
   { name: 'format and lint', command: ['biome', 'check', '--diagnostic-level=error', '.'] },
   { name: 'import rule and promises', command: ['oxlint', '--type-aware'] },
   { name: 'generated CRDs are up to date', command: ['node', 'crds/verify.ts'] },
