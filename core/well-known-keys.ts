@@ -23,6 +23,7 @@ export const REVISION_HASH_LABEL = 'controller.kubernetes.io/hash';
 
 /** The manifest of the last client-side `kubectl apply`, as JSON. */
 export const LAST_APPLIED_ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration';
+export const HELM_RELEASE_ANNOTATION = 'meta.helm.sh/release-name';
 
 export const IN_PLACE_STATE_ANNOTATION = 'inplace-update-state';
 export const IN_PLACE_GRACE_ANNOTATION = 'inplace-update-grace';

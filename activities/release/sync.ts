@@ -1,5 +1,6 @@
 /** Implements `syncRelease` and `applyReleaseCommand`. Both read the Release from the API server, and members from caches. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { restoreBareFields } from '../../core/release/bare-fields.ts';
 import { applyReleaseCommand, type ReleaseCommand } from '../../core/release/commands.ts';
 import { renderReleaseDetails } from '../../core/release/details.ts';
 import { planRelease, type ReleasePlan } from '../../core/release/planner.ts';
@@ -61,7 +62,7 @@ async function withRelease<T>(
     const release = await findObject(client, releases, key, { signal });
     if (release === undefined || release.metadata.deletionTimestamp !== undefined) return null;
     try {
-      return await work(release);
+      return await work(restoreBareFields(release));
     } catch (error) {
       if (!isApiError(error, 'conflict')) throw error;
     }

@@ -1,5 +1,6 @@
 /** Reads Releases. All their state is in the status, so no read needs Temporal. */
 import { UserFacingError } from '../../core/errors.ts';
+import { restoreBareFields } from '../../core/release/bare-fields.ts';
 import type { ReleaseKey } from '../../core/release/types.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -11,7 +12,7 @@ import { listObjects, type ObjectQuery } from '../objects.ts';
 export async function readRelease(client: KubernetesClient, { namespace, name }: ReleaseKey): Promise<Release> {
   const release = await findObject(client, releases, { namespace, name });
   if (release === undefined) throw new UserFacingError(`There is no release/${name} in namespace ${namespace}`);
-  return release;
+  return restoreBareFields(release);
 }
 
 export const listReleases = (client: KubernetesClient, query: ObjectQuery): Promise<Release[]> =>

@@ -1,6 +1,7 @@
 /** Finds what keeps a release from going on until a user fixes or skips it. Each message names the field or the object. */
 import { LOCAL_CLUSTER, MAX_MEMBERS } from '../../crds/release/constants.ts';
 import { MEMBER_VERSION_ANNOTATION, RELEASE_LABEL } from '../well-known-keys.ts';
+import { findMissingValue } from './bare-fields.ts';
 import { clustersOf, type Draft, hasVersion, type StageDraft, skipKey, type Wait } from './draft.ts';
 import { isLeftAborted } from './failures.ts';
 import type { ReleaseReason } from './reasons.ts';
@@ -24,6 +25,8 @@ export function findInvalidSpec(draft: Draft): Wait | undefined {
 
 function findInvalidStage({ release, clusters }: Draft): string | undefined {
   for (const [index, stage] of release.spec.stages.entries()) {
+    const missing = findMissingValue(stage, index);
+    if (missing !== undefined) return missing;
     const unknown = clustersOf(stage).find((name) => !clusters.some((cluster) => cluster.name === name));
     if (unknown !== undefined)
       return `spec.stages[${index}].clusters names ${JSON.stringify(unknown)}, which is neither ${LOCAL_CLUSTER} nor in spec.clusters`;

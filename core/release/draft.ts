@@ -10,6 +10,7 @@ import { matchesLabelSelector } from '../util/label-selector.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 import type { StatusEvent } from '../workload/status/events.ts';
 import { formatStatusMessage, truncateToBytes } from '../workload/status/message.ts';
+import { findPauseAtRisk } from './bare-fields.ts';
 import type { ReleaseReason } from './reasons.ts';
 import type { ClusterView, Member } from './types.ts';
 
@@ -112,8 +113,14 @@ export function createDraft(input: ReleaseInput): Draft {
   status.stages = stages.map((stage) => stage.status);
   const unmatched = (byStage.get(-1) ?? []).filter(isKept);
   const draft: Draft = { ...input, status, stages, unmatched, skipped, events: [], orders: [] };
-  if (isNewVersion) announce(draft, 'Normal', 'ReleaseStarted', `Version ${spec.version} begins at the first stage`);
+  if (isNewVersion) announceVersion(draft);
   return draft;
+}
+
+function announceVersion(draft: Draft): void {
+  announce(draft, 'Normal', 'ReleaseStarted', `Version ${draft.release.spec.version} begins at the first stage`);
+  const warning = findPauseAtRisk(draft.release);
+  if (warning !== undefined) announce(draft, 'Warning', 'BarePause', warning);
 }
 
 const isInStage = (stage: Stage, { cluster, labels }: Member): boolean =>

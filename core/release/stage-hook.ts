@@ -15,7 +15,7 @@ import { type Draft, type StageDraft, skipKey, timeOf, type Wait } from './draft
 const KEPT_HOOK_RUNS = 40;
 
 export const hookOf = ({ status, skipped }: Draft, { spec }: StageDraft): HookStep | undefined =>
-  status.promoted || skipped.has(skipKey('hook', spec.name)) ? undefined : spec.hook;
+  status.promoted || skipped.has(skipKey('hook', spec.name)) ? undefined : (spec.hook ?? undefined);
 
 /** Returns why the stage's HookRun could not be created, if the stage still needs one. */
 export function findHookProblem(draft: Draft, stage: StageDraft): string | undefined {

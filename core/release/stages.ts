@@ -2,6 +2,7 @@
 import { toStep } from '../rollout/steps-hash.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 import { admitMembers, isAdmissible, waitForUpdates } from './admission.ts';
+import { pauseOf } from './bare-fields.ts';
 import { findClusterWait, findInvalidSpec, findSetupMistake, findUnsettledMembers } from './blockers.ts';
 import {
   announce,
@@ -116,7 +117,8 @@ function leaveUpdates(draft: Draft, stage: StageDraft): Wait | undefined {
 }
 
 function runPause(draft: Draft, { spec, status }: StageDraft): Wait | undefined {
-  const pause = spec.pause && !draft.status.promoted ? toStep({ pause: spec.pause }).pause : undefined;
+  const written = pauseOf(spec);
+  const pause = written && !draft.status.promoted ? toStep({ pause: written }).pause : undefined;
   if (pause !== undefined) {
     // Rounded up, so that the pause is never shorter than its duration.
     status.pauseStartTime ??= formatRfc3339(Math.ceil(draft.nowMs / 1000) * 1000);

@@ -144,6 +144,7 @@ spec:
                           maxLength: 63
                       selector:
                         description: Selects members by their labels. Defaults to all that no earlier stage has, in these clusters.
+                        nullable: true
                         type: object
                         properties:
                           matchLabels:
@@ -204,6 +205,7 @@ spec:
                         x-kubernetes-int-or-string: true
                       windows:
                         description: Members are admitted only while one of these is open. Defaults to any time.
+                        nullable: true
                         minItems: 1
                         maxItems: 16
                         type: array
@@ -246,6 +248,7 @@ spec:
                               maxLength: 64
                       hook:
                         description: Must succeed once all members are updated. It gets the arguments `ReleaseName`, `ReleaseVersion` and `StageName`.
+                        nullable: true
                         type: object
                         required:
                           - templateName
@@ -287,7 +290,8 @@ spec:
                             maximum: 2147483647
                             format: int32
                       pause:
-                        description: "Waits after the hook, while an abort can still undo the stage. `pause: {}` waits for `resume`."
+                        description: "Waits after the hook, while an abort can still undo the stage. `pause: {}` waits for `resume`, and so does a `pause` without a value."
+                        nullable: true
                         type: object
                         properties:
                           duration:

@@ -33,6 +33,7 @@ const positiveCountOrPercent: z.ZodType<IntOrString, IntOrString> = z.union([
     .regex(/^([1-9][0-9]?|100)%$/),
 ]);
 
+/** The safeguards are nullable, because the API server would otherwise drop one that is written without a value. */
 export const stageSchema = z.object({
   name: dnsLabel.describe('Name of the stage.'),
   clusters: z
@@ -42,7 +43,7 @@ export const stageSchema = z.object({
     .optional()
     .describe("Names from `spec.clusters`, or `local` for the Release's own namespace. Defaults to `[local]`."),
   selector: objectSelectorSchema
-    .optional()
+    .nullish()
     .describe('Selects members by their labels. Defaults to all that no earlier stage has, in these clusters.'),
   maxConcurrent: positiveCountOrPercent
     .optional()
@@ -54,10 +55,10 @@ export const stageSchema = z.object({
     .array(windowSchema)
     .min(1)
     .max(16)
-    .optional()
+    .nullish()
     .describe('Members are admitted only while one of these is open. Defaults to any time.'),
   hook: hookStepSchema
-    .optional()
+    .nullish()
     .describe(
       'Must succeed once all members are updated. It gets the arguments `ReleaseName`, `ReleaseVersion` and `StageName`.',
     ),
@@ -67,8 +68,10 @@ export const stageSchema = z.object({
         .optional()
         .describe('Seconds, or a duration such as `1h30m`. By default the stage waits for `resume`.'),
     })
-    .optional()
-    .describe('Waits after the hook, while an abort can still undo the stage. `pause: {}` waits for `resume`.'),
+    .nullish()
+    .describe(
+      'Waits after the hook, while an abort can still undo the stage. `pause: {}` waits for `resume`, and so does a `pause` without a value.',
+    ),
   onFailure: z
     .enum(['pause', 'abort'])
     .optional()

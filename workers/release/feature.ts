@@ -2,6 +2,7 @@
 import { namespaceIndex } from '../../activities/ports.ts';
 import { createReleaseActivities } from '../../activities/release/activities.ts';
 import { connect, keyOf, type ReleasePorts } from '../../activities/release/ports.ts';
+import { restoreBareFields } from '../../core/release/bare-fields.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { pause } from '../../kubernetes/deadline.ts';
 import { releases } from '../../kubernetes/resource-types.ts';
@@ -17,7 +18,7 @@ const KEEP_ALIVE_MS = 30_000;
 
 export function setUpReleases(context: FeatureContext): Feature {
   const { caches } = context;
-  const store = caches.createStore<Release>({ indexes: namespaceIndex });
+  const store = caches.createStore<Release>({ indexes: namespaceIndex, trim: restoreBareFields });
   const memberClusters = setUpMemberClusters(context);
   const ports = { ...withRejectedStatusEvents(context.ports), releases: store, memberClusters };
   exposeReleaseMetrics(ports.metrics.registry, store);

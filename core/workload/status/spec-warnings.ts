@@ -6,11 +6,10 @@ import { findRisingPartition } from '../../rollout/rising-partitions.ts';
 import { stepsOf } from '../../rollout/steps-hash.ts';
 import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
+import { HELM_RELEASE_ANNOTATION } from '../../well-known-keys.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { isOrdered } from '../plan/game-stateful-set/limits.ts';
 import type { StatusEvent } from './events.ts';
-
-const HELM_RELEASE_ANNOTATION = 'meta.helm.sh/release-name';
 
 export const getSpecWarnings = (workload: GameWorkload): StatusEvent[] => [
   ...warnOfZeroBudget(workload),

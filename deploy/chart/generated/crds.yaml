@@ -7286,6 +7286,7 @@ spec:
                           maxLength: 63
                       selector:
                         description: Selects members by their labels. Defaults to all that no earlier stage has, in these clusters.
+                        nullable: true
                         type: object
                         properties:
                           matchLabels:
@@ -7346,6 +7347,7 @@ spec:
                         x-kubernetes-int-or-string: true
                       windows:
                         description: Members are admitted only while one of these is open. Defaults to any time.
+                        nullable: true
                         minItems: 1
                         maxItems: 16
                         type: array
@@ -7388,6 +7390,7 @@ spec:
                               maxLength: 64
                       hook:
                         description: Must succeed once all members are updated. It gets the arguments `ReleaseName`, `ReleaseVersion` and `StageName`.
+                        nullable: true
                         type: object
                         required:
                           - templateName
@@ -7429,7 +7432,8 @@ spec:
                             maximum: 2147483647
                             format: int32
                       pause:
-                        description: "Waits after the hook, while an abort can still undo the stage. `pause: {}` waits for `resume`."
+                        description: "Waits after the hook, while an abort can still undo the stage. `pause: {}` waits for `resume`, and so does a `pause` without a value."
+                        nullable: true
                         type: object
                         properties:
                           duration:

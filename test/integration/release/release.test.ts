@@ -14,8 +14,9 @@ const cluster = useOperator(
   'releases,gamedeployments,gamestatefulsets,deployments,commands',
 );
 
+/** `kubectl apply` drops the pause without a value, which must hold all the same. */
 const STAGES = [
-  ringStage('test', { hook: { templateName: 'check' }, pause: {}, onFailure: 'abort' }),
+  ringStage('test', { hook: { templateName: 'check' }, pause: null, onFailure: 'abort' }),
   ringStage('live', { maxConcurrent: 2 }),
 ];
 const manifests = (version: string) =>

@@ -99,7 +99,7 @@ class OrderChecker {
     if (hookAtMs === undefined) return ['hook'];
     if (stage.pause === undefined || this.#resumed.has(`${version}/${index}`)) return [];
     const pausedAtMs = Math.max(hookAtMs, ...members.map(({ updatedAtMs }) => updatedAtMs));
-    const durationMs = Number(stage.pause.duration ?? Number.POSITIVE_INFINITY) * 1_000;
+    const durationMs = Number(stage.pause?.duration ?? Number.POSITIVE_INFINITY) * 1_000;
     return atMs + ROUNDING_MS >= pausedAtMs + durationMs ? [] : ['pause'];
   }
 

@@ -1,0 +1,51 @@
+/**
+ * Handles the safeguards of a stage that are written without a value, as in `pause:`. If such a field counted as unset,
+ * a version would go through unchecked. So a bare `pause:` waits for `resume`, and the others block the release.
+ */
+import type { Release } from '../../crds/release/release.ts';
+import type { Stage } from '../../crds/release/stage.ts';
+import { HELM_RELEASE_ANNOTATION, LAST_APPLIED_ANNOTATION } from '../well-known-keys.ts';
+
+const NEED_A_VALUE = ['selector', 'windows', 'hook'] as const;
+const SAFEGUARDS = [...NEED_A_VALUE, 'pause'] as const;
+
+/**
+ * Client-side apply removes nulls, even from nullable fields. This puts them back from the last-applied annotation,
+ * unless the field has got a value since. Apply it to every Release that is read for its stages.
+ */
+export function restoreBareFields(release: Release): Release {
+  const applied = readAppliedStages(release);
+  if (applied.length === 0) return release;
+  const stages = release.spec.stages.map((stage): Stage => {
+    const written = applied.find((each) => each?.name === stage.name);
+    const bare = SAFEGUARDS.filter((field) => written?.[field] === null);
+    return { ...Object.fromEntries(bare.map((field) => [field, null])), ...stage };
+  });
+  return { ...release, spec: { ...release.spec, stages } };
+}
+
+/** Empty unless the annotation has a null. Anyone can overwrite it, so it may have any content. */
+function readAppliedStages({ metadata }: Release): (Stage | null)[] {
+  const text = metadata.annotations?.[LAST_APPLIED_ANNOTATION];
+  if (!text?.includes(':null')) return [];
+  try {
+    const { stages } = JSON.parse(text).spec;
+    return Array.isArray(stages) ? stages : [];
+  } catch {
+    return [];
+  }
+}
+
+export const pauseOf = ({ pause }: Stage): NonNullable<Stage['pause']> | undefined => (pause === null ? {} : pause);
+
+export function findMissingValue(stage: Stage, index: number): string | undefined {
+  const field = NEED_A_VALUE.find((each) => stage[each] === null);
+  return field && `spec.stages[${index}].${field} has no value; give it one, or remove the key`;
+}
+
+/** Without server-side apply, Helm upgrades with a merge patch. That removes nulls and leaves no record of them. */
+export function findPauseAtRisk({ metadata, spec }: Release): string | undefined {
+  const index = spec.stages.findIndex(({ pause }) => pause === null);
+  if (index < 0 || metadata.annotations?.[HELM_RELEASE_ANNOTATION] === undefined) return undefined;
+  return `spec.stages[${index}].pause has no value, so a Helm upgrade without server-side apply can remove it; write "pause: {}"`;
+}
