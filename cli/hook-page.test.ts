@@ -44,3 +44,14 @@ test('lists the metrics with their counts, then all measurements, newest first',
 test('is empty before the first measurement', () => {
   expect(renderHookRun(run({ phase: 'Running' }), NOW)).toBe('');
 });
+
+test('lists the last ten measurements of a metric, and counts the earlier ones', () => {
+  const measurements = Array.from({ length: 60 }, (_, index) => ({
+    phase: 'Successful' as const,
+    finishedAt: new Date(NOW - (60 - index) * 1000).toISOString(),
+    value: `${index}`,
+  }));
+  const page = renderHookRun(run({ metricResults: [{ name: 'errors', phase: 'Running', measurements }] }), NOW);
+  expect(page.split('\n')).toHaveLength(15);
+  expect(page).toMatch(/10s +errors +Successful +50\n\.\.\. and 50 earlier, which -o json shows$/);
+});

@@ -6,6 +6,8 @@ import { formatTable, formatTimeSince, type TableFit } from './table.ts';
 
 /** Keeps values and messages short enough to fit on a terminal line with the other columns. */
 const MAX_CELL_LENGTH = 60;
+/** For each metric. A run can store more, which would push the table of metrics off the screen. */
+const MAX_LISTED_MEASUREMENTS = 10;
 
 /** Renders a table of metrics and a table of measurements, newest first. Empty before the first measurement. */
 export function renderHookRun({ status }: HookRun, nowMs: number, width = Number.POSITIVE_INFINITY): string {
@@ -29,11 +31,15 @@ function renderMetrics(results: readonly MetricResult[], fit: TableFit): string 
 }
 
 function renderMeasurements(results: readonly MetricResult[], nowMs: number, fit: TableFit): string {
-  const all = results.flatMap(({ name, measurements = [] }) => measurements.map((each) => ({ name, ...each })));
-  const newestFirst = all.toSorted((a, b) => (b.finishedAt ?? '').localeCompare(a.finishedAt ?? ''));
+  const listed = results.flatMap(({ name, measurements = [] }) =>
+    measurements.slice(-MAX_LISTED_MEASUREMENTS).map((each) => ({ name, ...each })),
+  );
+  const newestFirst = listed.toSorted((a, b) => (b.finishedAt ?? '').localeCompare(a.finishedAt ?? ''));
   const rows = newestFirst.map(({ name, phase, finishedAt, value = '', message = '' }) => [
     ...[formatTimeSince(finishedAt, nowMs), name, phase],
     ...[value.slice(0, MAX_CELL_LENGTH), message.slice(0, MAX_CELL_LENGTH)],
   ]);
-  return formatTable(['AGO', 'METRIC', 'PHASE', 'VALUE', 'MESSAGE'], rows, fit);
+  const table = formatTable(['AGO', 'METRIC', 'PHASE', 'VALUE', 'MESSAGE'], rows, fit);
+  const earlier = results.flatMap(({ measurements = [] }) => measurements).length - listed.length;
+  return earlier === 0 ? table : `${table}\n... and ${earlier} earlier, which -o json shows`;
 }

@@ -57,7 +57,14 @@ const measurementSchema = z.object({
 const metricResultSchema = z.object({
   name: z.string().max(253).describe('Name of the metric in `spec.metrics`.'),
   phase: hookPhaseSchema.describe('Phase of the metric. Every phase except Pending and Running is final.'),
-  measurements: z.array(measurementSchema).max(64).optional().describe('The last 10 measurements, oldest first.'),
+  measurements: z
+    .array(measurementSchema)
+    .max(64)
+    .optional()
+    .describe(
+      'The latest measurements, oldest first. The run of a canary step, a background hook or a stage of a Release ' +
+        'keeps up to 60 for each metric and 240 in all. Other runs keep 10 for each metric.',
+    ),
   message: message.describe('Human-readable explanation of the phase.'),
   count: count.optional().describe('Number of finished measurements, excluding errors.'),
   successful: count.optional().describe('Number of Successful measurements.'),

@@ -54,6 +54,15 @@ describe('an attempt', () => {
     expect(fixture.phases()).toEqual(['Running', 'Running', 'Successful']);
   });
 
+  it('stores the last 60 measurements of a canary step', async () => {
+    fixture.given([{ interval: '1ms', count: 62 }]);
+    const measurements = Array(60).fill({ phase: 'Successful', finishedAt: '2020-01-01T00:00:00Z' });
+    fixture.api.run!.status = { metricResults: [{ name: 'm', phase: 'Running', count: 60, measurements }] };
+    await fixture.measure();
+    const result = fixture.api.run?.status?.metricResults?.[0];
+    expect([result?.count, result?.measurements?.length]).toEqual([62, 60]);
+  });
+
   it('records an error and returns if the next measurement is more than 10 s away', async () => {
     fixture.responses = [503];
     fixture.given([{ interval: '30s', count: 1 }]);

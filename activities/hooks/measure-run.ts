@@ -3,6 +3,7 @@
  * result or a retry delay. This file does not depend on Temporal, and the decision logic is in core/hooks.
  */
 import { describeInternalError, internalErrorLogFields } from '../../core/hooks/internal-error.ts';
+import { keptMeasurementsOf } from '../../core/hooks/kept-measurements.ts';
 import { countMeasurements, findRunningMeasurement } from '../../core/hooks/metric-result.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import {
@@ -203,10 +204,11 @@ class MeasurementLoop {
   }
 
   #add({ metric, measurement }: MetricMeasurement): void {
+    const kept = keptMeasurementsOf(this.#run);
     this.#status =
       measurement.phase === 'Running'
-        ? addRunningMeasurement(this.#status, metric, measurement)
-        : addMeasurement(this.#status, metric, measurement);
+        ? addRunningMeasurement(this.#status, metric, measurement, kept)
+        : addMeasurement(this.#status, metric, measurement, kept);
     this.#isDirty = true;
     this.heartbeat();
   }

@@ -2,6 +2,7 @@
  * Reads a HookRun and updates its status with optimistic concurrency. A status never overwrites a more advanced one,
  * regardless of which worker wrote it.
  */
+import { keptMeasurementsOf } from '../../core/hooks/kept-measurements.ts';
 import { beginRun, isNewerRunStatus, mergeHeartbeatStatus } from '../../core/hooks/run-status.ts';
 import type { HookRun, HookRunStatus } from '../../crds/hook-run.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -63,7 +64,7 @@ export async function writeStatus(
 
 /** Resumes from the stored status or the previous attempt's last heartbeat, whichever is more advanced. */
 export function resumeStatus(run: HookRun, lastHeartbeat: HookRunStatus | undefined, nowMs: number): HookRunStatus {
-  return mergeHeartbeatStatus(beginRun(run.status, nowMs), lastHeartbeat);
+  return mergeHeartbeatStatus(beginRun(run.status, nowMs), lastHeartbeat, keptMeasurementsOf(run));
 }
 
 function toRequest({ metadata }: HookRun): HookRunRequest {

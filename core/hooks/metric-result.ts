@@ -4,11 +4,10 @@ import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { Measurement, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { truncateText } from '../util/truncate.ts';
+import { DEFAULT_KEPT_MEASUREMENTS } from './kept-measurements.ts';
 import { type MetricRules, resolveMetricRules } from './metric-defaults.ts';
 import { isTerminal } from './phases.ts';
 
-/** How many recent measurements the status retains. The counters cover all measurements. */
-export const KEPT_MEASUREMENTS = 10;
 /** Older measurements are truncated: 64 metrics with ten long responses each would exceed the object size limit. */
 const EARLIER_VALUE_LENGTH = 64;
 const EARLIER_MESSAGE_LENGTH = 128;
@@ -41,11 +40,12 @@ export function applyMeasurement(
   metric: Metric,
   result: MetricResult | undefined,
   measurement: FinishedMeasurement,
+  kept = DEFAULT_KEPT_MEASUREMENTS,
 ): MetricResult {
   if (result !== undefined && isTerminal(result.phase)) return result;
   const counters = updateCounters(result, measurement.phase);
   const { phase, message } = computePhase(resolveMetricRules(metric), counters, measurement);
-  const measurements = trimMeasurements([...finishedMeasurements(result), measurement]);
+  const measurements = trimMeasurements([...finishedMeasurements(result), measurement], kept);
   return { name: metric.name, phase, ...counters, ...(message !== undefined && { message }), measurements };
 }
 
@@ -54,16 +54,19 @@ export function applyRunningMeasurement(
   metric: Metric,
   result: MetricResult | undefined,
   measurement: RunningMeasurement,
+  kept = DEFAULT_KEPT_MEASUREMENTS,
 ): MetricResult {
   if (result !== undefined && isTerminal(result.phase)) return result;
-  const measurements = trimMeasurements([...finishedMeasurements(result), measurement]);
+  const measurements = trimMeasurements([...finishedMeasurements(result), measurement], kept);
   return { ...result, name: metric.name, phase: 'Running', message: measurement.message, measurements };
 }
 
 /** Returns the most recent measurements, oldest first. */
-export function trimMeasurements(measurements: readonly Measurement[]): Measurement[] {
-  const kept = measurements.slice(-KEPT_MEASUREMENTS);
-  return kept.map((measurement, index) => (index === kept.length - 1 ? measurement : truncateMeasurement(measurement)));
+export function trimMeasurements(measurements: readonly Measurement[], kept: number): Measurement[] {
+  const recent = measurements.slice(-kept);
+  return recent.map((measurement, index) =>
+    index === recent.length - 1 ? measurement : truncateMeasurement(measurement),
+  );
 }
 
 function truncateMeasurement({ value, message, ...measurement }: Measurement): Measurement {

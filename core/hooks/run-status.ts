@@ -3,6 +3,7 @@
 import type { HookRunSpec, HookRunStatus, Measurement, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { truncateText } from '../util/truncate.ts';
+import { DEFAULT_KEPT_MEASUREMENTS } from './kept-measurements.ts';
 import {
   applyMeasurement,
   applyRunningMeasurement,
@@ -37,8 +38,13 @@ export function beginRun(status: HookRunStatus | undefined, nowMs: number): Hook
   };
 }
 
-export function addMeasurement(status: HookRunStatus, metric: Metric, measurement: FinishedMeasurement): HookRunStatus {
-  return replaceResult(status, applyMeasurement(metric, findMetricResult(status, metric.name), measurement));
+export function addMeasurement(
+  status: HookRunStatus,
+  metric: Metric,
+  measurement: FinishedMeasurement,
+  kept?: number,
+): HookRunStatus {
+  return replaceResult(status, applyMeasurement(metric, findMetricResult(status, metric.name), measurement, kept));
 }
 
 /** Records an asynchronous measurement that has not finished. */
@@ -46,8 +52,9 @@ export function addRunningMeasurement(
   status: HookRunStatus,
   metric: Metric,
   running: RunningMeasurement,
+  kept?: number,
 ): HookRunStatus {
-  return replaceResult(status, applyRunningMeasurement(metric, findMetricResult(status, metric.name), running));
+  return replaceResult(status, applyRunningMeasurement(metric, findMetricResult(status, metric.name), running, kept));
 }
 
 /**
@@ -92,7 +99,11 @@ export function isNewerRunStatus(status: HookRunStatus, other: HookRunStatus | u
  * Returns the status to resume from, which is the newer of the two. A heartbeat carries only the last measurement of
  * each metric, so earlier ones come from the stored status.
  */
-export function mergeHeartbeatStatus(stored: HookRunStatus, heartbeat: HookRunStatus | undefined): HookRunStatus {
+export function mergeHeartbeatStatus(
+  stored: HookRunStatus,
+  heartbeat: HookRunStatus | undefined,
+  kept = DEFAULT_KEPT_MEASUREMENTS,
+): HookRunStatus {
   if (heartbeat === undefined || !isNewerRunStatus(heartbeat, stored)) return stored;
   const metricResults = heartbeat.metricResults?.map((result) => {
     const { measurements = [] } = result;
@@ -101,7 +112,7 @@ export function mergeHeartbeatStatus(stored: HookRunStatus, heartbeat: HookRunSt
     const before = finishedMeasurements(findMetricResult(stored, result.name)).filter(
       (measurement) => !isInHeartbeat(measurement),
     );
-    return { ...result, measurements: trimMeasurements([...before, ...measurements]) };
+    return { ...result, measurements: trimMeasurements([...before, ...measurements], kept) };
   });
   return { ...heartbeat, ...(metricResults !== undefined && { metricResults }) };
 }

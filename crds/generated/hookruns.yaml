@@ -737,7 +737,7 @@ spec:
                           - Skipped
                         description: Phase of the metric. Every phase except Pending and Running is final.
                       measurements:
-                        description: The last 10 measurements, oldest first.
+                        description: The latest measurements, oldest first. The run of a canary step, a background hook or a stage of a Release keeps up to 60 for each metric and 240 in all. Other runs keep 10 for each metric.
                         maxItems: 64
                         type: array
                         items:

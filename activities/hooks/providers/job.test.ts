@@ -89,7 +89,7 @@ describe('Job history of a polling metric', () => {
     } as unknown as ProviderPorts['client'];
   }
 
-  it('keeps the Jobs of the ten measurements in the status and deletes older ones by UID', async () => {
+  it('keeps the Jobs of the last ten measurements and deletes older ones by UID', async () => {
     const jobs = new FakeJobApi();
     await jobs.make(14);
     expect(jobs.left()).toEqual([4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14]);

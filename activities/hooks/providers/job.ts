@@ -4,7 +4,6 @@
  */
 
 import { renderJobSpec } from '../../../core/hooks/job-spec.ts';
-import { KEPT_MEASUREMENTS } from '../../../core/hooks/metric-result.ts';
 import { shortHash } from '../../../core/util/hash.ts';
 import { API_VERSION, HOOK_RUN } from '../../../crds/api.ts';
 import type { JobProvider } from '../../../crds/provider.ts';
@@ -23,6 +22,7 @@ import {
 } from './types.ts';
 
 const JOBS = jobs as ResourceType<Job>;
+const KEPT_JOBS = 10;
 const FIELD = 'provider.job';
 /** Errors that the next poll may resolve, including unknown outcomes and lost races. */
 const TRANSIENT_ERRORS = ['timeout', 'network', 'unavailable', 'tooManyRequests', 'unauthorized', 'conflict'] as const;
@@ -86,11 +86,11 @@ async function findJob({ ports, run, signal, ...context }: ProviderContext): Pro
 }
 
 /**
- * Deletes the Jobs of measurements that are no longer in the status, so that polling does not accumulate Jobs. This is
+ * Deletes the Jobs of all measurements but the last `KEPT_JOBS`, so that polling does not accumulate Jobs. This is
  * usually one Job, or more if earlier deletes failed. Any that remain are garbage collected with the HookRun.
  */
 async function removeOldJobs(context: ProviderContext): Promise<void> {
-  const newest = context.number - KEPT_MEASUREMENTS - 1;
+  const newest = context.number - KEPT_JOBS - 1;
   const oldest = Math.max(1, newest - MAX_DELETES + 1);
   try {
     for (let number = newest; number >= oldest; number -= 1) {
