@@ -1,7 +1,7 @@
 /** `holdfast argocd-config`: prints Argo CD's health checks and actions for Holdfast's kinds. */
 import { type Command, InvalidArgumentError } from 'commander';
+import { toYaml } from '../client/yaml.ts';
 import { argoCdConfig } from '../manifests/argocd/config.ts';
-import { toYaml } from './output.ts';
 
 const DEFAULT_USER = 'system:serviceaccount:argocd:argocd-server';
 

@@ -1,13 +1,14 @@
 /** Renders a workload's revision history as text and as structured data. */
 
 import type { AppliedCommand } from '../client/commands/applied.ts';
+import { diffLines } from '../client/revisions/diff.ts';
 import { formatHistoryEntry, getRevisionRoles, type History } from '../client/revisions/history.ts';
 import { formatWorkloadName, type HistoryEntry } from '../client/workload/view.ts';
+import { toYaml } from '../client/yaml.ts';
 import type { RolloutResult } from '../core/rollout/types.ts';
 import { renderAppliedCommands } from './applied-commands.ts';
-import { diffLines } from './diff.ts';
 import { formatRolloutColumn } from './lists.ts';
-import { type CliOutput, toYaml } from './output.ts';
+import type { CliOutput } from './output.ts';
 import { formatTable, formatTimeSince } from './table.ts';
 
 /** Renders one row per revision, newest last, like `kubectl rollout history`. */

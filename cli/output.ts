@@ -1,6 +1,6 @@
 /** The `-o` option: prints the output of a command as a table, JSON or YAML. */
 import type { Command } from 'commander';
-import { stringify } from 'yaml';
+import { toYaml } from '../client/yaml.ts';
 import { UserFacingError } from '../core/errors.ts';
 
 export const FORMATS = ['table', 'json', 'yaml'] as const;
@@ -25,8 +25,6 @@ export function readFormat({ output }: OutputFlags): Format {
   if (format !== undefined) return format;
   throw new UserFacingError(`-o ${output}: must be ${FORMATS.join(', ')}`, { exitCode: 2 });
 }
-
-export const toYaml = (data: unknown): string => stringify(data, { aliasDuplicateObjects: false, lineWidth: 0 });
 
 /** If `data` is null, returns the text regardless of the format. */
 export function formatOutput({ text, data }: CliOutput, format: Format): string {

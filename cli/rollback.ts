@@ -1,12 +1,13 @@
 /** `holdfast rollback`: restores the template of an earlier revision. */
 import type { Command } from 'commander';
+import { diffLines } from '../client/revisions/diff.ts';
 import { formatHistoryEntry } from '../client/revisions/history.ts';
 import { rollBack } from '../client/revisions/rollback.ts';
 import { formatWorkloadName } from '../client/workload/view.ts';
+import { toYaml } from '../client/yaml.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
-import { diffLines } from './diff.ts';
 import { addClusterOptions, addNamespaceOption, addWorkloadArguments, toTargetArgs } from './options.ts';
-import { printWarnings, toYaml } from './output.ts';
+import { printWarnings } from './output.ts';
 import { parseWorkloadTarget } from './targets.ts';
 
 interface RollbackFlags extends NamespaceFlags {

@@ -1,12 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import type { RolloutLookup, RolloutOverview } from '../client/rollout/overview.ts';
+import { formatAge } from '../core/util/age.ts';
 import { computeStatus } from '../core/workload/status/status.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import { CONDITION_CASES } from '../test/support/fixtures/condition-cases.ts';
 import { makeInput, NOW_MS, paused, ROLLOUT_DUE } from '../test/support/fixtures/status.ts';
 import type { RolloutReport } from '../workflows/rollout/query.ts';
 import { renderRollout as render } from './rollout-page.ts';
-import { formatAge, formatTable } from './table.ts';
+import { formatTable } from './table.ts';
 
 const NOW = Date.parse('2030-01-01T00:10:00Z');
 

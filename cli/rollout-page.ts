@@ -10,13 +10,14 @@ import { isBackgroundEntry } from '../core/rollout/background-hook.ts';
 import { isGateEntry } from '../core/rollout/release-gate.ts';
 import { toSteps } from '../core/rollout/steps-hash.ts';
 import type { RolloutResult, Step, StepLogEntry } from '../core/rollout/types.ts';
+import { formatAge } from '../core/util/age.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../core/well-known-keys.ts';
 import type { RolloutReport } from '../workflows/rollout/query.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from './applied-commands.ts';
 import { formatUpdatedReplicas } from './lists.ts';
 import { renderConditions } from './rollout-conditions.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
-import { formatAge, formatTable, formatTimeSince } from './table.ts';
+import { formatTable, formatTimeSince } from './table.ts';
 import { formatProgressBar, wrapText } from './terminal.ts';
 
 /** Lines are at most `width` long, unless one name is longer. The result has no trailing newline. */

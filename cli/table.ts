@@ -1,4 +1,5 @@
 /** Formats tables and ages in the style of kubectl. */
+import { formatAge } from '../core/util/age.ts';
 import { wrapText } from './terminal.ts';
 
 const GAP = '   ';
@@ -47,15 +48,6 @@ function alignColumns(table: Rows): string[] {
       .join(GAP)
       .trimEnd(),
   );
-}
-
-/** `45s`, `12m`, `5h`, `3d`. */
-export function formatAge(fromMs: number, nowMs: number): string {
-  const seconds = Math.max(0, Math.round((nowMs - fromMs) / 1000));
-  if (seconds < 120) return `${seconds}s`;
-  if (seconds < 7_200) return `${Math.floor(seconds / 60)}m`;
-  if (seconds < 172_800) return `${Math.floor(seconds / 3600)}h`;
-  return `${Math.floor(seconds / 86_400)}d`;
 }
 
 /** Formats the time since an RFC 3339 timestamp. Empty if the timestamp is missing or invalid. */

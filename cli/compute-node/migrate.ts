@@ -2,6 +2,7 @@
 import { type Command, Option } from 'commander';
 import { type AcceptedCommand, waitForOutcome } from '../../client/compute-node/commands.ts';
 import { migrationOutcome } from '../../client/compute-node/migration-outcome.ts';
+import { describeCompletedMove, describeMovePhase } from '../../client/compute-node/migration-text.ts';
 import { readVm } from '../../client/compute-node/read.ts';
 import { describePhase } from '../../client/compute-node/status-text.ts';
 import {
@@ -16,7 +17,6 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { withCluster } from '../cluster.ts';
 import { parseVmName } from '../targets.ts';
 import { MigrationProgress } from './migration-progress.ts';
-import { describeCompletedMove, describeMovePhase } from './migration-text.ts';
 import {
   addRequestOptions,
   DEFAULT_TIMEOUT_SECONDS,

@@ -1,7 +1,8 @@
 /** Prints the progress of a move: a line for each phase, which a terminal updates in place. */
+
+import { describeMovePhase } from '../../client/compute-node/migration-text.ts';
 import { hasEnded } from '../../core/compute-node/migration/record.ts';
 import type { Migration, MigrationPhase } from '../../crds/compute/migration.ts';
-import { describeMovePhase } from './migration-text.ts';
 
 export interface ProgressOutput {
   write(text: string): unknown;

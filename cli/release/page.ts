@@ -1,14 +1,16 @@
 /** Renders a Release for `holdfast get`. */
 
 import { printable } from '../../client/compute-node/status-text.ts';
-import { type MemberCounts, type ReleaseOutcome, sumCounts } from '../../client/release/outcome.ts';
+import { type ReleaseOutcome, sumCounts } from '../../client/release/outcome.ts';
 import type { ReleaseOverview } from '../../client/release/overview.ts';
 import { describeSkipped } from '../../core/release/text.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../core/rollout/command-text.ts';
+import { formatAge } from '../../core/util/age.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import type { Release } from '../../crds/release/release.ts';
+import type { MemberCounts } from '../../crds/release/status.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from '../applied-commands.ts';
-import { type Columns, formatAge, formatTable, formatTimeSince } from '../table.ts';
+import { type Columns, formatTable, formatTimeSince } from '../table.ts';
 import { formatBar, wrapCommand, wrapText } from '../terminal.ts';
 import { describeWaits, renderStages } from './stages.ts';
 

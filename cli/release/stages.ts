@@ -1,8 +1,10 @@
 /** Renders the stages of a Release, and the times at which they go on. */
+
+import { formatAge } from '../../core/util/age.ts';
 import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { ReleaseStatus, StageStatus } from '../../crds/release/status.ts';
-import { formatAge, formatTable, formatTimeSince } from '../table.ts';
+import { formatTable, formatTimeSince } from '../table.ts';
 
 /** Empty before the first status. */
 export function renderStages({ spec, status = {} }: Release, nowMs: number, width: number): string {

@@ -3,6 +3,7 @@
  * any name in a step log.
  */
 import { oldestFirst, TARGET_UID_LABEL } from '../../core/commands/lifetime.ts';
+import type { Command } from '../../crds/command.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -29,9 +30,17 @@ export async function listAppliedCommands(
     if (!isApiError(error, 'notFound', 'forbidden')) throw error;
     return { items: [] };
   });
-  const applied = items.filter(({ status }) => status?.phase === 'Applied' && status.targetUid === targetUid);
-  return oldestFirst(applied).map(({ metadata: { name, uid, creationTimestamp }, spec, status }) => ({
+  return selectApplied(items, targetUid);
+}
+
+/** Oldest first. */
+export function selectApplied(all: readonly Command[], targetUid: string | undefined): AppliedCommand[] {
+  return filterApplied(all, targetUid).map(({ metadata: { name, uid, creationTimestamp }, spec, status }) => ({
     ...{ name, uid, verb: spec.verb, user: spec.user },
     ...{ createdAt: creationTimestamp, revision: status?.revision, reason: spec.reason },
   }));
 }
+
+/** Oldest first. */
+export const filterApplied = (all: readonly Command[], targetUid: string | undefined): Command[] =>
+  oldestFirst(all.filter(({ status }) => status?.phase === 'Applied' && status.targetUid === targetUid));

@@ -1,21 +1,13 @@
 /** Asks the API server whether the controller's ServiceAccount has each permission that `holdfast install` grants. */
 import pLimit from 'p-limit';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import type { ResourceAttributes as Permission } from '../../kubernetes/self-review.ts';
 import { type DoctorContext, expectedOfKind } from './context.ts';
 import { type Finding, listSome, ok, problem } from './findings.ts';
 import { CONTROLLER_ACCOUNT, describeReinstall, type Role, type RoleBinding } from './installation.ts';
 import { builtIn } from './resources.ts';
 
 const CONCURRENCY = 8;
-
-interface Permission {
-  verb: string;
-  group: string;
-  resource: string;
-  subresource?: string;
-  name?: string;
-  namespace?: string;
-}
 
 interface AccessReview extends KubernetesObject {
   spec: { user: string; groups: string[]; resourceAttributes: Permission };

@@ -3,9 +3,7 @@ import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts
 import type { ReleaseReason } from '../../core/release/reasons.ts';
 import type { RolloutCommand } from '../../core/rollout/types.ts';
 import type { Release } from '../../crds/release/release.ts';
-import type { StageStatus } from '../../crds/release/status.ts';
-
-export type MemberCounts = Pick<StageStatus, 'members' | 'updated' | 'updating' | 'failed'>;
+import type { MemberCounts, StageStatus } from '../../crds/release/status.ts';
 
 export interface ReleaseAction {
   verb: RolloutCommand;

@@ -24,9 +24,9 @@ export const deploymentAdapter: WorkloadAdapter = {
 async function readDeployment(client: KubernetesClient, ref: ObjectRef): Promise<LoadedWorkload> {
   const deployment = await client.get(deployments, ref);
   const sets = await listOwnedSets(client, deployment);
-  const revisions = sets.map(toRevision);
+  const revisions = sets.map(toHistoryEntry);
   return {
-    workload: await toView(deployment, sets),
+    workload: await toDeploymentView(deployment, sets),
     deprecation: describeDeprecation(deployment),
     judgeRollout: () => judgeDeployment(deployment, sets),
     countPods: async () =>
@@ -40,10 +40,10 @@ async function listDeployments(client: KubernetesClient, namespace: string | und
     client.list(deployments, { namespace }),
     client.list(replicaSets, { namespace }),
   ]);
-  return await Promise.all(items.map((deployment) => toView(deployment, ownedSets(deployment, sets.items))));
+  return await Promise.all(items.map((deployment) => toDeploymentView(deployment, ownedSets(deployment, sets.items))));
 }
 
-const toRevision = (set: ReplicaSet): HistoryEntry => ({
+export const toHistoryEntry = (set: ReplicaSet): HistoryEntry => ({
   name: set.metadata.name,
   number: Number(revisionOf(set)),
   createdAt: set.metadata.creationTimestamp ?? '',
@@ -53,7 +53,7 @@ const toRevision = (set: ReplicaSet): HistoryEntry => ({
   outcome: outcomeOf(set),
 });
 
-async function toView(deployment: Deployment, sets: ReplicaSet[]): Promise<WorkloadView> {
+export async function toDeploymentView(deployment: Deployment, sets: ReplicaSet[]): Promise<WorkloadView> {
   // Imported lazily, because building the schema would slow down every other command.
   const { readCanarySettings } = await import('../../crds/canary-annotation.ts');
   const { apiVersion, kind, metadata, spec, status = {} } = deployment;
@@ -64,7 +64,9 @@ async function toView(deployment: Deployment, sets: ReplicaSet[]): Promise<Workl
   const updateStrategy = {
     paused: isPausedByUser(deployment),
     canary:
-      typeof settings === 'object' ? { steps: settings.steps, rollbackWindow: settings.rollbackWindow } : { steps: [] },
+      typeof settings === 'object'
+        ? { steps: settings.steps, rollbackWindow: settings.rollbackWindow, backgroundHook: settings.backgroundHook }
+        : { steps: [] },
   };
   return {
     apiVersion,

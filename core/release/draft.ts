@@ -123,7 +123,7 @@ function announceVersion(draft: Draft): void {
   if (warning !== undefined) announce(draft, 'Warning', 'BarePause', warning);
 }
 
-const isInStage = (stage: Stage, { cluster, labels }: Member): boolean =>
+export const isInStage = (stage: Stage, { cluster, labels }: Pick<Member, 'cluster' | 'labels'>): boolean =>
   clustersOf(stage).includes(cluster) && matchesLabelSelector(stage.selector ?? {}, labels);
 
 /** Numeric, so that shard-2 comes before shard-10. */

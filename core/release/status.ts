@@ -1,11 +1,12 @@
 /** Completes a Release's status with its counts and conditions, and announces what has changed. */
 import type { Condition } from '../../crds/kubernetes.ts';
-import type { ReleaseStatus } from '../../crds/release/status.ts';
+import type { MemberCounts, ReleaseStatus } from '../../crds/release/status.ts';
 import { stampConditions } from '../util/conditions.ts';
 import type { StatusEvent } from '../workload/status/events.ts';
 import { listUpdating } from './admission.ts';
 import {
   announce,
+  clustersOf,
   type Draft,
   describeWait,
   findCurrentStage,
@@ -63,21 +64,39 @@ export function finishStatus(draft: Draft, wait: Wait): ReleaseStatus {
  * its place in the counts: otherwise an autoscaler would add history to a release that only waits.
  */
 function countMembers(draft: Draft, stage: StageDraft): void {
-  const { status, allMembers, clusters } = stage;
-  if (clusters.some(({ state }) => state !== 'ready')) return;
+  const { status, clusters, spec } = stage;
+  if (clusters.every(({ state }) => state === 'ready')) Object.assign(status, count(draft, stage, status));
+  const names = clustersOf(spec);
+  if (names.length === 1) {
+    delete status.clusters;
+    return;
+  }
+  status.clusters = names.flatMap((name) => {
+    const last = status.clusters?.find((each) => each.name === name);
+    if (!clusters.some((each) => each.name === name && each.state === 'ready')) return last ?? [];
+    const isHere = ({ cluster }: Member): boolean => cluster === name;
+    const part = { ...stage, allMembers: stage.allMembers.filter(isHere), members: stage.members.filter(isHere) };
+    return { name, ...count(draft, part, last) };
+  });
+}
+
+function count(draft: Draft, stage: StageDraft, last: MemberCounts | undefined): MemberCounts {
+  const { allMembers } = stage;
   const atVersion = allMembers.filter((member) => hasVersion(draft, member));
   const done = atVersion.filter(({ state }) => state === 'Updated' || state === 'Current');
   const pending = atVersion.filter(({ state }) => state === 'Pending');
-  const recount = (last: number, certain: Member[], unsure: Member[]): number =>
-    Math.max(certain.length, Math.min(last, certain.length + unsure.length));
-  status.members = allMembers.length;
-  status.updated = recount(status.updated, done, pending);
-  status.updating = listUpdating(draft, stage).length;
-  status.failed = recount(
-    status.failed,
-    listFailed(draft, allMembers),
-    pending.filter(({ hadFailed }) => hadFailed),
-  );
+  const recount = (before: number, certain: Member[], unsure: Member[]): number =>
+    Math.max(certain.length, Math.min(before, certain.length + unsure.length));
+  return {
+    members: allMembers.length,
+    updated: recount(last?.updated ?? 0, done, pending),
+    updating: listUpdating(draft, stage).length,
+    failed: recount(
+      last?.failed ?? 0,
+      listFailed(draft, allMembers),
+      pending.filter(({ hadFailed }) => hadFailed),
+    ),
+  };
 }
 
 function listConditions(wait: Wait, previous: Condition[], nowMs: number): Condition[] {

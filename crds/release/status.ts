@@ -11,17 +11,26 @@ const word = z.string().max(64);
 /** `gamedeployment/lobby`, or `eu/gamedeployment/lobby` in another cluster. */
 const memberId = z.string().max(340);
 
-const stageStatusSchema = z.object({
-  name: word.describe('Name of the stage.'),
-  phase: z
-    .enum(['Pending', 'Updating', 'Hook', 'Pause', 'Confirming', 'Passed'])
-    .describe('The part that the stage has reached.'),
-  members: count.describe('Number of members, as last seen if one of its clusters is unreachable.'),
+const countFields = {
+  members: count.describe('Number of members, as last seen while a cluster is unreachable.'),
   updated: count.describe('Members that have the version on all pods, or needed no update.'),
   updating: count.describe('Members that are admitted and not yet updated.'),
   failed: count.describe(
     'Members that are stalled or aborted, keep losing all their pods, or are VMs whose restart failed.',
   ),
+};
+
+const stageStatusSchema = z.object({
+  name: word.describe('Name of the stage.'),
+  phase: z
+    .enum(['Pending', 'Updating', 'Hook', 'Pause', 'Confirming', 'Passed'])
+    .describe('The part that the stage has reached.'),
+  ...countFields,
+  clusters: z
+    .array(z.object({ name: word.describe('Name of the cluster.'), ...countFields }))
+    .max(MAX_CLUSTERS + 1)
+    .optional()
+    .describe('The counts of each cluster that has been read, if the stage has several.'),
   superseded: word
     .optional()
     .describe('An earlier version that the stage began and did not pass. Pods may still have it.'),
@@ -144,3 +153,4 @@ export type ReleasePhase = (typeof RELEASE_PHASES)[number];
 export type StageStatus = z.infer<typeof stageStatusSchema>;
 export type Slot = z.infer<typeof slotSchema>;
 export type ReleaseLogEntry = z.infer<typeof logEntrySchema>;
+export type MemberCounts = Pick<StageStatus, keyof typeof countFields>;

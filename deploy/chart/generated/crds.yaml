@@ -7563,7 +7563,7 @@ spec:
                         description: The part that the stage has reached.
                       members:
                         type: integer
-                        description: Number of members, as last seen if one of its clusters is unreachable.
+                        description: Number of members, as last seen while a cluster is unreachable.
                         minimum: 0
                         maximum: 2147483647
                         format: int32
@@ -7585,6 +7585,47 @@ spec:
                         minimum: 0
                         maximum: 2147483647
                         format: int32
+                      clusters:
+                        description: The counts of each cluster that has been read, if the stage has several.
+                        maxItems: 33
+                        type: array
+                        items:
+                          type: object
+                          required:
+                            - name
+                            - members
+                            - updated
+                            - updating
+                            - failed
+                          properties:
+                            name:
+                              type: string
+                              maxLength: 64
+                              description: Name of the cluster.
+                            members:
+                              type: integer
+                              description: Number of members, as last seen while a cluster is unreachable.
+                              minimum: 0
+                              maximum: 2147483647
+                              format: int32
+                            updated:
+                              type: integer
+                              description: Members that have the version on all pods, or needed no update.
+                              minimum: 0
+                              maximum: 2147483647
+                              format: int32
+                            updating:
+                              type: integer
+                              description: Members that are admitted and not yet updated.
+                              minimum: 0
+                              maximum: 2147483647
+                              format: int32
+                            failed:
+                              type: integer
+                              description: Members that are stalled or aborted, keep losing all their pods, or are VMs whose restart failed.
+                              minimum: 0
+                              maximum: 2147483647
+                              format: int32
                       superseded:
                         description: An earlier version that the stage began and did not pass. Pods may still have it.
                         type: string

@@ -1,7 +1,8 @@
-/** Describes the move of a VM, for `holdfast vm migrate` and `holdfast get`. */
-import { describeCause, printable } from '../../client/compute-node/status-text.ts';
+/** Describes the move of a VM. */
+
+import { formatAge } from '../../core/util/age.ts';
 import type { Migration, MigrationMode, MigrationPhase } from '../../crds/compute/migration.ts';
-import { formatAge } from '../table.ts';
+import { describeCause, printable } from './status-text.ts';
 
 const MODES: Record<MigrationMode, string> = { Live: 'live', Restart: 'with a reboot', Stopped: 'while stopped' };
 

@@ -1,0 +1,106 @@
+/** The fleet: one row for each workload, Release and VM. It reads no pods, so its cost does not depend on their number. */
+import { ownedSets } from '../../client/workload/deployment-sets.ts';
+import { hasCanaryAnnotation } from '../../core/deployment/forms.ts';
+import { hasReleaseLabel } from '../../core/release/label.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import type { Selection } from '../../kubernetes/client.ts';
+import {
+  computeNodes,
+  deployments,
+  gameDeployments,
+  gameStatefulSets,
+  releases,
+  replicaSets,
+} from '../../kubernetes/resource-types.ts';
+import type { FleetPage, ProblemPage, Row, TargetKind } from '../protocol/pages.ts';
+import { itemsOf } from './object-page.ts';
+import { toReleaseRow } from './release/row.ts';
+import type { Listing, Sources } from './sources.ts';
+import { toVmRow } from './vm/row.ts';
+import { fromDeployment, fromGameWorkload } from './workload/rollout.ts';
+import { toWorkloadRow } from './workload/row.ts';
+
+/** A row, with what a Release's stage selects it by. */
+export interface LabeledRow {
+  row: Row;
+  labels: Record<string, string>;
+}
+
+export async function buildFleet(
+  sources: Sources,
+  namespace: string | undefined,
+  defaultNamespace: string | undefined,
+): Promise<FleetPage | ProblemPage | undefined> {
+  const all = sources.list(releases, { namespace });
+  const listings = {
+    ...(await listMemberKinds(sources, { namespace })),
+    Release: toRows(all, toReleaseRow),
+  };
+  const entries = Object.entries(listings) as [TargetKind, Listing<LabeledRow>][];
+  if (entries.some(([, { state }]) => state === 'loading')) return undefined;
+  const forbidden = entries.filter(([, listing]) => listing.state === 'refused' && listing.reason === 'forbidden');
+  if (forbidden.length > 0 && entries.every(([, { state }]) => state === 'refused')) {
+    if (namespace !== undefined || defaultNamespace === undefined) return describeNoAccess(namespace);
+    const narrowed = await buildFleet(sources, defaultNamespace, undefined);
+    return narrowed?.type === 'fleet' ? { ...narrowed, isNarrowed: true } : narrowed;
+  }
+  const rows = entries.flatMap(([, listing]) => itemsOf(listing).map(({ row }) => row));
+  return {
+    type: 'fleet',
+    namespace,
+    rows: Object.fromEntries(rows.map((row) => [`${row.kind}/${row.namespace}/${row.name}`, row])),
+    forbiddenKinds: forbidden.map(([kind]) => kind),
+  };
+}
+
+/** The kinds that can be members of a Release. */
+export async function listMemberKinds(
+  sources: Sources,
+  selection: Selection,
+): Promise<Record<Exclude<TargetKind, 'Release'>, Listing<LabeledRow>>> {
+  const listGameWorkloads = (type: typeof gameDeployments | typeof gameStatefulSets): Listing<LabeledRow> =>
+    toRows(sources.list<GameWorkload>(type, selection), (each) => toWorkloadRow(fromGameWorkload(each), sources.nowMs));
+  return {
+    GameDeployment: listGameWorkloads(gameDeployments),
+    GameStatefulSet: listGameWorkloads(gameStatefulSets),
+    Deployment: await listDeployments(sources, selection),
+    ComputeNode: toRows(sources.list(computeNodes, selection), toVmRow),
+  };
+}
+
+/** Most Deployments of a cluster have nothing to do with Holdfast, so only those with a canary or a Release are shown. */
+async function listDeployments(sources: Sources, selection: Selection): Promise<Listing<LabeledRow>> {
+  const listing = sources.list(deployments, selection);
+  if (listing.state !== 'ready') return listing;
+  const shown = listing.data.filter((each) => hasCanaryAnnotation(each) || hasReleaseLabel(each));
+  if (shown.length === 0) return { state: 'ready', data: [] };
+  const sets = sources.list(replicaSets, { namespace: selection.namespace });
+  if (sets.state !== 'ready') return sets;
+  const byOwner = Map.groupBy(
+    sets.data,
+    ({ metadata }) => metadata.ownerReferences?.find((each) => each.controller)?.uid,
+  );
+  const rows = shown.map(async (deployment) => {
+    const rollout = await fromDeployment(deployment, ownedSets(deployment, byOwner.get(deployment.metadata.uid) ?? []));
+    return { row: toWorkloadRow(rollout, sources.nowMs), labels: deployment.metadata.labels ?? {} };
+  });
+  return { state: 'ready', data: await Promise.all(rows) };
+}
+
+function toRows<T extends KubernetesObject>(listing: Listing<T>, toRow: (object: T) => Row): Listing<LabeledRow> {
+  if (listing.state !== 'ready') return listing;
+  return {
+    state: 'ready',
+    data: listing.data.map((each) => ({ row: toRow(each), labels: each.metadata.labels ?? {} })),
+  };
+}
+
+const describeNoAccess = (namespace: string | undefined): ProblemPage => ({
+  type: 'problem',
+  reason: 'forbidden',
+  message:
+    namespace === undefined
+      ? 'You may not list workloads in all namespaces. Enter a namespace that you can read'
+      : `You may not list and watch workloads in namespace ${namespace}. Enter another namespace, or ask for the role \`view\` there`,
+});

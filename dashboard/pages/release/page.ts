@@ -1,0 +1,90 @@
+/** The page of a Release. */
+import { selectApplied } from '../../../client/commands/applied.ts';
+import { printable } from '../../../client/compute-node/status-text.ts';
+import { type LogEntry, toReleaseHistory } from '../../../client/release/history.ts';
+import { clustersOf } from '../../../core/release/draft.ts';
+import { describeSkipped } from '../../../core/release/text.ts';
+import { truncateList } from '../../../core/util/truncate.ts';
+import { HOOK_RUN_TYPE_LABEL, RELEASE_LABEL } from '../../../core/well-known-keys.ts';
+import type { HookRun } from '../../../crds/hook-run.ts';
+import { LOCAL_CLUSTER } from '../../../crds/release/constants.ts';
+import { hookRuns, releases } from '../../../kubernetes/resource-types.ts';
+import { releaseId } from '../../../workflows/ids.ts';
+import type { Activity, ProblemPage, ReleasePage, TargetKey } from '../../protocol/pages.ts';
+import { badgeOf } from '../badges.ts';
+import type { PageContext } from '../context.ts';
+import { listMemberKinds } from '../fleet.ts';
+import { toHookCards } from '../hooks.ts';
+import {
+  itemsOf,
+  linkWorkflow,
+  listCommands,
+  mapSection,
+  offerActions,
+  readTarget,
+  toConditionRows,
+  toFacts,
+} from '../object-page.ts';
+import type { Sources } from '../sources.ts';
+import { listReleaseActions } from './actions.ts';
+import { toStageRows } from './grid.ts';
+import { toReleaseRow } from './row.ts';
+
+const SHOWN_SKIPS = 10;
+
+export async function buildReleasePage(
+  sources: Sources,
+  key: TargetKey,
+  context: PageContext,
+): Promise<ReleasePage | ProblemPage | undefined> {
+  const found = readTarget(sources, releases, key);
+  if (found === undefined || 'type' in found) return found;
+  const { metadata, spec, status = {} } = found.object;
+  const { namespace, name } = key;
+  const clusters = [...new Set(spec.stages.flatMap(clustersOf))];
+  const selection = { namespace, labelSelector: `${RELEASE_LABEL}=${name}` };
+  const listings = clusters.includes(LOCAL_CLUSTER) ? Object.values(await listMemberKinds(sources, selection)) : [];
+  const runs = sources.list(hookRuns, { namespace, labelSelector: `${HOOK_RUN_TYPE_LABEL}=release-stage` });
+  const titleOf = (run: HookRun): string => {
+    const argument = (wanted: string): string => printable(run.spec.args?.find((each) => each.name === wanted)?.value);
+    const stage = status.stages?.find(({ hookRun }) => hookRun === run.metadata.name)?.name;
+    return stage === undefined ? `Earlier hook ${argument('StageName')}`.trim() : `Stage ${stage}`;
+  };
+  const applied = selectApplied(itemsOf(listCommands(sources, found.object)), metadata.uid);
+  const { versions, log } = toReleaseHistory(found.object, applied);
+  const row = toReleaseRow(found.object);
+  const { tone, label } = row.status;
+  return {
+    ...row,
+    type: 'release',
+    uid: metadata.uid ?? '',
+    ...offerActions(sources, key, listReleaseActions(found.object)),
+    facts: toFacts({
+      Version: spec.version,
+      Frozen: status.freeze?.message,
+      Promoted: status.promoted ? 'The remaining hooks, pauses and windows are off' : undefined,
+      Skipped: status.skipped && truncateList(status.skipped.map(describeSkipped), SHOWN_SKIPS),
+    }),
+    conditions: toConditionRows(status.conditions),
+    activity: { state: 'ready', data: log.toReversed().map(fromLogEntry) },
+    workflow: linkWorkflow(context, releaseId(key)),
+    clusters,
+    stages: toStageRows(
+      found.object,
+      { tone, label },
+      listings.flatMap((listing) => itemsOf(listing)),
+    ),
+    hooks: mapSection(runs, (all) => toHookCards(all, found.object, titleOf)),
+    versions: versions.toReversed().map(({ version, outcome, startTime, endTime }) => ({
+      ...{ version: printable(version), outcome: badgeOf(outcome) },
+      ...{ startedAt: startTime, endedAt: endTime },
+    })),
+  };
+}
+
+const fromLogEntry = ({ time, message, by, verified }: LogEntry): Activity => ({
+  time,
+  what: printable(message),
+  by: printable(by) || undefined,
+  isVerified: verified === 'yes',
+});

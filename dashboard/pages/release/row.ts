@@ -1,0 +1,53 @@
+/** Sums up a Release in one row. */
+import { printable } from '../../../client/compute-node/status-text.ts';
+import { judgeRelease, type ReleaseOutcome } from '../../../client/release/outcome.ts';
+import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
+import type { Release } from '../../../crds/release/release.ts';
+import type { StageStatus } from '../../../crds/release/status.ts';
+import type { Badge, Row } from '../../protocol/pages.ts';
+import { findSince, toWords } from '../badges.ts';
+
+const WAITS: Readonly<Record<string, Badge>> = {
+  [NOT_OBSERVED.reason]: { tone: 'progressing', label: 'Pending' },
+  WaitingForWindow: { tone: 'queued', label: 'Window closed' },
+  PausedByStage: { tone: 'progressing', label: 'Timed pause' },
+  RunningHook: { tone: 'progressing', label: 'Running hook' },
+};
+
+export const findCurrentStatus = ({ status }: Release): StageStatus | undefined =>
+  status?.stages?.find(({ name }) => name === status.currentStage);
+
+export function toReleaseRow(release: Release): Row {
+  const { metadata, spec, status = {} } = release;
+  const outcome = judgeRelease(release);
+  const stage = findCurrentStatus(release);
+  const waitSince = ['Stalled', 'Blocked', 'Paused'].flatMap(
+    (type) => findSince(status.conditions, type, 'True') ?? [],
+  );
+  const ends: Record<string, string | undefined> = {
+    PausedByStage: stage?.pauseEndTime,
+    WaitingForWindow: stage?.nextWindowTime,
+  };
+  return {
+    ...{ kind: 'Release', namespace: metadata.namespace ?? '', name: metadata.name },
+    status: {
+      ...judge(outcome, status.phase),
+      message: printable(outcome.message),
+      since: outcome.state === 'completed' ? undefined : (waitSince[0] ?? stage?.startTime ?? status.startTime),
+      until: ends[outcome.reason],
+    },
+    position: stage && `Stage ${stage.name}`,
+    progress: outcome.counts && { done: outcome.counts.updated, total: outcome.counts.members, unit: 'updated' },
+    detail: `Version ${printable(spec.version)}`,
+  };
+}
+
+function judge({ state, reason }: ReleaseOutcome, phase: string | undefined): Badge {
+  if (state === 'completed') return { tone: 'healthy', label: 'Completed' };
+  if (state === 'failed') return { tone: 'failed', label: reason === 'ReleaseAborted' ? 'Aborted' : toWords(reason) };
+  if (state === 'paused') return { tone: 'waiting', label: 'Paused' };
+  return (
+    WAITS[reason] ??
+    (phase === 'Blocked' ? { tone: 'waiting', label: 'Blocked' } : { tone: 'progressing', label: 'Updating' })
+  );
+}

@@ -1,0 +1,173 @@
+/**
+ * The data of one open page, read as its user. A page is a function that asks for what it needs each time it is built.
+ * A watch starts when it is first asked for, and ends when a build no longer asks for it.
+ */
+import { printable } from '../../client/compute-node/status-text.ts';
+import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import type { KubernetesClient, Selection } from '../../kubernetes/client.ts';
+import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
+import { type Reflector, startReflector } from '../../kubernetes/reflector.ts';
+import type { ResourceType } from '../../kubernetes/resource-types.ts';
+import { ApiServerProber } from '../../kubernetes/server-health.ts';
+import { ObjectStore } from '../../kubernetes/store.ts';
+import { trimOf } from './trim.ts';
+
+export type Listing<T> =
+  | { state: 'loading' }
+  | { state: 'refused'; reason: 'forbidden' | 'notInstalled'; message: string }
+  | { state: 'ready'; data: T[] };
+
+export interface Sources {
+  readonly nowMs: number;
+  list<T extends KubernetesObject>(type: ResourceType<T>, selection: Selection): Listing<T>;
+  /** For what cannot be watched. Undefined until the first answer, which is then renewed from time to time. */
+  ask<T>(key: string, question: (client: KubernetesClient) => Promise<T>): T | undefined;
+}
+
+/** Permissions can be granted or revoked, and CRDs installed, while a page is open. */
+const RENEW_MS = 30_000;
+const RETRY_MS = 2_000;
+/** A watch is briefly not fresh whenever it is reopened. */
+const OUTAGE_AFTER_MS = 2_000;
+
+interface Watch {
+  store: ObjectStore<KubernetesObject>;
+  reflector: Reflector;
+  refusal?: Extract<Listing<never>, { state: 'refused' }>;
+  retryAtMs?: number;
+  lastError?: ApiError;
+  freshAtMs: number;
+}
+
+interface Answer {
+  value?: unknown;
+  renewAtMs: number;
+}
+
+export class PageSources implements Sources {
+  nowMs = 0;
+  readonly #client: KubernetesClient;
+  readonly #onChange: () => void;
+  readonly #prober: ApiServerProber;
+  readonly #watches = new Map<string, Watch>();
+  readonly #answers = new Map<string, Answer>();
+  readonly #used = new Set<string>();
+
+  constructor(client: KubernetesClient, onChange: () => void) {
+    this.#client = client;
+    this.#onChange = onChange;
+    this.#prober = new ApiServerProber(client);
+  }
+
+  async build<T>(page: (sources: Sources) => T | Promise<T>): Promise<T> {
+    this.nowMs = Date.now();
+    this.#used.clear();
+    const content = await page(this);
+    this.#stopUnused();
+    return content;
+  }
+
+  close(): void {
+    this.#used.clear();
+    this.#stopUnused();
+  }
+
+  list<T extends KubernetesObject>(type: ResourceType<T>, selection: Selection): Listing<T> {
+    const key = JSON.stringify([type.group, type.plural, selection]);
+    this.#used.add(key);
+    let watch = this.#watches.get(key);
+    if (watch === undefined || this.nowMs >= (watch.retryAtMs ?? Number.POSITIVE_INFINITY)) {
+      watch = this.#start(type, selection, watch?.refusal);
+      this.#watches.set(key, watch);
+    }
+    // A user may be allowed to list, but not to watch. So only an open watch ends a refusal.
+    if (watch.store.isFresh()) watch.refusal = undefined;
+    if (watch.refusal !== undefined) return watch.refusal;
+    return watch.store.isSynced ? { state: 'ready', data: watch.store.list() as T[] } : { state: 'loading' };
+  }
+
+  ask<T>(key: string, question: (client: KubernetesClient) => Promise<T>): T | undefined {
+    const answer = this.#answers.get(key) ?? { renewAtMs: 0 };
+    this.#answers.set(key, answer);
+    if (this.nowMs >= answer.renewAtMs) {
+      answer.renewAtMs = this.nowMs + RENEW_MS;
+      question(this.#client).then(
+        (value) => {
+          answer.value = value;
+          this.#onChange();
+        },
+        () => {
+          answer.renewAtMs = Date.now() + RETRY_MS;
+        },
+      );
+    }
+    return answer.value as T | undefined;
+  }
+
+  /** Why the page may be out of date, if it may. Call it about once a second. */
+  findOutage(): string | undefined {
+    const nowMs = Date.now();
+    let outage: string | undefined;
+    for (const watch of this.#watches.values()) {
+      const { store, refusal, lastError } = watch;
+      // A long first list is no outage.
+      if (refusal !== undefined || store.isFresh() || (!store.isSynced && lastError === undefined)) {
+        watch.freshAtMs = nowMs;
+        watch.lastError = undefined;
+      } else if (nowMs - watch.freshAtMs >= OUTAGE_AFTER_MS) outage ??= describeOutage(lastError);
+    }
+    return outage;
+  }
+
+  #start<T extends KubernetesObject>(
+    type: ResourceType<T>,
+    selection: Selection,
+    refusal: Watch['refusal'],
+  ): Watch {
+    const store = new ObjectStore<T>({ trim: trimOf(type) });
+    store.onChange(this.#onChange);
+    const onWatchError = (error: ApiError): void => {
+      watch.lastError = error;
+      if (!isApiError(error, 'forbidden', 'notFound')) return;
+      watch.refusal = toRefusal(type, error);
+      watch.retryAtMs = Date.now() + RENEW_MS;
+      void watch.reflector.stop();
+      this.#onChange();
+    };
+    // An empty list changes no object, so the store would not report it.
+    const client: Pick<KubernetesClient, 'list' | 'watch' | 'latestVersion'> = {
+      list: (...args) => this.#client.list(...args),
+      latestVersion: (...args) => this.#client.latestVersion(...args),
+      watch: (...args) => {
+        this.#onChange();
+        return this.#client.watch(...args);
+      },
+    };
+    const options = { client, type, store, prober: this.#prober, onWatchError, start: 'list', ...selection } as const;
+    const watch: Watch = {
+      store: store as unknown as Watch['store'],
+      reflector: startReflector(options),
+      refusal,
+      freshAtMs: this.nowMs,
+    };
+    return watch;
+  }
+
+  #stopUnused(): void {
+    for (const [key, { reflector }] of this.#watches) {
+      if (this.#used.has(key)) continue;
+      void reflector.stop();
+      this.#watches.delete(key);
+    }
+  }
+}
+
+const toRefusal = ({ kind }: ResourceType, error: ApiError): Watch['refusal'] =>
+  error.reason === 'forbidden'
+    ? { state: 'refused', reason: 'forbidden', message: printable(error.message) }
+    : { state: 'refused', reason: 'notInstalled', message: `The ${kind} CRD is not installed in this cluster` };
+
+function describeOutage(error: ApiError | undefined): string {
+  if (error?.reason === 'unauthorized') return 'The Kubernetes API server rejects your credentials';
+  return `The Kubernetes API server does not respond${error ? `: ${printable(error.message)}` : ''}`;
+}

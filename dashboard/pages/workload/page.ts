@@ -1,0 +1,158 @@
+/** The page of a GameDeployment, GameStatefulSet or Deployment. */
+import { filterApplied } from '../../../client/commands/applied.ts';
+import { describeDeprecation } from '../../../client/deployment/convert.ts';
+import { toHistoryEntry } from '../../../client/workload/deployment.ts';
+import { ownedSets } from '../../../client/workload/deployment-sets.ts';
+import { toHistoryEntries } from '../../../client/workload/game-workload.ts';
+import type { HistoryEntry, WorkloadKey } from '../../../client/workload/view.ts';
+import { revisionOf } from '../../../core/pods/predicates.ts';
+import { describePulls } from '../../../core/prewarm/progress.ts';
+import { formatLabelSelector } from '../../../core/util/label-selector.ts';
+import { isControlledBy } from '../../../core/util/ownership.ts';
+import { HOOK_RUN_TYPE_LABEL, MEMBER_VERSION_ANNOTATION } from '../../../core/well-known-keys.ts';
+import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
+import type { HookRun } from '../../../crds/hook-run.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import {
+  controllerRevisions,
+  deployments,
+  gameDeployments,
+  gameStatefulSets,
+  hookRuns,
+  pods,
+  replicaSets,
+} from '../../../kubernetes/resource-types.ts';
+import { rolloutId } from '../../../workflows/ids.ts';
+import type { ProblemPage, Section, WorkloadPage } from '../../protocol/pages.ts';
+import type { PageContext } from '../context.ts';
+import { toHookCards } from '../hooks.ts';
+import {
+  itemsOf,
+  linkWorkflow,
+  listCommands,
+  mapSection,
+  offerActions,
+  readTarget,
+  toActivity,
+  toConditionRows,
+  toFacts,
+} from '../object-page.ts';
+import type { Sources } from '../sources.ts';
+import { listActions } from './actions.ts';
+import { toPods } from './pods.ts';
+import { findRole, toRevisions } from './revisions.ts';
+import { fromDeployment, fromGameWorkload, type Rollout } from './rollout.ts';
+import { toWorkloadRow } from './row.ts';
+import { toStepRows } from './steps.ts';
+
+/** What differs between the kinds. */
+interface Loaded {
+  rollout: Rollout;
+  entries: Section<HistoryEntry[]>;
+  findRevision(pod: Pod): string | undefined;
+  /** Only a game workload has hooks for single pods. */
+  podHooks: Partial<GameWorkloadStatus>;
+  facts: Record<string, string | undefined>;
+}
+
+export async function buildWorkloadPage(
+  sources: Sources,
+  key: WorkloadKey,
+  context: PageContext,
+): Promise<WorkloadPage | ProblemPage | undefined> {
+  const loaded = key.kind === 'Deployment' ? await loadDeployment(sources, key) : loadGameWorkload(sources, key);
+  if (loaded === undefined || 'type' in loaded) return loaded;
+  const { rollout, entries, findRevision, podHooks } = loaded;
+  const { metadata, spec, status = {} } = rollout.workload;
+  const applied = mapSection(listCommands(sources, rollout.workload), (all) => filterApplied(all, metadata.uid));
+  const runs = listHookRuns(sources, key.namespace, podHooks);
+  const selection = { namespace: key.namespace, labelSelector: formatLabelSelector(spec.selector) };
+  const podContext = {
+    findRevision,
+    roleOf: findRole.bind(undefined, rollout),
+    status: podHooks,
+    nowMs: sources.nowMs,
+  };
+  const row = toWorkloadRow(rollout, sources.nowMs);
+  const awaited = rollout.open?.pause
+    ? undefined
+    : itemsOf(runs).find((run) => run.metadata.name === rollout.open?.hookRun);
+  return {
+    ...row,
+    type: 'workload',
+    uid: metadata.uid ?? '',
+    status: { ...row.status, since: awaited?.status?.startedAt ?? row.status.since },
+    ...offerActions(sources, key, listActions(rollout)),
+    facts: toFacts({
+      Images: row.detail,
+      Replicas: `${status.readyReplicas ?? 0} ready of ${spec.replicas ?? 1}`,
+      ...loaded.facts,
+      Version: metadata.annotations?.[MEMBER_VERSION_ANNOTATION],
+      Prewarm: status.prewarm && `${status.prewarm.phase}, ${describePulls(status.prewarm)}`,
+    }),
+    conditions: toConditionRows(status.conditions),
+    activity: mapSection(applied, (all) => all.toReversed().map(toActivity)),
+    workflow: linkWorkflow(context, rolloutId(key)),
+    steps: toStepRows(rollout, itemsOf(applied)),
+    backgroundHook: rollout.backgroundHook,
+    pods: mapSection(sources.list(pods, selection), (all) => toPods(all, podContext)),
+    hooks: mapSection(runs, (all) => toHookCards(all, rollout.workload)),
+    revisions: mapSection(entries, (all) => toRevisions(rollout, all, itemsOf(applied))),
+  };
+}
+
+function loadGameWorkload(sources: Sources, key: WorkloadKey): Loaded | ProblemPage | undefined {
+  const found = readTarget<GameWorkload>(
+    sources,
+    key.kind === 'GameDeployment' ? gameDeployments : gameStatefulSets,
+    key,
+  );
+  if (found === undefined || 'type' in found) return found;
+  const { metadata, status = {} } = found.object;
+  // By owner, because the labels of older revisions may not match the current selector.
+  const revisions = sources.list(controllerRevisions, { namespace: key.namespace });
+  const strategy = status.updateStrategy;
+  return {
+    rollout: fromGameWorkload(found.object),
+    entries: mapSection(revisions, (all) =>
+      toHistoryEntries(
+        all.filter((each) => isControlledBy(each, metadata.uid)),
+        [],
+      ),
+    ),
+    findRevision: (pod) => (isControlledBy(pod, metadata.uid) ? revisionOf(pod) : undefined),
+    podHooks: status,
+    facts: {
+      Strategy:
+        strategy && `${strategy.type}, maxUnavailable ${strategy.maxUnavailable}, maxSurge ${strategy.maxSurge}`,
+    },
+  };
+}
+
+async function loadDeployment(sources: Sources, key: WorkloadKey): Promise<Loaded | ProblemPage | undefined> {
+  const found = readTarget(sources, deployments, key);
+  if (found === undefined || 'type' in found) return found;
+  const deployment = found.object;
+  const labelSelector = formatLabelSelector(deployment.spec.selector);
+  const listing = sources.list(replicaSets, { namespace: key.namespace, labelSelector });
+  if (listing.state === 'loading') return undefined;
+  // Without its ReplicaSets, nothing tells how a Deployment stands.
+  if (listing.state === 'refused') return { type: 'problem', reason: listing.reason, message: listing.message };
+  const sets = ownedSets(deployment, listing.data);
+  return {
+    rollout: await fromDeployment(deployment, sets),
+    entries: { state: 'ready', data: sets.map(toHistoryEntry) },
+    findRevision: (pod) => sets.find(({ metadata }) => isControlledBy(pod, metadata.uid))?.metadata.name,
+    podHooks: {},
+    facts: { Strategy: deployment.spec.strategy?.type, Deprecated: describeDeprecation(deployment) },
+  };
+}
+
+/** A namespace can have a finished HookRun for every pod, so those of pods are read only while a pod waits for one. */
+function listHookRuns(sources: Sources, namespace: string, status: Partial<GameWorkloadStatus>): Section<HookRun[]> {
+  const ofSteps = sources.list(hookRuns, { namespace, labelSelector: `${HOOK_RUN_TYPE_LABEL}=canary-step` });
+  const waits = [status.preDeleteHookCondition, status.preInplaceHookCondition, status.postInplaceHookCondition];
+  if (!waits.some((conditions) => conditions?.length)) return ofSteps;
+  const ofPods = itemsOf(sources.list(hookRuns, { namespace, labelSelector: `${HOOK_RUN_TYPE_LABEL}!=canary-step` }));
+  return mapSection(ofSteps, (runs) => [...runs, ...ofPods.filter((run) => run.status?.phase !== 'Successful')]);
+}

@@ -1,0 +1,82 @@
+/** Counts the pods of a workload by revision and state, and picks those to list. */
+import { printable } from '../../../client/compute-node/status-text.ts';
+import { inPlaceStageOf } from '../../../core/pods/in-place/state.ts';
+import {
+  conditionOf,
+  describeContainerFailure,
+  describeInitContainerFailure,
+  isReady,
+  isTerminal,
+  isTerminating,
+} from '../../../core/pods/predicates.ts';
+import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import type { PodHookCondition } from '../../../crds/workload-status.ts';
+import { POD_STATES, type PodRow, type Pods, type RevisionRole } from '../../protocol/pages.ts';
+
+const MAX_LISTED = 100;
+const ROLE_ORDER: readonly RevisionRole[] = ['update', 'stable', 'old'];
+const { compare } = new Intl.Collator('en', { numeric: true });
+
+export interface PodContext {
+  /** Undefined for a pod of another workload. */
+  findRevision(pod: Pod): string | undefined;
+  roleOf(revision: string): RevisionRole;
+  status: Partial<GameWorkloadStatus>;
+  nowMs: number;
+}
+
+export function toPods(all: readonly Pod[], { findRevision, roleOf, status, nowMs }: PodContext): Pods {
+  const hooks = describeHooks(status);
+  const rows = all.flatMap((pod): PodRow | [] => {
+    const revision = findRevision(pod);
+    if (revision === undefined) return [];
+    const { name, creationTimestamp: createdAt } = pod.metadata;
+    const restarts = (pod.status?.containerStatuses ?? []).reduce((sum, each) => sum + (each.restartCount ?? 0), 0);
+    return { name, revision, ...judgePod(pod, hooks.get(name), nowMs), node: pod.spec.nodeName, restarts, createdAt };
+  });
+  const byRevision = [...Map.groupBy(rows, ({ revision }) => revision)];
+  const rank = (revision: string): number => ROLE_ORDER.indexOf(roleOf(revision));
+  const revisions = byRevision
+    .sort(([a], [b]) => rank(a) - rank(b) || compare(a, b))
+    .map(([name, pods]) => {
+      const counts = [...Map.groupBy(pods, ({ state }) => state)].map(([state, { length }]) => [state, length]);
+      return { name, role: roleOf(name), counts: Object.fromEntries(counts) };
+    });
+  // Comparing by length first keeps ordinals in order, and is much faster than a collator.
+  rows.sort(
+    (a, b) =>
+      POD_STATES.indexOf(a.state) - POD_STATES.indexOf(b.state) ||
+      rank(a.revision) - rank(b.revision) ||
+      a.name.length - b.name.length ||
+      (a.name < b.name ? -1 : 1),
+  );
+  return { total: rows.length, revisions, pods: rows.slice(0, MAX_LISTED) };
+}
+
+type PodStanding = Pick<PodRow, 'state' | 'detail'>;
+
+function describeHooks(status: Partial<GameWorkloadStatus>): Map<string, PodStanding> {
+  const describe = (name: string, conditions: PodHookCondition[] = []): [string, PodStanding][] =>
+    conditions.map(({ podName, phase = 'Pending' }) => {
+      const isOpen = phase === 'Pending' || phase === 'Running' || phase === 'Successful';
+      return [podName, { state: isOpen ? 'In hook' : 'Failing', detail: `${name} hook: ${phase}` }];
+    });
+  return new Map([
+    ...describe('Pre-delete', status.preDeleteHookCondition),
+    ...describe('Pre-update', status.preInplaceHookCondition),
+    ...describe('Post-update', status.postInplaceHookCondition),
+  ]);
+}
+
+function judgePod(pod: Pod, hook: PodStanding | undefined, nowMs: number): PodStanding {
+  if (isTerminating(pod)) return { state: 'Terminating' };
+  if (isTerminal(pod)) return { state: 'Failing', detail: `Phase ${pod.status?.phase}` };
+  const failure = isReady(pod) ? undefined : (describeInitContainerFailure(pod) ?? describeContainerFailure(pod));
+  if (failure !== undefined) return { state: 'Failing', detail: printable(failure) };
+  if (hook !== undefined) return hook;
+  if (inPlaceStageOf(pod, nowMs).stage !== 'none') return { state: 'Updating', detail: 'In place' };
+  if (isReady(pod)) return { state: 'Ready' };
+  const scheduled = conditionOf(pod, 'PodScheduled');
+  return { state: 'Not ready', detail: scheduled?.status === 'False' ? printable(scheduled.reason) : undefined };
+}

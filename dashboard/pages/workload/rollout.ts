@@ -1,0 +1,77 @@
+/** Where a workload's rollout stands, from Kubernetes alone and in the same terms for every kind. */
+import { toDeploymentView } from '../../../client/workload/deployment.ts';
+import type { WorkloadView } from '../../../client/workload/view.ts';
+import { isCompleted, readRecord } from '../../../core/deployment/rollout-record.ts';
+import { judgeDeployment } from '../../../core/outcome/deployment.ts';
+import { judgeGameWorkload } from '../../../core/outcome/game-workload.ts';
+import type { RolloutOutcome } from '../../../core/outcome/outcome.ts';
+import { toSteps } from '../../../core/rollout/steps-hash.ts';
+import type { Step } from '../../../core/rollout/types.ts';
+import type { Deployment, ReplicaSet } from '../../../crds/deployment.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { PauseReason } from '../../../crds/workload-status.ts';
+import { findSince } from '../badges.ts';
+
+export interface Rollout {
+  workload: WorkloadView;
+  outcome: RolloutOutcome;
+  steps: Step[];
+  backgroundHook?: string;
+  /** Absent unless a rollout workflow is running. */
+  open?: OpenRollout;
+}
+
+export interface OpenRollout {
+  revision: string;
+  /** Equal to the number of steps during the update of the remaining pods. Absent without steps. */
+  step?: number;
+  isAborted: boolean;
+  pause?: { reason: PauseReason; since?: string; until?: string };
+  /** That of the current step. */
+  hookRun?: string;
+}
+
+export function fromGameWorkload(workload: GameWorkload): Rollout {
+  const { currentRevision, updateRevision, currentStepIndex: step, ...status } = workload.status ?? {};
+  const steps = toSteps(workload.spec);
+  const backgroundHook = workload.spec.updateStrategy?.canary?.backgroundHook?.templateName;
+  const rollout = { workload, outcome: judgeGameWorkload(workload), steps, backgroundHook };
+  if (!updateRevision || !currentRevision || (updateRevision === currentRevision && !status.release)) return rollout;
+  const stopped = status.pauseConditions?.[0];
+  const seconds = stopped?.reason === 'PausedByCanaryPauseStep' ? steps[step ?? 0]?.pause?.durationSeconds : undefined;
+  const endsAtMs = Date.parse(stopped?.startTime ?? '') + 1000 * (seconds ?? Number.NaN);
+  const isAtGate = status.conditions?.some(({ type, reason }) => type === 'Paused' && reason === 'PausedByRelease');
+  const gate = { reason: 'PausedByRelease', since: findSince(status.conditions, 'Paused', 'True') } as const;
+  const open: OpenRollout = {
+    revision: updateRevision,
+    step: steps.length === 0 ? undefined : step,
+    isAborted: status.conditions?.some(({ reason }) => reason === 'RolloutAborted') === true,
+    pause: isAtGate ? gate : stopped && { reason: stopped.reason, since: stopped.startTime, until: toTime(endsAtMs) },
+    hookRun: status.canary?.currentStepHookRun,
+  };
+  return { ...rollout, open };
+}
+
+/** `sets` are the Deployment's own, by ascending revision. */
+export async function fromDeployment(deployment: Deployment, sets: ReplicaSet[]): Promise<Rollout> {
+  const workload = await toDeploymentView(deployment, sets);
+  const steps = toSteps(workload.spec);
+  const backgroundHook = workload.spec.updateStrategy?.canary?.backgroundHook?.templateName;
+  const rollout = { workload, outcome: judgeDeployment(deployment, sets), steps, backgroundHook };
+  const record = readRecord(deployment);
+  if (record?.last === undefined || isCompleted(record)) return rollout;
+  const { phase, stepIndex, stepCount, pause, hookRun } = record.last.view;
+  const open: OpenRollout = {
+    revision: record.to,
+    step: stepCount === 0 ? undefined : stepIndex,
+    isAborted: phase === 'Aborted',
+    pause: pause && { reason: pause.reason, since: toTime(pause.startedAtMs), until: toTime(pause.endsAtMs) },
+    hookRun,
+  };
+  return { ...rollout, open };
+}
+
+function toTime(ms: number | undefined): string | undefined {
+  const time = new Date(ms ?? Number.NaN);
+  return Number.isNaN(time.getTime()) ? undefined : time.toISOString();
+}

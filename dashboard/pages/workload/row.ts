@@ -1,0 +1,90 @@
+/** Sums up a workload in one row. */
+import { printable } from '../../../client/compute-node/status-text.ts';
+import { findMembership } from '../../../client/release/membership.ts';
+import { SCALED_TO_ZERO } from '../../../core/deployment/rollout-status.ts';
+import { REPLICA_FAILURE } from '../../../core/outcome/deployment.ts';
+import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
+import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import type { Badge, Progress, Row, Status } from '../../protocol/pages.ts';
+import { findSince, toWords } from '../badges.ts';
+import type { Rollout } from './rollout.ts';
+
+/** Pods take a while to start after a scale-out, which needs nobody. */
+const UNAVAILABLE_AFTER_MS = 120_000;
+
+const LABELS: Readonly<Record<string, string>> = {
+  RolloutAborted: 'Aborted',
+  GateFailed: 'Hook failed',
+  PostInplaceHookFailed: 'Hook failed',
+  ProgressDeadlineExceeded: 'Past deadline',
+  PartitionReached: 'Partition reached',
+  WaitsForDeletion: 'Waits for deletion',
+  Suspended: 'Suspended',
+};
+
+export function toWorkloadRow(rollout: Rollout, nowMs: number): Row {
+  const { workload, open, steps } = rollout;
+  const { kind, metadata, spec } = workload;
+  const isAtStep = open?.step !== undefined && !open.isAborted && workload.status?.release?.gate !== 'Waiting';
+  return {
+    ...{ kind, namespace: metadata.namespace ?? '', name: metadata.name },
+    status: toStatus(rollout, nowMs),
+    position: isAtStep ? describePosition(open.step ?? 0, steps.length) : undefined,
+    progress: toProgress(rollout),
+    detail: listImages(spec.template),
+    release: findMembership(workload)?.name,
+  };
+}
+
+const describePosition = (step: number, count: number): string => (step < count ? `Step ${step}` : 'Final update');
+
+export const listImages = ({ spec }: PodTemplateSpec): string =>
+  printable(spec?.containers?.map(({ image }) => image).join(', '));
+
+function toProgress({ workload: { spec, status = {} }, open, outcome }: Rollout): Progress {
+  const total = spec.replicas ?? 1;
+  if (open === undefined || open.isAborted) return { done: status.readyReplicas ?? 0, total, unit: 'ready' };
+  return { done: outcome.pods?.updatedReady ?? 0, total, unit: 'updated' };
+}
+
+function toStatus(rollout: Rollout, nowMs: number): Status {
+  const { workload, outcome, open } = rollout;
+  const { conditions } = workload.status ?? {};
+  const message = printable(outcome.message);
+  if (workload.metadata.deletionTimestamp !== undefined)
+    return { tone: 'idle', label: 'Deleting', message: 'The workload is being deleted' };
+  if (outcome.state === 'completed')
+    return { ...(workload.spec.replicas === 0 ? SCALED_DOWN : { tone: 'healthy', label: 'Healthy' }), message };
+  const notReadySince = findSince(conditions, 'Ready', 'False');
+  if (outcome.state === 'failed') {
+    const since = findSince(conditions, 'Stalled', 'True') ?? findSince(conditions, 'Progressing', 'False');
+    return { tone: 'failed', label: LABELS[outcome.reason] ?? toWords(outcome.reason), message, since };
+  }
+  const { since = findSince(conditions, 'Paused', 'True') ?? notReadySince, until } = open?.pause ?? {};
+  if (outcome.state === 'paused') return { ...judgePause(rollout), message, since };
+  const downSince = findSince(conditions, 'Available', 'False');
+  if (nowMs - Date.parse(downSince ?? '') >= UNAVAILABLE_AFTER_MS)
+    return { tone: 'failed', label: 'Unavailable', message, since: downSince };
+  return { ...judgeProgress(rollout), message, since, until };
+}
+
+const SCALED_DOWN: Badge = { tone: 'idle', label: 'Scaled to zero' };
+
+function judgePause({ workload, outcome: { reason } }: Rollout): Badge {
+  if (reason === SCALED_TO_ZERO.reason) return SCALED_DOWN;
+  if (reason !== 'PausedByRelease') return { tone: 'waiting', label: LABELS[reason] ?? 'Paused' };
+  const { gate, deleted } = findMembership(workload) ?? {};
+  if (deleted) return { tone: 'waiting', label: 'Release deleted' };
+  return gate === 'Updated' ? { tone: 'progressing', label: 'Updated' } : { tone: 'queued', label: 'Queued' };
+}
+
+function judgeProgress({ workload, outcome: { reason }, open }: Rollout): Badge {
+  const isRefused = workload.status?.conditions?.some(({ type }) => type === REPLICA_FAILURE);
+  if (isRefused || reason === 'PodCreateFailed') return { tone: 'failed', label: 'Pods refused' };
+  if (reason === NOT_OBSERVED.reason) return { tone: 'progressing', label: 'Pending' };
+  if (open?.pause?.until !== undefined) return { tone: 'progressing', label: 'Timed pause' };
+  if (open?.hookRun !== undefined && open.pause === undefined) return { tone: 'progressing', label: 'Running hook' };
+  if (reason === 'Prewarming' || reason === 'PausedByPrewarm') return { tone: 'progressing', label: 'Pulling images' };
+  if (reason === 'GateWaiting') return { tone: 'progressing', label: 'Waiting for hooks' };
+  return { tone: 'progressing', label: open === undefined ? 'Not ready' : 'Updating' };
+}
