@@ -119,11 +119,7 @@ export class PageSources implements Sources {
     return outage;
   }
 
-  #start<T extends KubernetesObject>(
-    type: ResourceType<T>,
-    selection: Selection,
-    refusal: Watch['refusal'],
-  ): Watch {
+  #start<T extends KubernetesObject>(type: ResourceType<T>, selection: Selection, refusal: Watch['refusal']): Watch {
     const store = new ObjectStore<T>({ trim: trimOf(type) });
     store.onChange(this.#onChange);
     const onWatchError = (error: ApiError): void => {

@@ -1,0 +1,124 @@
+import type { JSX } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import type { Content, FleetPage, Row } from '../../protocol/pages.ts';
+import { Empty, Loading } from '../parts/empty.tsx';
+import { Icon } from '../parts/icon.tsx';
+import { Message } from '../parts/message.tsx';
+import { Headings } from '../parts/table.tsx';
+import { type FleetFilter, fleetUrl } from '../routes.ts';
+import { Filters } from './filters.tsx';
+import { FleetRow } from './row.tsx';
+import { type Group, selectRows } from './select.ts';
+import { useFleetKeys } from './shortcuts.ts';
+
+/** Drawing thousands of rows would delay every update. The search covers all of them. */
+const PAGE_SIZE = 100;
+
+export function Fleet({ filter, content }: { filter: FleetFilter; content: Content | undefined }): JSX.Element {
+  const fleet = content?.type === 'fleet' ? content : undefined;
+  const rows = useMemo(() => Object.values(fleet?.rows ?? {}), [fleet?.rows]);
+  useFleetKeys();
+  return (
+    <>
+      <div class="page-head">
+        <div>
+          <h1>Fleet</h1>
+          <p class="subtitle">{fleet ? describeScope(fleet, rows.length) : '\u00a0'}</p>
+        </div>
+        <Filters filter={filter} rows={rows} defaultNamespace={fleet?.isNarrowed ? fleet.namespace : undefined} />
+      </div>
+      {content === undefined && <Loading lines={8} />}
+      {content?.type === 'problem' && (
+        <Empty title={content.reason === 'forbidden' ? 'Choose a namespace' : 'This namespace cannot be shown'}>
+          <p>
+            <Message text={content.message} />.
+          </p>
+        </Empty>
+      )}
+      {fleet && <Results fleet={fleet} rows={rows} filter={filter} />}
+    </>
+  );
+}
+
+function describeScope({ namespace, isNarrowed }: FleetPage, count: number): string {
+  const scope = namespace === undefined ? 'all namespaces' : `namespace ${namespace}`;
+  const objects = `${count.toLocaleString()} ${count === 1 ? 'object' : 'objects'} in ${scope}`;
+  return isNarrowed ? `${objects}. You may not list all namespaces.` : objects;
+}
+
+function Results({ fleet, rows, filter }: { fleet: FleetPage; rows: Row[]; filter: FleetFilter }): JSX.Element {
+  const groups = useMemo(() => selectRows(rows, filter), [rows, filter.search, filter.kind]);
+  const hidden = fleet.forbiddenKinds.length > 0 && (
+    <p class="notice tone-idle">
+      Not shown, because you may not list and watch them: {fleet.forbiddenKinds.join(', ')}.
+    </p>
+  );
+  if (groups.every((group) => group.rows.length === 0)) {
+    return (
+      <>
+        {hidden}
+        {rows.length === 0 ? <NoWorkloads namespace={filter.namespace} /> : <NoMatch filter={filter} />}
+      </>
+    );
+  }
+  return (
+    <>
+      {hidden}
+      <ul class="summary" aria-label="Summary">
+        {groups.map(({ title, tone, rows: { length } }) => (
+          <li key={title} class={`tone-${length === 0 ? 'idle' : tone}`}>
+            <strong>{length.toLocaleString()}</strong>
+            <span>{title}</span>
+          </li>
+        ))}
+      </ul>
+      {groups.map((group) => group.rows.length > 0 && <GroupTable key={group.title} group={group} />)}
+      <p class="keys">
+        <kbd>/</kbd> search <kbd>↑</kbd>
+        <kbd>↓</kbd> move between rows <kbd>Enter</kbd> open
+      </p>
+    </>
+  );
+}
+
+function GroupTable({ group: { title, tone, rows } }: { group: Group }): JSX.Element {
+  const [limit, setLimit] = useState(PAGE_SIZE);
+  return (
+    <section class="group" aria-label={title}>
+      <h2 class={`tone-${tone}`}>
+        <Icon name={tone} />
+        {title}
+      </h2>
+      <table class="fleet">
+        <Headings headings={['Name', 'State', 'Progress', 'Details', 'Time']} />
+        <tbody>
+          {rows.slice(0, limit).map((row) => (
+            <FleetRow key={`${row.kind}/${row.namespace}/${row.name}`} row={row} />
+          ))}
+        </tbody>
+      </table>
+      {rows.length > limit && (
+        <button type="button" class="button more" onClick={() => setLimit(limit + PAGE_SIZE)}>
+          Show more ({(rows.length - limit).toLocaleString()} left)
+        </button>
+      )}
+    </section>
+  );
+}
+
+const NoWorkloads = ({ namespace }: { namespace: string | undefined }): JSX.Element => (
+  <Empty title="Nothing here yet">
+    <p>
+      GameDeployments, GameStatefulSets, Releases and VMs appear as soon as they are applied. So do Deployments with the
+      annotation <code>holdfast.dev/canary</code>.
+    </p>
+    {namespace !== undefined && <a href="/">Show all namespaces</a>}
+  </Empty>
+);
+
+const NoMatch = ({ filter: { namespace } }: { filter: FleetFilter }): JSX.Element => (
+  <Empty title="Nothing matches">
+    <p>The search covers names, namespaces, kinds, states, images and Releases.</p>
+    <a href={fleetUrl({ namespace })}>Clear the search and the kind</a>
+  </Empty>
+);

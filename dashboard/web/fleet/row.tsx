@@ -1,0 +1,44 @@
+import type { JSX } from 'preact';
+import { useMemo } from 'preact/hooks';
+import type { Row } from '../../protocol/pages.ts';
+import { ProgressBar, StateBadge } from '../parts/badge.tsx';
+import { Message } from '../parts/message.tsx';
+import { Elapsed, Remaining } from '../parts/time.tsx';
+import { objectUrl } from '../routes.ts';
+
+/** Preact skips a row whose element is the same as last time. */
+export const FleetRow = ({ row }: { row: Row }): JSX.Element => useMemo(() => <Cells row={row} />, [row]);
+
+function Cells({ row }: { row: Row }): JSX.Element {
+  const { kind, namespace, name, status, position, progress, detail, release } = row;
+  const isSteady = status.tone === 'healthy' || status.tone === 'idle';
+  return (
+    <tr class={`tone-${status.tone}`}>
+      <th scope="row">
+        <a class="row-link" href={objectUrl(row)}>
+          {name}
+        </a>
+        <span class="secondary">
+          {kind === 'ComputeNode' ? 'VM' : kind} in {namespace}
+        </span>
+      </th>
+      <td>
+        <StateBadge badge={status} />
+        {position && <span class="secondary">{position}</span>}
+      </td>
+      <td>{progress && <ProgressBar progress={progress} tone={status.tone} />}</td>
+      <td>
+        {!isSteady && (
+          <span class="row-message">
+            <Message text={status.message} />
+          </span>
+        )}
+        <span class="secondary">
+          {detail}
+          {release && ` · Release ${release}`}
+        </span>
+      </td>
+      <td>{status.until ? <Remaining time={status.until} /> : !isSteady && <Elapsed time={status.since} />}</td>
+    </tr>
+  );
+}

@@ -1,0 +1,154 @@
+/** What the pages of all kinds share: the heading, the state with its buttons, and the side column. */
+import type { ComponentChildren, JSX } from 'preact';
+import type { ObjectPage, ProblemPage, TargetKey } from '../../protocol/pages.ts';
+import { ProgressBar } from '../parts/badge.tsx';
+import { Card } from '../parts/card.tsx';
+import { Empty, Loading } from '../parts/empty.tsx';
+import { Icon } from '../parts/icon.tsx';
+import { Message } from '../parts/message.tsx';
+import { Elapsed, Remaining } from '../parts/time.tsx';
+import { fleetUrl, objectUrl } from '../routes.ts';
+import { Actions } from './actions.tsx';
+
+export interface ViewProps<Page extends ObjectPage> {
+  page: Page;
+  /** False while the page may be out of date. */
+  isLive: boolean;
+}
+
+interface FrameProps extends ViewProps<ObjectPage> {
+  /** Spans both columns. */
+  wide?: ComponentChildren;
+  side?: ComponentChildren;
+  children: ComponentChildren;
+}
+
+export const Frame = ({ page, isLive, wide, side, children }: FrameProps): JSX.Element => (
+  <>
+    <Heading target={page}>
+      {page.workflow.url && (
+        <a class="button" href={page.workflow.url} target="_blank" rel="noreferrer">
+          History in Temporal
+          <Icon name="external" />
+        </a>
+      )}
+    </Heading>
+    <State page={page} isLive={isLive} />
+    {wide}
+    <div class="columns">
+      <div class="column">{children}</div>
+      <div class="column">
+        {side}
+        <Details page={page} />
+      </div>
+    </div>
+  </>
+);
+
+const PROBLEM_TITLES = { forbidden: 'You may not see this', notFound: 'Not found', notInstalled: 'Not installed' };
+
+export const ObjectFallback = ({ target, problem }: { target: TargetKey; problem?: ProblemPage }): JSX.Element => (
+  <>
+    <Heading target={target} />
+    {problem === undefined ? (
+      <Loading lines={8} />
+    ) : (
+      <Empty title={PROBLEM_TITLES[problem.reason]}>
+        <p>{problem.message}.</p>
+        <a href="/">Go to the fleet</a>
+      </Empty>
+    )}
+  </>
+);
+
+function Heading({ target, children }: { target: TargetKey; children?: ComponentChildren }): JSX.Element {
+  const { kind, namespace, name } = target;
+  return (
+    <div class="page-head">
+      <div>
+        <nav class="breadcrumbs" aria-label="Breadcrumbs">
+          <a href="/">Fleet</a>
+          <a href={fleetUrl({ namespace })}>{namespace}</a>
+          <span>{kind}</span>
+        </nav>
+        <h1>{name}</h1>
+      </div>
+      {children}
+    </div>
+  );
+}
+
+function State({ page, isLive }: ViewProps<ObjectPage>): JSX.Element {
+  const { status, position, progress } = page;
+  const isSteady = status.tone === 'healthy' || status.tone === 'idle';
+  return (
+    <section class={`state tone-${status.tone}`} aria-label="State">
+      <div class="state-text">
+        <p class="state-title">
+          <strong aria-live="polite">
+            <Icon name={status.tone} />
+            {status.label}
+          </strong>
+          {position && <span>{position}</span>}
+          {status.since && !isSteady && (
+            <span>
+              for <Elapsed time={status.since} />
+            </span>
+          )}
+          {status.until && (
+            <span>
+              <Remaining time={status.until} />
+            </span>
+          )}
+        </p>
+        <p class="state-message">
+          <Message text={status.message} />
+        </p>
+        {progress && <ProgressBar progress={progress} tone={status.tone} />}
+      </div>
+      <Actions page={page} isLive={isLive} />
+    </section>
+  );
+}
+
+function Details({ page }: { page: ObjectPage }): JSX.Element {
+  const { facts, release, namespace, workflow, conditions } = page;
+  return (
+    <Card title="Details">
+      <dl class="facts">
+        {release && (
+          <div>
+            <dt>Release</dt>
+            <dd>
+              <a href={objectUrl({ kind: 'Release', namespace, name: release })}>{release}</a>
+            </dd>
+          </div>
+        )}
+        {[...facts, { label: 'Workflow ID', value: workflow.id }].map(({ label, value }) => (
+          <div key={label}>
+            <dt>{label}</dt>
+            <dd>{value}</dd>
+          </div>
+        ))}
+      </dl>
+      {conditions.length > 0 && (
+        <details class="fold">
+          <summary>Conditions</summary>
+          <ul class="conditions">
+            {conditions.map(({ type, status, reason, message }) => (
+              <li key={type}>
+                <strong>
+                  {type}={status}
+                </strong>{' '}
+                {reason}
+                <span class="secondary">
+                  <Message text={message ?? ''} />
+                </span>
+              </li>
+            ))}
+          </ul>
+        </details>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,72 @@
+import type { JSX } from 'preact';
+import type { GridCell, ReleasePage, StageRow } from '../../protocol/pages.ts';
+import { ProgressBar, StateBadge } from '../parts/badge.tsx';
+import { Card, Scroller } from '../parts/card.tsx';
+import { Icon } from '../parts/icon.tsx';
+import { Message } from '../parts/message.tsx';
+import { Headings } from '../parts/table.tsx';
+import { objectUrl } from '../routes.ts';
+
+export const Grid = ({ page: { clusters, stages, detail } }: { page: ReleasePage }): JSX.Element => (
+  <Card title="Stages" note={detail}>
+    <Scroller label="Stages by cluster">
+      <table class="grid">
+        <Headings headings={['Stage', ...clusters.map((name) => (name === 'local' ? 'This cluster' : name))]} />
+        <tbody>
+          {stages.map((stage, index) => (
+            <Stage key={stage.name} {...{ stage, index, clusters }} />
+          ))}
+        </tbody>
+      </table>
+    </Scroller>
+  </Card>
+);
+
+const Stage = ({ stage, index, clusters }: { stage: StageRow; index: number; clusters: string[] }): JSX.Element => (
+  <tr class={`tone-${stage.badge.tone}`} aria-current={stage.isCurrent && 'step'}>
+    <th scope="row">
+      <span class="stage-name">
+        <span class="stage-number">{index}</span>
+        {stage.name}
+      </span>
+      <StateBadge badge={stage.badge} />
+      {stage.rules.map((rule) => (
+        <span key={rule} class="secondary">
+          <Message text={rule} />
+        </span>
+      ))}
+    </th>
+    {clusters.map((name) => {
+      const cell = stage.cells.find(({ cluster }) => cluster === name)?.cell;
+      return <td key={name}>{cell ? <Cell cell={cell} /> : <span class="secondary">Not in this stage</span>}</td>;
+    })}
+  </tr>
+);
+
+function Cell({ cell: { badge, message, members, updated, tiles } }: { cell: GridCell }): JSX.Element {
+  const more = tiles.some(({ key }) => key !== undefined) ? members - tiles.length : 0;
+  return (
+    <div class="cell">
+      <div class="cell-head">
+        <StateBadge badge={badge} />
+        {members > 0 && <ProgressBar progress={{ done: updated, total: members, unit: 'updated' }} tone={badge.tone} />}
+      </div>
+      {message && <p class="secondary">{message}</p>}
+      <ul class="members">
+        {tiles.map(({ name, key, badge: { tone, label } }) => {
+          const Tag = key === undefined ? 'span' : 'a';
+          return (
+            <li key={`${key?.kind}/${name}`}>
+              <Tag class={`member tone-${tone}`} href={key && objectUrl(key)} title={label}>
+                <Icon name={tone} />
+                {name}
+                <span class="visually-hidden">: {label}</span>
+              </Tag>
+            </li>
+          );
+        })}
+        {more > 0 && <li class="secondary">and {more} more</li>}
+      </ul>
+    </div>
+  );
+}

@@ -1,0 +1,60 @@
+/** The URL holds the page and its filters, so that every view can be bookmarked and shared. */
+import { useEffect, useState } from 'preact/hooks';
+import { TARGET_KINDS, type TargetKey } from '../protocol/pages.ts';
+
+export interface FleetFilter {
+  namespace?: string;
+  search?: string;
+  kind?: string;
+}
+
+export type Route = { page: 'fleet'; filter: FleetFilter } | { page: 'object'; key: TargetKey } | { page: 'unknown' };
+
+export const objectUrl = ({ kind, namespace, name }: TargetKey): string =>
+  `/ns/${encodeURIComponent(namespace)}/${kind.toLowerCase()}/${encodeURIComponent(name)}`;
+
+export function fleetUrl({ namespace, search, kind }: FleetFilter): string {
+  const entries = Object.entries({ namespace, kind, q: search }).filter(
+    (entry): entry is [string, string] => !!entry[1],
+  );
+  return entries.length === 0 ? '/' : `/?${new URLSearchParams(entries)}`;
+}
+
+function parseRoute({ pathname, searchParams }: URL): Route {
+  const read = (name: string): string | undefined => searchParams.get(name) || undefined;
+  if (pathname === '/')
+    return { page: 'fleet', filter: { namespace: read('namespace'), search: read('q'), kind: read('kind') } };
+  const [, namespace, kindName, name] = /^\/ns\/([^/]+)\/([^/]+)\/([^/]+)\/?$/.exec(pathname) ?? [];
+  const kind = TARGET_KINDS.find((each) => each.toLowerCase() === kindName);
+  return kind && namespace && name ? { page: 'object', key: { kind, namespace, name } } : { page: 'unknown' };
+}
+
+/** With `replace`, Back skips the current address, as it should while someone types. */
+export function navigate(url: string, { replace = false } = {}): void {
+  if (replace) history.replaceState(null, '', url);
+  else history.pushState(null, '', url);
+  dispatchEvent(new PopStateEvent('popstate'));
+}
+
+export function useRoute(): Route {
+  const [href, setHref] = useState(location.href);
+  useEffect(() => {
+    const onChange = (): void => setHref(location.href);
+    addEventListener('popstate', onChange);
+    addEventListener('click', followLink);
+    return () => {
+      removeEventListener('popstate', onChange);
+      removeEventListener('click', followLink);
+    };
+  }, []);
+  return parseRoute(new URL(href));
+}
+
+function followLink(event: MouseEvent): void {
+  const link = event.target instanceof Element ? event.target.closest('a') : null;
+  const isPlainClick = event.button === 0 && !(event.metaKey || event.ctrlKey || event.shiftKey || event.altKey);
+  if (link === null || !isPlainClick || link.target !== '' || link.origin !== location.origin || link.hash) return;
+  event.preventDefault();
+  navigate(link.href);
+  scrollTo(0, 0);
+}

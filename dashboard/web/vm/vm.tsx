@@ -1,0 +1,66 @@
+import type { JSX } from 'preact';
+import type { BackupRow, MigrationCard, Section, VmPage } from '../../protocol/pages.ts';
+import { ActivityCard } from '../object/activity.tsx';
+import { Frame, type ViewProps } from '../object/frame.tsx';
+import { ProgressBar, StateBadge } from '../parts/badge.tsx';
+import { Card, Hint, Loaded } from '../parts/card.tsx';
+import { Table } from '../parts/table.tsx';
+import { Ago, formatTime } from '../parts/time.tsx';
+import { ConsoleCard } from './console-card.tsx';
+
+export const VmView = ({ page, isLive }: ViewProps<VmPage>): JSX.Element => (
+  <Frame {...{ page, isLive }}>
+    {page.migration && <Migration move={page.migration} />}
+    <ConsoleCard page={page} />
+    <Backups backups={page.backups} />
+    <ActivityCard activity={page.activity} />
+  </Frame>
+);
+
+const Migration = ({ move: { badge, route, message, percent, phases } }: { move: MigrationCard }): JSX.Element => (
+  <Card title="Migration" note={<StateBadge badge={badge} />}>
+    <div class="stack">
+      <p class="sentence">{route}.</p>
+      {message && <p class="secondary sentence">{message}</p>}
+      {percent !== undefined && <ProgressBar progress={{ done: percent, total: 100, unit: '%' }} tone="progressing" />}
+      <ol class="phases" aria-label="Phases so far">
+        {phases.map(({ phase, at }) => (
+          <li key={phase}>
+            {phase}
+            <span class="secondary">{formatTime(at)}</span>
+          </li>
+        ))}
+      </ol>
+    </div>
+  </Card>
+);
+
+const Backups = ({ backups }: { backups: Section<BackupRow[]> }): JSX.Element => (
+  <Card title="Backups">
+    <Loaded section={backups}>
+      {(rows) =>
+        rows.length === 0 ? (
+          <Hint>
+            This VM has no backup. To take one, apply a <code>ComputeNodeBackup</code> that names it.
+          </Hint>
+        ) : (
+          <Table label="Backup list" headings={['Backup', 'State', 'Size', 'Created']}>
+            {rows.map(({ name, badge, size, createdAt, message }) => (
+              <tr key={name}>
+                <th scope="row">{name}</th>
+                <td class="wraps">
+                  <StateBadge badge={badge} />
+                  {message && <span class="secondary">{message}</span>}
+                </td>
+                <td>{size}</td>
+                <td>
+                  <Ago time={createdAt} />
+                </td>
+              </tr>
+            ))}
+          </Table>
+        )
+      }
+    </Loaded>
+  </Card>
+);

@@ -1,0 +1,97 @@
+import type { JSX } from 'preact';
+import { POD_STATES, type PodState, type Pods, type Section, type Tone } from '../../protocol/pages.ts';
+import { StateBadge } from '../parts/badge.tsx';
+import { Card, Hint, Loaded } from '../parts/card.tsx';
+import { Icon } from '../parts/icon.tsx';
+import { Table } from '../parts/table.tsx';
+import { Elapsed } from '../parts/time.tsx';
+
+const TONES: Readonly<Record<PodState, Tone>> = {
+  Failing: 'failed',
+  'In hook': 'waiting',
+  Updating: 'progressing',
+  'Not ready': 'queued',
+  Terminating: 'idle',
+  Ready: 'healthy',
+};
+
+/** Up to this many pods, each gets a tile of its own. */
+const MAX_TILES = 120;
+
+export const PodsCard = ({ pods }: { pods: Section<Pods> }): JSX.Element => (
+  <Card title="Pods" note={pods.state === 'ready' && `${pods.data.total.toLocaleString()} in all`}>
+    <Loaded section={pods}>
+      {(data) =>
+        data.total === 0 ? (
+          <Hint>This workload has no pods.</Hint>
+        ) : (
+          <>
+            <ul class="revisions">
+              {data.revisions.map((revision) => (
+                <Revision key={revision.name} revision={revision} total={data.total} />
+              ))}
+            </ul>
+            <PodTable pods={data} />
+          </>
+        )
+      }
+    </Loaded>
+  </Card>
+);
+
+function Revision({ revision, total }: { revision: Pods['revisions'][number]; total: number }): JSX.Element {
+  const { name, role, counts } = revision;
+  const states = POD_STATES.toReversed().flatMap((state) => (counts[state] ? { state, count: counts[state] } : []));
+  return (
+    <li>
+      <div class="revision-head">
+        <code>{name}</code>
+        <span class={`tag ${role}`}>{role}</span>
+        <span class="counts">
+          {states.map(({ state, count }) => (
+            <span key={state} class={`tone-${TONES[state]}`}>
+              <Icon name={TONES[state]} />
+              {count.toLocaleString()} {state.toLowerCase()}
+            </span>
+          ))}
+        </span>
+      </div>
+      <div class={total <= MAX_TILES ? 'pod-tiles' : 'pod-bar'} aria-hidden="true">
+        {states.flatMap(({ state, count }) =>
+          total <= MAX_TILES ? (
+            Array.from({ length: count }, (_, index) => (
+              <span key={`${state}${index}`} class={`tone-${TONES[state]}`}>
+                <Icon name={TONES[state]} />
+              </span>
+            ))
+          ) : (
+            <span key={state} class={`tone-${TONES[state]}`} style={{ width: `${(100 * count) / total}%` }} />
+          ),
+        )}
+      </div>
+    </li>
+  );
+}
+
+const PodTable = ({ pods: { pods, total } }: { pods: Pods }): JSX.Element => (
+  <details class="fold">
+    <summary>{pods.length < total ? `The ${pods.length} pods that most need a look` : 'All pods'}</summary>
+    <Table label="Pod list" headings={['Pod', 'State', 'Revision', 'Restarts', 'Node', 'Age']}>
+      {pods.map(({ name, state, detail, revision, restarts, node, createdAt }) => (
+        <tr key={name}>
+          <th scope="row">{name}</th>
+          <td>
+            <StateBadge badge={{ tone: TONES[state], label: state }} />
+            {detail && <span class="secondary">{detail}</span>}
+          </td>
+          <td>{revision}</td>
+          <td>{restarts}</td>
+          <td>{node}</td>
+          <td>
+            <Elapsed time={createdAt} />
+          </td>
+        </tr>
+      ))}
+    </Table>
+  </details>
+);
