@@ -14,6 +14,7 @@ const UNAVAILABLE_AFTER_MS = 120_000;
 
 const LABELS: Readonly<Record<string, string>> = {
   RolloutAborted: 'Aborted',
+  PausedByStepBasedHook: 'Hook failed',
   GateFailed: 'Hook failed',
   PostInplaceHookFailed: 'Hook failed',
   ProgressDeadlineExceeded: 'Past deadline',

@@ -6,7 +6,6 @@ export function chooseTicks(values: readonly number[]): number[] {
   const step = magnitude * ([1, 2, 5].find((factor) => factor * magnitude >= rough) ?? 10);
   const first = Math.floor(min / step);
   const count = Math.max(1, Math.ceil(max / step) - first);
-  // Rounding errors at the limits of a number could ask for any count.
-  if (!(count <= 6)) return [min, max];
-  return Array.from({ length: count + 1 }, (_, index) => Number(((first + index) * step).toPrecision(12)));
+  const ticks = Array.from({ length: count + 1 }, (_, index) => Number(((first + index) * step).toPrecision(12)));
+  return ticks.every(Number.isFinite) ? ticks : [min, max];
 }

@@ -1,0 +1,92 @@
+import { expect, test } from 'vitest';
+import { computeStatus } from '../../../core/workload/status/status.ts';
+import type { StatusInput } from '../../../core/workload/status/types.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import { pods as podType } from '../../../kubernetes/resource-types.ts';
+import { aPod, NOW } from '../../../test/support/fixtures/pods.ts';
+import { makeInput, makeView, NOW_MS, paused, ROLLOUT_DUE } from '../../../test/support/fixtures/status.ts';
+import { trimOf } from '../trim.ts';
+import { listActions } from './actions.ts';
+import { toPods } from './pods.ts';
+import { fromGameWorkload } from './rollout.ts';
+import { toWorkloadRow } from './row.ts';
+
+const canary = { steps: [{ partition: 3 }, { pause: {} }, { pause: { duration: 600 } }] };
+
+/** With the status that the controller would write. */
+function rolloutOf(view: StatusInput['view'], overrides: Parameters<typeof makeInput>[0] = ROLLOUT_DUE) {
+  const input = makeInput({ spec: { updateStrategy: { canary } }, ...overrides }, { view });
+  return fromGameWorkload({ ...input.planInput.workload, status: computeStatus(input) } as GameWorkload);
+}
+
+const timed = { ...paused('PausedByCanaryPauseStep', NOW_MS + 540_000), stepIndex: 2 };
+const queued = { ...paused('PausedByRelease'), stepIndex: 0, release: { name: 'shards', gate: 'Waiting' } } as const;
+const gateFailed = { blockers: [{ reason: 'GateFailed', message: 'A hook has failed', pods: [] }] } as object;
+
+test.each([
+  ['steady', rolloutOf(null, {}), 'healthy Healthy', []],
+  ['updating', rolloutOf(makeView()), 'progressing Updating', ['pause 0', 'promote 0?', 'abort 0?']],
+  ['past its steps', rolloutOf(makeView({ stepIndex: 3 })), 'progressing Updating', ['pause 3', 'abort 3?']],
+  ['paused', rolloutOf(paused('PausedByCanaryPauseStep')), 'waiting Paused', ['resume 1', 'promote 1?', 'abort 1?']],
+  ['in a timed pause', rolloutOf(timed), 'progressing Timed pause', ['resume 2', 'pause 2', 'promote 2?', 'abort 2?']],
+  [
+    'stopped by its hook',
+    rolloutOf(paused('PausedByStepBasedHook')),
+    'failed Hook failed',
+    ['retry 1', 'skip 1?', 'promote 1?', 'abort 1?'],
+  ],
+  ['aborted', rolloutOf(makeView({ phase: 'Aborted' })), 'failed Aborted', ['retry ?']],
+  ['waiting for a Release', rolloutOf(queued), 'queued Queued', ['skip 0?', 'abort 0?']],
+  ['scaling in past a failed hook', rolloutOf(null, gateFailed), 'failed Hook failed', ['retry ', 'skip ?']],
+])('a workload that is %s has its state and its buttons', (_, rollout, state, buttons) => {
+  const { status } = toWorkloadRow(rollout, NOW_MS);
+  expect(`${status.tone} ${status.label}`).toBe(state);
+  const actions = listActions(rollout);
+  expect(actions.map(({ verb, step = '', consequence }) => `${verb} ${step}${consequence ? '?' : ''}`)).toEqual(
+    buttons,
+  );
+  for (const { revision } of actions) expect(revision).toBe(rollout.open && 'lobby-new');
+});
+
+test('a timed pause has its start and its end', () => {
+  const { since = '', until = '' } = toWorkloadRow(rolloutOf(timed), NOW_MS).status;
+  expect([Date.parse(since) - NOW_MS, Date.parse(until) - NOW_MS]).toEqual([-60_000, 540_000]);
+});
+
+test('there is no button while the status is about an earlier spec', () => {
+  const { workload } = rolloutOf(paused('PausedByCanaryPauseStep'));
+  const edited = { ...workload, metadata: { ...workload.metadata, generation: 8 } } as GameWorkload;
+  expect(listActions(fromGameWorkload(edited))).toEqual([]);
+});
+
+test('a workload that stays unavailable needs a person', () => {
+  const rollout = rolloutOf(null, { counts: { ready: 0, available: 0 } });
+  const tones = [0, 120_000].map((ms) => toWorkloadRow(rollout, NOW_MS + ms).status.tone);
+  expect(tones).toEqual(['progressing', 'failed']);
+});
+
+test('all pods are counted, and those in trouble are listed first', () => {
+  const crashing = aPod('new', 'z-crash').notReady();
+  crashing.pod.status!.containerStatuses![0]!.state = { waiting: { reason: 'CrashLoopBackOff' } };
+  const all = [
+    ...Array.from({ length: 150 }, () => aPod('old')),
+    ...[crashing, aPod('new', 'z-slow').notReady(), aPod('old', 'z-draining'), aPod('foreign')],
+  ].map((pod) => trimOf(podType)!(pod.build()));
+  const { total, revisions, pods } = toPods(all, {
+    findRevision: ({ metadata }) =>
+      ['old', 'new'].find((each) => each === metadata.labels?.['controller-revision-hash']),
+    roleOf: (revision) => (revision === 'new' ? 'update' : 'stable'),
+    status: { preDeleteHookCondition: [{ podName: 'z-draining', phase: 'Running' }] },
+    nowMs: NOW,
+  });
+  expect([total, pods.length]).toEqual([153, 100]);
+  expect(revisions.map(({ counts }) => counts)).toEqual([
+    { Failing: 1, 'Not ready': 1 },
+    { Ready: 150, 'In hook': 1 },
+  ]);
+  expect(pods.slice(0, 3).map(({ name, detail }) => [name, detail])).toEqual([
+    ['z-crash', 'game: CrashLoopBackOff'],
+    ['z-draining', 'Pre-delete hook: Running'],
+    ['z-slow', undefined],
+  ]);
+});

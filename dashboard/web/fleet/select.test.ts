@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import type { Row, Tone } from '../../protocol/pages.ts';
+import { selectRows } from './select.ts';
+
+const row = (name: string, tone: Tone, rest: Partial<Row> = {}): Row => ({
+  ...{ kind: 'GameDeployment', namespace: 'games', name, detail: 'game:1' },
+  status: { tone, label: tone, message: '' },
+  ...rest,
+});
+
+const ROWS = [
+  row('shard-10', 'healthy'),
+  row('shard-2', 'healthy', { detail: 'Example/Arena:2' }),
+  row('lobby', 'waiting'),
+  row('world', 'failed'),
+  row('shards', 'waiting', { kind: 'Release' }),
+  row('db', 'queued', { kind: 'ComputeNode', release: 'shards' }),
+];
+
+const select = (filter = {}) => selectRows(ROWS, filter).map(({ rows }) => rows.map(({ name }) => name));
+
+test('failures come first, then what waits for a person, with Releases before their members', () => {
+  expect(select()).toEqual([['world', 'shards', 'lobby'], ['db'], ['shard-2', 'shard-10']]);
+});
+
+test('every word of the search must match, as text and in any case', () => {
+  expect(select({ search: ' ARENA  shard ' }).flat()).toEqual(['shard-2']);
+  expect(select({ search: 'games/shards' }).flat()).toEqual(['shards']);
+  expect(select({ search: 'shards', kind: 'ComputeNode' }).flat()).toEqual(['db']);
+  expect(select({ search: '.*' }).flat()).toEqual([]);
+});
