@@ -1,5 +1,5 @@
 /** Options shared by several commands. Their names follow kubectl and the Temporal CLI. */
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 
 export interface ClusterFlags {
   kubeconfig?: string;
@@ -62,4 +62,9 @@ export function addNamespaceOption(command: Command): Command {
     '-n, --namespace <name>',
     'Kubernetes namespace (default: the namespace of the kubeconfig context, or "default")',
   );
+}
+
+export function parsePort(text: string): number {
+  if (/^\d+$/.test(text) && Number(text) <= 65_535) return Number(text);
+  throw new InvalidArgumentError('Expected a port from 0 to 65535.');
 }

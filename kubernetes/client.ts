@@ -7,6 +7,7 @@ import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { type CallOptions, RestClient, type ThrottleListener } from './calls.ts';
 import type { KubeconfigSource } from './credentials.ts';
 import type { ExecOptions, ExecResult } from './exec.ts';
+import type { ExecSession, ExecSessionOptions } from './exec-session.ts';
 import { stringifyLikeGo } from './json-text.ts';
 import { contentTypeOf, type Patch, serializePatch } from './patches.ts';
 import {
@@ -119,6 +120,8 @@ export interface KubernetesClient {
   readLog(pod: ObjectRef, options: LogOptions): Promise<string>;
   /** Runs a command in a container. Fails if it cannot start or exceeds a limit, but not on a non-zero exit code. */
   exec(pod: ObjectRef, options: ExecOptions): Promise<ExecResult>;
+  /** Starts an interactive command in a container. The session outlasts `close`. */
+  openExec(pod: ObjectRef, options: ExecSessionOptions): Promise<ExecSession>;
   /** Yields events until the server closes the watch, the caller stops iterating or the signal is aborted. */
   watch<T extends KubernetesObject>(type: ResourceType<T>, options: WatchOptions): AsyncGenerator<WatchEvent<T>>;
   /** Returns whether the server responds on the watch connections. Never throws. */
@@ -236,6 +239,10 @@ class HttpKubernetesClient implements KubernetesClient {
 
   exec(pod: ObjectRef, options: ExecOptions): Promise<ExecResult> {
     return this.#transport.exec(objectPath(pods, pod, 'exec'), options);
+  }
+
+  openExec(pod: ObjectRef, options: ExecSessionOptions): Promise<ExecSession> {
+    return this.#transport.openExec(objectPath(pods, pod, 'exec'), options);
   }
 
   watch<T extends KubernetesObject>(type: ResourceType<T>, options: WatchOptions): AsyncGenerator<WatchEvent<T>> {

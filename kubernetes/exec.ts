@@ -1,19 +1,12 @@
-/**
- * Runs a command through `pods/exec` and collects its output. The Exec class of `@kubernetes/client-node` does not fit:
- * it cannot cancel a handshake, and it discards the server's reason for a refusal.
- */
+/** Runs a command through `pods/exec` and collects its output. */
 import { on } from 'node:events';
-import type { IncomingMessage } from 'node:http';
-import { text } from 'node:stream/consumers';
-import { WebSocket } from 'ws';
+import type { WebSocket } from 'ws';
 import type { RestConfig } from './credentials.ts';
-import { errorFromResponse, errorFromStatus, type KubernetesStatus } from './error-classification.ts';
+import { errorFromStatus, type KubernetesStatus } from './error-classification.ts';
 import { ApiError } from './errors.ts';
+import { CHANNEL, connectExec, type ExecCommand, PROTOCOL_V4, rejectOnRefusal } from './exec-socket.ts';
 
-export interface ExecOptions {
-  container: string;
-  /** The argument vector. No shell is involved. */
-  command: readonly string[];
+export interface ExecOptions extends ExecCommand {
   /** Includes the time to connect. */
   timeoutMs: number;
   /** For standard output and standard error together. */
@@ -27,48 +20,15 @@ export interface ExecResult {
   stderr: string;
 }
 
-/**
- * The API server relays v4 unchanged, so the exit status comes from the container runtime itself. It translates v5,
- * which only adds a way to close standard input.
- */
-const PROTOCOL = 'v4.channel.k8s.io';
-/** The first byte of each message. */
-const CHANNEL = { stdout: 1, stderr: 2, status: 3 } as const;
-/** Load balancers close idle connections, often after a minute. */
-const PING_INTERVAL_MS = 20_000;
-
 /** Uses a connection of its own, which is closed on return. `options.signal` must enforce the timeout. */
 export async function runCommand(config: RestConfig, path: string, options: ExecOptions): Promise<ExecResult> {
   options.signal?.throwIfAborted();
-  const socket = connect(config, path, options);
-  const pings = setInterval(() => {
-    if (socket.readyState === WebSocket.OPEN) socket.ping();
-  }, PING_INTERVAL_MS);
+  const socket = connectExec(config, path, options, [PROTOCOL_V4]);
   try {
     return await Promise.race([readResult(socket, options), rejectOnRefusal(socket)]);
   } finally {
-    clearInterval(pings);
-    // Terminating during the handshake emits an error, which would crash the process without a listener.
-    socket.on('error', () => undefined).terminate();
+    socket.terminate();
   }
-}
-
-function connect(config: RestConfig, path: string, { container, command }: ExecOptions): WebSocket {
-  const query = new URLSearchParams({ container, stdout: 'true', stderr: 'true' });
-  for (const argument of command) query.append('command', argument);
-  return new WebSocket(`${config.origin}${config.basePath}${path}?${query}`, PROTOCOL, {
-    ...config.tls,
-    agent: config.proxyAgent,
-    headers: config.headers,
-    perMessageDeflate: false,
-  });
-}
-
-async function rejectOnRefusal(socket: WebSocket): Promise<never> {
-  const response = await new Promise<IncomingMessage>((resolve) => {
-    socket.once('unexpected-response', (_request, refusal) => resolve(refusal));
-  });
-  throw errorFromResponse(response.statusCode ?? 0, await text(response));
 }
 
 async function readResult(socket: WebSocket, { maxOutputBytes, signal }: ExecOptions): Promise<ExecResult> {

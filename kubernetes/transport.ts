@@ -7,6 +7,7 @@ import { type Deadline, startDeadline, untilAborted } from './deadline.ts';
 import { errorBeforeSending, errorFromResponse, errorFromSetup, errorFromTransport } from './error-classification.ts';
 import { ApiError, isApiError } from './errors.ts';
 import { type ExecOptions, type ExecResult, runCommand } from './exec.ts';
+import { type ExecSession, type ExecSessionOptions, openSession } from './exec-session.ts';
 
 interface TransportOptions extends KubeconfigSource {
   userAgent: string;
@@ -34,6 +35,8 @@ export interface HttpResponse {
 }
 
 type Pool = 'calls' | 'watches';
+
+const OPEN_EXEC_TIMEOUT_MS = 30_000;
 
 export class Transport {
   readonly #userAgent: string;
@@ -96,13 +99,31 @@ export class Transport {
   }
 
   /** @throws ApiError unless the command ran and exited. */
-  async exec(path: string, options: ExecOptions): Promise<ExecResult> {
+  exec(path: string, options: ExecOptions): Promise<ExecResult> {
+    return this.#upgrade(path, options, (config, signal) => runCommand(config, path, { ...options, signal }));
+  }
+
+  /** @throws ApiError if the server refuses or cannot be reached. */
+  openExec(path: string, options: ExecSessionOptions): Promise<ExecSession> {
+    const limits = { timeoutMs: OPEN_EXEC_TIMEOUT_MS, signal: options.signal };
+    return this.#upgrade(path, limits, (config, signal) => openSession(config, path, { ...options, signal }));
+  }
+
+  async close(): Promise<void> {
+    this.#credentials.close();
+    await this.#pools.close();
+  }
+
+  /** Gives `connect` the credentials for a WebSocket, and a signal that enforces the limits. */
+  async #upgrade<T>(
+    path: string,
+    limits: { timeoutMs: number; signal?: AbortSignal },
+    connect: (config: RestConfig, signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
     await importKubeConfigLibrary();
-    const deadline = startDeadline(options.timeoutMs, options.signal);
-    const run = (config: RestConfig): Promise<ExecResult> => {
-      const headers = { 'user-agent': this.#userAgent, ...config.headers };
-      return runCommand({ ...config, headers }, path, { ...options, signal: deadline.signal });
-    };
+    const deadline = startDeadline(limits.timeoutMs, limits.signal);
+    const run = (config: RestConfig): Promise<T> =>
+      connect({ ...config, headers: { 'user-agent': this.#userAgent, ...config.headers } }, deadline.signal);
     try {
       const config = await this.#loadConfig(deadline);
       return await run(config).catch(async (error: unknown) => {
@@ -114,11 +135,6 @@ export class Transport {
     } finally {
       deadline.release();
     }
-  }
-
-  async close(): Promise<void> {
-    this.#credentials.close();
-    await this.#pools.close();
   }
 
   async #roundTrip(request: HttpRequest, pool: Pool, deadline: Deadline): Promise<Dispatcher.ResponseData> {

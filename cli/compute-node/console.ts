@@ -2,8 +2,8 @@
 import type { Command } from 'commander';
 import { CONSOLE_EXEC, CONSOLE_LOG_EXEC } from '../../core/compute-node/pod/console.ts';
 import { parseVmName } from '../targets.ts';
-import { attach, printOutput } from './exec.ts';
-import { addVmPodOptions, loadVm, locatePod, PERMISSIONS_HELP, type VmPodFlags } from './vm-pod.ts';
+import { attach, printOutput } from './attach.ts';
+import { addVmPodOptions, loadVm, openVmSession, PERMISSIONS_HELP, type VmPodFlags } from './vm-pod.ts';
 
 interface ConsoleFlags extends VmPodFlags {
   log?: boolean;
@@ -29,7 +29,9 @@ export function addConsoleCommand(parent: Command): void {
 }
 
 async function openConsole(name: string, flags: ConsoleFlags): Promise<void> {
-  const access = await locatePod(await loadVm(name, flags), flags);
-  if (flags.log) await printOutput({ ...access, ...CONSOLE_LOG_EXEC });
-  else await attach({ ...access, ...CONSOLE_EXEC }, `Connected to ${name}. Press Ctrl-] to disconnect.`);
+  const command = flags.log ? { ...CONSOLE_LOG_EXEC, stdin: false } : { ...CONSOLE_EXEC, stdin: true };
+  const onStderr = (data: Buffer): void => void process.stderr.write(data);
+  const session = await openVmSession(await loadVm(name, flags), flags, { ...command, onStderr });
+  if (flags.log) await printOutput(session);
+  else await attach(session, `Connected to ${name}. Press Ctrl-] to disconnect.`);
 }

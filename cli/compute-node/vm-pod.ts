@@ -1,11 +1,12 @@
 /** What `holdfast vm console` and `holdfast vm vnc` share: reaching a VM's pod, which may be in another cluster. */
 import type { Command } from 'commander';
 import { findConsolePod } from '../../client/compute-node/console-pod.ts';
+import { openPodSession } from '../../client/compute-node/pod-session.ts';
 import { readVm } from '../../client/compute-node/read.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
-import { loadKubeConfig, type NamespaceFlags, withCluster } from '../cluster.ts';
+import type { ExecSession, ExecSessionOptions } from '../../kubernetes/exec-session.ts';
+import { type NamespaceFlags, withCluster } from '../cluster.ts';
 import { addClusterOptions, addNamespaceOption, type ClusterFlags } from '../options.ts';
-import type { PodAccess } from './exec.ts';
 
 export interface VmPodFlags extends NamespaceFlags {
   clusterKubeconfig?: string;
@@ -26,10 +27,10 @@ export const loadVm = (name: string, flags: VmPodFlags): Promise<ComputeNode> =>
   withCluster(flags, (client, namespace) => readVm(client, { namespace, name }));
 
 /** @throws UserFacingError if the VM has no running pod in the cluster that `flags` select. */
-export async function locatePod(vm: ComputeNode, flags: VmPodFlags): Promise<PodAccess> {
-  const cluster = vmClusterFlags(flags);
-  const pod = await withCluster(cluster, (client) => findConsolePod(client, vm));
-  return { config: await loadKubeConfig(cluster), pod };
+export function openVmSession(vm: ComputeNode, flags: VmPodFlags, options: ExecSessionOptions): Promise<ExecSession> {
+  return withCluster(vmClusterFlags(flags), async (client) =>
+    openPodSession(client, await findConsolePod(client, vm), options),
+  );
 }
 
 /** `--context` names a context of `--kubeconfig`, so it does not apply to another file. */

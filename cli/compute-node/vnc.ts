@@ -1,23 +1,22 @@
 /** `holdfast vm vnc`: serves the screen of a VM on a loopback port. */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { PassThrough } from 'node:stream';
-import { type Command, InvalidArgumentError } from 'commander';
+import type { Command } from 'commander';
+import { CLOSE_GRACE_MS } from '../../client/compute-node/pod-session.ts';
 import { describePhase, printable } from '../../client/compute-node/status-text.ts';
 import { VNC_EXEC } from '../../core/compute-node/pod/console.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import type { ExecSession } from '../../kubernetes/exec-session.ts';
 import { withFlagHint } from '../flag-hints.ts';
+import { parsePort } from '../options.ts';
 import { parseVmName } from '../targets.ts';
-import { connect, type Session } from './exec.ts';
-import { addVmPodOptions, loadVm, locatePod, PERMISSIONS_HELP, type VmPodFlags } from './vm-pod.ts';
+import { addVmPodOptions, loadVm, openVmSession, PERMISSIONS_HELP, type VmPodFlags } from './vm-pod.ts';
 
 interface VncFlags extends VmPodFlags {
   port?: number;
 }
 
 const HOST = '127.0.0.1';
-/** How long the pod has to take the last input and end the session, once the viewer has gone. */
-const CLOSE_TIMEOUT_MS = 2000;
 
 const HELP_FOOTER = `
 ${PERMISSIONS_HELP}
@@ -37,16 +36,10 @@ export function addVncCommand(parent: Command): void {
   addVmPodOptions(command).action((name: string, flags: VncFlags) => serve(parseVmName(name), flags));
 }
 
-function parsePort(text: string): number {
-  if (/^\d+$/.test(text) && Number(text) <= 65_535) return Number(text);
-  throw new InvalidArgumentError('Expected a port from 0 to 65535.');
-}
-
 /** The server keeps the process running. */
 async function serve(name: string, flags: VncFlags): Promise<void> {
   // A trial session fails here, and not in a viewer that could show only a closed connection.
-  const trialInput = new PassThrough();
-  await closeSession(await openSession(name, flags, trialInput), trialInput);
+  await (await openSession(name, flags)).close(CLOSE_GRACE_MS);
   const server = createServer({ noDelay: true }, (viewer) => {
     relay(name, flags, viewer).catch((error: unknown) => {
       process.stderr.write(`holdfast: ${formatErrorLine(withFlagHint(error))}\n`);
@@ -63,24 +56,25 @@ async function serve(name: string, flags: VncFlags): Promise<void> {
 async function relay(name: string, flags: VncFlags, viewer: Socket): Promise<void> {
   // A reset by the viewer is only the end of its session.
   const viewerClosed = new Promise((resolve) => viewer.on('error', () => {}).once('close', resolve));
-  const input = new PassThrough();
-  const session = await openSession(name, flags, input);
-  viewer.pipe(input, { end: false });
+  const session = await openSession(name, flags);
+  viewer.pipe(session.input, { end: false });
   session.output.pipe(viewer);
-  void viewerClosed.then(() => closeSession(session, input));
+  void viewerClosed.then(() => session.close(CLOSE_GRACE_MS));
   const status = await session.closed;
   if (status?.status !== 'Success' && !viewer.destroyed)
     throw new UserFacingError(`The connection to computenode/${name} was lost`);
 }
 
 /** Resolves once qemu's greeting is in `output`. The pod is looked up each time, because it can be replaced. */
-async function openSession(name: string, flags: VncFlags, input: PassThrough): Promise<Session> {
+async function openSession(name: string, flags: VncFlags): Promise<ExecSession> {
   const vm = await loadVm(name, flags);
   const noScreen = (why: string): Error => new UserFacingError(`computenode/${name} has no screen: ${why}`);
   if (vm.status?.phase === 'Stopped') throw noScreen(`it is ${describePhase(vm.status)}`);
   let errorText = '';
-  const errors = new PassThrough().on('data', (chunk) => (errorText += chunk));
-  const session = await connect({ ...(await locatePod(vm, flags)), ...VNC_EXEC }, input, errors);
+  const onStderr = (data: Buffer): void => {
+    errorText += data.toString();
+  };
+  const session = await openVmSession(vm, flags, { ...VNC_EXEC, stdin: true, onStderr });
   await Promise.race([once(session.output, 'readable'), session.closed]);
   if (session.output.readableLength > 0) return session;
   const status = await session.closed;
@@ -88,11 +82,4 @@ async function openSession(name: string, flags: VncFlags, input: PassThrough): P
   if (errorText.startsWith('Usage:')) throw noScreen('its agent is too old for VNC. Upgrade the VM images');
   if (vm.status?.phase !== 'Running') throw noScreen(`it is ${describePhase(vm.status)}`);
   throw noScreen(printable(errorText || status?.message) || 'the connection was lost');
-}
-
-async function closeSession(session: Session, input: PassThrough): Promise<void> {
-  input.end();
-  const timeout = setTimeout(session.terminate, CLOSE_TIMEOUT_MS);
-  await session.closed;
-  clearTimeout(timeout);
 }

@@ -43,6 +43,7 @@ export function withWriteTimer(client: KubernetesClient, listeners: ((write: Tim
     latestVersion: (type, options) => client.latestVersion(type, options),
     readLog: (pod, options) => client.readLog(pod, options),
     exec: (pod, options) => client.exec(pod, options),
+    openExec: (pod, options) => client.openExec(pod, options),
     watch: (type, options) => client.watch(type, options),
     probe: (timeoutMs, signal) => client.probe(timeoutMs, signal),
     close: () => client.close(),

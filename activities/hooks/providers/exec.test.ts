@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { ExecProvider } from '../../../crds/provider.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
-import { type FakeExecServer, startFakeExecServer } from '../../../test/integration/cli/fake-exec-server.ts';
+import { type FakeExecServer, startFakeExecServer } from '../../../test/support/fake-exec-server.ts';
 import { catchProviderError, ProviderFixture } from '../../../test/support/fixtures/provider.ts';
 import { measureExec } from './exec.ts';
 import type { ProviderContext } from './types.ts';

@@ -11,9 +11,9 @@ import { CONSOLE_EXEC, CONSOLE_LOG_EXEC, VNC_EXEC } from '../../../core/compute-
 import { childEnvironment } from '../../../devstack/child-environment.ts';
 import { ROOT } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
+import { type FakeExecServer, startFakeExecServer } from '../../support/fake-exec-server.ts';
 import { computeNode } from '../../support/fixtures/compute-nodes.ts';
 import { withPlacement } from '../../support/fixtures/placement.ts';
-import { type FakeExecServer, startFakeExecServer } from './fake-exec-server.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-console-'));
 let hub: FakeExecServer;

@@ -1,16 +1,11 @@
 /** A fake API server with fixed objects and `pods/exec`, which simulated nodes do not serve. */
-import { type EventEmitter, once } from 'node:events';
+import { on, once } from 'node:events';
 import { createServer } from 'node:http';
-import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
-
-// The Kubernetes client's own WebSocket library.
-const { WebSocketServer } = createRequire(import.meta.resolve('@kubernetes/client-node'))('ws');
+import { type WebSocket, WebSocketServer } from 'ws';
 
 /** The first byte of each message in the protocol `v5.channel.k8s.io`. */
 const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, close: 255 };
-
-type WebSocket = EventEmitter & { send(data: Buffer): void; terminate(): void };
 
 /** A command that records its input, and exits when the input ends. */
 export class FakeExec {
@@ -42,7 +37,9 @@ export class FakeExec {
 
 export interface FakeExecServer {
   url: string;
-  nextExec(): Promise<FakeExec>;
+  /** Waits for `command`, or for any. */
+  nextExec(command?: string[]): Promise<FakeExec>;
+  forbidExec(): void;
   close(): void;
 }
 
@@ -53,11 +50,21 @@ export async function startFakeExecServer(objects: Record<string, object>): Prom
     response.writeHead(object === undefined ? 404 : 200, { 'content-type': 'application/json' });
     response.end(JSON.stringify(object ?? { kind: 'Status', reason: 'NotFound', code: 404 }));
   });
-  const sockets: EventEmitter = new WebSocketServer({ server });
+  let isExecAllowed = true;
+  const sockets = new WebSocketServer({ server, verifyClient: (_request, answer) => answer(isExecAllowed, 403) });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    nextExec: () => once(sockets, 'connection').then(([socket, request]) => new FakeExec(socket, request.url)),
+    async nextExec(command?: string[]): Promise<FakeExec> {
+      for await (const [socket, { url }] of on(sockets, 'connection')) {
+        const requested = new URL(url, 'http://server').searchParams.getAll('command');
+        if (command === undefined || String(command) === String(requested)) return new FakeExec(socket, url);
+      }
+      throw new Error('The server has closed');
+    },
+    forbidExec(): void {
+      isExecAllowed = false;
+    },
     close: () => server.close(),
   };
 }
