@@ -8,6 +8,7 @@ import { addCompletionCommand, COMPLETE_COMMAND, printCandidates } from './compl
 import { addVmCommand } from './compute-node/command.ts';
 import { addControllerCommand } from './controller.ts';
 import { addConvertCommand } from './convert.ts';
+import { addDashboardCommand } from './dashboard.ts';
 import { addDoctorCommand } from './doctor.ts';
 import { withFlagHint } from './flag-hints.ts';
 import { addGetCommand } from './get.ts';
@@ -44,6 +45,7 @@ export function buildProgram(): Command {
   addRollbackCommand(program);
   addConvertCommand(program);
   addVmCommand(program);
+  addDashboardCommand(program);
   addArgoCdConfigCommand(program);
   addCompletionCommand(program);
   return program;

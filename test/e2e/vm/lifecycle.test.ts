@@ -5,11 +5,13 @@
 
 import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { CHROMIUM } from '../../../devstack/chromium.ts';
 import type { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { IS_FULL } from '../../support/tier.ts';
+import { expectTypingToReachGuest } from './browser-console.ts';
 import {
   bootVm,
   diskDirectory,
@@ -55,6 +57,10 @@ describeWith(VM_PREREQUISITES, 'a ComputeNode on real nodes', () => {
     expect(await vm.run('ethtool -k eth0')).toContain('tcp-segmentation-offload: on');
     const { clusterIP } = (await fixture.get('service/db')).spec;
     expect(await vm.run('nslookup -type=a db.default.svc.cluster.local')).toContain(clusterIP);
+  });
+
+  describeWith([CHROMIUM], 'the dashboard', () => {
+    test('shows the serial console, and what is typed reaches the guest', () => expectTypingToReachGuest(fixture, vm));
   });
 
   test('eviction is refused while it runs', async () => {

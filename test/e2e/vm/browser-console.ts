@@ -1,0 +1,32 @@
+/** Uses the dashboard's serial console in Chromium. */
+import { expect, onTestFinished } from 'vitest';
+import { launchChromium } from '../../../devstack/chromium.ts';
+import { startDashboard } from '../../../devstack/dashboard.ts';
+import type { GuestVm } from '../../../devstack/vm/guest-vm.ts';
+import { findSeriousViolations, NO_PROBLEMS, openPage } from '../../support/browser.ts';
+import type { VmFixture } from './fixture.ts';
+
+const PATIENT = { timeout: 60_000 };
+
+export async function expectTypingToReachGuest({ stack }: VmFixture, vm: GuestVm): Promise<void> {
+  const dashboard = await startDashboard({ kubeconfig: stack.kubeconfig });
+  onTestFinished(() => dashboard.stop());
+  const browser = await launchChromium();
+  onTestFinished(() => browser.close());
+  const { page, problems } = await openPage(browser, dashboard.urlOf(`/ns/default/computenode/${vm.name}`));
+  const screen = (): Promise<string | null> => page.locator('.xterm-rows').textContent();
+
+  await vm.run('echo printed-earlier >/dev/ttyS0');
+  await page.getByRole('button', { name: 'Open console' }).click(PATIENT);
+  await page.locator('.serial-console[data-state="connected"]').waitFor(PATIENT);
+  await expect.poll(screen, PATIENT).toContain('printed-earlier');
+
+  await page.keyboard.type('cat /proc/sys/kernel/random/boot_id\n');
+  await expect.poll(screen, PATIENT).toContain(await vm.bootId());
+
+  expect(await page.locator('.xterm :focus').count()).toBe(1);
+  await page.keyboard.press('Control+]');
+  expect(await page.locator('.xterm :focus').count()).toBe(0);
+  expect(await findSeriousViolations(page)).toEqual([]);
+  expect(problems).toEqual(NO_PROBLEMS);
+}
