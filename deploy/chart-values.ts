@@ -83,6 +83,13 @@ const admission = z.strictObject({
   resources: object,
 });
 
+const dashboard = z.strictObject({
+  enabled: flag,
+  publicUrl: text.regex(/^(https?:\/\/[^\s/?#@]+\/?)?$/),
+  temporalUiUrl: text.regex(/^(https?:\/\/[^\s/?#@]+(\/[^\s?#]*)?)?$/),
+  resources: object,
+});
+
 const hooks = z.strictObject({
   providers: z.array(z.enum(SELECTABLE_PROVIDERS)),
   jobServiceAccounts: z.array(text.regex(SERVICE_ACCOUNT_RULE)),
@@ -118,10 +125,17 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   podDisruptionBudget: z.strictObject({ enabled: flag }),
   serviceMonitor: z.strictObject({ enabled: flag, labels, interval: text.regex(/^(\d+(ms|s|m|h))+$/) }),
   prometheusRule: z.strictObject({ enabled: flag, labels }),
-  networkPolicy: z.strictObject({ enabled: flag, metricsFrom: objects, admissionFrom: objects, egress: objects }),
+  networkPolicy: z.strictObject({
+    enabled: flag,
+    metricsFrom: objects,
+    admissionFrom: objects,
+    dashboardFrom: objects,
+    egress: objects,
+  }),
   // Optional at every level, because `helm upgrade --reuse-values` ignores the defaults that a newer chart adds.
   vm: vm.partial().optional(),
   admission: admission.partial().optional(),
+  dashboard: dashboard.partial().optional(),
   deployments: z
     .strictObject({
       mode: z.enum(['none', 'opt-in', 'replace']),

@@ -125,6 +125,16 @@ admission:
   # If empty, requests of 250m CPU and 128Mi, and a limit of 512Mi.
   resources: {}
 
+# The dashboard for a team, behind your login proxy. It has no permissions of its own. See docs/guides/shared-dashboard.md.
+dashboard:
+  enabled: false
+  # Required. The address that browsers use, without a path, for example https://holdfast.example.com.
+  publicUrl: ""
+  # The address of the Temporal UI, for links to workflow histories.
+  temporalUiUrl: ""
+  # If empty, requests of 100m CPU and 256Mi, and a limit of 1Gi.
+  resources: {}
+
 # For the controller's pods. The requests suit a trial; start with 1 CPU and 1Gi in production.
 resources:
   requests: { cpu: 250m, memory: 512Mi }
@@ -166,7 +176,9 @@ networkPolicy:
   metricsFrom: []
   # NetworkPolicy peers that may call the admission server. They must cover the API server, or its konnectivity agents. If empty, all may.
   admissionFrom: []
-  # Egress rules for the controller. If empty, egress is open. They must cover DNS, the API server, Temporal and hook targets.
+  # NetworkPolicy peers that may call the dashboard: your login proxy. If empty, all may.
+  dashboardFrom: []
+  # Egress rules for the controller, the admission server and the dashboard. If empty, egress is open. They must cover DNS, the API server, Temporal and hook targets.
   egress: []
 
 # Virtual machines (ComputeNodes). They need Kubernetes 1.30.

@@ -9,6 +9,7 @@ import { type Devstack, startDevstack } from '../../devstack/stack.ts';
 import { type Commands, commandsFor } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
+import { IS_FULL } from '../support/tier.ts';
 import { publishChartImages } from './chart-images.ts';
 
 vi.setConfig({ testTimeout: 420_000, hookTimeout: 900_000 });
@@ -115,6 +116,23 @@ describeWith(REAL_NODE_PREREQUISITES, 'Holdfast installed with Helm on a real no
     ]);
     expect(writes.filter(({ responseStatus }) => responseStatus?.code === 403)).toEqual([]);
   });
+
+  if (IS_FULL) {
+    test('the shared dashboard runs without a token of its own, and reads as its caller', async () => {
+      const values = '--set=dashboard.enabled=true,dashboard.publicUrl=https://holdfast.example.com';
+      await cluster.helm(['upgrade', ...RELEASE, '--reset-then-reuse-values', values]);
+      const list = ['ls', '/var/run/secrets/kubernetes.io/serviceaccount'];
+      expect(await cluster.kubectl('exec', SYSTEM, 'deployment/holdfast-dashboard', '--', ...list)).toBe('ca.crt\n');
+      const { clusterIP } = (await cluster.get('service/holdfast-dashboard', SYSTEM)).spec;
+      const token = (await cluster.kubectl('create', 'token', 'holdfast', SYSTEM)).trim();
+      // The stream stays open, so curl's timeout is no failure.
+      const curl = `curl -s -m 5 -H 'Host: holdfast.example.com' "$@" http://${clusterIP}/api/stream?namespace=default`;
+      const read = (...args: string[]) => cluster.exec('in-cluster', ['sh', '-c', `${curl} || true`, 'sh', ...args]);
+      const readAsUser = () => read('-H', `Authorization: Bearer ${token}`);
+      await eventually('the stream lists the workload', readAsUser, { until: (text) => text.includes('"arena"') });
+      expect(await read()).toContain('no bearer token');
+    });
+  }
 
   test('helm uninstall leaves the game servers running', async () => {
     const before = await matches();

@@ -27,6 +27,10 @@ labels:
 {{- if not (.Values.vm).member }}true{{ end }}
 {{- end }}
 
+{{- define "holdfast.hasDashboard" -}}
+{{- if and (include "holdfast.hasController" .) (.Values.dashboard).enabled }}true{{ end }}
+{{- end }}
+
 {{- define "holdfast.deploymentMode" -}}
 {{ (.Values.deployments).mode | default "none" }}
 {{- end }}

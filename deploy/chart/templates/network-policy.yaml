@@ -38,6 +38,25 @@ spec:
       {{- end }}
   egress: {{ .Values.networkPolicy.egress | default (list dict) | toJson }}
 {{- end }}
+{{- if include "holdfast.hasDashboard" . }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: holdfast-dashboard
+  {{- include "holdfast.metadata" . | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "holdfast.selector" "dashboard" | nindent 6 }}
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{ port: 8080, protocol: TCP }]
+      {{- with .Values.networkPolicy.dashboardFrom }}
+      from: {{ toJson . }}
+      {{- end }}
+  egress: {{ .Values.networkPolicy.egress | default (list dict) | toJson }}
+{{- end }}
 {{- if not .Values.temporal.address }}
 ---
 apiVersion: networking.k8s.io/v1

@@ -38,6 +38,10 @@
   {{- fail "this release runs with deployments.mode=replace: pass your values again, or scale statefulset/holdfast to 0 and start the native Deployment controller first" }}
 {{- end }}
 
+{{- if include "holdfast.hasDashboard" . }}
+  {{- $_ := required "dashboard.publicUrl is required: set it to the address of the login proxy" .Values.dashboard.publicUrl }}
+{{- end }}
+
 {{- range .Values.hookKinds }}
   {{- if regexMatch `^secrets\.[^.]+=` . }}
     {{- fail "hookKinds may not include Secrets, because HookRuns show what a hook reads" }}

@@ -45,7 +45,7 @@ describe('rendering', () => {
     expect(objects['PodDisruptionBudget/holdfast'].spec.selector.matchLabels).toEqual(template.metadata.labels);
     expect(Object.keys(objects)).toContain('StatefulSet/holdfast-temporal');
     expect(Object.keys(objects).join()).not.toMatch(
-      /ServiceMonitor|PrometheusRule|NetworkPolicy|delete-protection|paused/,
+      /ServiceMonitor|PrometheusRule|NetworkPolicy|delete-protection|paused|dashboard/,
     );
     expect(JSON.stringify(objects['ClusterRole/holdfast'])).not.toContain('pods/exec');
     expect(Object.keys(objects).join()).not.toMatch(/exec|Webhook/);
@@ -116,6 +116,26 @@ describe('rendering', () => {
     }
   });
 
+  test("the dashboard's guide gives a pod without a token that only the proxy reaches, and the API server accepts it", async () => {
+    const [, text = ''] = /```yaml\n(.*?)```/s.exec(
+      readFileSync(join(ROOT, 'docs/guides/shared-dashboard.md'), 'utf8'),
+    )!;
+    const values = parse(text);
+    const objects = await renderChart(cluster, values, '--namespace=default');
+    const { metadata, spec } = objects['Deployment/holdfast-dashboard'].spec.template;
+    expect(spec).toMatchObject({
+      automountServiceAccountToken: false,
+      containers: [{ args: expect.arrayContaining(['dashboard', '--public-url=https://holdfast.example.com']) }],
+    });
+    expect(objects['NetworkPolicy/holdfast-dashboard'].spec).toMatchObject({
+      podSelector: { matchLabels: metadata.labels },
+      ingress: [{ from: values.networkPolicy.dashboardFrom }],
+    });
+    const items = Object.values(objects).filter((object) => object.metadata.name === 'holdfast-dashboard');
+    expect(items.map(({ kind }) => kind).sort()).toEqual(['Deployment', 'NetworkPolicy', 'Service']);
+    await cluster.exec('kubectl', ['create', '--dry-run=server', '-f', '-'], { apiVersion: 'v1', kind: 'List', items });
+  });
+
   test('escapes strings from values', async () => {
     const text = 'a: "b" #{{ c }}\n- d';
     const values = { extraArgs: [text], podAnnotations: { text }, temporal: { namespace: text } };
@@ -133,6 +153,8 @@ describe('rendering', () => {
     [{ hooks: { providers: ['exec'] } }, '/hooks/providers/0'],
     [{ hookKinds: ['deployments'] }, '/hookKinds/0'],
     [{ hookKinds: ['secrets.v1=Secret'] }, 'hookKinds may not include Secrets'],
+    [{ dashboard: { enabled: true } }, 'dashboard.publicUrl is required'],
+    [{ dashboard: { publicUrl: 'https://example.com/holdfast' } }, '/dashboard/publicUrl'],
     [{ deleteProtection: true }, 'deleteProtection needs Kubernetes 1.30'],
   ])('%j is rejected', async (values, message) => {
     await expect(renderChart(cluster, values, '--kube-version=1.29.4-eks-1')).rejects.toThrow(message);
