@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { INSTANCE_LABEL } from '../../core/compute-node/names.ts';
 import { CONSOLE_EXEC, CONSOLE_LOG_EXEC } from '../../core/compute-node/pod/console.ts';
-import type { ComputeNode, ComputeNodeStatus } from '../../crds/compute/compute-node.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { createKubernetesClient } from '../../kubernetes/client.ts';
 import { serveForTest, TOKEN } from '../../test/support/dashboard-server.ts';
 import { type FakeExec, type FakeExecServer, startFakeExecServer } from '../../test/support/fake-exec-server.ts';
@@ -14,7 +14,7 @@ import { CONSOLE_PATH } from '../protocol/api.ts';
 import type { ConsoleEvent } from '../protocol/console.ts';
 import { createLocalAccess } from './local-access.ts';
 
-const vm = (status: ComputeNodeStatus = {}, placement: object = {}): ComputeNode =>
+const vm = (status: ComputeNode['status'] = {}, placement: object = {}): ComputeNode =>
   withPlacement(computeNode('db', {}, { podName: 'db', phase: 'Running', ...status }), {
     cluster: 'hub',
     ...placement,

@@ -2,7 +2,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request } from 'node:http';
-import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { loadKubeConfig } from '../../../cli/cluster.ts';
 import { COMMANDS_PATH, STREAM_PATH } from '../../../dashboard/protocol/api.ts';
@@ -62,7 +61,8 @@ test("each user has only their own permissions, and nobody gets those of the das
   onTestFinished(() => void child.kill());
   let log = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (log += chunk));
-  const [line] = await once(createInterface(child.stdout), 'line');
+  await expect.poll(() => log, { timeout: 60_000 }).toMatch(/^Listening on port \d+/);
+  const line = log;
   const port = Number(/port (\d+)/.exec(line)![1]);
   const proxy = await startProxy(port);
   const as = (cookie?: string): { headers: Record<string, string | undefined> } => ({
@@ -94,7 +94,7 @@ test("each user has only their own permissions, and nobody gets those of the das
 
   child.kill();
   expect(await once(child, 'close')).toEqual([0, null]);
-  expect(log).toBe(`${line}\n`);
+  expect(log).toBe(line);
 });
 
 async function serveShared(recheckMs?: number): Promise<number> {
