@@ -7,7 +7,7 @@ import { IMAGE_FAILURE_REASONS } from './images.ts';
 /** A pod counts as broken after it has been unready for this long on a Ready node. */
 export const BROKEN_AFTER_MS = 10_000;
 
-const FAILURE_WAITING_REASONS = new Set([
+export const FAILURE_WAITING_REASONS = new Set([
   'CrashLoopBackOff',
   ...IMAGE_FAILURE_REASONS,
   'CreateContainerConfigError',

@@ -1,24 +1,44 @@
-/** Creates the Command for a button. Kubernetes authorizes it, and the controller checks its step and revision. */
+/**
+ * Creates the Command for a button. Kubernetes authorizes it, and the controller checks its step and revision. Within one
+ * step, the same verb can come to mean something else: once a hook has failed, `resume` continues without it. So the
+ * button is first compared with those that the target offers now.
+ */
 import { z } from 'zod';
 import { submitCommand } from '../../client/commands/submit.ts';
-import { MIGRATION_COMMANDS, POWER_COMMANDS } from '../../core/compute-node/commands.ts';
+import { listOwnedSets } from '../../client/workload/deployment-sets.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import { withoutHints } from '../../core/outcome/status-messages.ts';
-import { ROLLOUT_COMMANDS } from '../../core/rollout/types.ts';
-import { count, objectName } from '../../crds/primitives.ts';
+import { canonicalJson } from '../../core/util/canonical-json.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { Deployment } from '../../crds/deployment.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Release } from '../../crds/release/release.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { COMMAND_TARGETS } from '../../kubernetes/resource-types.ts';
 import type { Reply } from '../protocol/api.ts';
+import type { Action, Row, TargetKey } from '../protocol/pages.ts';
 import { parseTarget } from './input.ts';
+import { listReleaseActions } from './release/actions.ts';
+import { toReleaseRow } from './release/row.ts';
+import { trimOf } from './trim.ts';
+import { listVmActions } from './vm/actions.ts';
+import { toVmRow } from './vm/row.ts';
+import { listActions } from './workload/actions.ts';
+import { fromDeployment, fromGameWorkload } from './workload/rollout.ts';
+import { toWorkloadRow } from './workload/row.ts';
 
 const bodySchema = z.strictObject({
   target: z.unknown(),
   uid: z.string().max(64),
-  verb: z.enum([...ROLLOUT_COMMANDS, ...POWER_COMMANDS, ...MIGRATION_COMMANDS]),
-  step: count.optional(),
-  revision: objectName.optional(),
+  action: z.record(z.string(), z.unknown()),
   reason: z.string().max(1024).optional(),
 });
+
+interface Offer {
+  uid: string | undefined;
+  row: Row;
+  actions: Action[];
+}
 
 /** Waits for the result. @throws UserFacingError if the body is invalid or the command is not applied, or ApiError. */
 export async function sendCommand(client: KubernetesClient, body: unknown): Promise<Reply> {
@@ -27,14 +47,44 @@ export async function sendCommand(client: KubernetesClient, body: unknown): Prom
     const [issue] = parsed.error.issues;
     throw new UserFacingError(`${issue?.path.join('.') || 'The request'}: ${issue?.message}`);
   }
-  const { target: wanted, uid, ...command } = parsed.data;
-  const { namespace, ...target } = parseTarget(wanted);
-  // A list, because showing the page needs no `get`.
-  const selection = { namespace, fieldSelector: `metadata.name=${target.name}` };
-  const { items } = await client.list(COMMAND_TARGETS[target.kind], selection);
-  if (items[0]?.metadata.uid !== uid)
-    throw new UserFacingError(`The ${target.kind} on screen has been deleted, so nothing was sent`);
+  const { uid, action: pressed, reason } = parsed.data;
+  const key = parseTarget(parsed.data.target);
+  const { namespace, ...target } = key;
+  const offer = await readOffer(client, key);
+  if (offer?.uid !== uid) throw new UserFacingError(`The ${key.kind} on screen has been deleted, so nothing was sent`);
+  const action = offer.actions.find((each) => canonicalJson(each) === canonicalJson(pressed));
+  if (action === undefined) {
+    const now = [offer.row.status.label, offer.row.position].filter(Boolean).join(', ');
+    throw new UserFacingError(
+      `The ${key.kind} has changed since the button was shown, so nothing was sent. Now: ${now}`,
+    );
+  }
+  const { verb, step, revision } = action;
   // Withdraws a Command that no controller takes, so that it cannot act long after the click.
-  const { message = '' } = await submitCommand(client, { namespace, target, ...command }, async () => true);
+  const { message = '' } = await submitCommand(
+    client,
+    { namespace, target, verb, step, revision, reason },
+    async () => true,
+  );
   return { message: withoutHints(message) };
+}
+
+async function readOffer(client: KubernetesClient, { kind, namespace, name }: TargetKey): Promise<Offer | undefined> {
+  // A list, because showing the page needs no `get`.
+  const type = COMMAND_TARGETS[kind];
+  const { items } = await client.list(type, {
+    namespace,
+    fieldSelector: `metadata.name=${name}`,
+    mapItem: trimOf(type),
+  });
+  const object = items[0] as Release | ComputeNode | Deployment | GameWorkload | undefined;
+  if (object === undefined) return undefined;
+  const { uid } = object.metadata;
+  if (object.kind === 'Release') return { uid, row: toReleaseRow(object), actions: listReleaseActions(object) };
+  if (object.kind === 'ComputeNode') return { uid, row: toVmRow(object), actions: listVmActions(object) };
+  const rollout =
+    object.kind === 'Deployment'
+      ? await fromDeployment(object, await listOwnedSets(client, object))
+      : fromGameWorkload(object);
+  return { uid, row: toWorkloadRow(rollout, Date.now()), actions: listActions(rollout) };
 }

@@ -17,11 +17,10 @@ test.each([
   expect(() => streamPage({ client }, new URLSearchParams(query), AbortSignal.abort())).toThrow(message);
 });
 
-const BODY = { target: { kind: 'Release', namespace: 'a', name: 'b' }, uid: 'u', verb: 'resume' };
+const BODY = { target: { kind: 'Release', namespace: 'a', name: 'b' }, uid: 'u', action: { verb: 'resume' } };
 
 test.each([
-  [{ verb: 'admit' }, /^verb: /],
-  [{ step: -1 }, /^step: /],
+  [{ action: 'resume' }, /^action: /],
   [{ reason: 'x'.repeat(1025) }, /^reason: /],
   [{ user: 'someone-else' }, /"user"/],
   [{ target: 'release/b' }, /^kind must/],

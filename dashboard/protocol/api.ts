@@ -20,10 +20,12 @@ export type PageEvent =
   /** A JSON merge patch of the previous state. */
   | { type: 'patch'; patch: unknown };
 
-export interface CommandBody extends Pick<Action, 'verb' | 'step' | 'revision'> {
+export interface CommandBody {
   target: TargetKey;
   /** Of the target on screen. Another object of the same name does not get the command. */
   uid: string;
+  /** As it was shown. It is sent only if the target still offers exactly this. */
+  action: Action;
   reason?: string;
 }
 

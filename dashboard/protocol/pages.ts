@@ -1,4 +1,5 @@
 /** What each page shows. Times are ISO 8601. */
+import type { CommandSpec } from '../../crds/command.ts';
 
 export const TARGET_KINDS = ['GameDeployment', 'GameStatefulSet', 'Deployment', 'Release', 'ComputeNode'] as const;
 export type TargetKind = (typeof TARGET_KINDS)[number];
@@ -74,7 +75,7 @@ export interface FleetPage {
 }
 
 export interface Action {
-  verb: string;
+  verb: CommandSpec['verb'];
   label: string;
   step?: number;
   revision?: string;
@@ -120,7 +121,7 @@ export interface ObjectPage extends Row {
 
 export interface StepRow {
   parts: string[];
-  state: 'done' | 'current' | 'pending';
+  state: 'done' | 'promoted' | 'current' | 'pending';
   /** The last command that was sent for this step of this rollout. */
   command?: Activity;
 }
@@ -238,7 +239,8 @@ export interface MigrationCard {
   route: string;
   message: string;
   percent?: number;
-  phases: { phase: string; at: string }[];
+  /** Those that are still to come have no time. */
+  phases: { phase: string; at?: string }[];
 }
 
 export interface BackupRow {

@@ -1,39 +1,41 @@
 /** The commands that apply to a Release now. Each is bound to its version, and to its stage where it has one. */
-import { judgeRelease, type ReleaseAction } from '../../../client/release/outcome.ts';
+import { judgeRelease, type ReleaseAction, type ReleaseOutcome } from '../../../client/release/outcome.ts';
 import type { Release } from '../../../crds/release/release.ts';
 import type { Action } from '../../protocol/pages.ts';
+import { describeFailure } from '../badges.ts';
 
 export function listReleaseActions(release: Release): Action[] {
   const { spec, status = {} } = release;
-  const { counts, reason, actions: remedies } = judgeRelease(release);
+  const outcome = judgeRelease(release);
+  const { counts, actions: remedies } = outcome;
   if (counts === undefined) return [];
   const index = status.stages?.findIndex(({ name }) => name === status.currentStage) ?? -1;
   const step = index < 0 ? undefined : index;
-  const actions = remedies.filter(({ verb }) => verb !== 'abort').map((each) => toAction(each, reason));
+  const actions = remedies.filter(({ verb }) => verb !== 'abort').map((each) => toAction(each, outcome));
   // `resume` ends a freeze before anything else, also while a failure hides it.
-  if (status.freeze === undefined) actions.push({ verb: 'pause', label: 'Pause' });
-  else if (!actions.some(({ verb }) => verb === 'resume'))
-    actions.push({ verb: 'resume', label: 'End the pause', step });
+  if (status.freeze === undefined) actions.push({ verb: 'pause', label: 'Freeze' });
+  else if (!actions.some(({ verb }) => verb === 'resume')) actions.push({ verb: 'resume', label: 'Unfreeze', step });
   if (step !== undefined && status.abort === undefined) {
-    const [promote, abort] = listEndings(release, step);
+    const [promote, abort] = listEndings(release, step, describeFailure(outcome));
     actions.push(...(status.promoted ? [] : [promote]), abort);
   }
   return actions.map((action) => ({ ...action, revision: spec.version }));
 }
 
-function toAction({ verb, step, purpose }: ReleaseAction, reason: string): Action {
-  if (verb === 'skip') return { verb, step, label: 'Skip', consequence: `The release will ${purpose}.` };
-  if (verb === 'resume') return { verb, step, label: 'Resume', emphasis: 'primary' };
+function toAction({ verb, step, purpose }: ReleaseAction, { reason, message }: ReleaseOutcome): Action {
+  if (verb === 'skip') return { verb, step, label: 'Skip', consequence: `${message}. The release will ${purpose}.` };
+  if (verb === 'resume')
+    return { verb, step, label: reason === 'PausedByUser' ? 'Unfreeze' : 'Resume', emphasis: 'primary' };
   const consequence = reason === 'ReleaseAborted' ? 'The aborted stage is updated again.' : undefined;
   return { verb, step, label: 'Retry', emphasis: 'primary', consequence };
 }
 
-const listEndings = ({ spec, status }: Release, step: number): [Action, Action] => [
+const listEndings = ({ spec, status }: Release, step: number, failure: string): [Action, Action] => [
   {
     verb: 'promote',
     label: 'Promote',
     step,
-    consequence: `Version ${spec.version} goes to all stages without the remaining hooks, pauses and windows. Their order and maxConcurrent still apply.`,
+    consequence: `${failure}Version ${spec.version} goes to all stages without the remaining hooks, pauses and windows. Their order and maxConcurrent still apply.`,
   },
   {
     verb: 'abort',

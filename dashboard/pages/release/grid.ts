@@ -81,7 +81,8 @@ function toTiles(members: LabeledRow[]): GridCell['tiles'] {
     .sort((a, b) => compare(a.name, b.name))
     .map(({ kind, namespace, name, status: { tone, label } }) => ({
       name,
-      badge: { tone, label },
+      // In the fleet, such a member still waits. In its stage, it is done.
+      badge: { tone: label === 'Updated' ? 'healthy' : tone, label },
       key: { kind, namespace, name },
     }));
 }

@@ -7,13 +7,13 @@ import {
   describeRoute,
 } from '../../../client/compute-node/migration-text.ts';
 import { describeCause } from '../../../client/compute-node/status-text.ts';
-import { activeMigration, hasEnded } from '../../../core/compute-node/migration/record.ts';
+import { hasEnded } from '../../../core/compute-node/migration/record.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
-import type { Migration } from '../../../crds/compute/migration.ts';
+import { MIGRATION_PHASES, type Migration } from '../../../crds/compute/migration.ts';
 import { computeNodeBackups, computeNodes } from '../../../kubernetes/resource-types.ts';
 import { computeNodeId } from '../../../workflows/ids.ts';
-import type { Action, BackupRow, MigrationCard, ProblemPage, TargetKey, VmPage } from '../../protocol/pages.ts';
+import type { BackupRow, MigrationCard, ProblemPage, TargetKey, VmPage } from '../../protocol/pages.ts';
 import { badgeOf } from '../badges.ts';
 import type { PageContext } from '../context.ts';
 import {
@@ -28,27 +28,8 @@ import {
   toFacts,
 } from '../object-page.ts';
 import type { Sources } from '../sources.ts';
+import { listVmActions } from './actions.ts';
 import { percentOf, toVmRow } from './row.ts';
-
-const START: Action = { verb: 'start', label: 'Start', emphasis: 'primary' };
-const RESTART: Action = { verb: 'restart', label: 'Restart', consequence: 'The guest shuts down and boots again.' };
-const STOP: Action = {
-  verb: 'stop',
-  label: 'Stop',
-  emphasis: 'danger',
-  consequence: 'The guest is asked to shut down, and loses power after its grace period. Its disks are kept.',
-};
-const MIGRATE: Action = {
-  verb: 'migrate',
-  label: 'Migrate',
-  consequence:
-    'The VM moves with its disk to the best other node. A running guest pauses briefly, and does not reboot.',
-};
-const ABORT_MIGRATION: Action = {
-  verb: 'abortMigration',
-  label: 'Abort migration',
-  consequence: 'The VM stays on its node, and the copy on the target is deleted.',
-};
 
 export function buildVmPage(sources: Sources, key: TargetKey, context: PageContext): VmPage | ProblemPage | undefined {
   const found = readTarget(sources, computeNodes, key);
@@ -59,7 +40,7 @@ export function buildVmPage(sources: Sources, key: TargetKey, context: PageConte
     ...toVmRow(vm),
     type: 'vm',
     uid: uid ?? '',
-    ...offerActions(sources, key, listActions(vm)),
+    ...offerActions(sources, key, listVmActions(vm)),
     facts: toFacts(describeVm(vm)),
     conditions: toConditionRows(vm.status?.conditions),
     activity: mapSection(listCommands(sources, vm), (all) => filterApplied(all, uid).toReversed().map(toActivity)),
@@ -75,20 +56,6 @@ export function buildVmPage(sources: Sources, key: TargetKey, context: PageConte
   };
 }
 
-function listActions(vm: ComputeNode): Action[] {
-  const { metadata, spec, status = {} } = vm;
-  if (metadata.deletionTimestamp !== undefined) return [];
-  const isOn = (status.power?.state ?? spec.powerState) === 'Running';
-  // A guest can power itself off, or fail, while the request is still `Running`.
-  const isDown = status.phase === 'Stopped' || status.phase === 'Failed';
-  const power = !isOn || status.phase === 'Stopped' ? [START] : isDown ? [START, STOP] : [RESTART, STOP];
-  const move = activeMigration(vm);
-  if (move !== undefined) return move.phase === 'Accepted' ? power : [ABORT_MIGRATION, ...power];
-  const mustReboot = status.conditions?.some((each) => each.type === 'LiveMigratable' && each.status === 'False');
-  const canMove = status.phase === 'Stopped' || (status.phase === 'Running' && !mustReboot);
-  return canMove && status.placement?.state === 'Bound' ? [MIGRATE, ...power] : power;
-}
-
 function judgeConsole(sources: Sources, { metadata: { namespace }, status = {} }: ComputeNode): VmPage['console'] {
   if (status.podName === undefined) return 'notRunning';
   // A WebSocket is opened with GET. Newer API servers also require `create`, and say so when it is opened.
@@ -96,13 +63,20 @@ function judgeConsole(sources: Sources, { metadata: { namespace }, status = {} }
   return isAllowed(sources, exec) === false ? 'forbidden' : 'available';
 }
 
-const toMigrationCard = (move: Migration): MigrationCard => ({
-  badge: badgeOf(move.phase),
-  route: move.phase === 'Completed' ? describeCompletedMove(move) : describeRoute(move),
-  message: hasEnded(move) ? describeCause(move) : describeMovePhase(move),
-  percent: hasEnded(move) ? undefined : percentOf(move.progress),
-  phases: move.transitions,
-});
+const USUAL_PHASES = MIGRATION_PHASES.slice(0, MIGRATION_PHASES.indexOf('Completed') + 1);
+
+function toMigrationCard(move: Migration): MigrationCard {
+  const { phase, transitions, progress } = move;
+  const message = hasEnded(move) ? describeCause(move) : describeMovePhase(move);
+  const remaining = USUAL_PHASES.includes(phase) ? USUAL_PHASES.slice(USUAL_PHASES.indexOf(phase) + 1) : [];
+  return {
+    badge: badgeOf(phase),
+    route: phase === 'Completed' ? describeCompletedMove(move) : describeRoute(move),
+    message: message === phase ? '' : message,
+    percent: hasEnded(move) ? undefined : percentOf(progress),
+    phases: [...transitions, ...remaining.map((each) => ({ phase: each }))],
+  };
+}
 
 function toBackupRow({ metadata, status = {} }: ComputeNodeBackup): BackupRow {
   const badge = badgeOf(status.phase ?? 'Pending');

@@ -1,15 +1,19 @@
 /** The commands that apply to a rollout now. Each is bound to its step and revision, so a stale click does nothing. */
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import type { Action } from '../../protocol/pages.ts';
+import { describeFailure } from '../badges.ts';
 import type { OpenRollout, Rollout } from './rollout.ts';
 
 const POD_HOOK_FAILURES: readonly string[] = ['GateFailed', 'PostInplaceHookFailed'];
 
 export function listActions(rollout: Rollout): Action[] {
   const { open, outcome } = rollout;
-  // The status may then be about the previous template.
-  if (outcome.reason === NOT_OBSERVED.reason) return [];
-  if (open === undefined) return listRepairs(rollout);
+  const actions = open === undefined ? listRepairs(rollout) : listRolloutActions(rollout, open);
+  // The status may then be about the previous template. An autoscaler causes this too, and must not hide `abort`.
+  return outcome.reason === NOT_OBSERVED.reason ? actions.filter(({ verb }) => verb === 'abort') : actions;
+}
+
+function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {
   const { revision, step } = open;
   if (open.isAborted) {
     const consequence = `The aborted rollout to ${revision} starts again from its first step.`;
@@ -39,7 +43,7 @@ function listStepActions({ workload }: Rollout, { pause, hookRun }: OpenRollout)
   const skipHook: Action = {
     verb: 'skip',
     label: 'Skip hook',
-    consequence: 'The rollout continues although this hook has not succeeded.',
+    consequence: `The rollout continues although this hook ${pause?.reason === 'PausedByStepBasedHook' ? 'has failed' : 'has no result yet'}.`,
   };
   switch (pause?.reason) {
     case undefined:
@@ -61,12 +65,12 @@ function listStepActions({ workload }: Rollout, { pause, hookRun }: OpenRollout)
   return [{ verb: 'resume', label: 'Resume', emphasis: 'primary' }];
 }
 
-function listEndings({ workload, steps }: Rollout, { revision, step }: OpenRollout): Action[] {
+function listEndings({ workload, steps, outcome }: Rollout, { revision, step }: OpenRollout): Action[] {
   const { currentRevision = 'the stable revision', release } = workload.status ?? {};
   const promote: Action = {
     verb: 'promote',
     label: 'Promote',
-    consequence: `All pods are updated to ${revision}, without the remaining pauses and step hooks.`,
+    consequence: `${describeFailure(outcome)}All pods are updated to ${revision}, without the remaining pauses and step hooks.`,
   };
   const abort: Action = {
     verb: 'abort',

@@ -4,6 +4,7 @@ import { findMembership } from '../../../client/release/membership.ts';
 import { SCALED_TO_ZERO } from '../../../core/deployment/rollout-status.ts';
 import { REPLICA_FAILURE } from '../../../core/outcome/deployment.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
+import { FAILURE_WAITING_REASONS } from '../../../core/pods/predicates.ts';
 import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { Badge, Progress, Row, Status } from '../../protocol/pages.ts';
 import { findSince, toWords } from '../badges.ts';
@@ -31,7 +32,7 @@ export function toWorkloadRow(rollout: Rollout, nowMs: number): Row {
     ...{ kind, namespace: metadata.namespace ?? '', name: metadata.name },
     status: toStatus(rollout, nowMs),
     position: isAtStep ? describePosition(open.step ?? 0, steps.length) : undefined,
-    progress: toProgress(rollout),
+    progress: spec.replicas === 0 ? undefined : toProgress(rollout),
     detail: listImages(spec.template),
     release: findMembership(workload)?.name,
   };
@@ -76,10 +77,13 @@ function judgePause({ workload, outcome: { reason } }: Rollout): Badge {
   if (reason !== 'PausedByRelease') return { tone: 'waiting', label: LABELS[reason] ?? 'Paused' };
   const { gate, deleted } = findMembership(workload) ?? {};
   if (deleted) return { tone: 'waiting', label: 'Release deleted' };
-  return gate === 'Updated' ? { tone: 'progressing', label: 'Updated' } : { tone: 'queued', label: 'Queued' };
+  return { tone: 'queued', label: gate === 'Updated' ? 'Updated' : 'Queued' };
 }
 
-function judgeProgress({ workload, outcome: { reason }, open }: Rollout): Badge {
+function judgeProgress({ workload, outcome: { reason, message }, open }: Rollout): Badge {
+  // The fleet reads no pods, but the message names the state of a container that fails.
+  if (message.split(/\W+/).some((word) => FAILURE_WAITING_REASONS.has(word)))
+    return { tone: 'failed', label: 'Pods failing' };
   const isRefused = workload.status?.conditions?.some(({ type }) => type === REPLICA_FAILURE);
   if (isRefused || reason === 'PodCreateFailed') return { tone: 'failed', label: 'Pods refused' };
   if (reason === NOT_OBSERVED.reason) return { tone: 'progressing', label: 'Pending' };

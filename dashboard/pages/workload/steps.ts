@@ -11,11 +11,15 @@ export function toStepRows({ workload, steps, open }: Rollout, commands: readonl
   if (steps.length === 0) return [];
   const hasBegun = open !== undefined && workload.status?.release?.gate !== 'Waiting';
   const current = hasBegun ? (open.step ?? steps.length) : -1;
+  const promotion = commands.findLast(
+    ({ spec, status }) => status?.revision === open?.revision && spec.verb === 'promote',
+  );
+  const promotedFrom = promotion && current === steps.length ? (promotion.spec.step ?? 0) : current;
   return [...steps.map(describeStep), ['Update the remaining pods']].map((parts, index) => {
     const sent = commands.findLast(({ spec, status }) => status?.revision === open?.revision && spec.step === index);
     return {
       parts,
-      state: index < current ? 'done' : index === current ? 'current' : 'pending',
+      state: index < promotedFrom ? 'done' : index < current ? 'promoted' : index === current ? 'current' : 'pending',
       command: sent && index <= current ? { ...toActivity(sent), what: sent.spec.verb } : undefined,
     };
   });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { StatusInput } from '../../../core/workload/status/assessment.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';
-import type { StatusInput } from '../../../core/workload/status/types.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { pods as podType } from '../../../kubernetes/resource-types.ts';
 import { aPod, NOW } from '../../../test/support/fixtures/pods.ts';
@@ -48,15 +48,21 @@ test.each([
   for (const { revision } of actions) expect(revision).toBe(rollout.open && 'lobby-new');
 });
 
+test('a container that cannot start needs a person at once', () => {
+  const blockers = [{ reason: 'PodsNotReady', message: 'Pod a is not available: container game: ImagePullBackOff' }];
+  const { status } = toWorkloadRow(rolloutOf(makeView(), { ...ROLLOUT_DUE, ...({ blockers } as object) }), NOW_MS);
+  expect(status).toMatchObject({ tone: 'failed', label: 'Pods failing' });
+});
+
 test('a timed pause has its start and its end', () => {
   const { since = '', until = '' } = toWorkloadRow(rolloutOf(timed), NOW_MS).status;
   expect([Date.parse(since) - NOW_MS, Date.parse(until) - NOW_MS]).toEqual([-60_000, 540_000]);
 });
 
-test('there is no button while the status is about an earlier spec', () => {
+test('only abort is offered while the status is about an earlier spec', () => {
   const { workload } = rolloutOf(paused('PausedByCanaryPauseStep'));
   const edited = { ...workload, metadata: { ...workload.metadata, generation: 8 } } as GameWorkload;
-  expect(listActions(fromGameWorkload(edited))).toEqual([]);
+  expect(listActions(fromGameWorkload(edited)).map(({ verb }) => verb)).toEqual(['abort']);
 });
 
 test('a workload that stays unavailable needs a person', () => {

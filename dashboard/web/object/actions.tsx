@@ -1,4 +1,4 @@
-/** The command buttons. A command keeps the step and revision that were on screen when its button was pressed. */
+/** The command buttons. A command keeps the meaning that was on screen when its button was pressed. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { COMMANDS_PATH, type CommandBody } from '../../protocol/api.ts';
@@ -40,7 +40,7 @@ export function Actions({ page, isLive }: { page: ObjectPage; isLive: boolean })
         {page.isReadOnly && <span class="secondary">Read-only: you may not send commands here</span>}
         {page.actions.map((action) => (
           <button
-            key={`${action.verb}/${action.revision}/${action.step}`}
+            key={JSON.stringify(action)}
             type="button"
             class={`button ${action.emphasis ?? ''}`}
             disabled={!isLive || sending !== undefined}
@@ -64,8 +64,8 @@ export function Actions({ page, isLive }: { page: ObjectPage; isLive: boolean })
 }
 
 async function post({ kind, namespace, name, uid }: ObjectPage, action: Action, reason?: string): Promise<Result> {
-  const { verb, step, revision, label } = action;
-  const body: CommandBody = { target: { kind, namespace, name }, uid, verb, step, revision, reason };
+  const { label } = action;
+  const body: CommandBody = { target: { kind, namespace, name }, uid, action, reason };
   try {
     const response = await fetch(COMMANDS_PATH, {
       method: 'POST',

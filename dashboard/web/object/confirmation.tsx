@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { Action, TargetKey } from '../../protocol/pages.ts';
+import { Message } from '../parts/message.tsx';
 
 interface ConfirmationProps {
   action: Action;
@@ -41,7 +42,9 @@ export function Confirmation({ action, target, isLive, onConfirm, onCancel }: Co
           {target.kind} in {target.namespace}
           {position}
         </p>
-        <p id="dialog-text">{consequence}</p>
+        <p id="dialog-text">
+          <Message text={consequence ?? ''} />
+        </p>
         <label class="field">
           <span>Reason (optional)</span>
           <input ref={reason} maxLength={1024} autoComplete="off" placeholder="Recorded with your name" />

@@ -35,7 +35,7 @@ const Run = ({ run, isOpen }: { run: HookCard; isOpen: boolean }): JSX.Element =
       </span>
     </summary>
     {run.message && (
-      <p>
+      <p class="sentence">
         <Message text={run.message} />
       </p>
     )}
@@ -65,7 +65,7 @@ function Metric({ metric }: { metric: MetricPlot }): JSX.Element {
         <p class="secondary">No measurement yet.</p>
       ) : (
         <>
-          <Plot metric={metric} />
+          {points.length > 1 && <Plot metric={metric} />}
           <details class="fold">
             <summary>
               {shown} {measured === 1 ? 'measurement' : 'measurements'}

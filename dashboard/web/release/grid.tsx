@@ -10,7 +10,7 @@ import { objectUrl } from '../routes.ts';
 export const Grid = ({ page: { clusters, stages, detail } }: { page: ReleasePage }): JSX.Element => (
   <Card title="Stages" note={detail}>
     <Scroller label="Stages by cluster">
-      <table class="grid">
+      <table class="grid" style={{ minWidth: `${10 + 13 * clusters.length}rem` }}>
         <Headings headings={['Stage', ...clusters.map((name) => (name === 'local' ? 'This cluster' : name))]} />
         <tbody>
           {stages.map((stage, index) => (

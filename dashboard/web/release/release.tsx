@@ -21,7 +21,7 @@ const Versions = ({ versions }: Pick<ReleasePage, 'versions'>): JSX.Element => (
     <ol class="timeline">
       {versions.map(({ version, outcome, startedAt, endedAt }, index) => (
         <li key={index}>
-          <span class="timeline-text">
+          <span>
             <strong>{version}</strong> <StateBadge badge={outcome} /> {formatTook(startedAt, endedAt)}
           </span>
           <span class="secondary">

@@ -23,11 +23,11 @@ const Migration = ({ move: { badge, route, message, percent, phases } }: { move:
       <p class="sentence">{route}.</p>
       {message && <p class="secondary sentence">{message}</p>}
       {percent !== undefined && <ProgressBar progress={{ done: percent, total: 100, unit: '%' }} tone="progressing" />}
-      <ol class="phases" aria-label="Phases so far">
+      <ol class="phases" aria-label="Phases">
         {phases.map(({ phase, at }) => (
-          <li key={phase}>
+          <li key={phase} class={at === undefined ? 'tone-idle' : `reached tone-${badge.tone}`}>
             {phase}
-            <span class="secondary">{formatTime(at)}</span>
+            <span class="secondary">{at && formatTime(at)}</span>
           </li>
         ))}
       </ol>

@@ -9,7 +9,7 @@ export function Steps({ page: { steps, status, backgroundHook } }: { page: Workl
   const hasBegun = steps.some(({ state }) => state !== 'pending');
   const note = [!hasBegun && 'For the next rollout', backgroundHook && `Background hook \`${backgroundHook}\``];
   const toneOf = ({ state }: StepRow): Tone =>
-    (({ done: 'healthy', current: status.tone, pending: 'idle' }) as const)[state];
+    (({ done: 'healthy', promoted: 'idle', current: status.tone, pending: 'idle' }) as const)[state];
   return (
     <Card title="Steps" note={<Message text={note.filter(Boolean).join(' · ')} />}>
       <ol class="steps">
@@ -22,7 +22,9 @@ export function Steps({ page: { steps, status, backgroundHook } }: { page: Workl
             <span class="step-head">
               {step.state !== 'pending' && <Icon name={toneOf(step)} />}
               {index < steps.length - 1 ? `Step ${index}` : 'Then'}
-              {step.state !== 'pending' && <span>{step.state === 'done' ? 'Done' : status.label}</span>}
+              {step.state !== 'pending' && (
+                <span>{{ done: 'Done', promoted: 'Promoted past', current: status.label }[step.state]}</span>
+              )}
             </span>
             {step.parts.map((part) => (
               <span key={part}>
@@ -30,7 +32,7 @@ export function Steps({ page: { steps, status, backgroundHook } }: { page: Workl
               </span>
             ))}
             {step.command && (
-              <span class="secondary">
+              <span class="secondary sentence">
                 {step.command.what}
                 <Sender entry={step.command} />
               </span>
