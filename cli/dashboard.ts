@@ -31,7 +31,7 @@ export function addDashboardCommand(program: Command): void {
     .description('Serves a live web page of workloads, rollouts, Releases and VMs.')
     .option(
       '-n, --namespace <name>',
-      'namespace to show if you may not list all (default: that of the kubeconfig context)',
+      'namespace to open (default: all, or that of the kubeconfig context if you may not list all)',
     )
     .option('--port <number>', 'port to listen on (default: a free one)', parsePort)
     .option('--public-url <url>', 'share the dashboard behind a login proxy that has this address', parsePublicUrl)
@@ -64,12 +64,13 @@ async function serveLocally(flags: DashboardFlags): Promise<void> {
   const context = (await requireKubeconfig(flags)).getCurrentContext();
   const { createLocalAccess, createToken } = await import('../dashboard/server/local-access.ts');
   const token = createToken();
+  const query = flags.namespace === undefined ? '' : `?${new URLSearchParams({ namespace: flags.namespace })}`;
   await withCluster({ ...flags, context }, (client, namespace) => {
     const access = createLocalAccess(token, client);
     return serve(
       { ...flags, namespace },
       { host: LOOPBACK, access, cluster: context },
-      (port) => `http://${LOOPBACK}:${port}/#${token}`,
+      (port) => `http://${LOOPBACK}:${port}/${query}#${token}`,
     );
   });
 }

@@ -6,7 +6,7 @@ import { entryOf } from './operator.ts';
 import { type CrashListener, ServerProcess } from './process.ts';
 import { startWatchdog } from './watchdog.ts';
 
-const PRINTED_URL = /http:\/\/127\.0\.0\.1:\d+\/#[\w-]+/;
+const PRINTED_URL = /http:\/\/127\.0\.0\.1:\d+\/\S*#[\w-]+/;
 
 export interface DashboardOptions {
   kubeconfig: string;

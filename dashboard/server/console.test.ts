@@ -69,14 +69,20 @@ async function connect({ api, open }: Fixture): Promise<{ page: Page; exec: Fake
 
 const ended = (message: string): unknown => ({ type: 'ended', message: expect.stringContaining(message) });
 
-test('recent output comes first, input reaches the pod, and the command ends with the page', async () => {
-  const { page, exec } = await connect(await start());
-  expect(page.received).toEqual(['recent', { type: 'connected' }, 'live']);
-  page.socket.send(Buffer.from('uname\r'));
-  await expect.poll(() => exec.input).toBe('uname\r');
-  page.socket.terminate();
-  await once(exec.socket, 'close');
-});
+test.each([
+  ['local', undefined],
+  ['shared', 60_000],
+])(
+  'in %s mode, recent output comes first, input reaches the pod, and the command ends with the page',
+  async (_mode, recheckMs) => {
+    const { page, exec } = await connect(await start(recheckMs));
+    expect(page.received).toEqual(['recent', { type: 'connected' }, 'live']);
+    page.socket.send(Buffer.from('uname\r'));
+    await expect.poll(() => exec.input).toBe('uname\r');
+    page.socket.terminate();
+    await once(exec.socket, 'close');
+  },
+);
 
 test('a page that reads slowly loses no output', async () => {
   const { page, exec } = await connect(await start());

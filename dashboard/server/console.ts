@@ -30,6 +30,7 @@ export async function bridgeConsole(
 ): Promise<void> {
   const gone = new AbortController();
   const { signal } = gone;
+  const closed = once(signal, 'abort');
   webSocket.once('close', () => gone.abort());
   keepAlive(webSocket);
   // Created first, so that it holds what the page sends early.
@@ -47,14 +48,14 @@ export async function bridgeConsole(
       notice: isStopped ? 'The VM is stopped. Output appears when it starts.' : undefined,
     });
     page.pipe(session.input, { end: false });
-    session.output.pipe(page, { end: false });
-    if (signal.aborted) return;
     const rechecks = recheckMs === undefined ? [] : [recheckAccess(client, pod, recheckMs, signal)];
-    await Promise.race([once(signal, 'abort'), explainEnd(client, vm, session, signal), ...rechecks]);
+    const relayed = relayOutput(session, webSocket).then(() => explainEnd(client, vm, session, signal));
+    await Promise.race([closed, relayed, ...rechecks]);
+  } catch (error) {
+    if (!signal.aborted) throw error;
   } finally {
     gone.abort();
     page.unpipe(session.input).resume();
-    session.output.unpipe(page).resume();
     await session.close(CLOSE_GRACE_MS);
   }
 }
@@ -76,7 +77,12 @@ async function readRecentOutput(client: KubernetesClient, pod: ObjectRef, signal
   return (await client.exec(pod, { ...CONSOLE_LOG_EXEC, ...limits })).stdout;
 }
 
-/** Rejects when the session has closed. The VM often knows better why than the command's exit status does. */
+/** Waits for each message to be sent, so that a slow page slows the command down. */
+async function relayOutput({ output }: ExecSession, webSocket: WebSocket): Promise<void> {
+  for await (const data of output) await new Promise((resolve) => webSocket.send(data as Buffer, resolve));
+}
+
+/** Throws the reason why the session has closed. The VM often knows better why than the command's exit status does. */
 async function explainEnd(
   client: KubernetesClient,
   { metadata, status: before = {} }: ComputeNode,

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
 import { WebSocketServer } from 'ws';
 import { sendCommand } from '../pages/commands.ts';
 import type { PageContext } from '../pages/context.ts';
@@ -33,13 +34,15 @@ export interface DashboardOptions {
 
 export interface DashboardServer {
   port: number;
-  /** Ends all requests, streams and consoles. */
+  /** Waits for the commands that are under way, then ends all streams and consoles. */
   close(): Promise<void>;
 }
 
 interface ServerState extends DashboardOptions {
   streams: StreamLimit;
   webSockets: WebSocketServer;
+  /** An interrupted one could leave a Command behind that acts much later. */
+  commands: Set<Promise<void>>;
 }
 
 /** @throws the error of `listen`, such as EADDRINUSE. */
@@ -50,7 +53,7 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
     // The default would choose the first subprotocol, which may be the token.
     handleProtocols: (offered) => offered.has(CONSOLE_PROTOCOL) && CONSOLE_PROTOCOL,
   });
-  const state: ServerState = { ...options, streams: new StreamLimit(), webSockets };
+  const state: ServerState = { ...options, streams: new StreamLimit(), webSockets, commands: new Set() };
   const server = createServer((request, response) => {
     response.setHeaders(COMMON_HEADERS);
     handleRequest(state, request, response).catch((error: unknown) => {
@@ -72,6 +75,9 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
     port: (server.address() as AddressInfo).port,
     async close(): Promise<void> {
       const closed = once(server.close(), 'close');
+      while (state.commands.size > 0) await Promise.allSettled(state.commands);
+      // Lets the replies to those commands be written.
+      await setImmediate();
       server.closeAllConnections();
       webSockets.close();
       for (const webSocket of webSockets.clients) webSocket.terminate();
@@ -107,11 +113,22 @@ async function handleRequest(state: ServerState, request: IncomingMessage, respo
       await serveStream(state, caller, searchParams, response, ended);
     } else if (pathname === COMMANDS_PATH) {
       requireMethod(request, response, 'POST');
-      sendReply(response, 200, await sendCommand(caller.client, await readJsonBody(request)));
+      await serveCommand(state, caller, await readJsonBody(request), response);
     } else throw new HttpError(404, 'There is no such endpoint');
   } finally {
     await caller.release();
   }
+}
+
+async function serveCommand(
+  { commands }: ServerState,
+  { client }: Caller,
+  body: unknown,
+  response: ServerResponse,
+): Promise<void> {
+  const command = sendCommand(client, body).then((reply) => sendReply(response, 200, reply));
+  commands.add(command);
+  await command.finally(() => commands.delete(command));
 }
 
 async function serveStream(

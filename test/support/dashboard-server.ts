@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished } from 'vitest';
 import { CONSOLE_PATH } from '../../dashboard/protocol/api.ts';
@@ -61,6 +62,13 @@ export async function ask(
 ): Promise<{ status: number; headers: IncomingHttpHeaders; body: string }> {
   const response = await openRequest(port, path, options);
   return { status: response.statusCode!, headers: response.headers, body: await text(response) };
+}
+
+/** Returns a function that gives what has arrived so far. */
+export function recordText(stream: Readable): () => string {
+  let received = '';
+  stream.on('data', (chunk) => (received += chunk)).on('error', () => {});
+  return () => received;
 }
 
 /** The status code of a WebSocket handshake. */

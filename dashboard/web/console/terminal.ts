@@ -12,9 +12,10 @@ export interface OpenTerminal {
 export function openTerminal(parent: HTMLElement, onLeave: () => void): OpenTerminal {
   const { backgroundColor, color, fontFamily } = getComputedStyle(parent);
   const terminal = new Terminal({
-    documentOverride: documentWithStyleNonce(),
     fontFamily,
     fontSize: 14,
+    // At 1, the rows cut off underscores in some fonts.
+    lineHeight: 1.15,
     minimumContrastRatio: 4.5,
     scrollback: 5_000,
     theme: { background: backgroundColor, foreground: color },
@@ -28,7 +29,7 @@ export function openTerminal(parent: HTMLElement, onLeave: () => void): OpenTerm
   });
   const fit = new FitAddon();
   terminal.loadAddon(fit);
-  terminal.open(parent);
+  withStyleNonce(() => terminal.open(parent));
   const resizes = new ResizeObserver(() => fit.fit());
   resizes.observe(parent);
   return {
@@ -40,16 +41,18 @@ export function openTerminal(parent: HTMLElement, onLeave: () => void): OpenTerm
   };
 }
 
-/** xterm.js creates `<style>` elements and has no option for a nonce, but it accepts another document. */
-function documentWithStyleNonce(): Document {
+/**
+ * xterm.js creates its `<style>` elements while it opens. It has no option for a nonce, and its scrollbar ignores
+ * `documentOverride`.
+ */
+function withStyleNonce(open: () => void): void {
   const nonce = document.querySelector<HTMLElement>('meta[name="style-nonce"]')?.nonce;
-  const createElement = (tag: string): HTMLElement =>
-    Object.assign(document.createElement(tag), tag === 'style' && { nonce });
-  return new Proxy(document, {
-    get(target, key): unknown {
-      if (key === 'createElement') return createElement;
-      const value: unknown = Reflect.get(target, key);
-      return typeof value === 'function' ? value.bind(target) : value;
-    },
-  });
+  const create = document.createElement.bind(document);
+  const createWithNonce = (tag: string): HTMLElement => Object.assign(create(tag), tag === 'style' && { nonce });
+  Object.defineProperty(document, 'createElement', { value: createWithNonce, configurable: true });
+  try {
+    open();
+  } finally {
+    Reflect.deleteProperty(document, 'createElement');
+  }
 }

@@ -7,6 +7,9 @@ import { findSeriousViolations, NO_PROBLEMS, openPage } from '../../support/brow
 import type { VmFixture } from './fixture.ts';
 
 const PATIENT = { timeout: 60_000 };
+const EXPOSE_SOCKET = `WebSocket = class extends WebSocket {
+  constructor(...args) { super(...args); window.lastSocket = this; }
+}; undefined`;
 
 export async function expectTypingToReachGuest({ stack }: VmFixture, vm: GuestVm): Promise<void> {
   const dashboard = await startDashboard({ kubeconfig: stack.kubeconfig });
@@ -15,10 +18,15 @@ export async function expectTypingToReachGuest({ stack }: VmFixture, vm: GuestVm
   onTestFinished(() => browser.close());
   const { page, problems } = await openPage(browser, dashboard.urlOf(`/ns/default/computenode/${vm.name}`));
   const screen = (): Promise<string | null> => page.locator('.xterm-rows').textContent();
+  const connected = page.locator('.serial-console[data-state="connected"]');
 
   await vm.run('echo printed-earlier >/dev/ttyS0');
+  await page.evaluate(EXPOSE_SOCKET);
   await page.getByRole('button', { name: 'Open console' }).click(PATIENT);
-  await page.locator('.serial-console[data-state="connected"]').waitFor(PATIENT);
+  await connected.waitFor(PATIENT);
+  await page.evaluate('lastSocket.close()');
+  await page.getByRole('button', { name: 'Reconnect' }).click(PATIENT);
+  await connected.waitFor(PATIENT);
   await expect.poll(screen, PATIENT).toContain('printed-earlier');
 
   await page.keyboard.type('cat /proc/sys/kernel/random/boot_id\n');

@@ -1,7 +1,7 @@
 /** Shared mode against a real API server, behind a small proxy that adds the token of the user in a cookie. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, request } from 'node:http';
+import { createServer, request } from 'node:http';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { loadKubeConfig } from '../../../cli/cluster.ts';
 import { COMMANDS_PATH, STREAM_PATH } from '../../../dashboard/protocol/api.ts';
@@ -9,7 +9,7 @@ import { createSharedAccess } from '../../../dashboard/server/shared-access.ts';
 import { childEnvironment } from '../../../devstack/child-environment.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
-import { ask, consoleStatus, openRequest, serveForTest } from '../../support/dashboard-server.ts';
+import { ask, consoleStatus, openRequest, recordText, serveForTest } from '../../support/dashboard-server.ts';
 import { listenForTest } from '../../support/loopback-server.ts';
 import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 import { gameDeployment } from '../workers/installation.ts';
@@ -49,12 +49,6 @@ function startProxy(port: number): Promise<number> {
   return listenForTest(proxy);
 }
 
-function record(stream: IncomingMessage): () => string {
-  let text = '';
-  stream.on('data', (chunk) => (text += chunk)).on('error', () => {});
-  return () => text;
-}
-
 test("each user has only their own permissions, and nobody gets those of the dashboard's kubeconfig", async () => {
   const args = ['cli/main.ts', 'dashboard', `--public-url=${PUBLIC_URL}`];
   const child = spawn(process.execPath, args, { cwd: ROOT, env: childEnvironment(stack.env) });
@@ -69,9 +63,9 @@ test("each user has only their own permissions, and nobody gets those of the das
     headers: { ...BROWSER, cookie },
   });
 
-  const ada = record(await openRequest(proxy, FLEET, as('ada')));
+  const ada = recordText(await openRequest(proxy, FLEET, as('ada')));
   await expect.poll(ada, { timeout: 30_000 }).toContain('"name":"lobby"');
-  const grace = record(await openRequest(proxy, FLEET, as('grace')));
+  const grace = recordText(await openRequest(proxy, FLEET, as('grace')));
   await expect.poll(grace, { timeout: 30_000 }).toContain('"reason":"forbidden"');
   await expect.poll(grace, { timeout: 30_000 }).toContain(`${NAMESPACE}:grace`);
   expect(grace()).not.toMatch(/lobby|:ada/);
