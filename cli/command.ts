@@ -14,6 +14,7 @@ import { withFlagHint } from './flag-hints.ts';
 import { addGetCommand } from './get.ts';
 import { addHistoryCommand } from './history.ts';
 import { addInstallCommand } from './install.ts';
+import { addPlanCommand } from './plan/command.ts';
 import { addRollbackCommand } from './rollback.ts';
 import { addRolloutCommands } from './rollout-commands.ts';
 import { addStatusCommand } from './status.ts';
@@ -21,7 +22,7 @@ import { addTemplateCommands } from './template-commands.ts';
 
 const HELP_FOOTER = `
 Exit codes: 0 success, 1 rejected or failed (see standard error), 2 invalid arguments.
-\`holdfast status\` has further exit codes.
+\`holdfast status\` and \`holdfast plan\` have further exit codes.
 Set HOLDFAST_DEBUG=1 to print stack traces.`;
 
 /** Builds the program with all commands, without parsing arguments or running anything. */
@@ -39,6 +40,7 @@ export function buildProgram(): Command {
   addDoctorCommand(program);
   addGetCommand(program);
   addStatusCommand(program);
+  addPlanCommand(program);
   addTemplateCommands(program);
   addRolloutCommands(program);
   addHistoryCommand(program);

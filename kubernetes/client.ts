@@ -39,6 +39,8 @@ interface KubernetesClientOptions extends KubeconfigSource {
 export interface WriteOptions extends CallOptions {
   /** Server-side dry run: the request is validated but not persisted. */
   dryRun?: boolean;
+  /** Defaults to that of the client. */
+  fieldManager?: string;
 }
 
 export interface Selection {
@@ -266,7 +268,7 @@ class HttpKubernetesClient implements KubernetesClient {
   }
 
   #buildWrite(method: 'POST' | 'PUT' | 'PATCH', path: string, body: string, options: WriteOptions): HttpRequest {
-    const query = new URLSearchParams({ fieldManager: this.#fieldManager });
+    const query = new URLSearchParams({ fieldManager: options.fieldManager ?? this.#fieldManager });
     if (options.dryRun) query.set('dryRun', 'All');
     return { method, path, query, body };
   }

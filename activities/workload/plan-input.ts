@@ -4,19 +4,17 @@
  */
 
 import { shouldReleasePod } from '../../core/pods/adoption.ts';
-import { isActive, revisionOf } from '../../core/pods/predicates.ts';
-import { hasReleaseLabel } from '../../core/release/label.ts';
 import {
   findEqualRevision,
   getReferencedRevisionNames,
   getTerminatingRevisionBlocker,
   isRecorded,
-  oldestLiveRevision,
   toRevisions,
 } from '../../core/revisions/revisions.ts';
 import { nonDefaultNamespace } from '../../core/rollout/command-text.ts';
-import type { Blocker, IssuedPod, Plan, PlanInput, Revision, UnresolvedWrite } from '../../core/workload/plan/types.ts';
+import type { Blocker, IssuedPod, Plan, PlanInput, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
+import { recoverStable } from '../../core/workload/stable-revision.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Ports } from '../ports.ts';
@@ -153,7 +151,7 @@ function buildObservedState(
   const namesInUse = getReferencedRevisionNames(workload.status, context.stableRevision);
   const update = findEqualRevision(revisions, workload.spec.template, namesInUse);
   const updateRevision = update?.name ?? '';
-  const stableRevision = context.stableRevision ?? recoverStable(workload, related, revisions, updateRevision);
+  const stableRevision = context.stableRevision ?? recoverStable(workload, pods, revisions, updateRevision);
   const terminating = getTerminatingRevisionBlocker(update, stableRevision);
   const unresolved = pruneUnresolvedWrites(context.unresolved, pods);
   // A store that has reached the fence includes every acknowledged create, so a missing pod has since been deleted.
@@ -205,30 +203,6 @@ function buildObservedState(
 export function planWithBlockers({ input, blockers }: Pick<ObservedState, 'input' | 'blockers'>): Plan {
   const plan = planByKind(input);
   return { ...plan, blockers: [...blockers, ...plan.blockers] };
-}
-
-/**
- * Recovers the stable revision from `canary.revision`, then `currentRevision`, then the oldest revision of an active
- * pod. A deleted revision counts if pods still use it. Those pods presumably differ from the spec, so they must go
- * through the rollout steps.
- */
-function recoverStable(
-  { metadata, status, spec }: GameWorkload,
-  { pods }: RelatedObjects,
-  revisions: Revision[],
-  updateRevision: string,
-): string {
-  const podRevisions = new Set(pods.filter(isActive).map(revisionOf));
-  const isRecorded = (name: string) => revisions.some((revision) => revision.name === name);
-  const isKnown = (name: string | undefined) => name !== undefined && (isRecorded(name) || podRevisions.has(name));
-  const recorded = [status?.canary?.revision, status?.currentRevision].find(isKnown);
-  const hasPods = spec.replicas !== 0 && podRevisions.size > 0;
-  // The next pod of a Release's member must not get the template before its stage.
-  if (recorded !== undefined && (hasPods || hasReleaseLabel({ metadata }))) return recorded;
-  if (!hasPods) return updateRevision;
-  const oldest = oldestLiveRevision(revisions, podRevisions)?.name ?? updateRevision;
-  const missing = [...podRevisions].filter((name) => name !== '' && !isRecorded(name)).sort();
-  return oldest === updateRevision ? (missing[0] ?? oldest) : oldest;
 }
 
 const isBehind = (cached: GameWorkload | undefined, { uid, minGeneration = 0 }: ObservedStateRequest): boolean =>

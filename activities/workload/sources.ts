@@ -2,11 +2,10 @@
 
 import { isAdoptable, type KnownRevisions, shouldReleasePod } from '../../core/pods/adoption.ts';
 import { ordinalOf } from '../../core/pods/ordinals.ts';
-import { isNodeReady } from '../../core/pods/predicates.ts';
 import { restoreBarePauses } from '../../core/rollout/bare-pauses.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
-import { NODE_DELETION_COST_ANNOTATION, ZONE_LABEL } from '../../core/well-known-keys.ts';
 import { isGameStatefulSet } from '../../core/workload/kinds.ts';
+import { summarizeNode } from '../../core/workload/plan/node-summary.ts';
 import type { ClaimSummary, NodeSummary } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
@@ -133,13 +132,7 @@ export function summarizeNodes(stores: Stores, pods: Pod[]): Record<string, Node
   const nodes: Record<string, NodeSummary> = {};
   for (const name of new Set(pods.map((pod) => pod.spec.nodeName))) {
     const node = name ? stores.nodes.get({ name }) : undefined;
-    if (node === undefined) continue;
-    nodes[node.metadata.name] = {
-      ready: isNodeReady(node),
-      deletionCost: node.metadata.annotations?.[NODE_DELETION_COST_ANNOTATION],
-      zone: node.metadata.labels?.[ZONE_LABEL],
-      kubeletVersion: node.status?.nodeInfo?.kubeletVersion,
-    };
+    if (node !== undefined) nodes[node.metadata.name] = summarizeNode(node);
   }
   return nodes;
 }

@@ -38,6 +38,7 @@ const FISH = `function __holdfast_complete
 end
 complete -c holdfast -f -a '(__holdfast_complete)'
 complete -c holdfast -l kubeconfig -r -F
+complete -c holdfast -n '__fish_seen_subcommand_from plan' -s f -l filename -r -F
 `;
 
 export const SCRIPTS: Readonly<Record<string, string>> = { bash: BASH, zsh: ZSH, fish: FISH };

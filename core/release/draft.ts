@@ -128,7 +128,7 @@ export const isInStage = (stage: Stage, { cluster, labels }: Pick<Member, 'clust
 
 /** Numeric, so that shard-2 comes before shard-10. */
 const { compare } = new Intl.Collator('en', { numeric: true });
-const inNameOrder = (left: Member, right: Member): number =>
+export const inNameOrder = (left: Pick<Member, 'name' | 'id'>, right: Pick<Member, 'name' | 'id'>): number =>
   compare(left.name, right.name) || compare(left.id, right.id);
 
 const newStageStatus = (name: string): StageStatus => ({

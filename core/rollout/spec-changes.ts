@@ -65,7 +65,7 @@ function editSteps(draft: RolloutState, { steps = [], stepsHash = '' }: Revise, 
 }
 
 /** Returns Infinity for equal lists. */
-function firstDifference(before: Step[], after: Step[]): number {
+export function firstDifference(before: Step[], after: Step[]): number {
   const index = before.findIndex((step, at) => canonicalJson(step) !== canonicalJson(after[at] ?? null));
   if (index >= 0) return index;
   return after.length > before.length ? before.length : Number.POSITIVE_INFINITY;

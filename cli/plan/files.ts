@@ -1,0 +1,57 @@
+/** Reads the files, folders and standard input that `-f` names. */
+import { existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { extname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { type ManifestDocument, parseManifests } from '../../client/plan/documents.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+
+const EXTENSIONS = ['.json', '.yaml', '.yml'];
+
+/** @throws UserFacingError if a file cannot be read or parsed, or if there is no object at all. */
+export async function readDocuments(names: readonly string[], isRecursive: boolean): Promise<ManifestDocument[]> {
+  const parts: ManifestDocument[][] = [];
+  for (const name of new Set(names.flatMap((each) => (existsSync(each) ? each : each.split(','))))) {
+    if (name === '-') parts.push(parseManifests('standard input', await buffer(process.stdin)));
+    else for (const file of listFiles(name, isRecursive)) parts.push(parseManifests(file, readFile(file)));
+  }
+  const documents = parts.flat();
+  // A failed `helm template` leaves an empty pipe, which must not pass as a harmless apply.
+  if (documents.length === 0) throw new UserFacingError('The input has no objects');
+  return documents;
+}
+
+function read<T>(path: string, access: (path: string) => T): T {
+  try {
+    return access(path);
+  } catch (cause) {
+    throw new UserFacingError(`${path} cannot be read: ${formatErrorLine(cause)}`, { cause });
+  }
+}
+
+const readFile = (file: string): Buffer => read(file, (path) => readFileSync(path));
+
+function listFiles(name: string, isRecursive: boolean): string[] {
+  if (/^https?:\/\//.test(name))
+    throw new UserFacingError('-f takes no URL: download the file, or pipe it to -f -', { exitCode: 2 });
+  const paths = existsSync(name) ? [name] : globSync(name).sort();
+  if (paths.length === 0) throw new UserFacingError(`${name} does not exist`);
+  return paths.flatMap((path) => {
+    if (!read(path, (each) => statSync(each)).isDirectory()) return [path];
+    const files = listFolder(path, isRecursive);
+    if (files.length > 0) return files;
+    throw new UserFacingError(
+      `${path} has no .json, .yaml or .yml file${isRecursive ? '' : '; -R reads its subfolders'}`,
+    );
+  });
+}
+
+function listFolder(folder: string, isRecursive: boolean): string[] {
+  const entries = read(folder, (path) => readdirSync(path, { withFileTypes: true }));
+  return entries
+    .sort((a, b) => (a.name < b.name ? -1 : 1))
+    .flatMap((entry) => {
+      const path = join(folder, entry.name);
+      if (entry.isDirectory()) return isRecursive ? listFolder(path, true) : [];
+      return EXTENSIONS.includes(extname(path)) ? [path] : [];
+    });
+}

@@ -1,0 +1,44 @@
+/** Finds the tool that last applied an object. Each keeps its own record, by which it removes the fields that a manifest drops. */
+import { type Fields, fieldsOf } from '../../core/util/plain-json.ts';
+import { HELM_RELEASE_ANNOTATION, LAST_APPLIED_ANNOTATION } from '../../core/well-known-keys.ts';
+import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import { isApplier, type ManagedFieldsEntry, managedFieldsOf } from '../workload/managed-fields.ts';
+
+export type Applier = { method: 'kubectl' | 'helm' } | { method: 'serverSide'; manager: string };
+
+/** Every manifest of a planned kind has one of these. An autoscaler that applies only `replicas` has none. */
+const REQUIRED_FIELDS = ['f:selector', 'f:resources', 'f:stages', 'f:metrics'];
+
+const childOf = (set: Fields | undefined, ...keys: string[]): Fields =>
+  keys.reduce((node, key) => fieldsOf(node[key]), fieldsOf(set));
+
+export const isHelmManaged = ({ metadata }: KubernetesObject): boolean =>
+  metadata.annotations?.[HELM_RELEASE_ANNOTATION] !== undefined;
+
+export function findApplier(live: KubernetesObject): Applier {
+  const timeOf = (entry: ManagedFieldsEntry): string => (entry as { time?: string }).time ?? '';
+  const newestFirst = managedFieldsOf(live).toSorted(
+    (a, b) => timeOf(b).localeCompare(timeOf(a)) || Number(isApplier(b)) - Number(isApplier(a)),
+  );
+  const [applier] = newestFirst.flatMap((entry) => toApplier(entry, live) ?? []);
+  const hasLastApplied = live.metadata.annotations?.[LAST_APPLIED_ANNOTATION] !== undefined;
+  return applier ?? { method: isHelmManaged(live) && !hasLastApplied ? 'helm' : 'kubectl' };
+}
+
+function toApplier(entry: ManagedFieldsEntry, live: KubernetesObject): Applier | undefined {
+  const { manager, fieldsV1 } = entry;
+  if (isApplier(entry))
+    return REQUIRED_FIELDS.some((key) => key in childOf(fieldsV1, 'f:spec'))
+      ? { method: 'serverSide', manager }
+      : undefined;
+  if (`f:${LAST_APPLIED_ANNOTATION}` in childOf(fieldsV1, 'f:metadata', 'f:annotations')) return { method: 'kubectl' };
+  return manager.startsWith('helm') && isHelmManaged(live) ? { method: 'helm' } : undefined;
+}
+
+/** Flux and Argo CD take conflicting fields by themselves. */
+export const refusesConflicts = (manager: string): boolean => manager === 'kubectl' || manager === 'helm';
+
+export function describeApplier(applier: Applier): string {
+  if (applier.method === 'serverSide') return `server-side apply by ${applier.manager}`;
+  return applier.method === 'helm' ? 'client-side Helm upgrade' : 'kubectl apply';
+}

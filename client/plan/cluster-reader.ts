@@ -1,0 +1,110 @@
+/** The reads of one plan. What several objects need is read once. */
+import { isAdoptable } from '../../core/pods/adoption.ts';
+import { isRevisionOfKind } from '../../core/revisions/revisions.ts';
+import { formatLabelSelector } from '../../core/util/label-selector.ts';
+import { hasController, isControlledBy } from '../../core/util/ownership.ts';
+import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
+import { summarizeNode } from '../../core/workload/plan/node-summary.ts';
+import type { NodeSummary } from '../../core/workload/plan/types.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { HookTemplate } from '../../crds/hook-template.ts';
+import type { ControllerRevision, KubernetesObject, Pod } from '../../crds/kubernetes.ts';
+import type { Release } from '../../crds/release/release.ts';
+import type { KubernetesClient, Selection } from '../../kubernetes/client.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import {
+  computeNodes,
+  controllerRevisions,
+  deployments,
+  gameDeployments,
+  gameStatefulSets,
+  hookTemplates,
+  nodes,
+  pods,
+  type ResourceType,
+  releases,
+} from '../../kubernetes/resource-types.ts';
+import type { ManifestDocument } from './documents.ts';
+import { type HelmReleaseKey, readHelmManifests } from './helm-release.ts';
+
+const MEMBER_TYPES: readonly ResourceType[] = [gameDeployments, gameStatefulSets, deployments, computeNodes];
+
+function withoutManagedFields<T extends KubernetesObject>(object: T): T {
+  return { ...object, metadata: { ...object.metadata, managedFields: undefined } };
+}
+
+export class ClusterReader {
+  readonly client: KubernetesClient;
+  readonly #reads = new Map<string, Promise<unknown>>();
+
+  constructor(client: KubernetesClient) {
+    this.client = client;
+  }
+
+  hookTemplates(namespace: string): Promise<HookTemplate[]> {
+    return this.#once(`hooktemplates/${namespace}`, () => this.#list(hookTemplates, { namespace }));
+  }
+
+  releases(namespace: string): Promise<Release[]> {
+    return this.#once(`releases/${namespace}`, () => this.#list(releases, { namespace }));
+  }
+
+  helmManifests(key: HelmReleaseKey): Promise<ManifestDocument[]> {
+    return this.#once(`helm/${key.namespace}/${key.name}`, () => readHelmManifests(this.client, key));
+  }
+
+  /** Undefined if the user may not list nodes, as with a role for one namespace. */
+  nodes(): Promise<Record<string, NodeSummary> | undefined> {
+    return this.#once('nodes', async () => {
+      try {
+        const all = await this.#list(nodes, {});
+        return Object.fromEntries(all.map((node) => [node.metadata.name, summarizeNode(node)]));
+      } catch (error) {
+        if (isApiError(error, 'forbidden')) return undefined;
+        throw error;
+      }
+    });
+  }
+
+  async members({ metadata: { namespace, name } }: Release): Promise<KubernetesObject[]> {
+    const selection = { namespace, labelSelector: `${RELEASE_LABEL}=${name}` };
+    return (await Promise.all(MEMBER_TYPES.map((type) => this.#list(type, selection)))).flat();
+  }
+
+  /** Includes the orphans that the workload would adopt. */
+  async dependents(workload: GameWorkload): Promise<{ pods: Pod[]; controllerRevisions: ControllerRevision[] }> {
+    const { namespace, uid } = workload.metadata;
+    const selection = { namespace, labelSelector: formatLabelSelector(workload.spec.selector) };
+    const [selected, revisions] = await Promise.all([
+      this.#list(pods, selection),
+      this.#list(controllerRevisions, selection),
+    ]);
+    const isOwn = (object: KubernetesObject): boolean => uid !== undefined && isControlledBy(object, uid);
+    const own = revisions.filter(
+      (each) => isOwn(each) || (!hasController(each) && isRevisionOfKind(each, workload.kind)),
+    );
+    const known = {
+      own: new Set(own.map(({ metadata }) => metadata.name)),
+      isRecorded: (name: string): boolean => revisions.some(({ metadata }) => metadata.name === name),
+    };
+    return {
+      pods: selected.filter((pod) => isOwn(pod) || isAdoptable(workload, pod, known)),
+      controllerRevisions: own,
+    };
+  }
+
+  /** A kind whose CRD is not installed has no objects. */
+  async #list<T extends KubernetesObject>(type: ResourceType<T>, selection: Selection): Promise<T[]> {
+    try {
+      return (await this.client.list(type, { ...selection, mapItem: withoutManagedFields })).items;
+    } catch (error) {
+      if (isApiError(error, 'notFound')) return [];
+      throw error;
+    }
+  }
+
+  #once<T>(key: string, read: () => Promise<T>): Promise<T> {
+    if (!this.#reads.has(key)) this.#reads.set(key, read());
+    return this.#reads.get(key) as Promise<T>;
+  }
+}

@@ -1,0 +1,121 @@
+/** Parses manifests as kubectl does. Errors quote none of the text, because it may hold secrets. */
+import { LineCounter, parseAllDocuments, type ScalarTag, type Tags, type YAMLError } from 'yaml';
+import { UserFacingError } from '../../core/errors.ts';
+import { type Fields, isFields } from '../../core/util/plain-json.ts';
+
+export interface ManifestDocument {
+  /** The file, and the document and list item if it has several. */
+  source: string;
+  object: Fields & { apiVersion: string; kind: string };
+}
+
+/** Kubernetes reads YAML 1.1 booleans and octal numbers, but neither its dates nor its base 60 numbers. */
+const KUBERNETES_TAGS: ScalarTag[] = [
+  {
+    tag: 'tag:yaml.org,2002:bool',
+    default: true,
+    test: /^(?:[Yy]|[Yy]es|YES|[Oo]n|ON|[Nn]|[Nn]o|NO|[Oo]ff|OFF)$/,
+    resolve: (text) => /^(?:y|on)/i.test(text),
+  },
+  {
+    tag: 'tag:yaml.org,2002:int',
+    default: true,
+    test: /^[-+]?(?:0[0-7_]+|[1-9][0-9]*_[0-9_]*)$/,
+    resolve: (text) => Number.parseInt(text.replaceAll('_', ''), /^[-+]?0/.test(text) ? 8 : 10),
+  },
+];
+
+const YAML_OPTIONS = {
+  schema: 'core',
+  customTags: (tags: Tags): Tags => [...KUBERNETES_TAGS, ...tags],
+  merge: true,
+  uniqueKeys: false,
+  prettyErrors: false,
+  logLevel: 'silent',
+} as const;
+
+/** The parser's own messages for these errors quote the text. */
+const QUIET_MESSAGES: Partial<Record<YAMLError['code'], string>> = {
+  BAD_DQ_ESCAPE: 'Invalid escape sequence in double quotes',
+  UNEXPECTED_TOKEN: 'Unexpected text',
+  TAG_RESOLVE_FAILED: 'Invalid tag: quote a value that starts with !',
+  BAD_DIRECTIVE: 'Invalid directive',
+};
+
+/** @throws UserFacingError that names the file and the line or document. */
+export function parseManifests(file: string, bytes: Uint8Array): ManifestDocument[] {
+  const text = decode(file, bytes);
+  const values = parseJsonStream(text) ?? parseYaml(file, text);
+  return values.flatMap((value, index) =>
+    value === null ? [] : toDocuments(value, values.length === 1 ? file : `${file}, document ${index + 1}`),
+  );
+}
+
+function decode(file: string, bytes: Uint8Array): string {
+  const bom = (bytes[0] ?? 0) * 256 + (bytes[1] ?? 0);
+  const encoding = bom === 0xfffe ? 'utf-16le' : bom === 0xfeff ? 'utf-16be' : 'utf-8';
+  try {
+    const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    if (text.includes('\0')) throw new Error('NUL');
+    // Concatenated files have a byte order mark at the start of each.
+    return text.replace(/^\uFEFF/gm, '').replace(/\r\n?/g, '\n');
+  } catch (cause) {
+    throw new UserFacingError(`${file} is neither UTF-8 nor UTF-16 with a byte order mark`, { cause });
+  }
+}
+
+/** Undefined unless the text is a sequence of JSON objects. The YAML parser then gives the position of an error. */
+function parseJsonStream(text: string): unknown[] | undefined {
+  if (!/^\s*\{/.test(text)) return undefined;
+  const pieces: string[] = [];
+  let [start, depth] = [0, 0];
+  for (const { 0: token, index } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/g)) {
+    if (token === '{') depth += 1;
+    if (token !== '}') continue;
+    depth -= 1;
+    if (depth > 0) continue;
+    pieces.push(text.slice(start, index + 1));
+    start = index + 1;
+  }
+  try {
+    return text.slice(start).trim() === '' ? pieces.map((piece): unknown => JSON.parse(piece)) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function parseYaml(file: string, text: string): unknown[] {
+  const lineCounter = new LineCounter();
+  return parseAllDocuments(text, { ...YAML_OPTIONS, lineCounter }).map((document, index): unknown => {
+    const [error] = document.errors;
+    const source = `${file}, document ${index + 1}`;
+    if (error !== undefined) {
+      const { line, col } = lineCounter.linePos(error.pos[0]);
+      throw new UserFacingError(
+        `${source}, line ${line}, column ${col}: ${QUIET_MESSAGES[error.code] ?? error.message}`,
+      );
+    }
+    try {
+      // The round trip copies aliased values, and refuses one that contains itself.
+      return JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: 10_000 }) ?? null));
+    } catch (cause) {
+      throw new UserFacingError(`${source}: an alias (*name) or merge key (<<) cannot be resolved`, { cause });
+    }
+  });
+}
+
+/** The items of a typed list, such as a DeploymentList, need no kind of their own. */
+function toDocuments(value: unknown, source: string, inherited: Fields = {}): ManifestDocument[] {
+  if (!isFields(value)) throw new UserFacingError(`${source}: must be an object with apiVersion and kind`);
+  const object = { ...inherited, ...value };
+  const { apiVersion, kind, items } = object;
+  if (typeof kind !== 'string' || kind === '') throw new UserFacingError(`${source}: kind is not set`);
+  if (typeof apiVersion !== 'string' || apiVersion === '')
+    throw new UserFacingError(`${source}: apiVersion is not set`);
+  if (kind !== 'List' && !(kind.endsWith('List') && 'items' in object))
+    return [{ source, object: { ...object, apiVersion, kind } }];
+  const all: unknown = items ?? [];
+  if (!Array.isArray(all)) throw new UserFacingError(`${source}: items must be a list`);
+  const itemType = kind === 'List' ? {} : { apiVersion, kind: kind.slice(0, -'List'.length) };
+  return all.flatMap((item, index) => toDocuments(item, `${source}, items[${index}]`, itemType));
+}

@@ -1,0 +1,97 @@
+/** Picks the documents that Holdfast can plan, and gives each its namespace. */
+import { UserFacingError } from '../../core/errors.ts';
+import { fieldsOf, isFields } from '../../core/util/plain-json.ts';
+import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import {
+  apiVersionOf,
+  computeNodes,
+  deployments,
+  gameDeployments,
+  gameStatefulSets,
+  hookTemplates,
+  type ResourceType,
+  releases,
+} from '../../kubernetes/resource-types.ts';
+import type { ManifestDocument } from './documents.ts';
+
+const PLANNED_TYPES: readonly ResourceType[] = [
+  gameDeployments,
+  gameStatefulSets,
+  deployments,
+  computeNodes,
+  releases,
+  hookTemplates,
+];
+
+export interface Target {
+  source: string;
+  type: ResourceType;
+  manifest: KubernetesObject;
+  warnings: string[];
+}
+
+export interface SkippedObject {
+  kind: string;
+  name: string;
+}
+
+export interface NamespaceChoice {
+  namespace: string;
+  /** The user has named it, so a manifest must not name another. */
+  isExplicit: boolean;
+}
+
+/** @throws UserFacingError if a document of a planned kind has no usable identity. */
+export function selectTargets(
+  documents: readonly ManifestDocument[],
+  choice: NamespaceChoice,
+): { targets: Target[]; skipped: SkippedObject[] } {
+  const targets = new Map<string, Target>();
+  const skipped: SkippedObject[] = [];
+  for (const document of documents) {
+    const { source, object } = document;
+    const type = findType(document);
+    if (type === undefined) {
+      const { name } = fieldsOf(object.metadata);
+      skipped.push({ kind: object.kind, name: typeof name === 'string' ? name : '' });
+      continue;
+    }
+    const manifest = toManifest(document, choice);
+    const key = [type.kind, manifest.metadata.namespace, manifest.metadata.name].join('/');
+    const earlier = targets.get(key);
+    const warnings = earlier ? [`${earlier.source} has this object too. The plan is for the one in ${source}.`] : [];
+    targets.set(key, { source, type, manifest, warnings });
+  }
+  return { targets: [...targets.values()], skipped };
+}
+
+/** Other projects have a Release or a Deployment in groups of their own. Any other near miss is a mistake. */
+function findType({ source, object: { apiVersion, kind } }: ManifestDocument): ResourceType | undefined {
+  const type = PLANNED_TYPES.find((each) => each.kind.toLowerCase() === kind.toLowerCase());
+  if (type === undefined || (type.kind === kind && apiVersionOf(type) === apiVersion)) return type;
+  const [group = ''] = apiVersion.split('/');
+  if ((type === releases || type === deployments) && group.includes('.') && group !== type.group) return undefined;
+  const [field, value] = type.kind === kind ? ['apiVersion', apiVersionOf(type)] : ['kind', type.kind];
+  throw new UserFacingError(`${source}: ${field} must be ${value}`);
+}
+
+function toManifest({ source, object }: ManifestDocument, choice: NamespaceChoice): KubernetesObject {
+  const fail = (problem: string): never => {
+    throw new UserFacingError(`${source}: ${problem}`);
+  };
+  const { status: _status, ...rest } = object;
+  const metadata = fieldsOf(object.metadata);
+  const { name } = metadata;
+  const namespace = metadata.namespace || choice.namespace;
+  if (typeof name !== 'string' || name === '') return fail('metadata.name must be set to a string');
+  if (typeof namespace !== 'string') return fail('metadata.namespace must be a string');
+  if (choice.isExplicit && namespace !== choice.namespace)
+    fail(`metadata.namespace is ${namespace}, which does not match the requested namespace ${choice.namespace}`);
+  for (const field of ['labels', 'annotations']) {
+    const map = metadata[field] ?? {};
+    if (!isFields(map)) return fail(`metadata.${field} must be a map`);
+    const key = Object.keys(map).find((each) => typeof map[each] !== 'string' && map[each] !== null);
+    if (key !== undefined) fail(`metadata.${field}["${key}"] must be a string: put its value in quotes`);
+  }
+  return { ...rest, metadata: { ...metadata, name, namespace } };
+}

@@ -1,0 +1,29 @@
+/** The result of `holdfast plan`. It is printed as it is by `-o json`, so the names must not change. */
+import type { FieldChange, Findings, ReleasePreview, VmPreview, WorkloadPreview } from '../../core/preview/types.ts';
+import type { SkippedObject } from './targets.ts';
+
+type Details<T> = Omit<T, keyof Findings>;
+
+export interface ObjectPlan extends Findings {
+  kind: string;
+  namespace: string;
+  name: string;
+  /** The file and the document. */
+  source: string;
+  /** `error`: the apply would be refused, or could not be planned. */
+  change: 'create' | 'update' | 'none' | 'error';
+  error?: string;
+  /** The kind of apply that the plan assumes for an existing object. */
+  appliedAs?: string;
+  fields: FieldChange[];
+  workload?: Details<WorkloadPreview>;
+  vm?: Details<VmPreview>;
+  release?: Details<ReleasePreview>;
+  /** Present if the object waits until a Release admits it. */
+  admission?: { release: string; stage?: string };
+}
+
+export interface ApplyPlan {
+  objects: ObjectPlan[];
+  skipped: SkippedObject[];
+}

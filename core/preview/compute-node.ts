@@ -1,0 +1,45 @@
+/** Previews an apply of a ComputeNode. */
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import { listChangedFields, needsSameAddress } from '../compute-node/machine-change.ts';
+import { applySpec } from '../compute-node/power.ts';
+import { hasReleaseLabel } from '../release/label.ts';
+import type { VmPreview } from './types.ts';
+
+export function previewVm(live: ComputeNode | undefined, applied: ComputeNode, nowMs: number): VmPreview {
+  if (live === undefined) return { power: 'create', blockers: [], warnings: [] };
+  const before = applySpec(live, nowMs);
+  const vm = { ...applied, status: { ...live.status, power: before } } as ComputeNode;
+  const after = applySpec(vm, nowMs);
+  const isRestarted = after.restart?.result === 'Pending' && after.restart.sequence > before.sequence;
+  const stateChange = after.state === 'Running' ? 'start' : 'stop';
+  const power = after.state === before.state ? (isRestarted ? 'restart' : 'none') : stateChange;
+  const placement = live.status?.placement;
+  const fields = placement === undefined ? [] : listChangedFields(vm, placement);
+  const appliesAt = findMoment(vm, power, after.state === 'Stopped' || live.status?.phase === 'Stopped');
+  const { sizeGiB } = applied.spec.root;
+  const nodeName = applied.spec.placement?.nodeName;
+  const isMoved = nodeName !== live.spec.placement?.nodeName && placement && nodeName && nodeName !== placement.node;
+  return {
+    power,
+    machineChange: fields.length === 0 ? undefined : { fields, appliesAt },
+    growsDiskToGiB: (sizeGiB ?? 0) > (live.spec.root.sizeGiB ?? live.status?.rootSizeGiB ?? 0) ? sizeGiB : undefined,
+    blockers: [],
+    warnings: [
+      ...(fields.includes('spec.resources') ? [`The new size must fit on node ${placement?.node}.`] : []),
+      ...(fields.length > 0 && needsSameAddress(vm)
+        ? ['The new pod may not get the static address of the guest.']
+        : []),
+      ...(isMoved ? ['spec.placement.nodeName moves only a stopped VM whose disk is on a claim.'] : []),
+    ],
+  };
+}
+
+function findMoment(
+  vm: ComputeNode,
+  power: VmPreview['power'],
+  isStopped: boolean,
+): NonNullable<VmPreview['machineChange']>['appliesAt'] {
+  if (power === 'start' || power === 'restart') return 'now';
+  if (isStopped) return 'nextStart';
+  return hasReleaseLabel(vm) ? 'release' : 'nextRestart';
+}

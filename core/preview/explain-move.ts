@@ -1,0 +1,99 @@
+/** Says what a move of the planner means for its pod, and why the planner chose it. */
+import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { hasLoader } from '../hot-patch/loader-status.ts';
+import type { RevisionDiff } from '../pods/in-place/diff.ts';
+import { ordinalOf } from '../pods/ordinals.ts';
+import { isGameStatefulSet } from '../workload/kinds.ts';
+import { getHookTypeForMark, getLifecycleHook } from '../workload/plan/hooks/pod-hooks.ts';
+import type { PodView } from '../workload/plan/pod-view.ts';
+import type { PlanSnapshot } from '../workload/plan/snapshot.ts';
+import { isBrokenSupersededPod } from '../workload/plan/superseded-pods.ts';
+import type { Move } from '../workload/plan/types.ts';
+import { isInPlaceStrategy, isRecreated } from '../workload/plan/updates.ts';
+import type { PodChange } from './types.ts';
+
+export interface MovedPod {
+  snapshot: PlanSnapshot;
+  view: PodView;
+  diff: RevisionDiff;
+  /** The edit lowers `replicas`, and that has not cost enough pods yet. */
+  isScalingIn: boolean;
+}
+
+export const SCALE_IN_REASON = 'spec.replicas is lower';
+
+/** Undefined for a move that only prepares or ends another. */
+export function explainMove(move: Move, moved: MovedPod): PodChange | undefined {
+  const change = classify(move, moved);
+  if (change === undefined) return undefined;
+  const { workload } = moved.snapshot.input;
+  const { mark, revision } = moved.view;
+  const isGuarded = mark !== undefined && (move.act === 'delete' || isRestartInPlace(move));
+  const before = isGuarded ? getLifecycleHook(workload, getHookTypeForMark(mark)) : undefined;
+  const after = isRestartInPlace(move) ? getLifecycleHook(workload, 'postinplace') : undefined;
+  return { ...change, revision, hookBefore: before?.templateName, hookAfter: after?.templateName };
+}
+
+const isRestartInPlace = (move: Move): boolean =>
+  move.act === 'close-gate' || (move.act === 'patch-images' && move.isHot !== true);
+
+function classify(move: Move, moved: MovedPod): PodChange | undefined {
+  const { view, diff } = moved;
+  switch (move.act) {
+    case 'delete':
+      return move.cause === 'update' ? explainRecreation(moved) : explainDeletion(move.reason, moved);
+    case 'close-gate':
+    case 'patch-images':
+      if (isRestartInPlace(move)) return { action: 'restart', reason: describeImages(diff) };
+      return hasLoader(view.pod)
+        ? { action: 'hotPatch', reason: describeImages(diff) }
+        : { action: 'restart', reason: 'a hot patch without the loader restarts the container on a standard kubelet' };
+    case 'resize':
+      return { action: 'resize', reason: 'CPU or memory changes' };
+    case 'patch-metadata':
+      // This patch also ends a resize, which is counted already.
+      return view.resize === undefined ? { action: 'relabel', reason: 'only labels or annotations change' } : undefined;
+    default:
+      return undefined;
+  }
+}
+
+function describeImages(diff: RevisionDiff): string {
+  const names = diff.kind === 'images' ? Object.keys(diff.images) : [];
+  if (names.length === 0) return 'its update has begun';
+  return names.length === 1 ? `the image of ${names[0]} changes` : `the images of ${names.join(', ')} change`;
+}
+
+function explainRecreation({ snapshot, diff }: MovedPod): PodChange {
+  const action = 'recreate';
+  if (diff.kind === 'restart') return { action, reason: 'the restartedAt annotation asks for new pods' };
+  if (diff.kind !== 'other' || !isInPlaceStrategy(snapshot))
+    return { action, reason: 'the update type is RollingUpdate' };
+  const field = nameField(diff.where, snapshot.revisions.get(snapshot.target)?.template);
+  return { action, reason: `${field} cannot change in place${diff.cause === undefined ? '' : ` (${diff.cause})`}` };
+}
+
+/** `spec.containers[0].env` becomes `containers[game].env`. */
+const nameField = (where: string, template: PodTemplateSpec | undefined): string =>
+  where
+    .replace(/^spec\./, '')
+    .replace(
+      /^(containers|initContainers)\[(\d+)\]/,
+      (_, list: 'containers', index: string) => `${list}[${template?.spec[list]?.[Number(index)]?.name ?? index}]`,
+    );
+
+/** The planner deletes every surplus pod in the same way, whether the surplus comes from a scale-in or a surge. */
+function explainDeletion(reason: string, moved: MovedPod): PodChange {
+  const { snapshot, view, diff, isScalingIn } = moved;
+  const { workload } = snapshot.input;
+  if (isGameStatefulSet(workload)) {
+    const ordinal = ordinalOf(workload.metadata.name, view.name) ?? -1;
+    if (workload.spec.reserveOrders?.includes(ordinal))
+      return { action: 'scaleIn', reason: 'spec.reserveOrders has its ordinal' };
+  } else if (workload.spec.scaleStrategy?.podsToDelete?.includes(view.name)) return { action: 'scaleIn', reason };
+  if (isScalingIn) return { action: 'scaleIn', reason: SCALE_IN_REASON };
+  const isReplaced = !isGameStatefulSet(workload) && view.revision !== snapshot.target && isRecreated(snapshot, diff);
+  if (isReplaced) return explainRecreation(moved);
+  if (isBrokenSupersededPod(view, snapshot)) return { action: 'recreate', reason };
+  return { action: 'surgeDelete', reason: 'maxSurge adds pods for the update, and as many go afterwards' };
+}

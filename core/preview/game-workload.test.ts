@@ -1,0 +1,192 @@
+import { describe, expect, test } from 'vitest';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { Random } from '../../test/model/random.ts';
+import { deepFreeze } from '../../test/support/deep-freeze.ts';
+import { aWorkload, NOW, templateOf } from '../../test/support/fixtures/pods.ts';
+import { newControllerRevision } from '../revisions/revisions.ts';
+import { type GameWorkloadState, previewGameWorkload } from './game-workload.ts';
+import { createPod } from './simulated-pods.ts';
+import type { WorkloadPreview } from './types.ts';
+
+interface Edit {
+  kind?: GameWorkload['kind'];
+  pods?: number;
+  /** The spec before and after the edit. */
+  spec?: object;
+  metadata?: object;
+  from?: PodTemplateSpec;
+  /** Fields that the edit sets. The default is a new image. */
+  edit?: object;
+  mapPod?: (pod: Pod, index: number) => Pod;
+  state?: Partial<GameWorkloadState>;
+}
+
+const withContainer = (fields: object): PodTemplateSpec => ({
+  ...templateOf(''),
+  spec: { containers: [{ name: 'game', image: 'game:1', ...fields }] },
+});
+const IN_PLACE = { updateStrategy: { type: 'InplaceUpdate' } };
+const NEW_ENV = { template: withContainer({ env: [{ name: 'TOKEN', value: 'hunter2' }] }) };
+
+function preview(options: Edit): WorkloadPreview {
+  const { kind = 'GameDeployment', pods = 4, spec, from = templateOf('game:1'), mapPod = (pod) => pod } = options;
+  const base = aWorkload({ replicas: pods, template: from, ...spec });
+  const metadata = { ...base.metadata, ...options.metadata };
+  const live = { ...base, kind, metadata, status: { currentRevision: 'r1', updateRevision: 'r1' } } as GameWorkload;
+  const applied = {
+    ...live,
+    spec: { ...live.spec, ...(options.edit ?? { template: { ...from, spec: templateOf('game:2').spec } }) },
+  };
+  const revision = { name: 'r1', number: 1, template: from };
+  const create = (index: number) =>
+    createPod(live, revision, { act: 'create', pod: `lobby-${index}`, revision: 'r1', reason: '' }, NOW - 3_600_000);
+  const state = {
+    live,
+    applied: applied as GameWorkload,
+    pods: Array.from({ length: pods }, (_, index) => mapPod(create(index), index)),
+    controllerRevisions: [newControllerRevision(live, 1, 'r1')],
+    nodes: {},
+    hookTemplates: {},
+    nowMs: NOW,
+    ...options.state,
+  };
+  deepFreeze(state);
+  return previewGameWorkload(state);
+}
+
+const totalsOf = (edit: Edit) =>
+  Object.fromEntries(Object.entries(preview(edit).totals).filter(([, count]) => count > 0));
+const cpu = (requests: string, limits: string) =>
+  withContainer({ resources: { requests: { cpu: requests, memory: '1Gi' }, limits: { cpu: limits, memory: '1Gi' } } });
+const HOT = { updateStrategy: { type: 'HotPatchUpdate', maxSurge: 1 } };
+const WITH_LOADER = {
+  ...templateOf('game:1'),
+  metadata: {
+    labels: { app: 'lobby' },
+    annotations: { 'holdfast.dev/hot-patch': '{"container":"game","paths":["/rules"],"signal":"SIGHUP"}' },
+  },
+};
+
+test.for<[string, Edit, object]>([
+  ['no edit', { edit: {} }, {}],
+  ['an image under RollingUpdate', {}, { recreate: 4 }],
+  ['an image in place', { spec: IN_PLACE }, { restart: 4 }],
+  ['a variable', { spec: IN_PLACE, edit: NEW_ENV }, { recreate: 4 }],
+  [
+    'a switch to in place, for pods without the gate',
+    { edit: { ...IN_PLACE, template: templateOf('game:2') } },
+    { recreate: 4 },
+  ],
+  [
+    'a surge in place',
+    { spec: { updateStrategy: { type: 'InplaceUpdate', maxSurge: 1, maxUnavailable: 0 } } },
+    { restart: 4, surgeDelete: 1, create: 1 },
+  ],
+  [
+    'a surge of ordinals',
+    {
+      kind: 'GameStatefulSet',
+      spec: { podManagementPolicy: 'Parallel', updateStrategy: { rollingUpdate: { maxSurge: 1 } } },
+    },
+    { recreate: 4, surgeDelete: 1, create: 1 },
+  ],
+  [
+    'a scale-in during a surge',
+    { pods: 10, spec: { updateStrategy: { maxSurge: 2, maxUnavailable: 3 } }, edit: { ...NEW_ENV, replicas: 6 } },
+    { recreate: 6, scaleIn: 4 },
+  ],
+  ['podsToDelete', { edit: { scaleStrategy: { podsToDelete: ['lobby-1'] } } }, { scaleIn: 1, create: 1 }],
+  ['reserveOrders', { kind: 'GameStatefulSet', edit: { reserveOrders: [1] } }, { scaleIn: 1, create: 1 }],
+  ['CPU', { spec: IN_PLACE, from: cpu('1', '1'), edit: { template: cpu('2', '2') } }, { resize: 4 }],
+  [
+    'CPU with another QoS class',
+    { spec: IN_PLACE, from: cpu('1', '1'), edit: { template: cpu('1', '2') } },
+    { recreate: 4 },
+  ],
+  ['a hot patch with the loader', { spec: HOT, from: WITH_LOADER }, { hotPatch: 4 }],
+  ['a hot patch without it', { spec: { updateStrategy: { type: 'HotPatchUpdate' } } }, { restart: 4 }],
+  ['a new object', { state: { live: undefined, pods: [], controllerRevisions: [] } }, { create: 4 }],
+])('counts %s', ([, edit, totals]) => {
+  expect(totalsOf(edit)).toEqual(totals);
+});
+
+test('gives each step its pods, hooks and pauses, and no value', () => {
+  const steps = [
+    { partition: 3 },
+    { hook: { templateName: 'logins', args: [{ name: 'key', value: 'hunter2' }] }, pause: {} },
+  ];
+  const spec = {
+    updateStrategy: { type: 'InplaceUpdate', canary: { steps } },
+    preDeleteUpdateStrategy: { hook: { templateName: 'no-players' } },
+  };
+  const result = preview({ kind: 'GameStatefulSet', spec, edit: NEW_ENV });
+  const group = { action: 'recreate', reason: 'containers[game].env cannot change in place', hookBefore: 'no-players' };
+  expect(result.steps).toMatchObject([
+    { index: 0, pods: [{ ...group, pods: ['lobby-3'] }] },
+    { index: 1, pods: [], hook: 'logins', pause: {} },
+    { pods: [{ ...group, pods: ['lobby-2', 'lobby-1', 'lobby-0'] }] },
+  ]);
+  expect(result.blockers).toEqual(
+    ['no-players', 'logins'].map((name) => expect.stringContaining(`HookTemplate ${name}`)),
+  );
+  expect(JSON.stringify(result)).not.toContain('hunter2');
+});
+
+test.for<[string, Edit]>([
+  ['Paused', { spec: { updateStrategy: { paused: true } } }],
+  ['Release', { metadata: { labels: { 'holdfast.dev/release': 'shards' } } }],
+])('scales at once while %s, and updates the new pods too afterwards', ([reason, edit]) => {
+  expect(preview({ ...edit, edit: { ...NEW_ENV, replicas: 6 } }).steps).toMatchObject([
+    { pods: [{ action: 'create', count: 2 }], waitsFor: [reason] },
+    { pods: [{ action: 'recreate', count: 6, pods: { length: 4 } }] },
+  ]);
+});
+
+test('changes nothing while suspended', () => {
+  const { steps } = preview({ metadata: { annotations: { 'holdfast.dev/suspend': 'true' } }, edit: { replicas: 1 } });
+  expect(steps).toMatchObject([{ pods: [], waitsFor: ['Suspended'] }, { pods: [{ action: 'scaleIn', count: 3 }] }]);
+});
+
+test.for<[object, string, number]>([
+  [{ type: 'OnDelete' }, 'the update type is OnDelete', 0],
+  [{ partition: '100%' }, 'the partition keeps them', 0],
+  [{ type: 'InplaceUpdate', inPlaceUpdateStrategy: { fallback: 'Fail' } }, 'the rollout is blocked', 1],
+])('says why %j leaves pods outdated', ([updateStrategy, reason, blockers]) => {
+  const result = preview({ spec: { updateStrategy }, edit: NEW_ENV });
+  expect(result).toMatchObject({ untouched: 4, outdated: { count: 4, reason }, blockers: { length: blockers } });
+});
+
+test('takes a broken pod first, and does not wait for one that stays', () => {
+  const mapPod = (pod: Pod, index: number): Pod => (index === 2 ? { ...pod, status: { phase: 'Pending' } } : pod);
+  expect(preview({ spec: { updateStrategy: { partition: 3 } }, mapPod }).steps[0]?.pods[0]?.pods).toEqual(['lobby-2']);
+  expect(totalsOf({ kind: 'GameStatefulSet', mapPod, edit: { replicas: 6 } })).toEqual({ create: 2 });
+});
+
+describe('a large workload', () => {
+  test.for(Array.from({ length: 24 }, (_, seed) => seed))('has the same counts with wider waves, seed %i', (seed) => {
+    const random = new Random(seed);
+    const budget = { maxUnavailable: 1 + random.below(2), maxSurge: random.below(3) };
+    const canary = { steps: random.chance(0.5) ? [{ partition: '50%' }] : [] };
+    const spec = {
+      updateStrategy: {
+        type: random.pick(['RollingUpdate', 'InplaceUpdate']),
+        canary,
+        ...budget,
+        rollingUpdate: budget,
+      },
+      podManagementPolicy: random.pick(['OrderedReady', 'Parallel']),
+      preDeleteUpdateStrategy: random.pick([{}, { hook: { templateName: 'drain' } }]),
+    };
+    const kind = seed % 2 === 0 ? 'GameDeployment' : 'GameStatefulSet';
+    const edit = { template: templateOf('game:2'), replicas: 30 + random.below(20) };
+    const [exact, fast] = [Number.POSITIVE_INFINITY, 0].map((exactPodVisits) =>
+      totalsOf({ kind, pods: 40, spec, edit, state: { exactPodVisits } }),
+    );
+    expect(fast).toEqual(exact);
+  });
+
+  test('of 10,000 pods that move one at a time does not take 10,000 plans', { timeout: 60_000 }, () => {
+    expect(totalsOf({ kind: 'GameStatefulSet', pods: 10_000, spec: IN_PLACE })).toEqual({ restart: 10_000 });
+  });
+});

@@ -1,0 +1,166 @@
+/** Previews an apply of a GameDeployment or a GameStatefulSet. */
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { HookStep } from '../../crds/hook-step.ts';
+import type { HookTemplate } from '../../crds/hook-template.ts';
+import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
+import { UserFacingError } from '../errors.ts';
+import { HOT_PATCH_CONFIG_ANNOTATION, isHotPatchMisplaced } from '../hot-patch/config.ts';
+import { isActive, revisionOf } from '../pods/predicates.ts';
+import { parsePrewarmSettings } from '../prewarm/settings.ts';
+import {
+  findEqualRevision,
+  getReferencedRevisionNames,
+  newControllerRevision,
+  nextRevisionNumber,
+  revisionName,
+  toRevisions,
+} from '../revisions/revisions.ts';
+import { restoreBarePauses } from '../rollout/bare-pauses.ts';
+import { stepsOf } from '../rollout/steps-hash.ts';
+import { SUSPEND_ANNOTATION, UPDATED_ANNOTATION } from '../well-known-keys.ts';
+import { isGameStatefulSet } from '../workload/kinds.ts';
+import { isOrdered } from '../workload/plan/game-stateful-set/limits.ts';
+import { getLifecycleHook } from '../workload/plan/hooks/pod-hooks.ts';
+import { resolveReplicas } from '../workload/plan/limits.ts';
+import type { Blocker, NodeSummary, Plan, PlanInput } from '../workload/plan/types.ts';
+import { recoverStable } from '../workload/stable-revision.ts';
+import { outlineGameRollout } from './game-rollout.ts';
+import { checkHooks, filterUsedHooks, type HookTemplates } from './hooks.ts';
+import { listPhases } from './phases.ts';
+import { countActions, groupEvents, hasContent } from './pod-groups.ts';
+import { SIMULATED_NODE, withoutAnnotations } from './simulated-pods.ts';
+import { Simulation, type SimulationOptions } from './simulation.ts';
+import type { PreviewStep, WorkloadPreview } from './types.ts';
+
+export interface GameWorkloadState extends Pick<SimulationOptions, 'exactPodVisits'> {
+  /** Absent for a new object. */
+  live?: GameWorkload;
+  applied: GameWorkload;
+  /** The pods and revisions that the workload controls or would adopt. */
+  pods: Pod[];
+  controllerRevisions: ControllerRevision[];
+  nodes: Record<string, NodeSummary>;
+  hookTemplates: HookTemplates;
+  nowMs: number;
+}
+
+type Input = PlanInput<GameWorkload>;
+
+/** The planner's blockers that outlast the assumption that pods get ready and hooks pass. */
+const LASTING_BLOCKERS: readonly Blocker['reason'][] = ['InPlaceNotPossible', 'FailedScale', 'RevisionMissing'];
+
+export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
+  const live = state.live && restoreBarePauses(state.live);
+  const observed = buildInput(state);
+  const { workload, pods } = observed;
+  const { hasNeverServed, ...outline } = outlineGameRollout(live, observed);
+  const { rollout, stableRevision } = outline;
+  const scaleIn = Math.min(pods.length, resolveReplicas(live?.spec ?? {})) - resolveReplicas(workload.spec);
+  const simulation = new Simulation(
+    { ...withoutWaits(observed), stableRevision, hasNeverServed },
+    { scaleIn, exactPodVisits: state.exactPodVisits },
+  );
+  const phases = listPhases(outline).map(({ allowance, step }) => ({
+    step,
+    allowance,
+    ...(allowance && simulation.run(allowance)),
+  }));
+  const steps = phases
+    .map(({ step, events = [] }): PreviewStep => ({ pods: groupEvents(events), ...step }))
+    .filter(hasContent);
+  const { plan, allowance } = phases.at(-1)!;
+  const stall = findStall(observed, plan!);
+  const outdated = simulation.pods.filter((pod) => revisionOf(pod) !== allowance?.revision).length;
+  const prewarm = outline.waits.includes('Prewarm') ? parsePrewarmSettings(workload) : undefined;
+  const totals = countActions(steps);
+  const touched = new Set(steps.flatMap((step) => step.pods).flatMap((group) => group.pods));
+  const isOneAtATime = isGameStatefulSet(workload) && isOrdered(workload.spec);
+  const { maxUnavailable, maxSurge } = plan!.resolved;
+  return {
+    rollout,
+    pace: { maxUnavailable: isOneAtATime ? 1 : maxUnavailable, maxSurge },
+    totals,
+    untouched: pods.length - touched.size,
+    outdated: outdated === 0 ? undefined : { count: outdated, reason: explainOutdated(workload, stall) },
+    steps,
+    blockers: [
+      ...checkHooks(filterUsedHooks(listHooks(workload), steps, rollout), state.hookTemplates),
+      ...stall,
+      ...(typeof prewarm === 'string' ? [prewarm] : []),
+    ],
+    warnings: totals.resize > 0 ? [describeResizeRisk(workload)] : [],
+  };
+}
+
+/** Records the template as the controller would. Pods that are ending already are left out. */
+function buildInput({ live, applied, nodes, nowMs, ...state }: GameWorkloadState): Input {
+  const workload = restoreBarePauses({ ...applied, status: undefined } as GameWorkload);
+  const { template } = workload.spec;
+  const recorded = state.controllerRevisions;
+  const equal = findEqualRevision(toRevisions(recorded), template, getReferencedRevisionNames(live?.status));
+  const name = equal?.name ?? revisionName(workload.metadata.name, template, live?.status?.collisionCount ?? 0);
+  const added = equal === null ? [newControllerRevision(workload, nextRevisionNumber(recorded), name)] : [];
+  const controllerRevisions = [...recorded, ...added];
+  const revisions = toRevisions(controllerRevisions);
+  const pods = state.pods.filter(isActive).map((pod) => withoutAnnotations(pod, [UPDATED_ANNOTATION]));
+  // Hooks are checked apart from the simulation, so that a missing template does not hide what follows its fix.
+  const passing = listHooks(workload).map(({ templateName }) => [templateName, { spec: {} } as HookTemplate]);
+  return {
+    workload,
+    revisions,
+    controllerRevisions,
+    updateRevision: name,
+    stableRevision: recoverStable({ ...workload, status: live?.status } as GameWorkload, pods, revisions, name),
+    allowance: null,
+    pods,
+    nodes: { ...nodes, [SIMULATED_NODE]: { ready: true } },
+    hookRuns: [],
+    hookTemplates: Object.fromEntries(passing),
+    unresolved: [],
+    issued: [],
+    backOff: { count: 0, untilMs: 0 },
+    gates: {},
+    createdInFull: true,
+    nowMs,
+    seed: '',
+  };
+}
+
+/** The phases have these waits, and then go on as if they had ended. */
+function withoutWaits({ workload, ...input }: Input): Input {
+  const spec = { ...workload.spec, updateStrategy: { ...workload.spec.updateStrategy, paused: false } };
+  const running = { ...withoutAnnotations(workload, [SUSPEND_ANNOTATION]), spec } as GameWorkload;
+  // The planner reads the progress of a prewarm from these objects, and waits for none without them.
+  return { ...input, workload: running, controllerRevisions: undefined };
+}
+
+const listHooks = (workload: GameWorkload): HookStep[] =>
+  [
+    ...(['predelete', 'preinplace', 'postinplace'] as const).map((type) => getLifecycleHook(workload, type)),
+    ...stepsOf(workload.spec).map(({ hook }) => hook),
+    workload.spec.updateStrategy?.canary?.backgroundHook,
+  ].filter((hook) => hook !== undefined);
+
+const isOnDelete = ({ spec }: GameWorkload): boolean => spec.updateStrategy?.type === 'OnDelete';
+
+/** @throws UserFacingError if the simulation stopped early without a known cause, because its counts are then too low. */
+function findStall({ workload, pods, nodes }: Input, { reached, blockers }: Plan): string[] {
+  const lasting = blockers.filter(({ reason, isNotice }) => !isNotice && LASTING_BLOCKERS.includes(reason));
+  if (lasting.length > 0) return lasting.map(({ message }) => message);
+  if (reached || isOnDelete(workload)) return [];
+  if (isHotPatchMisplaced(workload))
+    return [`No pod is updated until the annotation ${HOT_PATCH_CONFIG_ANNOTATION} moves to spec.template.metadata.`];
+  const lost = pods.find(({ spec }) => spec.nodeName !== undefined && nodes[spec.nodeName]?.ready !== true);
+  if (lost !== undefined) return [`Pod ${lost.metadata.name} is not updated while its node is not Ready.`];
+  throw new UserFacingError(`the rollout would stop before its end: ${blockers[0]?.message ?? 'the cause is unknown'}`);
+}
+
+function explainOutdated(workload: GameWorkload, stall: string[]): string {
+  if (isOnDelete(workload)) return 'the update type is OnDelete';
+  return stall.length > 0 ? 'the rollout is blocked' : 'the partition keeps them';
+}
+
+function describeResizeRisk({ spec }: GameWorkload): string {
+  const isKept = spec.updateStrategy?.inPlaceUpdateStrategy?.fallback === 'Fail';
+  return `A pod whose node cannot resize it, as for lack of room, ${isKept ? 'blocks the rollout' : 'is recreated'}.`;
+}

@@ -1,0 +1,31 @@
+/** Finds the hooks of a preview that could not start. */
+import type { HookStep } from '../../crds/hook-step.ts';
+import type { HookTemplate } from '../../crds/hook-template.ts';
+import { describeUnresolved, isBuiltInArgument, resolveArguments } from '../hooks/arguments.ts';
+import type { PreviewStep, RolloutPreview } from './types.ts';
+
+export type HookTemplates = Readonly<Record<string, HookTemplate>>;
+
+export function checkHooks(hooks: readonly (HookStep | undefined)[], templates: HookTemplates): string[] {
+  const problems = hooks.flatMap((hook) => {
+    if (hook === undefined) return [];
+    const { templateName, args = [] } = hook;
+    if (!Object.hasOwn(templates, templateName))
+      return [`HookTemplate ${templateName} is neither in the namespace nor in the input.`];
+    const result = resolveArguments(templates[templateName]?.spec.args ?? [], args);
+    const unresolved = result.resolved ? [] : result.unresolved.filter((name) => !isBuiltInArgument(name));
+    return unresolved.length === 0 ? [] : [describeUnresolved(templateName, unresolved)];
+  });
+  return [...new Set(problems)];
+}
+
+/** Leaves out the hooks that this apply does not run. */
+export function filterUsedHooks(
+  hooks: readonly (HookStep | undefined)[],
+  steps: readonly PreviewStep[],
+  rollout: RolloutPreview | undefined,
+): HookStep[] {
+  const perPod = steps.flatMap(({ pods }) => pods).flatMap(({ hookBefore, hookAfter }) => [hookBefore, hookAfter]);
+  const used = new Set([rollout?.backgroundHook, ...steps.map(({ hook }) => hook), ...perPod]);
+  return hooks.filter((hook): hook is HookStep => hook !== undefined && used.has(hook.templateName));
+}

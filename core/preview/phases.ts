@@ -1,0 +1,64 @@
+/** Lays out a rollout as the allowances that it will give, if every hook passes and every wait ends. */
+import { ALL_OLD, effectivePartition } from '../rollout/allowance.ts';
+import { firstDifference } from '../rollout/spec-changes.ts';
+import type { Step } from '../rollout/types.ts';
+import type { Allowance } from '../workload/plan/types.ts';
+import type { PreviewStep, RolloutPreview, WaitReason } from './types.ts';
+
+export interface Phase {
+  /** Absent while nothing may change. */
+  allowance?: Allowance;
+  step: Omit<PreviewStep, 'pods'>;
+}
+
+export interface RolloutOutline {
+  rollout: RolloutPreview | undefined;
+  stableRevision: string;
+  steps: Step[];
+  /** The first step that is still ahead. */
+  stepIndex: number;
+  /** What holds back the first update. */
+  waits: WaitReason[];
+  /** A member of a Release finishes an abort while it waits for its admission. */
+  followsAbort: boolean;
+}
+
+/** The step at which an open rollout continues after an edit of its steps. */
+export const continuedStepIndex = (current: number, before: Step[], after: Step[]): number =>
+  Math.min(current, firstDifference(before, after), after.length);
+
+export function listPhases(outline: RolloutOutline): Phase[] {
+  const phases = listUpdatePhases(outline);
+  const waits = outline.waits.filter((reason) => reason !== 'Suspended');
+  const suspension: Phase[] = outline.waits.includes('Suspended') ? [{ step: { waitsFor: ['Suspended'] } }] : [];
+  const first = phases[0]?.allowance;
+  if (waits.length === 0 || first === undefined) return [...suspension, ...phases];
+  return [...suspension, { allowance: getWaitingAllowance(outline, first), step: { waitsFor: waits } }, ...phases];
+}
+
+function getWaitingAllowance({ waits, followsAbort, stableRevision }: RolloutOutline, first: Allowance): Allowance {
+  if (waits.includes('Release'))
+    return followsAbort
+      ? { revision: stableRevision, partition: 0, paused: waits.includes('Paused') }
+      : { ...first, partition: ALL_OLD, paused: true };
+  // During a prewarm, all new pods get the stable revision.
+  return { ...first, paused: true, ...(waits.includes('Prewarm') && { partition: ALL_OLD }) };
+}
+
+function listUpdatePhases({ rollout, stableRevision, steps, stepIndex }: RolloutOutline): Phase[] {
+  if (rollout === undefined || rollout.state === 'rollsBack' || rollout.state === 'staysAborted')
+    return [{ allowance: { revision: stableRevision, partition: 0, paused: false }, step: {} }];
+  const allowanceAt = (index: number): Allowance => ({
+    revision: rollout.toRevision,
+    partition: effectivePartition(steps, index),
+    paused: false,
+  });
+  const canary = steps.map(
+    ({ hook, pause, onFailure }, index): Phase => ({
+      allowance: allowanceAt(index),
+      step: { index, hook: hook?.templateName, onFailure: hook && onFailure, pause },
+    }),
+  );
+  const ahead = rollout.skipReason === undefined ? canary.slice(stepIndex) : [];
+  return [...ahead, { allowance: allowanceAt(steps.length), step: {} }];
+}

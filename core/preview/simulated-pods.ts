@@ -1,0 +1,125 @@
+/** What a pod looks like once a move has succeeded and the kubelet has caught up. No function changes its input. */
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
+import type { Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
+import { hotPatchConfigOf } from '../hot-patch/config.ts';
+import { withLoader } from '../hot-patch/loader-pod.ts';
+import { buildResizeRecord, RESIZE_ANNOTATION } from '../pods/in-place/resize.ts';
+import { quantityOf, type ResourceValue, withValues } from '../pods/in-place/resources.ts';
+import { newPod } from '../pods/new-pod.ts';
+import { withIndex } from '../pods/pod-index.ts';
+import { revisionOf } from '../pods/predicates.ts';
+import { canonicalQuantity } from '../util/quantity.ts';
+import { formatRfc3339 } from '../util/timestamps.ts';
+import {
+  ATTEMPT_LABEL,
+  HOT_PATCH_STATE_ANNOTATION,
+  IN_PLACE_GRACE_ANNOTATION,
+  IN_PLACE_STATE_ANNOTATION,
+  MOVE_ANNOTATION,
+  POD_UID_LABEL,
+  READINESS_GATE,
+  REVISION_LABEL,
+} from '../well-known-keys.ts';
+import { getMoveMark } from '../workload/plan/pod-view.ts';
+import type { Move, Revision } from '../workload/plan/types.ts';
+
+/** Stands for whichever node the scheduler picks. No real node can have this name. */
+export const SIMULATED_NODE = '(new)';
+
+const UPDATE_STATE = [IN_PLACE_STATE_ANNOTATION, IN_PLACE_GRACE_ANNOTATION, HOT_PATCH_STATE_ANNOTATION];
+
+export const withAnnotation = (pod: Pod, key: string, value: string): Pod => ({
+  ...pod,
+  metadata: { ...pod.metadata, annotations: { ...pod.metadata.annotations, [key]: value } },
+});
+
+export function withoutAnnotations<T extends Pick<Pod, 'metadata'>>(object: T, keys: readonly string[]): T {
+  const entries = Object.entries(object.metadata.annotations ?? {}).filter(([key]) => !keys.includes(key));
+  return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(entries) } };
+}
+
+const runningStatus = ({ name, image = '' }: Container, resources: unknown): ContainerStatus => ({
+  name,
+  image,
+  imageID: image,
+  ready: true,
+  restartCount: 0,
+  state: { running: {} },
+  resources,
+});
+
+export function toReadyPod(pod: Pod, nowMs: number): Pod {
+  const { spec, status } = pod;
+  const lastTransitionTime = formatRfc3339(nowMs);
+  const conditions = ['Ready', READINESS_GATE].map((type) => ({ type, status: 'True' as const, lastTransitionTime }));
+  // Only a kubelet that can resize reports resources. One that has not reported yet is taken to be able to.
+  const canResize = status?.containerStatuses?.some(({ resources }) => resources !== undefined) ?? true;
+  const containerStatuses = spec.containers.map((each) =>
+    runningStatus(each, canResize ? (each.resources ?? {}) : undefined),
+  );
+  return {
+    ...withoutAnnotations(pod, UPDATE_STATE),
+    spec: { ...spec, nodeName: spec.nodeName || SIMULATED_NODE },
+    status: { ...status, phase: 'Running', conditions, containerStatuses },
+  };
+}
+
+export function createPod(
+  workload: GameWorkload,
+  revision: Revision,
+  move: Extract<Move, { act: 'create' }>,
+  nowMs: number,
+): Pod {
+  const plain = withIndex(newPod(workload, revision, move.pod), move);
+  const config = hotPatchConfigOf(revision.template);
+  const pod = config === undefined ? plain : withLoader(plain, config, { script: '' });
+  const identity = { uid: `${move.pod}/${nowMs}`, resourceVersion: '1', creationTimestamp: formatRfc3339(nowMs) };
+  return toReadyPod({ ...pod, metadata: { ...pod.metadata, ...identity } }, nowMs);
+}
+
+export function withRevision(pod: Pod, revision: string): Pod {
+  const { metadata } = withoutAnnotations(pod, [...UPDATE_STATE, MOVE_ANNOTATION, RESIZE_ANNOTATION]);
+  return { ...pod, metadata: { ...metadata, labels: { ...metadata.labels, [REVISION_LABEL]: revision } } };
+}
+
+function isGuaranteed({ spec }: Pod): boolean {
+  const isFixed = (container: Container, resource: 'cpu' | 'memory'): boolean => {
+    const [request, limit] = (['requests', 'limits'] as const).map((list) => quantityOf(container, { list, resource }));
+    return limit !== undefined && canonicalQuantity(request) === canonicalQuantity(limit);
+  };
+  const containers = [...spec.containers, ...(spec.initContainers ?? [])];
+  return containers.every((container) => isFixed(container, 'cpu') && isFixed(container, 'memory'));
+}
+
+/** Like the API server, rejects a resize that changes the QoS class. The planner then recreates the pod. */
+export function resizePod(pod: Pod, revision: string, values: ResourceValue[], nowMs: number): Pod {
+  const record = buildResizeRecord(pod, revision, values, nowMs);
+  const resize = <T extends { name: string; resources?: unknown }>(holder: T): T => {
+    const own = record.desired.filter(({ container }) => container === holder.name);
+    return own.length === 0 ? holder : { ...holder, resources: withValues(holder.resources, own) };
+  };
+  const { spec, status } = pod;
+  const resized: Pod = {
+    ...pod,
+    spec: { ...spec, containers: spec.containers.map(resize), initContainers: spec.initContainers?.map(resize) },
+    status: {
+      ...status,
+      containerStatuses: status?.containerStatuses?.map(resize),
+      initContainerStatuses: status?.initContainerStatuses?.map(resize),
+    },
+  };
+  if (revision === revisionOf(pod)) return withoutAnnotations(resized, [RESIZE_ANNOTATION]);
+  if (isGuaranteed(resized) === isGuaranteed(pod))
+    return withAnnotation(resized, RESIZE_ANNOTATION, JSON.stringify(record));
+  return withAnnotation(pod, RESIZE_ANNOTATION, JSON.stringify({ ...record, rejection: 'it changes the QoS class' }));
+}
+
+/** The successful HookRun of the pod's mark, with the fields that the planner reads. */
+export function passedHookRuns(pod: Pod): HookRun[] {
+  const mark = getMoveMark(pod);
+  if (mark === undefined) return [];
+  const labels = { [POD_UID_LABEL]: pod.metadata.uid ?? '', [ATTEMPT_LABEL]: mark.attempt };
+  const run = { metadata: { name: mark.hookRun, labels }, spec: { metrics: [] }, status: { phase: 'Successful' } };
+  return [run as unknown as HookRun];
+}

@@ -1,0 +1,180 @@
+/** Runs the controller's planner forward over copies of a workload's pods. Every move succeeds at once. */
+import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { resizeOf } from '../pods/in-place/diff.ts';
+import { resizeRecordOf } from '../pods/in-place/resize.ts';
+import { inPlaceStageOf } from '../pods/in-place/state.ts';
+import { revisionOf, servingSinceMs } from '../pods/predicates.ts';
+import { MOVE_ANNOTATION } from '../well-known-keys.ts';
+import { isGameStatefulSet } from '../workload/kinds.ts';
+import { planGameDeployment } from '../workload/plan/game-deployment/planner.ts';
+import { planGameStatefulSet } from '../workload/plan/game-stateful-set/planner.ts';
+import { buildPlanSnapshot } from '../workload/plan/snapshot.ts';
+import type { Allowance, Move, Plan, PlanInput } from '../workload/plan/types.ts';
+import { createDiffLookup } from '../workload/plan/updates.ts';
+import { explainMove, type MovedPod, SCALE_IN_REASON } from './explain-move.ts';
+import { type Progress, withWiderBudget } from './fast-forward.ts';
+import type { PodEvent } from './pod-groups.ts';
+import {
+  createPod,
+  passedHookRuns,
+  resizePod,
+  toReadyPod,
+  withAnnotation,
+  withoutAnnotations,
+  withRevision,
+} from './simulated-pods.ts';
+
+type Input = PlanInput<GameWorkload>;
+type PodMove = Exclude<Move, { act: 'create' }>;
+
+/** The total number of pods in all plans, after which waves get larger than the real ones. */
+const EXACT_POD_VISITS = 50_000;
+/** The first waves of an allowance always keep their real size, so that a surge builds up. */
+const EXACT_FIRST_WAVES = 2;
+const MAX_WAVES = 100_000;
+
+const planByKind = (input: Input): Plan =>
+  isGameStatefulSet(input.workload)
+    ? planGameStatefulSet(input as PlanInput<GameStatefulSet>)
+    : planGameDeployment(input as PlanInput);
+
+export interface SimulationOptions {
+  /** The number of pods that a lower `replicas` costs. */
+  scaleIn: number;
+  exactPodVisits?: number;
+}
+
+export class Simulation {
+  readonly #base: Input;
+  readonly #pods: Map<string, Pod>;
+  readonly #existingUids: ReadonlySet<string | undefined>;
+  #nowMs: number;
+  #scaleIn: number;
+  #visitsLeft: number;
+
+  constructor(base: Input, { scaleIn, exactPodVisits = EXACT_POD_VISITS }: SimulationOptions) {
+    this.#base = base;
+    this.#pods = new Map(base.pods.map((pod) => [pod.metadata.name, pod]));
+    this.#existingUids = new Set(base.pods.map(({ metadata }) => metadata.uid));
+    this.#nowMs = base.nowMs;
+    this.#scaleIn = scaleIn;
+    this.#visitsLeft = exactPodVisits;
+  }
+
+  get pods(): Pod[] {
+    return [...this.#pods.values()];
+  }
+
+  /** Applies waves until the planner has none left. `plan` is that last, empty one. */
+  run(allowance: Allowance): { events: PodEvent[]; plan: Plan } {
+    const events: PodEvent[] = [];
+    let progress: Progress | undefined;
+    let hasRecovered = allowance.paused;
+    for (let wave = 0; wave < MAX_WAVES; wave += 1) {
+      const isExact = this.#visitsLeft > 0 || wave < EXACT_FIRST_WAVES;
+      const input = this.#buildInput(allowance, isExact ? undefined : progress);
+      const plan = planByKind(input);
+      const limits = progress?.limits ?? plan.resolved;
+      if (plan.moves.length === 0) {
+        if (plan.reached || hasRecovered) {
+          // Any later surplus comes from a surge.
+          if (this.#pods.size <= limits.replicas) this.#scaleIn = 0;
+          return { events: pairCreations(events), plan: { ...plan, resolved: limits } };
+        }
+        this.#recoverPods();
+        hasRecovered = true;
+      }
+      this.#applyWave(input, plan, events);
+      this.#visitsLeft -= this.#pods.size;
+      const old = this.pods.filter((pod) => revisionOf(pod) !== allowance.revision).length;
+      const usesSurge = limits.maxSurge > 0 && (progress?.usesSurge === true || this.#pods.size > limits.replicas);
+      progress = { limits, remaining: old - limits.partition, usesSurge };
+    }
+    throw new Error(`the planner did not finish within ${MAX_WAVES} waves`);
+  }
+
+  #buildInput(allowance: Allowance, progress: Progress | undefined): Input {
+    const { pods } = this;
+    const { workload } = this.#base;
+    return {
+      ...this.#base,
+      workload: progress === undefined ? workload : withWiderBudget(workload, progress),
+      allowance,
+      pods,
+      hookRuns: pods.flatMap(passedHookRuns),
+      nowMs: this.#nowMs,
+      seed: String(this.#nowMs),
+    };
+  }
+
+  /** Unready pods stay so for as long as possible, because the planner prefers them. */
+  #recoverPods(): void {
+    for (const [name, pod] of this.#pods)
+      if (servingSinceMs(pod) === undefined || inPlaceStageOf(pod, this.#nowMs).stage !== 'none')
+        this.#pods.set(name, toReadyPod(pod, this.#nowMs));
+  }
+
+  #applyWave(input: Input, { moves, resolved }: Plan, events: PodEvent[]): void {
+    const pods = moves.flatMap(({ pod }) => this.#pods.get(pod) ?? []);
+    const limits = { ...resolved, minReadySeconds: 0, gracePeriodSeconds: 0 };
+    const snapshot = buildPlanSnapshot({ ...input, pods }, { limits, partition: undefined });
+    const views = new Map(snapshot.views.map((view) => [view.name, view]));
+    const diffOf = createDiffLookup(snapshot);
+    for (const move of moves) {
+      if (move.act === 'create') {
+        const revision = snapshot.revisions.get(move.revision)!;
+        this.#pods.set(move.pod, createPod(input.workload, revision, move, this.#nowMs));
+        events.push({ action: 'create' });
+        continue;
+      }
+      const view = views.get(move.pod)!;
+      const moved = { snapshot, view, diff: diffOf(view), isScalingIn: this.#scaleIn > 0 };
+      const next = applyMove(move, moved, this.#nowMs);
+      if (next === undefined) this.#pods.delete(move.pod);
+      else this.#pods.set(move.pod, next);
+      const isRejected = move.act === 'resize' && next !== undefined && resizeRecordOf(next)?.rejection !== undefined;
+      const change = isRejected ? undefined : explainMove(move, moved);
+      if (change === undefined) continue;
+      if (change.action === 'scaleIn') this.#scaleIn -= 1;
+      events.push({ ...change, pod: this.#existingUids.has(view.uid) ? view.name : undefined });
+    }
+    const { spec } = input.workload;
+    this.#nowMs += (('minReadySeconds' in spec ? (spec.minReadySeconds ?? 0) : 0) + 1) * 1000;
+  }
+}
+
+/** Undefined if the pod is gone. */
+function applyMove(move: PodMove, { view: { pod, revision }, diff }: MovedPod, nowMs: number): Pod | undefined {
+  switch (move.act) {
+    case 'delete':
+    case 'release':
+      return undefined;
+    case 'close-gate':
+    case 'patch-images':
+      return toReadyPod(withRevision(pod, move.revision), nowMs);
+    case 'patch-metadata':
+      return withRevision(pod, move.revision);
+    case 'resize':
+      return resizePod(pod, move.revision, move.revision === revision ? [] : (resizeOf(diff)?.values ?? []), nowMs);
+    case 'mark':
+      return withAnnotation(pod, MOVE_ANNOTATION, JSON.stringify(move.mark));
+    case 'unmark':
+      return withoutAnnotations(pod, [MOVE_ANNOTATION]);
+    default:
+      return toReadyPod(pod, nowMs);
+  }
+}
+
+/** A recreation includes its new pod. A pod that was deleted for the update and got no successor went for a scale-in. */
+function pairCreations(events: PodEvent[]): PodEvent[] {
+  const creations = events.filter(({ action }) => action === 'create');
+  let successors = creations.length;
+  const others = events.flatMap((event): PodEvent[] => {
+    if (event.action !== 'recreate') return event.action === 'create' ? [] : [event];
+    successors -= 1;
+    return [successors >= 0 ? event : { ...event, action: 'scaleIn', reason: SCALE_IN_REASON }];
+  });
+  return [...others, ...creations.slice(0, Math.max(0, successors))];
+}

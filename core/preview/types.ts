@@ -1,0 +1,111 @@
+/** What an apply would do. `holdfast plan -o json` prints these as they are, so the names must not change. */
+
+import type { IntOrString } from '../../crds/kubernetes.ts';
+import type { ReleaseWindow } from '../../crds/release/stage.ts';
+import type { SkipReason, Step } from '../rollout/types.ts';
+
+/** From the most disruptive to the least. `create` leaves out the pods that replace recreated ones. */
+export const POD_ACTIONS = [
+  'recreate',
+  'surgeDelete',
+  'scaleIn',
+  'restart',
+  'hotPatch',
+  'resize',
+  'relabel',
+  'create',
+] as const;
+export type PodAction = (typeof POD_ACTIONS)[number];
+
+export interface PodChange {
+  action: PodAction;
+  reason?: string;
+  /** The pod's revision before the change. */
+  revision?: string;
+  /** The HookTemplates that run for the pod. */
+  hookBefore?: string;
+  hookAfter?: string;
+}
+
+export interface PodGroup extends PodChange {
+  count: number;
+  /** Only pods that exist now have a name. Empty for a Deployment. */
+  pods: string[];
+}
+
+export type WaitReason = 'Suspended' | 'Paused' | 'Release' | 'Prewarm';
+
+/** Its parts happen in the order of the fields. */
+export interface PreviewStep extends Pick<Step, 'pause' | 'onFailure'> {
+  /** The index of the canary step. Absent before the first and after the last. */
+  index?: number;
+  pods: PodGroup[];
+  hook?: string;
+  waitsFor?: WaitReason[];
+}
+
+export interface RolloutPreview {
+  /** `rollsBack` is a return to the stable revision. `continues` and `staysAborted` are about the open rollout. */
+  state: 'starts' | 'rollsBack' | 'continues' | 'staysAborted';
+  fromRevision: string;
+  toRevision: string;
+  /** The target of the open rollout that this one ends. */
+  supersedes?: string;
+  skipReason?: SkipReason;
+  backgroundHook?: string;
+}
+
+export interface Findings {
+  /** What would stop the rollout until someone intervenes. */
+  blockers: string[];
+  warnings: string[];
+}
+
+export interface WorkloadPreview extends Findings {
+  rollout?: RolloutPreview;
+  /** The limits in pods. */
+  pace: { maxUnavailable: number; maxSurge: number };
+  /** A pod counts once for each thing that happens to it. */
+  totals: Record<PodAction, number>;
+  /** The number of existing pods to which nothing happens. */
+  untouched: number;
+  /** The pods that end at an old revision. */
+  outdated?: { count: number; reason: string };
+  steps: PreviewStep[];
+}
+
+export interface VmPreview extends Findings {
+  power: 'create' | 'start' | 'stop' | 'restart' | 'none';
+  /** The fields that need a new pod, and when the VM gets it. */
+  machineChange?: { fields: string[]; appliesAt: 'now' | 'nextRestart' | 'nextStart' | 'release' };
+  growsDiskToGiB?: number;
+}
+
+export interface StagePreview extends Pick<Step, 'pause' | 'onFailure'> {
+  name: string;
+  /** The members in the Release's own cluster, in the order of their admission. */
+  members: string[];
+  /** Those of them that wait for this stage after the apply. */
+  waiting: string[];
+  otherClusters: string[];
+  maxConcurrent: IntOrString;
+  windows?: ReleaseWindow[];
+  hook?: string;
+}
+
+export interface ReleasePreview extends Findings {
+  version: string;
+  /** The version is new, so the release begins at its first stage. */
+  starts: boolean;
+  /** The open version that this one ends. */
+  supersedes?: string;
+  stages: StagePreview[];
+}
+
+export interface FieldChange {
+  path: string;
+  change: 'added' | 'removed' | 'changed';
+  /** Only for replicas and images. Other values may be secret. */
+  from?: string;
+  to?: string;
+}

@@ -1,0 +1,30 @@
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { isActive, revisionOf } from '../pods/predicates.ts';
+import { hasReleaseLabel } from '../release/label.ts';
+import { oldestLiveRevision } from '../revisions/revisions.ts';
+import type { Revision } from './plan/types.ts';
+
+/**
+ * Recovers the stable revision from `canary.revision`, then `currentRevision`, then the oldest revision of an active
+ * pod. A deleted revision counts if pods still use it. Those pods presumably differ from the spec, so they must go
+ * through the rollout steps.
+ */
+export function recoverStable(
+  { metadata, status, spec }: GameWorkload,
+  pods: Pod[],
+  revisions: Revision[],
+  updateRevision: string,
+): string {
+  const podRevisions = new Set(pods.filter(isActive).map(revisionOf));
+  const isRecorded = (name: string) => revisions.some((revision) => revision.name === name);
+  const isKnown = (name: string | undefined) => name !== undefined && (isRecorded(name) || podRevisions.has(name));
+  const recorded = [status?.canary?.revision, status?.currentRevision].find(isKnown);
+  const hasPods = spec.replicas !== 0 && podRevisions.size > 0;
+  // The next pod of a Release's member must not get the template before its stage.
+  if (recorded !== undefined && (hasPods || hasReleaseLabel({ metadata }))) return recorded;
+  if (!hasPods) return updateRevision;
+  const oldest = oldestLiveRevision(revisions, podRevisions)?.name ?? updateRevision;
+  const missing = [...podRevisions].filter((name) => name !== '' && !isRecorded(name)).sort();
+  return oldest === updateRevision ? (missing[0] ?? oldest) : oldest;
+}
