@@ -3,6 +3,7 @@ import { printable } from '../../client/compute-node/status-text.ts';
 import { isBackgroundRun } from '../../core/hooks/background.ts';
 import { countMeasurements } from '../../core/hooks/metric-result.ts';
 import { getLifecycleHookType } from '../../core/hooks/new-hook-run.ts';
+import { isTerminal } from '../../core/hooks/phases.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import { truncateText } from '../../core/util/truncate.ts';
 import {
@@ -26,13 +27,20 @@ const NUMBER = String.raw`-?\d+(?:\.\d+)?(?:e[-+]?\d+)?`;
 const NUMERIC_VALUE = new RegExp(String.raw`^\[?"?(${NUMBER})"?\]?$`, 'i');
 const COMPARISON = new RegExp(String.raw`^(?:as(?:Float|Int)\()?result(?:\[0\])?\)?\s*(?:[<>]=?|[=!]=)\s*(${NUMBER})$`);
 
-/** The newest runs that `owner` controls, newest first. */
+/** The runs that `owner` controls: those that still measure, then the newest. */
 export const toHookCards = (runs: readonly HookRun[], owner: KubernetesObject, findTitle = titleOf): HookCard[] =>
   runs
     .filter((run) => isControlledBy(run, owner.metadata.uid))
-    .sort((a, b) => createdAtOf(b).localeCompare(createdAtOf(a)) || b.metadata.name.localeCompare(a.metadata.name))
+    .sort(
+      (a, b) =>
+        Number(hasEnded(a)) - Number(hasEnded(b)) ||
+        createdAtOf(b).localeCompare(createdAtOf(a)) ||
+        b.metadata.name.localeCompare(a.metadata.name),
+    )
     .slice(0, MAX_CARDS)
     .map((run) => toCard(run, findTitle(run)));
+
+const hasEnded = ({ status }: HookRun): boolean => isTerminal(status?.phase);
 
 const createdAtOf = ({ metadata, status }: HookRun): string => status?.startedAt ?? metadata.creationTimestamp ?? '';
 

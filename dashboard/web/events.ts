@@ -49,7 +49,8 @@ export async function readEvents(
 }
 
 async function toError(response: Response): Promise<Error> {
-  if (response.type === 'opaqueredirect') return new Refusal(401, 'Your session has ended');
+  if (response.type === 'opaqueredirect')
+    return new Refusal(401, 'Your session has ended. Reload the page to sign in again');
   const message = await readMessage(response);
   return [400, 401, 403].includes(response.status) ? new Refusal(response.status, message) : new Error(message);
 }

@@ -6,6 +6,7 @@ import type { LivePage } from './live-page.ts';
 import logo from './logo.svg';
 import { Empty } from './parts/empty.tsx';
 import { Icon } from './parts/icon.tsx';
+import { Message } from './parts/message.tsx';
 import { readSetting, writeSetting } from './session.ts';
 
 const THEME_KEY = 'holdfast.theme';
@@ -85,10 +86,8 @@ export function ConnectionBanner({ page: { connection, outage, content } }: { pa
 
 export const SignInNeeded = ({ message }: { message: string }): JSX.Element => (
   <Empty title="You are not signed in" isPage>
-    <p>{message}</p>
     <p>
-      Open the whole address that <code>holdfast dashboard</code> printed. It changes at each start. Behind a login
-      proxy, reload the page.
+      <Message text={message} />.
     </p>
     <button type="button" class="button" onClick={() => location.reload()}>
       Reload

@@ -7,11 +7,13 @@ import { Message } from '../parts/message.tsx';
 import { Headings } from '../parts/table.tsx';
 import { objectUrl } from '../routes.ts';
 
+const labelOf = (cluster: string): string => (cluster === 'local' ? 'This cluster' : cluster);
+
 export const Grid = ({ page: { clusters, stages, detail } }: { page: ReleasePage }): JSX.Element => (
   <Card title="Stages" note={detail}>
     <Scroller label="Stages by cluster">
-      <table class="grid" style={{ minWidth: `${10 + 13 * clusters.length}rem` }}>
-        <Headings headings={['Stage', ...clusters.map((name) => (name === 'local' ? 'This cluster' : name))]} />
+      <table class="grid" style={{ '--clusters': clusters.length }}>
+        <Headings headings={['Stage', ...clusters.map(labelOf)]} />
         <tbody>
           {stages.map((stage, index) => (
             <Stage key={stage.name} {...{ stage, index, clusters }} />
@@ -38,7 +40,11 @@ const Stage = ({ stage, index, clusters }: { stage: StageRow; index: number; clu
     </th>
     {clusters.map((name) => {
       const cell = stage.cells.find(({ cluster }) => cluster === name)?.cell;
-      return <td key={name}>{cell ? <Cell cell={cell} /> : <span class="secondary">Not in this stage</span>}</td>;
+      return (
+        <td key={name} data-cluster={cell && labelOf(name)}>
+          {cell ? <Cell cell={cell} /> : <span class="secondary">Not in this stage</span>}
+        </td>
+      );
     })}
   </tr>
 );

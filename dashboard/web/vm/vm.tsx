@@ -9,9 +9,15 @@ import { Ago, formatTime } from '../parts/time.tsx';
 import { ConsoleCard } from './console-card.tsx';
 
 export const VmView = ({ page, isLive }: ViewProps<VmPage>): JSX.Element => (
-  <Frame {...{ page, isLive }}>
-    {page.migration && <Migration move={page.migration} />}
-    <ConsoleCard page={page} />
+  <Frame
+    {...{ page, isLive }}
+    wide={
+      <>
+        {page.migration && <Migration move={page.migration} />}
+        <ConsoleCard page={page} />
+      </>
+    }
+  >
     <Backups backups={page.backups} />
     <ActivityCard activity={page.activity} />
   </Frame>

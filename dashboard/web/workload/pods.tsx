@@ -74,7 +74,7 @@ function Revision({ revision, total }: { revision: Pods['revisions'][number]; to
 }
 
 const PodTable = ({ pods: { pods, total } }: { pods: Pods }): JSX.Element => (
-  <details class="fold">
+  <details class="fold" open={pods[0]?.state === 'Failing'}>
     <summary>{pods.length < total ? `The ${pods.length} pods that most need a look` : 'All pods'}</summary>
     <Table label="Pod list" headings={['Pod', 'State', 'Revision', 'Restarts', 'Node', 'Age']}>
       {pods.map(({ name, state, detail, revision, restarts, node, createdAt }) => (
