@@ -1,6 +1,7 @@
 /** The fleet: one row for each workload, Release and VM. It reads no pods, so its cost does not depend on their number. */
 import { ownedSets } from '../../client/workload/deployment-sets.ts';
 import { hasCanaryAnnotation } from '../../core/deployment/forms.ts';
+import { formatErrorLine } from '../../core/errors.ts';
 import { hasReleaseLabel } from '../../core/release/label.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -32,10 +33,9 @@ export async function buildFleet(
   namespace: string | undefined,
   defaultNamespace: string | undefined,
 ): Promise<FleetPage | ProblemPage | undefined> {
-  const all = sources.list(releases, { namespace });
   const listings = {
     ...(await listMemberKinds(sources, { namespace })),
-    Release: toRows(all, toReleaseRow),
+    Release: await toRows(sources.list(releases, { namespace }), toReleaseRow),
   };
   const entries = Object.entries(listings) as [TargetKind, Listing<LabeledRow>][];
   if (entries.some(([, { state }]) => state === 'loading')) return undefined;
@@ -59,13 +59,13 @@ export async function listMemberKinds(
   sources: Sources,
   selection: Selection,
 ): Promise<Record<Exclude<TargetKind, 'Release'>, Listing<LabeledRow>>> {
-  const listGameWorkloads = (type: typeof gameDeployments | typeof gameStatefulSets): Listing<LabeledRow> =>
+  const listGameWorkloads = (type: typeof gameDeployments | typeof gameStatefulSets): Promise<Listing<LabeledRow>> =>
     toRows(sources.list<GameWorkload>(type, selection), (each) => toWorkloadRow(fromGameWorkload(each), sources.nowMs));
   return {
-    GameDeployment: listGameWorkloads(gameDeployments),
-    GameStatefulSet: listGameWorkloads(gameStatefulSets),
+    GameDeployment: await listGameWorkloads(gameDeployments),
+    GameStatefulSet: await listGameWorkloads(gameStatefulSets),
     Deployment: await listDeployments(sources, selection),
-    ComputeNode: toRows(sources.list(computeNodes, selection), toVmRow),
+    ComputeNode: await toRows(sources.list(computeNodes, selection), toVmRow),
   };
 }
 
@@ -81,20 +81,34 @@ async function listDeployments(sources: Sources, selection: Selection): Promise<
     sets.data,
     ({ metadata }) => metadata.ownerReferences?.find((each) => each.controller)?.uid,
   );
-  const rows = shown.map(async (deployment) => {
+  return await toRows({ state: 'ready', data: shown }, async (deployment) => {
     const rollout = await fromDeployment(deployment, ownedSets(deployment, byOwner.get(deployment.metadata.uid) ?? []));
-    return { row: toWorkloadRow(rollout, sources.nowMs), labels: deployment.metadata.labels ?? {} };
+    return toWorkloadRow(rollout, sources.nowMs);
   });
-  return { state: 'ready', data: await Promise.all(rows) };
 }
 
-function toRows<T extends KubernetesObject>(listing: Listing<T>, toRow: (object: T) => Row): Listing<LabeledRow> {
+async function toRows<T extends KubernetesObject>(
+  listing: Listing<T>,
+  toRow: (object: T) => Row | Promise<Row>,
+): Promise<Listing<LabeledRow>> {
   if (listing.state !== 'ready') return listing;
-  return {
-    state: 'ready',
-    data: listing.data.map((each) => ({ row: toRow(each), labels: each.metadata.labels ?? {} })),
-  };
+  const data: LabeledRow[] = [];
+  for (const object of listing.data) {
+    const { labels = {} } = object.metadata;
+    try {
+      data.push({ row: await toRow(object), labels });
+    } catch (error) {
+      data.push({ row: toUnreadableRow(object, error), labels });
+    }
+  }
+  return { state: 'ready', data };
 }
+
+/** An object that was stored under an older CRD can have any shape, and must not take the other rows with it. */
+const toUnreadableRow = ({ kind, metadata: { namespace = '', name } }: KubernetesObject, error: unknown): Row => ({
+  ...{ kind: kind as TargetKind, namespace, name, detail: '' },
+  status: { tone: 'failed', label: 'Unreadable', message: `Its fields are not as expected: ${formatErrorLine(error)}` },
+});
 
 const describeNoAccess = (namespace: string | undefined): ProblemPage => ({
   type: 'problem',

@@ -5,7 +5,7 @@ import { type History, toHistory } from '../../../client/revisions/history.ts';
 import type { HistoryEntry } from '../../../client/workload/view.ts';
 import { toYaml } from '../../../client/yaml.ts';
 import type { StepLogEntry } from '../../../core/rollout/types.ts';
-import { itemsOf } from '../../../core/util/plain-json.ts';
+import { isFields, itemsOf } from '../../../core/util/plain-json.ts';
 import type { Command } from '../../../crds/command.ts';
 import type { Activity, RevisionRole, RevisionRow, Revisions } from '../../protocol/pages.ts';
 import { badgeOf } from '../badges.ts';
@@ -35,7 +35,7 @@ function toRow(rollout: Rollout, entry: HistoryEntry, commands: readonly Command
     : entry;
   const sent = commands.filter(({ status }) => status?.revision === name);
   // The summary is an annotation, which anyone who may edit the revision can change.
-  const log = itemsOf(result?.steps) as StepLogEntry[];
+  const log = itemsOf(result?.steps).filter(isLogEntry);
   return {
     ...{ name, number, createdAt, role: findRole(rollout, name), images: listImages(template) },
     outcome: typeof outcome === 'string' ? badgeOf(outcome) : undefined,
@@ -44,6 +44,10 @@ function toRow(rollout: Rollout, entry: HistoryEntry, commands: readonly Command
     log: log.length === 0 ? sent.map(toActivity) : log.map((each) => fromLogEntry(each, sent)),
   };
 }
+
+const isLogEntry = (value: unknown): value is StepLogEntry =>
+  isFields(value) &&
+  Object.entries(value).every(([key, field]) => typeof field === (key === 'step' ? 'number' : 'string'));
 
 function fromLogEntry(entry: StepLogEntry, commands: readonly Command[]): Activity {
   const { step, what, startedAt, endedAt, outcome, by, commandUid, reason } = entry;

@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import { aWorkload } from '../../test/support/fixtures/pods.ts';
+import { buildFleet } from './fleet.ts';
+import type { Sources } from './sources.ts';
+
+test('an object of the wrong shape gets a row that says so, beside the others', async () => {
+  const broken = {
+    ...aWorkload(),
+    metadata: { namespace: 'default', name: 'old' },
+    spec: { template: 'text' },
+    status: { conditions: 1 },
+  };
+  const list = ({ kind }: { kind: string }) => ({
+    state: 'ready',
+    data: kind === 'GameDeployment' ? [broken, aWorkload()] : [],
+  });
+  const fleet = await buildFleet({ nowMs: 0, list } as unknown as Sources, undefined, undefined);
+  expect(fleet).toMatchObject({
+    rows: {
+      'GameDeployment/default/old': { status: { tone: 'failed', label: 'Unreadable' } },
+      'GameDeployment/default/lobby': { status: { label: 'Pending' } },
+    },
+  });
+});
