@@ -7,12 +7,15 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished } from 'vitest';
-import { CONSOLE_PATH } from '../../dashboard/protocol/api.ts';
+import { listVmActions } from '../../dashboard/pages/vm/actions.ts';
+import { CONSOLE_PATH, type CommandBody } from '../../dashboard/protocol/api.ts';
 import type { Access } from '../../dashboard/server/access.ts';
 import { createLocalAccess } from '../../dashboard/server/local-access.ts';
 import { type DashboardServer, startDashboard } from '../../dashboard/server/server.ts';
 import { loadStaticFiles } from '../../dashboard/server/static-files.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import type { Commands } from './commands.ts';
+import { computeNode } from './fixtures/compute-nodes.ts';
 import { FakeCluster } from './fixtures/fake-cluster.ts';
 
 export const TOKEN = 'token-of-the-test';
@@ -62,6 +65,15 @@ export async function ask(
 ): Promise<{ status: number; headers: IncomingHttpHeaders; body: string }> {
   const response = await openRequest(port, path, options);
   return { status: response.statusCode!, headers: response.headers, body: await text(response) };
+}
+
+/** Creates a VM, which has buttons even without a controller. Returns the request of its first button. */
+export async function createVmWithButton(cluster: Commands, name: string): Promise<string> {
+  await cluster.apply({ ...computeNode(name), metadata: { name } });
+  const vm = await cluster.get(`computenode/${name}`);
+  const { namespace, uid } = vm.metadata;
+  const body: CommandBody = { target: { kind: 'ComputeNode', namespace, name }, uid, action: listVmActions(vm)[0]! };
+  return JSON.stringify(body);
 }
 
 /** Returns a function that gives what has arrived so far. */

@@ -8,10 +8,9 @@ import { MAX_STREAMS_PER_USER } from '../../../dashboard/server/stream-limit.ts'
 import { childEnvironment } from '../../../devstack/child-environment.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
-import { ask, openRequest, recordText } from '../../support/dashboard-server.ts';
+import { ask, createVmWithButton, openRequest, recordText } from '../../support/dashboard-server.ts';
 import { listenForTest } from '../../support/loopback-server.ts';
 import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
-import { gameDeployment } from '../workers/installation.ts';
 
 const PATIENT = { timeout: 60_000 };
 
@@ -38,19 +37,13 @@ test('it serves many pages up to its limit, and Ctrl-C waits only for a command 
 
   const streams = await Promise.all(Array.from({ length: MAX_STREAMS_PER_USER }, open));
   const pages = streams.map(recordText);
-  await cluster.apply({ ...gameDeployment('lobby', 'game:1'), metadata: { name: 'lobby' } });
+  const body = await createVmWithButton(cluster, 'lobby');
   await expect.poll(() => pages.every((text) => text().includes('"name":"lobby"')), PATIENT).toBe(true);
   expect((await open()).statusCode).toBe(429);
   streams[0]!.destroy();
   await expect.poll(async () => (await open()).statusCode, PATIENT).toBe(200);
 
-  const { uid } = (await cluster.get('gamedeployment/lobby')).metadata;
-  const target = { kind: 'GameDeployment', namespace: NAMESPACE, name: 'lobby' };
-  const reply = ask(port, COMMANDS_PATH, {
-    method: 'POST',
-    headers,
-    body: JSON.stringify({ target, uid, verb: 'pause' }),
-  });
+  const reply = ask(port, COMMANDS_PATH, { method: 'POST', headers, body });
   const commands = async (): Promise<unknown[]> => (await cluster.get('commands')).items;
   await expect.poll(commands, PATIENT).toHaveLength(1);
   child.kill('SIGINT');

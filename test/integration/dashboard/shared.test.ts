@@ -9,10 +9,16 @@ import { createSharedAccess } from '../../../dashboard/server/shared-access.ts';
 import { childEnvironment } from '../../../devstack/child-environment.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
-import { ask, consoleStatus, openRequest, recordText, serveForTest } from '../../support/dashboard-server.ts';
+import {
+  ask,
+  consoleStatus,
+  createVmWithButton,
+  openRequest,
+  recordText,
+  serveForTest,
+} from '../../support/dashboard-server.ts';
 import { listenForTest } from '../../support/loopback-server.ts';
 import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
-import { gameDeployment } from '../workers/installation.ts';
 
 const PUBLIC_URL = new URL('https://holdfast.example.com');
 const BROWSER = { host: PUBLIC_URL.host, origin: PUBLIC_URL.origin };
@@ -25,12 +31,11 @@ const tokens: Record<string, string> = {};
 beforeAll(async () => {
   stack = await startTestCluster();
   cluster = commandsFor(stack.env);
-  await cluster.apply({ ...gameDeployment('lobby', 'game:1'), metadata: { name: 'lobby' } });
   for (const name of ['ada', 'grace']) {
     await cluster.kubectl('create', 'serviceaccount', name);
     tokens[name] = (await cluster.kubectl('create', 'token', name)).trim();
   }
-  await cluster.kubectl('create', 'role', 'reader', '--verb=get,list,watch', '--resource=gamedeployments');
+  await cluster.kubectl('create', 'role', 'reader', '--verb=get,list,watch', '--resource=computenodes');
   await cluster.kubectl('create', 'rolebinding', 'ada', '--role=reader', `--serviceaccount=${NAMESPACE}:ada`);
 });
 afterAll(() => stack?.stop());
@@ -50,6 +55,7 @@ function startProxy(port: number): Promise<number> {
 }
 
 test("each user has only their own permissions, and nobody gets those of the dashboard's kubeconfig", async () => {
+  const body = await createVmWithButton(cluster, 'lobby');
   const args = ['cli/main.ts', 'dashboard', `--public-url=${PUBLIC_URL}`];
   const child = spawn(process.execPath, args, { cwd: ROOT, env: childEnvironment(stack.env) });
   onTestFinished(() => void child.kill());
@@ -70,12 +76,6 @@ test("each user has only their own permissions, and nobody gets those of the das
   await expect.poll(grace, { timeout: 30_000 }).toContain(`${NAMESPACE}:grace`);
   expect(grace()).not.toMatch(/lobby|:ada/);
 
-  const { uid } = (await cluster.get('gamedeployment/lobby')).metadata;
-  const body = JSON.stringify({
-    target: { kind: 'GameDeployment', namespace: NAMESPACE, name: 'lobby' },
-    uid,
-    verb: 'pause',
-  });
   const headers = { ...as('ada').headers, 'content-type': 'application/json' };
   expect((await ask(proxy, COMMANDS_PATH, { method: 'POST', headers, body })).body).toMatch(/:ada.*cannot create/);
 
