@@ -1,16 +1,16 @@
 /** The Deployment demo: a canary of examples/deployment, next to the native controller. */
 import { deployments } from '../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../workflows/ids.ts';
-import type { Operator } from '../operator.ts';
 import { waitFor } from '../wait.ts';
-import { createCommandRunner, runHoldfast } from './environment.ts';
+import { createCommandRunner, type DemoOperator, runHoldfast } from './environment.ts';
 import { buildResumeSignalArgs, formatResumePrompt } from './resume-prompt.ts';
 
 const KEY = { kind: 'deployment', namespace: 'default', name: 'web' };
 const TARGET = 'deployment/web';
 
 /** @throws Error if the rollout does not complete. */
-export async function runDeploymentDemo({ stack, cluster, temporal }: Operator, isUnattended: boolean): Promise<void> {
+export async function runDeploymentDemo(operator: DemoOperator, isUnattended: boolean): Promise<void> {
+  const { stack, cluster, temporal, dashboard } = operator;
   const runCommand = createCommandRunner(stack);
   await runCommand('kubectl', 'apply', '-f', 'examples/deployment/deployment.yaml');
   await runCommand('kubectl', 'wait', TARGET, '--for=jsonpath={.status.availableReplicas}=10', '--timeout=2m');
@@ -21,7 +21,7 @@ export async function runDeploymentDemo({ stack, cluster, temporal }: Operator, 
   await waitFor(isScaled, { what: 'the scale-out', timeoutMs: 120_000 });
   await runHoldfast(stack, ['get', TARGET]);
   if (isUnattended) await runCommand('temporal', ...buildResumeSignalArgs(KEY, 'demo'));
-  else console.log(`\n${formatResumePrompt(stack, KEY, process.env)}`);
+  else console.log(`\n${formatResumePrompt(stack, dashboard, KEY, process.env)}`);
   const { outcome } = await temporal.workflow.getHandle(rolloutId(KEY)).result();
   await runHoldfast(stack, ['get', TARGET]);
   if (outcome !== 'Completed') throw new Error(`the rollout ended as ${outcome}`);

@@ -3,14 +3,19 @@ import { execFile } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { promisify, stripVTControlCharacters } from 'node:util';
 import { childEnvironment } from '../child-environment.ts';
+import type { Dashboard } from '../dashboard.ts';
 import { quoteShellArg } from '../environment.ts';
-import { type Operator, withOperator } from '../operator.ts';
+import type { Operator } from '../operator.ts';
 import { run } from '../run.ts';
 import type { Devstack } from '../stack.ts';
 import type { AdminServer } from './admin-server.ts';
 import { startLobbyAdmin } from './lobby-admin.ts';
 
-export interface DemoEnvironment extends Operator {
+export interface DemoOperator extends Operator {
+  dashboard: Dashboard;
+}
+
+export interface DemoEnvironment extends DemoOperator {
   admin: AdminServer;
   workload: { namespace: string; name: string };
   /** `performance.now()` when the operator became ready. */
@@ -21,27 +26,19 @@ export interface DemoEnvironment extends Operator {
 
 const ROOT = dirname(dirname(import.meta.dirname));
 
-/** Starts the environment, calls `use`, and always tears the environment down. */
+/** Starts the lobby's hook target, calls `use`, and always stops the hook target. */
 export async function withDemoEnvironment(
-  log: (line: string) => void,
-  signal: AbortSignal,
+  operator: DemoOperator,
   use: (demo: DemoEnvironment) => Promise<void>,
 ): Promise<void> {
-  await withOperator({ log, signal, userAgent: 'holdfast-demo' }, async (operator) => {
-    const admin = await startLobbyAdmin();
-    const workload = { namespace: 'default', name: 'lobby' };
-    try {
-      await use({
-        ...operator,
-        admin,
-        workload,
-        startedAt: performance.now(),
-        runCommand: createCommandRunner(operator.stack),
-      });
-    } finally {
-      admin.close();
-    }
-  });
+  const admin = await startLobbyAdmin();
+  const workload = { namespace: 'default', name: 'lobby' };
+  const runCommand = createCommandRunner(operator.stack);
+  try {
+    await use({ ...operator, admin, workload, startedAt: performance.now(), runCommand });
+  } finally {
+    admin.close();
+  }
 }
 
 export function createCommandRunner(stack: Devstack): DemoEnvironment['runCommand'] {

@@ -1,7 +1,6 @@
 /** What the VM demos share: they create the test guest with kubectl, and leave it running for the user. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { stringify } from 'yaml';
 import { quoteShellArg, writeEnvironmentFile } from '../environment.ts';
 import type { Devstack } from '../stack.ts';
@@ -22,13 +21,11 @@ export async function createVm(stack: Devstack, spec?: object): Promise<GuestVm>
 }
 
 /** `action` says what the subcommand of `holdfast vm` does. */
-export async function waitForUser({ dir, env }: Devstack, action: string, subcommand: string): Promise<void> {
+export function printNextStep({ dir, env }: Devstack, action: string, subcommand: string): void {
   const envFile = join(dir, 'env');
   writeEnvironmentFile(envFile, env);
-  console.log(`The VM is still running. ${action} from another terminal, as root:
+  console.log(`The VM is still running. ${action} in the dashboard, or from another terminal, as root:
   . ${quoteShellArg(envFile)}
   npm run -s holdfast -- vm ${subcommand} ${VM_NAME}
-Workflow history: ${env.TEMPORAL_UI}
-Press Enter to stop everything.`);
-  await createInterface(process.stdin)[Symbol.asyncIterator]().next();
+Workflow history: ${env.TEMPORAL_UI}`);
 }

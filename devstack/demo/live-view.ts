@@ -6,6 +6,7 @@ import { terminalWidth } from '../../cli/terminal.ts';
 import { getRolloutTarget, type RolloutOverview, readRolloutOverview } from '../../client/rollout/overview.ts';
 import type { RolloutReport } from '../../workflows/rollout/query.ts';
 import { waitFor } from '../wait.ts';
+import { formatDashboardLine } from './dashboard.ts';
 import type { DemoEnvironment } from './environment.ts';
 
 const POLL_INTERVAL_MS = 500;
@@ -14,7 +15,7 @@ export interface WatchOptions {
   /** Names the awaited event in the timeout error. */
   what: string;
   timeoutMs: number;
-  /** Printed below the page. */
+  /** Printed below the page. Defaults to the dashboard's address, because the page clears the screen. */
   footer?: string;
 }
 
@@ -22,7 +23,7 @@ export interface WatchOptions {
 export async function watchRollout(
   demo: DemoEnvironment,
   isDone: (data: RolloutOverview) => boolean,
-  { what, timeoutMs, footer = '' }: WatchOptions,
+  { what, timeoutMs, footer = formatDashboardLine(demo.dashboard) }: WatchOptions,
 ): Promise<RolloutOverview> {
   const render = process.stdout.isTTY ? createScreenRenderer(footer) : createLogRenderer(demo.startedAt);
   let page = '';

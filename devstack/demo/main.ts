@@ -1,19 +1,21 @@
 /** npm run demo: runs a canary rollout or a release on a devstack, with a pause that the user resumes, or boots or moves a VM. */
 import { parseArgs } from 'node:util';
 import { abortOnInterrupt } from '../interruption.ts';
-import { type OperatorFlags, withOperator } from '../operator.ts';
+import { type Operator, type OperatorFlags, type OperatorOptions, withOperator } from '../operator.ts';
 import { withVmOperator } from '../vm/operator.ts';
+import { waitForEnter, withDashboard } from './dashboard.ts';
 import { runDeploymentDemo } from './deployment.ts';
-import { withDemoEnvironment } from './environment.ts';
+import type { DemoOperator } from './environment.ts';
 import { runMigrationDemo } from './migration.ts';
 import { runReleaseDemo } from './release/scenario.ts';
-import { runDemoScenario } from './scenario.ts';
+import { runLobbyDemo } from './scenario.ts';
 import { runVmDemo } from './vm.ts';
 
 const HELP = `Usage: npm run demo -- [deployment | release | vm | migration] [options]
 
 Starts real servers and the operator, deploys a lobby of 20 pods, changes its image and shows the rollout. At the pause it
-prints the resume commands and waits for you. The first run downloads or builds the servers, which takes a few minutes.
+waits for you to resume, in the dashboard or with a command. The first run downloads or builds the servers, which takes a few
+minutes. Every demo prints the address of its dashboard, and keeps it running at the end until you press Enter.
 
 With "deployment", the canary is that of a plain apps/v1 Deployment, next to the native controller.
 
@@ -32,6 +34,25 @@ has not rebooted and has lost no write. That has the same needs.
 
 const log = (line: string) => console.error(`demo: ${line}`);
 
+interface Demo {
+  start(options: OperatorOptions, use: (operator: Operator) => Promise<void>): Promise<void>;
+  run(operator: DemoOperator, isUnattended: boolean): Promise<void>;
+}
+
+const OPT_IN = ['--deployments=opt-in'];
+const optIn = async (): Promise<OperatorFlags> => ({ install: OPT_IN, controller: OPT_IN });
+
+const DEMOS = new Map<string, Demo>([
+  ['', { start: withOperator, run: runLobbyDemo }],
+  [
+    'deployment',
+    { start: (options, use) => withOperator({ ...options, prepare: optIn }, use), run: runDeploymentDemo },
+  ],
+  ['release', { start: withOperator, run: runReleaseDemo }],
+  ['vm', { start: withVmOperator, run: runVmDemo }],
+  ['migration', { start: (options, use) => withVmOperator({ ...options, realNodes: 2 }, use), run: runMigrationDemo }],
+]);
+
 async function main(): Promise<void> {
   const options = { yes: { type: 'boolean', default: false }, help: { type: 'boolean', default: false } } as const;
   const { values, positionals } = parseArgs({ args: process.argv.slice(2), options, allowPositionals: true });
@@ -40,36 +61,17 @@ async function main(): Promise<void> {
     return;
   }
   const name = positionals.join(' ');
-  if (name === 'vm' || name === 'migration') {
-    const [runDemo, realNodes] = name === 'vm' ? [runVmDemo, 1] : [runMigrationDemo, 2];
-    return withVmOperator(
-      { log, signal: abortOnInterrupt(), userAgent: 'holdfast-demo', realNodes },
-      async ({ stack }) => {
-        await runDemo(stack, values.yes);
-        log('stopping the servers');
-      },
-    );
-  }
-  if (name === 'deployment') {
-    const flags = ['--deployments=opt-in'];
-    const prepare = async (): Promise<OperatorFlags> => ({ install: flags, controller: flags });
-    return withOperator({ log, signal: abortOnInterrupt(), userAgent: 'holdfast-demo', prepare }, async (operator) => {
-      await runDeploymentDemo(operator, values.yes);
-      log('stopping the servers');
-    });
-  }
-  if (name === 'release') {
-    return withOperator({ log, signal: abortOnInterrupt(), userAgent: 'holdfast-demo' }, async (operator) => {
-      await runReleaseDemo(operator, values.yes);
-      log('stopping the servers');
-    });
-  }
-  if (name !== '')
+  const demo = DEMOS.get(name);
+  if (demo === undefined)
     throw new Error(
       `there is no demo "${name}": use "deployment", "release", "vm", "migration", or no name for the rollout demo`,
     );
-  await withDemoEnvironment(log, abortOnInterrupt(), async (demo) => {
-    await runDemoScenario(demo, values.yes);
+  const signal = abortOnInterrupt();
+  await demo.start({ log, signal, userAgent: 'holdfast-demo' }, async (operator) => {
+    await withDashboard(operator.stack, signal, async (dashboard) => {
+      await demo.run({ ...operator, dashboard }, values.yes);
+      if (!values.yes) await waitForEnter(dashboard);
+    });
     log('stopping the servers');
   });
 }

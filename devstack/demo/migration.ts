@@ -4,14 +4,14 @@ import type { Devstack } from '../stack.ts';
 import type { GuestVm } from '../vm/guest-vm.ts';
 import { GuestWriter } from '../vm/guest-writer.ts';
 import { sampleDuring } from '../wait.ts';
-import { createCommandRunner, runHoldfast } from './environment.ts';
-import { createVm, VM_NAME, waitForUser } from './guest.ts';
+import { createCommandRunner, type DemoOperator, runHoldfast } from './environment.ts';
+import { createVm, printNextStep, VM_NAME } from './guest.ts';
 
 const SPEC = { network: { mode: 'Nat' }, migration: { onCordon: 'Live' } };
 const DRAIN_FLAGS = ['--force', '--ignore-daemonsets', '--delete-emptydir-data', '--timeout=5m'];
 
 /** @throws Error if the guest has not moved live, has rebooted or has lost a write. */
-export async function runMigrationDemo(stack: Devstack, isUnattended: boolean): Promise<void> {
+export async function runMigrationDemo({ stack }: DemoOperator, isUnattended: boolean): Promise<void> {
   const vm = await createVm(stack, SPEC);
   const bootId = await vm.waitForBoot();
   const source = (await vm.status()).placement?.node ?? '';
@@ -29,7 +29,7 @@ export async function runMigrationDemo(stack: Devstack, isUnattended: boolean): 
   await checkGuest(vm, writer, { source, bootId });
   if (isUnattended) return;
   await createCommandRunner(stack)('kubectl', 'uncordon', source);
-  await waitForUser(stack, 'Move it back', 'migrate');
+  printNextStep(stack, 'Move it back', 'migrate');
 }
 
 /** Shows the move while kubectl waits for it. */

@@ -24,10 +24,12 @@ const stack = {
 } as unknown as Devstack;
 const workload = { namespace: 'default', name: 'lobby' };
 
+const dashboard = { urlOf: (path: string): string => `http://127.0.0.1:8080${path}#token` };
+
 const commandsFor = (inherited: NodeJS.ProcessEnv) =>
-  formatResumePrompt(stack, workload, { HOME: home, ...inherited })
+  formatResumePrompt(stack, dashboard, workload, { HOME: home, ...inherited })
     .split('\n')
-    .filter((line) => line.startsWith('  '))
+    .filter((line) => line.startsWith('  ') && line.includes('resume'))
     .map((line) => line.trim());
 
 /** Splits a command into arguments, using a real shell. */
@@ -36,6 +38,14 @@ const splitCommand = (command: string) =>
     .toString()
     .trimEnd()
     .split('\n');
+
+test.each([
+  [workload, '/ns/default/gamedeployment/lobby'],
+  [{ kind: 'release', namespace: 'games', name: 'realms' }, '/ns/games/release/realms'],
+])('the prompt links to the page of %o', (target, path) => {
+  const lines = formatResumePrompt(stack, dashboard, target, { HOME: home }).split('\n');
+  expect(lines[1]).toBe(`  http://127.0.0.1:8080${path}#token`);
+});
 
 test('the commands include the user, the Temporal address and the namespace', () => {
   const [temporalCommand = '', holdfastCommand = ''] = commandsFor({});

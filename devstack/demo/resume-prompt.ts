@@ -1,9 +1,10 @@
-/** The resume commands that the demo prints at the pause, for use in another terminal. */
+/** What the demo prints at the pause: the dashboard's page, and resume commands for another terminal. */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { getLocalUserName } from '../../cli/user-name.ts';
 import { releaseId, rolloutId } from '../../workflows/ids.ts';
+import type { Dashboard } from '../dashboard.ts';
 import { quoteShellArg } from '../environment.ts';
 import type { Devstack } from '../stack.ts';
 import type { DemoEnvironment } from './environment.ts';
@@ -26,21 +27,25 @@ export function buildResumeSignalArgs(target: Target, by: string): string[] {
 /** The commands work regardless of the other terminal's PATH and of Temporal settings in `inherited`. */
 export function formatResumePrompt(
   { binaries, env, kubeconfig }: Pick<Devstack, 'binaries' | 'env' | 'kubeconfig'>,
+  dashboard: Pick<Dashboard, 'urlOf'>,
   target: Target,
   inherited: NodeJS.ProcessEnv,
 ): string {
   const { TEMPORAL_ADDRESS: address = '', TEMPORAL_NAMESPACE: namespace = '', TEMPORAL_UI: ui } = env;
+  const { kind = 'gamedeployment', name } = target;
   const envPrefix = buildEnvPrefix(inherited, env.TEMPORAL_CONFIG_FILE ?? '');
   const temporalCommand = [
     ...[binaries.temporal, ...buildResumeSignalArgs(target, getLocalUserName() ?? 'user')],
     ...['--address', address, '--namespace', namespace],
   ];
   const holdfastCommand = [
-    ...['npm', 'run', '-s', 'holdfast', '--', 'resume', `${target.kind ?? 'gamedeployment'}/${target.name}`],
+    ...['npm', 'run', '-s', 'holdfast', '--', 'resume', `${kind}/${name}`],
     ...['--kubeconfig', kubeconfig, '--temporal-address', address, '--temporal-namespace', namespace],
   ];
   return [
-    `The ${target.kind === 'release' ? 'release' : 'canary'} is paused. Resume it from another terminal with one of:`,
+    `The ${kind === 'release' ? 'release' : 'canary'} is paused. Click Resume in the dashboard:`,
+    `  ${dashboard.urlOf(`/ns/${target.namespace}/${kind}/${name}`)}`,
+    'Or resume it from another terminal with one of:',
     `  ${[...envPrefix, ...temporalCommand].map(quoteShellArg).join(' ')}`,
     `  ${[...envPrefix, ...holdfastCommand].map(quoteShellArg).join(' ')}`,
     `Workflow history: ${ui}/namespaces/${namespace}/workflows/${encodeURIComponent(getWorkflowId(target))}`,

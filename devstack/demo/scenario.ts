@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { RolloutOverview } from '../../client/rollout/overview.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
-import type { DemoEnvironment } from './environment.ts';
+import { type DemoEnvironment, type DemoOperator, withDemoEnvironment } from './environment.ts';
 import { type WatchOptions, watchRollout } from './live-view.ts';
 import { buildResumeSignalArgs, formatResumePrompt, RESUME_TIMEOUT_MS } from './resume-prompt.ts';
 import { formatDemoSummary } from './summary.ts';
@@ -12,11 +12,14 @@ const EXAMPLE = join(dirname(dirname(import.meta.dirname)), 'examples', 'lobby')
 const STEP_TIMEOUT_MS = 120_000;
 
 /** @throws Error if the rollout does not complete. */
-export async function runDemoScenario(demo: DemoEnvironment, autoResume: boolean): Promise<void> {
+export const runLobbyDemo = (operator: DemoOperator, autoResume: boolean): Promise<void> =>
+  withDemoEnvironment(operator, (demo) => runScenario(demo, autoResume));
+
+async function runScenario(demo: DemoEnvironment, autoResume: boolean): Promise<void> {
   await deployLobby(demo);
   await changeImage(demo);
   await resumeRollout(demo, autoResume);
-  const result = await waitForResult(demo);
+  const result = await waitForResult(demo, autoResume ? STEP_TIMEOUT_MS : RESUME_TIMEOUT_MS);
   console.log(`\n${formatDemoSummary(result)}\n`);
   if (result.outcome !== 'Completed') throw new Error(`the rollout ended as ${result.outcome}, not as Completed`);
 }
@@ -39,23 +42,22 @@ async function changeImage(demo: DemoEnvironment): Promise<void> {
 }
 
 async function resumeRollout(demo: DemoEnvironment, autoResume: boolean): Promise<void> {
-  const { stack, workload } = demo;
+  const { stack, dashboard, workload } = demo;
   if (autoResume) {
     await demo.runCommand('temporal', ...buildResumeSignalArgs(workload, 'demo'));
     return;
   }
-  const footer = formatResumePrompt(stack, workload, process.env);
+  const footer = formatResumePrompt(stack, dashboard, workload, process.env);
   if (!process.stdout.isTTY) console.log(`\n${footer}\n`);
   const options: WatchOptions = { what: 'the resume command', timeoutMs: RESUME_TIMEOUT_MS, footer };
   await watchRollout(demo, (data) => !isAtManualPause(data), options);
 }
 
-async function waitForResult(demo: DemoEnvironment): Promise<RolloutResult> {
-  const isFinished = (data: RolloutOverview) => data.rollout.from === 'result' && isReady(data);
-  const { rollout } = await watchRollout(demo, isFinished, {
-    what: 'the end of the rollout',
-    timeoutMs: STEP_TIMEOUT_MS,
-  });
+/** A user can pause the rollout again, or abort it. */
+async function waitForResult(demo: DemoEnvironment, timeoutMs: number): Promise<RolloutResult> {
+  const isFinished = (data: RolloutOverview) =>
+    data.rollout.from === 'result' && (data.rollout.result.outcome !== 'Completed' || isReady(data));
+  const { rollout } = await watchRollout(demo, isFinished, { what: 'the end of the rollout', timeoutMs });
   await demo.runCommand('kubectl', 'get', 'gamedeployment', 'lobby');
   if (rollout.from !== 'result') throw new Error('the rollout has no result');
   return rollout.result;

@@ -1,10 +1,9 @@
 /** The VM demo: boot a ComputeNode, write to its disk, stop it, start it and read the file back. */
-import type { Devstack } from '../stack.ts';
-import { runHoldfast } from './environment.ts';
-import { createVm, VM_NAME, waitForUser } from './guest.ts';
+import { type DemoOperator, runHoldfast } from './environment.ts';
+import { createVm, printNextStep, VM_NAME } from './guest.ts';
 
 /** @throws Error if the restarted guest does not have the file. */
-export async function runVmDemo(stack: Devstack, isUnattended: boolean): Promise<void> {
+export async function runVmDemo({ stack }: DemoOperator, isUnattended: boolean): Promise<void> {
   const vm = await createVm(stack);
   const firstBoot = await vm.waitForBoot();
   await runHoldfast(stack, ['get', 'computenodes']);
@@ -18,5 +17,5 @@ export async function runVmDemo(stack: Devstack, isUnattended: boolean): Promise
   const output = await runHoldfast(stack, ['vm', 'console', VM_NAME], 'cat /data/note');
   if (!output.includes(note)) throw new Error('the guest did not print the file that it wrote');
   console.log('\nThe file survived the stop and start.\n');
-  if (!isUnattended) await waitForUser(stack, 'Open its console', 'console');
+  if (!isUnattended) printNextStep(stack, 'Open its console', 'console');
 }

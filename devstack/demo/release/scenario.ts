@@ -1,11 +1,10 @@
 /** The release demo: a bad version is undone in the first stage of examples/realms, then a good one passes all three. */
 import type { ReleaseReason } from '../../../core/release/reasons.ts';
 import { gameDeployments, pods, releases } from '../../../kubernetes/resource-types.ts';
-import type { Operator } from '../../operator.ts';
 import { waitFor } from '../../wait.ts';
 import { watchChanges } from '../../watch.ts';
 import { startAdminServer } from '../admin-server.ts';
-import { createCommandRunner, runHoldfast } from '../environment.ts';
+import { createCommandRunner, type DemoOperator, runHoldfast } from '../environment.ts';
 import { formatResumePrompt, RESUME_TIMEOUT_MS } from '../resume-prompt.ts';
 import { readLogins } from './logins.ts';
 import { formatReadyPods, PodLog, type PodRecord } from './pod-log.ts';
@@ -17,7 +16,7 @@ const STEP_TIMEOUT_MS = 180_000;
 const POLL_INTERVAL_MS = 250;
 
 /** @throws Error if the pods show that a version went further, sooner or less far than it should. */
-export async function runReleaseDemo(operator: Operator, isUnattended: boolean): Promise<void> {
+export async function runReleaseDemo(operator: DemoOperator, isUnattended: boolean): Promise<void> {
   const { cluster } = operator;
   const admin = await startAdminServer((path) => readLogins(cluster, path));
   const podLog = new PodLog();
@@ -33,14 +32,14 @@ export async function runReleaseDemo(operator: Operator, isUnattended: boolean):
 }
 
 class ReleaseDemo {
-  readonly #operator: Operator;
+  readonly #operator: DemoOperator;
   readonly #adminAddress: string;
   readonly #podLog: PodLog;
   #version = '';
   #appliedAtMs = 0;
   #lastLine = '';
 
-  constructor(operator: Operator, adminAddress: string, podLog: PodLog) {
+  constructor(operator: DemoOperator, adminAddress: string, podLog: PodLog) {
     this.#operator = operator;
     this.#adminAddress = adminAddress;
     this.#podLog = podLog;
@@ -98,7 +97,8 @@ class ReleaseDemo {
 
   async #waitForUser(): Promise<number> {
     let pausedAtMs = performance.now();
-    console.log(`\n${formatResumePrompt(this.#operator.stack, { kind: 'release', ...RELEASE }, process.env)}\n`);
+    const { stack, dashboard } = this.#operator;
+    console.log(`\n${formatResumePrompt(stack, dashboard, { kind: 'release', ...RELEASE }, process.env)}\n`);
     const hasPauseEnded = async (): Promise<boolean> => {
       const askedAtMs = performance.now();
       await this.#showProgress();

@@ -1,11 +1,14 @@
-/** Runs the demo from start to finish, both unattended and resumed with the commands that it prints. */
+/** Runs the demo from start to finish, unattended, and resumed with the commands and the link that it prints. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { CHROMIUM, launchChromium } from '../../../devstack/chromium.ts';
+import { openPage } from '../../support/browser.ts';
 import { eventually } from '../../support/eventually.ts';
+import { describeWith } from '../../support/prerequisites.ts';
 import { IS_FULL } from '../../support/tier.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
@@ -34,8 +37,7 @@ class Demo {
 
   constructor(...args: string[]) {
     const entry = join('devstack', 'demo', 'main.ts');
-    const options = { cwd: ROOT, env: USER_ENV, stdio: ['ignore' as const, 'pipe' as const, 'pipe' as const] };
-    this.#child = spawn(process.execPath, ['--', entry, ...args], options);
+    this.#child = spawn(process.execPath, ['--', entry, ...args], { cwd: ROOT, env: USER_ENV });
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('data', (chunk: Buffer) => {
         this.#output += chunk.toString();
@@ -49,8 +51,19 @@ class Demo {
     return this.#output.split('\n');
   }
 
+  /** Waits for the demo to offer its end, accepts, and expects success. */
+  async finish(): Promise<void> {
+    await this.waitForLine('Press Enter to stop everything');
+    this.#child.stdin?.write('\n');
+    expect(await this.exited, this.lines.slice(-30).join('\n')).toBe(0);
+  }
+
   interrupt(): void {
     this.#child.kill('SIGINT');
+  }
+
+  async waitForUrl(text: string): Promise<string> {
+    return /http:\S+/.exec(await this.waitForLine(text))?.[0] ?? '';
   }
 
   /** Waits for the first line that contains `text`. */
@@ -83,7 +96,10 @@ const runInShell = (command: string) => promisify(execFile)('sh', ['-c', command
 
 test('--yes completes the rollout unattended and exits with 0', { timeout: DEMO_MS }, async () => {
   const demo = new Demo('--yes');
+  const dashboardUrl = await demo.waitForUrl('Dashboard: ');
+  expect((await fetch(dashboardUrl)).headers.get('content-type')).toContain('text/html');
   expect(await demo.exited, demo.lines.slice(-30).join('\n')).toBe(0);
+  await expect(fetch(dashboardUrl), 'the dashboard stops with the demo').rejects.toThrow('fetch failed');
   expect(getSummaryRows(demo).map((line) => line.split(/ {3,}/).slice(0, 3).join(' | '))).toEqual([
     '0 | partition 16 | done',
     '1 | pause until resumed | resumed',
@@ -99,7 +115,7 @@ if (IS_FULL) {
   test('the Deployment demo completes with the printed command', { timeout: DEMO_MS }, async () => {
     const demo = new Demo('deployment');
     await runInShell(await demo.waitForLine('npm run -s holdfast -- resume'));
-    expect(await demo.exited, demo.lines.slice(-30).join('\n')).toBe(0);
+    await demo.finish();
     expect(demo.lines).toContainEqual(expect.stringContaining('20 of 20 ready, 4 updated'));
   });
 
@@ -121,14 +137,14 @@ if (IS_FULL) {
   test('the release demo completes with the printed signal command', { timeout: DEMO_MS }, async () => {
     const demo = new Demo('release');
     await runInShell(await demo.waitForLine(' workflow signal '));
-    expect(await demo.exited, demo.lines.slice(-30).join('\n')).toBe(0);
+    await demo.finish();
     expect(demo.lines).toContainEqual(expect.stringContaining('1.43 passed all three in order'));
   });
 
   test('the printed signal command resumes, and the summary names the user', { timeout: DEMO_MS }, async () => {
     const demo = new Demo();
     await runInShell(await demo.waitForLine(' workflow signal '));
-    expect(await demo.exited, demo.lines.slice(-30).join('\n')).toBe(0);
+    await demo.finish();
     const resumed = getSummaryRows(demo)[1] ?? '';
     expect(resumed).toMatch(/^1 +pause until resumed +resumed +/);
     expect(resumed.split(/ {3,}/)[3]).toBe(userInfo().username);
@@ -141,9 +157,28 @@ if (IS_FULL) {
     await runInShell(command);
     await demo.waitForLine('step 3 of 5');
     const manifest = /\S*hooktemplates.yaml/.exec(await demo.waitForLine('$ kubectl apply'))?.[0] ?? '';
+    const dashboardUrl = await demo.waitForUrl('Dashboard: ');
     demo.interrupt();
     expect(await demo.exited).toBe(1);
+    await expect(fetch(dashboardUrl)).rejects.toThrow('fetch failed');
     expect(existsSync(dirname(manifest))).toBe(false);
+  });
+
+  describeWith([CHROMIUM], 'in the dashboard', () => {
+    test.each([
+      { kind: 'gamedeployment', args: [], result: /^1 +pause until resumed +resumed +\S+ +[\d.]+ s$/ },
+      { kind: 'deployment', args: ['deployment'], result: /20 of 20 ready, 20 updated/ },
+      { kind: 'release', args: ['release'], result: /1.43 passed all three in order/ },
+    ])('a click resumes the $kind', { timeout: DEMO_MS }, async ({ kind, args, result }) => {
+      const demo = new Demo(...args);
+      const url = await demo.waitForUrl(`/ns/default/${kind}/`);
+      const browser = await launchChromium();
+      onTestFinished(() => browser.close());
+      const { page } = await openPage(browser, url);
+      await page.getByRole('button', { name: 'Resume' }).click();
+      await demo.finish();
+      expect(demo.lines).toContainEqual(expect.stringMatching(result));
+    });
   });
 }
 
