@@ -31,6 +31,7 @@ describe('bench arguments', () => {
     ['--slow-pods', '1.5'],
     ['--slow-seconds', '0'],
     ['--downtime-rounds', '0'],
+    ['--dashboard-pods', '9'],
     ['--members', '19'],
     ['--members', '1001'],
     ['--workloads', '-1'],
@@ -53,7 +54,7 @@ describe('bench arguments', () => {
 
   test('rejects an unknown part and lists the valid ones', () => {
     expect(() => readBenchArguments(['--parts', 'speed,idle'])).toThrow(
-      '--parts: unknown part "idle"; expected speed, slow, hooks, large, herd, deployments, release, planner, placement, vm, migration, downtime or all',
+      '--parts: unknown part "idle"; expected speed, slow, hooks, large, herd, deployments, release, dashboard, planner, placement, vm, migration, downtime or all',
     );
   });
 });

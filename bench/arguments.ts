@@ -2,6 +2,7 @@
 import { parseArgs } from 'node:util';
 import { MAX_MEMBERS } from '../crds/release/constants.ts';
 import { CONTENDERS, type Contender } from './contenders.ts';
+import { MIN_PODS, MIN_WORKLOADS } from './dashboard/objects.ts';
 import { MIN_MEMBERS } from './release/objects.ts';
 import { ROWS, type SpeedOptions } from './speed/measure.ts';
 import { KINDS, type Kind } from './workloads.ts';
@@ -15,6 +16,7 @@ export const PARTS = [
   'herd',
   'deployments',
   'release',
+  'dashboard',
   'planner',
   'placement',
   'vm',
@@ -49,6 +51,8 @@ export interface BenchArguments extends SpeedOptions {
   idleDeployments: number;
   /** Member count of the `release` part. */
   members: number;
+  /** Sizes of the `dashboard` part. */
+  dashboard: { workloads: number; pods: number; pageLoads: number };
   /** How often the `vm` part repeats each measurement. */
   vmRounds: number;
   /** How many live moves the `migration` part makes on each side. */
@@ -72,6 +76,7 @@ Starts local clusters and compares Holdfast with the native Deployment controlle
                        growth     large and herd
                        deployments  Deployments of 20 pods, against the native controller  15 minutes
                        release    a Release of many members, against no Release            17 minutes
+                       dashboard  time to show pages and changes, memory; needs Chromium
                        planner    one plan of 10,000 pods                                  30 seconds
                        placement  one VM placement among 1,000 nodes                       10 seconds
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
@@ -103,6 +108,10 @@ Starts local clusters and compares Holdfast with the native Deployment controlle
   --idle-deployments N
                      deployments: number of Deployments without pods for the idle measurement (default 1000)
   --members N        release: number of members, from ${MIN_MEMBERS} to ${MAX_MEMBERS} (default ${MAX_MEMBERS})
+  --dashboard-workloads N
+                     dashboard: workloads in the fleet, at least ${MIN_WORKLOADS} (default 1000)
+  --dashboard-pods N dashboard: pods of the large workload, at least ${MIN_PODS} (default 10000)
+  --page-loads N     dashboard: page loads of the memory measurement (default 1000)
   --vm-rounds N      vm: repetitions of each measurement (default 5)
   --migration-rounds N
                      migration: live moves on each side (default 3)
@@ -133,6 +142,9 @@ const OPTIONS = {
   'deployment-rounds': { type: 'string', default: '3' },
   'idle-deployments': { type: 'string', default: '1000' },
   members: { type: 'string', default: String(MAX_MEMBERS) },
+  'dashboard-workloads': { type: 'string', default: '1000' },
+  'dashboard-pods': { type: 'string', default: '10000' },
+  'page-loads': { type: 'string', default: '1000' },
   'vm-rounds': { type: 'string', default: '5' },
   'migration-rounds': { type: 'string', default: '3' },
   'downtime-rounds': { type: 'string', default: '3' },
@@ -165,6 +177,11 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     deploymentRounds: readCount('--deployment-rounds', values['deployment-rounds'], 1),
     idleDeployments: readCount('--idle-deployments', values['idle-deployments'], 1),
     members: readCount('--members', values.members, MIN_MEMBERS, MAX_MEMBERS),
+    dashboard: {
+      workloads: readCount('--dashboard-workloads', values['dashboard-workloads'], MIN_WORKLOADS),
+      pods: readCount('--dashboard-pods', values['dashboard-pods'], MIN_PODS),
+      pageLoads: readCount('--page-loads', values['page-loads'], 1),
+    },
     vmRounds: readCount('--vm-rounds', values['vm-rounds'], 1),
     migrationRounds: readCount('--migration-rounds', values['migration-rounds'], 1),
     downtimeRounds: readCount('--downtime-rounds', values['downtime-rounds'], 1),

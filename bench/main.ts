@@ -1,5 +1,6 @@
 /** npm run bench: compares the operator with the native Deployment controller, and measures its CPU, memory and history size. */
 import { availableParallelism } from 'node:os';
+import { CHROMIUM } from '../devstack/chromium.ts';
 import { abortOnInterrupt } from '../devstack/interruption.ts';
 import { withOperator } from '../devstack/operator.ts';
 import { checkPrerequisites, go, missingPrerequisites, type Prerequisite } from '../devstack/prerequisites.ts';
@@ -8,6 +9,9 @@ import { withVmOperator } from '../devstack/vm/operator.ts';
 import { type BenchArguments, HELP, type Part, readBenchArguments } from './arguments.ts';
 import { simulatedCluster } from './cluster.ts';
 import type { RunOptions } from './contenders.ts';
+import { type DashboardResult, measureDashboard } from './dashboard/measure.ts';
+import { SMALL_PODS } from './dashboard/objects.ts';
+import { formatDashboardReport } from './dashboard/report.ts';
 import { type DeploymentResult, measureDeployments } from './deployments/measure.ts';
 import { formatDeploymentReport } from './deployments/report.ts';
 import { type DowntimeResult, measureDowntime } from './downtime/measure.ts';
@@ -83,6 +87,13 @@ async function runDeploymentsPart(options: BenchArguments, signal: AbortSignal):
   return measureDeployments({ count, podsEach: 20, rounds, idleCount, idleSeconds }, log, signal);
 }
 
+async function runDashboardPart(options: BenchArguments, signal: AbortSignal): Promise<DashboardResult | undefined> {
+  if (!shouldRun('dashboard', [CHROMIUM], options)) return undefined;
+  return withOperator({ ...simulatedCluster(SMALL_PODS), log, signal }, (operator) =>
+    measureDashboard(operator, options.dashboard, log),
+  );
+}
+
 async function runVmPart(options: BenchArguments, signal: AbortSignal): Promise<VmResult | undefined> {
   if (!shouldRun('vm', VM_BENCH_PREREQUISITES, options)) return undefined;
   return withVmOperator({ log, signal, userAgent: 'bench', audit: 'metadata' }, (operator) =>
@@ -128,6 +139,8 @@ async function main(): Promise<void> {
   const { members, idleSeconds } = options;
   const release = parts.includes('release') ? await measureRelease({ members, idleSeconds }, run) : undefined;
   if (release) print(formatReleaseReport(release));
+  const dashboard = await runDashboardPart(options, signal);
+  if (dashboard) print(formatDashboardReport(dashboard));
   const planner = parts.includes('planner') ? measurePlanner(PLANNED_PODS) : undefined;
   if (planner) print(planner.map(formatPlannerTime).join('\n'));
   const placement = parts.includes('placement') ? measurePlacement() : undefined;
@@ -138,7 +151,20 @@ async function main(): Promise<void> {
   if (migration) print(formatMigrationReport(migration));
   const downtime = await runDowntimePart(options, signal);
   if (downtime) print(formatDowntimeReport(downtime));
-  const results = { speed, slow, hooks, growth, deployments, release, planner, placement, vm, migration, downtime };
+  const results = {
+    speed,
+    slow,
+    hooks,
+    growth,
+    deployments,
+    release,
+    dashboard,
+    planner,
+    placement,
+    vm,
+    migration,
+    downtime,
+  };
   if (json) console.log(JSON.stringify({ processors: availableParallelism(), ...results }, undefined, 2));
 }
 

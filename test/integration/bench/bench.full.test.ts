@@ -3,17 +3,20 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import type { DashboardResult } from '../../../bench/dashboard/measure.ts';
 import type { GrowthResult } from '../../../bench/growth/measure.ts';
 import type { ReleaseResult } from '../../../bench/release/measure.ts';
 import type { SpeedResult } from '../../../bench/speed/measure.ts';
+import { CHROMIUM } from '../../../devstack/chromium.ts';
 import { run } from '../../../devstack/run.ts';
 import { ROOT } from '../../support/commands.ts';
+import { describeWith } from '../../support/prerequisites.ts';
 
 vi.setConfig({ testTimeout: 420_000 });
 
 const bench = async (
   ...args: string[]
-): Promise<{ speed: SpeedResult; growth: GrowthResult[]; release: ReleaseResult }> =>
+): Promise<{ speed: SpeedResult; growth: GrowthResult[]; release: ReleaseResult; dashboard: DashboardResult }> =>
   JSON.parse(await run(process.execPath, ['bench/main.ts', '--json', ...args], { cwd: ROOT }));
 
 test('the benchmark measures every row for the native controller and for Holdfast', async () => {
@@ -57,4 +60,20 @@ test('the benchmark measures the refills, the waits and the history of a release
     expect(wait.scalings).toBeGreaterThan(0);
     expect(wait.events).toBe(0);
   }
+});
+
+describeWith([CHROMIUM], 'the dashboard part', () => {
+  test('times the pages, and sees the watches of a page open and close', async () => {
+    const sizes = ['--dashboard-workloads=120', '--dashboard-pods=300', '--page-loads=10'];
+    const { fleet, workload, memory } = (await bench('--parts=dashboard', ...sizes)).dashboard;
+    for (const { medianMs } of [fleet.shown, fleet.change, fleet.list, ...Object.values(workload)])
+      expect(medianMs).toBeGreaterThan(0);
+    expect(fleet.scriptBytes).toBeGreaterThan(0);
+    expect(memory.map(({ loads }) => loads)).toEqual([2, 4, 6, 8, 10]);
+    for (const { heapMb, watches } of memory) {
+      expect(heapMb).toBeGreaterThan(0);
+      expect(watches.open).toBeGreaterThan(0);
+      expect(watches.closed).toBe(0);
+    }
+  });
 });
