@@ -19,6 +19,18 @@ const RELEASE = ['holdfast', 'deploy/chart', SYSTEM, '--wait', '--timeout=5m'];
 const CONTROLLERS = [SYSTEM, '--selector=app.kubernetes.io/component=controller'];
 const ARENA = 'gamedeployment/arena';
 
+/** Runs in a pod: starts the dashboard there, and requests the script that its page names. */
+const FETCH_DASHBOARD_SCRIPT = `
+  import { spawn } from 'node:child_process';
+  import { once } from 'node:events';
+  const dashboard = spawn('holdfast', ['dashboard'], { stdio: ['ignore', 'pipe', 'inherit'] });
+  process.on('exit', () => dashboard.kill());
+  const [url] = /http:\\S+/.exec(await once(dashboard.stdout, 'data'));
+  const [, path] = /<script [^>]*src="([^"]+)"/.exec(await (await fetch(url)).text());
+  const { status, headers } = await fetch(new URL(path, url));
+  console.log(status + ' ' + headers.get('content-type'));
+  process.exit();`;
+
 let stack: Devstack;
 let cluster: Commands;
 
@@ -72,6 +84,12 @@ describeWith(REAL_NODE_PREREQUISITES, 'Holdfast installed with Helm on a real no
     const exec = (...command: string[]) => cluster.kubectl('exec', SYSTEM, 'deployment/holdfast', '--', ...command);
     expect(await exec('id', '-u')).toBe('1000\n');
     await expect(exec('touch', '/tmp/file')).rejects.toThrow('Read-only file system');
+  });
+
+  test('the image serves the prebuilt dashboard', async () => {
+    const node = ['node', '--input-type=module', '--eval', FETCH_DASHBOARD_SCRIPT];
+    const response = await cluster.kubectl('exec', SYSTEM, 'deployment/holdfast', '--', ...node);
+    expect(response).toBe('200 text/javascript; charset=utf-8\n');
   });
 
   test('a canary updates one game server in place, and pauses', async () => {

@@ -3,6 +3,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlin
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { startDashboard } from '../../../devstack/dashboard.ts';
 import { findPorts } from '../../../devstack/ports.ts';
 import { run } from '../../../devstack/run.ts';
 import { readVersion } from '../../../workers/version.ts';
@@ -62,7 +63,12 @@ describe.each(
 
   test('has JavaScript, the workflow bundle, the CRDs and the chart, and no sources or Node of its own', () => {
     const files = readdirSync(join(folder, 'node_modules', 'holdfast'), { recursive: true, encoding: 'utf8' });
-    const wanted = ['dist/workflows.bundle.js', 'crds/generated/gamedeployments.yaml', 'deploy/chart/Chart.yaml'];
+    const wanted = [
+      'dist/workflows.bundle.js',
+      'dist/dashboard/public/licenses.md',
+      'crds/generated/gamedeployments.yaml',
+      'deploy/chart/Chart.yaml',
+    ];
     expect(files).toEqual(expect.arrayContaining(wanted));
     const own = files.filter((file) => !file.startsWith('node_modules'));
     expect(own.filter((file) => /\.ts$|\btest\b|devstack/.test(file))).toEqual([]);
@@ -86,6 +92,18 @@ describe.each(
     const plugin = [`PATH=${bin}:${process.env.PATH}`, binaries.kubectl, 'holdfast'];
     await runCanary(cluster, name, (workload) => cluster.exec('env', [...plugin, 'resume', workload]));
     expect(existsSync(cache), 'no workflow bundle is built at run time').toBe(false);
+  });
+
+  test('serves the prebuilt dashboard, without Vite or Preact', async () => {
+    const cache = join(folder, 'dashboard-cache');
+    const { kubeconfig } = installation.stack;
+    const dashboard = await startDashboard({ kubeconfig, entry: holdfast, env: { XDG_CACHE_HOME: cache } });
+    onTestFinished(dashboard.stop);
+    const html = await (await fetch(dashboard.url)).text();
+    const script = await fetch(`${dashboard.origin}${/<script [^>]*src="([^"]+)"/.exec(html)?.[1]}`);
+    expect([script.status, script.headers.get('content-type')]).toEqual([200, 'text/javascript; charset=utf-8']);
+    expect(existsSync(cache), 'no page is built at run time').toBe(false);
+    expect(readdirSync(join(folder, 'node_modules')).filter((name) => /^(vite|preact)$/.test(name))).toEqual([]);
   });
 
   test('client commands do not load the worker, and --version loads no client', async () => {
