@@ -74,12 +74,13 @@ if (IS_FULL)
     await chaos.fixture.exportHistory(workload.rolloutId, 'rollout-temporal-restarted');
   }, 600_000);
 
-test('completes a canary when Temporal is killed and restarted during a wave', async () => {
-  const workload = await chaos.fixture.startWorkload({}, 'temporal-wave');
-  runDuringWave(workload, () => chaos.fixture.stack.process('temporal').restart('SIGKILL'));
-  await runCanary(workload);
-  await chaos.fixture.assertInvariants();
-}, 600_000);
+if (IS_FULL)
+  test('completes a canary when Temporal is killed and restarted during a wave', async () => {
+    const workload = await chaos.fixture.startWorkload({}, 'temporal-wave');
+    runDuringWave(workload, () => chaos.fixture.stack.process('temporal').restart('SIGKILL'));
+    await runCanary(workload);
+    await chaos.fixture.assertInvariants();
+  }, 600_000);
 
 test('completes a canary when the API server is killed and restarted during a wave', async () => {
   const workload = await chaos.fixture.startWorkload({}, 'apiserver-wave');

@@ -85,15 +85,17 @@ describeWith(VM_PREREQUISITES, 'a ComputeNode on real nodes', () => {
     });
   });
 
-  test('a soft restart by `holdfast vm restart` keeps the data', async () => {
-    expect(await expectDataToSurvive(vm, () => fixture.holdfast('vm', 'restart', 'db'))).toEqual({ wasClean: true });
-  });
+  if (IS_FULL)
+    test('a soft restart by `holdfast vm restart` keeps the data', async () => {
+      expect(await expectDataToSurvive(vm, () => fixture.holdfast('vm', 'restart', 'db'))).toEqual({ wasClean: true });
+    });
 
-  test('deleting the pod shuts the guest down and keeps the data', async () => {
-    const { name, uid } = (await vm.pod()).metadata;
-    expect(await expectDataToSurvive(vm, () => fixture.kubectl('delete', 'pod', name))).toEqual({ wasClean: true });
-    expect((await vm.pod()).metadata.uid).not.toBe(uid);
-  });
+  if (IS_FULL)
+    test('deleting the pod shuts the guest down and keeps the data', async () => {
+      const { name, uid } = (await vm.pod()).metadata;
+      expect(await expectDataToSurvive(vm, () => fixture.kubectl('delete', 'pod', name))).toEqual({ wasClean: true });
+      expect((await vm.pod()).metadata.uid).not.toBe(uid);
+    });
 
   if (IS_FULL) {
     test('a hard restart by a signal sent while the controller is killed keeps the data', async () => {
@@ -146,7 +148,7 @@ describeWith(VM_PREREQUISITES, 'a ComputeNode on real nodes', () => {
     });
 
     testFault(fixture, { ...TARGET_QEMU_KILLED, outcomes: { Yielded: [STAYS] } });
-    testFault(fixture, { ...ABORT, outcomes: { Copying: [STAYS] } });
+    if (IS_FULL) testFault(fixture, { ...ABORT, outcomes: { Copying: [STAYS] } });
   });
 
   test('no write of the controller or an agent was forbidden', () => expectNoForbiddenWrites(fixture.stack));

@@ -54,20 +54,21 @@ describe.concurrent('pod removal', () => {
     expect(await game.evict()).toMatchObject(EVICTED);
   });
 
-  test('an old failure and an old success each run the hook again', async () => {
-    const game = await newGame('old-results');
-    game.setPlayers('not a number');
-    await game.evict();
-    const failed = await game.untilRun('Error');
-    expect(await game.evict()).toMatchObject(refused(429, 'ended as Error. To run it again'));
-    await backdate(failed);
-    game.setPlayers(0);
-    expect(await game.evict()).toMatchObject(refused(429, 'has started again'));
-    await backdate(await game.untilRun('Successful'));
-    game.setPlayers(2);
-    expect(await Promise.all([game.delete(), game.delete()])).toMatchObject([{ status: 403 }, { status: 403 }]);
-    await game.untilRun('Running');
-  });
+  if (IS_FULL)
+    test('an old failure and an old success each run the hook again', async () => {
+      const game = await newGame('old-results');
+      game.setPlayers('not a number');
+      await game.evict();
+      const failed = await game.untilRun('Error');
+      expect(await game.evict()).toMatchObject(refused(429, 'ended as Error. To run it again'));
+      await backdate(failed);
+      game.setPlayers(0);
+      expect(await game.evict()).toMatchObject(refused(429, 'has started again'));
+      await backdate(await game.untilRun('Successful'));
+      game.setPlayers(2);
+      expect(await Promise.all([game.delete(), game.delete()])).toMatchObject([{ status: 403 }, { status: 403 }]);
+      await game.untilRun('Running');
+    });
 
   test('dry runs and evictions of another UID start nothing, and the override counts at once', async () => {
     const game = await newGame('dry-run', { nodeName: 'node-4' });

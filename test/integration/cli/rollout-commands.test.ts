@@ -5,7 +5,7 @@ import { type CommandInput, ROLLOUT_COMMANDS } from '../../../core/rollout/types
 import type { RolloutReport } from '../../../workflows/rollout/query.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
-import { IS_FULL } from '../../support/tier.ts';
+import { IS_FULL, variants } from '../../support/tier.ts';
 import { createAccount } from '../commands/accounts.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 
@@ -45,10 +45,12 @@ async function sendUpdate(workflowId: string, command: string, input: CommandInp
   }
 }
 
-describe.each([
-  { kind: 'gamedeployment', make: gameDeployment },
-  { kind: 'gamestatefulset', make: gameStatefulSet },
-])('$kind', ({ kind, make }) => {
+describe.each(
+  variants([
+    { kind: 'gamedeployment', make: gameDeployment },
+    { kind: 'gamestatefulset', make: gameStatefulSet },
+  ]),
+)('$kind', ({ kind, make }) => {
   const target = `${kind}/lobby`;
   const workload = `${kind}/default/lobby`;
   const rollout = `${workload}/rollout`;

@@ -7,6 +7,7 @@ import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '.
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { defaultKubernetesVersion, NEWEST_KUBERNETES } from '../../../devstack/binaries.ts';
 import { iso } from '../../support/fixtures/pods.ts';
+import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { conditionOf, type GameNamespace, restartsOf, uidsAndRestartsOf, uidsOf } from './game-namespace.ts';
 import { gameDeployment, type ManifestOverrides } from './manifests.ts';
@@ -84,31 +85,7 @@ const withMutatingPolicy: WorkloadScenarios = {
   },
 };
 
-export const inPlaceCompletion: WorkloadScenarios = {
-  ...(defaultKubernetesVersion() === NEWEST_KUBERNETES && withMutatingPolicy),
-
-  'a new tag of the same digest completes without observedGeneration': async (fixture) => {
-    const ns = await fixture.namespace('same-digest');
-    const before = await createLobby(ns, { podAnnotations: WITHOUT_OBSERVED_GENERATION });
-    const { image, imageID } = before[0]!.status!.containerStatuses![0]!;
-    for (const { status } of await rollOut(ns, 'game:1-alias')) {
-      expect(status?.observedGeneration).toBeUndefined();
-      expect(status?.containerStatuses).toMatchObject([{ image, imageID, restartCount: 1 }]);
-    }
-  },
-
-  'a rollback to a digest completes without observedGeneration': async (fixture) => {
-    const ns = await fixture.namespace('digest-rollback');
-    const before = await createLobby(ns, { image: PINNED, podAnnotations: WITHOUT_OBSERVED_GENERATION });
-    await ns.setImage('lobby', 'game:404');
-    await ns.eventually('a pull fails', async () =>
-      (await ns.pods()).some((pod) => describeContainerFailure(pod)?.includes('Pull')),
-    );
-    const after = await rollOut(ns, PINNED);
-    expect(uidsOf(after)).toEqual(uidsOf(before));
-    expect(after.map(restartsOf).sort((a, b) => a - b)).toEqual([0, 1]);
-  },
-
+const FULL_TIER: WorkloadScenarios = {
   'a pod left stuck by an earlier release returns to service at its completion deadline': async (fixture) => {
     const ns = await fixture.namespace('left-stuck');
     const before = await createLobby(ns, { image: PINNED });
@@ -122,4 +99,32 @@ export const inPlaceCompletion: WorkloadScenarios = {
     expect(uidsAndRestartsOf(await ns.untilPods({ [PINNED]: 2 }))).toEqual(uidsAndRestartsOf(before));
     expect(Date.now()).toBeGreaterThanOrEqual(soonMs);
   },
+
+  'a rollback to a digest completes without observedGeneration': async (fixture) => {
+    const ns = await fixture.namespace('digest-rollback');
+    const before = await createLobby(ns, { image: PINNED, podAnnotations: WITHOUT_OBSERVED_GENERATION });
+    await ns.setImage('lobby', 'game:404');
+    await ns.eventually('a pull fails', async () =>
+      (await ns.pods()).some((pod) => describeContainerFailure(pod)?.includes('Pull')),
+    );
+    const after = await rollOut(ns, PINNED);
+    expect(uidsOf(after)).toEqual(uidsOf(before));
+    expect(after.map(restartsOf).sort((a, b) => a - b)).toEqual([0, 1]);
+  },
+};
+
+export const inPlaceCompletion: WorkloadScenarios = {
+  ...(defaultKubernetesVersion() === NEWEST_KUBERNETES && withMutatingPolicy),
+
+  'a new tag of the same digest completes without observedGeneration': async (fixture) => {
+    const ns = await fixture.namespace('same-digest');
+    const before = await createLobby(ns, { podAnnotations: WITHOUT_OBSERVED_GENERATION });
+    const { image, imageID } = before[0]!.status!.containerStatuses![0]!;
+    for (const { status } of await rollOut(ns, 'game:1-alias')) {
+      expect(status?.observedGeneration).toBeUndefined();
+      expect(status?.containerStatuses).toMatchObject([{ image, imageID, restartCount: 1 }]);
+    }
+  },
+
+  ...(IS_FULL && FULL_TIER),
 };

@@ -8,6 +8,21 @@ import { canary, gameDeployment, hookTemplate } from './manifests.ts';
 const IN_PLACE = { type: 'InplaceUpdate' as const, maxUnavailable: 1 };
 
 const FULL_TIER: WorkloadScenarios = {
+  'reports a syntax error in a pre-delete hook expression in the Degraded condition': async (fixture) => {
+    const ns = await fixture.namespace('hook-no-parse');
+    await ns.apply(hookTemplate('drained', 'http://127.0.0.1:1/', { successCondition: 'asInt(result' }));
+    const preDeleteUpdateStrategy = { hook: { templateName: 'drained' } };
+    await ns.apply(gameDeployment('lobby', { replicas: 2, preDeleteUpdateStrategy }));
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=1');
+    const message = await ns.untilReason('lobby', 'Degraded', 'GateFailed');
+    expect(message).toMatch(/successCondition/);
+    await ns.untilEvent('GateFailed');
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
+    await ns.untilPods({ 'game:1': 3 });
+    await ns.untilReady('lobby');
+  },
+
   'a missing step HookTemplate pauses the rollout, but not scaling, until it is created': async (fixture) => {
     const ns = await fixture.namespace('step-no-template');
     const steps = [{ partition: 1 }, { hook: { templateName: 'healthy' } }];
@@ -114,21 +129,6 @@ export const invalidInput: WorkloadScenarios = {
     const hook = { templateName: 'drained', args: [{ name: 'map', value: 'desert' }] };
     await ns.patch('lobby', { spec: { preDeleteUpdateStrategy: { hook } } });
     await ns.untilPods({ 'game:1': 1 });
-    await ns.untilReady('lobby');
-  },
-
-  'reports a syntax error in a pre-delete hook expression in the Degraded condition': async (fixture) => {
-    const ns = await fixture.namespace('hook-no-parse');
-    await ns.apply(hookTemplate('drained', 'http://127.0.0.1:1/', { successCondition: 'asInt(result' }));
-    const preDeleteUpdateStrategy = { hook: { templateName: 'drained' } };
-    await ns.apply(gameDeployment('lobby', { replicas: 2, preDeleteUpdateStrategy }));
-    await ns.untilPods({ 'game:1': 2 });
-    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=1');
-    const message = await ns.untilReason('lobby', 'Degraded', 'GateFailed');
-    expect(message).toMatch(/successCondition/);
-    await ns.untilEvent('GateFailed');
-    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
-    await ns.untilPods({ 'game:1': 3 });
     await ns.untilReady('lobby');
   },
 

@@ -1,5 +1,7 @@
 /** The output of kubectl wait, get --watch and describe, including events. */
+
 import { expect } from 'vitest';
+import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { canary, gameDeployment } from './manifests.ts';
 import { createPausedCanary } from './pauses.ts';
@@ -7,7 +9,23 @@ import { createPausedCanary } from './pauses.ts';
 /** Allows two events per move and a few for the rollout. Any more would be noise. */
 const MAX_EVENTS = 40;
 
-export const kubectlOutput: WorkloadScenarios = {
+const FULL_TIER: WorkloadScenarios = {
+  'kubectl get -w shows the progress of a scale-out': async (fixture) => {
+    const ns = await fixture.namespace('watch');
+    await ns.apply(gameDeployment('lobby', { replicas: 1 }));
+    await ns.untilReady('lobby');
+    const watch = fixture.follow(['-n', ns.name, 'get', 'gamedeployment', 'lobby', '--watch']);
+    const untilRow = (row: string) =>
+      ns.eventually(`the watch shows ${row}`, () =>
+        watch.lines.some((line) => line.trim().split(/\s+/).slice(0, 6).join(' ') === row),
+      );
+    await untilRow('NAME DESIRED UPDATED UPDATED_READY READY TOTAL');
+    await untilRow('lobby 1 1 1 1 1');
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
+    await untilRow('lobby 3 3 3 3 3');
+    watch.end();
+  },
+
   'kubectl wait for Ready works after apply and after an update': async (fixture) => {
     const ns = await fixture.namespace('wait');
     const wait = () => ns.kubectl('wait', '--for=condition=Ready', 'gamedeployment/lobby', '--timeout=90s');
@@ -23,22 +41,6 @@ export const kubectlOutput: WorkloadScenarios = {
       'gamedeployment/lobby',
       '--timeout=90s',
     );
-  },
-
-  'kubectl get -w shows the progress of a scale-out': async (fixture) => {
-    const ns = await fixture.namespace('watch');
-    await ns.apply(gameDeployment('lobby', { replicas: 1 }));
-    await ns.untilReady('lobby');
-    const watch = fixture.follow(['-n', ns.name, 'get', 'gamedeployment', 'lobby', '--watch']);
-    const untilRow = (row: string) =>
-      ns.eventually(`the watch shows ${row}`, () =>
-        watch.lines.some((line) => line.trim().split(/\s+/).slice(0, 6).join(' ') === row),
-      );
-    await untilRow('NAME DESIRED UPDATED UPDATED_READY READY TOTAL');
-    await untilRow('lobby 1 1 1 1 1');
-    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
-    await untilRow('lobby 3 3 3 3 3');
-    watch.end();
   },
 
   'kubectl describe shows the progress of a canary in a bounded number of events': async (fixture) => {
@@ -66,7 +68,9 @@ export const kubectlOutput: WorkloadScenarios = {
     for (const { note } of workloadEvents) expect(note).toMatch(/^[^\n]{1,1024}$/);
     expect(workloadEvents.reduce((sum, { count }) => sum + count, 0)).toBeLessThan(MAX_EVENTS);
   },
+};
 
+export const kubectlOutput: WorkloadScenarios = {
   'the current details of a rollout workflow show what it is waiting for': async (fixture) => {
     const ns = await fixture.namespace('details');
     await createPausedCanary(ns);
@@ -89,4 +93,6 @@ export const kubectlOutput: WorkloadScenarios = {
     expect(await patch({ updateStrategy: { maxUnavailable: 0, maxSurge: 0 } })).toContain('spec.updateStrategy');
     expect(await patch({ updateStrategy: { maxUnavailable: 'many' } })).toContain('spec.updateStrategy.maxUnavailable');
   },
+
+  ...(IS_FULL && FULL_TIER),
 };

@@ -31,6 +31,45 @@ const untilCompleted = async (ns: GameNamespace) => {
 };
 
 const FULL_TIER: WorkloadScenarios = {
+  'a timed pause reports its end time and can be resumed early': async (fixture) => {
+    const ns = await fixture.namespace('pause-timed');
+    const message = await createPausedCanary(ns, [{ partition: 2 }, { pause: { duration: 3_600 } }]);
+    expect(message).toMatch(/until 20\d\d-.*; end it now with/);
+    await ns.signal(ns.rolloutId('lobby'), 'resume');
+    expect((await untilCompleted(ns)).outcome).toBe('Completed');
+  },
+
+  'a pause without a value holds after kubectl apply, and a duration can have a unit': async (fixture) => {
+    const ns = await fixture.namespace('bare-pause');
+    await createPausedCanary(ns, [{ pause: { duration: '1s' } }, { partition: 2, pause: null }]);
+    await ns.until(
+      'step 1 is paused',
+      'lobby',
+      ({ status }) => status?.currentStepIndex === 1 && status.pauseConditions?.length === 1,
+    );
+    await ns.signal(ns.rolloutId('lobby'), 'resume');
+    expect((await untilCompleted(ns)).steps).toContainEqual(expect.objectContaining({ step: 1, outcome: 'resumed' }));
+  },
+
+  'the resume annotation accepts the value in the Paused condition and ignores others': async (fixture) => {
+    const ns = await fixture.namespace('pause-annotation');
+    const message = await createPausedCanary(ns);
+    const token = /annotation holdfast\.dev\/resume: (\S+?)\.?$/.exec(message)?.[1] ?? '';
+    expect(token).toMatch(/^lobby-[^/]+\/1$/);
+    const annotate = (value: string) =>
+      ns.kubectl('annotate', 'gamedeployment', 'lobby', '--overwrite', `holdfast.dev/resume=${value}`);
+    await annotate(token.replace(/1$/, '7'));
+    await ns.eventually('the rollout reports that the value is ignored', async () => {
+      const { stdout } = await fixture.temporal(['workflow', 'metadata', '-w', ns.rolloutId('lobby')]);
+      return stdout.includes('/7 is ignored');
+    });
+    await annotate(token);
+    const { steps } = await untilCompleted(ns);
+    expect(steps).toContainEqual(
+      expect.objectContaining({ step: 1, outcome: 'resumed', by: expect.stringContaining('annotation') }),
+    );
+  },
+
   'setting paused: false does not resume if it was never true': async (fixture) => {
     const ns = await fixture.namespace('pause-false');
     await createPausedCanary(ns);
@@ -74,18 +113,6 @@ const FULL_TIER: WorkloadScenarios = {
 };
 
 export const pauses: WorkloadScenarios = {
-  'a pause without a value holds after kubectl apply, and a duration can have a unit': async (fixture) => {
-    const ns = await fixture.namespace('bare-pause');
-    await createPausedCanary(ns, [{ pause: { duration: '1s' } }, { partition: 2, pause: null }]);
-    await ns.until(
-      'step 1 is paused',
-      'lobby',
-      ({ status }) => status?.currentStepIndex === 1 && status.pauseConditions?.length === 1,
-    );
-    await ns.signal(ns.rolloutId('lobby'), 'resume');
-    expect((await untilCompleted(ns)).steps).toContainEqual(expect.objectContaining({ step: 1, outcome: 'resumed' }));
-  },
-
   'the command in the Paused condition resumes the rollout when run verbatim': async (fixture) => {
     const ns = await fixture.namespace('pause-command');
     const message = await createPausedCanary(ns);
@@ -94,25 +121,6 @@ export const pauses: WorkloadScenarios = {
     const args = command.match(/'[^']*'|\S+/g)?.map((arg) => arg.replaceAll("'", '')) ?? [];
     expect((await fixture.temporal(args)).code).toBe(0);
     expect((await untilCompleted(ns)).steps).toContainEqual(expect.objectContaining({ step: 1, outcome: 'resumed' }));
-  },
-
-  'the resume annotation accepts the value in the Paused condition and ignores others': async (fixture) => {
-    const ns = await fixture.namespace('pause-annotation');
-    const message = await createPausedCanary(ns);
-    const token = /annotation holdfast\.dev\/resume: (\S+?)\.?$/.exec(message)?.[1] ?? '';
-    expect(token).toMatch(/^lobby-[^/]+\/1$/);
-    const annotate = (value: string) =>
-      ns.kubectl('annotate', 'gamedeployment', 'lobby', '--overwrite', `holdfast.dev/resume=${value}`);
-    await annotate(token.replace(/1$/, '7'));
-    await ns.eventually('the rollout reports that the value is ignored', async () => {
-      const { stdout } = await fixture.temporal(['workflow', 'metadata', '-w', ns.rolloutId('lobby')]);
-      return stdout.includes('/7 is ignored');
-    });
-    await annotate(token);
-    const { steps } = await untilCompleted(ns);
-    expect(steps).toContainEqual(
-      expect.objectContaining({ step: 1, outcome: 'resumed', by: expect.stringContaining('annotation') }),
-    );
   },
 
   'changing paused from true to false resumes, as with the BCS operators': async (fixture) => {
@@ -127,14 +135,6 @@ export const pauses: WorkloadScenarios = {
     expect(steps).toContainEqual(
       expect.objectContaining({ step: 1, outcome: 'resumed', by: 'spec.updateStrategy.paused' }),
     );
-  },
-
-  'a timed pause reports its end time and can be resumed early': async (fixture) => {
-    const ns = await fixture.namespace('pause-timed');
-    const message = await createPausedCanary(ns, [{ partition: 2 }, { pause: { duration: 3_600 } }]);
-    expect(message).toMatch(/until 20\d\d-.*; end it now with/);
-    await ns.signal(ns.rolloutId('lobby'), 'resume');
-    expect((await untilCompleted(ns)).outcome).toBe('Completed');
   },
 
   ...(IS_FULL && FULL_TIER),

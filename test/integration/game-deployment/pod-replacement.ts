@@ -7,6 +7,17 @@ import { uidsOf } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
 
 const FULL_TIER: WorkloadScenarios = {
+  'a failed pod is deleted and replaced': async (fixture) => {
+    const ns = await fixture.namespace('failed');
+    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
+    const [pod] = await ns.untilPods({ 'game:1': 2 });
+    await ns.kubectl('annotate', 'pod', pod?.metadata.name ?? '', 'holdfast.dev/kwok-fail=true');
+    await ns.eventually('the pod is deleted', async () => !uidsOf(await ns.pods()).includes(pod?.metadata.uid ?? ''));
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.untilReady('lobby');
+    await ns.untilEvent('RecreatingFailedPod');
+  },
+
   'replaces repeatedly failing pods with backoff until the template is fixed': async (fixture) => {
     const ns = await fixture.namespace('back-off');
     const podAnnotations = { 'holdfast.dev/kwok-fail': 'true' };
@@ -36,17 +47,6 @@ export const podReplacement: WorkloadScenarios = {
     await ns.eventually('the pod is deleted', async () => !uidsOf(await ns.pods()).includes(pod?.metadata.uid ?? ''));
     await ns.untilPods({ 'game:1': 2 });
     await ns.untilReady('lobby');
-  },
-
-  'a failed pod is deleted and replaced': async (fixture) => {
-    const ns = await fixture.namespace('failed');
-    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
-    const [pod] = await ns.untilPods({ 'game:1': 2 });
-    await ns.kubectl('annotate', 'pod', pod?.metadata.name ?? '', 'holdfast.dev/kwok-fail=true');
-    await ns.eventually('the pod is deleted', async () => !uidsOf(await ns.pods()).includes(pod?.metadata.uid ?? ''));
-    await ns.untilPods({ 'game:1': 2 });
-    await ns.untilReady('lobby');
-    await ns.untilEvent('RecreatingFailedPod');
   },
 
   'pods on a node that is not Ready count as unavailable and are not touched': async (fixture) => {

@@ -6,25 +6,6 @@ import { conditionOf, uidsOf } from './game-namespace.ts';
 import { createPausedCanary } from './pauses.ts';
 
 const FULL_TIER: WorkloadScenarios = {
-  'all rollouts of a workload share one workflow id': async (fixture) => {
-    const ns = await fixture.namespace('runs');
-    await createPausedCanary(ns);
-    await ns.signal(ns.rolloutId('lobby'), 'promote');
-    await ns.untilReady('lobby');
-    await ns.setImage('lobby', 'game:3');
-    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
-    // Temporal's visibility store is eventually consistent.
-    const untilListed = (count: number, query: string) =>
-      ns.eventually(`${count} workflows match ${query}`, async () => {
-        const { stdout } = await fixture.temporal(['workflow', 'list', '-o', 'json', '-q', query]);
-        return JSON.parse(stdout).length === count;
-      });
-    await untilListed(2, `WorkflowId = '${ns.rolloutId('lobby')}'`);
-    await untilListed(1, `HoldfastPaused = true AND HoldfastWorkload = '${ns.workloadId('lobby')}'`);
-  },
-};
-
-export const rollouts: WorkloadScenarios = {
   'restoring the old template during a canary rolls back in place without steps': async (fixture) => {
     const ns = await fixture.namespace('rollback');
     await createPausedCanary(ns);
@@ -43,28 +24,6 @@ export const rollouts: WorkloadScenarios = {
     const { metadata } = await ns.revision(status?.updateRevision ?? '');
     expect(JSON.parse(metadata.annotations?.['holdfast.dev/rollout'] ?? '{}')).toMatchObject({
       outcome: 'RolledBack',
-    });
-  },
-
-  'a third revision supersedes the canary, starts at step 0 and updates the canary pod first': async (fixture) => {
-    const ns = await fixture.namespace('third');
-    await createPausedCanary(ns);
-    const { status } = await ns.workload('lobby');
-    const canaryPod = (await ns.pods()).find(({ spec }) => spec.containers[0]?.image === 'game:2');
-    await ns.setImage('lobby', 'game:3');
-    const pods = await ns.untilPods({ 'game:1': 2, 'game:3': 1 });
-    const moved = pods.find(({ spec }) => spec.containers[0]?.image === 'game:3');
-    expect(moved?.metadata.uid).toBe(canaryPod?.metadata.uid);
-    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
-    const { metadata } = await ns.revision(status?.updateRevision ?? '');
-    expect(JSON.parse(metadata.annotations?.['holdfast.dev/rollout'] ?? '{}')).toMatchObject({
-      outcome: 'Superseded',
-    });
-    await ns.signal(ns.rolloutId('lobby'), 'resume');
-    await ns.untilPods({ 'game:3': 3 });
-    expect(await ns.rolloutResult('lobby')).toMatchObject({
-      outcome: 'Completed',
-      fromRevision: status?.currentRevision,
     });
   },
 
@@ -96,6 +55,47 @@ export const rollouts: WorkloadScenarios = {
     await ns.signal(ns.rolloutId('lobby'), 'resume', { step: 3 });
     await ns.untilPods({ 'game:2': 3 });
     expect((await ns.rolloutResult('lobby')).outcome).toBe('Completed');
+  },
+
+  'all rollouts of a workload share one workflow id': async (fixture) => {
+    const ns = await fixture.namespace('runs');
+    await createPausedCanary(ns);
+    await ns.signal(ns.rolloutId('lobby'), 'promote');
+    await ns.untilReady('lobby');
+    await ns.setImage('lobby', 'game:3');
+    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
+    // Temporal's visibility store is eventually consistent.
+    const untilListed = (count: number, query: string) =>
+      ns.eventually(`${count} workflows match ${query}`, async () => {
+        const { stdout } = await fixture.temporal(['workflow', 'list', '-o', 'json', '-q', query]);
+        return JSON.parse(stdout).length === count;
+      });
+    await untilListed(2, `WorkflowId = '${ns.rolloutId('lobby')}'`);
+    await untilListed(1, `HoldfastPaused = true AND HoldfastWorkload = '${ns.workloadId('lobby')}'`);
+  },
+};
+
+export const rollouts: WorkloadScenarios = {
+  'a third revision supersedes the canary, starts at step 0 and updates the canary pod first': async (fixture) => {
+    const ns = await fixture.namespace('third');
+    await createPausedCanary(ns);
+    const { status } = await ns.workload('lobby');
+    const canaryPod = (await ns.pods()).find(({ spec }) => spec.containers[0]?.image === 'game:2');
+    await ns.setImage('lobby', 'game:3');
+    const pods = await ns.untilPods({ 'game:1': 2, 'game:3': 1 });
+    const moved = pods.find(({ spec }) => spec.containers[0]?.image === 'game:3');
+    expect(moved?.metadata.uid).toBe(canaryPod?.metadata.uid);
+    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
+    const { metadata } = await ns.revision(status?.updateRevision ?? '');
+    expect(JSON.parse(metadata.annotations?.['holdfast.dev/rollout'] ?? '{}')).toMatchObject({
+      outcome: 'Superseded',
+    });
+    await ns.signal(ns.rolloutId('lobby'), 'resume');
+    await ns.untilPods({ 'game:3': 3 });
+    expect(await ns.rolloutResult('lobby')).toMatchObject({
+      outcome: 'Completed',
+      fromRevision: status?.currentRevision,
+    });
   },
 
   ...(IS_FULL && FULL_TIER),

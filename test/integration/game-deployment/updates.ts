@@ -14,6 +14,24 @@ const readyAtMs = ({ status }: Pod) =>
   Date.parse(status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '');
 
 const FULL_TIER: WorkloadScenarios = {
+  'policy OrderedReady updates the containers of a pod one at a time': async (fixture) => {
+    const ns = await fixture.namespace('ordered');
+    const inPlaceUpdateStrategy = { policy: 'OrderedReady' as const };
+    const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1, inPlaceUpdateStrategy };
+    const buildWithSidecar = (version: number) => {
+      const containers = ['game', 'side'].map((name) => ({ name, image: `${name}:${version}` }));
+      return withContainers(gameDeployment('lobby', { replicas: 2, updateStrategy }), containers);
+    };
+    await ns.apply(buildWithSidecar(1));
+    const before = uidsOf(await ns.untilPods({ 'game:1': 2 }));
+    await ns.untilReady('lobby');
+    await ns.apply(buildWithSidecar(2));
+    await ns.untilReady('lobby');
+    const pods = await ns.untilPods({ 'game:2': 2 });
+    expect(uidsOf(pods)).toEqual(before);
+    for (const { spec } of pods) expect(spec.containers.map(({ image }) => image)).toEqual(['game:2', 'side:2']);
+  },
+
   'creates new pods at the new revision if one edit changes both template and replicas': async (fixture) => {
     const ns = await fixture.namespace('one-edit');
     await ns.apply(gameDeployment('lobby', { replicas: 2 }));
@@ -248,24 +266,6 @@ export const updates: WorkloadScenarios = {
       'the event is recorded',
       async () => (await ns.events('SuccessfulUpdatePodHotPatch')).length > 0,
     );
-  },
-
-  'policy OrderedReady updates the containers of a pod one at a time': async (fixture) => {
-    const ns = await fixture.namespace('ordered');
-    const inPlaceUpdateStrategy = { policy: 'OrderedReady' as const };
-    const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1, inPlaceUpdateStrategy };
-    const buildWithSidecar = (version: number) => {
-      const containers = ['game', 'side'].map((name) => ({ name, image: `${name}:${version}` }));
-      return withContainers(gameDeployment('lobby', { replicas: 2, updateStrategy }), containers);
-    };
-    await ns.apply(buildWithSidecar(1));
-    const before = uidsOf(await ns.untilPods({ 'game:1': 2 }));
-    await ns.untilReady('lobby');
-    await ns.apply(buildWithSidecar(2));
-    await ns.untilReady('lobby');
-    const pods = await ns.untilPods({ 'game:2': 2 });
-    expect(uidsOf(pods)).toEqual(before);
-    for (const { spec } of pods) expect(spec.containers.map(({ image }) => image)).toEqual(['game:2', 'side:2']);
   },
 
   'reports an exceeded progress deadline and keeps trying': async (fixture) => {

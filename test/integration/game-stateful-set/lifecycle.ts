@@ -1,12 +1,14 @@
 /** Orphaning, adopting and releasing the pods of a GameStatefulSet. */
+
 import { expect } from 'vitest';
+import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from '../game-deployment/fixture.ts';
 import { uidsAndRestartsOf } from '../game-deployment/game-namespace.ts';
 import { gameDeployment } from '../game-deployment/manifests.ts';
 import { gameStatefulSet } from './manifests.ts';
 import { namesAndImagesOf } from './ordinals.ts';
 
-export const lifecycle: WorkloadScenarios = {
+const FULL_TIER: WorkloadScenarios = {
   'workloads of both kinds with the same name each adopt their own pods without restarts': async (fixture) => {
     const ns = await fixture.namespace('setadopts');
     const manifests = [gameDeployment('lobby', { replicas: 2 }), gameStatefulSet('lobby', { replicas: 2 })];
@@ -30,7 +32,9 @@ export const lifecycle: WorkloadScenarios = {
     expect(uidsAndRestartsOf(await ns.untilOwned('lobby', 2))).toEqual(deploymentPods);
     expect(await ns.pods()).toHaveLength(4);
   },
+};
 
+export const lifecycle: WorkloadScenarios = {
   'releases a relabeled pod and reuses its ordinal once it is deleted': async (fixture) => {
     const { statefulSets } = await fixture.namespace('set-released');
     await statefulSets.apply(gameStatefulSet('lobby', { replicas: 2 }));
@@ -51,4 +55,6 @@ export const lifecycle: WorkloadScenarios = {
     ]);
     await statefulSets.untilReady('lobby');
   },
+
+  ...(IS_FULL && FULL_TIER),
 };

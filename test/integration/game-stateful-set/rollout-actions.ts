@@ -1,5 +1,7 @@
 /** Rolling back a GameStatefulSet, and resuming its canary through the spec. */
+
 import { expect } from 'vitest';
+import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from '../game-deployment/fixture.ts';
 import { uidsAndRestartsOf, uidsOf } from '../game-deployment/game-namespace.ts';
 import { getSpecPause, resumePausesViaSpec, WRITE_PAUSED_OPT_IN } from '../game-deployment/write-paused.ts';
@@ -7,7 +9,7 @@ import { gameStatefulSet } from './manifests.ts';
 
 const inPlace = (steps: object[]) => ({ type: 'InplaceUpdate', canary: { steps } }) as const;
 
-export const rolloutActions: WorkloadScenarios = {
+const FULL_TIER: WorkloadScenarios = {
   'a script that sets paused: false at every pause completes the canary': async (fixture) => {
     const ns = (await fixture.namespace('set-script')).statefulSets;
     const updateStrategy = inPlace([{ partition: 2 }, { pause: {} }, { partition: 1 }, { pause: {} }]);
@@ -28,7 +30,9 @@ export const rolloutActions: WorkloadScenarios = {
     });
     expect(metadata.generation).toBe(6);
   },
+};
 
+export const rolloutActions: WorkloadScenarios = {
   'holdfast rollback during a canary rolls pods back in place without steps': async (fixture) => {
     const ns = (await fixture.namespace('set-rollback')).statefulSets;
     await ns.apply(gameStatefulSet('lobby', { updateStrategy: inPlace([{ partition: 2 }, { pause: {} }]) }));
@@ -48,4 +52,6 @@ export const rolloutActions: WorkloadScenarios = {
       return /^2 +lobby-\S+ +\S+ +0 +0 +RolledBack/m.test(stdout);
     });
   },
+
+  ...(IS_FULL && FULL_TIER),
 };

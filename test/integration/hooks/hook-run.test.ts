@@ -261,18 +261,19 @@ describe('crashes and restarts', () => {
       expect(fixture.target.requestCount('/stopped')).toBeLessThanOrEqual(31);
     });
 
-  test('keeps polling while the API server is down', async () => {
-    fixture.target.respond('/outage', (requestNumber) => (requestNumber < 8 ? { value: 12 } : { value: 45 }));
-    const spec = { metrics: [metric('/outage', { interval: '500ms', successfulLimit: 1 })] };
-    const handle = await fixture.start('outage', spec);
-    await eventually('polling has started', () => fixture.target.requestCount('/outage') >= 2);
-    await fixture.stack.process('kube-apiserver').kill();
-    // This happens before the next status write is due, 10 s after the last. From then on, polling backs off.
-    await eventually('the success was measured', () => fixture.target.requestCount('/outage') >= 8);
-    await fixture.stack.process('kube-apiserver').start();
-    expect(await handle.result()).toMatchObject({ phase: 'Successful' });
-    expect(await fixture.read('outage')).toMatchObject({ status: { phase: 'Successful' } });
-    // The result was reached before it could be written, and is not measured again.
-    expect(fixture.target.requestCount('/outage')).toBe(8);
-  });
+  if (IS_FULL)
+    test('keeps polling while the API server is down', async () => {
+      fixture.target.respond('/outage', (requestNumber) => (requestNumber < 8 ? { value: 12 } : { value: 45 }));
+      const spec = { metrics: [metric('/outage', { interval: '500ms', successfulLimit: 1 })] };
+      const handle = await fixture.start('outage', spec);
+      await eventually('polling has started', () => fixture.target.requestCount('/outage') >= 2);
+      await fixture.stack.process('kube-apiserver').kill();
+      // This happens before the next status write is due, 10 s after the last. From then on, polling backs off.
+      await eventually('the success was measured', () => fixture.target.requestCount('/outage') >= 8);
+      await fixture.stack.process('kube-apiserver').start();
+      expect(await handle.result()).toMatchObject({ phase: 'Successful' });
+      expect(await fixture.read('outage')).toMatchObject({ status: { phase: 'Successful' } });
+      // The result was reached before it could be written, and is not measured again.
+      expect(fixture.target.requestCount('/outage')).toBe(8);
+    });
 });

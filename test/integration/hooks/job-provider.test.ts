@@ -8,6 +8,7 @@ import type { JobProvider } from '../../../crds/provider.ts';
 import { jobs, pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
 import { NAMESPACE } from '../../support/test-cluster.ts';
+import { IS_FULL } from '../../support/tier.ts';
 import { LogServer } from './log-server.ts';
 import { type MeasureOptions, ProviderCluster } from './provider-cluster.ts';
 
@@ -190,14 +191,15 @@ describe('a Job', () => {
     expect((await jobsOf('over'))[0]?.status).toMatchObject({ succeeded: 1 });
   });
 
-  test('is garbage collected with its HookRun', async () => {
-    const run = await cluster.createRun('collected');
-    await cluster.measure(migration(), { run });
-    await cluster.kubectl('delete', 'hookrun', 'collected');
-    // The garbage collector discovers new kinds, such as HookRun, only every 30 s.
-    const timeoutMs = 120_000;
-    await eventually('its Job is gone', async () => (await jobsOf('collected')).length === 0, { timeoutMs });
-  });
+  if (IS_FULL)
+    test('is garbage collected with its HookRun', async () => {
+      const run = await cluster.createRun('collected');
+      await cluster.measure(migration(), { run });
+      await cluster.kubectl('delete', 'hookrun', 'collected');
+      // The garbage collector discovers new kinds, such as HookRun, only every 30 s.
+      const timeoutMs = 120_000;
+      await eventually('its Job is gone', async () => (await jobsOf('collected')).length === 0, { timeoutMs });
+    });
 });
 
 describe('errors', () => {

@@ -1,4 +1,5 @@
 /** Tests the contents and freshness of a reflector's store against a real API server, with and without faults. */
+
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
@@ -12,6 +13,7 @@ import { ObjectStore } from '../../../kubernetes/store.ts';
 import type { StoreChange } from '../../../kubernetes/store-reader.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startFaultProxy } from '../../support/faults/proxy.ts';
+import { IS_FULL } from '../../support/tier.ts';
 import { type ApiServer, copyKubeconfig, startApiServer } from './api-server.ts';
 import { createNamespace, failureOf, makePod } from './objects.ts';
 import { startTcpRelay, type TcpRelay } from './tcp-relay.ts';
@@ -195,17 +197,18 @@ test('detects a frozen API server within 6 s and recovers when it resumes', asyn
   await waitUntilFresh();
 });
 
-test('detects a frozen API server over HTTP/1.1, which has no ping', async () => {
-  const proxy = await startFaultProxy({ target: { kubeconfigPath: stack.kubeconfig } });
-  await client.close();
-  client = createKubernetesClient({ kubeconfigPath: proxy.kubeconfigPath });
-  start();
-  await waitUntilFresh();
-  await assertFreezeIsDetected();
-  await waitUntilFresh();
-  await reflector.stop();
-  await proxy.close();
-});
+if (IS_FULL)
+  test('detects a frozen API server over HTTP/1.1, which has no ping', async () => {
+    const proxy = await startFaultProxy({ target: { kubeconfigPath: stack.kubeconfig } });
+    await client.close();
+    client = createKubernetesClient({ kubeconfigPath: proxy.kubeconfigPath });
+    start();
+    await waitUntilFresh();
+    await assertFreezeIsDetected();
+    await waitUntilFresh();
+    await reflector.stop();
+    await proxy.close();
+  });
 
 test('replaces a silently dropped connection to a healthy server', async () => {
   start();
