@@ -33,6 +33,12 @@ const specShape = z.object({
   revision: objectName
     .optional()
     .describe('Rejects the command unless a rollout to this revision is open, or the Release has this version.'),
+  unlessFailed: z
+    .boolean()
+    .optional()
+    .describe(
+      'Rejects the command if a hook has failed, or the members of a Release, so that it cannot pass that failure.',
+    ),
   pod: objectName.optional().describe('Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod.'),
   mode: z.enum(['Soft', 'Hard']).optional().describe('For a power command: `Hard` cuts the power. Defaults to `Soft`.'),
   gracePeriodSeconds: count.max(3600).optional().describe('For a power command: how long the guest has to shut down.'),
@@ -87,7 +93,7 @@ const specSchema = withRules(specShape, [
     fieldPath: '.verb',
     isValid: (spec) => isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb),
   },
-  ...(['step', 'revision', 'pod'] as const).map(onlyForWorkloads),
+  ...(['step', 'revision', 'unlessFailed', 'pod'] as const).map(onlyForWorkloads),
   {
     cel: "!has(self.pod) || self.target.kind != 'Release'",
     message: 'The field pod does not apply to a Release.',

@@ -77,7 +77,7 @@ const isDeadline = (value: unknown) =>
 export function parseCommandInput(value: unknown): CommandInput | string {
   if (value === undefined || value === null) return {};
   if (!isFields(value)) return 'The message must be an object such as {"step":1,"by":"ana","reason":"looks good"}';
-  const { by, commandUid, reason, step, pod, version } = value;
+  const { by, commandUid, reason, step, pod, version, unlessFailed } = value;
   if (step !== undefined && !Number.isInteger(step))
     return `The step must be a whole number, not ${JSON.stringify(step)}`;
   if (pod !== undefined && typeof pod !== 'string') return `The pod must be a name, not ${JSON.stringify(pod)}`;
@@ -86,6 +86,7 @@ export function parseCommandInput(value: unknown): CommandInput | string {
     ...textField('commandUid', commandUid),
     ...textField('reason', reason),
     ...textField('version', version),
+    ...(unlessFailed ? { unlessFailed: true as const } : {}),
     ...(pod === undefined ? {} : { pod: pod.slice(0, MAX_POD_NAME_LENGTH) }),
   };
   return step === undefined ? input : { ...input, step: Number(step) };

@@ -15,6 +15,7 @@ import {
 } from './draft.ts';
 import { listRetriable, startAbort, startRetries } from './failures.ts';
 import { planDraft, type ReleasePlan } from './planner.ts';
+import { PHASE_BY_REASON } from './reasons.ts';
 import { listLeftBehind } from './stages.ts';
 import { describeSkipped } from './text.ts';
 
@@ -60,13 +61,15 @@ export function applyReleaseCommand(input: ReleaseInput, command: ReleaseCommand
   return { plan: { ...after, status, isChanged: true, events: [...before.events, ...after.events] }, response };
 }
 
-function findRejection({ draft, stage, input }: Situation, verb: RolloutCommand): string | undefined {
+function findRejection({ draft, wait, stage, input }: Situation, verb: RolloutCommand): string | undefined {
   const { version } = draft.release.spec;
   if (input.pod !== undefined) return 'pod does not apply to a Release: send the command to the member';
   if (input.version !== undefined && input.version !== version)
     return `The release is of version ${version}, not ${input.version}`;
   if (input.step !== undefined && input.step !== stage?.index)
     return `The release is ${stage ? `at stage ${stage.index} (${stage.spec.name})` : 'complete'}, not at stage ${input.step}`;
+  if (input.unlessFailed && PHASE_BY_REASON[wait.reason] === 'Halted')
+    return `The release has halted in the meantime. ${describeWait(wait)}`;
   const endsFreeze = verb === 'resume' && draft.status.freeze !== undefined;
   if (draft.status.abort && verb !== 'retry' && verb !== 'pause' && !endsFreeze)
     return 'The release is aborted: send retry to run its stage again, or set a new spec.version';

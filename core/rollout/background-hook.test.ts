@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
+import { findRejection } from './command-rejections.ts';
 import { resumePointOf } from './initial-state.ts';
 import { toSafeguards } from './safeguards.ts';
 import type { RolloutStart } from './state.ts';
@@ -218,4 +219,10 @@ test('the workflow gets no arguments, and no field without a safeguard', () => {
   expect(JSON.stringify(withValue('secret'))).not.toContain('secret');
   expect(withValue('a')).not.toEqual(withValue('b'));
   expect(toSafeguards({ steps: [], progressDeadlineAbort: false })).toStrictEqual({});
+});
+
+test.each(['resume', 'skip', 'promote'] as const)('%s with unlessFailed does not pass a failure', (verb) => {
+  const input = { step: 0, unlessFailed: true } as const;
+  expect(findRejection(start().reach().state, verb, input, 0)).toBeUndefined();
+  expect(findRejection(fail(start().reach()).state, verb, input, 0)).toMatch(/^A hook has failed in the meantime/);
 });

@@ -18,6 +18,8 @@ export function findRejection(
   if (message.pod !== undefined) return findPodRejection(state, command);
   if (state.aborted && command !== 'retry')
     return 'The rollout is aborted: send retry to start it again at step 0, or change the template';
+  if (message.unlessFailed && hasFailedHook(state))
+    return `A hook has failed in the meantime. ${describeRollout(state)}`;
   return REJECTION_CHECKS[command](state, nowMs, message);
 }
 
@@ -77,6 +79,9 @@ const REJECTION_CHECKS: Record<RolloutCommand, RejectionCheck> = {
  */
 export const hasFailedLifecycleHook = ({ blocked }: RolloutState): boolean =>
   blocked?.reason === 'GateFailed' || blocked?.reason === 'PostInplaceHookFailed';
+
+const hasFailedHook = (state: RolloutState): boolean =>
+  state.hook?.status === 'failed' || state.background?.failure !== undefined || hasFailedLifecycleHook(state);
 
 function wrongStep(state: RolloutState, step: number): string {
   const at = currentStep(state) ? `at step ${state.stepIndex}` : `past its last step (${state.stepIndex})`;

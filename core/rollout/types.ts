@@ -68,6 +68,8 @@ export interface CommandInput {
   pod?: string;
   /** For a Release: rejects the command at any other version. */
   version?: string;
+  /** Rejects the command if it could pass a failure that its sender has not seen. */
+  unlessFailed?: true;
 }
 
 /** `PausedByLostRun`: the workflow run was terminated during a step, and its replacement waits for `resume`. */

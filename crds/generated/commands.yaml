@@ -78,6 +78,10 @@ spec:
                   message: The field revision does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .revision
+                - rule: "!has(self.unlessFailed) || !(self.target.kind == 'ComputeNode')"
+                  message: The field unlessFailed does not apply to a ComputeNode.
+                  reason: FieldValueInvalid
+                  fieldPath: .unlessFailed
                 - rule: "!has(self.pod) || !(self.target.kind == 'ComputeNode')"
                   message: The field pod does not apply to a ComputeNode.
                   reason: FieldValueInvalid
@@ -170,6 +174,9 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 253
+                unlessFailed:
+                  description: Rejects the command if a hook has failed, or the members of a Release, so that it cannot pass that failure.
+                  type: boolean
                 pod:
                   description: Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod.
                   type: string

@@ -1,4 +1,3 @@
-import type { RolloutOutcome } from '../../core/outcome/outcome.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
 import { type Badge, TONES, type Tone } from '../protocol/pages.ts';
 
@@ -36,7 +35,3 @@ export const urgencyOf = ({ tone }: Badge): number => TONES.indexOf(tone);
 /** When the condition of this type last changed, if it has this status. */
 export const findSince = (conditions: readonly Condition[] = [], type: string, status: string): string | undefined =>
   conditions.find((each) => each.type === type && each.status === status)?.lastTransitionTime ?? undefined;
-
-/** Begins the consequence of `promote`. One that was confirmed before the failure then no longer matches. */
-export const describeFailure = ({ state }: Pick<RolloutOutcome, 'state'>): string =>
-  state === 'failed' ? 'This version has a failure that is not resolved. ' : '';

@@ -1,7 +1,7 @@
 /**
- * Creates the Command for a button. Kubernetes authorizes it, and the controller checks its step and revision. Within one
- * step, the same verb can come to mean something else: once a hook has failed, `resume` continues without it. So the
- * button is first compared with those that the target offers now.
+ * Creates the Command for a button. Within one step, the same verb can come to mean something else: `skip` passes a hook,
+ * and later a pause. So the button is first compared with those that the target offers now. Kubernetes then authorizes the
+ * Command, and the workflow checks its step, its revision and `unlessFailed`.
  */
 import { z } from 'zod';
 import { submitCommand } from '../../client/commands/submit.ts';
@@ -59,11 +59,11 @@ export async function sendCommand(client: KubernetesClient, body: unknown): Prom
       `The ${key.kind} has changed since the button was shown, so nothing was sent. Now: ${now}`,
     );
   }
-  const { verb, step, revision } = action;
+  const { verb, step, revision, unlessFailed } = action;
   // Withdraws a Command that no controller takes, so that it cannot act long after the click.
   const { message = '' } = await submitCommand(
     client,
-    { namespace, target, verb, step, revision, reason },
+    { namespace, target, verb, step, revision, unlessFailed, reason },
     async () => true,
   );
   return { message: withoutHints(message) };
@@ -81,7 +81,7 @@ async function readOffer(client: KubernetesClient, { kind, namespace, name }: Ta
   if (object === undefined) return undefined;
   const { uid } = object.metadata;
   if (object.kind === 'Release') return { uid, row: toReleaseRow(object), actions: listReleaseActions(object) };
-  if (object.kind === 'ComputeNode') return { uid, row: toVmRow(object), actions: listVmActions(object) };
+  if (object.kind === 'ComputeNode') return { uid, row: toVmRow(object, Date.now()), actions: listVmActions(object) };
   const rollout =
     object.kind === 'Deployment'
       ? await fromDeployment(object, await listOwnedSets(client, object))

@@ -65,7 +65,7 @@ export async function listMemberKinds(
     GameDeployment: await listGameWorkloads(gameDeployments),
     GameStatefulSet: await listGameWorkloads(gameStatefulSets),
     Deployment: await listDeployments(sources, selection),
-    ComputeNode: await toRows(sources.list(computeNodes, selection), toVmRow),
+    ComputeNode: await toRows(sources.list(computeNodes, selection), (vm) => toVmRow(vm, sources.nowMs)),
   };
 }
 

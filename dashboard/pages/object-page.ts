@@ -56,7 +56,7 @@ export function offerActions(
     return mayCreate && hasVerb;
   });
   // Buttons appear together, so that none moves under the pointer.
-  if (answers.includes(undefined)) return { actions: [], isReadOnly: false };
+  if (answers.includes(undefined)) return {};
   const allowed = actions.filter((_, index) => answers[index]);
   return { actions: allowed, isReadOnly: actions.length > 0 && allowed.length === 0 };
 }

@@ -1,5 +1,5 @@
 /** Builds a page again whenever its objects change, and yields the differences. */
-import { UserFacingError } from '../../core/errors.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { pause } from '../../kubernetes/deadline.ts';
 import { reviewSelf } from '../../kubernetes/self-review.ts';
 import type { PageEvent } from '../protocol/api.ts';
@@ -52,7 +52,7 @@ async function* follow({ client, cluster }: PageContext, page: Page, signal: Abo
   const build = async (): Promise<PageState> => ({
     cluster,
     user: sources.ask('user', async () => (await reviewSelf(client)).user),
-    content: await sources.build(page),
+    content: await sources.build(page).catch(describeFault),
     outage: sources.findOutage(),
   });
   try {
@@ -75,6 +75,13 @@ async function* follow({ client, cluster }: PageContext, page: Page, signal: Abo
     sources.close();
   }
 }
+
+/** Ending the stream would only make the browser reconnect. The page recovers when the object changes. */
+const describeFault = (error: unknown): Content => ({
+  type: 'problem',
+  reason: 'unreadable',
+  message: `The fields of an object are not as expected: ${formatErrorLine(error)}`,
+});
 
 /** Remembers a change until it is waited for. */
 class ChangeSignal {

@@ -23,7 +23,7 @@ export type Content = ProblemPage | FleetPage | WorkloadPage | ReleasePage | VmP
 
 export interface ProblemPage {
   type: 'problem';
-  reason: 'forbidden' | 'notFound' | 'notInstalled';
+  reason: 'forbidden' | 'notFound' | 'notInstalled' | 'unreadable';
   message: string;
 }
 
@@ -79,6 +79,8 @@ export interface Action {
   label: string;
   step?: number;
   revision?: string;
+  /** Set if the command would pass a failure, and none is shown. */
+  unlessFailed?: true;
   emphasis?: 'primary' | 'danger';
   /** What will happen. If set, the page asks first. */
   consequence?: string;
@@ -108,10 +110,10 @@ export interface Activity {
 
 export interface ObjectPage extends Row {
   uid: string;
-  /** Only those that the user may send. */
-  actions: Action[];
+  /** Only those that the user may send. Absent until that is known. */
+  actions?: Action[];
   /** The user may send none of the commands that apply now. */
-  isReadOnly: boolean;
+  isReadOnly?: boolean;
   facts: Fact[];
   conditions: ConditionRow[];
   /** Newest first. */
@@ -121,7 +123,8 @@ export interface ObjectPage extends Row {
 
 export interface StepRow {
   parts: string[];
-  state: 'done' | 'promoted' | 'current' | 'pending';
+  /** `past`: it is not known whether the step ran. */
+  state: 'done' | 'skipped' | 'past' | 'current' | 'pending';
   /** The last command that was sent for this step of this rollout. */
   command?: Activity;
 }

@@ -37,8 +37,8 @@ export function describeNoRecipient(
 
 async function deliverToRelease(sender: Sender, command: Command): Promise<Applied> {
   const { namespace, uid: commandUid } = command.metadata;
-  const { target, user: by, reason, step, revision: version } = command.spec;
-  const input: CommandInput = { by, commandUid, reason, step, version };
+  const { target, user: by, reason, step, revision: version, unlessFailed } = command.spec;
+  const input: CommandInput = { by, commandUid, reason, step, version, unlessFailed: unlessFailed || undefined };
   const message = await sender.send<string>(releaseId({ namespace, name: target.name }), input);
   if (message === undefined) throw new UserFacingError(describeNoRecipient(command));
   return { message };
@@ -76,6 +76,7 @@ async function deliverToWorkload(
     reason: spec.reason,
     step: spec.step,
     pod: spec.pod,
+    unlessFailed: spec.unlessFailed || undefined,
   };
   if (spec.revision !== undefined && status?.deliveries === undefined)
     await sender.requireRevision(rolloutId(key), spec.revision);

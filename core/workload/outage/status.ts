@@ -8,7 +8,7 @@ import { formatRfc3339 } from '../../util/timestamps.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import type { Counts } from '../plan/types.ts';
 
-const OUTAGE_CONDITION = 'OutageMode';
+export const OUTAGE_CONDITION = 'OutageMode';
 export const OUTAGE_FINDING = {
   reason: 'TemporalUnavailable',
   message: 'Temporal is unavailable. Lost pods are replaced and scale-out works, but rollouts and scale-in wait',

@@ -168,9 +168,11 @@ function partitionReached({ plan, updateRevision, workload }: WorkloadAssessment
   return { reason: 'PartitionReached', message };
 }
 
+export const INITIAL_CREATION = 'Creating the initial pods';
+
 const initialCreation = (assessment: WorkloadAssessment): Finding => ({
   reason: 'RolloutInProgress',
-  message: `Creating the initial pods: ${describeAvailability(assessment)}`,
+  message: `${INITIAL_CREATION}: ${describeAvailability(assessment)}`,
 });
 
 const rolloutCompleted = ({ updateRevision }: WorkloadAssessment): Finding => ({

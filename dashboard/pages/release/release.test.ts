@@ -32,6 +32,18 @@ const SITUATIONS: [string, () => ReleaseScenario, string, string[]][] = [
   ],
   ['frozen', () => after(start(), 'pause'), 'waiting Paused', ['resume', 'promote', 'abort']],
   ['with a failed hook', hookFailed, 'failed Hook failed', ['retry', 'skip', 'pause', 'promote', 'abort']],
+  [
+    'in its hook',
+    () => start({ hook: { templateName: 'check' } }).finish(),
+    'progressing Running hook',
+    ['skip', 'pause', 'promote', 'abort'],
+  ],
+  [
+    'without its HookTemplate',
+    () => start({ hook: { templateName: 'gone' } }),
+    'waiting Blocked',
+    ['skip', 'pause', 'promote', 'abort'],
+  ],
   ['aborted', () => after(start(), 'abort'), 'failed Aborted', ['retry', 'pause']],
   ['completed', () => start().finishAll(), 'healthy Completed', ['pause']],
 ];
@@ -41,8 +53,8 @@ test.each(SITUATIONS)('a release that is %s accepts each of its buttons', (_, cr
   expect(`${status.tone} ${status.label}`).toBe(state);
   const actions = listReleaseActions(create().release);
   expect(actions.map(({ verb }) => verb)).toEqual(verbs);
-  for (const { verb, step, revision: version } of actions) {
-    expect(create().send(verb as RolloutCommand, { step, version })).not.toMatch(/^rejected/);
+  for (const { verb, step, unlessFailed, revision: version } of actions) {
+    expect(create().send(verb as RolloutCommand, { step, version, unlessFailed })).not.toMatch(/^rejected/);
     const newer = create().editSpec({ version: '3' }).settle();
     expect(newer.send(verb as RolloutCommand, { step, version })).toBe('rejected: The release is of version 3, not 2');
   }
@@ -60,4 +72,14 @@ test('the grid counts each cluster, and keeps the last counts of one that is unr
   release.clusters.eu = { state: 'failed', reason: 'ClusterUnreachable', message: 'No response' };
   release.finish(['a-1']);
   expect(cells()).toEqual(['local 1/1 Updated', 'eu 1/2 Cluster unreachable']);
+});
+
+test('no button of a pause passes members that have failed since it was shown', () => {
+  const release = start({ pause: {} }).finish();
+  const shown = listReleaseActions(release.release).filter(({ verb }) => verb === 'resume' || verb === 'promote');
+  release.set('a-1', { state: 'Failed', cause: 'ProgressDeadlineExceeded' }).settle();
+  const responses = shown.map(({ verb, step, unlessFailed }) =>
+    release.send(verb as RolloutCommand, { step, unlessFailed }),
+  );
+  expect(responses).toEqual(Array(2).fill(expect.stringMatching(/^rejected: The release has halted in the meantime/)));
 });

@@ -28,11 +28,12 @@ export function listVmActions(vm: ComputeNode): Action[] {
   if (metadata.deletionTimestamp !== undefined) return [];
   const isOn = (status.power?.state ?? spec.powerState) === 'Running';
   // A guest can power itself off, or fail, while the request is still `Running`.
-  const isDown = status.phase === 'Stopped' || status.phase === 'Failed';
+  const isDown = status.phase === 'Failed' || status.phase === 'Lost';
   const power = !isOn || status.phase === 'Stopped' ? [START] : isDown ? [START, STOP] : [RESTART, STOP];
   const move = activeMigration(vm);
   if (move !== undefined) return move.phase === 'Accepted' ? power : [ABORT_MIGRATION, ...power];
-  const mustReboot = status.conditions?.some((each) => each.type === 'LiveMigratable' && each.status === 'False');
-  const canMove = status.phase === 'Stopped' || (status.phase === 'Running' && !mustReboot);
+  const obstacle = status.conditions?.find(({ type, status: value }) => type === 'LiveMigratable' && value === 'False');
+  const canMoveStopped = obstacle?.reason !== 'ExistingClaim' && obstacle?.reason !== 'NoDisk';
+  const canMove = status.phase === 'Stopped' ? canMoveStopped : status.phase === 'Running' && obstacle === undefined;
   return canMove && status.placement?.state === 'Bound' ? [MIGRATE, ...power] : power;
 }

@@ -37,7 +37,7 @@ export function buildVmPage(sources: Sources, key: TargetKey, context: PageConte
   const vm = found.object;
   const { uid } = vm.metadata;
   return {
-    ...toVmRow(vm),
+    ...toVmRow(vm, sources.nowMs),
     type: 'vm',
     uid: uid ?? '',
     ...offerActions(sources, key, listVmActions(vm)),

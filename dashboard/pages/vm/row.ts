@@ -8,7 +8,7 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { VmPhase } from '../../../crds/compute/compute-node-status.ts';
 import type { TransferProgress } from '../../../crds/compute/migration.ts';
 import type { Row, Status, Tone } from '../../protocol/pages.ts';
-import { findSince } from '../badges.ts';
+import { findSince, toWords } from '../badges.ts';
 
 const TONE_BY_PHASE: Partial<Record<VmPhase, Tone>> = {
   Running: 'healthy',
@@ -19,12 +19,26 @@ const TONE_BY_PHASE: Partial<Record<VmPhase, Tone>> = {
   Unknown: 'failed',
 };
 
-export function toVmRow(vm: ComputeNode): Row {
+/** Conditions that last until someone acts. */
+const ALERTS: readonly string[] = ['DiskAtRisk', 'DrainBlocked', 'ChangeBlocked', 'DuplicatePod'];
+/** Reasons of `Ready` that are normal for a short time. A download, in contrast, may take long. */
+const OBSTACLES: readonly string[] = [
+  'WaitingForController',
+  'Unschedulable',
+  'NodeAgentNotReady',
+  'NetworkNotReady',
+  'PodFailed',
+  'GuestNotReady',
+  'DeletionBlocked',
+];
+const STUCK_AFTER_MS = 300_000;
+
+export function toVmRow(vm: ComputeNode, nowMs: number): Row {
   const { metadata, status } = vm;
   const percent = percentOf(activeMigration(vm)?.progress);
   return {
     ...{ kind: 'ComputeNode', namespace: metadata.namespace ?? '', name: metadata.name },
-    status: toStatus(vm),
+    status: toStatus(vm, nowMs),
     position: status?.placement && printable(`Node ${status.placement.node}`),
     progress: percent === undefined ? undefined : { done: percent, total: 100, unit: '%' },
     detail: describeSize(vm),
@@ -35,7 +49,7 @@ export function toVmRow(vm: ComputeNode): Row {
 export const percentOf = (progress: TransferProgress | undefined): number | undefined =>
   progress?.diskTotalBytes ? Math.floor((100 * progress.diskBytes) / progress.diskTotalBytes) : undefined;
 
-function toStatus(vm: ComputeNode): Status {
+function toStatus(vm: ComputeNode, nowMs: number): Status {
   const { phase = 'Pending', reason, message, conditions, stepError } = vm.status ?? {};
   const tone = TONE_BY_PHASE[phase] ?? 'progressing';
   const since = findSince(conditions, 'Ready', 'False');
@@ -46,5 +60,18 @@ function toStatus(vm: ComputeNode): Status {
     return { tone: 'progressing', label: 'Moving', message: describeMovePhase(move), since: move.transitions[0]?.at };
   if (stepError !== undefined)
     return { tone: 'waiting', label: phase, message: printable(`Retrying ${describeStepError(stepError)}`), since };
-  return { tone, label: phase, message: cause || `The VM is ${phase.toLowerCase()}`, since };
+  const alert = conditions?.find(({ type, status }) => status === 'True' && ALERTS.includes(type));
+  if (alert !== undefined)
+    return {
+      tone: 'waiting',
+      label: toWords(alert.type),
+      message: describeCause(alert),
+      since: alert.lastTransitionTime ?? undefined,
+    };
+  const notReady = conditions?.find((each) => each.type === 'Ready' && OBSTACLES.includes(each.reason ?? ''));
+  if (notReady === undefined)
+    return { tone, label: phase, message: cause || `The VM is ${phase.toLowerCase()}`, since };
+  const isStuck = nowMs - Date.parse(since ?? '') >= STUCK_AFTER_MS;
+  const label = phase === 'Running' ? 'Not ready' : phase;
+  return { tone: isStuck ? 'waiting' : 'progressing', label, message: describeCause(notReady), since };
 }

@@ -1,10 +1,12 @@
 /** The commands that apply to a rollout now. Each is bound to its step and revision, so a stale click does nothing. */
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import type { Action } from '../../protocol/pages.ts';
-import { describeFailure } from '../badges.ts';
 import type { OpenRollout, Rollout } from './rollout.ts';
 
 const POD_HOOK_FAILURES: readonly string[] = ['GateFailed', 'PostInplaceHookFailed'];
+
+const PAUSE: Action = { verb: 'pause', label: 'Pause' };
+const RESUME: Action = { verb: 'resume', label: 'Resume', emphasis: 'primary' };
 
 export function listActions(rollout: Rollout): Action[] {
   const { open, outcome } = rollout;
@@ -19,58 +21,72 @@ function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {
     const consequence = `The aborted rollout to ${revision} starts again from its first step.`;
     return [{ verb: 'retry', label: 'Retry', revision, emphasis: 'primary', consequence }];
   }
-  const repairs = open.pause?.reason === 'PausedByStepBasedHook' ? [] : listRepairs(rollout);
-  const actions = [...(repairs.length > 0 ? [] : listStepActions(rollout, open)), ...listEndings(rollout, open)];
-  // With a step, `retry` would not reach failed image pulls.
-  const bound = repairs.map((each) => ({ ...each, revision, step: each.verb === 'retry' ? undefined : step }));
-  return [...bound, ...actions.map((action) => ({ ...action, revision, step }))];
+  const hasFailed = hasFailedStepHook(open) || POD_HOOK_FAILURES.includes(rollout.outcome.reason);
+  const actions = [
+    ...(hasFailedStepHook(open) ? [] : listRepairs(rollout)),
+    ...listStepActions(rollout, open),
+    ...listEndings(rollout, open, hasFailed),
+  ];
+  return actions.map((action) => ({
+    // With a step, `retry` would not reach failed image pulls.
+    ...{ ...action, revision, step: action.label === 'Retry pulls' ? undefined : step },
+    unlessFailed: hasFailed ? undefined : action.unlessFailed,
+  }));
 }
 
+const hasFailedStepHook = ({ pause }: OpenRollout): boolean => pause?.reason === 'PausedByStepBasedHook';
+
 /** Pod hooks and image pulls can also fail outside a rollout. */
-function listRepairs({ outcome: { reason } }: Rollout): Action[] {
+function listRepairs({ outcome: { reason }, open }: Rollout): Action[] {
   if (reason === 'PrewarmFailed') return [{ verb: 'retry', label: 'Retry pulls', emphasis: 'primary' }];
   if (!POD_HOOK_FAILURES.includes(reason)) return [];
+  const retry: Action = { verb: 'retry', label: 'Retry pod hooks', emphasis: 'primary' };
+  // `skip` would pass the pause or the step's hook instead.
+  if (open?.pause !== undefined || open?.hookRun !== undefined) return [retry];
   const consequence =
     'Every pod whose hook has failed goes ahead without it. Players on those pods may be disconnected.';
-  return [
-    { verb: 'retry', label: 'Retry hooks', emphasis: 'primary' },
-    { verb: 'skip', label: 'Skip hooks', consequence },
-  ];
+  return [retry, { verb: 'skip', label: 'Skip pod hooks', consequence }];
 }
 
 function listStepActions({ workload }: Rollout, { pause, hookRun }: OpenRollout): Action[] {
-  const hold: Action = { verb: 'pause', label: 'Pause' };
-  const skipHook: Action = {
+  const skip = (label: string, consequence: string): Action => ({
     verb: 'skip',
-    label: 'Skip hook',
-    consequence: `The rollout continues although this hook ${pause?.reason === 'PausedByStepBasedHook' ? 'has failed' : 'has no result yet'}.`,
-  };
+    label,
+    consequence,
+    unlessFailed: true,
+  });
   switch (pause?.reason) {
     case undefined:
     case 'PausedByPrewarm':
-      return hookRun === undefined ? [hold] : [hold, skipHook];
+      if (hookRun === undefined) return [PAUSE];
+      return [PAUSE, skip('Skip hook', 'The rollout continues although this hook has no result yet.')];
     case 'PausedByStepBasedHook':
-      return [{ verb: 'retry', label: 'Retry hook', emphasis: 'primary' }, skipHook];
-    case 'PausedByRelease': {
-      const consequence = "The rollout continues without the Release's order, windows and checks.";
-      return [{ verb: 'skip', label: 'Skip the Release', consequence }];
-    }
+      return [
+        { verb: 'retry', label: 'Retry hook', emphasis: 'primary' },
+        skip('Skip hook', 'The rollout continues although this hook has failed.'),
+      ];
+    case 'PausedByRelease':
+      return [skip('Skip the Release', "The rollout continues without the Release's order, windows and checks.")];
     case 'PausedByCanaryPauseStep':
-      if (pause.until !== undefined) return [{ verb: 'resume', label: 'Resume now' }, hold];
-      break;
+      if (pause.until === undefined) return [{ ...RESUME, unlessFailed: true }];
+      return [{ verb: 'resume', label: 'Resume now', unlessFailed: true }, PAUSE];
     case 'PausedByUser':
       // No command overrides `paused` in the spec.
-      if (workload.spec.updateStrategy?.paused === true) return [];
+      return workload.spec.updateStrategy?.paused === true ? [] : [RESUME];
+    case 'PausedByLostRun':
+      return [RESUME];
   }
-  return [{ verb: 'resume', label: 'Resume', emphasis: 'primary' }];
 }
 
-function listEndings({ workload, steps, outcome }: Rollout, { revision, step }: OpenRollout): Action[] {
+function listEndings({ workload, steps }: Rollout, open: OpenRollout, hasFailed: boolean): Action[] {
+  const { revision, step, isRollback } = open;
+  if (isRollback) return [];
   const { currentRevision = 'the stable revision', release } = workload.status ?? {};
   const promote: Action = {
     verb: 'promote',
     label: 'Promote',
-    consequence: `${describeFailure(outcome)}All pods are updated to ${revision}, without the remaining pauses and step hooks.`,
+    unlessFailed: true,
+    consequence: `${hasFailed ? 'A hook has failed. ' : ''}All pods are updated to ${revision}, without the remaining pauses and step hooks.`,
   };
   const abort: Action = {
     verb: 'abort',

@@ -93,7 +93,11 @@ export async function buildWorkloadPage(
     conditions: toConditionRows(status.conditions),
     activity: mapSection(applied, (all) => all.toReversed().map(toActivity)),
     workflow: linkWorkflow(context, rolloutId(key)),
-    steps: toStepRows(rollout, itemsOf(applied)),
+    steps: toStepRows(
+      rollout,
+      itemsOf(applied),
+      itemsOf(runs).filter((run) => isControlledBy(run, metadata.uid)),
+    ),
     backgroundHook: rollout.backgroundHook,
     pods: mapSection(sources.list(pods, selection), (all) => toPods(all, podContext)),
     hooks: mapSection(runs, (all) => toHookCards(all, rollout.workload)),

@@ -5,8 +5,10 @@ import { isCompleted, readRecord } from '../../../core/deployment/rollout-record
 import { judgeDeployment } from '../../../core/outcome/deployment.ts';
 import { judgeGameWorkload } from '../../../core/outcome/game-workload.ts';
 import type { RolloutOutcome } from '../../../core/outcome/outcome.ts';
+import { isPausedByRelease } from '../../../core/rollout/release-gate.ts';
 import { toSteps } from '../../../core/rollout/steps-hash.ts';
 import type { Step } from '../../../core/rollout/types.ts';
+import { INITIAL_CREATION } from '../../../core/workload/status/conditions.ts';
 import type { Deployment, ReplicaSet } from '../../../crds/deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PauseReason } from '../../../crds/workload-status.ts';
@@ -26,17 +28,32 @@ export interface OpenRollout {
   /** Equal to the number of steps during the update of the remaining pods. Absent without steps. */
   step?: number;
   isAborted: boolean;
+  /** It goes to the stable revision, so it has no steps and nothing to abort to. */
+  isRollback: boolean;
   pause?: { reason: PauseReason; since?: string; until?: string };
   /** That of the current step. */
   hookRun?: string;
 }
+
+const OPEN_REASONS: readonly string[] = [
+  'RolloutInProgress',
+  'RolloutPaused',
+  'RolloutAborted',
+  'ProgressDeadlineExceeded',
+];
 
 export function fromGameWorkload(workload: GameWorkload): Rollout {
   const { currentRevision, updateRevision, currentStepIndex: step, ...status } = workload.status ?? {};
   const steps = toSteps(workload.spec);
   const backgroundHook = workload.spec.updateStrategy?.canary?.backgroundHook?.templateName;
   const rollout = { workload, outcome: judgeGameWorkload(workload), steps, backgroundHook };
-  if (!updateRevision || !currentRevision || (updateRevision === currentRevision && !status.release)) return rollout;
+  if (!updateRevision || !currentRevision) return rollout;
+  const isRollback = updateRevision === currentRevision && status.release === undefined;
+  const progressing = status.conditions?.find(({ type }) => type === 'Progressing');
+  // The first pods are created without a rollout, under the same reason.
+  const isMoving =
+    OPEN_REASONS.includes(progressing?.reason ?? '') && !progressing?.message?.startsWith(INITIAL_CREATION);
+  if (isRollback && !isMoving) return rollout;
   const stopped = status.pauseConditions?.[0];
   const seconds = stopped?.reason === 'PausedByCanaryPauseStep' ? steps[step ?? 0]?.pause?.durationSeconds : undefined;
   const endsAtMs = Date.parse(stopped?.startTime ?? '') + 1000 * (seconds ?? Number.NaN);
@@ -44,7 +61,8 @@ export function fromGameWorkload(workload: GameWorkload): Rollout {
   const gate = { reason: 'PausedByRelease', since: findSince(status.conditions, 'Paused', 'True') } as const;
   const open: OpenRollout = {
     revision: updateRevision,
-    step: steps.length === 0 ? undefined : step,
+    step: steps.length === 0 || isRollback ? undefined : step,
+    isRollback,
     isAborted: status.conditions?.some(({ reason }) => reason === 'RolloutAborted') === true,
     pause: isAtGate ? gate : stopped && { reason: stopped.reason, since: stopped.startTime, until: toTime(endsAtMs) },
     hookRun: status.canary?.currentStepHookRun,
@@ -61,11 +79,14 @@ export async function fromDeployment(deployment: Deployment, sets: ReplicaSet[])
   const record = readRecord(deployment);
   if (record?.last === undefined || isCompleted(record)) return rollout;
   const { phase, stepIndex, stepCount, pause, hookRun } = record.last.view;
+  const isRollback = record.from === record.to;
+  const gate = isPausedByRelease(record.last.view) ? ({ reason: 'PausedByRelease' } as const) : undefined;
   const open: OpenRollout = {
     revision: record.to,
-    step: stepCount === 0 ? undefined : stepIndex,
+    step: stepCount === 0 || isRollback ? undefined : stepIndex,
+    isRollback,
     isAborted: phase === 'Aborted',
-    pause: pause && { reason: pause.reason, since: toTime(pause.startedAtMs), until: toTime(pause.endsAtMs) },
+    pause: pause ? { reason: pause.reason, since: toTime(pause.startedAtMs), until: toTime(pause.endsAtMs) } : gate,
     hookRun,
   };
   return { ...rollout, open };

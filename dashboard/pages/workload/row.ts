@@ -5,13 +5,15 @@ import { SCALED_TO_ZERO } from '../../../core/deployment/rollout-status.ts';
 import { REPLICA_FAILURE } from '../../../core/outcome/deployment.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import { FAILURE_WAITING_REASONS } from '../../../core/pods/predicates.ts';
+import { OUTAGE_CONDITION } from '../../../core/workload/outage/status.ts';
+import type { DeploymentCondition } from '../../../crds/deployment.ts';
 import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { Badge, Progress, Row, Status } from '../../protocol/pages.ts';
 import { findSince, toWords } from '../badges.ts';
 import type { Rollout } from './rollout.ts';
 
 /** Pods take a while to start after a scale-out, which needs nobody. */
-const UNAVAILABLE_AFTER_MS = 120_000;
+const NOT_READY_AFTER_MS = 120_000;
 
 const LABELS: Readonly<Record<string, string>> = {
   RolloutAborted: 'Aborted',
@@ -55,19 +57,48 @@ function toStatus(rollout: Rollout, nowMs: number): Status {
   const message = printable(outcome.message);
   if (workload.metadata.deletionTimestamp !== undefined)
     return { tone: 'idle', label: 'Deleting', message: 'The workload is being deleted' };
+  const outage = conditions?.find(({ type }) => type === OUTAGE_CONDITION);
+  if (outage !== undefined)
+    return {
+      tone: 'waiting',
+      label: 'Outage mode',
+      message: printable(outage.message),
+      since: outage.lastTransitionTime ?? undefined,
+    };
   if (outcome.state === 'completed')
     return { ...(workload.spec.replicas === 0 ? SCALED_DOWN : { tone: 'healthy', label: 'Healthy' }), message };
-  const notReadySince = findSince(conditions, 'Ready', 'False');
   if (outcome.state === 'failed') {
     const since = findSince(conditions, 'Stalled', 'True') ?? findSince(conditions, 'Progressing', 'False');
     return { tone: 'failed', label: LABELS[outcome.reason] ?? toWords(outcome.reason), message, since };
   }
-  const { since = findSince(conditions, 'Paused', 'True') ?? notReadySince, until } = open?.pause ?? {};
-  if (outcome.state === 'paused') return { ...judgePause(rollout), message, since };
-  const downSince = findSince(conditions, 'Available', 'False');
-  if (nowMs - Date.parse(downSince ?? '') >= UNAVAILABLE_AFTER_MS)
-    return { tone: 'failed', label: 'Unavailable', message, since: downSince };
-  return { ...judgeProgress(rollout), message, since, until };
+  const waitSince = findSince(conditions, 'Paused', 'True') ?? findSince(conditions, 'Ready', 'False');
+  const { since = waitSince, until } = open?.pause ?? {};
+  const status = {
+    ...(outcome.state === 'paused' ? judgePause(rollout) : judgeProgress(rollout)),
+    message,
+    since,
+    until,
+  };
+  const trouble = status.tone === 'failed' ? undefined : findPodTrouble(rollout, nowMs);
+  return trouble === undefined ? status : { ...status, ...trouble, message: `${trouble.message}. ${message}` };
+}
+
+/** A pause hides the state of the pods from the status message, and a Deployment's message never has it. */
+function findPodTrouble(
+  { workload: { kind, status = {} }, outcome, open }: Rollout,
+  nowMs: number,
+): Status | undefined {
+  const isLong = (time: string | null | undefined): boolean => nowMs - Date.parse(time ?? '') >= NOT_READY_AFTER_MS;
+  const since = findSince(status.conditions, 'Available', 'False');
+  if (isLong(since)) return { tone: 'failed', label: 'Unavailable', message: 'Too few pods are available', since };
+  const { updated = 0, updatedReady = 0 } = outcome.pods ?? {};
+  if (open === undefined || updatedReady >= updated) return undefined;
+  // These waits begin once all updated pods are ready.
+  const wereReady = open.pause?.reason === 'PausedByCanaryPauseStep' || status.release?.gate === 'Updated';
+  const progressing = status.conditions?.find(({ type }) => type === 'Progressing') as DeploymentCondition | undefined;
+  if (!wereReady && !(kind === 'Deployment' && isLong(progressing?.lastUpdateTime))) return undefined;
+  const message = `Only ${updatedReady} of ${updated} updated pods are ready`;
+  return { tone: 'waiting', label: 'Pods not ready', message };
 }
 
 const SCALED_DOWN: Badge = { tone: 'idle', label: 'Scaled to zero' };
@@ -89,7 +120,11 @@ function judgeProgress({ workload, outcome: { reason, message }, open }: Rollout
   if (reason === NOT_OBSERVED.reason) return { tone: 'progressing', label: 'Pending' };
   if (open?.pause?.until !== undefined) return { tone: 'progressing', label: 'Timed pause' };
   if (open?.hookRun !== undefined && open.pause === undefined) return { tone: 'progressing', label: 'Running hook' };
-  if (reason === 'Prewarming' || reason === 'PausedByPrewarm') return { tone: 'progressing', label: 'Pulling images' };
+  if (workload.status?.conditions?.some((each) => each.reason === 'Prewarming'))
+    return { tone: 'progressing', label: 'Pulling images' };
   if (reason === 'GateWaiting') return { tone: 'progressing', label: 'Waiting for hooks' };
-  return { tone: 'progressing', label: open === undefined ? 'Not ready' : 'Updating' };
+  return {
+    tone: 'progressing',
+    label: open === undefined ? 'Not ready' : 'Updating',
+  };
 }

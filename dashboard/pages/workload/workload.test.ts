@@ -2,14 +2,16 @@ import { expect, test } from 'vitest';
 import type { StatusInput } from '../../../core/workload/status/assessment.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { HookRun } from '../../../crds/hook-run.ts';
 import { pods as podType } from '../../../kubernetes/resource-types.ts';
 import { aPod, NOW } from '../../../test/support/fixtures/pods.ts';
 import { makeInput, makeView, NOW_MS, paused, ROLLOUT_DUE } from '../../../test/support/fixtures/status.ts';
 import { trimOf } from '../trim.ts';
 import { listActions } from './actions.ts';
 import { toPods } from './pods.ts';
-import { fromGameWorkload } from './rollout.ts';
+import { fromGameWorkload, type Rollout } from './rollout.ts';
 import { toWorkloadRow } from './row.ts';
+import { toStepRows } from './steps.ts';
 
 const canary = { steps: [{ partition: 3 }, { pause: {} }, { pause: { duration: 600 } }] };
 
@@ -95,4 +97,40 @@ test('all pods are counted, and those in trouble are listed first', () => {
     ['z-draining', 'Pre-delete hook: Running'],
     ['z-slow', undefined],
   ]);
+});
+
+const labelsOf = (rollout: Rollout) => listActions(rollout).map(({ label }) => label);
+
+test.each([
+  ['updating', makeView(), ['Retry pod hooks', 'Skip pod hooks', 'Pause']],
+  ['at a pause', paused('PausedByCanaryPauseStep'), ['Retry pod hooks', 'Resume']],
+  ['in a step hook', makeView({ hookRun: 'run' }), ['Retry pod hooks', 'Pause', 'Skip hook']],
+])('while %s, a failed pod hook is skipped only if skip would mean that hook', (_, view, labels) => {
+  expect(labelsOf(rolloutOf(view, { ...ROLLOUT_DUE, ...gateFailed }))).toEqual([...labels, 'Promote', 'Abort']);
+});
+
+test('a return to the stable revision can be paused and resumed', () => {
+  expect(labelsOf(rolloutOf(makeView({ stepIndex: 3 }), {}))).toEqual(['Pause']);
+  expect(labelsOf(rolloutOf(paused('PausedByUser'), {}))).toEqual(['Resume']);
+});
+
+test('a wait does not hide pods that are down', () => {
+  const labelAfter = (ms: number, view: StatusInput['view'], counts: object) =>
+    toWorkloadRow(rolloutOf(view, { ...ROLLOUT_DUE, counts }), NOW_MS + ms).status.label;
+  expect(labelAfter(120_000, queued, { ready: 0, available: 0 })).toBe('Unavailable');
+  expect(labelAfter(0, timed, { updated: 2, updatedReady: 1 })).toBe('Pods not ready');
+});
+
+test('a step is done only if it is known to have run', () => {
+  const spec = {
+    updateStrategy: { canary: { steps: [{ hook: { templateName: 'check' } }, { partition: 3 }, { pause: {} }] } },
+  };
+  const labels = { 'workload-revision': 'lobby-new', 'canary-step-index': '0' };
+  const states = (stepIndex: number, phase?: string) => {
+    const runs = phase ? [{ metadata: { labels }, status: { phase } } as unknown as HookRun] : [];
+    return toStepRows(rolloutOf(makeView({ stepIndex }), { ...ROLLOUT_DUE, spec }), [], runs).map(({ state }) => state);
+  };
+  expect(states(2, 'Successful')).toEqual(['done', 'done', 'current', 'pending']);
+  expect([states(2, 'Failed')[0], states(2)[0]]).toEqual(['skipped', 'past']);
+  expect(states(3)).toEqual(['past', 'past', 'past', 'current']);
 });

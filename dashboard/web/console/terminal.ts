@@ -17,6 +17,7 @@ export function openTerminal(parent: HTMLElement, onLeave: () => void): OpenTerm
     // At 1, the rows cut off underscores in some fonts.
     lineHeight: 1.15,
     minimumContrastRatio: 4.5,
+    screenReaderMode: true,
     scrollback: 5_000,
     theme: { background: backgroundColor, foreground: color },
   });

@@ -21,6 +21,9 @@ export function Actions({ page, isLive }: { page: ObjectPage; isLive: boolean })
   const [asking, setAsking] = useState<Action>();
   const [sending, setSending] = useState<Action>();
   const [result, setResult] = useState<Result>();
+  // After a reconnect, the buttons stay until the permissions are known again, and so keep the focus.
+  const offered = useRef<Action[]>([]);
+  offered.current = page.actions ?? offered.current;
   const send = async (action: Action, reason?: string): Promise<void> => {
     setAsking(undefined);
     setResult(undefined);
@@ -28,9 +31,11 @@ export function Actions({ page, isLive }: { page: ObjectPage; isLive: boolean })
     setResult(await post(page, action, reason));
     setSending(undefined);
   };
+  // Not `disabled`, which would take the focus away.
+  const isOff = !isLive || page.actions === undefined || sending !== undefined;
   const press = (action: Action, { detail: clicks }: MouseEvent): void => {
     // The second click of a double click could land on the button of the next step.
-    if (clicks > 1) return;
+    if (clicks > 1 || isOff) return;
     if (action.consequence === undefined) void send(action);
     else setAsking(action);
   };
@@ -38,12 +43,12 @@ export function Actions({ page, isLive }: { page: ObjectPage; isLive: boolean })
     <>
       <div class="actions">
         {page.isReadOnly && <span class="secondary">Read-only: you may not send commands here</span>}
-        {page.actions.map((action) => (
+        {offered.current.map((action) => (
           <button
             key={JSON.stringify(action)}
             type="button"
             class={`button ${action.emphasis ?? ''}`}
-            disabled={!isLive || sending !== undefined}
+            aria-disabled={isOff}
             aria-busy={sending?.verb === action.verb}
             onClick={(event) => press(action, event)}
           >
@@ -87,15 +92,14 @@ function Toast({ result, onClose }: { result: Result; onClose(): void }): JSX.El
   const { isApplied, title, message } = result;
   const element = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    // The pressed button is disabled or gone, which would send the keyboard back to the top of the page.
-    if (document.activeElement === document.body || document.activeElement?.matches(':disabled'))
-      element.current?.focus({ preventScroll: true });
+    // The pressed button may be gone, which would send the keyboard back to the top of the page.
+    if (document.activeElement === document.body) element.current?.closest('section')?.focus({ preventScroll: true });
     const timer = isApplied ? setTimeout(onClose, SUCCESS_SHOWN_MS) : undefined;
     return () => clearTimeout(timer);
   }, [result]);
   const tone = isApplied ? 'healthy' : 'failed';
   return (
-    <div ref={element} class={`notice toast tone-${tone}`} role={isApplied ? 'status' : 'alert'} tabIndex={-1}>
+    <div ref={element} class={`notice toast tone-${tone}`} role={isApplied ? 'status' : 'alert'}>
       <Icon name={tone} />
       <p>
         <strong>{title}</strong>

@@ -45,7 +45,12 @@ export const Frame = ({ page, isLive, wide, side, children }: FrameProps): JSX.E
   </>
 );
 
-const PROBLEM_TITLES = { forbidden: 'You may not see this', notFound: 'Not found', notInstalled: 'Not installed' };
+const PROBLEM_TITLES = {
+  forbidden: 'You may not see this',
+  notFound: 'Not found',
+  notInstalled: 'Not installed',
+  unreadable: 'This cannot be shown',
+};
 
 export const ObjectFallback = ({ target, problem }: { target: TargetKey; problem?: ProblemPage }): JSX.Element => (
   <>
@@ -82,7 +87,7 @@ function State({ page, isLive }: ViewProps<ObjectPage>): JSX.Element {
   const { status, position, progress } = page;
   const isSteady = status.tone === 'healthy' || status.tone === 'idle';
   return (
-    <section class={`state tone-${status.tone}`} aria-label="State">
+    <section class={`state tone-${status.tone}`} aria-label="State" tabIndex={-1}>
       <div class="state-text">
         <p class="state-title">
           <strong aria-live="polite">

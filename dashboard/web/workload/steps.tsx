@@ -9,7 +9,7 @@ export function Steps({ page: { steps, status, backgroundHook } }: { page: Workl
   const hasBegun = steps.some(({ state }) => state !== 'pending');
   const note = [!hasBegun && 'For the next rollout', backgroundHook && `Background hook \`${backgroundHook}\``];
   const toneOf = ({ state }: StepRow): Tone =>
-    (({ done: 'healthy', promoted: 'idle', current: status.tone, pending: 'idle' }) as const)[state];
+    (({ done: 'healthy', skipped: 'idle', past: 'idle', current: status.tone, pending: 'idle' }) as const)[state];
   return (
     <Card title="Steps" note={<Message text={note.filter(Boolean).join(' · ')} />}>
       <ol class="steps">
@@ -23,7 +23,9 @@ export function Steps({ page: { steps, status, backgroundHook } }: { page: Workl
               {step.state !== 'pending' && <Icon name={toneOf(step)} />}
               {index < steps.length - 1 ? `Step ${index}` : 'Then'}
               {step.state !== 'pending' && (
-                <span>{{ done: 'Done', promoted: 'Promoted past', current: status.label }[step.state]}</span>
+                <span>
+                  {{ done: 'Done', skipped: 'Hook skipped', past: 'Past', current: status.label }[step.state]}
+                </span>
               )}
             </span>
             {step.parts.map((part) => (
