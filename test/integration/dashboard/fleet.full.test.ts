@@ -1,0 +1,202 @@
+/** The dashboard's filters, empty states and faults. These need no controller. The last tests damage the cluster. */
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { CHROMIUM } from '../../../devstack/chromium.ts';
+import type { Devstack } from '../../../devstack/stack.ts';
+import { userRoleObjects } from '../../../manifests/user-roles.ts';
+import { NO_PROBLEMS } from '../../support/browser.ts';
+import { type Commands, commandsFor } from '../../support/commands.ts';
+import { startFaultProxy } from '../../support/faults/proxy.ts';
+import { computeNode } from '../../support/fixtures/compute-nodes.ts';
+import { describeWith } from '../../support/prerequisites.ts';
+import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
+import { listOf } from '../release/fixture.ts';
+import { createUser, EDITOR, type User, type UserDashboard, useDashboards, VIEWER } from './browser-fixture.ts';
+import { aCanary, listCommands, pathOf } from './canaries.ts';
+import { button, expectAccessible, link, POLL, region, textOf, untilRows, untilText } from './page-parts.ts';
+
+vi.setConfig({ testTimeout: 240_000, hookTimeout: 400_000 });
+
+const LONG_NAME = 'x'.repeat(52);
+const ALL = ['chess', 'lobby', 'arena', 'lobby-west', LONG_NAME];
+const VM_PATH = `/ns/${NAMESPACE}/computenode/db`;
+
+describeWith([CHROMIUM], 'the fleet', () => {
+  const startFor = useDashboards();
+  let stack: Devstack;
+  let cluster: Commands;
+  let ana: User;
+  let editor: UserDashboard;
+
+  beforeAll(async () => {
+    stack = await startTestCluster(['kube-apiserver']);
+    cluster = commandsFor(stack.env);
+    const namespaces = ['east', 'west'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
+    const image = `registry.example/game@sha256:${'0'.repeat(64)}`;
+    const workloads = ALL.map((name, index) => aCanary(name, { namespace: index < 2 ? 'east' : 'west', image }));
+    await cluster.apply(listOf([...userRoleObjects(), ...namespaces, ...workloads]));
+    ana = await createUser(stack, 'ana', EDITOR);
+    editor = await startFor(ana);
+  });
+  afterAll(() => stack?.stop());
+
+  /** Without a controller, only a VM has buttons. */
+  async function createVm(): Promise<void> {
+    await cluster.apply({ ...computeNode('db'), metadata: { name: 'db' } });
+    onTestFinished(async () => void (await cluster.kubectl('delete', 'computenode/db')));
+  }
+
+  test('the search and the namespace are in the URL, and survive a reload and Back', async () => {
+    const { page, problems } = await editor.open('/');
+    const search = page.getByRole('searchbox', { name: 'Search' });
+    const namespace = page.getByRole('combobox', { name: 'Namespace' });
+    await untilRows(page, ALL);
+    await search.pressSequentially('lob');
+    await untilRows(page, ['lobby', 'lobby-west']);
+    await namespace.fill('west');
+    await namespace.press('Enter');
+    await untilRows(page, ['lobby-west']);
+    expect(page.url()).toBe(`${editor.origin}/?namespace=west&q=lob`);
+
+    await page.reload();
+    await untilRows(page, ['lobby-west']);
+    await link(page, 'lobby-west').click();
+    await page.getByRole('heading', { name: 'lobby-west' }).waitFor();
+    await page.goBack();
+    await untilRows(page, ['lobby-west']);
+    expect([await search.inputValue(), await namespace.inputValue()]).toEqual(['lob', 'west']);
+    await page.goBack();
+    await untilRows(page, ['lobby', 'lobby-west']);
+    await expect.poll(() => namespace.inputValue(), POLL).toBe('');
+    expect(problems).toEqual(NO_PROBLEMS);
+  });
+
+  test.each([
+    ['/', '5 objects in all namespaces'],
+    ['/?q=nothing', 'Nothing matches'],
+    ['/?namespace=empty', 'Nothing here yet'],
+    ['/?namespace=<b>', 'namespace must have at most 63 lowercase letters'],
+    [pathOf(LONG_NAME, 'west'), 'For the next rollout'],
+    [pathOf('absent'), 'There is no GameDeployment absent in namespace default'],
+    ['/ns/east/pod/lobby', 'There is no such page'],
+  ])('%s says "%s", and is accessible', async (path, text) => {
+    const { page } = await editor.open(path);
+    await untilText(page.getByRole('main'), text);
+    await expectAccessible(page);
+  });
+
+  test('a user with access to one namespace gets that one, and is told about the others', async () => {
+    const dashboard = await startFor(await createUser(stack, 'eastern', { ...VIEWER, namespace: 'east' }));
+    const { page, problems } = await dashboard.open('/');
+    await untilText(page.getByRole('main'), '2 objects in namespace east. You may not list all namespaces');
+    await link(page, 'lobby').click();
+    await untilText(region(page, 'Pods'), 'This workload has no pods');
+    await page.goto(dashboard.urlOf('/?namespace=west'));
+    await untilText(page.getByRole('main'), 'You may not list and watch workloads in namespace west');
+    await page.goto(dashboard.urlOf(pathOf('arena', 'west')));
+    await untilText(page.getByRole('main'), /You may not see this .*"west"/);
+    expect(problems).toEqual(NO_PROBLEMS);
+  });
+
+  test('a user without any access is told what to ask for, and gets the fleet once it is granted', async () => {
+    const dashboard = await startFor(await createUser(stack, 'nobody', {}));
+    const { page, problems } = await dashboard.open('/');
+    await untilText(page.getByRole('main'), 'ask for the role view');
+    await expectAccessible(page);
+    await createUser(stack, 'nobody', VIEWER);
+    await untilRows(page, ALL);
+    expect(problems).toEqual(NO_PROBLEMS);
+  });
+
+  test('the page follows an object that is deleted and created again, and forgets its confirmation', async () => {
+    await createVm();
+    const { page, problems } = await editor.open(VM_PATH);
+    await button(page, 'Stop').click();
+    await page.getByRole('dialog').waitFor();
+    await cluster.kubectl('delete', 'computenode/db');
+    await untilText(page.getByRole('main'), 'There is no ComputeNode db');
+    await cluster.apply({ ...computeNode('db'), metadata: { name: 'db' } });
+    await button(page, 'Stop').waitFor();
+    expect(await page.getByRole('dialog').count()).toBe(0);
+    expect(problems).toEqual(NO_PROBLEMS);
+  });
+
+  test('a click does not reach another object of the same name', async () => {
+    await createVm();
+    const { page } = await editor.open(VM_PATH);
+    const recreate = async (): Promise<void> => {
+      await cluster.kubectl('delete', 'computenode/db');
+      await cluster.apply({ ...computeNode('db'), metadata: { name: 'db' } });
+    };
+    await page.route('**/api/commands', (route) => recreate().then(() => route.continue()));
+    await button(page, 'Stop').click();
+    const answered = page.waitForResponse('**/api/commands');
+    await button(page.getByRole('dialog'), 'Stop').click();
+    expect(await (await answered).json()).toEqual({ message: expect.stringContaining('has been deleted') });
+    expect(await listCommands(cluster, 'db')).toEqual([]);
+  });
+
+  test('watches end with their page, and the fleet watches no pods', async () => {
+    const proxy = await startFaultProxy({ target: { kubeconfigPath: ana.kubeconfig } });
+    onTestFinished(() => proxy.close());
+    const dashboard = await startFor({ ...ana, kubeconfig: proxy.kubeconfigPath });
+    const resources = ['gamedeployments', 'releases', 'pods', 'hookruns', 'commands', 'controllerrevisions'];
+    const untilWatches = (counts: number[]) =>
+      expect.poll(() => resources.map((each) => proxy.countWatches(each)), POLL).toEqual(counts);
+    const { page } = await dashboard.open('/');
+    for (const name of ['lobby', 'arena']) {
+      await untilWatches([1, 1, 0, 0, 0, 0]);
+      await link(page, name).click();
+      await untilWatches([1, 0, 1, 1, 1, 1]);
+      await page.reload();
+      await untilText(region(page, 'Pods'), 'no pods');
+      await untilWatches([1, 0, 1, 1, 1, 1]);
+      await page.goBack();
+    }
+    await untilRows(page, ALL);
+    await page.close();
+    await untilWatches([0, 0, 0, 0, 0, 0]);
+  });
+
+  test('a page outlasts its server, and says that it is gone', async () => {
+    const dashboard = await startFor(ana);
+    const { page } = await dashboard.open('/');
+    await untilRows(page, ALL);
+    await dashboard.stop();
+    await untilText(page.getByRole('alert'), 'Connection to the dashboard lost');
+    await untilRows(page, ALL);
+    await expectAccessible(page);
+  });
+
+  test.each(['kill', 'freeze'] as const)(
+    'after a %s of the API server, buttons are off until it is back',
+    async (fault) => {
+      await createVm();
+      const { page, problems } = await editor.open(VM_PATH);
+      await button(page, 'Stop').waitFor();
+      const apiServer = stack.process('kube-apiserver');
+      await apiServer[fault]();
+      try {
+        await untilText(page.getByRole('alert'), 'The Kubernetes API server does not respond');
+        expect(await textOf(page.getByRole('banner'))).toContain('Out of date');
+        expect(await button(page, 'Stop').isDisabled()).toBe(true);
+      } finally {
+        await (fault === 'kill' ? apiServer.start() : apiServer.resume());
+      }
+      await cluster.kubectl('patch', 'computenode/db', '--type=merge', '--patch={"spec":{"powerState":"Stopped"}}');
+      await expect.poll(() => button(page, 'Start').isEnabled(), POLL).toBe(true);
+      expect(await textOf(page.getByRole('alert'))).toBe('');
+      expect(problems).toEqual(NO_PROBLEMS);
+    },
+  );
+
+  test('without the CRD of one kind, its page says so and the fleet shows the others', async () => {
+    const { page, problems } = await editor.open('/ns/east/release/shards');
+    await untilText(page.getByRole('main'), 'There is no Release shards');
+    await cluster.kubectl('delete', 'crd', 'releases.holdfast.dev');
+    await untilText(page.getByRole('main'), 'The Release CRD is not installed');
+    await link(page, 'Go to the fleet').click();
+    await untilRows(page, ALL);
+    expect(await textOf(page.getByRole('alert'))).toBe('');
+    expect(problems).toEqual(NO_PROBLEMS);
+  });
+});

@@ -1,0 +1,75 @@
+/** A Release across two API servers, in the dashboard. */
+import { expect, test } from 'vitest';
+import { CHROMIUM } from '../../../devstack/chromium.ts';
+import { NO_PROBLEMS } from '../../support/browser.ts';
+import { useOperator } from '../../support/operator.ts';
+import { describeWith } from '../../support/prerequisites.ts';
+import { bindMemberRole, createMemberAccount, kubeconfigSecret } from '../release/clusters-account.ts';
+import { aMember, aRelease, listOf, readImages, ringStage, serveCheck, untilRelease } from '../release/fixture.ts';
+import { createUser, EDITOR, useDashboards } from './browser-fixture.ts';
+import { COMPONENTS } from './canaries.ts';
+import { button, expectAccessible, link, region, untilButtons, untilText } from './page-parts.ts';
+
+const STAGES = [
+  ringStage('test', { hook: { templateName: 'check' }, pause: null }),
+  ringStage('live', { clusters: ['local', 'eu'] }),
+];
+
+describeWith([CHROMIUM], 'a Release in the dashboard', () => {
+  const prepare = async () => ({ controller: ['--hook-allow=127.0.0.1/32'] });
+  const hub = useOperator({ components: COMPONENTS, nodes: 1, prepare }, 'releases,gamedeployments,commands');
+  const eu = useOperator({ components: COMPONENTS, nodes: 1 }, 'gamedeployments,commands');
+  const startFor = useDashboards();
+
+  async function deploy(version: string): Promise<void> {
+    const member = (name: string, ring: string): object => aMember(name, { release: 'shards', ring, version });
+    const release = aRelease('shards', version, STAGES, { clusters: [{ name: 'eu', kubeconfigSecret: 'eu' }] });
+    await eu.apply(listOf([member('paris', 'live'), member('rome', 'live')]));
+    await hub.apply(listOf([member('trial', 'test'), member('world', 'live'), release]));
+  }
+
+  test('the grid follows each stage in each cluster, and a click resumes the release', async () => {
+    const account = await createMemberAccount(eu.stack, 'default', 'hub');
+    await bindMemberRole(eu.stack, 'default', 'hub');
+    await hub.apply(listOf([kubeconfigSecret('eu', account.kubeconfig), await serveCheck(() => true)]));
+    await deploy('1');
+    await untilRelease(hub, 'shards', 'ReleaseCompleted');
+    await deploy('2');
+    const editor = await startFor(await createUser(hub.stack, 'ana', EDITOR));
+    const { page, problems } = await editor.open('/');
+    await untilRelease(hub, 'shards', 'PausedByStage', 'test');
+    await link(region(page, 'Needs a person'), 'shards').click();
+
+    const grid = region(page, 'Stages');
+    const cell = (row: number, column: number) => grid.getByRole('row').nth(row).getByRole('cell').nth(column);
+    await untilText(grid.getByRole('columnheader'), /^Stage This cluster eu$/i);
+    await untilText(grid.getByRole('rowheader'), /test Paused .*Then hook check Then wait for resume .*live Queued/);
+    await untilText(cell(1, 0), /1 of 1 updated trial/);
+    await untilText(cell(1, 1), 'Not in this stage');
+    await untilText(cell(2, 0), /Queued 0 of 1 updated world/);
+    await untilText(cell(2, 1), 'Queued 0 of 2 updated');
+    await untilText(region(page, 'Hooks'), 'Stage test Successful');
+    await untilButtons(page, ['Resume', 'Freeze', 'Promote', 'Abort']);
+    await expectAccessible(page);
+
+    await grid.getByRole('link', { name: 'world' }).click();
+    await untilText(region(page, 'State'), /^Queued/);
+    await link(region(page, 'Details'), 'shards').click();
+    await button(page, 'Resume').click();
+    await untilText(region(page, 'State'), /^Completed .*4 of 4 updated/);
+    await untilText(cell(2, 1), 'Updated 2 of 2 updated');
+    await untilText(region(page, 'Versions'), /2 Completed .*1 Completed/);
+    await button(page, /^Show all/).click();
+    await untilText(
+      region(page, 'Activity'),
+      new RegExp(`Ended the pause of stage test.* by ${editor.user}(?! ?unverified)`),
+    );
+    expect(await readImages(eu)).toEqual({ paris: 'game:2', rome: 'game:2' });
+
+    await hub.kubectl('delete', 'secret/eu');
+    await deploy('3');
+    await untilText(cell(2, 1), /Secret missing .*Secret eu does not exist/);
+    await expectAccessible(page);
+    expect(problems).toEqual(NO_PROBLEMS);
+  });
+});
