@@ -119,8 +119,8 @@ function describeStage(stage: StagePreview): string[] {
   const admitted = `admits ${waiting.length} of ${count(members.length, 'member')}`;
   const pace = waiting.length > 1 ? `, ${maxConcurrent} at a time` : '';
   const times = windows.map(
-    ({ days, start, minutes, timeZone = 'UTC' }) =>
-      `${days?.join(', ') ?? 'daily'} from ${start} ${timeZone} for ${minutes} minutes`,
+    ({ days, start, minutes, timeZone }) =>
+      `${days?.join(', ') ?? 'daily'} from ${start} ${timeZone ?? 'UTC'} for ${minutes} minutes`,
   );
   const local =
     waiting.length > 0

@@ -86,9 +86,7 @@ function previewStage(stage: Stage, members: (MemberState & { id: string })[]): 
 
 function findUnknownNames({ spec }: Release, { name, clusters = [], windows }: Stage): string[] {
   const known = new Set([LOCAL_CLUSTER, ...(spec.clusters ?? []).map((cluster) => cluster.name)]);
-  const zones = (windows ?? []).flatMap(({ timeZone }) =>
-    timeZone === undefined || isKnownTimeZone(timeZone) ? [] : timeZone,
-  );
+  const zones = (windows ?? []).flatMap(({ timeZone }) => (!timeZone || isKnownTimeZone(timeZone) ? [] : timeZone));
   return [
     ...clusters.filter((each) => !known.has(each)).map((each) => `Stage ${name} names the unknown cluster ${each}.`),
     ...zones.map((zone) => `Stage ${name} names the unknown time zone ${zone}.`),

@@ -30,6 +30,12 @@ test.each(['selector', 'windows', 'hook'])('%s without a value blocks the releas
   expect(release.message).toContain(`spec.stages[0].${field} has no value`);
 });
 
+test.each(['days', 'timeZone'])("a window's %s without a value blocks the release", (field) => {
+  const release = twoStages({ windows: [{ start: '00:00', minutes: 60, [field]: null }] }).settle();
+  expect([release.position, release.sent]).toEqual(['a InvalidSpec', []]);
+  expect(release.message).toContain(`spec.stages[0].windows[0].${field} has no value`);
+});
+
 const applied = (stages: unknown): string => JSON.stringify({ status: null, spec: { stages } });
 
 test.each<[string, object, string, object]>([

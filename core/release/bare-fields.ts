@@ -8,6 +8,7 @@ import { HELM_RELEASE_ANNOTATION, LAST_APPLIED_ANNOTATION } from '../well-known-
 
 const NEED_A_VALUE = ['selector', 'windows', 'hook'] as const;
 const SAFEGUARDS = [...NEED_A_VALUE, 'pause'] as const;
+const WINDOW_FIELDS = ['days', 'timeZone'] as const;
 
 /**
  * Client-side apply removes nulls, even from nullable fields. This puts them back from the last-applied annotation,
@@ -18,10 +19,15 @@ export function restoreBareFields(release: Release): Release {
   if (applied.length === 0) return release;
   const stages = release.spec.stages.map((stage): Stage => {
     const written = applied.find((each) => each?.name === stage.name);
-    const bare = SAFEGUARDS.filter((field) => written?.[field] === null);
-    return { ...Object.fromEntries(bare.map((field) => [field, null])), ...stage };
+    const windows = stage.windows?.map((window, at) => withNulls(window, written?.windows?.[at], WINDOW_FIELDS));
+    return withNulls({ ...stage, ...(windows && { windows }) }, written, SAFEGUARDS);
   });
   return { ...release, spec: { ...release.spec, stages } };
+}
+
+function withNulls<T extends object>(stored: T, written: T | null | undefined, fields: readonly (keyof T)[]): T {
+  const bare = fields.filter((field) => written?.[field] === null);
+  return { ...Object.fromEntries(bare.map((field) => [field, null])), ...stored };
 }
 
 /** Empty unless the annotation has a null. Anyone can overwrite it, so it may have any content. */
@@ -39,7 +45,10 @@ function readAppliedStages({ metadata }: Release): (Stage | null)[] {
 export const pauseOf = ({ pause }: Stage): NonNullable<Stage['pause']> | undefined => (pause === null ? {} : pause);
 
 export function findMissingValue(stage: Stage, index: number): string | undefined {
-  const field = NEED_A_VALUE.find((each) => stage[each] === null);
+  const inWindows = (stage.windows ?? []).flatMap((window, at) =>
+    WINDOW_FIELDS.filter((each) => window[each] === null).map((each) => `windows[${at}].${each}`),
+  );
+  const field = NEED_A_VALUE.find((each) => stage[each] === null) ?? inWindows[0];
   return field && `spec.stages[${index}].${field} has no value; give it one, or remove the key`;
 }
 

@@ -30,8 +30,8 @@ function findInvalidStage({ release, clusters }: Draft): string | undefined {
     const unknown = clustersOf(stage).find((name) => !clusters.some((cluster) => cluster.name === name));
     if (unknown !== undefined)
       return `spec.stages[${index}].clusters names ${JSON.stringify(unknown)}, which is neither ${LOCAL_CLUSTER} nor in spec.clusters`;
-    for (const [at, { timeZone = 'UTC' }] of (stage.windows ?? []).entries())
-      if (!isKnownTimeZone(timeZone))
+    for (const [at, { timeZone }] of (stage.windows ?? []).entries())
+      if (!isKnownTimeZone(timeZone ?? 'UTC'))
         return `spec.stages[${index}].windows[${at}].timeZone is ${JSON.stringify(timeZone)}, which is not a time zone such as Europe/Berlin`;
   }
   return undefined;

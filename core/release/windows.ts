@@ -30,8 +30,9 @@ function lookUp(windows: readonly ReleaseWindow[], nowMs: number): WindowState {
 
 /** A start that daylight saving skips moves forward by the gap. One that occurs twice counts the first time. */
 function listSpans(window: ReleaseWindow, nowMs: number): { startMs: number; endMs: number }[] {
-  const { days = WEEKDAYS, start, minutes, timeZone = 'UTC' } = window;
-  const zone = IANAZone.create(timeZone);
+  const { start, minutes } = window;
+  const days = window.days ?? WEEKDAYS;
+  const zone = IANAZone.create(window.timeZone ?? 'UTC');
   const [hour, minute] = start.split(':').map(Number);
   const today = DateTime.fromMillis(nowMs, { zone }).setZone('UTC', { keepLocalTime: true });
   return DAY_OFFSETS.map((offset) => today.plus({ days: offset }))

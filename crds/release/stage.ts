@@ -13,7 +13,7 @@ const windowSchema = z.object({
     .array(z.enum(WEEKDAYS))
     .min(1)
     .max(7)
-    .optional()
+    .nullish()
     .describe('The days on which the window opens, from `Mon` to `Sun`. Defaults to every day.'),
   start: z
     .string()
@@ -21,7 +21,7 @@ const windowSchema = z.object({
     .regex(/^([01][0-9]|2[0-3]):[0-5][0-9]$/)
     .describe('The local time at which it opens, such as `"04:00"`.'),
   minutes: count.min(1).max(MINUTES_PER_WEEK).describe('How long it stays open.'),
-  timeZone: z.string().min(1).max(64).optional().describe('An IANA name, such as `Europe/Berlin`. Defaults to `UTC`.'),
+  timeZone: z.string().min(1).max(64).nullish().describe('An IANA name, such as `Europe/Berlin`. Defaults to `UTC`.'),
 });
 
 /** Validated without CEL, for the reason given at `intOrCappedPercentInList`. */

@@ -92,8 +92,10 @@ function describeRules({ maxConcurrent = 1, windows, hook, pause }: Stage): stri
   const length = typeof duration === 'number' ? formatDuration(1000 * duration) : duration;
   return [
     `${maxConcurrent} at a time`,
-    ...(windows ?? []).map(({ days, start, minutes, timeZone = 'UTC' }) =>
-      printable(`${days?.join(', ') ?? 'Daily'} from ${start} ${timeZone} for ${formatDuration(60_000 * minutes)}`),
+    ...(windows ?? []).map(({ days, start, minutes, timeZone }) =>
+      printable(
+        `${days?.join(', ') ?? 'Daily'} from ${start} ${timeZone ?? 'UTC'} for ${formatDuration(60_000 * minutes)}`,
+      ),
     ),
     ...(hook ? [`Then hook \`${hook.templateName}\``] : []),
     ...(pause === undefined ? [] : [length === undefined ? 'Then wait for resume' : `Then wait ${length}`]),

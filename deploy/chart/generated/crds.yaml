@@ -7366,6 +7366,7 @@ spec:
                           properties:
                             days:
                               description: The days on which the window opens, from `Mon` to `Sun`. Defaults to every day.
+                              nullable: true
                               minItems: 1
                               maxItems: 7
                               type: array
@@ -7392,6 +7393,7 @@ spec:
                               format: int32
                             timeZone:
                               description: An IANA name, such as `Europe/Berlin`. Defaults to `UTC`.
+                              nullable: true
                               type: string
                               minLength: 1
                               maxLength: 64

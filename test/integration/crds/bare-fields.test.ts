@@ -44,7 +44,10 @@ test.each<[string, Tool[]]>([
   ['client-side-helm-install', [helm('--server-side=false')]],
 ])("a stage's safeguards without a value survive %s", async (name, tools) => {
   for (const [index, tool] of tools.entries()) {
-    const stages = [{ name: `stage-${index}`, selector: null, windows: null, hook: null, pause: null }];
+    const stages = [
+      { name: `stage-${index}`, selector: null, windows: null, hook: null, pause: null },
+      { name: 'last', windows: [{ start: '04:00', minutes: 60, days: null, timeZone: null }] },
+    ];
     await tool(aRelease(name, `${index}`, stages));
     expect(await readStages(name)).toEqual(stages);
   }

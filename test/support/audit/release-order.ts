@@ -125,8 +125,13 @@ function countToleratedFailures({ maxFailed = 0 }: Stage, members: MemberReplay[
 }
 
 /** Looks back minute by minute for the opening, so that it needs no calendar arithmetic. */
-function isOpen({ days, start, minutes, timeZone = 'UTC' }: ReleaseWindow, atMs: number): boolean {
-  const clock = new Intl.DateTimeFormat('en-GB', { timeZone, weekday: 'short', hour: '2-digit', minute: '2-digit' });
+function isOpen({ days, start, minutes, timeZone }: ReleaseWindow, atMs: number): boolean {
+  const clock = new Intl.DateTimeFormat('en-GB', {
+    timeZone: timeZone ?? 'UTC',
+    weekday: 'short',
+    hour: '2-digit',
+    minute: '2-digit',
+  });
   for (let ago = 0; ago < minutes; ago++) {
     const [day, time] = clock.format(atMs - ago * MINUTE_MS).split(/,? /);
     if (time === start && (days?.some((each) => each === day) ?? true)) return true;
