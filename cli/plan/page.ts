@@ -8,22 +8,27 @@ import { describeTotals, describeWorkload } from './workload-section.ts';
 
 const MAX_FIELDS = 8;
 const MAX_NAMES = 5;
-const MIN_LABEL_WIDTH = 8;
+const MIN_LABEL_WIDTH = 7;
 
 export const objectName = ({ kind, name }: Pick<ObjectPlan, 'kind' | 'name'>): string =>
   `${kind.toLowerCase()}/${name}`;
 
 export function formatPlan({ objects, skipped }: ApplyPlan, width: number): string {
   const showsNamespace = new Set(objects.map(({ namespace }) => namespace)).size > 1;
-  const blocks = objects.map((plan) => formatObject(plan, showsNamespace, width));
-  const kinds = [...Map.groupBy(skipped, ({ kind }) => kind)].map(([kind, all]) =>
-    all.length === 1 ? objectName(all[0]!) : `${all.length} of kind ${kind}`,
-  );
+  const all = objects.map((plan) => ({ plan, text: formatObject(plan, showsNamespace, width) }));
+  const isQuiet = ({ text }: { text: string }): boolean => objects.length > 1 && text.endsWith(`: ${CHANGES.none}`);
+  const blocks = all.filter((each) => !isQuiet(each)).map(({ text }) => text);
+  const list = (label: string, some: Pick<ObjectPlan, 'kind' | 'name'>[]): string[] =>
+    some.length === 0 ? [] : [`${label}: ${truncateList(some, MAX_NAMES, objectName)}.`];
   const footer = [
-    ...(kinds.length === 0 ? [] : [`Skipped: ${truncateList(kinds, 2 * MAX_NAMES)}.`]),
+    ...list(
+      'Unchanged',
+      all.filter(isQuiet).map(({ plan }) => plan),
+    ),
+    ...list('Skipped', skipped),
     ...(objects.length === 1 ? [] : [summarize(objects)]),
   ].map((line) => wrapText(line, width, '', '  '));
-  // One-line entries stay together, so that many unchanged objects take little room.
+  // One-line entries stay together, so that many new objects take little room.
   const text = blocks.reduce((all, block, index) => {
     const isApart = block.includes('\n') || blocks[index - 1]?.includes('\n');
     return index === 0 ? block : `${all}${isApart ? '\n\n' : '\n'}${block}`;
@@ -51,7 +56,7 @@ function formatObject(plan: ObjectPlan, showsNamespace: boolean, width: number):
     ...plan.blockers.map((text): Row => ['blocked', text]),
     ...plan.warnings.map((text): Row => ['warning', text]),
   ];
-  const labelWidth = Math.max(MIN_LABEL_WIDTH, ...rows.map(([label]) => label.length)) + 1;
+  const labelWidth = Math.max(MIN_LABEL_WIDTH, ...rows.map(([label]) => label.length)) + 2;
   const name = `${objectName(plan)}${showsNamespace ? ` in ${plan.namespace}` : ''}`;
   return [
     wrapText(`${name}: ${section.headline}`, width, '', '    '),
@@ -109,14 +114,18 @@ function describeRelease({ change }: ObjectPlan, release: NonNullable<ObjectPlan
   const start = `starts version ${version}${supersedes === undefined ? '' : `, which supersedes the open version ${supersedes}`}`;
   const isIdle = change === 'none' && stages.every(({ waiting }) => waiting.length === 0);
   return {
-    headline: starts ? `${change === 'create' ? 'new, ' : ''}${start}` : `${CHANGES[change]}, at version ${version}`,
+    headline: isIdle
+      ? CHANGES.none
+      : starts
+        ? `${change === 'create' ? 'new, ' : ''}${start}`
+        : `${CHANGES[change]}, at version ${version}`,
     rows: isIdle ? [] : stages.flatMap((stage) => underLabel(`stage ${stage.name}`, describeStage(stage))),
   };
 }
 
 function describeStage(stage: StagePreview): string[] {
   const { members, waiting, otherClusters, maxConcurrent, windows = [] } = stage;
-  const admitted = `admits ${waiting.length} of ${count(members.length, 'member')}`;
+  const share = waiting.length < members.length ? ` (${waiting.length} of ${members.length} members)` : '';
   const pace = waiting.length > 1 ? `, ${maxConcurrent} at a time` : '';
   const times = windows.map(
     ({ days, start, minutes, timeZone }) =>
@@ -124,7 +133,7 @@ function describeStage(stage: StagePreview): string[] {
   );
   const local =
     waiting.length > 0
-      ? `${admitted}${pace}: ${truncateList(waiting, MAX_NAMES)}`
+      ? `admits ${truncateList(waiting, MAX_NAMES)}${share}${pace}`
       : `has ${count(members.length, 'member')}, with nothing to admit`;
   return [
     ...(members.length > 0 || otherClusters.length === 0 ? [local] : []),

@@ -8,6 +8,7 @@ import {
   type RolloutPreview,
   type WaitReason,
 } from '../../core/preview/types.ts';
+import { truncateList } from '../../core/util/truncate.ts';
 import { count, describeAdmission, describeChecks, type Row, type Section, underLabel } from './text.ts';
 
 type Workload = NonNullable<ObjectPlan['workload']>;
@@ -32,11 +33,11 @@ export function describeWorkload(plan: ObjectPlan, workload: Workload): Section 
   const { steps, totals, rollout, outdated } = workload;
   const groups = steps.flatMap(({ pods }) => pods);
   const effects = describeTotals(totals);
-  const reasons = new Set(groups.filter(({ action }) => action !== 'create').map(({ reason }) => reason));
-  const [only] = effects.length === 1 && reasons.size === 1 ? reasons : [];
-  const summary = effects.join(', ') + (only === undefined ? '' : `, because ${only}`);
-  const isMixed = new Set(groups.flatMap(({ revision }) => revision ?? [])).size > 1;
-  const style = { showsReason: only === undefined, isMixed, admission: plan.admission };
+  const explained = chooseExplained(groups);
+  const only = effects.length === 1 && explained.length === 1 ? explained[0] : undefined;
+  const summary = effects.join(', ') + (only === undefined ? '' : `, because ${only.reason}`);
+  const revisions = groups.flatMap(({ action, revision }) => (action === 'surgeDelete' ? [] : (revision ?? [])));
+  const style = { explained: only ? [] : explained, isMixed: new Set(revisions).size > 1, admission: plan.admission };
   const isObvious = steps.length === 1 && groups.length === 1 && totals.create > 0 && rollout === undefined;
   return {
     headline: describeHeadline(plan, summary),
@@ -45,10 +46,28 @@ export function describeWorkload(plan: ObjectPlan, workload: Workload): Section 
       ...(isObvious
         ? []
         : steps.flatMap((step, index) => underLabel(labelOf(steps, index), describeStep(step, style)))),
+      ...underLabel('hooks', describePodHooks(groups)),
       ...underLabel('pace', describePace(workload)),
       ...describeRest(workload, effects.length > 0 || outdated !== undefined),
     ],
   };
+}
+
+/** The groups that give their reason. An action with a single reason gives it once. */
+function chooseExplained(groups: PodGroup[]): PodGroup[] {
+  const withReason = groups.filter(({ action, reason }) => reason !== undefined && action !== 'surgeDelete');
+  return [...Map.groupBy(withReason, ({ action }) => action).values()].flatMap((all) =>
+    new Set(all.map(({ reason }) => reason)).size === 1 ? all.slice(0, 1) : all,
+  );
+}
+
+function describePodHooks(groups: PodGroup[]): string[] {
+  const occasionOf = ({ action }: PodGroup): string => (action === 'restart' ? 'restart' : 'deletion');
+  const describe = (field: 'hookBefore' | 'hookAfter', when: string): string[] =>
+    [...Map.groupBy(groups, (group) => group[field])].flatMap(([hook, all]) =>
+      hook === undefined ? [] : `${hook} ${when} each ${[...new Set(all.map(occasionOf))].join(' and ')}`,
+    );
+  return [...describe('hookBefore', 'before'), ...describe('hookAfter', 'after')];
 }
 
 function describeHeadline({ change }: ObjectPlan, summary: string): string {
@@ -82,7 +101,7 @@ function describeRollout(rollout: RolloutPreview): string[] {
 }
 
 interface Style extends Pick<ObjectPlan, 'admission'> {
-  showsReason: boolean;
+  explained: PodGroup[];
   /** Pods of several revisions change. */
   isMixed: boolean;
 }
@@ -103,26 +122,18 @@ function describeStep(step: PreviewStep, style: Style): string[] {
   return lines.length === 0 ? ['changes no pod'] : lines;
 }
 
-function describeGroup(group: PodGroup, { showsReason, isMixed }: Style): string {
-  const { action, reason, revision, hookBefore, hookAfter } = group;
-  const pods = `${count(group.count, 'pod')}${isMixed && revision !== undefined ? ` of ${revision}` : ''}`;
-  const isSelfEvident = action === 'surgeDelete' || reason === undefined;
-  return [
-    `${PHRASES[action](pods)}${listPods(group)}`,
-    ...(showsReason && !isSelfEvident ? [`because ${reason}`] : []),
-    ...(hookBefore === undefined ? [] : [`after hook ${hookBefore}`]),
-    ...(hookAfter === undefined ? [] : [`followed by hook ${hookAfter}`]),
-  ].join(', ');
+function describeGroup(group: PodGroup, { explained, isMixed }: Style): string {
+  const { action, reason, revision, pods } = group;
+  const areAllNew = revision !== undefined && pods.length === 0;
+  const subject = count(group.count, areAllNew ? 'new pod' : 'pod');
+  const text = PHRASES[action](isMixed && revision !== undefined ? `${subject} of ${revision}` : subject);
+  return `${text}${listPods(group)}${explained.includes(group) ? `, because ${reason}` : ''}`;
 }
 
-function listPods({ pods, count: total, revision }: PodGroup): string {
-  if (revision === undefined) return '';
-  const named = pods.slice(0, MAX_NAMED_PODS);
-  const others = [
-    ...(pods.length > named.length ? [`${pods.length - named.length} more`] : []),
-    ...(total > pods.length ? [`${total - pods.length} not yet created`] : []),
-  ];
-  return ` (${[named.join(', '), ...others].filter(Boolean).join(' and ')})`;
+function listPods({ pods, count: total }: PodGroup): string {
+  if (pods.length === 0) return '';
+  const added = total > pods.length ? `, and ${count(total - pods.length, 'new pod')}` : '';
+  return ` (${truncateList(pods, MAX_NAMED_PODS)}${added})`;
 }
 
 function describePace({ totals, pace: { maxUnavailable, maxSurge } }: Workload): string[] {

@@ -22,14 +22,16 @@ export function checkTemplate(workload: GameWorkload): void {
 /** Returns warnings. @throws UserFacingError if the API server finds the pod invalid. */
 export async function dryRunPod(client: KubernetesClient, workload: GameWorkload): Promise<string[]> {
   const revision = { name: 'plan', number: 0, template: workload.spec.template };
-  const { metadata, ...pod } = newPod(workload, revision, `${workload.metadata.name}${POD_SUFFIX}`);
+  // A policy may refuse a pod without an owner, and a new workload may have no UID yet.
+  const owner = { ...workload, metadata: { uid: 'new', ...workload.metadata } };
+  const pod = newPod(owner, revision, `${workload.metadata.name}${POD_SUFFIX}`);
   const warnings = new Set<string>();
   const onWarning = (text: string): void => {
     const field = unknownFieldOf(text);
     if (field !== undefined) warnings.add(`The unknown field ${toWorkloadFieldPath(workload, field)} has no effect.`);
   };
   try {
-    await client.create(pods, { ...pod, metadata: { ...metadata, ownerReferences: [] } }, { dryRun: true, onWarning });
+    await client.create(pods, pod, { dryRun: true, onWarning });
   } catch (cause) {
     if (isApiError(cause, 'invalid', 'badRequest')) throw new UserFacingError(describe(workload, cause), { cause });
     // The user may not create pods, or the pod needs a ServiceAccount or a quota that the same apply brings.

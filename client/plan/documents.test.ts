@@ -39,6 +39,8 @@ test.for([
   [`${yaml('a')}---\nhunter2`, 'f.yaml, document 2: must be an object with apiVersion and kind'],
   ['{"apiVersion": "v1", "kind": "List", "items": [{"apiVersion": "v1"}]}', 'f.yaml, items[0]: kind is not set'],
   [yaml('a').replace('apps/v1', 'v1'), 'f.yaml: apiVersion must be apps/v1'],
+  [yaml('a').replace('Deployment', 'Deplyment'), 'f.yaml: apps/v1 has no kind Deplyment'],
+  ['{apiVersion: holdfast.dev/v1alpha1, kind: Relase}', 'f.yaml: holdfast.dev/v1alpha1 has no kind Relase'],
   [yaml('123'), 'f.yaml: metadata.name must be set to a string'],
   [`${yaml('a')}  labels: { v: 1.0 }`, 'f.yaml: metadata.labels["v"] must be a string: put its value in quotes'],
   [`${yaml('a')}  namespace: eu`, 'f.yaml: metadata.namespace is eu, which does not match the requested namespace us'],

@@ -5,6 +5,7 @@ import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { type Fields, fieldsOf, isFields } from '../../core/util/plain-json.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import { validateSelector } from '../../core/workload/selector-validation.ts';
+import { DNS_NAME_PATTERN, MAX_DNS_NAME } from '../../crds/api.ts';
 import { KIND_DEFINITIONS } from '../../crds/definition.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -40,7 +41,8 @@ const structures = new Map<z.ZodType, StructuralSchema>();
 
 /** @throws UserFacingError that names the invalid fields. */
 export function admitLocally(object: Fields, live: KubernetesObject | undefined): KubernetesObject {
-  const schema = KIND_DEFINITIONS.find(({ kind }) => kind === object.kind)?.spec ?? deploymentSpecSchema;
+  const definition = KIND_DEFINITIONS.find(({ kind }) => kind === object.kind);
+  const { spec: schema = deploymentSpecSchema, maxNameLength = MAX_DNS_NAME } = definition ?? {};
   const structure = structures.get(schema) ?? toStructural(schema);
   structures.set(schema, structure);
   const unknown = Object.keys(object).filter((key) => !TOP_LEVEL_FIELDS.includes(key));
@@ -48,6 +50,9 @@ export function admitLocally(object: Fields, live: KubernetesObject | undefined)
   const admitted = { ...object, spec } as unknown as KubernetesObject;
   // The API server does not validate unchanged values again.
   if (unknown.length === 0 && live && canonicalJson(spec) === canonicalJson(fieldsOf(live).spec)) return admitted;
+  const { name } = admitted.metadata;
+  if (!new RegExp(DNS_NAME_PATTERN).test(name) || name.length > maxNameLength)
+    refuse([`metadata.name: must have at most ${maxNameLength} lower case letters, digits, - and dots`]);
   const issues = schema.safeParse(spec).error?.issues ?? [];
   refuse([
     ...unknown.map((path) => `unknown field "${path}"`),

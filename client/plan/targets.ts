@@ -1,6 +1,7 @@
 /** Picks the documents that Holdfast can plan, and gives each its namespace. */
 import { UserFacingError } from '../../core/errors.ts';
 import { fieldsOf, isFields } from '../../core/util/plain-json.ts';
+import { KIND_DEFINITIONS } from '../../crds/definition.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import {
   apiVersionOf,
@@ -22,6 +23,8 @@ const PLANNED_TYPES: readonly ResourceType[] = [
   releases,
   hookTemplates,
 ];
+
+const OTHER_APPS_KINDS = ['StatefulSet', 'DaemonSet', 'ReplicaSet', 'ControllerRevision'];
 
 export interface Target {
   source: string;
@@ -66,13 +69,27 @@ export function selectTargets(
 }
 
 /** Other projects have a Release or a Deployment in groups of their own. Any other near miss is a mistake. */
-function findType({ source, object: { apiVersion, kind } }: ManifestDocument): ResourceType | undefined {
+function findType(document: ManifestDocument): ResourceType | undefined {
+  const {
+    source,
+    object: { apiVersion, kind },
+  } = document;
   const type = PLANNED_TYPES.find((each) => each.kind.toLowerCase() === kind.toLowerCase());
+  if (type === undefined && isMisspelled(document))
+    throw new UserFacingError(`${source}: ${apiVersion} has no kind ${kind}`);
   if (type === undefined || (type.kind === kind && apiVersionOf(type) === apiVersion)) return type;
   const [group = ''] = apiVersion.split('/');
   if ((type === releases || type === deployments) && group.includes('.') && group !== type.group) return undefined;
   const [field, value] = type.kind === kind ? ['apiVersion', apiVersionOf(type)] : ['kind', type.kind];
   throw new UserFacingError(`${source}: ${field} must be ${value}`);
+}
+
+/** BCS has further kinds in the group of the game workloads, but none with a pod template. */
+function isMisspelled({ object: { apiVersion, kind, spec } }: ManifestDocument): boolean {
+  if (apiVersion === apiVersionOf(deployments)) return !OTHER_APPS_KINDS.includes(kind);
+  const group = KIND_DEFINITIONS.filter((each) => apiVersion.startsWith(`${each.group}/`));
+  const isUnknown = group.length > 0 && !group.some((each) => each.kind === kind);
+  return isUnknown && (apiVersion !== apiVersionOf(gameDeployments) || 'template' in fieldsOf(spec));
 }
 
 function toManifest({ source, object }: ManifestDocument, choice: NamespaceChoice): KubernetesObject {

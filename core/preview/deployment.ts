@@ -47,7 +47,8 @@ export function previewDeployment(state: DeploymentState): WorkloadPreview {
   const { replicas, minAvailable, maxTotal, isRolling } = snapshot.budget;
   const hooks = [...(snapshot.settings?.steps ?? []).map(({ hook }) => hook), snapshot.settings?.backgroundHook];
   return {
-    rollout: outline.rollout,
+    // The native controller has its own names for ReplicaSets, and neither steps nor an abort.
+    rollout: hasCanaryAnnotation(applied) || outline.rollout?.state !== 'starts' ? outline.rollout : undefined,
     pace: { maxUnavailable: isRolling ? replicas - minAvailable : replicas, maxSurge: maxTotal - replicas },
     totals: countActions(steps),
     untouched,
@@ -137,9 +138,9 @@ function countSteps(
     const removed = growth.reduce((sum, each) => sum + Math.max(0, -each), 0);
     const scaledIn = Math.min(scaleIn, removed);
     const groups: PodGroup[] = [
-      { action: 'recreate', reason, count: removed - scaledIn, pods: [] },
       { action: 'scaleIn', reason: SCALE_IN_REASON, count: scaledIn, pods: [] },
       { action: 'create', count: added - (removed - scaledIn), pods: [] },
+      { action: 'recreate', reason, count: removed - scaledIn, pods: [] },
     ];
     scaleIn -= scaledIn;
     sets = next;

@@ -16,11 +16,11 @@ export interface MovedPod {
   snapshot: PlanSnapshot;
   view: PodView;
   diff: RevisionDiff;
-  /** The edit lowers `replicas`, and that has not cost enough pods yet. */
+  /** More pods than those of a surge are beyond `replicas`. */
   isScalingIn: boolean;
 }
 
-export const SCALE_IN_REASON = 'spec.replicas is lower';
+export const SCALE_IN_REASON = 'there are more pods than spec.replicas';
 
 /** Undefined for a move that only prepares or ends another. */
 export function explainMove(move: Move, moved: MovedPod): PodChange | undefined {
@@ -95,5 +95,6 @@ function explainDeletion(reason: string, moved: MovedPod): PodChange {
   const isReplaced = !isGameStatefulSet(workload) && view.revision !== snapshot.target && isRecreated(snapshot, diff);
   if (isReplaced) return explainRecreation(moved);
   if (isBrokenSupersededPod(view, snapshot)) return { action: 'recreate', reason };
+  if (snapshot.limits.maxSurge === 0) return { action: 'scaleIn', reason: SCALE_IN_REASON };
   return { action: 'surgeDelete', reason: 'maxSurge adds pods for the update, and as many go afterwards' };
 }

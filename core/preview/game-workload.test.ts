@@ -96,6 +96,7 @@ test.for<[string, Edit, object]>([
     { pods: 10, spec: { updateStrategy: { maxSurge: 2, maxUnavailable: 3 } }, edit: { ...NEW_ENV, replicas: 6 } },
     { recreate: 6, scaleIn: 4 },
   ],
+  ['an unfinished scale-in', { spec: { replicas: 2, updateStrategy: { maxSurge: 1 } }, edit: {} }, { scaleIn: 2 }],
   ['podsToDelete', { edit: { scaleStrategy: { podsToDelete: ['lobby-1'] } } }, { scaleIn: 1, create: 1 }],
   ['reserveOrders', { kind: 'GameStatefulSet', edit: { reserveOrders: [1] } }, { scaleIn: 1, create: 1 }],
   ['CPU', { spec: IN_PLACE, from: cpu('1', '1'), edit: { template: cpu('2', '2') } }, { resize: 4 }],

@@ -55,7 +55,7 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
   const { workload, pods } = observed;
   const { hasNeverServed, ...outline } = outlineGameRollout(live, observed);
   const { rollout, stableRevision } = outline;
-  const scaleIn = Math.min(pods.length, resolveReplicas(live?.spec ?? {})) - resolveReplicas(workload.spec);
+  const scaleIn = pods.length - countSurgePods(live, pods) - resolveReplicas(workload.spec);
   const simulation = new Simulation(
     { ...withoutWaits(observed), stableRevision, hasNeverServed },
     { scaleIn, exactPodVisits: state.exactPodVisits },
@@ -124,6 +124,13 @@ function buildInput({ live, applied, nodes, nowMs, ...state }: GameWorkloadState
     nowMs,
     seed: '',
   };
+}
+
+/** Without an update under way, pods beyond `replicas` belong to an earlier scale-in that waits for its hooks. */
+function countSurgePods(live: GameWorkload | undefined, pods: Pod[]): number {
+  if (live === undefined || new Set(pods.map(revisionOf)).size < 2) return 0;
+  const beyond = Math.max(0, pods.length - resolveReplicas(live.spec));
+  return Math.min(beyond, Number(live.status?.updateStrategy?.maxSurge ?? 0));
 }
 
 /** The phases have these waits, and then go on as if they had ended. */

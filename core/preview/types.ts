@@ -4,16 +4,16 @@ import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { ReleaseWindow } from '../../crds/release/stage.ts';
 import type { SkipReason, Step } from '../rollout/types.ts';
 
-/** From the most disruptive to the least. `create` leaves out the pods that replace recreated ones. */
+/** In the order in which they happen within a step. `create` leaves out the pods that replace recreated ones. */
 export const POD_ACTIONS = [
-  'recreate',
-  'surgeDelete',
   'scaleIn',
+  'create',
+  'recreate',
+  'resize',
   'restart',
   'hotPatch',
-  'resize',
   'relabel',
-  'create',
+  'surgeDelete',
 ] as const;
 export type PodAction = (typeof POD_ACTIONS)[number];
 

@@ -16,7 +16,8 @@ const childOf = (value: unknown, key: string): unknown =>
 
 /** Removes what only `owned` has and the manifest does not set again. Undefined if nothing is left. */
 export function withoutDroppedFields(live: unknown, manifest: unknown, owned: Fields, others: Fields[]): unknown {
-  const isReplaced = manifest === undefined || !hasChildren(owned);
+  // An object or list without children in the set is atomic, so the manifest replaces all of it.
+  const isReplaced = manifest === undefined || (typeof live === 'object' && !hasChildren(owned));
   if (isReplaced && others.length === 0) return undefined;
   const prune = (key: string | undefined, child: unknown): unknown => {
     if (key === undefined || !(key in owned)) return child;

@@ -48,6 +48,13 @@ export type Manifest = ReturnType<typeof aManifest>;
 
 export const refOf = ({ kind, metadata }: Manifest) => `${kind.toLowerCase()}/${metadata.name}`;
 
+export const aVm = (name: string, spec: object = {}) => ({
+  apiVersion: 'compute.holdfast.dev/v1alpha1',
+  kind: 'ComputeNode',
+  metadata: { name },
+  spec: { image: { containerDisk: 'guest:1' }, resources: { vcpus: 1, memoryMiB: 256 }, root: { sizeGiB: 4 }, ...spec },
+});
+
 /** A hook that passes without calling anything. */
 export const aPassingHook = (name: string) => ({
   apiVersion: 'tkex.tencent.com/v1alpha1',

@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest';
+import type { ObjectPlan } from '../../client/plan/types.ts';
+import { countActions } from '../../core/preview/pod-groups.ts';
+import type { PodGroup, PreviewStep } from '../../core/preview/types.ts';
+import { FAIL_CONDITIONS, findMatches } from './fail-on.ts';
+import { formatPlan } from './page.ts';
+
+const anObject = (kind: string, name: string, fields: Partial<ObjectPlan> = {}): ObjectPlan => ({
+  ...{ kind, name, namespace: 'default', source: 'f.yaml', change: 'update', appliedAs: 'kubectl apply' },
+  ...{ fields: [], blockers: [], warnings: [], ...fields },
+});
+
+const aWorkload = (steps: PreviewStep[], fields: Partial<ObjectPlan> = {}): ObjectPlan =>
+  anObject('GameDeployment', 'lobby', {
+    workload: { steps, totals: countActions(steps), untouched: 1, pace: { maxUnavailable: 2, maxSurge: 0 } },
+    ...fields,
+  });
+
+test('prints the reason once, then the steps, and sums up several objects', () => {
+  const group = { action: 'recreate', reason: 'env differs', revision: 'r1', hookBefore: 'no-players' } as const;
+  const steps = [
+    { index: 0, pods: [{ ...group, count: 1, pods: ['a'] }], pause: { durationSeconds: 90 } },
+    { pods: [{ ...group, count: 5, pods: ['b', 'c', 'd', 'e'] }] },
+  ];
+  const fields = [{ path: 'spec.template.spec.containers[game].env', change: 'removed' } as const];
+  const objects = [aWorkload(steps, { fields }), anObject('HookTemplate', 'no-players', { change: 'none' })];
+  expect(formatPlan({ objects, skipped: [{ kind: 'Service', name: 'lobby' }] }, 100)).toBe(
+    `gamedeployment/lobby: recreates 6 pods, because env differs
+  edit     containers[game].env removed
+  step 0   recreates 1 pod (a)
+           waits 1m30s
+  then     recreates 5 pods (b, c, d and 1 more, and 1 new pod)
+  hooks    no-players before each deletion
+  pace     at most 2 pods unavailable
+  leaves   1 pod alone
+
+Unchanged: hooktemplate/no-players.
+Skipped: service/lobby.
+In all, the apply changes 1 of 2 objects, recreates 6 pods.`,
+  );
+});
+
+const doing = (action: PodGroup['action'], fields?: Partial<ObjectPlan>) =>
+  aWorkload([{ pods: [{ action, count: 1, pods: [] }] }], fields);
+const WAITING = doing('restart', { change: 'none', admission: { release: 'eu' } });
+
+test.for<[string, ObjectPlan[], string[]]>([
+  ['a recreation', [doing('recreate')], ['recreate', 'restart']],
+  ['a surge', [doing('surgeDelete')], ['recreate', 'restart']],
+  ['a restart', [doing('restart')], ['restart']],
+  ['a scale-in', [doing('scaleIn')], ['scale-in']],
+  ['a blocked hot patch', [doing('hotPatch', { blockers: ['no template'] })], ['blocked']],
+  ['a stopped VM', [anObject('ComputeNode', 'db', { vm: { power: 'stop' } })], ['restart']],
+  ['an unchanged member', [WAITING], []],
+  ['an unchanged member of a changed Release', [WAITING, anObject('Release', 'eu')], ['restart']],
+])('--fail-on matches %s', ([, plans, conditions]) => {
+  expect(FAIL_CONDITIONS.filter((condition) => findMatches(plans, condition).length > 0)).toEqual(conditions);
+});
