@@ -16,6 +16,11 @@ import { findRefusedTransitions } from './transitions.ts';
 
 const MAX_PROBLEMS = 5;
 const TOP_LEVEL_FIELDS = ['apiVersion', 'kind', 'metadata', 'spec', 'status'];
+const METADATA_FIELDS = [
+  ...['name', 'generateName', 'namespace', 'labels', 'annotations', 'ownerReferences', 'finalizers', 'managedFields'],
+  ...['uid', 'resourceVersion', 'generation', 'selfLink'],
+  ...['creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds'],
+];
 
 const intOrString = z.union([z.int32().min(0), z.string().regex(/^\d+%$/)]);
 
@@ -45,7 +50,12 @@ export function admitLocally(object: Fields, live: KubernetesObject | undefined)
   const { spec: schema = deploymentSpecSchema, maxNameLength = MAX_DNS_NAME } = definition ?? {};
   const structure = structures.get(schema) ?? toStructural(schema);
   structures.set(schema, structure);
-  const unknown = Object.keys(object).filter((key) => !TOP_LEVEL_FIELDS.includes(key));
+  const unknown = [
+    ...Object.keys(object).filter((key) => !TOP_LEVEL_FIELDS.includes(key)),
+    ...Object.keys(fieldsOf(object.metadata)).flatMap((key) =>
+      METADATA_FIELDS.includes(key) ? [] : `metadata.${key}`,
+    ),
+  ];
   const spec = withDefaults(object.spec, structure, 'spec', unknown);
   const admitted = { ...object, spec } as unknown as KubernetesObject;
   // The API server does not validate unchanged values again.

@@ -45,6 +45,7 @@ describe.for(['server', 'client'])('a %s dry run', (mode) => {
       'spec.image': aVm('image', { image: { containerDisk: 'guest:2' } }),
       'spec.root.sizeGiB': aVm('disk', { root: { sizeGiB: 2 } }),
       'unknown field "spec.replica"': aManifest('typo', { spec: { replica: 3 } }),
+      'unknown field "metadata.label"': aManifest('label', { metadata: { label: { ring: 'test' } } }),
       'metadata.name': aManifest('Lobby'),
       'spec.replicas': aManifest('negative', { spec: { replicas: -1 } }),
       'spec.preDeleteUpdateStrategy.hook.args[0].value': aManifest('argument', {
