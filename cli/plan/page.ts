@@ -29,9 +29,9 @@ export function formatPlan({ objects, skipped }: ApplyPlan, width: number): stri
     ...(objects.length === 1 ? [] : [summarize(objects)]),
   ].map((line) => wrapText(line, width, '', '  '));
   // One-line entries stay together, so that many new objects take little room.
-  const text = blocks.reduce((all, block, index) => {
+  const text = blocks.reduce((joined, block, index) => {
     const isApart = block.includes('\n') || blocks[index - 1]?.includes('\n');
-    return index === 0 ? block : `${all}${isApart ? '\n\n' : '\n'}${block}`;
+    return index === 0 ? block : `${joined}${isApart ? '\n\n' : '\n'}${block}`;
   }, '');
   return [text, footer.join('\n')].filter(Boolean).join('\n\n');
 }
@@ -113,13 +113,10 @@ function describeRelease({ change }: ObjectPlan, release: NonNullable<ObjectPlan
   const { version, starts, supersedes, stages } = release;
   const start = `starts version ${version}${supersedes === undefined ? '' : `, which supersedes the open version ${supersedes}`}`;
   const isIdle = change === 'none' && stages.every(({ waiting }) => waiting.length === 0);
+  if (isIdle) return { headline: CHANGES.none, rows: [] };
   return {
-    headline: isIdle
-      ? CHANGES.none
-      : starts
-        ? `${change === 'create' ? 'new, ' : ''}${start}`
-        : `${CHANGES[change]}, at version ${version}`,
-    rows: isIdle ? [] : stages.flatMap((stage) => underLabel(`stage ${stage.name}`, describeStage(stage))),
+    headline: starts ? `${change === 'create' ? 'new, ' : ''}${start}` : `${CHANGES[change]}, at version ${version}`,
+    rows: stages.flatMap((stage) => underLabel(`stage ${stage.name}`, describeStage(stage))),
   };
 }
 
