@@ -3,6 +3,7 @@
  * one is stored and then dropped from each pod or claim. The API server names it only in a Warning header.
  */
 import { claimNames, newClaim } from '../../core/pods/volume-claims.ts';
+import { dryRunPodName } from '../../core/revisions/dry-run.ts';
 import { toWorkloadFieldPath } from '../../core/revisions/dry-run-field.ts';
 import { findUnknownTemplateFields } from '../../core/revisions/unknown-fields.ts';
 import { truncateList } from '../../core/util/truncate.ts';
@@ -15,7 +16,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { persistentVolumeClaims } from '../../kubernetes/resource-types.ts';
 import { unknownFieldOf } from '../../kubernetes/warnings.ts';
 import type { RecorderPorts } from '../ports.ts';
-import { dryRunPodName, validatePodTemplate } from './dry-run.ts';
+import { validatePodTemplate } from './dry-run.ts';
 import { warn } from './history.ts';
 
 const MAX_NAMED_FIELDS = 5;

@@ -3,35 +3,19 @@
  * accept a dry-run create of such a pod.
  */
 
-import { hotPatchConfigOf, validateHotPatch } from '../../core/hot-patch/config.ts';
+import { validateHotPatch } from '../../core/hot-patch/config.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
-import { lastOrdinal, ordinalPodName } from '../../core/pods/ordinals.ts';
-import { toWorkloadFieldPath } from '../../core/revisions/dry-run-field.ts';
-import { isGameStatefulSet } from '../../core/workload/kinds.ts';
-import { resolveReplicas } from '../../core/workload/plan/limits.ts';
+import { DRY_RUN_ID, dryRunPodName, findTemplateProblem, REJECTION_REASONS } from '../../core/revisions/dry-run.ts';
 import type { Revision } from '../../core/workload/plan/types.ts';
 import { validateSelector } from '../../core/workload/selector-validation.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { CallOptions } from '../../kubernetes/calls.ts';
-import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { injectLoader } from '../hot-patch/inject-loader.ts';
 import type { Ports } from '../ports.ts';
-
-/** Has the length of a real instance ID, so that the dry run also catches names that are too long. */
-const INSTANCE_ID = 'proof';
-
-const REJECTION_REASONS = ['invalid', 'badRequest', 'forbidden', 'alreadyExists', 'notFound'] as const;
-
-/** A representative pod name. For a GameStatefulSet it is the longest one. */
-export function dryRunPodName(workload: GameWorkload): string {
-  const { name } = workload.metadata;
-  if (!isGameStatefulSet(workload)) return `${name}-${INSTANCE_ID}`;
-  const { spec } = workload;
-  return ordinalPodName(name, lastOrdinal(Math.max(1, resolveReplicas(spec)), new Set(spec.reserveOrders)));
-}
 
 type DryRunOptions = Pick<CallOptions, 'onWarning'> & { signal: AbortSignal };
 type DryRunPorts = Pick<Ports, 'client' | 'limiter' | 'busyboxImage' | 'stores'>;
@@ -57,7 +41,7 @@ export async function getAdmittedPod(ports: DryRunPorts, workload: GameWorkload,
     return await dryRunCreate(
       ports,
       workload,
-      { name: INSTANCE_ID, number: 0, template: workload.spec.template },
+      { name: DRY_RUN_ID, number: 0, template: workload.spec.template },
       { signal },
     );
   } catch (error) {
@@ -84,21 +68,8 @@ export async function validatePodTemplate(
     await dryRunCreate(ports, workload, revision, options);
     return undefined;
   } catch (error) {
-    if (isApiError(error, 'invalid', 'badRequest')) return describeRejection(workload, error);
-    // The loader's resources are fixed, so a LimitRange that excludes them would reject every replacement.
-    if (isApiError(error, 'forbidden') && hotPatchConfigOf(revision.template) && /per Container/.test(error.message))
-      return formatStatusMessage(`A LimitRange rejects the pod with its hot patch loader: ${error.message}`);
-    if (isApiError(error, ...REJECTION_REASONS)) return undefined;
-    throw error;
+    if (!isApiError(error, ...REJECTION_REASONS)) throw error;
+    const rejection = findTemplateProblem(workload, revision, error);
+    return rejection && formatStatusMessage(rejection);
   }
-}
-
-function describeRejection(workload: GameWorkload, { message, details }: ApiError): string {
-  const [first, ...others] = details?.causes ?? [];
-  if (first === undefined) return formatStatusMessage(`The API server rejected spec.template: ${message}`);
-  const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
-  const detail = first.message.replace(/[.\s]+$/, '');
-  return formatStatusMessage(
-    `The API server rejected ${toWorkloadFieldPath(workload, first.field ?? '')}: ${detail}${more}`,
-  );
 }

@@ -6,7 +6,7 @@ import { UserFacingError } from '../../core/errors.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import { type NamespaceFlags, withCluster } from '../cluster.ts';
 import { addClusterOptions, addNamespaceOption } from '../options.ts';
-import { addOutputOption, formatOutput, type OutputFlags, readFormat } from '../output.ts';
+import { addOutputOption, formatOutput, type OutputFlags, printWarnings, readFormat } from '../output.ts';
 import { listWidth } from '../terminal.ts';
 import { FAIL_CONDITIONS, type FailCondition, findMatches } from './fail-on.ts';
 import { formatPlan, objectName } from './page.ts';
@@ -89,6 +89,9 @@ async function plan(flags: PlanFlags): Promise<void> {
       nowMs: Date.now(),
     }),
   );
+  const unchecked = flags.failOn === undefined ? [] : result.skipped.filter(({ hasPods }) => hasPods);
+  if (unchecked.length > 0)
+    printWarnings([`--fail-on does not check the pods of ${truncateList(unchecked, MAX_NAMED_OBJECTS, objectName)}`]);
   const failure = findFailure(result, flags.failOn ?? []);
   // Set before the output, because a reader that closes the pipe early ends the process.
   process.exitCode = failure?.exitCode;

@@ -12,18 +12,13 @@ const interruptsVm = ({ vm }: ObjectPlan): boolean =>
 const CONDITIONS = {
   recreate: (plan: ObjectPlan): boolean => has(plan, 'recreate', 'surgeDelete'),
   restart: (plan: ObjectPlan): boolean => has(plan, 'recreate', 'surgeDelete', 'restart') || interruptsVm(plan),
-  'scale-in': (plan: ObjectPlan): boolean => has(plan, 'scaleIn'),
+  'scale-in': ({ workload }: ObjectPlan): boolean => (workload?.totals.scaleIn ?? 0) > (workload?.earlierScaleIn ?? 0),
   blocked: ({ blockers }: ObjectPlan): boolean => blockers.length > 0,
 };
 
 export type FailCondition = keyof typeof CONDITIONS;
 export const FAIL_CONDITIONS = Object.keys(CONDITIONS) as FailCondition[];
 
-/** The open rollout of an unchanged object goes on without the apply, unless it waits for a Release that changes. */
-export function findMatches(plans: readonly ObjectPlan[], condition: FailCondition): ObjectPlan[] {
-  const releases = plans.filter(({ kind, change }) => kind === 'Release' && change !== 'none');
-  const isAffected = ({ change, namespace, admission }: ObjectPlan): boolean =>
-    change !== 'none' ||
-    releases.some((release) => release.namespace === namespace && release.name === admission?.release);
-  return plans.filter((plan) => isAffected(plan) && CONDITIONS[condition](plan));
-}
+/** The open rollout of an unchanged object goes on without the apply, unless the apply ends its wait. */
+export const findMatches = (plans: readonly ObjectPlan[], condition: FailCondition): ObjectPlan[] =>
+  plans.filter((plan) => (plan.change !== 'none' || plan.affectedBy !== undefined) && CONDITIONS[condition](plan));

@@ -2,7 +2,8 @@
 import { existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { type ManifestDocument, parseManifests } from '../../client/plan/documents.ts';
+import { parseManifests } from '../../client/plan/documents.ts';
+import type { ManifestDocument } from '../../client/plan/targets.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 
 const EXTENSIONS = ['.json', '.yaml', '.yml'];

@@ -52,7 +52,7 @@ test.for<[string, ObjectPlan[], string[]]>([
   ['a blocked hot patch', [doing('hotPatch', { blockers: ['no template'] })], ['blocked']],
   ['a stopped VM', [anObject('ComputeNode', 'db', { vm: { power: 'stop' } })], ['restart']],
   ['an unchanged member', [WAITING], []],
-  ['an unchanged member of a changed Release', [WAITING, anObject('Release', 'eu')], ['restart']],
+  ['an unchanged member of a changed Release', [{ ...WAITING, affectedBy: ['release/eu'] }], ['restart']],
 ])('--fail-on matches %s', ([, plans, conditions]) => {
   expect(FAIL_CONDITIONS.filter((condition) => findMatches(plans, condition).length > 0)).toEqual(conditions);
 });

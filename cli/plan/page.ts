@@ -39,8 +39,9 @@ export function formatPlan({ objects, skipped }: ApplyPlan, width: number): stri
 function summarize(objects: ObjectPlan[]): string {
   if (objects.length === 0) return 'The input has no workload, VM or Release.';
   const changed = objects.filter(({ change }) => change === 'create' || change === 'update');
+  const affected = objects.filter((plan) => changed.includes(plan) || plan.affectedBy !== undefined);
   const sum = (action: PodAction): number =>
-    changed.reduce((all, { workload }) => all + (workload?.totals[action] ?? 0), 0);
+    affected.reduce((all, { workload }) => all + (workload?.totals[action] ?? 0), 0);
   const totals = Object.fromEntries(POD_ACTIONS.map((action) => [action, sum(action)])) as Record<PodAction, number>;
   const failed = objects.filter(({ change }) => change === 'error').length;
   const effects = [`changes ${changed.length} of ${count(objects.length, 'object')}`, ...describeTotals(totals)];
@@ -52,6 +53,7 @@ function formatObject(plan: ObjectPlan, showsNamespace: boolean, width: number):
   const isAssumed = plan.change === 'update' && plan.appliedAs !== 'kubectl apply';
   const rows: Row[] = [
     ...underLabel('edit', [...listFields(plan.fields), ...(isAssumed ? [`as a ${plan.appliedAs}`] : [])]),
+    ...underLabel('cause', plan.affectedBy ? [`the apply of ${plan.affectedBy.join(', ')} sets it going`] : []),
     ...section.rows,
     ...plan.blockers.map((text): Row => ['blocked', text]),
     ...plan.warnings.map((text): Row => ['warning', text]),
@@ -82,7 +84,7 @@ function describeObject(plan: ObjectPlan): Section {
   return release === undefined ? { headline: CHANGES[change], rows: [] } : describeRelease(plan, release);
 }
 
-function describeVm({ change, admission }: ObjectPlan, vm: NonNullable<ObjectPlan['vm']>): Section {
+function describeVm({ change, admission, affectedBy }: ObjectPlan, vm: NonNullable<ObjectPlan['vm']>): Section {
   const { power, machineChange, growsDiskToGiB } = vm;
   const moments = {
     now: `applies at this ${power}`,
@@ -96,14 +98,14 @@ function describeVm({ change, admission }: ObjectPlan, vm: NonNullable<ObjectPla
     stop: 'stops the VM',
     restart: 'restarts the VM',
   };
+  const subject = machineChange?.fields.length
+    ? `the change of ${machineChange.fields.join(', ')}`
+    : `the upgrade (${machineChange?.upgrade})`;
   const idle = machineChange?.appliesAt === 'release' ? 'its Release restarts the VM' : 'no restart';
   return {
-    headline: power === 'none' ? (change === 'none' ? CHANGES.none : idle) : effects[power],
+    headline: power === 'none' ? (change === 'none' && !affectedBy ? CHANGES.none : idle) : effects[power],
     rows: [
-      ...underLabel(
-        'machine',
-        machineChange ? [`the change of ${machineChange.fields.join(', ')} ${moments[machineChange.appliesAt]}`] : [],
-      ),
+      ...underLabel('machine', machineChange ? [`${subject} ${moments[machineChange.appliesAt]}`] : []),
       ...underLabel('disk', growsDiskToGiB === undefined ? [] : [`grows to ${growsDiskToGiB} GiB`]),
     ],
   };

@@ -30,7 +30,7 @@ export const describeTotals = (totals: Record<PodAction, number>): string[] =>
   POD_ACTIONS.flatMap((action) => (totals[action] === 0 ? [] : PHRASES[action](count(totals[action], 'pod'))));
 
 export function describeWorkload(plan: ObjectPlan, workload: Workload): Section {
-  const { steps, totals, rollout, outdated } = workload;
+  const { steps, totals, rollout, outdated, earlierScaleIn } = workload;
   const groups = steps.flatMap(({ pods }) => pods);
   const effects = describeTotals(totals);
   const explained = chooseExplained(groups);
@@ -46,6 +46,10 @@ export function describeWorkload(plan: ObjectPlan, workload: Workload): Section 
       ...(isObvious
         ? []
         : steps.flatMap((step, index) => underLabel(labelOf(steps, index), describeStep(step, style)))),
+      ...underLabel(
+        'earlier',
+        earlierScaleIn ? [`the scale-in of ${count(earlierScaleIn, 'pod')} began before this edit`] : [],
+      ),
       ...underLabel('hooks', describePodHooks(groups)),
       ...underLabel('pace', describePace(workload)),
       ...describeRest(workload, effects.length > 0 || outdated !== undefined),
@@ -70,9 +74,10 @@ function describePodHooks(groups: PodGroup[]): string[] {
   return [...describe('hookBefore', 'before'), ...describe('hookAfter', 'after')];
 }
 
-function describeHeadline({ change }: ObjectPlan, summary: string): string {
+function describeHeadline({ change, affectedBy }: ObjectPlan, summary: string): string {
   if (change === 'create') return `new, ${summary || 'without pods'}`;
-  if (change === 'none') return summary === '' ? 'unchanged' : `unchanged, and still ${summary}`;
+  if (change === 'none')
+    return summary === '' ? 'unchanged' : `unchanged, ${affectedBy ? 'but now' : 'and still'} ${summary}`;
   return summary || 'no pod changes';
 }
 

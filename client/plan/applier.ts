@@ -1,5 +1,5 @@
 /** Finds the tool that last applied an object. Each keeps its own record, by which it removes the fields that a manifest drops. */
-import { type Fields, fieldsOf } from '../../core/util/plain-json.ts';
+import { type Fields, fieldsOf, parseObject } from '../../core/util/plain-json.ts';
 import { HELM_RELEASE_ANNOTATION, LAST_APPLIED_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { isApplier, type ManagedFieldsEntry, managedFieldsOf } from '../workload/managed-fields.ts';
@@ -7,7 +7,7 @@ import { isApplier, type ManagedFieldsEntry, managedFieldsOf } from '../workload
 export type Applier = { method: 'kubectl' | 'helm' } | { method: 'serverSide'; manager: string };
 
 /** Every manifest of a planned kind has one of these. An autoscaler that applies only `replicas` has none. */
-const REQUIRED_FIELDS = ['f:selector', 'f:resources', 'f:stages', 'f:metrics'];
+const REQUIRED_FIELDS = ['selector', 'resources', 'stages', 'metrics'];
 
 const childOf = (set: Fields | undefined, ...keys: string[]): Fields =>
   keys.reduce((node, key) => fieldsOf(node[key]), fieldsOf(set));
@@ -15,23 +15,32 @@ const childOf = (set: Fields | undefined, ...keys: string[]): Fields =>
 export const isHelmManaged = ({ metadata }: KubernetesObject): boolean =>
   metadata.annotations?.[HELM_RELEASE_ANNOTATION] !== undefined;
 
-export function findApplier(live: KubernetesObject): Applier {
+/** A `kubectl apply` of only a label writes the annotation too. */
+function hasAppliedSpec({ metadata }: KubernetesObject): boolean {
+  const spec = fieldsOf(parseObject(metadata.annotations?.[LAST_APPLIED_ANNOTATION])?.spec);
+  return REQUIRED_FIELDS.some((key) => key in spec);
+}
+
+export function findApplier(live: KubernetesObject): { applier: Applier; warnings: string[] } {
   const timeOf = (entry: ManagedFieldsEntry): string => (entry as { time?: string }).time ?? '';
   const newestFirst = managedFieldsOf(live).toSorted(
     (a, b) => timeOf(b).localeCompare(timeOf(a)) || Number(isApplier(b)) - Number(isApplier(a)),
   );
-  const [applier] = newestFirst.flatMap((entry) => toApplier(entry, live) ?? []);
-  const hasLastApplied = live.metadata.annotations?.[LAST_APPLIED_ANNOTATION] !== undefined;
-  return applier ?? { method: isHelmManaged(live) && !hasLastApplied ? 'helm' : 'kubectl' };
+  const all = newestFirst.flatMap((entry) => toApplier(entry, live) ?? []);
+  const applier = all[0] ?? { method: isHelmManaged(live) && !hasAppliedSpec(live) ? 'helm' : 'kubectl' };
+  const [assumed, ...others] = new Set(all.map(describeApplier));
+  const warning = `Several tools have applied it. The plan assumes the latest, a ${assumed}, and not a ${others.join(' or a ')}, which may remove other fields.`;
+  return { applier, warnings: others.length === 0 ? [] : [warning] };
 }
 
 function toApplier(entry: ManagedFieldsEntry, live: KubernetesObject): Applier | undefined {
   const { manager, fieldsV1 } = entry;
   if (isApplier(entry))
-    return REQUIRED_FIELDS.some((key) => key in childOf(fieldsV1, 'f:spec'))
+    return REQUIRED_FIELDS.some((key) => `f:${key}` in childOf(fieldsV1, 'f:spec'))
       ? { method: 'serverSide', manager }
       : undefined;
-  if (`f:${LAST_APPLIED_ANNOTATION}` in childOf(fieldsV1, 'f:metadata', 'f:annotations')) return { method: 'kubectl' };
+  if (`f:${LAST_APPLIED_ANNOTATION}` in childOf(fieldsV1, 'f:metadata', 'f:annotations') && hasAppliedSpec(live))
+    return { method: 'kubectl' };
   return manager.startsWith('helm') && isHelmManaged(live) ? { method: 'helm' } : undefined;
 }
 

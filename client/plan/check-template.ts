@@ -1,17 +1,25 @@
 /** Checks a new pod template as the controller does before it updates any pod. The CRDs accept most mistakes in one. */
 import { UserFacingError } from '../../core/errors.ts';
-import { validateHotPatch } from '../../core/hot-patch/config.ts';
+import { hotPatchConfigOf, validateHotPatch } from '../../core/hot-patch/config.ts';
+import { withLoader } from '../../core/hot-patch/loader-pod.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
+import { judgeForbiddenPod } from '../../core/preview/forbidden-pod.ts';
+import type { Findings } from '../../core/preview/types.ts';
+import { DRY_RUN_ID, dryRunPodName, findTemplateProblem, REJECTION_REASONS } from '../../core/revisions/dry-run.ts';
 import { toWorkloadFieldPath } from '../../core/revisions/dry-run-field.ts';
 import { validateSelector } from '../../core/workload/selector-validation.ts';
+import type { Deployment } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { unknownFieldOf } from '../../kubernetes/warnings.ts';
+import type { SkippedObject } from './targets.ts';
 
-/** Any ordinal will do. The API server validates a pod before it looks for one with the same name. */
-const POD_SUFFIX = '-0';
+/** A policy may refuse a pod without an owner, and a new owner has no UID yet. */
+const NEW_UID = 'new';
+/** The pod never runs, so it does not need the real script. */
+const LOADER = { script: 'exit' };
 
 /** @throws UserFacingError if the controller would reject the template. */
 export function checkTemplate(workload: GameWorkload): void {
@@ -19,12 +27,17 @@ export function checkTemplate(workload: GameWorkload): void {
   if (problem !== undefined) throw new UserFacingError(problem);
 }
 
-/** Returns warnings. @throws UserFacingError if the API server finds the pod invalid. */
-export async function dryRunPod(client: KubernetesClient, workload: GameWorkload): Promise<string[]> {
-  const revision = { name: 'plan', number: 0, template: workload.spec.template };
-  // A policy may refuse a pod without an owner, and a new workload may have no UID yet.
-  const owner = { ...workload, metadata: { uid: 'new', ...workload.metadata } };
-  const pod = newPod(owner, revision, `${workload.metadata.name}${POD_SUFFIX}`);
+/** @throws UserFacingError if the API server finds the pod invalid. */
+export async function dryRunPod(
+  client: KubernetesClient,
+  workload: GameWorkload,
+  skipped: readonly SkippedObject[],
+): Promise<Findings> {
+  const revision = { name: DRY_RUN_ID, number: 0, template: workload.spec.template };
+  const owner = { ...workload, metadata: { uid: NEW_UID, ...workload.metadata } };
+  const plain = newPod(owner, revision, dryRunPodName(workload));
+  const config = hotPatchConfigOf(revision.template);
+  const pod = config === undefined ? plain : withLoader(plain, config, LOADER);
   const warnings = new Set<string>();
   const onWarning = (text: string): void => {
     const field = unknownFieldOf(text);
@@ -33,16 +46,32 @@ export async function dryRunPod(client: KubernetesClient, workload: GameWorkload
   try {
     await client.create(pods, pod, { dryRun: true, onWarning });
   } catch (cause) {
-    if (isApiError(cause, 'invalid', 'badRequest')) throw new UserFacingError(describe(workload, cause), { cause });
-    // The user may not create pods, or the pod needs a ServiceAccount or a quota that the same apply brings.
-    if (!isApiError(cause, 'forbidden', 'alreadyExists', 'notFound')) throw cause;
+    if (!isApiError(cause, ...REJECTION_REASONS)) throw cause;
+    const problem = findTemplateProblem(workload, revision, cause);
+    if (problem !== undefined) throw new UserFacingError(`no pod can be created. ${problem}`, { cause });
+    if (cause.reason === 'forbidden') {
+      const found = judgeForbiddenPod(cause.message, skipped);
+      return { ...found, warnings: [...warnings, ...found.warnings] };
+    }
   }
-  return [...warnings];
+  return { blockers: [], warnings: [...warnings] };
 }
 
-function describe(workload: GameWorkload, { message, details }: ApiError): string {
-  const causes = details?.causes?.map(
-    (cause) => `${toWorkloadFieldPath(workload, cause.field ?? '')}: ${cause.message}`,
-  );
-  return `no pod can be created from the template: ${causes?.join('; ') ?? message}`;
+/** The API server has validated a Deployment's template, but admission sees only its pods. */
+export async function dryRunDeploymentPod(
+  client: KubernetesClient,
+  { metadata: { name, namespace }, spec: { template } }: Deployment,
+  skipped: readonly SkippedObject[],
+): Promise<Findings> {
+  const { labels, annotations } = template.metadata ?? {};
+  const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name, uid: NEW_UID, controller: true }];
+  const metadata = { name: '', generateName: `${name}-`, namespace, labels, annotations, ownerReferences };
+  try {
+    await client.create(pods, { apiVersion: 'v1', kind: 'Pod', metadata, spec: template.spec }, { dryRun: true });
+  } catch (error) {
+    if (!isApiError(error, ...REJECTION_REASONS)) throw error;
+    if (error.reason !== 'notFound' && error.reason !== 'alreadyExists')
+      return judgeForbiddenPod(error.message, skipped);
+  }
+  return { blockers: [], warnings: [] };
 }

@@ -6,6 +6,7 @@ import { hasController, isControlledBy } from '../../core/util/ownership.ts';
 import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import { summarizeNode } from '../../core/workload/plan/node-summary.ts';
 import type { NodeSummary } from '../../core/workload/plan/types.ts';
+import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { ControllerRevision, KubernetesObject, Pod } from '../../crds/kubernetes.ts';
@@ -13,6 +14,7 @@ import type { Release } from '../../crds/release/release.ts';
 import type { KubernetesClient, Selection } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import {
+  apiVersionOf,
   computeNodes,
   controllerRevisions,
   deployments,
@@ -24,8 +26,9 @@ import {
   type ResourceType,
   releases,
 } from '../../kubernetes/resource-types.ts';
-import type { ManifestDocument } from './documents.ts';
+import { listOwnedSets } from '../workload/deployment-sets.ts';
 import { type HelmReleaseKey, readHelmManifests } from './helm-release.ts';
+import type { ManifestDocument } from './targets.ts';
 
 const MEMBER_TYPES: readonly ResourceType[] = [gameDeployments, gameStatefulSets, deployments, computeNodes];
 
@@ -66,9 +69,18 @@ export class ClusterReader {
     });
   }
 
-  async members({ metadata: { namespace, name } }: Release): Promise<KubernetesObject[]> {
+  members({ metadata: { namespace, name } }: Release): Promise<KubernetesObject[]> {
     const selection = { namespace, labelSelector: `${RELEASE_LABEL}=${name}` };
-    return (await Promise.all(MEMBER_TYPES.map((type) => this.#list(type, selection)))).flat();
+    return this.#once(`members/${namespace}/${name}`, () => this.#listAll(MEMBER_TYPES, selection));
+  }
+
+  /** The objects of the kinds that can have hooks. */
+  hookOwners(namespace: string): Promise<KubernetesObject[]> {
+    return this.#listAll([gameDeployments, gameStatefulSets, deployments, releases], { namespace });
+  }
+
+  replicaSets(deployment: Deployment): Promise<ReplicaSet[]> {
+    return this.#once(`replicasets/${deployment.metadata.uid}`, () => listOwnedSets(this.client, deployment));
   }
 
   /** Includes the orphans that the workload would adopt. */
@@ -91,6 +103,13 @@ export class ClusterReader {
       pods: selected.filter((pod) => isOwn(pod) || isAdoptable(workload, pod, known)),
       controllerRevisions: own,
     };
+  }
+
+  /** The items of a list of a built-in kind have no `kind`. */
+  async #listAll(types: readonly ResourceType[], selection: Selection): Promise<KubernetesObject[]> {
+    const list = async (type: ResourceType): Promise<KubernetesObject[]> =>
+      (await this.#list(type, selection)).map((item) => ({ ...item, apiVersion: apiVersionOf(type), kind: type.kind }));
+    return (await Promise.all(types.map(list))).flat();
   }
 
   /** A kind whose CRD is not installed has no objects. */

@@ -56,3 +56,22 @@ test("skips another project's Release, and lets a manifest override the context'
   expect(targets.map(({ manifest }) => manifest.metadata.namespace)).toEqual(['eu', 'us']);
   expect(skipped).toEqual([{ kind: 'Release', name: 'db' }]);
 });
+
+test.for<[string, unknown]>([
+  ['data:\n  a: "one\n  two\n\nthree"\n', { a: 'one two\nthree' }],
+  [`data:\n  a: '{\n    "x": ''1''\n  }'\n`, { a: `{ "x": '1' }` }],
+  ['data:\n  a: [\n  "b",\n  c, "d\ne"\n]\n  f: {\n g: h\n}\n', { a: ['b', 'c', 'd e'], f: { g: 'h' } }],
+  ['data:\n  b: |\n    "[\n  a: "x"# comment\n  c: [\n  1]\n', { a: 'x', b: '"[\n', c: [1] }],
+])('reads %j as kubectl does', ([text, data]) => {
+  const documents = parse(`${yaml('a')}${text}---\n${yaml('b')}`);
+  expect(documents.map((document) => document.object)).toEqual([{ ...object('a'), data }, object('b')]);
+});
+
+test.for(['a: [open', 'a: *alias', 'a: b: c'])('%s fails only in a kind that is planned', (line) => {
+  const rest = `metadata:\n  labels:\n    a: b\n  name: c\ndata:\n  ${line}\n---\n${yaml('b')}`;
+  expect(parse(`apiVersion: v1\nkind: ConfigMap\n${rest}`).map((document) => document.object)).toEqual([
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c' } },
+    object('b'),
+  ]);
+  expect(() => parse(`apiVersion: apps/v1\nkind: Deployment\n${rest}`)).toThrow('f.yaml, document 1');
+});

@@ -1,13 +1,9 @@
 /** Parses manifests as kubectl does. Errors quote none of the text, because it may hold secrets. */
-import { LineCounter, parseAllDocuments, type ScalarTag, type Tags, type YAMLError } from 'yaml';
+import { type Document, LineCounter, parseAllDocuments, type ScalarTag, type Tags, type YAMLError } from 'yaml';
 import { UserFacingError } from '../../core/errors.ts';
 import { type Fields, isFields } from '../../core/util/plain-json.ts';
-
-export interface ManifestDocument {
-  /** The file, and the document and list item if it has several. */
-  source: string;
-  object: Fields & { apiVersion: string; kind: string };
-}
+import { isPlannedKind, type ManifestDocument } from './targets.ts';
+import { indentContinuationLines } from './yaml-indentation.ts';
 
 /** Kubernetes reads YAML 1.1 booleans and octal numbers, but neither its dates nor its base 60 numbers. */
 const KUBERNETES_TAGS: ScalarTag[] = [
@@ -84,24 +80,51 @@ function parseJsonStream(text: string): unknown[] | undefined {
   }
 }
 
-function parseYaml(file: string, text: string): unknown[] {
-  const lineCounter = new LineCounter();
-  return parseAllDocuments(text, { ...YAML_OPTIONS, lineCounter }).map((document, index): unknown => {
-    const [error] = document.errors;
-    const source = `${file}, document ${index + 1}`;
-    if (error !== undefined) {
-      const { line, col } = lineCounter.linePos(error.pos[0]);
-      throw new UserFacingError(
-        `${source}, line ${line}, column ${col}: ${QUIET_MESSAGES[error.code] ?? error.message}`,
-      );
-    }
+/** kubectl needs no space between a quoted string and a comment. The parser reads it correctly all the same. */
+const findError = ({ errors }: Document): YAMLError | undefined =>
+  errors.find(({ message }) => !message.startsWith('Comments must be separated'));
+
+function parseYaml(file: string, original: string): unknown[] {
+  let [text, lineCounter] = [original, new LineCounter()];
+  let documents = parseAllDocuments(text, { ...YAML_OPTIONS, lineCounter });
+  if (documents.some(findError)) {
+    [text, lineCounter] = [indentContinuationLines(original), new LineCounter()];
+    documents = parseAllDocuments(text, { ...YAML_OPTIONS, lineCounter });
+  }
+  return documents.map((document, index): unknown => {
     try {
-      // The round trip copies aliased values, and refuses one that contains itself.
-      return JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: 10_000 }) ?? null));
-    } catch (cause) {
-      throw new UserFacingError(`${source}: an alias (*name) or merge key (<<) cannot be resolved`, { cause });
+      return toValue(document, `${file}, document ${index + 1}`, lineCounter);
+    } catch (error) {
+      const skipped = identifySkipped(text.slice(document.range[0], documents[index + 1]?.range[0]));
+      if (skipped === undefined) throw error;
+      return skipped;
     }
   });
+}
+
+function toValue(document: Document, source: string, lineCounter: LineCounter): unknown {
+  const error = findError(document);
+  if (error !== undefined) {
+    const { line, col } = lineCounter.linePos(error.pos[0]);
+    throw new UserFacingError(`${source}, line ${line}, column ${col}: ${QUIET_MESSAGES[error.code] ?? error.message}`);
+  }
+  try {
+    // The round trip copies aliased values, and refuses one that contains itself.
+    return JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: 10_000 }) ?? null));
+  } catch (cause) {
+    throw new UserFacingError(`${source}: an alias (*name) or merge key (<<) cannot be resolved`, { cause });
+  }
+}
+
+/** Of a kind that is not planned, only the identity is needed. Undefined if the text may hold a planned object. */
+function identifySkipped(text: string): Fields | undefined {
+  const valuesOf = (key: string): string[] =>
+    [...text.matchAll(new RegExp(`^${key}:[ \\t]+["']?([\\w./-]+)`, 'gm'))].map(([, value = '']) => value);
+  const [kind, ...more] = valuesOf('kind');
+  const [apiVersion] = valuesOf('apiVersion');
+  if (!kind || !apiVersion || more.length > 0 || kind.endsWith('List') || isPlannedKind(kind)) return undefined;
+  const name = /^metadata:.*\n(?=( +))(?: .*\n)*?\1name: +["']?([\w.-]+)/m.exec(text)?.[2];
+  return { apiVersion, kind, metadata: { name } };
 }
 
 /** The items of a typed list, such as a DeploymentList, need no kind of their own. */

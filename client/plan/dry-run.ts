@@ -12,6 +12,7 @@ import { helmReleaseOf, withHelmMetadata } from './helm-release.ts';
 import { admitLocally } from './local-admission.ts';
 import { listConflicts, mergeAsHelm, mergeAsKubectl, mergeAsServerSide, withLastApplied } from './local-merge.ts';
 import type { Target } from './targets.ts';
+import { withTrackingMetadata } from './tracking-metadata.ts';
 
 export interface DryRunOptions {
   dryRun: 'server' | 'client';
@@ -35,19 +36,25 @@ interface Request extends DryRunOptions {
 
 /** @throws UserFacingError or ApiError if the apply would be refused. */
 export async function dryRunApply(request: Request, live: KubernetesObject | undefined): Promise<DryRunResult> {
-  const { reader, target, dryRun } = request;
   if (live === undefined) return await create(request);
-  const applier = findApplier(live);
+  const { applier, warnings } = findApplier(live);
+  const result = await update(request, live, applier);
+  return { ...result, applier, warnings: [...warnings, ...result.warnings] };
+}
+
+async function update(request: Request, live: KubernetesObject, applier: Applier): Promise<DryRunResult> {
+  const { reader, target, dryRun } = request;
   const isHelm = isHelmManaged(live) && applier.method !== 'kubectl';
-  const manifest = isHelm ? withHelmMetadata(target.manifest, helmReleaseOf(live)) : target.manifest;
+  const tracked = withTrackingMetadata(target.manifest, live);
+  const manifest = isHelm ? withHelmMetadata(tracked, helmReleaseOf(live)) : tracked;
   if (applier.method === 'serverSide')
-    return { ...(await applyServerSide(request, { manifest, live, manager: applier.manager })), applier };
+    return await applyServerSide(request, { manifest, live, manager: applier.manager });
   const { object, warnings } =
     applier.method === 'helm' ? await mergeAsHelm(reader, manifest, live) : mergeAsKubectl(manifest, live);
-  if (dryRun === 'client') return { applied: admitMerged(object, live), applier, warnings };
+  if (dryRun === 'client') return { applied: admitMerged(object, live), warnings };
   const patch = { kind: 'merge', body: createMergePatch(fieldsOf(live), object) } as const;
   const result = await send((options) => reader.client.patch(target.type, live.metadata, patch, options));
-  return { applied: result.applied, applier, warnings: [...warnings, ...result.warnings] };
+  return { applied: result.applied, warnings: [...warnings, ...result.warnings] };
 }
 
 function admitMerged(object: Fields, live: KubernetesObject): KubernetesObject {

@@ -6,7 +6,8 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { secrets } from '../../kubernetes/resource-types.ts';
-import { type ManifestDocument, parseManifests } from './documents.ts';
+import { parseManifests } from './documents.ts';
+import type { ManifestDocument } from './targets.ts';
 
 const HELM_NAMESPACE_ANNOTATION = 'meta.helm.sh/release-namespace';
 

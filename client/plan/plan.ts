@@ -1,46 +1,30 @@
 /** Plans an apply of a set of manifests. It only reads and sends dry runs, and needs no Temporal. */
-import pLimit from 'p-limit';
 import { UserFacingError } from '../../core/errors.ts';
 import { redact } from '../../core/preview/apply/redact.ts';
+import { toStoredForm } from '../../core/preview/apply/stored-template.ts';
 import { listFieldChanges } from '../../core/preview/field-changes.ts';
-import { findAdmission } from '../../core/preview/release.ts';
-import type { Findings } from '../../core/preview/types.ts';
-import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
-import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import { POD_FORBIDDEN } from '../../core/preview/forbidden-pod.ts';
 import type { Deployment } from '../../crds/deployment.ts';
-import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import type { Release } from '../../crds/release/release.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { describeApplier } from './applier.ts';
 import { ClusterReader } from './cluster-reader.ts';
-import type { ManifestDocument } from './documents.ts';
+import { type Draft, forEach, newPlan } from './drafts.ts';
 import { type DryRunOptions, dryRunApply, MissingNamespaceError } from './dry-run.ts';
-import {
-  type Edit,
-  findRelease,
-  type PreviewContext,
-  previewComputeNode,
-  previewGame,
-  previewPlainDeployment,
-  previewStages,
-} from './previews.ts';
+import { addEffects } from './effects.ts';
+import type { ManifestDocument } from './targets.ts';
 import { type NamespaceChoice, selectTargets, type Target } from './targets.ts';
 import type { ApplyPlan, ObjectPlan } from './types.ts';
-
-const CONCURRENT_OBJECTS = 8;
 
 export interface PlanRequest extends DryRunOptions, NamespaceChoice {
   documents: readonly ManifestDocument[];
   nowMs: number;
 }
 
-/** The plan of one object, while it is being filled in. */
-interface Draft extends Partial<Edit> {
+interface InputDraft extends Draft {
   target: Target;
-  plan: ObjectPlan;
 }
 
 /**
@@ -55,46 +39,17 @@ export async function planApply(client: KubernetesClient, request: PlanRequest):
   await forEach(drafts, (draft) => addDryRun(draft, reader, request, newNamespaces));
   const applied = drafts.flatMap((draft) => draft.applied ?? []);
   const inputs = Map.groupBy(applied, ({ metadata }) => metadata.namespace);
-  const context = { reader, inputs, isClientDryRun: request.dryRun === 'client', nowMs: request.nowMs };
-  await forEach(drafts, (draft) => addPreview(draft, context));
-  const waiting = new Set(drafts.flatMap((draft) => (draft.plan.admission && draft.applied) ?? []));
-  await forEach(drafts, async ({ plan, live, applied }) => {
-    if (plan.kind === 'Release')
-      plan.release = takeFindings(plan, await previewStages(context, { live, applied } as Edit<Release>, waiting));
-  });
-  return { objects: drafts.map(withoutSecrets), skipped };
+  const context = { reader, inputs, skipped, isClientDryRun: request.dryRun === 'client', nowMs: request.nowMs };
+  return { objects: (await addEffects(drafts, context)).map(withoutSecrets), skipped };
 }
 
-function newDraft(target: Target): Draft {
-  const { type, manifest, source, warnings } = target;
-  const { namespace = '', name } = manifest.metadata;
-  return {
-    target,
-    plan: { kind: type.kind, namespace, name, source, change: 'none', fields: [], blockers: [], warnings },
-  };
-}
-
-/** Skips the objects that have failed, and records new failures. */
-async function forEach(drafts: Draft[], work: (draft: Draft) => Promise<void>): Promise<void> {
-  const limit = pLimit(CONCURRENT_OBJECTS);
-  const open = drafts.filter(({ plan }) => plan.change !== 'error');
-  await limit.map(open, async (draft) => {
-    try {
-      await work(draft);
-    } catch (error) {
-      const isGeneral = isApiError(error) && (error.status === undefined || error.reason === 'unauthorized');
-      if (!isGeneral && (error instanceof UserFacingError || isApiError(error))) {
-        Object.assign(draft.plan, { change: 'error', error: error.message });
-        return;
-      }
-      limit.clearQueue();
-      throw error;
-    }
-  });
+function newDraft(target: Target): InputDraft {
+  const { manifest, source, warnings } = target;
+  return { target, manifest, plan: { ...newPlan(manifest, source), warnings } };
 }
 
 async function addDryRun(
-  draft: Draft,
+  draft: InputDraft,
   reader: ClusterReader,
   options: DryRunOptions,
   newNamespaces: ReadonlySet<string>,
@@ -113,9 +68,17 @@ async function addDryRun(
   });
   draft.applied = applied;
   plan.appliedAs = applier && describeApplier(applier);
-  plan.fields = live === undefined ? [] : listFieldChanges(live, applied);
+  const isRaw = options.dryRun === 'client' && plan.kind === 'Deployment';
+  const comparable = (object: KubernetesObject): KubernetesObject => (isRaw ? inStoredForm(object) : object);
+  plan.fields = live === undefined ? [] : listFieldChanges(comparable(live), comparable(applied));
   plan.change = live === undefined ? 'create' : plan.fields.length > 0 ? 'update' : 'none';
   plan.warnings.push(...warnings);
+}
+
+/** The API server rewrites a Deployment's template, as `cpu: 0.5` to `500m`. A client dry run does not. */
+function inStoredForm(object: KubernetesObject): KubernetesObject {
+  const { spec } = object as Deployment;
+  return { ...object, spec: { ...spec, template: toStoredForm(spec.template) } } as KubernetesObject;
 }
 
 function withReadOnlyHint(cause: unknown): unknown {
@@ -124,34 +87,15 @@ function withReadOnlyHint(cause: unknown): unknown {
   return new UserFacingError(`${cause.message}. ${hint}`, { cause });
 }
 
-function takeFindings<T extends Findings>(plan: ObjectPlan, preview: T): Omit<T, keyof Findings> {
-  const { blockers, warnings, ...details } = preview;
-  plan.blockers.push(...blockers);
-  plan.warnings.push(...warnings);
-  return details;
-}
-
-async function addPreview({ plan, live, applied }: Draft, context: PreviewContext): Promise<void> {
-  const edit = { live, applied };
-  if (plan.kind === 'GameDeployment' || plan.kind === 'GameStatefulSet')
-    plan.workload = takeFindings(plan, await previewGame(context, edit as Edit<GameWorkload>));
-  else if (plan.kind === 'Deployment')
-    plan.workload = takeFindings(plan, await previewPlainDeployment(context, edit as Edit<Deployment>));
-  else if (plan.kind === 'ComputeNode')
-    plan.vm = takeFindings(plan, previewComputeNode(context, edit as Edit<ComputeNode>));
-  const isHeld = plan.workload?.steps.some(({ waitsFor }) => waitsFor?.includes('Release'));
-  if (isHeld || plan.vm?.machineChange?.appliesAt === 'release') await addAdmission(plan, applied!, context);
-}
-
-async function addAdmission(plan: ObjectPlan, member: KubernetesObject, context: PreviewContext): Promise<void> {
-  const release = member.metadata.labels?.[RELEASE_LABEL] ?? '';
-  const { stage, blocker } = findAdmission(member, release, await findRelease(context, member));
-  plan.admission = { release, stage };
-  if (blocker !== undefined) plan.blockers.push(blocker);
-}
-
 /** Only these fields quote the API server. */
-function withoutSecrets({ plan, target, live }: Draft): ObjectPlan {
-  const clean = (message: string): string => redact(message, [target.manifest, live]);
-  return { ...plan, error: plan.error && clean(plan.error), warnings: plan.warnings.map(clean) };
+function withoutSecrets({ plan, manifest, live }: Draft): ObjectPlan {
+  const clean = (message: string): string => redact(message, [manifest, live]);
+  // The other blockers are the plan's own words, in which a name may equal a value by chance.
+  const cleanQuote = (text: string): string => (text.startsWith(POD_FORBIDDEN) ? clean(text) : text);
+  return {
+    ...plan,
+    error: plan.error && clean(plan.error),
+    blockers: plan.blockers.map(cleanQuote),
+    warnings: plan.warnings.map(clean),
+  };
 }

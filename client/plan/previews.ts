@@ -1,15 +1,17 @@
 /** Reads what the preview of each kind needs. The objects of the input count as applied. */
 import { withoutHash } from '../../core/deployment/replica-sets.ts';
-import { readRecord } from '../../core/deployment/rollout-record.ts';
 import { findSettingsError } from '../../core/deployment/settings.ts';
 import { UserFacingError } from '../../core/errors.ts';
+import { toStoredForm } from '../../core/preview/apply/stored-template.ts';
 import { previewVm } from '../../core/preview/compute-node.ts';
 import { previewDeployment } from '../../core/preview/deployment.ts';
 import { previewGameWorkload } from '../../core/preview/game-workload.ts';
 import type { HookTemplates } from '../../core/preview/hooks.ts';
-import { previewRelease } from '../../core/preview/release.ts';
-import type { ReleasePreview, VmPreview, WorkloadPreview } from '../../core/preview/types.ts';
-import { equalTemplates, withoutUnset } from '../../core/revisions/normalize-template.ts';
+import { describeUnmanaged, judgeAppliedMember, type MemberObject } from '../../core/preview/member.ts';
+import { type MemberState, previewRelease } from '../../core/preview/release.ts';
+import type { Findings, ReleasePreview, VmPreview, WorkloadPreview } from '../../core/preview/types.ts';
+import type { Member } from '../../core/release/types.ts';
+import { equalTemplates } from '../../core/revisions/normalize-template.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';
@@ -19,9 +21,9 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
-import { listOwnedSets } from '../workload/deployment-sets.ts';
-import { checkTemplate, dryRunPod } from './check-template.ts';
+import { checkTemplate, dryRunDeploymentPod, dryRunPod } from './check-template.ts';
 import type { ClusterReader } from './cluster-reader.ts';
+import type { SkippedObject } from './targets.ts';
 
 export interface Edit<T = KubernetesObject> {
   live: T | undefined;
@@ -32,6 +34,7 @@ export interface PreviewContext {
   reader: ClusterReader;
   /** The objects of the input as they would be stored, by namespace. */
   inputs: ReadonlyMap<string | undefined, KubernetesObject[]>;
+  skipped: readonly SkippedObject[];
   isClientDryRun: boolean;
   nowMs: number;
 }
@@ -42,55 +45,61 @@ const NODES_UNKNOWN =
 const inputsOf = ({ inputs }: PreviewContext, { metadata }: KubernetesObject): KubernetesObject[] =>
   inputs.get(metadata.namespace) ?? [];
 
-async function readHookTemplates(context: PreviewContext, owner: KubernetesObject): Promise<HookTemplates> {
+export async function readHookTemplates(context: PreviewContext, owner: KubernetesObject): Promise<HookTemplates> {
   const stored = await context.reader.hookTemplates(owner.metadata.namespace ?? '');
   const given = inputsOf(context, owner).filter(({ kind }) => kind === 'HookTemplate') as HookTemplate[];
   return Object.fromEntries([...stored, ...given].map((template) => [template.metadata.name, template]));
 }
 
-export async function previewGame(context: PreviewContext, edit: Edit<GameWorkload>): Promise<WorkloadPreview> {
+const NO_FINDINGS: Findings = { blockers: [], warnings: [] };
+
+const withFindings = (preview: WorkloadPreview, { blockers, warnings }: Findings): WorkloadPreview => ({
+  ...preview,
+  blockers: [...blockers, ...preview.blockers],
+  warnings: [...warnings, ...preview.warnings],
+});
+
+export const previewWorkload = (context: PreviewContext, edit: Edit): Promise<WorkloadPreview> =>
+  edit.applied.kind === 'Deployment'
+    ? previewPlainDeployment(context, edit as Edit<Deployment>)
+    : previewGame(context, edit as Edit<GameWorkload>);
+
+async function previewGame(context: PreviewContext, edit: Edit<GameWorkload>): Promise<WorkloadPreview> {
   const { reader, isClientDryRun, nowMs } = context;
   const { live, applied } = edit;
   checkTemplate(applied);
   const isTemplateNew = live === undefined || !equalTemplates(live.spec.template, applied.spec.template);
-  const [dependents, listed, hookTemplates, warnings] = await Promise.all([
+  const [dependents, listed, hookTemplates, findings] = await Promise.all([
     reader.dependents(applied),
     reader.nodes(),
     readHookTemplates(context, applied),
-    isTemplateNew && !isClientDryRun ? dryRunPod(reader.client, applied) : [],
+    isTemplateNew && !isClientDryRun ? dryRunPod(reader.client, applied, context.skipped) : NO_FINDINGS,
   ]);
   const nodes = listed ?? Object.fromEntries(dependents.pods.map(({ spec }) => [spec.nodeName ?? '', { ready: true }]));
   const preview = previewGameWorkload({ ...edit, ...dependents, nodes, hookTemplates, nowMs });
   const isGuess = listed === undefined && preview.untouched < dependents.pods.length;
-  return { ...preview, warnings: [...warnings, ...preview.warnings, ...(isGuess ? [NODES_UNKNOWN] : [])] };
+  return withFindings({ ...preview, warnings: [...preview.warnings, ...(isGuess ? [NODES_UNKNOWN] : [])] }, findings);
 }
 
-export async function previewPlainDeployment(
-  context: PreviewContext,
-  edit: Edit<Deployment>,
-): Promise<WorkloadPreview> {
+async function previewPlainDeployment(context: PreviewContext, edit: Edit<Deployment>): Promise<WorkloadPreview> {
   const { reader, isClientDryRun, nowMs } = context;
   const { live } = edit;
   const settings = { live: live && readCanarySettings(live), applied: readCanarySettings(edit.applied) };
   const problem = findSettingsError({ deployment: edit.applied, settings: settings.applied });
   if (problem !== undefined) throw new UserFacingError(problem);
-  const replicaSets = live === undefined ? [] : await listOwnedSets(reader.client, live);
+  const replicaSets = live === undefined ? [] : await reader.replicaSets(live);
   const hookTemplates = settings.applied === undefined ? {} : await readHookTemplates(context, edit.applied);
   const applied = isClientDryRun ? withStoredDefaults(edit.applied, replicaSets) : edit.applied;
-  return previewDeployment({ live, applied, settings, replicaSets, hookTemplates, nowMs });
+  const isTried = !isClientDryRun && !(live && equalTemplates(live.spec.template, applied.spec.template));
+  const findings = isTried ? await dryRunDeploymentPod(reader.client, applied, context.skipped) : NO_FINDINGS;
+  return withFindings(previewDeployment({ live, applied, settings, replicaSets, hookTemplates, nowMs }), findings);
 }
 
 /** A client dry run adds no pod defaults, so a template can lack only those and still be that of a ReplicaSet. */
 function withStoredDefaults(deployment: Deployment, sets: ReplicaSet[]): Deployment {
-  // Requests default to limits in a pod, but not in a template.
-  const resourcesOf = ({ spec }: PodTemplateSpec): string =>
-    canonicalJson(
-      [...spec.containers, ...(spec.initContainers ?? [])].map(({ resources }) => withoutUnset({ resources })),
-    );
-  const wanted = deployment.spec.template;
-  const template = sets
-    .map(({ spec }) => withoutHash(spec.template))
-    .findLast((stored) => equalTemplates(stored, wanted) && resourcesOf(stored) === resourcesOf(wanted));
+  const formOf = (template: PodTemplateSpec): string => canonicalJson(toStoredForm(template));
+  const wanted = formOf(deployment.spec.template);
+  const template = sets.map(({ spec }) => withoutHash(spec.template)).findLast((stored) => formOf(stored) === wanted);
   return template === undefined ? deployment : { ...deployment, spec: { ...deployment.spec, template } };
 }
 
@@ -104,11 +113,14 @@ export async function findRelease(context: PreviewContext, member: KubernetesObj
   return given ?? (await context.reader.releases(member.metadata.namespace ?? '')).find(isNamed);
 }
 
-function isWaitingNow(member: KubernetesObject): boolean {
-  if (member.kind === 'Deployment') return readRecord(member as Deployment)?.last?.view.release?.gate === 'Waiting';
-  if (member.kind !== 'ComputeNode') return (member as GameWorkload).status?.release?.gate === 'Waiting';
-  return (member as ComputeNode).status?.conditions?.some(({ type }) => type === 'RestartRequired') === true;
+export async function judgeMember({ reader, nowMs }: PreviewContext, edit: Edit): Promise<Member> {
+  const replicaSets = edit.live?.kind === 'Deployment' ? await reader.replicaSets(edit.live as Deployment) : [];
+  return judgeAppliedMember(edit as Edit<MemberObject>, replicaSets, nowMs);
 }
+
+/** A VM has no gate. One that is `Pending`, as during a backup, may wait afterwards. */
+export const isWaiting = ({ kind, state, gate }: Member): boolean =>
+  gate === 'Waiting' || state === 'Waiting' || (kind === 'ComputeNode' && state === 'Pending');
 
 /** `waiting` has the objects of the input that wait for an admission. */
 export async function previewStages(
@@ -123,13 +135,13 @@ export async function previewStages(
     context.reader.members(applied),
     readHookTemplates(context, applied),
   ]);
-  const members = [
-    ...stored
-      .filter((object) => !replaced.has(idOf(object)))
-      .map((object) => ({ object, isWaiting: isWaitingNow(object) })),
-    ...given
-      .filter(({ metadata }) => metadata.labels?.[RELEASE_LABEL] === applied.metadata.name)
-      .map((object) => ({ object, isWaiting: waiting.has(object) })),
-  ];
+  const storedById = new Map(stored.map((object) => [idOf(object), object]));
+  const members: MemberState[] = [];
+  for (const object of [...stored.filter((each) => !replaced.has(idOf(each))), ...given]) {
+    if (object.metadata.labels?.[RELEASE_LABEL] !== applied.metadata.name) continue;
+    const member = await judgeMember(context, { live: storedById.get(idOf(object)), applied: object });
+    const waits = replaced.has(idOf(object)) ? waiting.has(object) : isWaiting(member);
+    members.push({ object, isWaiting: waits, blockers: describeUnmanaged(member) });
+  }
   return previewRelease({ live, applied, members, hookTemplates });
 }

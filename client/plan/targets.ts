@@ -1,6 +1,6 @@
 /** Picks the documents that Holdfast can plan, and gives each its namespace. */
 import { UserFacingError } from '../../core/errors.ts';
-import { fieldsOf, isFields } from '../../core/util/plain-json.ts';
+import { type Fields, fieldsOf, isFields } from '../../core/util/plain-json.ts';
 import { KIND_DEFINITIONS } from '../../crds/definition.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import {
@@ -13,7 +13,6 @@ import {
   type ResourceType,
   releases,
 } from '../../kubernetes/resource-types.ts';
-import type { ManifestDocument } from './documents.ts';
 
 const PLANNED_TYPES: readonly ResourceType[] = [
   gameDeployments,
@@ -25,6 +24,13 @@ const PLANNED_TYPES: readonly ResourceType[] = [
 ];
 
 const OTHER_APPS_KINDS = ['StatefulSet', 'DaemonSet', 'ReplicaSet', 'ControllerRevision'];
+const POD_KINDS = ['Pod', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Job', 'CronJob'];
+
+export interface ManifestDocument {
+  /** The file, and the document and list item if it has several. */
+  source: string;
+  object: Fields & { apiVersion: string; kind: string };
+}
 
 export interface Target {
   source: string;
@@ -36,6 +42,8 @@ export interface Target {
 export interface SkippedObject {
   kind: string;
   name: string;
+  /** It is a pod or has a pod template, so the apply may restart pods that the plan does not show. */
+  hasPods?: true;
 }
 
 export interface NamespaceChoice {
@@ -56,7 +64,11 @@ export function selectTargets(
     const type = findType(document);
     if (type === undefined) {
       const { name } = fieldsOf(object.metadata);
-      skipped.push({ kind: object.kind, name: typeof name === 'string' ? name : '' });
+      skipped.push({
+        kind: object.kind,
+        name: typeof name === 'string' ? name : '',
+        ...(hasPods(document) && { hasPods: true }),
+      });
       continue;
     }
     const manifest = toManifest(document, choice);
@@ -67,6 +79,12 @@ export function selectTargets(
   }
   return { targets: [...targets.values()], skipped };
 }
+
+export const isPlannedKind = (kind: string): boolean =>
+  PLANNED_TYPES.some((type) => type.kind.toLowerCase() === kind.toLowerCase());
+
+const hasPods = ({ object: { kind, spec } }: ManifestDocument): boolean =>
+  POD_KINDS.includes(kind) || 'containers' in fieldsOf(fieldsOf(fieldsOf(spec).template).spec);
 
 /** Other projects have a Release or a Deployment in groups of their own. Any other near miss is a mistake. */
 function findType(document: ManifestDocument): ResourceType | undefined {

@@ -8,7 +8,7 @@ export interface ObjectPlan extends Findings {
   kind: string;
   namespace: string;
   name: string;
-  /** The file and the document. */
+  /** The file and the document, or `the cluster` for an object that is not in the input. */
   source: string;
   /** `error`: the apply would be refused, or could not be planned. */
   change: 'create' | 'update' | 'none' | 'error';
@@ -21,6 +21,8 @@ export interface ObjectPlan extends Findings {
   release?: Details<ReleasePreview>;
   /** Present if the object waits until a Release admits it. */
   admission?: { release: string; stage?: string };
+  /** The Releases and HookTemplates whose change sets the object going, such as `release/eu`. */
+  affectedBy?: string[];
 }
 
 export interface ApplyPlan {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { scenario } from '../../test/support/fixtures/vm-scenario.ts';
 import { previewVm } from './compute-node.ts';
+import { describeUnmanaged, judgeAppliedMember } from './member.ts';
 
 const LARGER = { resources: { vcpus: 2, memoryMiB: 128 } };
 const resize = (appliesAt: string) => ({ fields: ['spec.resources'], appliesAt });
@@ -20,4 +21,26 @@ test('a VM that a command has stopped stays stopped', () => {
   const { vm } = scenario({});
   vm.status.power = { ...vm.status.power, state: 'Stopped', source: 'Command' };
   expect(previewVm(vm, scenario({ spec: { restart: { id: '1' } } }).vm, 0).power).toBe('none');
+});
+
+function aMemberVm(conditions: object[], spec: object = {}) {
+  const { vm } = scenario({ spec, metadata: { labels: { 'holdfast.dev/release': 'vms' } } });
+  return { ...vm, status: { ...vm.status, phase: 'Running', observedGeneration: 1, conditions } } as typeof vm;
+}
+
+test('a Release restarts a member for an upgrade, but not for a change that is taken back', () => {
+  const upgraded = aMemberVm([{ type: 'RestartRequired', status: 'True', reason: 'RuntimeUpgrade' }]);
+  expect(previewVm(upgraded, upgraded, 0).machineChange).toEqual({
+    fields: [],
+    upgrade: 'RuntimeUpgrade',
+    appliesAt: 'release',
+  });
+  const resized = aMemberVm([{ type: 'RestartRequired', status: 'True', reason: 'SpecChanged' }], LARGER);
+  expect(previewVm(resized, aMemberVm([]), 0).machineChange).toBeUndefined();
+});
+
+test('a Release cannot resize a member whose disk is at risk', () => {
+  const edit = { live: aMemberVm([{ type: 'DiskAtRisk', status: 'True' }]), applied: aMemberVm([], LARGER) };
+  expect(previewVm(edit.live, edit.applied, 0).machineChange).toEqual(resize('nextRestart'));
+  expect(describeUnmanaged(judgeAppliedMember(edit, [], 0))).toEqual([expect.stringContaining('DiskAtRisk')]);
 });

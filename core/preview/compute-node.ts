@@ -3,6 +3,7 @@ import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { listChangedFields, needsSameAddress } from '../compute-node/machine-change.ts';
 import { applySpec } from '../compute-node/power.ts';
 import { hasReleaseLabel } from '../release/label.ts';
+import { judgeAppliedMember } from './member.ts';
 import type { VmPreview } from './types.ts';
 
 export function previewVm(live: ComputeNode | undefined, applied: ComputeNode, nowMs: number): VmPreview {
@@ -15,13 +16,17 @@ export function previewVm(live: ComputeNode | undefined, applied: ComputeNode, n
   const power = after.state === before.state ? (isRestarted ? 'restart' : 'none') : stateChange;
   const placement = live.status?.placement;
   const fields = placement === undefined ? [] : listChangedFields(vm, placement);
-  const appliesAt = findMoment(vm, power, after.state === 'Stopped' || live.status?.phase === 'Stopped');
+  const member = hasReleaseLabel(vm) ? judgeAppliedMember({ live, applied }, [], nowMs) : undefined;
+  const isReleased = member?.state === 'Waiting' || member?.state === 'Pending';
+  const appliesAt = findMoment(power, after.state === 'Stopped' || live.status?.phase === 'Stopped', isReleased);
+  const required = live.status?.conditions?.find(({ type }) => type === 'RestartRequired')?.reason;
+  const upgrade = appliesAt === 'release' && required !== 'SpecChanged' ? required : undefined;
   const { sizeGiB } = applied.spec.root;
   const nodeName = applied.spec.placement?.nodeName;
   const isMoved = nodeName !== live.spec.placement?.nodeName && placement && nodeName && nodeName !== placement.node;
   return {
     power,
-    machineChange: fields.length === 0 ? undefined : { fields, appliesAt },
+    machineChange: fields.length === 0 && upgrade === undefined ? undefined : { fields, upgrade, appliesAt },
     growsDiskToGiB: (sizeGiB ?? 0) > (live.spec.root.sizeGiB ?? live.status?.rootSizeGiB ?? 0) ? sizeGiB : undefined,
     blockers: [],
     warnings: [
@@ -35,11 +40,11 @@ export function previewVm(live: ComputeNode | undefined, applied: ComputeNode, n
 }
 
 function findMoment(
-  vm: ComputeNode,
   power: VmPreview['power'],
   isStopped: boolean,
+  isReleased: boolean,
 ): NonNullable<VmPreview['machineChange']>['appliesAt'] {
   if (power === 'start' || power === 'restart') return 'now';
   if (isStopped) return 'nextStart';
-  return hasReleaseLabel(vm) ? 'release' : 'nextRestart';
+  return isReleased ? 'release' : 'nextRestart';
 }

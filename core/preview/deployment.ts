@@ -1,6 +1,7 @@
 /** Previews an apply of a Deployment. The ReplicaSet controller chooses the pods, so there are only counts. */
 import type { CanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
+import type { HookStep } from '../../crds/hook-step.ts';
 import { hasCanaryAnnotation, isPausedByUser, isPausedForm } from '../deployment/forms.ts';
 import { isHeldAsStable } from '../deployment/held.ts';
 import { resolvePartition } from '../deployment/partition.ts';
@@ -45,7 +46,7 @@ export function previewDeployment(state: DeploymentState): WorkloadPreview {
   const outline = outlineRollout(state, snapshot, isPaused);
   const { steps, untouched } = countSteps(snapshot, outline, live?.spec.replicas ?? 0);
   const { replicas, minAvailable, maxTotal, isRolling } = snapshot.budget;
-  const hooks = [...(snapshot.settings?.steps ?? []).map(({ hook }) => hook), snapshot.settings?.backgroundHook];
+  const hooks = listDeploymentHooks(snapshot.settings);
   return {
     // The native controller has its own names for ReplicaSets, and neither steps nor an abort.
     rollout: hasCanaryAnnotation(applied) || outline.rollout?.state !== 'starts' ? outline.rollout : undefined,
@@ -56,6 +57,11 @@ export function previewDeployment(state: DeploymentState): WorkloadPreview {
     blockers: checkHooks(filterUsedHooks(hooks, steps, outline.rollout), state.hookTemplates),
     warnings: listWarnings(state, outline),
   };
+}
+
+export function listDeploymentHooks(settings: Settings): HookStep[] {
+  if (typeof settings !== 'object') return [];
+  return [...settings.steps.map(({ hook }) => hook), settings.backgroundHook].filter((hook) => hook !== undefined);
 }
 
 function describeRollout(snapshot: Snapshot): RolloutPreview | undefined {

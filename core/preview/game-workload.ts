@@ -141,7 +141,7 @@ function withoutWaits({ workload, ...input }: Input): Input {
   return { ...input, workload: running, controllerRevisions: undefined };
 }
 
-const listHooks = (workload: GameWorkload): HookStep[] =>
+export const listHooks = (workload: GameWorkload): HookStep[] =>
   [
     ...(['predelete', 'preinplace', 'postinplace'] as const).map((type) => getLifecycleHook(workload, type)),
     ...stepsOf(workload.spec).map(({ hook }) => hook),

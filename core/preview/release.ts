@@ -16,6 +16,8 @@ export interface MemberState {
   /** As it is after the apply. */
   object: KubernetesObject;
   isWaiting: boolean;
+  /** Why the Release cannot update it. */
+  blockers?: string[];
 }
 
 export interface ReleaseState {
@@ -28,7 +30,7 @@ export interface ReleaseState {
 const MAX_NAMED_MEMBERS = 3;
 
 const idOf = ({ kind = '', metadata }: KubernetesObject): string => `${kind.toLowerCase()}/${metadata.name}`;
-const versionOf = ({ metadata }: KubernetesObject): string | undefined =>
+export const versionOf = ({ metadata }: KubernetesObject): string | undefined =>
   metadata.annotations?.[MEMBER_VERSION_ANNOTATION];
 
 const findStage = ({ spec }: Release, { metadata: { labels = {} } }: KubernetesObject): Stage | undefined =>
@@ -56,6 +58,7 @@ export function previewRelease({ live, members, hookTemplates, ...state }: Relea
     blockers: [
       ...(unmatched.length > 0 ? [`No stage matches ${name(unmatched)}.`] : []),
       ...(behind.length > 0 ? [`${MEMBER_VERSION_ANNOTATION} is not ${version} on ${name(behind)}.`] : []),
+      ...sorted.flatMap(({ blockers = [] }) => blockers),
       ...empty.map((stage) => `Stage ${stage.name} has no members.`),
       ...stages.flatMap((stage, index) => findMissingValue(stage, index) ?? []),
       ...stages.flatMap((stage) => findUnknownNames(applied, stage)),

@@ -67,6 +67,8 @@ export interface WorkloadPreview extends Findings {
   pace: { maxUnavailable: number; maxSurge: number };
   /** A pod counts once for each thing that happens to it. */
   totals: Record<PodAction, number>;
+  /** How many of `totals.scaleIn` would be deleted without the apply too. */
+  earlierScaleIn?: number;
   /** The number of existing pods to which nothing happens. */
   untouched: number;
   /** The pods that end at an old revision. */
@@ -77,7 +79,12 @@ export interface WorkloadPreview extends Findings {
 export interface VmPreview extends Findings {
   power: 'create' | 'start' | 'stop' | 'restart' | 'none';
   /** The fields that need a new pod, and when the VM gets it. */
-  machineChange?: { fields: string[]; appliesAt: 'now' | 'nextRestart' | 'nextStart' | 'release' };
+  machineChange?: {
+    fields: string[];
+    /** The reason of the condition RestartRequired, if the VM's Release restarts it for an upgrade. */
+    upgrade?: string;
+    appliesAt: 'now' | 'nextRestart' | 'nextStart' | 'release';
+  };
   growsDiskToGiB?: number;
 }
 

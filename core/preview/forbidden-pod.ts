@@ -1,0 +1,28 @@
+/** Says what it means for a rollout that the API server forbids a pod of its template. */
+import type { Findings } from './types.ts';
+
+export const POD_FORBIDDEN = 'No pod can be created from the template';
+
+/** The controller creates the real pods, with permissions of its own. */
+const RBAC_DENIAL = /cannot create resource "pods"|cannot set blockOwnerDeletion/;
+const QUOTA = /(?:exceeded|failed|status unknown for) quota/;
+
+const MISSING_OBJECTS = {
+  ServiceAccount: /serviceaccount "([^"]+)" not found/,
+  PriorityClass: /no PriorityClass with name (\S+) was found/,
+  RuntimeClass: /RuntimeClass "([^"]+)" not found/,
+};
+
+/** `others` are the objects of the input that are not planned. */
+export function judgeForbiddenPod(message: string, others: readonly { kind: string; name: string }[]): Findings {
+  if (RBAC_DENIAL.test(message)) return { blockers: [], warnings: [] };
+  if (QUOTA.test(message)) return { blockers: [], warnings: [`A quota refuses a further pod now: ${message}`] };
+  // Every namespace gets this ServiceAccount shortly after its creation.
+  const coming = [...others, { kind: 'ServiceAccount', name: 'default' }];
+  const awaited = Object.entries(MISSING_OBJECTS)
+    .map(([kind, pattern]) => ({ kind, name: pattern.exec(message)?.[1] }))
+    .find(({ kind, name }) => coming.some((each) => each.kind === kind && each.name === name));
+  return awaited === undefined
+    ? { blockers: [`${POD_FORBIDDEN}: ${message}`], warnings: [] }
+    : { blockers: [], warnings: [`Policies cannot check the pods until ${awaited.kind} ${awaited.name} exists.`] };
+}

@@ -1,0 +1,42 @@
+/** Judges a member as its Release will, once the controller has observed the apply. */
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
+import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
+import { listChangedFields } from '../compute-node/machine-change.ts';
+import { applySpec } from '../compute-node/power.ts';
+import { hasCanaryAnnotation } from '../deployment/forms.ts';
+import { toMember } from '../release/member.ts';
+import type { Member, MemberObjects } from '../release/types.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
+
+export type MemberObject = MemberObjects['object'];
+
+export function judgeAppliedMember(
+  { live, applied }: { live: MemberObject | undefined; applied: MemberObject },
+  replicaSets: ReplicaSet[],
+  nowMs: number,
+): Member {
+  const metadata = { ...applied.metadata, generation: live?.status?.observedGeneration ?? 1 };
+  const object = { ...applied, metadata, status: live && expectStatus(live, applied, nowMs) } as MemberObject;
+  return toMember(LOCAL_CLUSTER, { object, replicaSets });
+}
+
+function expectStatus(live: MemberObject, applied: MemberObject, nowMs: number): MemberObject['status'] {
+  if (live.kind === 'ComputeNode') return expectVmStatus(live, applied as ComputeNode, nowMs);
+  // Without the annotation, the controller has had no reason to take the Deployment over.
+  return live.kind === 'Deployment' && !hasCanaryAnnotation(live as Deployment) ? undefined : live.status;
+}
+
+/** Leaves out the conditions that are about a change which the apply replaces or takes back. */
+function expectVmStatus(live: ComputeNode, applied: ComputeNode, nowMs: number): ComputeNode['status'] {
+  const status = { ...live.status, power: applySpec(live, nowMs) };
+  const isEdited = canonicalJson(live.spec) !== canonicalJson(applied.spec);
+  const isPending = status.placement !== undefined && listChangedFields(applied, status.placement).length > 0;
+  const conditions = status.conditions?.filter(({ type, reason }) =>
+    type === 'ChangeBlocked' ? !isEdited : isPending || type !== 'RestartRequired' || reason !== 'SpecChanged',
+  );
+  return { ...status, conditions, power: applySpec({ ...applied, status } as ComputeNode, nowMs) };
+}
+
+export const describeUnmanaged = ({ id, state, cause }: Member): string[] =>
+  state === 'Unmanaged' ? [`A Release cannot update ${id}: ${cause}.`] : [];
