@@ -53,6 +53,8 @@ export interface Selection {
 export interface ListOptions<T> extends CallOptions, Selection {
   /** Applied to each page as it arrives, so that a large list is never held in full. */
   mapItem?: (object: T) => T;
+  /** Lets the API server answer from its watch cache, which may lag. It then sends all items in one page. */
+  mayBeStale?: boolean;
 }
 
 interface ObjectList<T> {
@@ -164,6 +166,7 @@ class HttpKubernetesClient implements KubernetesClient {
 
   async list<T extends KubernetesObject>(type: ResourceType<T>, options: ListOptions<T> = {}): Promise<ObjectList<T>> {
     const query = new URLSearchParams({ limit: PAGE_SIZE, ...selectors(options) });
+    if (options.mayBeStale) query.set('resourceVersion', '0');
     const path = collectionPath(type, options.namespace);
     const { mapItem = (object) => object } = options;
     const items: T[] = [];
@@ -172,6 +175,7 @@ class HttpKubernetesClient implements KubernetesClient {
       for (const item of page.items ?? [])
         items.push(mapItem({ apiVersion: apiVersionOf(type), kind: type.kind, ...item }));
       if (!page.metadata.continue) return { items, resourceVersion: page.metadata.resourceVersion };
+      query.delete('resourceVersion');
       query.set('continue', page.metadata.continue);
     }
   }

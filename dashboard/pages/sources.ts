@@ -130,11 +130,12 @@ export class PageSources implements Sources {
       void watch.reflector.stop();
       this.#onChange();
     };
-    // An empty list changes no object, so the store would not report it.
     const client: Pick<KubernetesClient, 'list' | 'watch' | 'latestVersion'> = {
-      list: (...args) => this.#client.list(...args),
+      // This spares etcd, and the watch that follows catches up. A relist must not go back in time.
+      list: (listed, options) => this.#client.list(listed, { ...options, mayBeStale: !store.isSynced }),
       latestVersion: (...args) => this.#client.latestVersion(...args),
       watch: (...args) => {
+        // An empty list changes no object, so the store has not reported it.
         this.#onChange();
         return this.#client.watch(...args);
       },
