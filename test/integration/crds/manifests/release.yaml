@@ -45,6 +45,7 @@ status:
       updated: 1
       updating: 1
       failed: 1
+      clusters: [{ name: local, members: 3, updated: 1, updating: 1, failed: 1 }]
       superseded: "1.41"
       startTime: "2026-01-02T03:04:05Z"
       nextWindowTime: "2026-01-02T03:04:05Z"
