@@ -8,6 +8,7 @@ import { FAILURE_POLICIES, MIN_RESULT_SECONDS } from '../workers/admission/confi
 import { LOG_LEVELS } from '../workers/config.ts';
 import { SERVICE_ACCOUNT_RULE } from '../workers/hooks/config.ts';
 import { HOOK_KIND } from '../workers/hooks/kinds.ts';
+import { METRICS_MODES } from '../workers/metrics/mode.ts';
 
 const text = z.string();
 const name = z.string().min(1);
@@ -133,6 +134,7 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
     egress: objects,
   }),
   // Optional at every level, because `helm upgrade --reuse-values` ignores the defaults that a newer chart adds.
+  metricsMode: z.enum(METRICS_MODES).optional(),
   vm: vm.partial().optional(),
   admission: admission.partial().optional(),
   dashboard: dashboard.partial().optional(),

@@ -31,6 +31,12 @@ test('enters outage mode after 30 s by default', () => {
   );
 });
 
+test('exports full metrics by default', () => {
+  expect(readConfig({}, {}).metricsMode).toBe('full');
+  expect(readConfig({ 'metrics-mode': 'small' }, {}).metricsMode).toBe('small');
+  expect(() => readConfig({ 'metrics-mode': 'tiny' }, {})).toThrow('--metrics-mode is "tiny": must be full or small');
+});
+
 describe('addresses', () => {
   const cases: [string, { host: string; port: number }][] = [
     ['127.0.0.1:0', { host: '127.0.0.1', port: 0 }],

@@ -12,6 +12,7 @@ import { ADMISSION_SETTINGS, type AdmissionConfig, readAdmissionConfig } from '.
 import { readVmConfig, VM_SETTINGS } from './compute-node/config.ts';
 import { DEPLOYMENT_SETTINGS, type DeploymentConfig, readDeploymentConfig } from './deployment/config.ts';
 import { HOOK_SETTINGS, type HookConfig, readHookConfig } from './hooks/config.ts';
+import { METRICS_MODES, type MetricsMode } from './metrics/mode.ts';
 import { booleanValue, integerBetween, listenAddress, type Setting, setting } from './settings.ts';
 
 export interface ControllerConfig {
@@ -23,6 +24,7 @@ export interface ControllerConfig {
   temporalNamespace?: string;
   /** Address for /metrics, /healthz and /readyz. Port 0 picks a free port. */
   listen: { host: string; port: number };
+  metricsMode: MetricsMode;
   /** Identifies this process in Temporal, events and logs. */
   identity: string;
   /** The namespace of the leader's Lease. */
@@ -54,6 +56,13 @@ const LISTEN = setting(
   '0.0.0.0:10251',
   listenAddress,
   'address that serves /metrics, /healthz and /readyz; an empty host means all IPv4 and IPv6 addresses, and port 0 any free port',
+);
+const METRICS_MODE = setting(
+  '--metrics-mode',
+  'mode',
+  'full',
+  z.enum(METRICS_MODES, { error: `must be ${METRICS_MODES.join(' or ')}` }),
+  'full exports series for each object; small exports totals, and names only the objects that are waiting or in trouble',
 );
 const IDENTITY = setting(
   '--identity',
@@ -142,7 +151,7 @@ const REGISTER = setting(
 
 /** The settings that have a flag and a `HOLDFAST_*` variable, in `--help` order. */
 export const SETTINGS: readonly Setting[] = [
-  ...[LISTEN, IDENTITY, LEADER_ELECTION_NAMESPACE, OUTAGE_AFTER, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
+  ...[LISTEN, METRICS_MODE, IDENTITY, LEADER_ELECTION_NAMESPACE, OUTAGE_AFTER, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
   ...[OBSERVE_SLOTS, MOVE_SLOTS, HOOK_SLOTS, CACHED, REGISTER],
   ...HOOK_SETTINGS,
   BUSYBOX_IMAGE,
@@ -164,6 +173,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     temporalAddress: text(flags['temporal-address']),
     temporalNamespace: text(flags['temporal-namespace']),
     listen: read<ControllerConfig['listen']>(LISTEN),
+    metricsMode: read<MetricsMode>(METRICS_MODE),
     identity: read<string>(IDENTITY) || env.POD_NAME || `${hostname()}-${process.pid}`,
     leaderElectionNamespace: read<string>(LEADER_ELECTION_NAMESPACE),
     outageAfterMs: read<number>(OUTAGE_AFTER) * 1_000,

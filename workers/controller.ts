@@ -53,7 +53,7 @@ export function startController(config: ControllerConfig, log: Logger): Controll
 }
 
 async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown): Promise<RunningController> {
-  const metrics = createMetrics();
+  const metrics = createMetrics(config.metricsMode);
   const temporalHealth = new TemporalHealthCheck(log);
   shutdown.add(() => temporalHealth.stop());
   const isTemporalDown = (): boolean => temporalHealth.problem !== undefined;

@@ -12,6 +12,8 @@ imagePullSecrets: []
 # The replicas share the work.
 replicas: 2
 logLevel: info
+# full or small. With small, /metrics has totals in place of series for each object. The chart's alerts work with both.
+metricsMode: full
 # More flags of `holdfast controller`, for example [--write-qps=100].
 extraArgs: []
 extraEnv: []

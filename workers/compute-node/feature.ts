@@ -58,7 +58,7 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
     nowMs,
     config,
     ...sources,
-    ...exposeVmMetrics(metrics.registry, sources),
+    ...exposeVmMetrics(metrics.registry, metrics.mode, sources),
   };
   const { loops = [], leaderTasks } = setUpComputeDisks(context, { ...ports, computeClusters: members });
   const watchBackups = fillOnceInstalled(context, computeNodeBackups, backups);

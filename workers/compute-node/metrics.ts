@@ -2,11 +2,13 @@
 import { Histogram, type Registry } from 'prom-client';
 import { listPlacedInstances } from '../../activities/compute-node/inventory.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
+import type { MetricsMode } from '../metrics/mode.ts';
 import { sampledGauges } from '../metrics/sampled-gauge.ts';
 import { countEndedMigrations, exposeMigrationGauges } from './migration-metrics.ts';
 
 export function exposeVmMetrics(
   registry: Registry,
+  mode: MetricsMode,
   { computeNodes, backups, clusters }: Pick<VmPorts, 'computeNodes' | 'backups' | 'clusters'>,
 ): Pick<VmPorts, 'onPlacement' | 'onStatusWritten'> {
   const gauge = sampledGauges(registry);
@@ -19,7 +21,8 @@ export function exposeVmMetrics(
         .list()
         .map(({ status }) => [{ cluster: status?.placement?.cluster ?? '', phase: status?.phase ?? 'Pending' }, 1]),
   );
-  gauge('holdfast_computenode_boots', 'Number of times that a VM has booted.', ['namespace', 'name'], () =>
+  const objectGauge = sampledGauges(registry, mode);
+  objectGauge('holdfast_computenode_boots', 'Number of times that a VM has booted.', ['namespace', 'name'], () =>
     computeNodes
       .list()
       .map(({ metadata: { namespace = '', name }, status }) => [{ namespace, name }, status?.bootCount ?? 0]),

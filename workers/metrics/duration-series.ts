@@ -1,19 +1,15 @@
 /**
  * A duration histogram with `_max` and `_min` gauges, as the BCS operators export them. Each series has an owner object
- * and is removed with it, which bounds cardinality.
+ * and is removed with it, which bounds cardinality. In the small mode all objects share a series, and it stays.
  */
 import { Gauge, Histogram, type Registry } from 'prom-client';
+import { defineMetric, type Labels, type MetricDefinition, type MetricsMode, selectLabels } from './mode.ts';
 
 /** The same buckets as in the BCS operators. */
 const BUCKETS = [0.001, 0.01, 0.1, 0.5, 1, 2, 5, 10, 30, 60, 120];
 
-export type Labels = Record<string, string>;
-
-interface DurationOptions {
-  name: string;
-  help: string;
-  labelNames: string[];
-}
+/** No object has this key. */
+const SHARED_OWNER = '';
 
 interface Series {
   labels: Labels;
@@ -22,13 +18,16 @@ interface Series {
 }
 
 export class DurationSeries {
+  readonly #mode: MetricsMode;
   readonly #histogram: Histogram;
   readonly #max: Gauge;
   readonly #min: Gauge;
   /** Keyed by owner, then by serialized labels. */
   readonly #owned = new Map<string, Map<string, Series>>();
 
-  constructor(registry: Registry, { name, help, labelNames }: DurationOptions) {
+  constructor(registry: Registry, mode: MetricsMode, definition: MetricDefinition) {
+    const { name, help, labelNames } = defineMetric(mode, definition);
+    this.#mode = mode;
     const registers = [registry];
     this.#histogram = new Histogram({ name, help, labelNames, registers, buckets: BUCKETS });
     const gauge = (suffix: string, extreme: string) =>
@@ -42,7 +41,9 @@ export class DurationSeries {
     this.#min = gauge('min', 'shortest');
   }
 
-  observe(owner: string, labels: Labels, seconds: number): void {
+  observe(object: string, allLabels: Labels, seconds: number): void {
+    const owner = this.#mode === 'full' ? object : SHARED_OWNER;
+    const labels = selectLabels(this.#mode, allLabels);
     const series = this.#owned.get(owner) ?? new Map<string, Series>();
     this.#owned.set(owner, series);
     const key = JSON.stringify(labels);

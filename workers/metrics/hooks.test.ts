@@ -56,7 +56,7 @@ beforeEach(() => {
   stores.hookTemplates.apply('ADDED', structuredClone(drain) as never);
   stores.gameDeployments.apply('ADDED', structuredClone(lobby) as never);
   const respond = async () => runOf();
-  const metrics = createHookMetrics(registry);
+  const metrics = createHookMetrics(registry, 'full');
   metrics.watchStores(stores as unknown as Stores);
   client = withWriteTimer({ create: respond, replaceStatus: respond } as unknown as KubernetesClient, [
     metrics.recordWrite,
@@ -127,7 +127,7 @@ test('removes all series when the workload is deleted', async () => {
 
 test('reports the age of a HookRun until it finishes, and removes the series when it is deleted', async () => {
   const nowMs = () => Date.UTC(2026, 0, 1, 0, 2);
-  exposeHookRuns(registry, stores as unknown as Stores, nowMs);
+  exposeHookRuns(registry, 'full', stores as unknown as Stores, nowMs);
   const ageSeries = () => lines(/survive_time/);
   const applyRun = (type: 'ADDED' | 'MODIFIED' | 'DELETED', version: string, status: HookRunStatus) => {
     const run = runOf(status);

@@ -13,8 +13,10 @@ import { controllerOf } from '../../core/util/ownership.ts';
 import { HOOK_RUN_TYPE_LABEL } from '../../core/well-known-keys.ts';
 import type { HookRun, MetricResult } from '../../crds/hook-run.ts';
 import { hookRuns } from '../../kubernetes/resource-types.ts';
-import { DurationSeries, type Labels } from './duration-series.ts';
+import { DurationSeries } from './duration-series.ts';
+import { defineMetric, type Labels, type MetricsMode, selectLabels } from './mode.ts';
 import { getSeriesOwnerKey } from './names.ts';
+import type { Sample } from './sampled-gauge.ts';
 import type { TimedWrite } from './write-timer.ts';
 
 export interface HookMetrics {
@@ -45,18 +47,18 @@ function secondsBetween(start: string | undefined, end: string | undefined): num
   return Number.isNaN(seconds) ? undefined : Math.max(0, seconds);
 }
 
-export function createHookMetrics(registry: Registry): HookMetrics {
-  const created = new DurationSeries(registry, {
+export function createHookMetrics(registry: Registry, mode: MetricsMode): HookMetrics {
+  const created = new DurationSeries(registry, mode, {
     name: 'bkbcs_gameworkload_hookrun_create_duration_seconds',
     help: 'Latency of API requests that create a HookRun. name and objectKind identify the workload; action is predelete, preinplace, postinplace or canary; status is success or failure.',
     labelNames: ['namespace', 'name', 'status', 'action', 'objectKind'],
   });
-  const ended = new DurationSeries(registry, {
+  const ended = new DurationSeries(registry, mode, {
     name: 'bkbcs_hook_hookrun_exec_duration_seconds',
     help: 'Time from the start of a HookRun to its result. owner is the workload; action is predelete, preinplace, postinplace or canary; status is success, error, failed, inconclusive or terminated.',
     labelNames: ['namespace', 'owner', 'action', 'status'],
   });
-  const metricEnded = new DurationSeries(registry, {
+  const metricEnded = new DurationSeries(registry, mode, {
     name: 'bkbcs_hook_metric_exec_duration_seconds',
     help: 'Time from the start of a finished HookRun to the last measurement of each of its metrics. owner is the workload; phase is the final phase of the metric.',
     labelNames: ['namespace', 'owner', 'metric', 'phase'],
@@ -126,23 +128,31 @@ const ownerKey = (workload: Parameters<typeof getSeriesOwnerKey>[0] & { kind: st
 
 const getLastMeasuredAt = ({ measurements = [] }: MetricResult): string | undefined => measurements.at(-1)?.finishedAt;
 
-/** Exports one series for each existing HookRun. */
-export function exposeHookRuns(registry: Registry, stores: Stores, nowMs: () => number): void {
+/** Exports one series for each existing HookRun, or in the small mode the longest time in each phase. */
+export function exposeHookRuns(registry: Registry, mode: MetricsMode, stores: Stores, nowMs: () => number): void {
   new Gauge({
-    name: 'bkbcs_hook_hookrun_survive_time_seconds',
-    help: 'Time since each existing HookRun started, or its total duration if it has finished. name is the HookRun; owner is its workload.',
+    ...defineMetric(mode, {
+      name: 'bkbcs_hook_hookrun_survive_time_seconds',
+      help: 'Time since each existing HookRun started, or its total duration if it has finished. name is the HookRun; owner is its workload.',
+      labelNames: ['namespace', 'owner', 'name', 'phase'],
+    }),
     registers: [registry],
-    labelNames: ['namespace', 'owner', 'name', 'phase'],
     collect() {
       this.reset();
-      for (const run of stores.hookRuns.list()) {
-        const { metadata, status = {} } = run;
-        const end = isTerminal(status.phase) ? status.finishedAt : new Date(nowMs()).toISOString();
-        const seconds = secondsBetween(status.startedAt ?? metadata.creationTimestamp, end);
-        const { namespace = '', name } = metadata;
-        const owner = controllerOf(run)?.name ?? '';
-        if (seconds !== undefined) this.set({ namespace, owner, name, phase: status.phase ?? 'Pending' }, seconds);
-      }
+      const now = new Date(nowMs()).toISOString();
+      const samples = stores.hookRuns.list().flatMap((run) => sampleElapsedTime(run, now));
+      // Of the samples that share a series, the last one stays.
+      if (mode === 'small') samples.sort(([, left], [, right]) => left - right);
+      for (const [labels, seconds] of samples) this.set(selectLabels(mode, labels), seconds);
     },
   });
+}
+
+function sampleElapsedTime(run: HookRun, now: string): Sample[] {
+  const { metadata, status = {} } = run;
+  const end = isTerminal(status.phase) ? status.finishedAt : now;
+  const seconds = secondsBetween(status.startedAt ?? metadata.creationTimestamp, end);
+  const { namespace = '', name } = metadata;
+  const owner = controllerOf(run)?.name ?? '';
+  return seconds === undefined ? [] : [[{ namespace, owner, name, phase: status.phase ?? 'Pending' }, seconds]];
 }

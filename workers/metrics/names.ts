@@ -2,7 +2,7 @@
 import type { WorkloadKind } from '../../activities/workload/kinds.ts';
 import type { GameStatefulSetStatus } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { Labels } from './duration-series.ts';
+import type { Labels } from './mode.ts';
 
 type Gauges = Readonly<Record<string, keyof GameStatefulSetStatus>>;
 

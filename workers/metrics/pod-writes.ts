@@ -8,7 +8,8 @@ import type { GameStatefulSetSpec } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
-import { DurationSeries, type Labels } from './duration-series.ts';
+import { DurationSeries } from './duration-series.ts';
+import type { Labels, MetricsMode } from './mode.ts';
 import { FAMILIES, getMetricLabelNames, getSeriesOwnerKey, getWorkloadMetricLabels } from './names.ts';
 import type { TimedWrite } from './write-timer.ts';
 
@@ -21,8 +22,8 @@ export interface PodWriteMetrics {
   watchStores(stores: Stores): void;
 }
 
-export function createPodWriteMetrics(registry: Registry): PodWriteMetrics {
-  const series = Object.fromEntries(WORKLOAD_KINDS.map((kind) => [kind, createSeries(registry, kind)]));
+export function createPodWriteMetrics(registry: Registry, mode: MetricsMode): PodWriteMetrics {
+  const series = Object.fromEntries(WORKLOAD_KINDS.map((kind) => [kind, createSeries(registry, mode, kind)]));
   let stores: Stores | undefined;
   return {
     recordWrite(write) {
@@ -47,9 +48,9 @@ export function createPodWriteMetrics(registry: Registry): PodWriteMetrics {
   };
 }
 
-function createSeries(registry: Registry, kind: WorkloadKind): Series {
+function createSeries(registry: Registry, mode: MetricsMode, kind: WorkloadKind): Series {
   const durations = (write: PodWrite, labelNames: string[]) =>
-    new DurationSeries(registry, {
+    new DurationSeries(registry, mode, {
       name: `${FAMILIES[kind].prefix}pod_${write}_duration_seconds`,
       help: `Latency of API requests that ${write} a pod of a ${kind}. ${describeLabels(kind, write)}`,
       labelNames: [...getMetricLabelNames(kind), 'status', ...labelNames],

@@ -14,10 +14,10 @@ const toDocumentedName = (name: string): string => {
 };
 
 test('the metrics reference lists every metric and label', async () => {
-  const metrics = createMetrics();
+  const metrics = createMetrics('full');
   metrics.watchStores(new PodActivityFixture().cluster.stores);
   exposeTemporal(metrics.registry, () => true);
-  exposeVmMetrics(metrics.registry, {} as never);
+  exposeVmMetrics(metrics.registry, 'full', {} as never);
   const exported = metrics.registry.getMetricsAsArray().filter(({ name }) => /^(bkbcs|holdfast)_/.test(name));
   expect(exported.length).toBeGreaterThan(30);
   expect(exported.map(({ name }) => name).filter((name) => !PAGE.includes(`\`${toDocumentedName(name)}\``))).toEqual(

@@ -7,12 +7,14 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { readVersion } from '../version.ts';
 import { createHookMetrics, exposeHookRuns } from './hooks.ts';
+import type { MetricsMode } from './mode.ts';
 import { createPodWriteMetrics } from './pod-writes.ts';
 import { createReconcileMetrics, exposeDeadlines, exposeReplicas, exposeVersion, exposeWaits } from './workloads.ts';
 import type { TimedWrite } from './write-timer.ts';
 
 export interface Metrics extends MoveMetrics {
   registry: Registry;
+  mode: MetricsMode;
   /** Must be called for every API write of this process. */
   writeListeners: ((write: TimedWrite) => void)[];
   /** Starts exporting per-object series, and removes them when their object is deleted. */
@@ -22,7 +24,7 @@ export interface Metrics extends MoveMetrics {
   watchFailed(resource: string): void;
 }
 
-export function createMetrics(): Metrics {
+export function createMetrics(mode: MetricsMode): Metrics {
   const registry = new Registry();
   const registers = [registry];
   collectDefaultMetrics({ register: registry });
@@ -55,20 +57,21 @@ export function createMetrics(): Metrics {
     registers,
     labelNames: ['resource'],
   });
-  const reconciles = createReconcileMetrics(registry);
-  const parts = [reconciles, createPodWriteMetrics(registry), createHookMetrics(registry)] as const;
+  const reconciles = createReconcileMetrics(registry, mode);
+  const parts = [reconciles, createPodWriteMetrics(registry, mode), createHookMetrics(registry, mode)] as const;
   const [, podWrites, hooks] = parts;
   exposeVersion(registry, readVersion());
   return {
     registry,
+    mode,
     writeListeners: [podWrites.recordWrite, hooks.recordWrite],
     watchStores(stores) {
       for (const part of parts) part.watchStores(stores);
       exposeStores(registry, { ...stores });
-      exposeReplicas(registry, stores);
+      exposeReplicas(registry, mode, stores);
       exposeWaits(registry, stores, Date.now);
       exposeDeadlines(registry, stores, Date.now);
-      exposeHookRuns(registry, stores, Date.now);
+      exposeHookRuns(registry, mode, stores, Date.now);
     },
     moveEnded: (act, result) => moves.inc({ act, result }),
     planMade(workload, durationMs, isDone) {

@@ -40,9 +40,9 @@ beforeEach(() => {
     if (fails) throw new Error('no');
     return pod;
   };
-  const writes = createPodWriteMetrics(registry);
+  const writes = createPodWriteMetrics(registry, 'full');
   writes.watchStores(stores as unknown as Stores);
-  exposeReplicas(registry, stores as unknown as Stores);
+  exposeReplicas(registry, 'full', stores as unknown as Stores);
   client = withWriteTimer({ create: respond, patch: respond, delete: respond } as unknown as KubernetesClient, [
     writes.recordWrite,
   ]);
@@ -157,7 +157,7 @@ test('exports the maximum and minimum duration until the workload is deleted', a
 });
 
 test('times successful and failed planner runs under their workload', async () => {
-  const reconciles = createReconcileMetrics(registry);
+  const reconciles = createReconcileMetrics(registry, 'full');
   reconciles.watchStores(stores as unknown as Stores);
   const key = { kind: 'GameDeployment', namespace: 'games', name: 'lobby' } as const;
   reconciles.planMade(key, 5, true);

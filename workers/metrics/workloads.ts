@@ -16,6 +16,7 @@ import type { GameStatefulSetStatus } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
 import { DurationSeries } from './duration-series.ts';
+import type { MetricsMode } from './mode.ts';
 import {
   buildMetricLabels,
   FAMILIES,
@@ -23,23 +24,20 @@ import {
   getSeriesOwnerKey,
   getWorkloadMetricLabels,
 } from './names.ts';
+import { sampledGauges } from './sampled-gauge.ts';
 
 /** Exports the replica counts of each workload, read from the stores at scrape time. */
-export function exposeReplicas(registry: Registry, stores: WorkloadStores): void {
+export function exposeReplicas(registry: Registry, mode: MetricsMode, stores: WorkloadStores): void {
+  const gauge = sampledGauges(registry, mode);
   for (const kind of WORKLOAD_KINDS) {
     const { prefix, gauges } = FAMILIES[kind];
     for (const [name, field] of Object.entries(gauges)) {
-      new Gauge({
-        name: prefix + name,
-        help: `Number of pods reported in status.${field} of each ${kind}.`,
-        registers: [registry],
-        labelNames: getMetricLabelNames(kind),
-        collect() {
-          this.reset();
-          for (const workload of workloadStoreOf(stores, kind).list())
-            this.set(getWorkloadMetricLabels(workload), getReplicaCount(workload, field));
-        },
-      });
+      const help = `Number of pods reported in status.${field} of each ${kind}.`;
+      gauge(prefix + name, help, getMetricLabelNames(kind), () =>
+        workloadStoreOf(stores, kind)
+          .list()
+          .map((workload) => [getWorkloadMetricLabels(workload), getReplicaCount(workload, field)]),
+      );
     }
   }
 }
@@ -49,7 +47,7 @@ const getReplicaCount = ({ status }: GameWorkload, field: keyof GameStatefulSetS
 
 /**
  * Exports how long each workload has not been Ready. Unknown reasons, such as those left by another operator, are
- * reported as `Other`.
+ * reported as `Other`. Alerts name the workload from this gauge and the next, so both keep their labels in the small mode.
  */
 export function exposeWaits(registry: Registry, stores: WorkloadStores, nowMs: () => number): void {
   new Gauge({
@@ -94,11 +92,11 @@ function secondsSince({ lastTransitionTime }: Condition, nowMs: number): number 
 }
 
 /** Creates `reconcile_duration_seconds`, which measures one planner run for one workload. */
-export function createReconcileMetrics(registry: Registry) {
+export function createReconcileMetrics(registry: Registry, mode: MetricsMode) {
   const series = Object.fromEntries(
     WORKLOAD_KINDS.map((kind) => [
       kind,
-      new DurationSeries(registry, {
+      new DurationSeries(registry, mode, {
         name: `${FAMILIES[kind].prefix}reconcile_duration_seconds`,
         help: 'Duration of one planner run for a workload, excluding the resulting writes. status is success or failure.',
         labelNames: [...getMetricLabelNames(kind), 'status'],

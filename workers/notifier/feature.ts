@@ -22,7 +22,7 @@ export function setUpNotifiers({ config, ports, caches, onStop }: FeatureContext
   const deniedEndpoints = expandEndpointRules(config.hooks.endpointRules, readTemporalOptions(config).address);
   const { agents } = createHookResources(ports.client, { ...config.hooks, deniedEndpoints, env: process.env });
   onStop(() => agents.close());
-  const countAttempt = createAttemptCounter(ports.metrics.registry, store);
+  const countAttempt = createAttemptCounter(ports.metrics.registry, ports.metrics.mode, store);
   const temporal = Promise.withResolvers<Client>();
   const watchNotifiers = fillOnceInstalled({ ports, caches }, notifiers, store);
   return {

@@ -21,7 +21,7 @@ export function setUpReleases(context: FeatureContext): Feature {
   const store = caches.createStore<Release>({ indexes: namespaceIndex, trim: restoreBareFields });
   const memberClusters = setUpMemberClusters(context);
   const ports = { ...withRejectedStatusEvents(context.ports), releases: store, memberClusters };
-  exposeReleaseMetrics(ports.metrics.registry, store);
+  exposeReleaseMetrics(ports.metrics.registry, ports.metrics.mode, store);
   const watchReleases = fillOnceInstalled(context, releases, store);
   return {
     loops: [watchReleases, (signal) => keepConnected(ports, signal)],

@@ -6,7 +6,7 @@ import { exposeReleaseMetrics } from './metrics.ts';
 test('reports the phase, a stall and the members of each stage, until the Release is deleted', async () => {
   const registry = new Registry();
   let releases = [releaseAt('MembersFailed', { stage: { updating: 2, failed: 1 } })];
-  exposeReleaseMetrics(registry, { list: () => releases });
+  exposeReleaseMetrics(registry, 'full', { list: () => releases });
   /** The series that are not 0, without their common prefix and labels. */
   const scrape = async (): Promise<string[]> =>
     (await registry.metrics())

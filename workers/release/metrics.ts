@@ -3,30 +3,47 @@ import type { Registry } from 'prom-client';
 import type { Release } from '../../crds/release/release.ts';
 import type { StageStatus } from '../../crds/release/status.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
+import type { MetricsMode } from '../metrics/mode.ts';
 import { type Sample, sampledGauges } from '../metrics/sampled-gauge.ts';
 
-export function exposeReleaseMetrics(registry: Registry, releases: Pick<StoreReader<Release>, 'list'>): void {
-  const gauge = (name: string, help: string, labelNames: string[], read: (release: Release) => Sample[]): void => {
-    sampledGauges(registry)(name, help, ['namespace', 'name', ...labelNames], () =>
-      releases.list().flatMap((release) => {
-        const identity = { namespace: release.metadata.namespace ?? '', name: release.metadata.name };
-        return read(release).map(([labels, value]): Sample => [{ ...identity, ...labels }, value]);
-      }),
-    );
-  };
+type ReleaseGauge = (name: string, help: string, labelNames: string[], read: (release: Release) => Sample[]) => void;
+
+export function exposeReleaseMetrics(
+  registry: Registry,
+  mode: MetricsMode,
+  releases: Pick<StoreReader<Release>, 'list'>,
+): void {
+  const gaugesIn =
+    (gaugeMode: MetricsMode): ReleaseGauge =>
+    (name, help, labelNames, read) => {
+      sampledGauges(registry, gaugeMode)(name, help, ['namespace', 'name', ...labelNames], () =>
+        releases.list().flatMap((release) => {
+          const identity = { namespace: release.metadata.namespace ?? '', name: release.metadata.name };
+          return read(release).map(([labels, value]): Sample => [{ ...identity, ...labels }, value]);
+        }),
+      );
+    };
+  const gauge = gaugesIn(mode);
+  // An alert names the Release from this gauge.
+  const namedGauge = gaugesIn('full');
   gauge(
     'holdfast_release_phase',
-    'Always 1. reason is that of the Ready condition. Absent until a Release has a status.',
+    '1 for each Release. reason is that of the Ready condition. Absent until a Release has a status.',
     ['phase', 'reason'],
     ({ status = {} }) => {
       const reason = status.conditions?.find(({ type }) => type === 'Ready')?.reason ?? '';
       return status.phase === undefined ? [] : [[{ phase: status.phase, reason }, 1]];
     },
   );
-  gauge('holdfast_release_stalled', '1 while a Release is Stalled; otherwise absent.', ['reason'], ({ status }) => {
-    const stalled = status?.conditions?.find(({ type, status: value }) => type === 'Stalled' && value === 'True');
-    return stalled === undefined ? [] : [[{ reason: stalled.reason ?? '' }, 1]];
-  });
+  namedGauge(
+    'holdfast_release_stalled',
+    '1 while a Release is Stalled; otherwise absent.',
+    ['reason'],
+    ({ status }) => {
+      const stalled = status?.conditions?.find(({ type, status: value }) => type === 'Stalled' && value === 'True');
+      return stalled === undefined ? [] : [[{ reason: stalled.reason ?? '' }, 1]];
+    },
+  );
   gauge(
     'holdfast_release_members',
     'Number of members of a stage. state is waiting, updating, updated or failed.',

@@ -58,6 +58,9 @@ spec:
             - --listen=:10251
             - --register-search-attributes
             - --log-level={{ .Values.logLevel }}
+            {{- if eq (.Values.metricsMode | default "full") "small" }}
+            - --metrics-mode=small
+            {{- end }}
             {{- range $name, $value := .Values.hooks }}
             - {{ printf "--hook-%s=%s" (kebabcase $name) (join "," $value) | quote }}
             {{- end }}

@@ -93,7 +93,8 @@ describe('rendering', () => {
 
   test('the ServiceMonitor selects the metrics Service, and Prometheus accepts every alert expression', async () => {
     const on = { enabled: true, labels: { release: 'monitoring' } };
-    const objects = await renderChart(cluster, { serviceMonitor: on, prometheusRule: on });
+    const objects = await renderChart(cluster, { serviceMonitor: on, prometheusRule: on, metricsMode: 'small' });
+    expect(objects['Deployment/holdfast'].spec.template.spec.containers[0].args).toContain('--metrics-mode=small');
     const { selector, endpoints } = objects['ServiceMonitor/holdfast'].spec;
     expect(objects['Service/holdfast-metrics']).toMatchObject({
       metadata: { labels: selector.matchLabels },
