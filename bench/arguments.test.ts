@@ -6,7 +6,12 @@ describe('bench arguments', () => {
     expect(readBenchArguments([])).toMatchObject({
       ...{ parts: ['speed'], kind: 'gamedeployment', pods: 1000, workloads: 100, podsEach: 10 },
       ...{ contenders: ['native', 'rolling', 'in-place'], rows: ['create', 'roll', 'many', 'edit'] },
-      ...{ growthContenders: ['rolling'], largePods: [1000, 3000, 10_000], workloadCounts: [100, 300, 1000] },
+      ...{
+        rounds: 3,
+        growthContenders: ['native', 'rolling'],
+        largePods: [1000, 3000, 10_000],
+        workloadCounts: [100, 300, 1000],
+      },
     });
   });
 
@@ -27,6 +32,7 @@ describe('bench arguments', () => {
 
   test.each([
     ['--pods', '0'],
+    ['--rounds', '0'],
     ['--pods', 'many'],
     ['--slow-pods', '1.5'],
     ['--slow-seconds', '0'],
@@ -38,6 +44,12 @@ describe('bench arguments', () => {
     ['--workload-counts', '10,,30'],
   ])('rejects %s %s and names the flag', (flag, value) => {
     expect(() => readBenchArguments([`${flag}=${value}`])).toThrow(`${flag} must be a whole number`);
+  });
+
+  test('the deployments part has its own defaults, and follows the shared flags', () => {
+    expect(readBenchArguments([]).deployments).toEqual({ count: 50, podsEach: 20, rounds: 3, idleCount: 1000 });
+    expect(readBenchArguments(['--rounds=5', '--pods-each=4']).deployments).toMatchObject({ rounds: 5, podsEach: 4 });
+    expect(readBenchArguments(['--rounds=5', '--deployment-rounds=1']).deployments.rounds).toBe(1);
   });
 
   test('runs parts in a fixed order', () => {

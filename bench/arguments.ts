@@ -1,8 +1,10 @@
 /** Command-line arguments of `npm run bench`. */
 import { parseArgs } from 'node:util';
 import { MAX_MEMBERS } from '../crds/release/constants.ts';
+import { NEWEST_KUBERNETES } from '../devstack/binaries.ts';
 import { CONTENDERS, type Contender } from './contenders.ts';
 import { MIN_PODS, MIN_WORKLOADS } from './dashboard/objects.ts';
+import type { DeploymentBenchOptions } from './deployments/measure.ts';
 import { MIN_MEMBERS } from './release/objects.ts';
 import { ROWS, type SpeedOptions } from './speed/measure.ts';
 import { KINDS, type Kind } from './workloads.ts';
@@ -45,10 +47,7 @@ export interface BenchArguments extends SpeedOptions {
   workloadCounts: number[];
   /** How long the `herd` and `deployments` parts measure idle workloads, and the `release` part each wait. */
   idleSeconds: number;
-  /** Deployment count of the `deployments` part, which rolls each `deploymentRounds` times. */
-  deployments: number;
-  deploymentRounds: number;
-  idleDeployments: number;
+  deployments: Omit<DeploymentBenchOptions, 'idleSeconds'>;
   /** Member count of the `release` part. */
   members: number;
   /** Sizes of the `dashboard` part. */
@@ -65,16 +64,17 @@ export interface BenchArguments extends SpeedOptions {
 
 export const HELP = `Usage: npm run bench -- [options]
 
-Starts local clusters and compares Holdfast with the native Deployment controller. Progress goes to standard error.
+Starts local clusters and compares Holdfast with the native Deployment controller. Progress, with the figures of each
+step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another version.
 
   --parts A,B        parts to run, or "all" (default: speed); rough times are for 2 otherwise idle CPUs
-                       speed      throughput, CPU, memory and latency, against native      10 minutes
+                       speed      throughput, CPU, memory and latency, against native      40 minutes
                        slow       history size of a rollout whose pods restart slowly       8 minutes
                        hooks      poll delay and cost of HookRuns that poll every second    3 minutes
-                       large      time, CPU and memory per pod, as one workload grows      15 minutes
-                       herd       the same per workload, as their number grows; idle cost  25 minutes
+                       large      time, CPU and memory per pod, as one workload grows      45 minutes
+                       herd       the same as the number of workloads grows; idle cost     70 minutes
                        growth     large and herd
-                       deployments  Deployments of 20 pods, against the native controller  15 minutes
+                       deployments  a bulk edit of Deployments, against native             20 minutes
                        release    a Release of many members, against no Release            17 minutes
                        dashboard  time to show pages and changes, memory; needs Chromium
                        planner    one plan of 10,000 pods                                  30 seconds
@@ -82,17 +82,18 @@ Starts local clusters and compares Holdfast with the native Deployment controlle
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
                        migration  a move of a VM against bare qemu; needs root too          3 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
-  --contenders A,B   speed, growth: native, rolling, in-place (default: all for speed, rolling for growth)
+  --contenders A,B   speed, growth: native, rolling, in-place (default: all for speed, the first two for growth)
+  --rounds N         speed, deployments: rounds, in each of which every contender gets a new cluster (default 3)
   --rows A,B         speed: what to measure (default: all)
                        create     create one large workload
                        roll       roll one large workload
-                       many       roll many small workloads, with CPU time
+                       many       create and roll many small workloads
                        edit       roll one small workload: time to the first pod write, and history size
   --kind KIND        gamedeployment (default), or gamestatefulset with the Parallel policy
-  --cpu-profile DIR  speed, growth, release: write V8 CPU profiles of Holdfast's threads to DIR/CONTENDER
+  --cpu-profile DIR  speed, growth, deployments, release: write V8 CPU profiles of Holdfast's threads to DIR/CONTENDER
   --pods N           speed: pods of the large workload (default 1000)
   --workloads N      speed: number of small workloads (default 100)
-  --pods-each N      speed, herd: pods per small workload (default 10)
+  --pods-each N      speed, herd, deployments: pods per small workload (default 10, or 20 for deployments)
   --edits N          speed: number of rolls in the edit row (default 5)
   --slow-pods N      slow: number of pods (default 1000)
   --slow-seconds N   slow: maximum restart time of a pod (default 40)
@@ -104,9 +105,9 @@ Starts local clusters and compares Holdfast with the native Deployment controlle
   --idle-seconds N   herd (first size), deployments, release: idle measurement time (default 60)
   --deployments N    deployments: number of Deployments (default 50)
   --deployment-rounds N
-                     deployments: rolls of each Deployment (default 3)
+                     deployments: overrides --rounds
   --idle-deployments N
-                     deployments: number of Deployments without pods for the idle measurement (default 1000)
+                     deployments: number of Deployments without pods for the idle measurement, or 0 (default 1000)
   --members N        release: number of members, from ${MIN_MEMBERS} to ${MAX_MEMBERS} (default ${MAX_MEMBERS})
   --dashboard-workloads N
                      dashboard: workloads in the fleet, at least ${MIN_WORKLOADS} (default 1000)
@@ -117,7 +118,7 @@ Starts local clusters and compares Holdfast with the native Deployment controlle
                      migration: live moves on each side (default 3)
   --downtime-rounds N
                      downtime: repetitions of each update (default 3)
-  --json             print the results as JSON instead of tables
+  --json             print JSON, with the CPU time of every process in every round; tables go to standard error
   --help             show this text
 `;
 
@@ -125,6 +126,7 @@ const OPTIONS = {
   parts: { type: 'string', default: 'speed' },
   contenders: { type: 'string' },
   rows: { type: 'string', default: 'all' },
+  rounds: { type: 'string', default: '3' },
   'cpu-profile': { type: 'string' },
   edits: { type: 'string', default: '5' },
   kind: { type: 'string', default: 'gamedeployment' },
@@ -136,10 +138,10 @@ const OPTIONS = {
   'large-pods': { type: 'string', default: '1000,3000,10000' },
   'workload-counts': { type: 'string', default: '100,300,1000' },
   workloads: { type: 'string', default: '100' },
-  'pods-each': { type: 'string', default: '10' },
+  'pods-each': { type: 'string' },
   'idle-seconds': { type: 'string', default: '60' },
   deployments: { type: 'string', default: '50' },
-  'deployment-rounds': { type: 'string', default: '3' },
+  'deployment-rounds': { type: 'string' },
   'idle-deployments': { type: 'string', default: '1000' },
   members: { type: 'string', default: String(MAX_MEMBERS) },
   'dashboard-workloads': { type: 'string', default: '1000' },
@@ -158,8 +160,9 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
   return {
     parts: readChoices('part', values.parts.replace(/\bgrowth\b/, 'large,herd'), PARTS),
     contenders: readChoices('contender', values.contenders ?? 'all', CONTENDERS),
-    growthContenders: readChoices('contender', values.contenders ?? 'rolling', CONTENDERS),
+    growthContenders: readChoices('contender', values.contenders ?? 'native,rolling', CONTENDERS),
     rows: readChoices('row', values.rows, ROWS),
+    rounds: readCount('--rounds', values.rounds, 1),
     cpuProfile: values['cpu-profile'],
     edits: readCount('--edits', values.edits, 1),
     kind: readKind(values.kind),
@@ -171,11 +174,14 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     largePods: readCounts('--large-pods', values['large-pods']),
     workloadCounts: readCounts('--workload-counts', values['workload-counts']),
     workloads: readCount('--workloads', values.workloads, 1),
-    podsEach: readCount('--pods-each', values['pods-each'], 1),
+    podsEach: readCount('--pods-each', values['pods-each'] ?? '10', 1),
     idleSeconds: readCount('--idle-seconds', values['idle-seconds'], 1),
-    deployments: readCount('--deployments', values.deployments, 1),
-    deploymentRounds: readCount('--deployment-rounds', values['deployment-rounds'], 1),
-    idleDeployments: readCount('--idle-deployments', values['idle-deployments'], 1),
+    deployments: {
+      count: readCount('--deployments', values.deployments, 1),
+      podsEach: readCount('--pods-each', values['pods-each'] ?? '20', 1),
+      rounds: readCount('--deployment-rounds', values['deployment-rounds'] ?? values.rounds, 1),
+      idleCount: readCount('--idle-deployments', values['idle-deployments'], 0),
+    },
     members: readCount('--members', values.members, MIN_MEMBERS, MAX_MEMBERS),
     dashboard: {
       workloads: readCount('--dashboard-workloads', values['dashboard-workloads'], MIN_WORKLOADS),

@@ -1,5 +1,8 @@
 /** The cluster with simulated nodes that most parts use. */
-import type { OperatorOptions } from '../devstack/operator.ts';
+import type { KubernetesVersion } from '../devstack/binaries.ts';
+import type { Log } from '../devstack/build.ts';
+import { type Operator, type OperatorFlags, withOperator } from '../devstack/operator.ts';
+import { compileController } from './compile.ts';
 
 /** The kubelet's default `maxPods`. */
 const PODS_PER_NODE = 110;
@@ -7,10 +10,36 @@ const PODS_PER_NODE = 110;
 /** Long enough for any part on a slow machine. */
 export const SETTLE_TIMEOUT_MS = 1_200_000;
 
-/** Prometheus is omitted because it would only compete for CPU. */
-export const simulatedCluster = (pods: number): Omit<OperatorOptions, 'log' | 'signal'> => ({
-  components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'],
-  nodes: Math.ceil(pods / PODS_PER_NODE) + 1,
-  audit: 'metadata',
-  userAgent: 'bench',
-});
+export interface ClusterOptions {
+  kubernetes: KubernetesVersion;
+  log: Log;
+  signal: AbortSignal;
+}
+
+/**
+ * Starts a cluster with room for `pods` pods, calls `use`, and stops the cluster. The controller runs as in the image,
+ * with its ServiceAccount. The native Deployment and ReplicaSet controllers are off: see native-controllers.ts.
+ */
+export async function withSimulatedCluster<T>(
+  { pods, flags = {} }: { pods: number; flags?: OperatorFlags },
+  { kubernetes, log, signal }: ClusterOptions,
+  use: (operator: Operator) => Promise<T>,
+): Promise<T> {
+  const options = {
+    // Prometheus would only compete for CPU.
+    components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'],
+    nodes: Math.ceil(pods / PODS_PER_NODE) + 1,
+    withoutDeploymentController: true,
+    withoutReplicaSetController: true,
+    audit: 'all-writes',
+    controllerEntry: await compileController(log, signal),
+    useServiceAccount: true,
+    prepare: async (): Promise<OperatorFlags> => flags,
+    userAgent: 'bench',
+  } as const;
+  return withOperator({ ...options, kubernetes, log, signal }, async (operator) => {
+    // Otherwise its garbage collector finds the new CRDs up to 30 s later, in the middle of a measurement.
+    await operator.stack.process('kube-controller-manager').restart();
+    return use(operator);
+  });
+}

@@ -2,78 +2,104 @@
 import { resolve } from 'node:path';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { Log } from '../devstack/build.ts';
-import { type Operator, withOperator } from '../devstack/operator.ts';
+import type { Operator, OperatorFlags } from '../devstack/operator.ts';
 import type { ServerProcess } from '../devstack/process.ts';
+import { waitFor } from '../devstack/wait.ts';
 import { deployments, type ResourceType } from '../kubernetes/resource-types.ts';
-import { simulatedCluster } from './cluster.ts';
+import { type ClusterOptions, withSimulatedCluster } from './cluster.ts';
+import { NATIVE_CONTROLLERS, startNativeControllers } from './native-controllers.ts';
 import { PodWatch } from './pod-watch.ts';
 import { buildCommonSpec, buildWorkload, type Kind, NAMESPACE, resourceOf } from './workloads.ts';
 
 /** The native Deployment controller, Holdfast with `RollingUpdate`, and Holdfast with `InplaceUpdate`. */
 export const CONTENDERS = ['native', 'rolling', 'in-place'] as const;
-export type Contender = (typeof CONTENDERS)[number];
+/** `replace` is Holdfast as the Deployment controller, with the native ReplicaSet controller. */
+export type Contender = (typeof CONTENDERS)[number] | 'replace';
 
-export interface RunOptions {
+export interface RunOptions extends ClusterOptions {
   /** The kind of Holdfast's workloads. */
   kind: Kind;
   /** The directory for V8 CPU profiles of Holdfast's controller. */
   cpuProfile: string | undefined;
-  log: Log;
-  signal: AbortSignal;
 }
 
 export interface Testbed {
   contender: Contender;
   kind: Kind;
   operator: Operator;
-  /** kube-controller-manager for `native`, otherwise Holdfast's controller. */
-  controller: ServerProcess;
+  /** The processes of the contender, without Temporal. */
+  controllers: ServerProcess[];
   podWatch: PodWatch;
+  log: Log;
 }
 
 /** Starts a cluster with room for `pods` pods, calls `use`, and stops the cluster. */
 export function withContender<T>(
   contender: Contender,
   pods: number,
-  { kind, cpuProfile, log, signal }: RunOptions,
+  run: RunOptions,
   use: (testbed: Testbed) => Promise<T>,
 ): Promise<T> {
-  const isNative = contender === 'native';
-  const node = cpuProfile && !isNative ? ['--cpu-prof', `--cpu-prof-dir=${resolve(cpuProfile, contender)}`] : [];
-  const options = { ...simulatedCluster(pods), prepare: async () => ({ node }), log, signal };
-  return withOperator(options, async (operator) => {
-    if (isNative) await stopHoldfast(operator);
-    const controller = isNative ? operator.stack.process('kube-controller-manager') : operator.controller;
+  return withSimulatedCluster({ pods, flags: flagsOf(contender, run) }, run, async (operator) => {
+    const controllers = await startContender(contender, operator);
     const podWatch = await PodWatch.start(operator.cluster);
     try {
-      return await use({ contender, kind, operator, controller, podWatch });
+      return await use({ contender, kind: run.kind, operator, controllers, podWatch, log: run.log });
     } finally {
       podWatch.stop();
     }
   });
 }
 
-/** Even without workloads, Holdfast would take CPU time from the native controller. */
-async function stopHoldfast({ controller, stack }: Operator): Promise<void> {
-  await controller.stop();
-  await stack.process('temporal').stop();
+function flagsOf(contender: Contender, { cpuProfile }: RunOptions): OperatorFlags {
+  if (contender === 'native') return {};
+  const mode = contender === 'replace' ? ['--deployments=replace'] : [];
+  const node = cpuProfile ? ['--cpu-prof', `--cpu-prof-dir=${resolve(cpuProfile, contender)}`] : [];
+  return { install: mode, controller: mode, node };
 }
 
+async function startContender(contender: Contender, { controller, stack }: Operator): Promise<ServerProcess[]> {
+  if (contender === 'native') {
+    // Even without workloads, Holdfast would take CPU time from the native controller.
+    await controller.stop();
+    await stack.process('temporal').stop();
+    return [await startNativeControllers(stack, NATIVE_CONTROLLERS)];
+  }
+  if (contender !== 'replace') return [controller];
+  const replicaSets = await startNativeControllers(stack, ['replicaset-controller']);
+  await waitUntilManagingDeployments(controller, 1);
+  return [controller, replicaSets];
+}
+
+/** The controller acts only once it has ruled out the native controller. `starts` counts its restarts too. */
+export async function waitUntilManagingDeployments(controller: ServerProcess, starts: number): Promise<void> {
+  const hasLogged = async (): Promise<boolean> =>
+    controller.tail(Number.POSITIVE_INFINITY).split('managing all Deployments').length > starts;
+  await waitFor(hasLogged, { what: 'the start of the Deployment controller', timeoutMs: 60_000, intervalMs: 500 });
+}
+
+const usesDeployments = (contender: Contender): boolean => contender === 'native' || contender === 'replace';
+
 export const workloadType = ({ contender, kind }: Testbed): ResourceType<KubernetesObject> =>
-  (contender === 'native' ? deployments : resourceOf(kind)) as ResourceType<KubernetesObject>;
+  (usesDeployments(contender) ? deployments : resourceOf(kind)) as ResourceType<KubernetesObject>;
+
+type Workload = KubernetesObject & { spec: object };
 
 /** Every contender gets the same budget. It is an absolute number, so that the rounding of percentages does not matter. */
 export function buildContenderWorkload(
   { contender, kind }: Pick<Testbed, 'contender' | 'kind'>,
   name: string,
   pods: number,
-): KubernetesObject & { spec: object } {
+): Workload {
   const maxUnavailable = Math.max(1, Math.floor(pods / 4));
-  if (contender !== 'native') {
-    const type = contender === 'rolling' ? 'RollingUpdate' : 'InplaceUpdate';
-    return buildWorkload({ kind, name, pods, maxUnavailable, type });
-  }
-  const strategy = { type: 'RollingUpdate', rollingUpdate: { maxUnavailable, maxSurge: 0 } };
+  if (usesDeployments(contender))
+    return buildDeployment(name, pods, { rollingUpdate: { maxUnavailable, maxSurge: 0 } });
+  const type = contender === 'rolling' ? 'RollingUpdate' : 'InplaceUpdate';
+  return buildWorkload({ kind, name, pods, maxUnavailable, type });
+}
+
+/** Without a `strategy`, it has the default budgets. */
+export function buildDeployment(name: string, pods: number, strategy?: object): Workload {
   const spec = { ...buildCommonSpec(name, pods), strategy };
   return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name, namespace: NAMESPACE }, spec };
 }

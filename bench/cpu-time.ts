@@ -1,7 +1,9 @@
 /** Reads per-process CPU time and memory from /proc. Unlike throughput, CPU time barely depends on other load. */
 import { readFile } from 'node:fs/promises';
 import type { Operator } from '../devstack/operator.ts';
-import type { Contender } from './contenders.ts';
+import type { ServerProcess } from '../devstack/process.ts';
+import { NATIVE_PROCESS } from './native-controllers.ts';
+import { sum } from './statistics.ts';
 
 /** CPU milliseconds by process name. `bench` is this process, which edits workloads and watches for progress. */
 export type CpuTime = Record<string, number>;
@@ -27,11 +29,27 @@ export function cpuTimePerUnit(before: CpuTime, after: CpuTime, count: number): 
   return Object.fromEntries(Object.entries(after).map(perUnit));
 }
 
-export const totalCpuTime = (time: CpuTime): number => Object.values(time).reduce((sum, each) => sum + each, 0);
+export const totalCpuTime = (time: CpuTime): number => sum(Object.values(time));
 
-/** The native figure is for all of kube-controller-manager, which includes the ReplicaSet controller. */
-export const controllerCpuMs = (time: CpuTime, contender: Contender): number =>
-  time[contender === 'native' ? 'kube-controller-manager' : 'operator'] ?? Number.NaN;
+export interface CpuSplit {
+  /** Holdfast's controller, and the native Deployment and ReplicaSet controllers, whichever of them run. */
+  controller: number;
+  temporal: number;
+  /** Everything but the two above and the benchmark itself. */
+  cluster: number;
+  /** Part of `cluster`. */
+  apiServer: number;
+}
+
+export function splitCpuTime(time: CpuTime): CpuSplit {
+  const { operator = 0, [NATIVE_PROCESS]: native = 0, temporal = 0, bench: _, ...cluster } = time;
+  return {
+    controller: operator + native,
+    temporal,
+    cluster: totalCpuTime(cluster),
+    apiServer: cluster['kube-apiserver'] ?? 0,
+  };
+}
 
 async function readProcessCpuMs(pid: number | undefined): Promise<number> {
   // The command name in parentheses may contain spaces. utime and stime are fields 12 and 13 after it.
@@ -46,5 +64,8 @@ export async function readMemoryMib(pid: number | undefined, field: 'VmHWM' | 'V
   return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1] ?? Number.NaN) / 1024;
 }
 
-export const readMemoryMb = async (pid: number | undefined, field: 'VmHWM' | 'VmRSS'): Promise<number> =>
-  ((await readMemoryMib(pid, field)) * 2 ** 20) / 1e6;
+/** The sum over the processes. */
+export async function readMemoryMb(processes: readonly ServerProcess[], field: 'VmHWM' | 'VmRSS'): Promise<number> {
+  const each = await Promise.all(processes.map(({ pid }) => readMemoryMib(pid, field)));
+  return (sum(each) * 2 ** 20) / 1e6;
+}

@@ -1,5 +1,6 @@
 /** npm run bench: compares the operator with the native Deployment controller, and measures its CPU, memory and history size. */
 import { availableParallelism } from 'node:os';
+import { chosenKubernetesVersion, KUBERNETES_RELEASES, NEWEST_KUBERNETES } from '../devstack/binaries.ts';
 import { CHROMIUM } from '../devstack/chromium.ts';
 import { abortOnInterrupt } from '../devstack/interruption.ts';
 import { withOperator } from '../devstack/operator.ts';
@@ -7,17 +8,17 @@ import { checkPrerequisites, go, missingPrerequisites, type Prerequisite } from 
 import { REAL_NODE_PREREQUISITES } from '../devstack/real-nodes/prerequisites.ts';
 import { withVmOperator } from '../devstack/vm/operator.ts';
 import { type BenchArguments, HELP, type Part, readBenchArguments } from './arguments.ts';
-import { simulatedCluster } from './cluster.ts';
+import { withSimulatedCluster } from './cluster.ts';
 import type { RunOptions } from './contenders.ts';
 import { type DashboardResult, measureDashboard } from './dashboard/measure.ts';
 import { SMALL_PODS } from './dashboard/objects.ts';
 import { formatDashboardReport } from './dashboard/report.ts';
-import { type DeploymentResult, measureDeployments } from './deployments/measure.ts';
+import { measureDeployments } from './deployments/measure.ts';
 import { formatDeploymentReport } from './deployments/report.ts';
 import { type DowntimeResult, measureDowntime } from './downtime/measure.ts';
 import { formatDowntimeReport } from './downtime/report.ts';
-import { type GrowthResult, type GrowthSize, measureGrowth } from './growth/measure.ts';
-import { formatGrowthLine } from './growth/report.ts';
+import { type GrowthOptions, type GrowthResult, measureGrowth } from './growth/measure.ts';
+import { formatGrowthReport } from './growth/report.ts';
 import { type HookLoad, measureHooks } from './hooks.ts';
 import { type MigrationResult, measureMigration } from './migration/measure.ts';
 import { formatMigrationReport } from './migration/report.ts';
@@ -34,42 +35,43 @@ import { formatVmReport } from './vm/report.ts';
 
 const log = (line: string) => console.error(`bench: ${new Date().toISOString().slice(11, 19)} ${line}`);
 
-function listGrowthSizes(options: BenchArguments): GrowthSize[] {
-  const { parts, growthContenders, largePods, workloadCounts, podsEach } = options;
-  return growthContenders.flatMap((contender) => {
-    const large = largePods.map((pods): GrowthSize => ({ contender, unit: 'pod', workloads: 1, podsEach: pods }));
-    const many = workloadCounts.map((workloads, index): GrowthSize => {
-      const idleSeconds = index === 0 ? options.idleSeconds : undefined;
-      return { contender, unit: 'workload', workloads, podsEach, idleSeconds };
-    });
-    return [...(parts.includes('large') ? large : []), ...(parts.includes('herd') ? many : [])];
-  });
-}
+type Print = (text: string) => void;
 
-async function runGrowthParts(options: BenchArguments, run: RunOptions): Promise<GrowthResult[] | undefined> {
+async function runGrowthParts(
+  options: BenchArguments,
+  run: RunOptions,
+  print: Print,
+): Promise<GrowthResult[] | undefined> {
+  const { parts, growthContenders: contenders, largePods, workloadCounts, podsEach, idleSeconds } = options;
   const results: GrowthResult[] = [];
-  for (const size of listGrowthSizes(options)) {
-    const result = await measureGrowth(size, run);
-    (options.json ? log : console.log)(formatGrowthLine(result));
-    results.push(result);
-  }
+  const measure = async (growth: Omit<GrowthOptions, 'contenders'>): Promise<void> => {
+    const measured = await measureGrowth({ ...growth, contenders }, run);
+    print(formatGrowthReport(measured));
+    results.push(...measured);
+  };
+  if (parts.includes('large'))
+    await measure({ unit: 'pod', sizes: largePods.map((pods) => ({ workloads: 1, podsEach: pods })) });
+  if (parts.includes('herd'))
+    await measure({
+      unit: 'workload',
+      sizes: workloadCounts.map((workloads) => ({ workloads, podsEach })),
+      idleSeconds,
+    });
   return results.length > 0 ? results : undefined;
 }
 
-async function runSlowPart(options: BenchArguments, signal: AbortSignal): Promise<SlowRollout | undefined> {
+async function runSlowPart(options: BenchArguments, run: RunOptions): Promise<SlowRollout | undefined> {
   const { parts, kind, slowPods: pods, slowSeconds: longestSeconds } = options;
   if (!parts.includes('slow')) return undefined;
-  return withOperator({ ...simulatedCluster(pods), log, signal }, (operator) =>
+  return withSimulatedCluster({ pods }, run, (operator) =>
     measureSlowRollout(operator, { kind, pods, longestSeconds }, log),
   );
 }
 
-async function runHooksPart(options: BenchArguments, signal: AbortSignal): Promise<HookLoad | undefined> {
+async function runHooksPart(options: BenchArguments, run: RunOptions): Promise<HookLoad | undefined> {
   const { parts, hooks, hookSeconds: seconds } = options;
   if (!parts.includes('hooks')) return undefined;
-  return withOperator({ ...simulatedCluster(0), log, signal }, (operator) =>
-    measureHooks(operator, { hooks, seconds }, log),
-  );
+  return withSimulatedCluster({ pods: 0 }, run, (operator) => measureHooks(operator, { hooks, seconds }, log));
 }
 
 /** A missing prerequisite is an error only if no other part was requested. */
@@ -81,77 +83,64 @@ function shouldRun(part: Part, prerequisites: readonly Prerequisite[], { parts }
   return missing.length === 0;
 }
 
-async function runDeploymentsPart(options: BenchArguments, signal: AbortSignal): Promise<DeploymentResult | undefined> {
-  if (!options.parts.includes('deployments')) return undefined;
-  const { deployments: count, deploymentRounds: rounds, idleDeployments: idleCount, idleSeconds } = options;
-  return measureDeployments({ count, podsEach: 20, rounds, idleCount, idleSeconds }, log, signal);
-}
-
-async function runDashboardPart(options: BenchArguments, signal: AbortSignal): Promise<DashboardResult | undefined> {
+async function runDashboardPart(options: BenchArguments, run: RunOptions): Promise<DashboardResult | undefined> {
   if (!shouldRun('dashboard', [CHROMIUM], options)) return undefined;
-  return withOperator({ ...simulatedCluster(SMALL_PODS), log, signal }, (operator) =>
+  return withSimulatedCluster({ pods: SMALL_PODS }, run, (operator) =>
     measureDashboard(operator, options.dashboard, log),
   );
 }
 
-async function runVmPart(options: BenchArguments, signal: AbortSignal): Promise<VmResult | undefined> {
+async function runVmPart(options: BenchArguments, run: RunOptions): Promise<VmResult | undefined> {
   if (!shouldRun('vm', VM_BENCH_PREREQUISITES, options)) return undefined;
-  return withVmOperator({ log, signal, userAgent: 'bench', audit: 'metadata' }, (operator) =>
+  return withVmOperator({ ...run, userAgent: 'bench', audit: 'metadata' }, (operator) =>
     measureVm(operator, options.vmRounds, log),
   );
 }
 
-async function runMigrationPart(options: BenchArguments, signal: AbortSignal): Promise<MigrationResult | undefined> {
+async function runMigrationPart(options: BenchArguments, run: RunOptions): Promise<MigrationResult | undefined> {
   if (!shouldRun('migration', VM_BENCH_PREREQUISITES, options)) return undefined;
-  return withVmOperator({ log, signal, userAgent: 'bench', audit: 'metadata', realNodes: 2 }, (operator) =>
+  return withVmOperator({ ...run, userAgent: 'bench', audit: 'metadata', realNodes: 2 }, (operator) =>
     measureMigration(operator, options.migrationRounds, log),
   );
 }
 
-async function runDowntimePart(options: BenchArguments, signal: AbortSignal): Promise<DowntimeResult | undefined> {
+async function runDowntimePart(options: BenchArguments, run: RunOptions): Promise<DowntimeResult | undefined> {
   if (!shouldRun('downtime', [...REAL_NODE_PREREQUISITES, go('the game server')], options)) return undefined;
   const setup = { components: ['temporal'], realNodes: 1, audit: 'metadata', useClusterNetwork: true } as const;
-  return withOperator({ ...setup, log, signal, userAgent: 'bench' }, (operator) =>
+  return withOperator({ ...setup, ...run, userAgent: 'bench' }, (operator) =>
     measureDowntime(operator, options.downtimeRounds, log),
   );
 }
 
-async function main(): Promise<void> {
-  const options = readBenchArguments(process.argv.slice(2));
-  if (options.help) {
-    process.stdout.write(HELP);
-    return;
-  }
-  const { parts, json, kind, cpuProfile } = options;
-  const signal = abortOnInterrupt();
-  // Text is printed as it becomes available, so that a later failure does not lose it.
-  const print = (text: string): void => (json ? undefined : console.log(`${text}\n`));
-  const run: RunOptions = { kind, cpuProfile, log, signal };
+/** Text is printed as it becomes available, so that a later failure does not lose it. */
+async function runParts(options: BenchArguments, run: RunOptions, print: Print): Promise<object> {
+  const { parts, members, idleSeconds } = options;
   const speed = parts.includes('speed') ? await measureSpeed(options, run) : undefined;
   if (speed) print(formatSpeedReport(speed));
-  const slow = await runSlowPart(options, signal);
+  const slow = await runSlowPart(options, run);
   if (slow) print(formatSlowRollout(slow));
-  const hooks = await runHooksPart(options, signal);
+  const hooks = await runHooksPart(options, run);
   if (hooks) print(formatHookLoad(hooks));
-  const growth = await runGrowthParts(options, run);
-  const deployments = await runDeploymentsPart(options, signal);
+  const growth = await runGrowthParts(options, run, print);
+  const deployments = parts.includes('deployments')
+    ? await measureDeployments({ ...options.deployments, idleSeconds }, run)
+    : undefined;
   if (deployments) print(formatDeploymentReport(deployments));
-  const { members, idleSeconds } = options;
   const release = parts.includes('release') ? await measureRelease({ members, idleSeconds }, run) : undefined;
   if (release) print(formatReleaseReport(release));
-  const dashboard = await runDashboardPart(options, signal);
+  const dashboard = await runDashboardPart(options, run);
   if (dashboard) print(formatDashboardReport(dashboard));
   const planner = parts.includes('planner') ? measurePlanner(PLANNED_PODS) : undefined;
   if (planner) print(planner.map(formatPlannerTime).join('\n'));
   const placement = parts.includes('placement') ? measurePlacement() : undefined;
   if (placement) print(formatPlacementTime(placement));
-  const vm = await runVmPart(options, signal);
+  const vm = await runVmPart(options, run);
   if (vm) print(formatVmReport(vm));
-  const migration = await runMigrationPart(options, signal);
+  const migration = await runMigrationPart(options, run);
   if (migration) print(formatMigrationReport(migration));
-  const downtime = await runDowntimePart(options, signal);
+  const downtime = await runDowntimePart(options, run);
   if (downtime) print(formatDowntimeReport(downtime));
-  const results = {
+  return {
     speed,
     slow,
     hooks,
@@ -165,7 +154,22 @@ async function main(): Promise<void> {
     migration,
     downtime,
   };
-  if (json) console.log(JSON.stringify({ processors: availableParallelism(), ...results }, undefined, 2));
+}
+
+async function main(): Promise<void> {
+  const options = readBenchArguments(process.argv.slice(2));
+  if (options.help) {
+    process.stdout.write(HELP);
+    return;
+  }
+  const { json, kind, cpuProfile } = options;
+  const kubernetes = chosenKubernetesVersion() ?? NEWEST_KUBERNETES;
+  const setup = { kubernetes: KUBERNETES_RELEASES[kubernetes], processors: availableParallelism() };
+  // With --json the tables go to standard error.
+  const print: Print = (text) => (json ? console.error : console.log)(`${text}\n`);
+  print(`Kubernetes ${setup.kubernetes}, ${setup.processors} CPUs`);
+  const results = await runParts(options, { kubernetes, kind, cpuProfile, log, signal: abortOnInterrupt() }, print);
+  if (json) console.log(JSON.stringify({ ...setup, ...results }, undefined, 2));
 }
 
 main().then(

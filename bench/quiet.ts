@@ -19,7 +19,7 @@ export async function waitUntilQuiet({ contender, operator, podWatch }: Testbed,
     if (podWatch.events > eventsBefore || podWatch.counts.terminating > 0) throw new Error(podWatch.counts.describe());
     if (contender === 'native') return true;
     const { count } = await operator.temporal.workflow.count(
-      "WorkflowType = 'rollout' AND ExecutionStatus = 'Running'",
+      "WorkflowType IN ('rollout', 'deployment') AND ExecutionStatus = 'Running'",
     );
     if (count > openRollouts) throw new Error(`${count} rollouts are running`);
     return true;

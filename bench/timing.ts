@@ -1,6 +1,9 @@
 /** Creates, rolls and deletes a group of identical workloads. Each operation leaves the cluster quiet for the next. */
+import { statSync } from 'node:fs';
+import type { KubernetesObject } from '../crds/kubernetes.ts';
+import { countContenderWrites, countWrites, readWrites, type Writes } from './audit-writes.ts';
 import { runConcurrently } from './concurrency.ts';
-import { buildContenderWorkload, type Testbed, workloadType } from './contenders.ts';
+import { buildContenderWorkload, buildDeployment, type Testbed, workloadType } from './contenders.ts';
 import { type CpuTime, cpuTimePerUnit, readCpuTime } from './cpu-time.ts';
 import { waitUntilQuiet } from './quiet.ts';
 import { benchImage, imagePatch, NAMESPACE } from './workloads.ts';
@@ -10,9 +13,12 @@ export interface Group {
   prefix: string;
   workloads: number;
   podsEach: number;
+  /** For Deployments: their default `maxSurge` and `maxUnavailable`, instead of the contenders' common budget. */
+  hasDefaultBudget?: boolean;
 }
 
 export interface Timing {
+  pods: number;
   /** From sending the first edit until all pods are ready at the new image. */
   seconds: number;
   podsPerSecond: number;
@@ -20,26 +26,43 @@ export interface Timing {
   firstWriteMs: number;
   /** From the first edit until the cluster is quiet, so that deferred work counts too. */
   cpuMs: CpuTime;
+  /** In the same period as `cpuMs`. */
+  writes: Writes;
 }
 
 export const workloadName = ({ prefix }: Group, index: number): string => `${prefix}-${index}`;
 
-export const timeCreate = (testbed: Testbed, group: Group): Promise<Timing> =>
-  timeEdits(testbed, group, benchImage(1), (name) =>
-    testbed.operator.cluster.create(workloadType(testbed), buildContenderWorkload(testbed, name, group.podsEach)),
+export function timeCreate(testbed: Testbed, group: Group): Promise<Timing> {
+  const build = (name: string): KubernetesObject =>
+    group.hasDefaultBudget
+      ? buildDeployment(name, group.podsEach)
+      : buildContenderWorkload(testbed, name, group.podsEach);
+  return timeEdits(testbed, group, 'create', benchImage(1), (name) =>
+    testbed.operator.cluster.create(workloadType(testbed), build(name)),
   );
+}
 
 /** `timeCreate` uses version 1. */
 export function timeRoll(testbed: Testbed, group: Group, version: number): Promise<Timing> {
   const image = benchImage(version);
   const patch = { kind: 'json', operations: imagePatch(image) } as const;
-  return timeEdits(testbed, group, image, (name) =>
+  return timeEdits(testbed, group, 'roll', image, (name) =>
     testbed.operator.cluster.patch(workloadType(testbed), { namespace: NAMESPACE, name }, patch),
   );
 }
 
+/** Runs the code that a measurement will run, so that the measurement does not pay for compiling it. */
+export async function warmUp(testbed: Testbed, size: Omit<Group, 'prefix'>): Promise<void> {
+  const group = { ...size, prefix: 'warm-up' };
+  const labelled: Testbed = { ...testbed, log: (line) => testbed.log(`warm-up: ${line}`) };
+  await timeCreate(labelled, group);
+  await timeRoll(labelled, group, 2);
+  await deleteGroup(labelled, group);
+}
+
 export async function deleteGroup(testbed: Testbed, group: Group): Promise<void> {
   const { operator, podWatch } = testbed;
+  testbed.log(`deleting ${group.workloads} x ${group.podsEach}`);
   await runConcurrently(group.workloads, async (index) => {
     const ref = { namespace: NAMESPACE, name: workloadName(group, index) };
     await operator.cluster.delete(workloadType(testbed), ref, { propagationPolicy: 'Background' });
@@ -51,11 +74,14 @@ export async function deleteGroup(testbed: Testbed, group: Group): Promise<void>
 async function timeEdits(
   testbed: Testbed,
   group: Group,
+  operation: string,
   image: string,
   edit: (name: string) => Promise<unknown>,
 ): Promise<Timing> {
   const { operator, podWatch } = testbed;
   const pods = group.workloads * group.podsEach;
+  const { auditLogPath } = operator.stack;
+  const auditOffset = statSync(auditLogPath).size;
   const cpuBefore = await readCpuTime(operator);
   const eventsBefore = podWatch.events;
   const startedAt = performance.now();
@@ -67,5 +93,24 @@ async function timeEdits(
   await waitUntilQuiet(testbed);
   const seconds = (readyAt - startedAt) / 1000;
   const cpuMs = cpuTimePerUnit(cpuBefore, await readCpuTime(operator), 1);
-  return { seconds, podsPerSecond: pods / seconds, firstWriteMs: firstWriteAt - startedAt, cpuMs };
+  const writes = await readWrites(auditLogPath, auditOffset);
+  const timing = {
+    pods,
+    seconds,
+    podsPerSecond: pods / seconds,
+    firstWriteMs: firstWriteAt - startedAt,
+    cpuMs,
+    writes,
+  };
+  testbed.log(`${operation} ${group.workloads} x ${group.podsEach}: ${formatTiming(timing)}`);
+  return timing;
+}
+
+/** Has every figure that the reports use, so that the log keeps them if a later step fails. */
+function formatTiming({ seconds, podsPerSecond, firstWriteMs, cpuMs, writes }: Timing): string {
+  const cpu = Object.entries(cpuMs).map(([name, ms]) => `${name} ${(ms / 1000).toFixed(2)}`);
+  return (
+    `${seconds.toFixed(2)} s, ${podsPerSecond.toFixed(1)} pods/s, first write after ${firstWriteMs.toFixed(0)} ms, ` +
+    `${countWrites(writes)} writes (contender ${countContenderWrites(writes)}); CPU s: ${cpu.join(', ')}`
+  );
 }

@@ -14,3 +14,10 @@ test('the metadata policy logs the same writes without their bodies', () => {
   const resourcesOf = (detail: AuditDetail) => policyOf(detail).rules.map(({ resources }) => resources);
   expect(resourcesOf('metadata')).toEqual(resourcesOf('bodies'));
 });
+
+test('the all-writes policy logs the writes to any resource, and no reads', () => {
+  expect(policyOf('all-writes').rules).toEqual([
+    { level: 'Metadata', verbs: ['create', 'update', 'patch', 'delete', 'deletecollection'] },
+    { level: 'None' },
+  ]);
+});

@@ -32,7 +32,7 @@ export type BinarySource =
   | { kind: 'debian'; package: string };
 
 /** The patch release of each minor version. The newest is built from go.mod; the others come from conda-forge. */
-const KUBERNETES_RELEASES = {
+export const KUBERNETES_RELEASES = {
   '1.29': '1.29.4',
   '1.30': '1.30.3',
   '1.31': '1.31.4',
@@ -67,12 +67,15 @@ export function parseKubernetesVersion(text: string, setting: string): Kubernete
   return version;
 }
 
-/** `$DEVSTACK_KUBERNETES`, else the newest version that needs no compiling, else the newest. */
-export function defaultKubernetesVersion(): KubernetesVersion {
+/** The version that `$DEVSTACK_KUBERNETES` selects, if it is set. */
+export function chosenKubernetesVersion(): KubernetesVersion | undefined {
   const chosen = process.env.DEVSTACK_KUBERNETES;
-  if (chosen) return parseKubernetesVersion(chosen, 'DEVSTACK_KUBERNETES');
-  return hasMicromamba() ? NEWEST_PREBUILT_KUBERNETES : NEWEST_KUBERNETES;
+  return chosen ? parseKubernetesVersion(chosen, 'DEVSTACK_KUBERNETES') : undefined;
 }
+
+/** `$DEVSTACK_KUBERNETES`, else the newest version that needs no compiling, else the newest. */
+export const defaultKubernetesVersion = (): KubernetesVersion =>
+  chosenKubernetesVersion() ?? (hasMicromamba() ? NEWEST_PREBUILT_KUBERNETES : NEWEST_KUBERNETES);
 
 export function binarySources(kubernetes: KubernetesVersion): Record<BinaryName, BinarySource> {
   const conda = (spec: string): BinarySource => ({ kind: 'conda', spec });

@@ -39,10 +39,18 @@ export interface OperatorFlags {
 export interface OperatorOptions
   extends Pick<
     DevstackOptions,
-    'components' | 'nodes' | 'realNodes' | 'kubernetes' | 'audit' | 'withoutDeploymentController'
+    | 'components'
+    | 'nodes'
+    | 'realNodes'
+    | 'kubernetes'
+    | 'audit'
+    | 'withoutDeploymentController'
+    | 'withoutReplicaSetController'
   > {
   /** The sources that both commands run from. Defaults to this checkout. */
   checkout?: string;
+  /** The script that the controller runs from instead, such as a compiled `cli/main.js`. */
+  controllerEntry?: string;
   /** Runs before `holdfast install`. */
   prepare?: (stack: Devstack) => Promise<OperatorFlags>;
   /** Runs the controller with the permissions that `holdfast install` grants, instead of as admin. */
@@ -94,7 +102,13 @@ const getTemporalOptions = ({ env }: Devstack) => ({
 
 async function startController(
   stack: Devstack,
-  { checkout = ROOT, prepare, useServiceAccount, useClusterNetwork }: OperatorOptions,
+  {
+    checkout = ROOT,
+    controllerEntry = entryOf(checkout),
+    prepare,
+    useServiceAccount,
+    useClusterNetwork,
+  }: OperatorOptions,
   cleanups: Cleanup[],
   onCrash: CrashListener,
 ): Promise<ServerProcess> {
@@ -115,7 +129,7 @@ async function startController(
     args: [
       ...(flags?.node ?? []),
       '--',
-      entryOf(checkout),
+      controllerEntry,
       'controller',
       ...connection,
       '--listen',

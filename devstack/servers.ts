@@ -29,6 +29,7 @@ export const PORT_NAMES = [
   'kwok',
   'temporal',
   'temporalUi',
+  'temporalMetrics',
   'prometheus',
   'registry',
 ] as const;
@@ -62,6 +63,7 @@ export interface ServerContext {
   realNodes: number;
   kubernetes: KubernetesVersion;
   withoutDeploymentController?: boolean;
+  withoutReplicaSetController?: boolean;
   postgres?: boolean;
 }
 
@@ -157,9 +159,11 @@ function describeControllerManager({
   credentials,
   api,
   withoutDeploymentController,
+  withoutReplicaSetController,
 }: ServerContext): ServerCommand {
   const disabled = ['certificatesigningrequest-approving', 'certificatesigningrequest-cleaner'];
   if (withoutDeploymentController) disabled.push('deployment');
+  if (withoutReplicaSetController) disabled.push('replicaset');
   return {
     args: [
       `--kubeconfig=${credentials.kubeconfig}`,
@@ -229,6 +233,7 @@ function describeTemporal({ dir, ports, binaries }: ServerContext): ServerComman
       '--ip=127.0.0.1',
       `--port=${ports.temporal}`,
       `--ui-port=${ports.temporalUi}`,
+      `--metrics-port=${ports.temporalMetrics}`,
       `--db-filename=${join(dir, 'temporal.db')}`,
       '--log-level=warn',
       // These two pragmas increase throughput 2.7 times.

@@ -2,35 +2,31 @@
  * Starts real servers on free ports, with their data in one directory, and exposes them for use and fault injection.
  * Used for development, tests and the demo.
  */
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { stringify } from 'yaml';
 import { type ApiCall, connectApi } from './api.ts';
-import { type AuditDetail, composeAuditPolicy } from './audit-policy.ts';
+import type { AuditDetail } from './audit-policy.ts';
 import { type BinaryName, defaultKubernetesVersion, type KubernetesVersion } from './binaries.ts';
 import { type Binaries, buildBinaries, type Log } from './build.ts';
 import { writeCredentials } from './credentials.ts';
 import { describeEnvironment, type Environment } from './environment.ts';
 import { createNodes } from './nodes.ts';
 import { findPorts } from './ports.ts';
-import { type CrashListener, ServerProcess } from './process.ts';
+import { type CrashListener, type ProcessSpec, ServerProcess } from './process.ts';
 import { RealCluster } from './real-nodes/cluster.ts';
 import { REAL_NODE_BINARIES, REAL_NODE_PREREQUISITES } from './real-nodes/prerequisites.ts';
 import {
   auditLogPath,
-  auditPolicyPath,
   COMPONENT_NAMES,
   type ComponentName,
   describeServer,
   PORT_NAMES,
   type Ports,
-  prometheusConfigPath,
   type ServerContext,
-  stagesPath,
   withDependencies,
 } from './servers.ts';
-import { composeStages } from './stages.ts';
+import { logPathIn, targetsPath, writeConfigurations } from './stack-files.ts';
 import { describeTemporalOnPostgres, POSTGRES_BINARIES } from './temporal-postgres.ts';
 import { startWatchdog, type Watchdog } from './watchdog.ts';
 
@@ -42,6 +38,7 @@ export interface DevstackOptions {
   kubernetes?: KubernetesVersion;
   /** Turns off the native Deployment controller, for `--deployments=replace`. */
   withoutDeploymentController?: boolean;
+  withoutReplicaSetController?: boolean;
   /** Runs Temporal's production server on PostgreSQL instead of the development server. */
   postgres?: boolean;
   /** The servers to start, along with their dependencies. Defaults to all. */
@@ -77,6 +74,8 @@ export interface Devstack {
   /** Returns a server to stop, kill, freeze or restart. @throws Error if the stack does not include it. */
   process(name: ProcessName | `real-${number}-${'kubelet' | 'containerd' | 'kube-proxy'}`): ServerProcess;
   running(): ServerProcess[];
+  /** Starts one more process, which is watched for crashes and stops with the stack. */
+  startProcess(spec: Omit<ProcessSpec, 'logPath'>): Promise<ServerProcess>;
   /** Simulates a power cycle of a real node. It keeps `/var/lib`, `/var/log` and its volumes. */
   rebootNode(name: string): Promise<void>;
   /** The real nodes, with their network and registry. @throws Error if the stack has none. */
@@ -100,15 +99,9 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
   const credentials = writeCredentials(dir, ports.apiserver, realNodes > 0 ? 'localhost' : '127.0.0.1');
   const api = connectApi(credentials);
   const context: ServerContext = {
-    dir,
-    ports,
-    binaries,
-    credentials,
-    api: api.call,
-    components,
-    realNodes,
-    kubernetes,
+    ...{ dir, ports, binaries, credentials, api: api.call, components, realNodes, kubernetes },
     withoutDeploymentController: options.withoutDeploymentController,
+    withoutReplicaSetController: options.withoutReplicaSetController,
     postgres: options.postgres,
   };
   writeConfigurations(dir, ports, options.audit ?? 'bodies');
@@ -148,6 +141,12 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     api: api.call,
     process: (name) => cluster?.findServer(name) ?? requireProcess(processes, name),
     running: () => [...processes.values()].filter(({ isRunning }) => isRunning),
+    async startProcess(spec) {
+      const server = new ServerProcess({ ...spec, logPath: logPathIn(dir, spec.name) }, watchdog, onCrash);
+      processes.set(spec.name, server);
+      await server.start();
+      return server;
+    },
     rebootNode: async (name) => requireRealCluster(cluster).rebootNode(name),
     realCluster: () => requireRealCluster(cluster),
     stop: () => shutDown(options.dir !== undefined),
@@ -201,26 +200,7 @@ function linkBinaries(cached: Binaries, folder: string): Binaries {
   return Object.fromEntries(links) as Binaries;
 }
 
-function targetsPath(dir: string): string {
-  return join(dir, 'targets.json');
-}
-
-function writeConfigurations(dir: string, ports: Ports, audit: AuditDetail): void {
-  mkdirSync(join(dir, 'logs'), { recursive: true });
-  writeFileSync(auditPolicyPath(dir), composeAuditPolicy(audit));
-  writeFileSync(stagesPath(dir), composeStages());
-  writeFileSync(targetsPath(dir), '[]\n');
-  const configuration = {
-    global: { scrape_interval: '2s', scrape_timeout: '2s' },
-    scrape_configs: [
-      { job_name: 'prometheus', static_configs: [{ targets: [`127.0.0.1:${ports.prometheus}`] }] },
-      { job_name: 'targets', file_sd_configs: [{ files: [targetsPath(dir)], refresh_interval: '5s' }] },
-    ],
-  };
-  writeFileSync(prometheusConfigPath(dir), stringify(configuration));
-}
-
-type Processes = Map<ProcessName, ServerProcess>;
+type Processes = Map<string, ServerProcess>;
 
 async function makeProcesses(
   context: ServerContext,
@@ -229,7 +209,7 @@ async function makeProcesses(
   cluster?: RealCluster,
 ): Promise<Processes> {
   const processes: Processes = new Map();
-  const logPathOf = (name: string): string => join(context.dir, 'logs', `${name}.log`);
+  const logPathOf = (name: string): string => logPathIn(context.dir, name);
   for (const name of context.components) {
     const onHost = {
       name,
@@ -293,7 +273,7 @@ async function startInOrder(processes: Processes, log: Log): Promise<void> {
 
 /** The API server and the databases stop last, with a short grace period because their clients are gone. */
 async function stopProcesses(processes: Processes): Promise<void> {
-  const last: readonly ProcessName[] = ['kube-apiserver', 'etcd', 'postgres'];
+  const last = ['kube-apiserver', 'etcd', 'postgres'];
   const others = [...processes].filter(([name]) => !last.includes(name));
   await Promise.all(others.map(([, server]) => server.stop(3_000)));
   for (const name of last) await processes.get(name)?.stop(1_000);

@@ -3,7 +3,7 @@ import type { Browser, Page } from 'playwright-core';
 import type { Dashboard } from '../../devstack/dashboard.ts';
 import type { Operator } from '../../devstack/operator.ts';
 import { collectionPath, gameDeployments, pods } from '../../kubernetes/resource-types.ts';
-import { median } from '../median.ts';
+import { median } from '../statistics.ts';
 import { imagePatch, NAMESPACE } from '../workloads.ts';
 import { type DashboardSize, LARGE, podName } from './objects.ts';
 import { fleetRows, podCounts, textWithCount, waitUntilShown, workloadPath } from './screen.ts';

@@ -5,45 +5,73 @@ import { runConcurrently } from '../concurrency.ts';
 import { type Contender, type RunOptions, type Testbed, withContender } from '../contenders.ts';
 import { readMemoryMb } from '../cpu-time.ts';
 import { waitUntilQuiet } from '../quiet.ts';
-import { type Group, type Timing, timeCreate, timeRoll, workloadName } from '../timing.ts';
+import { listTurns } from '../rounds.ts';
+import { type Group, type Timing, timeCreate, timeRoll, warmUp, workloadName } from '../timing.ts';
 import { NAMESPACE } from '../workloads.ts';
 
-export interface GrowthSize extends Pick<Group, 'workloads' | 'podsEach'> {
-  contender: Contender;
+type Size = Pick<Group, 'workloads' | 'podsEach'>;
+
+export interface GrowthOptions {
+  contenders: readonly Contender[];
   /** What grows from one size to the next. */
   unit: 'pod' | 'workload';
-  /** If set, also counts the history events that the workloads add while they are idle for this long. */
+  sizes: readonly Size[];
+  /** If set, also counts the history events that the workloads of the first size add while idle for this long. */
   idleSeconds?: number;
 }
 
-export interface GrowthResult extends GrowthSize {
+export interface GrowthResult extends Size, Pick<GrowthOptions, 'unit'> {
+  contender: Contender;
   create: Timing;
   roll: Timing;
   /** Of the controller: before the first workload, and its peak. */
   memoryMb: { empty: number; peak: number };
-  idleEvents?: number;
+  idle?: { seconds: number; events: number };
 }
 
 /** The last timers of a rollout can fire in a quiet cluster. */
 const IDLE_DELAY_MS = 15_000;
 
-/** Each size gets a new cluster, so that its peak memory is its own. */
-export function measureGrowth(size: GrowthSize, run: RunOptions): Promise<GrowthResult> {
-  const { contender, workloads, podsEach, idleSeconds } = size;
-  const group = { prefix: 'growth', workloads, podsEach };
-  return withContender(contender, workloads * podsEach, run, async (testbed) => {
-    const { pid } = testbed.controller;
-    await waitUntilQuiet(testbed);
-    const empty = await readMemoryMb(pid, 'VmRSS');
-    run.log(`${contender}: creating ${workloads} x ${podsEach} pods`);
-    const create = await timeCreate(testbed, group);
-    run.log(`${contender}: created them in ${create.seconds.toFixed(1)} s; rolling them`);
-    const roll = await timeRoll(testbed, group, 2);
-    const result = { ...size, create, roll, memoryMb: { empty, peak: await readMemoryMb(pid, 'VmHWM') } };
-    if (idleSeconds === undefined || contender === 'native') return result;
-    run.log(`${contender}: rolled them in ${roll.seconds.toFixed(1)} s; leaving them idle for ${idleSeconds} s`);
-    return { ...result, idleEvents: await countIdleEvents(testbed, group, idleSeconds) };
-  });
+/**
+ * Each size gets a new cluster, so that its peak memory is its own, and the smallest size as a warm-up. Otherwise the
+ * fixed cost of JIT compilation would weigh most on the smallest size, and hide growth.
+ */
+export async function measureGrowth(options: GrowthOptions, run: RunOptions): Promise<GrowthResult[]> {
+  const { contenders, unit, sizes } = options;
+  const podsOf = ({ workloads, podsEach }: Size): number => workloads * podsEach;
+  const smallest = sizes.reduce((least, size) => (podsOf(size) < podsOf(least) ? size : least));
+  const results: GrowthResult[] = [];
+  for (const { round, contender } of listTurns({ contenders, rounds: sizes.length })) {
+    const size = sizes[round - 1]!;
+    const idleSeconds = round === 1 && contender !== 'native' ? options.idleSeconds : undefined;
+    const log = (line: string): void => run.log(`${contender}: ${line}`);
+    const measured = await withContender(contender, podsOf(size), { ...run, log }, (testbed) =>
+      measureSize(testbed, size, smallest, idleSeconds),
+    );
+    results.push({ contender, unit, ...size, ...measured });
+  }
+  return results;
+}
+
+async function measureSize(
+  testbed: Testbed,
+  size: Size,
+  warmUpSize: Size,
+  idleSeconds: number | undefined,
+): Promise<Pick<GrowthResult, 'create' | 'roll' | 'memoryMb' | 'idle'>> {
+  const { controllers, log } = testbed;
+  const group = { prefix: 'growth', ...size };
+  await waitUntilQuiet(testbed);
+  const empty = await readMemoryMb(controllers, 'VmRSS');
+  await warmUp(testbed, warmUpSize);
+  const create = await timeCreate(testbed, group);
+  const roll = await timeRoll(testbed, group, 2);
+  const memoryMb = { empty, peak: await readMemoryMb(controllers, 'VmHWM') };
+  log(`memory ${empty.toFixed(0)} MB when empty, ${memoryMb.peak.toFixed(0)} MB at its peak`);
+  if (idleSeconds === undefined) return { create, roll, memoryMb };
+  const events = await countIdleEvents(testbed, group, idleSeconds);
+  log(`${events} history events in ${idleSeconds} idle seconds`);
+  return { create, roll, memoryMb, idle: { seconds: idleSeconds, events } };
 }
 
 async function countIdleEvents(testbed: Testbed, group: Group, seconds: number): Promise<number> {

@@ -7,7 +7,7 @@ import { nodeAddresses } from '../../devstack/real-nodes/addresses.ts';
 import type { Devstack } from '../../devstack/stack.ts';
 import { GuestVm } from '../../devstack/vm/guest-vm.ts';
 import { startWatchdog, type Watchdog } from '../../devstack/watchdog.ts';
-import { median } from '../median.ts';
+import { median } from '../statistics.ts';
 import { findBlockFile, setUpTap } from '../vm/bare-qemu.ts';
 import { type Baseline, copySparse, moveBareLive, moveBareStopped } from './bare-move.ts';
 import { type LiveMove, readDataBytes } from './instruments.ts';

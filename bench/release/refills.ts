@@ -1,5 +1,5 @@
 /** Computes how long a stage's slots stay empty. */
-import { median } from '../median.ts';
+import { median } from '../statistics.ts';
 import type { MemberTimes } from './timeline.ts';
 
 export interface Spread {

@@ -1,19 +1,17 @@
 /** The `speed` part: the same creates and rolls under the native Deployment controller and under Holdfast. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Log } from '../../devstack/build.ts';
-import { type Contender, type RunOptions, type Testbed, withContender } from '../contenders.ts';
-import { readMemoryMb } from '../cpu-time.ts';
+import type { RunOptions, Testbed } from '../contenders.ts';
 import { costBetween, type HistoryCost, readHistoryCost } from '../history.ts';
-import { median } from '../median.ts';
 import { waitUntilQuiet } from '../quiet.ts';
+import { measureRounds, type RoundOptions, type TurnResult } from '../rounds.ts';
+import { median } from '../statistics.ts';
 import { deleteGroup, type Group, type Timing, timeCreate, timeRoll, workloadName } from '../timing.ts';
 
-/** `create` and `roll` use one large workload, `many` rolls many small ones, and `edit` rolls one small one repeatedly. */
+/** `create` and `roll` use one large workload, `many` creates and rolls small ones, and `edit` rolls one small one repeatedly. */
 export const ROWS = ['create', 'roll', 'many', 'edit'] as const;
 export type Row = (typeof ROWS)[number];
 
-export interface SpeedOptions {
-  contenders: readonly Contender[];
+export interface SpeedOptions extends RoundOptions {
   rows: readonly Row[];
   /** The size of the large workload. */
   pods: number;
@@ -30,18 +28,19 @@ export interface EditCost {
   history?: HistoryCost;
 }
 
-export interface ContenderResult {
-  contender: Contender;
+interface Rows {
   create?: Timing;
   roll?: Timing;
-  many?: Timing;
+  createMany?: Timing;
+  rollMany?: Timing;
   edit?: EditCost;
-  /** Of the controller process, from its start to the end of the last row. */
-  peakMemoryMb: number;
 }
 
+export type SpeedTurn = Rows & TurnResult;
+
 export interface SpeedResult extends Pick<SpeedOptions, 'pods' | 'workloads' | 'podsEach'> {
-  contenders: ContenderResult[];
+  /** In the order in which they ran. */
+  turns: SpeedTurn[];
 }
 
 /** A history is complete once it has not grown for this long. A workflow's last timer can fire in a quiet cluster. */
@@ -49,48 +48,34 @@ const HISTORY_STABLE_MS = 2_000;
 
 export async function measureSpeed(options: SpeedOptions, run: RunOptions): Promise<SpeedResult> {
   const { pods, workloads, podsEach } = options;
-  const contenders: ContenderResult[] = [];
-  for (const contender of options.contenders) {
-    const log: Log = (line) => run.log(`${contender}: ${line}`);
-    const measure = (testbed: Testbed): Promise<ContenderResult> => measureContender(testbed, options, log);
-    contenders.push(await withContender(contender, Math.max(pods, workloads * podsEach), { ...run, log }, measure));
-  }
-  return { pods, workloads, podsEach, contenders };
+  const room = Math.max(pods, workloads * podsEach);
+  const turns = await measureRounds({ ...options, pods: room }, run, (testbed) => measureRows(testbed, options));
+  return { pods, workloads, podsEach, turns };
 }
 
-async function measureContender(testbed: Testbed, options: SpeedOptions, log: Log): Promise<ContenderResult> {
-  const { rows, pods, workloads, podsEach, edits } = options;
-  const result: Omit<ContenderResult, 'peakMemoryMb'> = { contender: testbed.contender };
-  let current: Group | undefined;
-  const logTiming = (operation: string, timing: Timing): Timing => {
-    const size = `${current?.workloads} x ${current?.podsEach}`;
-    log(`${operation} ${size}: ${timing.seconds.toFixed(1)} s, ${timing.podsPerSecond.toFixed(1)} pods/s`);
-    return timing;
-  };
+async function measureRows(testbed: Testbed, { rows, pods, workloads, podsEach, edits }: SpeedOptions): Promise<Rows> {
+  const result: Rows = {};
+  // Created for any choice of rows, so that none pays for the leader election or for the first request of its kind.
+  let current: Group = { prefix: 'small', workloads: 1, podsEach };
+  await waitUntilQuiet(testbed);
+  await timeCreate(testbed, current);
+  if (rows.includes('edit')) result.edit = await measureEdits(testbed, current, edits);
   const replaceGroup = async (group: Group): Promise<Timing> => {
-    await (current ? deleteGroup(testbed, current) : waitUntilQuiet(testbed));
+    await deleteGroup(testbed, current);
     current = group;
-    return logTiming('create', await timeCreate(testbed, group));
+    return timeCreate(testbed, group);
   };
-  if (rows.includes('edit')) {
-    const small = { prefix: 'small', workloads: 1, podsEach };
-    await replaceGroup(small);
-    result.edit = await measureEdits(testbed, small, edits);
-    log(`edit to first pod write: ${result.edit.firstWriteMs.map(Math.round).join(', ')} ms`);
-  }
   if (rows.includes('create') || rows.includes('roll')) {
-    const large = { prefix: 'large', workloads: 1, podsEach: pods };
-    const create = await replaceGroup(large);
+    const create = await replaceGroup({ prefix: 'large', workloads: 1, podsEach: pods });
     if (rows.includes('create')) result.create = create;
-    if (rows.includes('roll')) result.roll = logTiming('roll', await timeRoll(testbed, large, 2));
+    if (rows.includes('roll')) result.roll = await timeRoll(testbed, current, 2);
   }
   // This group is last because it takes longest to delete, and the last group is not deleted.
   if (rows.includes('many')) {
-    const many = { prefix: 'many', workloads, podsEach };
-    await replaceGroup(many);
-    result.many = logTiming('roll', await timeRoll(testbed, many, 2));
+    result.createMany = await replaceGroup({ prefix: 'many', workloads, podsEach });
+    result.rollMany = await timeRoll(testbed, current, 2);
   }
-  return { ...result, peakMemoryMb: await readMemoryMb(testbed.controller.pid, 'VmHWM') };
+  return result;
 }
 
 async function measureEdits(testbed: Testbed, group: Group, edits: number): Promise<EditCost> {

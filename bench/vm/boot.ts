@@ -8,7 +8,7 @@ import { runInGuest } from '../../devstack/vm/guest.ts';
 import { GuestVm } from '../../devstack/vm/guest-vm.ts';
 import { waitFor } from '../../devstack/wait.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
-import { median } from '../median.ts';
+import { median } from '../statistics.ts';
 import { BARE_GUEST_ADDRESS, enterNode } from './bare-qemu.ts';
 
 /** All in seconds since the request. */

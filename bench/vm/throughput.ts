@@ -2,7 +2,7 @@
 import { run } from '../../devstack/run.ts';
 import type { Devstack } from '../../devstack/stack.ts';
 import { runInGuest } from '../../devstack/vm/guest.ts';
-import { median } from '../median.ts';
+import { median } from '../statistics.ts';
 import { BARE_GUEST_ADDRESS, enterNode } from './bare-qemu.ts';
 
 /** Medians, in MiB/s. */

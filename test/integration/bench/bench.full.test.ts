@@ -4,9 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { DashboardResult } from '../../../bench/dashboard/measure.ts';
+import type { DeploymentResult } from '../../../bench/deployments/measure.ts';
 import type { GrowthResult } from '../../../bench/growth/measure.ts';
 import type { ReleaseResult } from '../../../bench/release/measure.ts';
 import type { SpeedResult } from '../../../bench/speed/measure.ts';
+import { chosenKubernetesVersion, NEWEST_KUBERNETES } from '../../../devstack/binaries.ts';
 import { CHROMIUM } from '../../../devstack/chromium.ts';
 import { run } from '../../../devstack/run.ts';
 import { ROOT } from '../../support/commands.ts';
@@ -14,27 +16,35 @@ import { describeWith } from '../../support/prerequisites.ts';
 
 vi.setConfig({ testTimeout: 420_000 });
 
-const bench = async (
-  ...args: string[]
-): Promise<{ speed: SpeedResult; growth: GrowthResult[]; release: ReleaseResult; dashboard: DashboardResult }> =>
+interface Results {
+  kubernetes: string;
+  speed: SpeedResult;
+  growth: GrowthResult[];
+  deployments: DeploymentResult;
+  release: ReleaseResult;
+  dashboard: DashboardResult;
+}
+
+const bench = async (...args: string[]): Promise<Results> =>
   JSON.parse(await run(process.execPath, ['bench/main.ts', '--json', ...args], { cwd: ROOT }));
 
 test('the benchmark measures every row for the native controller and for Holdfast', async () => {
-  const { speed } = await bench(
-    '--contenders=native,rolling',
-    '--pods=4',
-    '--workloads=2',
-    '--pods-each=2',
-    '--edits=1',
-  );
-  expect(speed.contenders.map(({ contender }) => contender)).toEqual(['native', 'rolling']);
-  for (const { create, roll, many, edit, peakMemoryMb } of speed.contenders)
-    for (const figure of [create?.seconds, roll?.seconds, many?.seconds, edit?.firstWriteMs[0], peakMemoryMb])
-      expect(figure).toBeGreaterThan(0);
-  const [native, rolling] = speed.contenders;
-  expect(Object.keys(native!.many!.cpuMs)).not.toContain('operator');
-  expect(rolling?.many?.cpuMs.operator).toBeGreaterThan(0);
-  expect(rolling?.edit?.history?.activities).toBeGreaterThan(0);
+  const sizes = ['--pods=4', '--workloads=2', '--pods-each=2', '--edits=1'];
+  const { kubernetes, speed } = await bench('--contenders=native,rolling', '--rounds=1', ...sizes);
+  expect(kubernetes).toContain(chosenKubernetesVersion() ?? NEWEST_KUBERNETES);
+  expect(speed.turns.map(({ contender }) => contender)).toEqual(['native', 'rolling']);
+  for (const { create, roll, createMany, rollMany, edit, peakMemoryMb } of speed.turns) {
+    for (const timing of [create, roll, createMany, rollMany]) expect(timing?.seconds).toBeGreaterThan(0);
+    for (const figure of [edit?.firstWriteMs[0], peakMemoryMb]) expect(figure).toBeGreaterThan(0);
+  }
+  const [native, rolling] = speed.turns;
+  expect(native?.rollMany?.cpuMs['native-controllers']).toBeGreaterThan(0);
+  expect(native?.rollMany?.cpuMs).not.toHaveProperty('operator');
+  expect(native?.create?.writes['replicaset-controller']?.['create pods']).toBe(4);
+  expect(rolling?.rollMany?.cpuMs.operator).toBeGreaterThan(0);
+  expect(rolling?.rollMany?.cpuMs).not.toHaveProperty('native-controllers');
+  expect(rolling?.create?.writes.holdfast?.['create pods']).toBe(4);
+  expect(rolling?.edit?.history?.events).toBeGreaterThan(0);
 });
 
 test('the benchmark measures one size of an in-place update, and profiles the controller', async () => {
@@ -44,6 +54,19 @@ test('the benchmark measures one size of an in-place update, and profiles the co
   expect(growth).toMatchObject([{ contender: 'in-place', unit: 'pod', workloads: 1, podsEach: 4 }]);
   expect(growth[0]?.roll.cpuMs.operator).toBeGreaterThan(0);
   expect(readdirSync(join(dir, 'in-place'))).toContainEqual(expect.stringMatching(/\.cpuprofile$/));
+});
+
+test('the benchmark rolls Deployments under both controllers, and leaves some idle', async () => {
+  const sizes = ['--deployments=2', '--pods-each=4', '--idle-deployments=3', '--idle-seconds=1'];
+  const { turns, idle } = (await bench('--parts=deployments', '--rounds=1', ...sizes)).deployments;
+  expect(turns.map(({ contender }) => contender)).toEqual(['native', 'replace']);
+  for (const { create, roll } of turns)
+    for (const { writes } of [create, roll]) expect(writes['replicaset-controller']?.['create pods']).toBe(8);
+  const [native, replace] = turns;
+  expect(native?.roll.writes['deployment-controller']?.['create replicasets']).toBeGreaterThanOrEqual(2);
+  expect(replace?.roll.writes).not.toHaveProperty('deployment-controller');
+  expect(replace?.eventsPerRollout).toBeGreaterThan(0);
+  expect(idle?.events).toBe(0);
 });
 
 test('the benchmark measures the refills, the waits and the history of a release', async () => {

@@ -1,0 +1,79 @@
+/** Formats rounds as a table with one column per contender. Each cell is the median and the range of the rounds. */
+import { formatTable } from '../cli/table.ts';
+import { countContenderWrites, countWrites } from './audit-writes.ts';
+import { type CpuSplit, splitCpuTime } from './cpu-time.ts';
+import type { Turn, TurnResult } from './rounds.ts';
+import { formatSpread } from './statistics.ts';
+import type { Timing } from './timing.ts';
+
+export interface Line<T> {
+  label: string;
+  /** Undefined if the turn has no such figure. A line without any figure is omitted. */
+  value: (turn: T) => number | undefined;
+  digits?: number;
+  /** Adds a line that divides by the native figure of the same round, with this aim. */
+  ofNative?: { aim?: string };
+}
+
+export function formatComparison<T extends Turn>(turns: readonly T[], lines: readonly Line<T>[]): string {
+  const contenders = [...new Set(turns.map(({ contender }) => contender))];
+  const formatRow = (label: string, value: Line<T>['value'], digits: number, aim = ''): string[][] => {
+    const columns = contenders.map((contender) =>
+      turns.filter((turn) => turn.contender === contender).flatMap((turn) => value(turn) ?? []),
+    );
+    if (columns.flat().length === 0) return [];
+    return [[label, ...columns.map((values) => (values.length > 0 ? formatSpread(values, digits) : '-')), aim]];
+  };
+  const ratioOf = (value: Line<T>['value'], turn: T): number | undefined => {
+    const native = turns.find(({ contender, round }) => contender === 'native' && round === turn.round);
+    const [own, base] = [value(turn), native && value(native)];
+    return own === undefined || !base || turn === native ? undefined : own / base;
+  };
+  const rows = lines.flatMap(({ label, value, digits = 0, ofNative }) => [
+    ...formatRow(label, value, digits),
+    ...(ofNative ? formatRow('- of native', (turn) => ratioOf(value, turn), 2, ofNative.aim) : []),
+  ]);
+  const table = formatTable(['MEASUREMENT', ...contenders.map((name) => name.toUpperCase()), 'AIM'], rows);
+  const rounds = Math.max(...turns.map(({ round }) => round));
+  return `${table}\n\n${rounds > 1 ? `Median (range) of ${rounds} rounds. Ratios are taken within a round.` : 'One round.'}`;
+}
+
+export interface OperationAims {
+  speed?: string;
+  /** For the CPU time of the controller and Temporal together. */
+  contenderCpu?: string;
+  clusterCpu?: string;
+}
+
+/** The speed, CPU time and writes of one timed operation. */
+export function operationLines<T>(
+  name: string,
+  timingOf: (turn: T) => Timing | undefined,
+  aims: OperationAims = {},
+): Line<T>[] {
+  const line = (label: string, read: (timing: Timing) => number | undefined): Line<T> => ({
+    label: `${name}: ${label}`,
+    digits: 1,
+    value(turn) {
+      const timing = timingOf(turn);
+      return timing && read(timing);
+    },
+  });
+  const cpuLine = (label: string, readMs: (cpu: CpuSplit) => number): Line<T> =>
+    line(`CPU s, ${label}`, ({ cpuMs }) => readMs(splitCpuTime(cpuMs)) / 1000);
+  return [
+    { ...line('pods/s', ({ podsPerSecond }) => podsPerSecond), ofNative: { aim: aims.speed } },
+    cpuLine('controller', ({ controller }) => controller),
+    line('CPU s, Temporal', ({ cpuMs }) => cpuMs.temporal && cpuMs.temporal / 1000),
+    { ...cpuLine('both', ({ controller, temporal }) => controller + temporal), ofNative: { aim: aims.contenderCpu } },
+    { ...cpuLine('cluster', ({ cluster }) => cluster), ofNative: { aim: aims.clusterCpu } },
+    cpuLine('API server alone', ({ apiServer }) => apiServer),
+    line('writes a pod', ({ writes, pods }) => countWrites(writes) / pods),
+    line('writes a pod, controller alone', ({ writes, pods }) => countContenderWrites(writes) / pods),
+  ];
+}
+
+export const MEMORY_LINE: Line<TurnResult> = {
+  label: 'controller peak memory, MB',
+  value: ({ peakMemoryMb }) => peakMemoryMb,
+};

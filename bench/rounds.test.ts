@@ -1,0 +1,14 @@
+import { expect, test } from 'vitest';
+import { CONTENDERS } from './contenders.ts';
+import { listTurns } from './rounds.ts';
+
+test('each contender has each position once in three rounds', () => {
+  const turns = listTurns({ contenders: CONTENDERS, rounds: 3 });
+  const orderIn = (round: number): string[] =>
+    turns.filter((turn) => turn.round === round).map(({ contender }) => contender);
+  expect([1, 2, 3].map(orderIn)).toEqual([
+    ['native', 'rolling', 'in-place'],
+    ['rolling', 'in-place', 'native'],
+    ['in-place', 'native', 'rolling'],
+  ]);
+});
