@@ -23,6 +23,7 @@ import type { MoveResult } from '../pods/types.ts';
 import type { RecorderPorts } from '../ports.ts';
 import { needsWorkflow } from './needs-workflow.ts';
 import { waitForObservation } from './observe.ts';
+import { PlanPacer } from './plan-pacer.ts';
 import { report } from './report.ts';
 import type { ApplyWavesRequest, ApplyWavesResult, Observation, ObserveRequest, WavesCheckpoint } from './types.ts';
 
@@ -48,6 +49,7 @@ class WaveLoop {
   readonly #checkpoints: CheckpointedAttempt<WavesCheckpoint>;
   readonly #attempt: Attempt;
   readonly #state: WriteState;
+  readonly #pacer: PlanPacer;
   readonly #startedAtMs: number;
   readonly #moved: MovedPods = {};
   /** The moves that have no event yet, and when the last events were queued. */
@@ -65,6 +67,7 @@ class WaveLoop {
     this.#checkpoints = checkpoints;
     this.#attempt = { number: 1, signal: checkpoints.signal, heartbeat: () => undefined };
     this.#state = toWriteState(request);
+    this.#pacer = new PlanPacer(ports);
     this.#startedAtMs = ports.nowMs();
     this.#eventsAtMs = this.#startedAtMs;
     this.#shown = request.shown;
@@ -83,7 +86,8 @@ class WaveLoop {
     const { signal } = this.#attempt;
     for (;;) {
       signal.throwIfAborted();
-      const observation = await waitForObservation(this.#ports, this.#observeRequest(), signal, this.#collectMs);
+      const request = this.#observeRequest();
+      const observation = await waitForObservation(this.#ports, request, signal, this.#collectMs, this.#pacer);
       const hasMoves = observation.moves.length > 0;
       const hasWork = hasMoves || this.#needsOnlyStatus(observation);
       if (!hasWork || needsWorkflow(this.#request, observation) || this.#isSliceOver()) return observation;

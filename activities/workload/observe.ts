@@ -8,6 +8,7 @@ import type { Ports } from '../ports.ts';
 import { ChangeNotifier } from './change-notifier.ts';
 import { buildEmptyObservation, buildObservation, hashTriggerAnnotations } from './observation.ts';
 import { type ObservedState, planWithBlockers, readObservedState } from './plan-input.ts';
+import { PlanPacer } from './plan-pacer.ts';
 import { buildStatusKeyInput } from './status-key.ts';
 import type { Observation, ObserveRequest, WorkloadKey } from './types.ts';
 
@@ -88,6 +89,7 @@ export async function waitForObservation(
   request: ObserveRequest,
   signal: AbortSignal,
   collectMs = 0,
+  pacer = new PlanPacer(ports),
 ): Promise<Observation> {
   const startedAtMs = ports.nowMs();
   let { fence, quorum } = request;
@@ -95,6 +97,7 @@ export async function waitForObservation(
   let changes: ChangeNotifier | undefined;
   try {
     for (;;) {
+      await pacer.waitUntilDue(signal);
       const result = await readObservedState(ports, { ...request, fence, quorum, minGeneration }, signal);
       if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
       const { observed } = result;
@@ -103,6 +106,7 @@ export async function waitForObservation(
       const plannedAt = ports.monotonicMs();
       const plan = makePlan(ports, request.key, observed);
       const costMs = ports.monotonicMs() - plannedAt;
+      pacer.recordPlan(observed.workload, plan);
       const times = { changedAtMs: changes?.changedAtMs ?? observed.asOfMs, startedAtMs };
       const untilMs = decideWait(request, observed, plan, times);
       if (typeof untilMs !== 'number') return buildObservation(request, observed, plan, untilMs.isQuiet);

@@ -30,6 +30,7 @@ import {
   planNextContainers,
 } from './in-place-progress.ts';
 import { type Extras, type KindPlanner, NO_EXTRAS, type PartialPlan } from './kind-planner.ts';
+import { countPodsInFlight } from './pace.ts';
 import type { PodView } from './pod-view.ts';
 import { getResizeDeadlinesMs } from './resize.ts';
 import { planScaleIn, planTerminalDeletes } from './scale-in.ts';
@@ -77,6 +78,7 @@ export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
     retired: decision.retired,
     counts: countPods(snapshot),
     podCount: snapshot.views.length,
+    podsInFlight: countPodsInFlight(snapshot.views),
     resolved: { replicas, partition, maxUnavailable, maxSurge },
     reached:
       !snapshot.prewarm.isHolding &&

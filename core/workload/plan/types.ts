@@ -284,6 +284,8 @@ export interface Plan {
   counts: Counts;
   /** The number of pods in any state, including terminating ones. */
   podCount: number;
+  /** The number of pods that are expected to change soon. It sets the pace of planning. */
+  podsInFlight: number;
   /** The limits as absolute numbers, for the status. */
   resolved: { replicas: number; partition: number; maxUnavailable: number; maxSurge: number };
   /**

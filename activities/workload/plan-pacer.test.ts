@@ -1,0 +1,95 @@
+import { syncBuiltinESMExports } from 'node:module';
+import timers from 'node:timers/promises';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import type { Plan } from '../../core/workload/plan/types.ts';
+import { LargeRollout, type LargeRolloutOptions, TICK_MS } from '../../test/support/fixtures/large-rollout.ts';
+import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
+import { variants } from '../../test/support/tier.ts';
+import { PlanPacer } from './plan-pacer.ts';
+
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'] });
+  // Fake timers do not cover node:timers/promises. The sync passes the stub on to its named imports.
+  vi.spyOn(timers, 'setTimeout').mockImplementation((ms) => new Promise((resolve) => setTimeout(resolve, ms)));
+  syncBuiltinESMExports();
+});
+
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+  syncBuiltinESMExports();
+});
+
+describe('PlanPacer', () => {
+  /** Starts to wait `elapsedMs` after a plan with 1,000 pods in flight. */
+  function startWaiting(elapsedMs: number, signal = new AbortController().signal) {
+    const fixture = new PodActivityFixture();
+    fixture.monotonicMs = () => fixture.nowMs;
+    const pacer = new PlanPacer(fixture.ports);
+    pacer.recordPlan(fixture.workload, { moves: [], podsInFlight: 1_000 } as unknown as Plan);
+    fixture.nowMs += elapsedMs;
+    const onDue = vi.fn<() => void>();
+    return { fixture, onDue, due: pacer.waitUntilDue(signal).then(onDue) };
+  }
+
+  it('waits for what the wave has left of the interval', async () => {
+    const { onDue } = startWaiting(600);
+    await vi.advanceTimersByTimeAsync(399);
+    expect(onDue).not.toHaveBeenCalled();
+    await vi.advanceTimersByTimeAsync(1);
+    expect(onDue).toHaveBeenCalled();
+  });
+
+  it('does not delay a change that follows a quiet time', async () => {
+    await expect(startWaiting(1_000).due).resolves.toBeUndefined();
+  });
+
+  it('stops waiting when the workload changes, but not when another one does', async () => {
+    const { fixture, onDue } = startWaiting(0);
+    const { cluster, workload } = fixture;
+    cluster.put('gamedeployments', { ...workload, metadata: { namespace: 'default', name: 'other' } });
+    await vi.advanceTimersByTimeAsync(0);
+    expect(onDue).not.toHaveBeenCalled();
+    cluster.put('gamedeployments', { ...workload, spec: { ...workload.spec, updateStrategy: { paused: true } } });
+    await vi.advanceTimersByTimeAsync(0);
+    expect(onDue).toHaveBeenCalled();
+  });
+
+  it('stops waiting on cancellation', async () => {
+    const canceled = new AbortController();
+    const { due } = startWaiting(0, canceled.signal);
+    canceled.abort(new Error('canceled'));
+    await expect(due).rejects.toThrow('canceled');
+  });
+});
+
+async function simulate(options: LargeRolloutOptions): Promise<{ readsPerPod: number; msPerPod: number }> {
+  const rollout = new LargeRollout(options);
+  const run = { isOver: false };
+  const done = rollout.run().finally(() => {
+    run.isOver = true;
+  });
+  while (!run.isOver) {
+    rollout.tick();
+    vi.advanceTimersByTime(TICK_MS);
+    await new Promise(setImmediate);
+  }
+  await done;
+  return { readsPerPod: rollout.podsRead / options.pods, msPerPod: rollout.elapsedMs / options.pods };
+}
+
+describe('a workload of ten times the size', () => {
+  const cases = (['GameDeployment', 'GameStatefulSet'] as const).flatMap((kind) =>
+    (['RollingUpdate', 'InplaceUpdate'] as const).flatMap((type) =>
+      (['roll', 'create'] as const).map((operation) => ({ kind, type, operation })),
+    ),
+  );
+
+  it.each(variants(cases))('is read a bounded number of times, and is no slower per pod: %j', async (options) => {
+    const small = await simulate({ ...options, pods: 300 });
+    const large = await simulate({ ...options, pods: 3_000 });
+    // With a plan for every change, the larger roll reads thousands of pods for each one that it updates.
+    expect(Math.max(small.readsPerPod, large.readsPerPod)).toBeLessThan(250);
+    expect(large.msPerPod).toBeLessThanOrEqual(small.msPerPod);
+  });
+});

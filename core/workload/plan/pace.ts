@@ -1,0 +1,33 @@
+/**
+ * Decides how soon a workload is planned again. Each plan reads all pods, so a plan for every change would make a
+ * rollout's cost grow with the square of its size (docs/adr/0038).
+ */
+import { isOnUnreachableNode, type PodView } from './pod-view.ts';
+import type { Plan } from './types.ts';
+import { WAVE_SIZE } from './wave.ts';
+
+/** Less than it takes to write one pod, so the interval is a small part of the time that the pods are in flight. */
+const INTERVAL_PER_POD_MS = 1;
+/** With fewer pods in flight, a pause would gather too few changes to be worth the delay. */
+const MIN_PODS_IN_FLIGHT = 50;
+/** Bounds how long a pod that dies during a large rollout goes unnoticed. */
+export const MAX_PLAN_INTERVAL_MS = 4_000;
+
+/** Whether the pod is starting, terminating, being updated or waiting for a hook, and so is expected to change. */
+function isInFlight(view: PodView): boolean {
+  const { isAvailable, stage, resize, mark, postUpdateMark } = view;
+  const isSettled = isAvailable && stage.stage === 'none' && (resize ?? mark ?? postUpdateMark) === undefined;
+  return !isSettled && !view.isTerminal && !isOnUnreachableNode(view);
+}
+
+export const countPodsInFlight = (views: readonly PodView[]): number => views.filter(isInFlight).length;
+
+/**
+ * The minimum time from this plan to the next one. It follows the pods in flight and not `replicas`: with a small
+ * budget, or after a lone failure, nothing else keeps the cluster busy in the meantime.
+ */
+export function getPlanIntervalMs({ moves, podsInFlight }: Pick<Plan, 'moves' | 'podsInFlight'>): number {
+  // A full wave is worth its plan, and may leave moves for the next one.
+  if (moves.length >= WAVE_SIZE || podsInFlight < MIN_PODS_IN_FLIGHT) return 0;
+  return Math.min(MAX_PLAN_INTERVAL_MS, podsInFlight * INTERVAL_PER_POD_MS);
+}
