@@ -4,6 +4,7 @@
  */
 
 import { shouldReleasePod } from '../../core/pods/adoption.ts';
+import { isTerminating } from '../../core/pods/predicates.ts';
 import {
   findEqualRevision,
   getReferencedRevisionNames,
@@ -108,7 +109,8 @@ export async function readObservedState(
     listRelatedObjects(ports, workload, signal),
     resetFenceIfRestored(ports, key, fence, signal),
   ]);
-  const isStillGone = (uid: string) => !isUnselected(ports, workload, uid) && !isAlive(related, uid);
+  const alive = getAlivePodUids(related);
+  const isStillGone = (uid: string) => !isUnselected(ports, workload, uid) && !alive.has(uid);
   const gone = [...fence.gone, ...findDeletedPodUids(related, request)].filter(isStillGone);
   const raised = joinFences({ ...validFence, gone }, { written: highestVersions(workload, related), gone: [] });
   return {
@@ -220,8 +222,8 @@ function findDeletedPodUids({ pods }: RelatedObjects, { context }: ObservedState
 }
 
 /** A deleted pod can reappear after an etcd restore. */
-const isAlive = ({ pods }: RelatedObjects, uid: string): boolean =>
-  pods.some(({ metadata }) => metadata.uid === uid && metadata.deletionTimestamp === undefined);
+const getAlivePodUids = ({ pods }: RelatedObjects): Set<string | undefined> =>
+  new Set(pods.filter((pod) => !isTerminating(pod)).map(({ metadata }) => metadata.uid));
 
 /** A pod that no longer matches the selector is missing from `pods` too, but no store will ever show it as deleted. */
 function isUnselected({ stores }: Ports, workload: GameWorkload, uid: string): boolean {

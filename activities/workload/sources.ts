@@ -85,7 +85,8 @@ function classifyPods(
 ): Pick<RelatedObjects, 'pods' | 'orphans' | 'unselected'> {
   const orphans = uncontrolled.filter((pod) => isAdoptable(workload, pod, revisions));
   const unselected = controlled.filter((pod) => shouldReleasePod(workload, pod));
-  const own = unselected.length === 0 ? controlled : controlled.filter((pod) => !unselected.includes(pod));
+  const released = new Set(unselected);
+  const own = released.size === 0 ? controlled : controlled.filter((pod) => !released.has(pod));
   return { pods: [...own, ...orphans], orphans, unselected };
 }
 
@@ -122,8 +123,9 @@ export async function listRelatedObjects(
 export function findTakenNames(stores: Stores, workload: GameWorkload, { pods, unselected }: RelatedObjects): string[] {
   if (!isGameStatefulSet(workload)) return [];
   const { namespace = '', name: workloadName } = workload.metadata;
-  const own = new Set(pods.map(({ metadata }) => metadata.name));
   const others = [...unselected, ...stores.pods.byIndex(ORPHAN_INDEX, namespace)].map(({ metadata }) => metadata.name);
+  if (others.length === 0) return [];
+  const own = new Set(pods.map(({ metadata }) => metadata.name));
   return others.filter((name) => !own.has(name) && ordinalOf(workloadName, name) !== undefined);
 }
 

@@ -119,7 +119,7 @@ export function planInPlaceProgress(snapshot: PlanSnapshot, chosen: Set<string>,
         return [];
     }
   });
-  const isLeftAlone = ({ uid, name }: PodView) =>
-    !chosen.has(uid) && !moving.has(uid) && !moves.some(({ pod }) => pod === name);
+  const advanced = new Set(moves.map(({ pod }) => pod));
+  const isLeftAlone = ({ uid, name }: PodView) => !chosen.has(uid) && !moving.has(uid) && !advanced.has(name);
   return [...moves, ...planResizeReverts(snapshot, snapshot.resizing.filter(isLeftAlone))];
 }

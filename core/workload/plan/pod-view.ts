@@ -64,6 +64,9 @@ export const getMoveMark = (pod: Pod): Mark | undefined => readMark(pod, MOVE_AN
 
 export const getPostUpdateMark = (pod: Pod): Mark | undefined => readMark(pod, UPDATED_ANNOTATION);
 
+export const hasMarkAnnotation = ({ metadata: { annotations } }: Pod): boolean =>
+  annotations?.[MOVE_ANNOTATION] !== undefined || annotations?.[UPDATED_ANNOTATION] !== undefined;
+
 /** Returns the names of the HookRuns that the pod's marks refer to. */
 export const getMarkedHookRunNames = (pod: Pod): string[] =>
   [getMoveMark(pod), getPostUpdateMark(pod)].flatMap((mark) => (mark === undefined ? [] : [mark.hookRun]));

@@ -1,9 +1,11 @@
 /** The state that all planning stages share: pod views, target revision, limits and budget. Built once per plan. */
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { HookRun } from '../../../crds/hook-run.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
 import { assessPrewarm, type PrewarmHold } from '../../prewarm/hold.ts';
 import { isPercent } from '../../util/int-or-percent.ts';
+import { POD_UID_LABEL } from '../../well-known-keys.ts';
 import { isSuspended } from '../suspension.ts';
 import { Budget } from './budget.ts';
 import type { WorkloadLimits } from './limits.ts';
@@ -33,6 +35,7 @@ export interface PlanSnapshot extends PodGroups {
   /** The workload is suspended or being deleted, so no pod is created, deleted or updated. */
   isFrozen: boolean;
   revisions: Map<string, Revision>;
+  hookRunsByPodUid: ReadonlyMap<string | undefined, HookRun[]>;
   budget: Budget;
 }
 
@@ -74,6 +77,7 @@ export function buildPlanSnapshot(input: PlanInput<GameWorkload>, { limits, part
     isPercentPartition: partition !== undefined && isPercent(partition) && !prewarm.isHolding,
     isFrozen: isSuspended(input.workload.metadata) || input.workload.metadata.deletionTimestamp !== undefined,
     revisions: new Map(input.revisions.map((revision) => [revision.name, revision])),
+    hookRunsByPodUid: Map.groupBy(input.hookRuns, ({ metadata }) => metadata.labels?.[POD_UID_LABEL]),
     budget: new Budget(active, limits.replicas - limits.maxUnavailable),
   };
 }

@@ -28,10 +28,12 @@ export function pruneUnresolvedWrites(
   pods: Pod[],
   retired: readonly string[] = [],
 ): UnresolvedWrite[] {
+  if (unresolved.length === 0) return [];
+  const retiredNames = new Set(retired);
   const versions = new Map(pods.map(({ metadata }) => [metadata.name, metadata]));
   return unresolved.filter((write) => {
     const observed = versions.get(write.pod);
-    if (write.act === 'create') return observed === undefined && !retired.includes(write.pod);
+    if (write.act === 'create') return observed === undefined && !retiredNames.has(write.pod);
     return observed?.uid === write.uid && observed?.resourceVersion === write.resourceVersion;
   });
 }
@@ -45,10 +47,11 @@ export function pruneIssuedPods(
   pods: Pod[],
   options: { unresolved: UnresolvedWrite[]; isQuorum: boolean; retired?: readonly string[] },
 ): IssuedPod[] {
-  const observed = new Set(pods.map(({ metadata }) => metadata.name));
+  if (issued.length === 0) return [];
+  // Indexes the names and not the pods, which are far more.
+  const missing = new Set(issued.map(({ pod }) => pod));
+  for (const { metadata } of pods) missing.delete(metadata.name);
+  for (const name of options.retired ?? []) missing.delete(name);
   const pendingCreates = new Set(options.unresolved.filter(({ act }) => act === 'create').map(({ pod }) => pod));
-  return issued.filter(({ pod }) => {
-    if (observed.has(pod) || options.retired?.includes(pod)) return false;
-    return pendingCreates.has(pod) || !options.isQuorum;
-  });
+  return issued.filter(({ pod }) => missing.has(pod) && (pendingCreates.has(pod) || !options.isQuorum));
 }

@@ -7,7 +7,7 @@ import type { LifecycleHookType } from '../../hooks/names.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { shortHash } from '../../util/hash.ts';
 import { getHookTypeForMark } from '../plan/hooks/pod-hooks.ts';
-import { getMoveMark, getPostUpdateMark } from '../plan/pod-view.ts';
+import { getMoveMark, getPostUpdateMark, hasMarkAnnotation } from '../plan/pod-view.ts';
 
 type Conditions = Pick<
   GameWorkloadStatus,
@@ -16,8 +16,9 @@ type Conditions = Pick<
 
 export function hookConditions(pods: Pod[], hookRuns: HookRun[], previous: Conditions): Conditions {
   const runs = new Map(hookRuns.map((run) => [run.metadata.name, run]));
+  const marked = pods.filter(hasMarkAnnotation);
   const list = (gate: LifecycleHookType, before: PodHookCondition[] = []) =>
-    buildHookList({ pods, runs, gate }, before);
+    buildHookList({ pods: marked, runs, gate }, before);
   return {
     preDeleteHookCondition: list('predelete', previous.preDeleteHookCondition),
     preInplaceHookCondition: list('preinplace', previous.preInplaceHookCondition),

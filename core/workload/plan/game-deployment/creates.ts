@@ -50,8 +50,12 @@ export const getUnresolvedCreateNames = ({ input }: PlanSnapshot): Set<string> =
 /** Retries unresolved creates under the same name, so that a retry cannot produce a second pod. */
 function planCreateRetries(snapshot: DeploymentSnapshot): Move[] {
   const retired = new Set(getRetiredNames(snapshot));
+  const creates = Map.groupBy(
+    snapshot.input.unresolved.filter(({ act }) => act === 'create'),
+    ({ pod }) => pod,
+  );
   return snapshot.input.issued.flatMap((name): Move[] => {
-    const unresolved = snapshot.input.unresolved.find(({ act, pod }) => act === 'create' && pod === name.pod);
+    const [unresolved] = creates.get(name.pod) ?? [];
     if (unresolved === undefined || retired.has(name.pod)) return [];
     const reason = `its create ${unresolved.outcome === 'refused' ? 'was rejected' : 'got no response'}`;
     return [{ act: 'create', ...name, reason }];
@@ -139,7 +143,9 @@ export function getRetiredNames(snapshot: DeploymentSnapshot): string[] {
     ({ pod, revision }) => unresolved.has(pod) && !isRevisionWanted(snapshot, revision),
   );
   const surplus = Math.max(0, -countMissingPods(snapshot) - superseded.length);
-  const unneeded = snapshot.input.issued.filter((name) => unresolved.has(name.pod) && !superseded.includes(name));
+  const unneeded = snapshot.input.issued.filter(
+    ({ pod, revision }) => unresolved.has(pod) && isRevisionWanted(snapshot, revision),
+  );
   const unwanted = [...superseded, ...unneeded.slice(0, surplus)].map(({ pod }) => pod);
   return [...new Set([...unwanted, ...getRejectedCreateNames(snapshot.input).slice(MAX_REJECTED_CREATES)])];
 }

@@ -143,7 +143,8 @@ export function choosePodsToUpdate(snapshot: StatefulSetSnapshot, diffOf: DiffLo
 function findNextInOrder(snapshot: StatefulSetSnapshot, chosen: PodView[]): PodView[] {
   const awaitingHook = chosen.find(isAwaitingPostUpdateHook);
   if (awaitingHook !== undefined) return [awaitingHook];
-  const first = getOldPodsBeyondPartition(snapshot).find((view) => isOnUnreachableNode(view) || chosen.includes(view));
+  const movable = new Set(chosen);
+  const first = getOldPodsBeyondPartition(snapshot).find((view) => isOnUnreachableNode(view) || movable.has(view));
   return first === undefined || isOnUnreachableNode(first) ? [] : [first];
 }
 

@@ -57,7 +57,7 @@ export function planStuckPods(snapshot: StatefulSetSnapshot): Extras {
   const awaited = terminating.filter((view) => !leftOver.has(view) || (isOrdered && condemned.length > 0));
   const isDue = (atMs: number) => atMs <= input.nowMs;
   const toForceDelete = terminating.filter((view) => canForceDelete(snapshot, view));
-  const unforced = awaited.filter((view) => !toForceDelete.includes(view));
+  const unforced = awaited.filter((view) => !canForceDelete(snapshot, view));
   const withoutClaim = unavailable.filter((view) => lacksClaim(snapshot, view) && !leftOver.has(view));
   const toRecreate = withoutClaim.filter((view) => isDue(view.createdAtMs + BROKEN_AFTER_MS));
   return {

@@ -11,7 +11,7 @@ import { isTerminal } from '../../../hooks/phases.ts';
 import { instanceIdOf } from '../../../pods/predicates.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../../rollout/command-text.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
-import { ATTEMPT_LABEL, POD_UID_LABEL } from '../../../well-known-keys.ts';
+import { ATTEMPT_LABEL } from '../../../well-known-keys.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Blocker, HookCommandState, HookCommandTimes, Mark, Move } from '../types.ts';
@@ -48,13 +48,10 @@ export function collectDecisions(decisions: readonly PodDecision[]): { moves: Mo
 /** The part of a mark that records why the pod was chosen. */
 export type MarkPurpose = Pick<Mark, 'kind' | 'gate' | 'revision' | 'isRetry' | 'containers'>;
 
-const findHookRun = ({ input }: PlanSnapshot, { uid }: PodView, mark: Mark): HookRun | undefined =>
-  input.hookRuns.find(
-    ({ metadata }) =>
-      metadata.name === mark.hookRun &&
-      metadata.labels?.[POD_UID_LABEL] === uid &&
-      metadata.labels?.[ATTEMPT_LABEL] === mark.attempt,
-  );
+const findHookRun = ({ hookRunsByPodUid }: PlanSnapshot, { uid }: PodView, mark: Mark): HookRun | undefined =>
+  hookRunsByPodUid
+    .get(uid)
+    ?.find(({ metadata }) => metadata.name === mark.hookRun && metadata.labels?.[ATTEMPT_LABEL] === mark.attempt);
 
 /** Whether the HookRun of the pod's mark succeeded. A skipped hook does not count. */
 export const hasHookSucceeded = (snapshot: PlanSnapshot, view: PodView): boolean =>

@@ -7,7 +7,6 @@
  */
 
 import { isTerminal } from '../../../hooks/phases.ts';
-import { POD_UID_LABEL } from '../../../well-known-keys.ts';
 import type { PartialPlan } from '../kind-planner.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
@@ -75,12 +74,10 @@ const buildUnmarkMove = (view: UpdatedPod, reason: string): Move => ({
 });
 
 /** A canceled pre-update hook that is still running could drain the pod again after the post-update hook. */
-function waitForCanceledRun({ input }: PlanSnapshot, view: UpdatedPod): PodDecision | undefined {
+function waitForCanceledRun({ hookRunsByPodUid }: PlanSnapshot, view: UpdatedPod): PodDecision | undefined {
   const { after: hookRun } = view.postUpdateMark;
   if (hookRun === undefined) return undefined;
-  const run = input.hookRuns.find(
-    ({ metadata }) => metadata.name === hookRun && metadata.labels?.[POD_UID_LABEL] === view.uid,
-  );
+  const run = hookRunsByPodUid.get(view.uid)?.find(({ metadata }) => metadata.name === hookRun);
   if (run === undefined || isTerminal(run.status?.phase)) return undefined;
   if (run.spec.terminate !== true)
     return { move: { act: 'end-hook', ...buildMoveBase(view, 'its update was canceled'), hookRun } };

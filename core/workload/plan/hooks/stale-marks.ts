@@ -25,12 +25,15 @@ interface PlanSoFar {
 function countWaitingContainers({ updating, revisions }: PlanSnapshot, { toDelete, moving }: PlanSoFar): number {
   const isWaiting = (view: PodView) =>
     isServingMidUpdate(view) && revisions.has(view.revision) && !moving.has(view.uid);
-  return updating.filter((view) => isWaiting(view) && !toDelete.now.includes(view)).length;
+  const deleting = new Set(toDelete.now);
+  return updating.filter((view) => isWaiting(view) && !deleting.has(view)).length;
 }
 
-/** Whether the pod is chosen, but may not start in this plan. */
-const isIdle = ({ toDelete, update }: PlanSoFar, view: PodView): boolean =>
-  update.idle.has(view.uid) || (toDelete.chosen.includes(view) && !toDelete.now.includes(view));
+/** Returns the pods that are chosen, but may not start in this plan. */
+function filterIdle({ toDelete, update }: PlanSoFar, views: PodView[]): PodView[] {
+  const [chosen, now] = [new Set(toDelete.chosen), new Set(toDelete.now)];
+  return views.filter((view) => update.idle.has(view.uid) || (chosen.has(view) && !now.has(view)));
+}
 
 /**
  * Finds the idle marked pods that must release their budget slot to a surplus or partly updated pod. Otherwise the two
@@ -39,7 +42,7 @@ const isIdle = ({ toDelete, update }: PlanSoFar, view: PodView): boolean =>
  */
 function findPodsYieldingBudget(snapshot: PlanSnapshot, plan: PlanSoFar): PodView[] {
   const { budget } = snapshot;
-  const marked = snapshot.marked.filter((view) => view.isAvailable && isIdle(plan, view));
+  const marked = filterIdle(plan, snapshot.marked).filter(({ isAvailable }) => isAvailable);
   if (marked.length === 0 || marked.length + budget.free < 1) return [];
   const waitingForBudget = plan.waitingForBudget + countWaitingContainers(snapshot, plan);
   return waitingForBudget === 0 ? [] : marked.slice(0, Math.max(0, waitingForBudget - budget.free));
@@ -57,7 +60,8 @@ function findStaleHookResults(snapshot: PlanSnapshot, { update, toDelete }: Plan
   const isBlocking = (view: PodView) => isOnUnreachableNode(view) || isStuck(view, snapshot.input.nowMs);
   if (!areUpdatesHalted(snapshot) && !snapshot.active.some(isBlocking)) return [];
   const idle = snapshot.marked.filter(({ uid, mark }) => mark.kind === 'update' && update.idle.has(uid));
-  return filterHookSucceeded(snapshot, idle).filter((view) => !toDelete.chosen.includes(view));
+  const deleting = new Set(toDelete.chosen);
+  return filterHookSucceeded(snapshot, idle).filter((view) => !deleting.has(view));
 }
 
 /** Returns the pods that lose their mark although they are still chosen, each with the reason. */
@@ -74,6 +78,7 @@ const findRevokedMarks = (snapshot: PlanSnapshot, plan: PlanSoFar): ReadonlyMap<
  * until its hook succeeds.
  */
 export function planUnmarks(snapshot: PlanSnapshot, plan: PlanSoFar): Move[] {
+  if (snapshot.marked.length === 0) return [];
   const { toDelete, update, moving } = plan;
   const deleting = new Set(toDelete.chosen);
   const revoked = findRevokedMarks(snapshot, plan);

@@ -4,6 +4,7 @@
  */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
+import type { Pod } from '../../../../crds/kubernetes.ts';
 import { isTerminal } from '../../../hooks/phases.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
@@ -34,15 +35,18 @@ const finishedMs = ({ metadata, status }: HookRun): number =>
   parseTimestampMs(status?.finishedAt ?? metadata.creationTimestamp) || 0;
 
 /** Matches the pod by UID, because a recreated pod can have the same name. */
-function isInUse({ metadata: { name, labels } }: HookRun, { pods }: CleanupInput): boolean {
-  const pod = pods.find(({ metadata }) => metadata.uid === labels?.[POD_UID_LABEL]);
+function isInUse({ metadata: { name, labels } }: HookRun, podsByUid: ReadonlyMap<string | undefined, Pod>): boolean {
+  const pod = podsByUid.get(labels?.[POD_UID_LABEL]);
   return pod !== undefined && !isTerminating(pod) && getMarkedHookRunNames(pod).includes(name);
 }
 
 function findUnusedPodRuns(input: CleanupInput): HookRun[] {
   const isPodRun = ({ metadata: { labels } }: HookRun) => labels?.[POD_UID_LABEL] !== undefined;
   const isRecent = ({ metadata }: HookRun) => parseTimestampMs(metadata.creationTimestamp) + MIN_AGE_MS > input.nowMs;
-  const unused = input.hookRuns.filter((run) => isPodRun(run) && !isRecent(run) && !isInUse(run, input));
+  const older = input.hookRuns.filter((run) => isPodRun(run) && !isRecent(run));
+  if (older.length === 0) return [];
+  const podsByUid = new Map(input.pods.map((pod) => [pod.metadata.uid, pod]));
+  const unused = older.filter((run) => !isInUse(run, podsByUid));
   const failed = unused.filter(hasFailed).sort((a, b) => finishedMs(b) - finishedMs(a));
   const kept = new Set(
     Object.values(Object.groupBy(failed, typeOf)).flatMap((runs = []) => runs.slice(0, MAX_FAILED_RUNS)),
