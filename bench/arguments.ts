@@ -17,6 +17,8 @@ export const PARTS = [
   'large',
   'herd',
   'deployments',
+  'capacity',
+  'replicas',
   'release',
   'dashboard',
   'planner',
@@ -48,6 +50,8 @@ export interface BenchArguments extends SpeedOptions {
   /** How long the `herd` and `deployments` parts measure idle workloads, and the `release` part each wait. */
   idleSeconds: number;
   deployments: Omit<DeploymentBenchOptions, 'idleSeconds'>;
+  /** The length of each idle period of the `capacity` part. */
+  capacityIdleSeconds: number;
   /** Member count of the `release` part. */
   members: number;
   /** Sizes of the `dashboard` part. */
@@ -75,6 +79,8 @@ step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTAC
                        herd       the same as the number of workloads grows; idle cost     70 minutes
                        growth     large and herd
                        deployments  a bulk edit of Deployments, against native             20 minutes
+                       capacity   Temporal's load from each operation and idle object      30 minutes
+                       replicas   how two controller replicas share a bulk edit             8 minutes
                        release    a Release of many members, against no Release            17 minutes
                        dashboard  time to show pages and changes, memory; needs Chromium
                        planner    one plan of 10,000 pods                                  30 seconds
@@ -83,17 +89,17 @@ step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTAC
                        migration  a move of a VM against bare qemu; needs root too          3 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
   --contenders A,B   speed, growth: native, rolling, in-place (default: all for speed, the first two for growth)
-  --rounds N         speed, deployments: rounds, in each of which every contender gets a new cluster (default 3)
+  --rounds N         speed, deployments, capacity, replicas: rounds; the report has their median and range (default 3)
   --rows A,B         speed: what to measure (default: all)
                        create     create one large workload
                        roll       roll one large workload
                        many       create and roll many small workloads
                        edit       roll one small workload: time to the first pod write, and history size
   --kind KIND        gamedeployment (default), or gamestatefulset with the Parallel policy
-  --cpu-profile DIR  speed, growth, deployments, release: write V8 CPU profiles of Holdfast's threads to DIR/CONTENDER
+  --cpu-profile DIR  speed, growth, deployments, replicas, release: write Holdfast's V8 CPU profiles to DIR/CONTENDER
   --pods N           speed: pods of the large workload (default 1000)
-  --workloads N      speed: number of small workloads (default 100)
-  --pods-each N      speed, herd, deployments: pods per small workload (default 10, or 20 for deployments)
+  --workloads N      speed, replicas: number of small workloads (default 100)
+  --pods-each N      speed, herd, replicas: pods per small workload (default 10); deployments: the same (default 20)
   --edits N          speed: number of rolls in the edit row (default 5)
   --slow-pods N      slow: number of pods (default 1000)
   --slow-seconds N   slow: maximum restart time of a pod (default 40)
@@ -103,6 +109,7 @@ step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTAC
   --workload-counts N,N
                      herd: numbers of workloads (default 100,300,1000)
   --idle-seconds N   herd (first size), deployments, release: idle measurement time (default 60)
+                     capacity: each of two idle periods (default 600)
   --deployments N    deployments: number of Deployments (default 50)
   --deployment-rounds N
                      deployments: overrides --rounds
@@ -139,7 +146,7 @@ const OPTIONS = {
   'workload-counts': { type: 'string', default: '100,300,1000' },
   workloads: { type: 'string', default: '100' },
   'pods-each': { type: 'string' },
-  'idle-seconds': { type: 'string', default: '60' },
+  'idle-seconds': { type: 'string' },
   deployments: { type: 'string', default: '50' },
   'deployment-rounds': { type: 'string' },
   'idle-deployments': { type: 'string', default: '1000' },
@@ -175,7 +182,9 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     workloadCounts: readCounts('--workload-counts', values['workload-counts']),
     workloads: readCount('--workloads', values.workloads, 1),
     podsEach: readCount('--pods-each', values['pods-each'] ?? '10', 1),
-    idleSeconds: readCount('--idle-seconds', values['idle-seconds'], 1),
+    idleSeconds: readCount('--idle-seconds', values['idle-seconds'] ?? '60', 1),
+    // Two periods of the resync, which comes every 270 to 330 s.
+    capacityIdleSeconds: readCount('--idle-seconds', values['idle-seconds'] ?? '600', 1),
     deployments: {
       count: readCount('--deployments', values.deployments, 1),
       podsEach: readCount('--pods-each', values['pods-each'] ?? '20', 1),

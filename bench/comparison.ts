@@ -3,7 +3,7 @@ import { formatTable } from '../cli/table.ts';
 import { countContenderWrites, countWrites } from './audit-writes.ts';
 import { type CpuSplit, splitCpuTime } from './cpu-time.ts';
 import type { Turn, TurnResult } from './rounds.ts';
-import { formatSpread } from './statistics.ts';
+import { describeRounds, formatSpread } from './statistics.ts';
 import type { Timing } from './timing.ts';
 
 export interface Line<T> {
@@ -35,7 +35,7 @@ export function formatComparison<T extends Turn>(turns: readonly T[], lines: rea
   ]);
   const table = formatTable(['MEASUREMENT', ...contenders.map((name) => name.toUpperCase()), 'AIM'], rows);
   const rounds = Math.max(...turns.map(({ round }) => round));
-  return `${table}\n\n${rounds > 1 ? `Median (range) of ${rounds} rounds. Ratios are taken within a round.` : 'One round.'}`;
+  return `${table}\n\n${describeRounds(rounds)} Ratios are taken within a round.`;
 }
 
 export interface OperationAims {

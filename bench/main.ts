@@ -8,6 +8,8 @@ import { checkPrerequisites, go, missingPrerequisites, type Prerequisite } from 
 import { REAL_NODE_PREREQUISITES } from '../devstack/real-nodes/prerequisites.ts';
 import { withVmOperator } from '../devstack/vm/operator.ts';
 import { type BenchArguments, HELP, type Part, readBenchArguments } from './arguments.ts';
+import { measureCapacity } from './capacity/measure.ts';
+import { formatCapacityReport } from './capacity/report.ts';
 import { withSimulatedCluster } from './cluster.ts';
 import type { RunOptions } from './contenders.ts';
 import { type DashboardResult, measureDashboard } from './dashboard/measure.ts';
@@ -26,6 +28,8 @@ import { formatPlacementTime, measurePlacement } from './placement.ts';
 import { measurePlanner } from './planner.ts';
 import { measureRelease } from './release/measure.ts';
 import { formatReleaseReport } from './release/report.ts';
+import { measureReplicas } from './replicas/measure.ts';
+import { formatReplicaReport } from './replicas/report.ts';
 import { formatHookLoad, formatPlannerTime, formatSlowRollout, PLANNED_PODS } from './report.ts';
 import { measureSlowRollout, type SlowRollout } from './slow-rollout.ts';
 import { measureSpeed } from './speed/measure.ts';
@@ -114,7 +118,7 @@ async function runDowntimePart(options: BenchArguments, run: RunOptions): Promis
 
 /** Text is printed as it becomes available, so that a later failure does not lose it. */
 async function runParts(options: BenchArguments, run: RunOptions, print: Print): Promise<object> {
-  const { parts, members, idleSeconds } = options;
+  const { parts, rounds, workloads, podsEach, members, idleSeconds, capacityIdleSeconds } = options;
   const speed = parts.includes('speed') ? await measureSpeed(options, run) : undefined;
   if (speed) print(formatSpeedReport(speed));
   const slow = await runSlowPart(options, run);
@@ -126,6 +130,12 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
     ? await measureDeployments({ ...options.deployments, idleSeconds }, run)
     : undefined;
   if (deployments) print(formatDeploymentReport(deployments));
+  const capacity = parts.includes('capacity')
+    ? await measureCapacity({ rounds, idleSeconds: capacityIdleSeconds }, run)
+    : undefined;
+  if (capacity) print(formatCapacityReport(capacity));
+  const replicas = parts.includes('replicas') ? await measureReplicas({ rounds, workloads, podsEach }, run) : undefined;
+  if (replicas) print(formatReplicaReport(replicas));
   const release = parts.includes('release') ? await measureRelease({ members, idleSeconds }, run) : undefined;
   if (release) print(formatReleaseReport(release));
   const dashboard = await runDashboardPart(options, run);
@@ -146,6 +156,8 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
     hooks,
     growth,
     deployments,
+    capacity,
+    replicas,
     release,
     dashboard,
     planner,

@@ -11,3 +11,6 @@ export function formatSpread(values: readonly number[], digits: number): string 
   );
   return values.length > 1 ? `${middle} (${least}-${most})` : `${middle}`;
 }
+
+export const describeRounds = (rounds: number): string =>
+  rounds > 1 ? `Median (range) of ${rounds} rounds.` : 'One round.';

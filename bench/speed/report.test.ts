@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { CpuTime } from '../cpu-time.ts';
+import { countHistory } from '../history.ts';
 import type { Timing } from '../timing.ts';
 import type { SpeedTurn } from './measure.ts';
 import { formatSpeedReport } from './report.ts';
@@ -21,7 +22,7 @@ const native = (round: number, podsPerSecond: number): SpeedTurn => ({
 const rolling = (round: number, podsPerSecond: number): SpeedTurn => ({
   ...{ round, contender: 'rolling', peakMemoryMb: 380 },
   rollMany: aTiming(podsPerSecond, { ...CLUSTER, operator: 12_000, temporal: 8_000 }),
-  edit: { firstWriteMs: [100], history: { events: 50, workflowTasks: 9, activities: 3, localActivities: 4 } },
+  edit: { firstWriteMs: [100], history: { ...countHistory([]), events: 50 } },
 });
 
 test('separates the CPU time and writes of the contender from those of the cluster', () => {

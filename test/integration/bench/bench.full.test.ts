@@ -3,10 +3,12 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import type { CapacityResult } from '../../../bench/capacity/measure.ts';
 import type { DashboardResult } from '../../../bench/dashboard/measure.ts';
 import type { DeploymentResult } from '../../../bench/deployments/measure.ts';
 import type { GrowthResult } from '../../../bench/growth/measure.ts';
 import type { ReleaseResult } from '../../../bench/release/measure.ts';
+import type { ReplicaResult } from '../../../bench/replicas/measure.ts';
 import type { SpeedResult } from '../../../bench/speed/measure.ts';
 import { chosenKubernetesVersion, NEWEST_KUBERNETES } from '../../../devstack/binaries.ts';
 import { CHROMIUM } from '../../../devstack/chromium.ts';
@@ -21,6 +23,8 @@ interface Results {
   speed: SpeedResult;
   growth: GrowthResult[];
   deployments: DeploymentResult;
+  capacity: CapacityResult;
+  replicas: ReplicaResult;
   release: ReleaseResult;
   dashboard: DashboardResult;
 }
@@ -67,6 +71,36 @@ test('the benchmark rolls Deployments under both controllers, and leaves some id
   expect(replace?.roll.writes).not.toHaveProperty('deployment-controller');
   expect(replace?.eventsPerRollout).toBeGreaterThan(0);
   expect(idle?.events).toBe(0);
+});
+
+test('the benchmark counts what each operation and each idle object sends to Temporal', async () => {
+  const { operations, empty, idle } = (await bench('--parts=capacity', '--rounds=1', '--idle-seconds=12')).capacity;
+  for (const [name, [usage]] of Object.entries(operations)) {
+    expect(usage?.starts, name).toBeGreaterThan(0);
+    expect(usage?.calls.RespondWorkflowTaskCompleted, name).toBeGreaterThan(0);
+  }
+  expect(operations.rollout[0]?.heartbeats).toBeGreaterThan(0);
+  expect(operations.canary[0]?.timers).toBeGreaterThanOrEqual(2);
+  expect(operations.hookRun[0]?.starts).toBe(1);
+  // The rollout, and a HookRun for each pod.
+  expect(operations.hookedRollout[0]?.starts).toBe(11);
+  expect(empty.total.calls.DescribeNamespace).toBeGreaterThan(0);
+  expect(idle.kinds).toMatchObject({
+    gamedeployment: { objects: 5, events: 0 },
+    deployment: { objects: 2, events: 0 },
+    computenode: { objects: 1, events: 0 },
+  });
+});
+
+test('the benchmark attributes each pod write and task to one of two replicas', async () => {
+  const { turns } = (await bench('--parts=replicas', '--rounds=1', '--workloads=10', '--pods-each=2')).replicas;
+  const { create, roll } = turns[0]!;
+  expect(create.leader.podWrites + create.follower.podWrites).toBe(20);
+  expect(roll.leader.podWrites + roll.follower.podWrites).toBeGreaterThanOrEqual(40);
+  for (const { workflowTasks, cpuMs } of [roll.leader, roll.follower]) {
+    expect(workflowTasks).toBeGreaterThan(0);
+    expect(cpuMs).toBeGreaterThan(0);
+  }
 });
 
 test('the benchmark measures the refills, the waits and the history of a release', async () => {
