@@ -60,6 +60,11 @@ export class ChangeNotifier {
     });
   }
 
+  /** Call in the same tick as a read of the stores. That read covers all changes so far. */
+  markRead(): void {
+    this.#isDirty = false;
+  }
+
   close(): void {
     for (const unsubscribe of this.#unsubscribes) unsubscribe();
   }

@@ -3,6 +3,7 @@ import type { Plan } from '../../core/workload/plan/types.ts';
 import { computeStatusKey, shouldReturn } from '../../core/workload/plan/wave.ts';
 import { progressScore } from '../../core/workload/progress.ts';
 import { hasUnsignaledBlocker } from '../../core/workload/rollout-notifications.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import { type Attempt, OBSERVE_HEARTBEAT_MS, withHeartbeat } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
 import { ChangeNotifier } from './change-notifier.ts';
@@ -95,10 +96,13 @@ export async function waitForObservation(
   let { fence, quorum } = request;
   const minGeneration = request.handled.generation;
   let changes: ChangeNotifier | undefined;
+  const listenTo = (workload: GameWorkload): ChangeNotifier =>
+    (changes ??= new ChangeNotifier(ports.stores, workload, ports.nowMs));
+  const markRead = (workload: GameWorkload): void => listenTo(workload).markRead();
   try {
     for (;;) {
       await pacer.waitUntilDue(signal);
-      const result = await readObservedState(ports, { ...request, fence, quorum, minGeneration }, signal);
+      const result = await readObservedState(ports, { ...request, fence, quorum, minGeneration }, signal, markRead);
       if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
       const { observed } = result;
       fence = observed.fence;
@@ -110,8 +114,7 @@ export async function waitForObservation(
       const times = { changedAtMs: changes?.changedAtMs ?? observed.asOfMs, startedAtMs };
       const untilMs = decideWait(request, observed, plan, times);
       if (typeof untilMs !== 'number') return buildObservation(request, observed, plan, untilMs.isQuiet);
-      changes ??= new ChangeNotifier(ports.stores, observed.workload, ports.nowMs);
-      await changes.next(untilMs - ports.nowMs(), signal);
+      await listenTo(observed.workload).next(untilMs - ports.nowMs(), signal);
       await delay(Math.max(collectMs, planDelayMs(costMs)), undefined, { signal });
     }
   } finally {

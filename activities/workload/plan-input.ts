@@ -72,7 +72,8 @@ export type ObservedStateResult =
   | { state: 'live'; observed: ObservedState };
 
 /**
- * Waits up to 10 s for the stores, then falls back to the API server.
+ * Waits up to 10 s for the stores, then falls back to the API server. `onStoresRead` runs in the tick in which the
+ * whole state is read from the stores, so a listener that it adds misses no change.
  * @throws ApiError if the fallback fails.
  * @throws the signal's reason on cancellation.
  */
@@ -80,6 +81,7 @@ export async function readObservedState(
   ports: Ports,
   request: ObservedStateRequest,
   signal: AbortSignal,
+  onStoresRead?: (workload: GameWorkload) => void,
 ): Promise<ObservedStateResult> {
   const { key, uid, fence } = request;
   const isReached = !request.quorum && (await waitForFence(ports.stores, key.kind, fence, signal));
@@ -94,6 +96,7 @@ export async function readObservedState(
     return { state: 'inactive', workload, asOfMs };
   }
   if (isFromStores) {
+    if (isCached) onStoresRead?.(workload);
     const related = getCachedRelatedObjects(ports.stores, workload);
     // The stores already reflect the deletions in `gone`, so their versions replace that list.
     const storeFence = joinFences(

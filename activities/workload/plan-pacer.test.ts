@@ -4,7 +4,10 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { LargeRollout, type LargeRolloutOptions, TICK_MS } from '../../test/support/fixtures/large-rollout.ts';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
+import { aPod } from '../../test/support/fixtures/pods.ts';
 import { variants } from '../../test/support/tier.ts';
+import { hashTriggerAnnotations } from './observation.ts';
+import { waitForObservation } from './observe.ts';
 import { PlanPacer } from './plan-pacer.ts';
 
 beforeEach(() => {
@@ -61,6 +64,24 @@ describe('PlanPacer', () => {
     canceled.abort(new Error('canceled'));
     await expect(due).rejects.toThrow('canceled');
   });
+});
+
+it('plans a waiting workload once for each batch of changes', async () => {
+  const fixture = new PodActivityFixture({ replicas: 1 });
+  const { cluster, ports, workload } = fixture;
+  fixture.adopt(aPod('r2', 'lobby-a').notReady(1_000).build());
+  const request = fixture.observeRequest({ handled: { generation: 1, triggers: hashTriggerAnnotations(workload) } });
+  const observation = waitForObservation(ports, request, new AbortController().signal);
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(fixture.plans).toBe(1);
+  cluster.touch('lobby-a');
+  await vi.advanceTimersByTimeAsync(1);
+  cluster.touch('lobby-a');
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(fixture.plans).toBe(2);
+  cluster.touch('lobby-a', (pod) => Object.assign(pod, { status: aPod('r2').build().status }));
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect((await observation).counts.available).toBe(1);
 });
 
 async function simulate(options: LargeRolloutOptions): Promise<{ readsPerPod: number; msPerPod: number }> {

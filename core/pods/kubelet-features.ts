@@ -28,8 +28,15 @@ export function getMissingKubeletFeatures(kubeletVersion: string | undefined): K
   return [SIDECAR_RESTART, RESIZE].filter(({ since }) => minor < minorOf(since));
 }
 
-export const restartsSidecars = (kubeletVersion: string | undefined): boolean =>
-  !getMissingKubeletFeatures(kubeletVersion).includes(SIDECAR_RESTART);
+/** A plan asks several times for each pod, and a cluster has few versions. */
+const restartsSidecarsCache = new Map<string | undefined, boolean>();
+
+export function restartsSidecars(kubeletVersion: string | undefined): boolean {
+  const restarts =
+    restartsSidecarsCache.get(kubeletVersion) ?? !getMissingKubeletFeatures(kubeletVersion).includes(SIDECAR_RESTART);
+  restartsSidecarsCache.set(kubeletVersion, restarts);
+  return restarts;
+}
 
 /** NaN for anything but a 1.x version. */
 const minorOf = (version: string): number => Number(/^v?1\.(\d+)/.exec(version)?.[1]);
