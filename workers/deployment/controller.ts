@@ -8,21 +8,22 @@ import { restoreName } from '../../core/util/workflow-id.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { deploymentId } from '../../workflows/ids.ts';
 import type { Controller } from '../dispatch/controller.ts';
-import { WorkflowIds } from '../dispatch/workflow-ids.ts';
+import { SpecChangeLimiter } from '../dispatch/spec-change-limiter.ts';
 import { addDeploymentEventHandlers, hasWork } from './event-handlers.ts';
+import { DEPLOYMENT_IDS, deploymentSpecChanges } from './spec-changes.ts';
 
-const IDS = new WorkflowIds(['Deployment'], deploymentId);
 const REQUEST_INTERVAL_MS = 250;
 /** A scan yields after this many plans, so that heartbeats and watches are not blocked. */
 const SCAN_BATCH = 100;
 
 /** `rescans` gets the event `rescan` when something that affects every Deployment has changed. */
 export function createDeploymentController(ports: DeploymentPorts, rescans: EventTarget): Controller {
+  const limiter = new SpecChangeLimiter(deploymentSpecChanges(ports));
   return {
     workflow: {
       type: 'deployment',
       childType: 'rollout',
-      ids: IDS,
+      ids: DEPLOYMENT_IDS,
       start(key, request) {
         const ref = { namespace: key.namespace, name: restoreName(key, ports.deployments) };
         const summary = `Deployment ${ref.namespace}/${ref.name}`;
@@ -43,7 +44,8 @@ export function createDeploymentController(ports: DeploymentPorts, rescans: Even
         });
       };
       rescans.addEventListener('rescan', rescan);
-      return [stopHandlers, () => rescans.removeEventListener('rescan', rescan)];
+      const stopLimiter = limiter.start(({ key, reason }) => queue.enqueue(key, reason, 'object'));
+      return [stopHandlers, stopLimiter, () => rescans.removeEventListener('rescan', rescan)];
     },
     // A Deployment has a rollout workflow exactly while it has a rollout record.
     expectsChildren: true,
@@ -54,6 +56,7 @@ export function createDeploymentController(ports: DeploymentPorts, rescans: Even
         .map(({ metadata }) => deploymentId(metadata)),
     scans: [{ find: () => findStale(ports) }],
     requestIntervalMs: REQUEST_INTERVAL_MS,
+    admit: (request) => limiter.admit(request),
   };
 }
 

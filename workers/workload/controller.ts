@@ -4,17 +4,18 @@ import type { RecorderPorts } from '../../activities/ports.ts';
 import { listCachedWorkloads, type WorkloadKind, workloadStoreOf } from '../../activities/workload/kinds.ts';
 import { versionMemo } from '../../workflows/workload/version.ts';
 import { buildWake, type Controller } from '../dispatch/controller.ts';
+import { SpecChangeLimiter } from '../dispatch/spec-change-limiter.ts';
 import { addWorkloadEventHandlers } from './event-handlers.ts';
 import { createLongNameScan, warnAboutLongNames } from './long-names.ts';
 import { hasUnreleasedPods } from './orphaned-pods.ts';
 import { WORKLOAD_IDS, workloadKey } from './queue-keys.ts';
-import { SpecChangeLimiter } from './spec-change-limiter.ts';
+import { workloadSpecChanges } from './spec-changes.ts';
 import { findStaleKeys, isSettledWorkload } from './staleness.ts';
 import { reportStuckWorkflows } from './stuck-workflows.ts';
 
 export function createWorkloadController(ports: RecorderPorts, temporal: Client): Controller<WorkloadKind> {
   const { stores } = ports;
-  const limiter = new SpecChangeLimiter(stores);
+  const limiter = new SpecChangeLimiter(workloadSpecChanges(stores));
   return {
     workflow: {
       type: 'workload',

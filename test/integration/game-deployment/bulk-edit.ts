@@ -1,6 +1,6 @@
 /** One `kubectl apply` that changes more workloads than may start at once. */
 import { expect } from 'vitest';
-import { MAX_STARTING_WORKLOADS } from '../../../workers/workload/spec-change-limiter.ts';
+import { MAX_STARTING_WORKLOADS } from '../../../workers/dispatch/spec-change-limiter.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { gameDeployment } from './manifests.ts';
 

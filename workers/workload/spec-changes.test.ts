@@ -1,13 +1,15 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Stores } from '../../activities/ports.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import { EventHandlerFixture, lobby, pod } from '../../test/support/fixtures/event-handlers.ts';
+import { MAX_STARTING_WORKLOADS, SLOT_TIMEOUT_MS, SpecChangeLimiter } from '../dispatch/spec-change-limiter.ts';
 import type { ReconcileRequest } from '../dispatch/work-queue.ts';
-import { MAX_STARTING_WORKLOADS, SLOT_TIMEOUT_MS, SpecChangeLimiter } from './spec-change-limiter.ts';
+import { workloadSpecChanges } from './spec-changes.ts';
 
 const LOBBY = { key: 'gamedeployment/default/lobby', reason: 'modified' };
 
 let fixture: EventHandlerFixture;
-let limiter: SpecChangeLimiter;
+let limiter: SpecChangeLimiter<GameWorkload>;
 let requeued: ReconcileRequest[];
 let stop: () => void;
 
@@ -34,7 +36,7 @@ beforeEach(() => {
   vi.useFakeTimers();
   fixture = new EventHandlerFixture();
   requeued = [];
-  limiter = new SpecChangeLimiter(fixture.stores as unknown as Stores);
+  limiter = new SpecChangeLimiter(workloadSpecChanges(fixture.stores as unknown as Stores));
   stop = limiter.start((request) => requeued.push(request));
   for (let index = 0; index < MAX_STARTING_WORKLOADS; index += 1) create(`w${index}`);
 });
