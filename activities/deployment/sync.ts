@@ -12,10 +12,15 @@ import type { RolloutClient } from './rollout-client.ts';
 import type { SyncReport, SyncRequest } from './types.ts';
 import { DeploymentWriter, type SignalAction } from './writes.ts';
 
-const QUIET_MS = 30_000;
+/** The activity ends after this long without a change. */
+export const QUIET_MS = 30_000;
 const SLICE_MS = 600_000;
 /** For what has no watch event: the state of the caches, and a conflict with a write that is not cached yet. */
 const POLL_MS = 1_000;
+/** For a plan that waits for a watch event. It only has to notice a missing admission policy and the end of a HookRun. */
+const IDLE_POLL_MS = 10_000;
+/** Every pod changes the counts in the status twice, and each write costs the API server and every watcher. */
+const COUNTS_INTERVAL_MS = 1_000;
 const FIRST_RETRY_MS = 250;
 const MAX_RETRY_MS = { OldPodsRunning: 3_000, ReplicaSetCreateError: 60_000, WriteRejected: 60_000 };
 const MAX_LISTED_CHANGES = 100;
@@ -37,6 +42,8 @@ export class DeploymentSync {
   readonly #rollout: RolloutClient | undefined;
   #backoff: Backoff | undefined;
   #needsRepair = false;
+  /** Until then, a status write that only updates the pod counts is deferred. */
+  #countsDueAtMs = 0;
 
   /** Without `rollout`, the Deployment is synced without Temporal. */
   constructor(ports: DeploymentPorts, rollout: RolloutClient | undefined, signal: AbortSignal) {
@@ -69,8 +76,8 @@ export class DeploymentSync {
         const isQuiet = ports.nowMs() - changedAtMs > QUIET_MS;
         if (typeof result === 'object' && this.#backoff === undefined && (isQuiet || !result.isInTransition))
           return result.action ? QUIET_MS : result.recheckAtMs && Math.max(0, result.recheckAtMs - ports.nowMs());
-        const timeoutMs = Math.min(POLL_MS, this.#backoff?.delayMs ?? POLL_MS);
-        if (result === 'again' || (await listener.wait(timeoutMs, this.#signal))) changedAtMs = ports.nowMs();
+        if (result === 'again' || (await listener.wait(this.#timeoutAfter(result), this.#signal)))
+          changedAtMs = ports.nowMs();
       } finally {
         listener.stop();
       }
@@ -80,7 +87,7 @@ export class DeploymentSync {
   }
 
   /** Takes the next action. Returns the plan if there is none to take now. */
-  async #pass(deployment: Deployment): Promise<DeploymentPlan | 'again' | 'wait'> {
+  async #pass(deployment: Deployment): Promise<DeploymentPlan | 'again' | 'wait' | 'deferred'> {
     if (this.#ports.nativeController() !== 'stopped' || !areCachesFresh(this.#ports)) return 'wait';
     const obstacle = this.#currentObstacle(deployment);
     const input = { ...readCachedInput(this.#ports, deployment), obstacle, isBootstrap: this.#rollout === undefined };
@@ -92,8 +99,10 @@ export class DeploymentSync {
         this.#needsRepair = false;
         return 'again';
       }
+      if (plan.isDeferrable && input.nowMs < this.#countsDueAtMs) return 'deferred';
       if (action !== undefined && !isSignal(action)) {
         this.#updateBackoff(deployment, await this.#writer.apply(deployment, action), obstacle);
+        if (action.type === 'write-status') this.#countsDueAtMs = this.#ports.nowMs() + COUNTS_INTERVAL_MS;
         return 'again';
       }
       this.#updateBackoff(deployment, undefined, obstacle);
@@ -102,6 +111,15 @@ export class DeploymentSync {
       if (isApiError(error, 'conflict', 'notFound', 'alreadyExists')) return 'wait';
       throw error;
     }
+  }
+
+  /** How long to wait for a change before the next plan. */
+  #timeoutAfter(result: DeploymentPlan | 'wait' | 'deferred'): number {
+    const nowMs = this.#ports.nowMs();
+    if (this.#backoff !== undefined) return Math.min(POLL_MS, this.#backoff.delayMs);
+    if (result === 'deferred') return Math.max(0, this.#countsDueAtMs - nowMs);
+    if (result === 'wait' || result.action !== undefined) return POLL_MS;
+    return Math.min(IDLE_POLL_MS, Math.max(POLL_MS, (result.recheckAtMs ?? Number.POSITIVE_INFINITY) - nowMs));
   }
 
   /** Returns whether there was a write. */

@@ -22,31 +22,36 @@ import { isCompleted, withRecord } from './rollout-record.ts';
 import { planSignal } from './signals.ts';
 import { planSizes } from './sizes.ts';
 import { buildSnapshot, exists, type Snapshot } from './snapshot.ts';
-import { planStatus } from './status.ts';
+import { onlyUpdatesCounts, planStatus } from './status.ts';
 import type { DeploymentAction, DeploymentInput, DeploymentPlan } from './types.ts';
 
 export function planDeployment(input: DeploymentInput): DeploymentPlan {
   const { deployment, mode, obstacle } = input;
   if (formOf(deployment, mode) === undefined) return { action: planOptOut(input), isInTransition: false };
   const snapshot = buildSnapshot(input);
-  const { record, isHeld, isReached, isOverruled } = snapshot;
   const { status, writeStatus, recheckAtMs } = planStatus(snapshot);
   // The garbage collector deletes the ReplicaSets of a terminating Deployment.
   if (isTerminating(deployment)) return { action: writeStatus, isInTransition: false };
-  if (isOverruled) return { action: writeStatus ?? planEndOfBypass(snapshot), isInTransition: false };
-  const action = (obstacle ? undefined : planWrite(snapshot, status)) ?? writeStatus ?? planSignal(snapshot);
-  const { pause, phase, release } = record?.last?.view ?? {};
-  const isAtRest = record === undefined || pause !== undefined || phase === 'Aborted' || release?.gate === 'Updated';
+  if (snapshot.isOverruled) return { action: writeStatus ?? planEndOfBypass(snapshot), isInTransition: false };
+  const write = obstacle ? undefined : planWrite(snapshot, status);
+  const signal = write === undefined ? planSignal(snapshot) : undefined;
+  const isInTransition = expectsChange(snapshot, status);
+  const isLastAction = write === undefined && signal === undefined;
   return {
-    action,
-    isInTransition: !(
-      isHeld ||
-      (isReached && snapshot.awaitsReplicas) ||
-      isLeftToNative(snapshot) ||
-      (isReached && isAtRest)
-    ),
+    action: write ?? writeStatus ?? signal,
+    isInTransition,
+    isDeferrable: isInTransition && isLastAction && onlyUpdatesCounts(snapshot, writeStatus),
     recheckAtMs,
   };
+}
+
+function expectsChange(snapshot: Snapshot, { terminatingReplicas }: DeploymentStatus): boolean {
+  const { form, record, isHeld, isReached, awaitsReplicas } = snapshot;
+  // Each pod that ends changes the status, and would otherwise start a workflow.
+  if (form === 'replace' && (terminatingReplicas ?? 0) > 0) return true;
+  const { pause, phase, release } = record?.last?.view ?? {};
+  const isAtRest = record === undefined || pause !== undefined || phase === 'Aborted' || release?.gate === 'Updated';
+  return !(isHeld || isLeftToNative(snapshot) || (isReached && (awaitsReplicas || isAtRest)));
 }
 
 /** In the annotation form, the native controller runs a Deployment whose template is the first or the stable revision. */

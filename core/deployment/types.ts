@@ -60,6 +60,8 @@ export interface DeploymentPlan {
   action?: DeploymentAction;
   /** Pods or the rollout workflow are expected to change soon. */
   isInTransition: boolean;
+  /** The action only updates the pod counts in the status, and nothing waits for it. The next update can replace it. */
+  isDeferrable?: boolean;
   /** The progress deadline, at which the plan changes without a watch event. */
   recheckAtMs?: number;
 }

@@ -9,8 +9,9 @@ import type { Deployment } from '../../crds/deployment.ts';
 import { deploymentId } from '../../workflows/ids.ts';
 import type { Controller } from '../dispatch/controller.ts';
 import { SpecChangeLimiter } from '../dispatch/spec-change-limiter.ts';
-import { addDeploymentEventHandlers, hasWork } from './event-handlers.ts';
+import { DeploymentEventHandlers, needsWorkflow } from './event-handlers.ts';
 import { DEPLOYMENT_IDS, deploymentSpecChanges } from './spec-changes.ts';
+import { warnAboutSpecs } from './spec-warnings.ts';
 
 const REQUEST_INTERVAL_MS = 250;
 /** A scan yields after this many plans, so that heartbeats and watches are not blocked. */
@@ -18,6 +19,7 @@ const SCAN_BATCH = 100;
 
 /** `rescans` gets the event `rescan` when something that affects every Deployment has changed. */
 export function createDeploymentController(ports: DeploymentPorts, rescans: EventTarget): Controller {
+  const handlers = new DeploymentEventHandlers(ports);
   const limiter = new SpecChangeLimiter(deploymentSpecChanges(ports));
   return {
     workflow: {
@@ -26,12 +28,14 @@ export function createDeploymentController(ports: DeploymentPorts, rescans: Even
       ids: DEPLOYMENT_IDS,
       start(key, request) {
         const ref = { namespace: key.namespace, name: restoreName(key, ports.deployments) };
+        const deployment = ports.deployments.get(ref);
+        if (deployment !== undefined) handlers.recordRequest(deployment);
         const summary = `Deployment ${ref.namespace}/${ref.name}`;
         return { args: [ref], wake: { uid: '', reason: request.reason }, summary, workload: request.key };
       },
     },
     watch(queue) {
-      const stopHandlers = addDeploymentEventHandlers(ports, (deployment, reason) => {
+      const stopHandlers = handlers.start((deployment, reason) => {
         const key = deploymentId(deployment.metadata);
         // A deleted Deployment needs a workflow only to end its rollout.
         if (reason !== 'deleted' || readRecord(deployment))
@@ -45,7 +49,7 @@ export function createDeploymentController(ports: DeploymentPorts, rescans: Even
       };
       rescans.addEventListener('rescan', rescan);
       const stopLimiter = limiter.start(({ key, reason }) => queue.enqueue(key, reason, 'object'));
-      return [stopHandlers, stopLimiter, () => rescans.removeEventListener('rescan', rescan)];
+      return [warnAboutSpecs(ports), stopHandlers, stopLimiter, () => rescans.removeEventListener('rescan', rescan)];
     },
     // A Deployment has a rollout workflow exactly while it has a rollout record.
     expectsChildren: true,
@@ -63,7 +67,7 @@ export function createDeploymentController(ports: DeploymentPorts, rescans: Even
 async function findStale(ports: DeploymentPorts): Promise<string[]> {
   const keys: string[] = [];
   for (const [index, deployment] of ports.deployments.list().entries()) {
-    if (hasWork(ports, deployment, true) || awaitsEndedHook(ports, deployment))
+    if (needsWorkflow(ports, deployment) || awaitsEndedHook(ports, deployment))
       keys.push(deploymentId(deployment.metadata));
     if (index % SCAN_BATCH === SCAN_BATCH - 1) await setImmediate();
   }

@@ -1,65 +1,123 @@
 /** Decides which watch events need a reconcile request. The planner tells whether a Deployment has work. */
 import { type DeploymentPorts, readCachedInput } from '../../activities/deployment/ports.ts';
-import { CONTROLLER_INDEX, NAMESPACE_INDEX } from '../../activities/ports.ts';
+import { QUIET_MS } from '../../activities/deployment/sync.ts';
+import { CONTROLLER_INDEX, NAMESPACE_INDEX, UID_INDEX } from '../../activities/ports.ts';
 import { planDeployment } from '../../core/deployment/planner.ts';
 import { readRecord } from '../../core/deployment/rollout-record.ts';
+import type { DeploymentPlan } from '../../core/deployment/types.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
 import { isProbe } from './native-controller.ts';
-import { warnAboutSpecs } from './spec-warnings.ts';
 
 /** How long a running activity, possibly on another replica, gets to act on a change before the workflow is woken. */
-const GRACE_MS = 400;
+export const GRACE_MS = 400;
+/** The same, while an activity should be running. Under load it is late, and a needless request would add to the load. */
+export const FOLLOWED_GRACE_MS = 5_000;
 
-/** With `orDeadline`, a running progress deadline counts as work, because it needs the workflow's timer. */
-export function hasWork(ports: DeploymentPorts, deployment: Deployment, orDeadline = false): boolean {
-  if (isProbe(deployment) || ports.nativeController() !== 'stopped') return false;
-  const { action, recheckAtMs } = planDeployment(readCachedInput(ports, deployment));
-  return action !== undefined || (orDeadline && recheckAtMs !== undefined);
+function findPlan(ports: DeploymentPorts, deployment: Deployment): DeploymentPlan {
+  const isIgnored = isProbe(deployment) || ports.nativeController() !== 'stopped';
+  return isIgnored ? { isInTransition: false } : planDeployment(readCachedInput(ports, deployment));
+}
+
+/** A running progress deadline counts as work, because it needs the workflow's timer. */
+export function needsWorkflow(ports: DeploymentPorts, deployment: Deployment): boolean {
+  const { action, recheckAtMs } = findPlan(ports, deployment);
+  return action !== undefined || recheckAtMs !== undefined;
 }
 
 type Enqueue = (deployment: Deployment, reason: 'added' | 'modified' | 'deleted' | 'pods') => void;
 
-/** Returns a function that removes the handlers. */
-export function addDeploymentEventHandlers(ports: DeploymentPorts, enqueue: Enqueue): () => void {
-  const timers = new Map<string, NodeJS.Timeout>();
-  const checkLater = (deployment: Deployment | undefined): void => {
-    const uid = deployment?.metadata.uid;
-    if (deployment === undefined || uid === undefined || timers.has(uid)) return;
-    const before = describeOwnWrites(ports, deployment);
-    const check = (): void => {
-      timers.delete(uid);
-      const current = ports.deployments.getByUid(uid);
-      if (current === undefined) return;
-      if (describeOwnWrites(ports, current) !== before) checkLater(current);
-      else if (hasWork(ports, current)) enqueue(current, 'pods');
+export class DeploymentEventHandlers {
+  readonly #ports: DeploymentPorts;
+  /** Both maps are keyed by UID. */
+  readonly #timers = new Map<string, NodeJS.Timeout>();
+  /** Until when an activity should be following the Deployment, if nothing changes. */
+  readonly #followedUntilMs = new Map<string, number>();
+  #enqueue: Enqueue = () => undefined;
+
+  constructor(ports: DeploymentPorts) {
+    this.#ports = ports;
+  }
+
+  /** Returns a function that removes the handlers. */
+  start(enqueue: Enqueue): Unsubscribe {
+    const ports = this.#ports;
+    this.#enqueue = enqueue;
+    const onDependentChange = (change: StoreChange<KubernetesObject>): void => {
+      const objects = change.kind === 'modified' ? [change.previous, change.object] : [change.object];
+      for (const deployment of objects.flatMap((object) => findConcerned(ports, object))) this.#checkLater(deployment);
     };
-    timers.set(uid, setTimeout(check, GRACE_MS));
-  };
-  const onDeploymentChange = (change: StoreChange<Deployment>): void => {
+    const stops = [
+      ports.deployments.onChange((change) => this.#onDeploymentChange(change)),
+      ports.replicaSets.onChange(onDependentChange),
+      ports.imageLoaders.onChange(onDependentChange),
+    ];
+    return () => {
+      for (const stop of stops) stop();
+      for (const timer of this.#timers.values()) clearTimeout(timer);
+    };
+  }
+
+  /** Call this for each request that is sent. It covers all earlier changes, and its activity stays while the Deployment is in transition. */
+  recordRequest(deployment: Deployment): void {
+    const { uid = '' } = deployment.metadata;
+    this.#forget(uid);
+    if (findPlan(this.#ports, deployment).isInTransition) this.#follow(uid);
+  }
+
+  #onDeploymentChange(change: StoreChange<Deployment>): void {
     const { kind, object } = change;
-    const isSpecKnown = kind === 'modified' && change.previous.metadata.generation === object.metadata.generation;
-    if (kind === 'deleted') enqueue(object, kind);
-    else if (isSpecKnown) checkLater(object);
-    else if (hasWork(ports, object)) enqueue(object, kind);
-  };
-  const onDependentChange = (change: StoreChange<KubernetesObject>): void => {
-    for (const object of change.kind === 'modified' ? [change.previous, change.object] : [change.object])
-      findConcerned(ports, object).forEach(checkLater);
-  };
-  const stops = [
-    warnAboutSpecs(ports),
-    ports.deployments.onChange(onDeploymentChange),
-    ports.replicaSets.onChange(onDependentChange),
-    ports.imageLoaders.onChange(onDependentChange),
-  ];
-  return () => {
-    for (const stop of stops) stop();
-    for (const timer of timers.values()) clearTimeout(timer);
-  };
+    const { uid = '', generation } = object.metadata;
+    if (kind === 'deleted') {
+      this.#forget(uid);
+      this.#enqueue(object, kind);
+    } else if (kind === 'modified' && change.previous.metadata.generation === generation) {
+      if (this.#isFollowed(uid) && !findPlan(this.#ports, object).isInTransition) this.#forget(uid);
+      this.#checkLater(object);
+    } else if (findPlan(this.#ports, object).action !== undefined) this.#enqueue(object, kind);
+  }
+
+  #checkLater(deployment: Deployment): void {
+    const { uid = '' } = deployment.metadata;
+    const isFollowed = this.#isFollowed(uid);
+    if (isFollowed) this.#follow(uid);
+    if (this.#timers.has(uid)) return;
+    const before = describeOwnWrites(this.#ports, deployment);
+    this.#timers.set(
+      uid,
+      setTimeout(() => this.#check(uid, before), isFollowed ? FOLLOWED_GRACE_MS : GRACE_MS),
+    );
+  }
+
+  #check(uid: string, before: string): void {
+    this.#timers.delete(uid);
+    const current = this.#ports.deployments.getByUid(uid);
+    if (current === undefined) return;
+    const { action, isInTransition } = findPlan(this.#ports, current);
+    if (!isInTransition) this.#followedUntilMs.delete(uid);
+    if (action === undefined) return;
+    if (describeOwnWrites(this.#ports, current) === before) this.#enqueue(current, 'pods');
+    else this.#checkLater(current);
+  }
+
+  /** Ends a little before the activity does. */
+  #follow(uid: string): void {
+    this.#followedUntilMs.set(uid, this.#ports.nowMs() + QUIET_MS - FOLLOWED_GRACE_MS);
+  }
+
+  #isFollowed(uid: string): boolean {
+    return this.#ports.nowMs() < (this.#followedUntilMs.get(uid) ?? 0);
+  }
+
+  #forget(uid: string): void {
+    clearTimeout(this.#timers.get(uid));
+    this.#timers.delete(uid);
+    this.#followedUntilMs.delete(uid);
+  }
 }
 
 /** Changes when an activity writes. In opt-in mode, the native controller writes most of the status. */
@@ -70,9 +128,9 @@ function describeOwnWrites({ mode, replicaSets }: DeploymentPorts, deployment: D
 }
 
 /** The object's controller, or the Deployments that could adopt it. */
-function findConcerned({ deployments }: DeploymentPorts, object: KubernetesObject): (Deployment | undefined)[] {
+function findConcerned({ deployments }: DeploymentPorts, object: KubernetesObject): readonly Deployment[] {
   const owner = controllerOf(object);
-  if (owner !== undefined) return [deployments.getByUid(owner.uid)];
+  if (owner !== undefined) return deployments.byIndex(UID_INDEX, owner.uid);
   const { namespace = '', labels } = object.metadata;
   if (object.kind !== 'ReplicaSet') return [];
   return deployments

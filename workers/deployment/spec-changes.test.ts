@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { ROLLBACK_ANNOTATION } from '../../core/deployment/replica-sets.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { DeploymentCaches } from '../../test/support/fixtures/deployment-caches.ts';
-import { SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
+import { NOW, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
 import { MAX_STARTING_WORKLOADS, SpecChangeLimiter } from '../dispatch/spec-change-limiter.ts';
 import { deploymentSpecChanges } from './spec-changes.ts';
 
@@ -28,7 +28,7 @@ describe.each(['replace', 'opt-in'] as const)('in %s mode, while all slots are t
   }
 
   beforeEach(() => {
-    vi.useFakeTimers();
+    vi.useFakeTimers({ now: NOW });
     caches = new DeploymentCaches(mode);
     requeued = [];
     limiter = new SpecChangeLimiter(deploymentSpecChanges(caches.ports));
