@@ -113,7 +113,7 @@ async function measureShares(
     };
   };
   const { spec } = await operator.cluster.get(leases, { namespace: 'holdfast-system', name: LEASE_NAME });
-  const leader = replicas.findIndex(({ identity }) => spec?.holderIdentity?.startsWith(identity));
+  const leader = replicas.findIndex(({ identity }) => spec?.holderIdentity?.startsWith(`${identity}_`));
   if (leader < 0) throw new Error(`neither replica holds the Lease, but "${spec?.holderIdentity}"`);
   const shares = { leader: workOf(leader), follower: workOf(1 - leader) };
   log(JSON.stringify(shares));

@@ -55,5 +55,5 @@ test('the VM demo lists all missing prerequisites', async () => {
 
 test('without its prerequisites, the VM benchmark is skipped and other parts run', async () => {
   const result = JSON.parse(await node(['bench/main.ts', '--parts=placement,vm', '--json'], { PATH: '' }));
-  expect(Object.keys(result)).toEqual(['processors', 'placement']);
+  expect(Object.keys(result)).toEqual(['kubernetes', 'processors', 'placement']);
 });
