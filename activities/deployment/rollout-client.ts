@@ -1,5 +1,11 @@
 /** Starts, signals and ends a Deployment's rollout workflow. A signal is recorded after it is sent, so it may repeat. */
-import { isCompleted, type RolloutRecord, readRecord } from '../../core/deployment/rollout-record.ts';
+import {
+  applyPermit,
+  isCompleted,
+  type Permit,
+  type RolloutRecord,
+  readRecord,
+} from '../../core/deployment/rollout-record.ts';
 import { specKeyOf } from '../../core/deployment/rollout-spec.ts';
 import { buildSnapshot } from '../../core/deployment/snapshot.ts';
 import type { DeploymentInput } from '../../core/deployment/types.ts';
@@ -16,6 +22,8 @@ import type { DeploymentPorts } from './ports.ts';
 import { patchRecord, patchStatus } from './status.ts';
 import type { DeploymentKey } from './types.ts';
 import type { SignalAction } from './writes.ts';
+
+type StartAction = Extract<SignalAction, { type: 'start-rollout' }>;
 
 interface Signals {
   reached: Omit<Reached, 'counts'>;
@@ -34,8 +42,11 @@ export class RolloutClient {
   readonly #ports: RolloutClientPorts;
   readonly #key: RolloutKey;
   readonly #attempt: Attempt;
-  /** The record that a workflow was last started for. The plan asks for it until the first allowance is stored. */
-  #started: string | undefined;
+  /**
+   * The record that a workflow was last started for. The plan asks for it until the first allowance is stored. Without
+   * `first`, the workflow stores that allowance itself.
+   */
+  #started: { identity: string; first: Permit | undefined } | undefined;
 
   constructor(ports: RolloutClientPorts, { namespace, name }: DeploymentKey, attempt: Attempt) {
     this.#ports = ports;
@@ -46,6 +57,8 @@ export class RolloutClient {
   /** Returns the Deployment if it was written, and undefined if there is nothing to do but wait for the workflow. */
   async apply(input: DeploymentInput, action: SignalAction): Promise<Deployment | undefined> {
     const { deployment } = input;
+    if (action.type === 'start-rollout') return await this.#startOnce(input, action);
+    this.#started = undefined;
     if (action.type === 'end-rollout') {
       await this.end();
       return await patchStatus(this.#ports, deployment, action, this.#attempt.signal);
@@ -62,21 +75,33 @@ export class RolloutClient {
       const isSent = await this.#ports.signalRollout(this.#key, 'deadlineExceeded', { number, sequence });
       return isSent ? undefined : await this.repair(input);
     }
-    if (action.type === 'start-rollout') return await this.#startOnce(input, action);
     const isSent = await this.#ports.signalRollout(this.#key, 'revise', action.spec);
     return await (isSent ? this.#store(deployment, { ...record, spec: specKeyOf(action.spec) }) : this.repair(input));
   }
 
-  async #startOnce(
-    { deployment, hookRuns: earlier }: DeploymentInput,
-    { record, spec, skipReason }: Extract<SignalAction, { type: 'start-rollout' }>,
-  ): Promise<undefined> {
+  /** If this activity is lost before it has stored the first allowance, the next one takes the run over. */
+  async #startOnce(input: DeploymentInput, action: StartAction): Promise<Deployment | undefined> {
+    const { deployment } = input;
+    const { record } = action;
     const identity = `${deployment.metadata.uid} ${record.to}`;
-    if (this.#started === identity) return;
+    if (this.#started?.identity !== identity) this.#started = { identity, first: await this.#startNew(input, action) };
+    const { first } = this.#started;
+    if (first === undefined) return undefined;
+    const written = await this.#store(deployment, applyPermit(record, record.to, first));
+    this.#started = undefined;
+    return written;
+  }
+
+  /** Returns the first allowance, if the workflow does not store it. */
+  async #startNew(
+    { deployment, hookRuns: earlier }: DeploymentInput,
+    { record, spec, skipReason }: StartAction,
+  ): Promise<Permit | undefined> {
     // A rollout with the number of an old HookRun would take that run's result as its own.
     const numbers = earlier.map(({ metadata }) => Number(metadata.labels?.[ROLLOUT_NUMBER_LABEL]) || 0);
-    const { isNew } = await this.#start(deployment, record, {
+    const { isNew, number, first } = await this.#start(deployment, record, {
       number: 0,
+      takesFirstAllowance: true,
       firstNumber: Math.max(0, ...numbers) + 1,
       spec,
       skipReason,
@@ -85,7 +110,7 @@ export class RolloutClient {
     });
     // A run that is taken over responds with its allowance.
     if (!isNew) await this.#ports.signalRollout(this.#key, 'revise', spec);
-    this.#started = identity;
+    return first && { number, ...first };
   }
 
   /** Ends a workflow that has no record, restarts a lost one, and repeats a hook result that it may have missed. */
@@ -126,7 +151,10 @@ export class RolloutClient {
   #start(
     { metadata: { uid = '' } }: Deployment,
     { from: fromRevision, to: toRevision, rolledBack }: RolloutRecord,
-    rest: Pick<StartRolloutRequest, 'number' | 'firstNumber' | 'spec' | 'skipReason' | 'followsAbort' | 'resumeAt'>,
+    rest: Pick<
+      StartRolloutRequest,
+      'number' | 'firstNumber' | 'takesFirstAllowance' | 'spec' | 'skipReason' | 'followsAbort' | 'resumeAt'
+    >,
   ): Promise<StartedRollout> {
     return startRollout(
       this.#ports.runs,
@@ -135,7 +163,7 @@ export class RolloutClient {
     );
   }
 
-  #store(deployment: Deployment, record: RolloutRecord): Promise<Deployment> {
+  #store(deployment: Deployment, record: RolloutRecord | undefined): Promise<Deployment> {
     return patchRecord(this.#ports, deployment, record, this.#attempt.signal);
   }
 }

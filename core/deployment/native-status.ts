@@ -56,6 +56,10 @@ export const isComplete = (
   { replicas = 0, updatedReplicas = 0, availableReplicas = 0 }: DeploymentStatus,
 ): boolean => [replicas, updatedReplicas, availableReplicas].every((count) => count === desired);
 
+/** The reasons of `Progressing` that differ only in how far the rollout is. */
+export const isUnderWay = ({ type, reason = '' }: DeploymentCondition): boolean =>
+  type === 'Progressing' && ['NewReplicaSetCreated', 'FoundNewReplicaSet', 'ReplicaSetUpdated'].includes(reason);
+
 export function hasProgressed(before: DeploymentStatus, after: DeploymentStatus): boolean {
   const oldPods = ({ replicas = 0, updatedReplicas = 0 }: DeploymentStatus): number => replicas - updatedReplicas;
   const rising = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;

@@ -61,9 +61,15 @@ export function withoutHash({ metadata, spec }: PodTemplateSpec): PodTemplateSpe
   return { metadata: { ...metadata, labels }, spec };
 }
 
+/** A cached object is planned several times, by the dispatcher and by the activity. */
+const comparableCache = new WeakMap<PodTemplateSpec, string>();
+
 /** Applies no pod defaults, because the native controller does not: adding a default value makes a new revision. */
-export const comparable = (template: PodTemplateSpec): string =>
-  canonicalJson(withoutUnset({ ...withoutHash(template) }));
+export function comparable(template: PodTemplateSpec): string {
+  const text = comparableCache.get(template) ?? canonicalJson(withoutUnset({ ...withoutHash(template) }));
+  comparableCache.set(template, text);
+  return text;
+}
 
 const imagesOf = ({ spec }: PodTemplateSpec): string => spec.containers.map(({ image }) => image).join();
 

@@ -14,10 +14,13 @@ import type { DeploymentInput } from './types.ts';
 export function isSpecChangePending(input: DeploymentInput): boolean {
   const { deployment, mode } = input;
   if (formOf(deployment, mode) === undefined) return false;
-  const { record } = buildSnapshot(input);
   const isUnobserved = (deployment.status?.observedGeneration ?? 0) < (deployment.metadata.generation ?? 0);
-  const isStarting = record !== undefined && record.last === undefined;
-  return (isUnobserved || isStarting) && planDeployment(input).action !== undefined;
+  return (isUnobserved || isRolloutStarting(input)) && planDeployment(input).action !== undefined;
+}
+
+function isRolloutStarting(input: DeploymentInput): boolean {
+  const record = readRecord(input.deployment) ?? buildSnapshot(input).record;
+  return record !== undefined && record.last === undefined;
 }
 
 /** Deletions, pauses, rollbacks, scale-out, open rollouts and the repair of an unavailable Deployment never wait. */

@@ -2,7 +2,14 @@
 import type { DeploymentStatus } from '../../crds/deployment.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { conditionsOf, findCondition, withCondition } from './conditions.ts';
-import { computeNativeStatus, countReplicas, findReplicaFailure, isComplete, timesOutAtMs } from './native-status.ts';
+import {
+  computeNativeStatus,
+  countReplicas,
+  findReplicaFailure,
+  isComplete,
+  isUnderWay,
+  timesOutAtMs,
+} from './native-status.ts';
 import { revisionOf } from './replica-sets.ts';
 import { withRolloutStatus } from './rollout-status.ts';
 import { exists, type Snapshot } from './snapshot.ts';
@@ -29,14 +36,14 @@ export function planStatus(snapshot: Snapshot): StatusPlan {
   };
 }
 
-/** True if the write changes no condition, and not whether `kubectl rollout status` takes the Deployment for complete. */
+/** True if the write changes only counts and the report of progress, and not whether the Deployment is complete. */
 export function onlyUpdatesCounts({ deployment, budget }: Snapshot, write: DeploymentAction | undefined): boolean {
   if (write?.type !== 'write-status' || write.revision !== undefined || write.events.length > 0) return false;
   const summarize = (status: DeploymentStatus): string =>
     canonicalJson([
       status.observedGeneration ?? 0,
       isComplete(budget.replicas, status),
-      (status.conditions ?? []).map(({ lastUpdateTime: _, ...condition }) => condition),
+      (status.conditions ?? []).map((condition) => (isUnderWay(condition) ? condition.type : condition)),
     ]);
   return summarize(write.status) === summarize(deployment.status ?? {});
 }
