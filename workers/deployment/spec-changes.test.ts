@@ -4,6 +4,8 @@ import type { Deployment } from '../../crds/deployment.ts';
 import { DeploymentCaches } from '../../test/support/fixtures/deployment-caches.ts';
 import { NOW, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
 import { MAX_STARTING_WORKLOADS, SpecChangeLimiter } from '../dispatch/spec-change-limiter.ts';
+import { WorkQueue } from '../dispatch/work-queue.ts';
+import { createDeploymentController } from './controller.ts';
 import { deploymentSpecChanges } from './spec-changes.ts';
 
 let caches: DeploymentCaches;
@@ -81,4 +83,16 @@ describe.each(['replace', 'opt-in'] as const)('in %s mode, while all slots are t
     expect(requeued).toEqual(['web']);
     expect(admit('web')).toBe(true);
   });
+});
+
+test('the controller admits a limited number of new Deployments', () => {
+  caches = new DeploymentCaches('replace');
+  const controller = createDeploymentController(caches.ports, new EventTarget());
+  const stops = controller.watch(new WorkQueue());
+  const admitted = Array.from({ length: MAX_STARTING_WORKLOADS + 1 }, (_, index) => {
+    caches.put(new SimulatedDeployment({}, []), `w${index}`);
+    return controller.admit?.({ key: `deployment/default/w${index}`, reason: 'added' });
+  });
+  for (const each of stops) each();
+  expect(admitted.indexOf(false)).toBe(MAX_STARTING_WORKLOADS);
 });
