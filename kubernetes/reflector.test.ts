@@ -221,6 +221,15 @@ describe('when a watch ends', () => {
     await reflector.stop();
   });
 
+  test('resumes at once each time that the server closes a watch in a burst of changes', async () => {
+    const burst = ['10', '11', '12', '13', '14', '15'].map((version) => ending(100, added(`pod-${version}`, version)));
+    const { reflector, opened, store } = setUp([ending(2_000, initialEventsEnd('9')), ...burst, sending()]);
+    await advance(2_600);
+    expect(opened).toHaveLength(8);
+    expect(store.list()).toHaveLength(6);
+    await reflector.stop();
+  });
+
   test('retries with backoff after any error', async () => {
     const scripts = [sending(initialEventsEnd('9')), failing('forbidden', 403), failing('unavailable', 503)];
     const { reflector, problems: errors, opened } = setUp(scripts.slice(1).concat(scripts[0]!));

@@ -38,7 +38,10 @@ export interface Reflector {
 const BACKOFF: BackoffOptions = { firstMs: 250, maxMs: 5_000 };
 /** A watch that lasts this long resets the backoff. */
 const STABLE_AFTER_MS = 30_000;
-/** A watch that closes sooner triggers backoff, to avoid a hot loop against a misbehaving server. */
+/**
+ * A watch that closes sooner without delivering a change triggers backoff, to avoid a hot loop against a misbehaving
+ * server. In a burst of changes a healthy server closes watches that fall behind, and those must resume at once.
+ */
 const VERY_SHORT_WATCH_MS = 1_000;
 /**
  * The server accepts any resourceVersion with 200 and reports 410 afterwards, as an event. A resumed watch therefore
@@ -81,6 +84,8 @@ class ReflectorLoop<T extends KubernetesObject> {
   #stream: Stream<T> | undefined;
   /** When a watch was last found to be missing a known change. */
   #lastOverdueAt = Number.NEGATIVE_INFINITY;
+  /** When a watch last delivered a change. */
+  #lastChangeAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: ReflectorOptions<T>) {
     this.#options = options;
@@ -101,7 +106,7 @@ class ReflectorLoop<T extends KubernetesObject> {
         const startedAt = performance.now();
         const watchError = await this.#listAndWatch();
         if (this.#stopped.signal.aborted) return;
-        await this.#backOff(performance.now() - startedAt, watchError);
+        await this.#backOff(startedAt, watchError);
       }
     } finally {
       unsubscribe();
@@ -203,7 +208,9 @@ class ReflectorLoop<T extends KubernetesObject> {
       this.#lastSyncVersion = event.resourceVersion;
     } else {
       this.#store.apply(event.type, event.object);
-      this.#lastSyncVersion = event.object.metadata.resourceVersion;
+      const version = event.object.metadata.resourceVersion;
+      if (version !== this.#lastSyncVersion) this.#lastChangeAt = performance.now();
+      this.#lastSyncVersion = version;
     }
   }
 
@@ -244,12 +251,14 @@ class ReflectorLoop<T extends KubernetesObject> {
     return watchError;
   }
 
-  async #backOff(durationMs: number, watchError: ApiError | undefined): Promise<void> {
+  async #backOff(startedAt: number, watchError: ApiError | undefined): Promise<void> {
+    const durationMs = performance.now() - startedAt;
     if (durationMs >= STABLE_AFTER_MS) this.#backoff.reset();
     if (watchError !== undefined) this.#reportError(watchError);
-    else if (durationMs >= VERY_SHORT_WATCH_MS) return;
+    else if (durationMs >= VERY_SHORT_WATCH_MS || this.#lastChangeAt >= startedAt) return;
     await pause(Math.max(this.#backoff.next(), watchError?.retryAfterMs ?? 0), this.#stopped.signal);
   }
+
   #reportError(watchError: ApiError): void {
     try {
       this.#options.onWatchError?.(watchError);
