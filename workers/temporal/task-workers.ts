@@ -62,6 +62,9 @@ export function buildWorkerOptions(
     identity: config.identity,
     maxHeartbeatThrottleInterval: '2 seconds',
     shutdownForceTime: SHUTDOWN_FORCE_TIME,
+    // Temporal serves the oldest poll first, so with the default of 10 one replica would get ten tasks in a row. An idle
+    // poll also costs a request every minute.
+    maxConcurrentActivityTaskPolls: 3,
   } as const;
   const workflows: WorkerOptions = {
     taskQueue: WORKFLOW_QUEUE,
