@@ -19,7 +19,7 @@ import type { WorkloadKey } from './workload/types.ts';
 
 /** Indexes pods, ControllerRevisions and HookRuns by the UID of their controller. */
 export const CONTROLLER_INDEX = 'controller';
-/** Indexes pods without a controller by namespace. */
+/** Indexes objects without a controller by namespace. */
 export const ORPHAN_INDEX = 'orphan';
 /** Indexes workloads, HookTemplates and PersistentVolumeClaims by namespace. */
 export const NAMESPACE_INDEX = 'namespace';
@@ -30,13 +30,13 @@ export const NODE_INDEX = 'node';
 
 type Indexes = NonNullable<StoreOptions<KubernetesObject>['indexes']>;
 
-/** For the ControllerRevision and HookRun stores. */
+/** For the HookRun and ImageLoader stores. */
 export const controllerIndex: Indexes = {
   [CONTROLLER_INDEX]: ({ metadata }) =>
     (metadata.ownerReferences ?? []).filter(({ controller }) => controller === true).map(({ uid }) => uid),
 };
 
-/** For the ReplicaSet store. The orphan index is cheap, because nearly all objects have a controller. */
+/** For the ControllerRevision and ReplicaSet stores. The orphan index is cheap, because nearly all objects have a controller. */
 export const ownerIndexes: Indexes = {
   ...controllerIndex,
   [ORPHAN_INDEX]: (object) => (hasController(object) ? [] : [object.metadata.namespace ?? '']),

@@ -1,5 +1,5 @@
 /** Stores and the reflectors that keep them current. Activities and controllers share one watch per resource. */
-import { controllerIndex, namespaceIndex, podIndexes, type Stores, workloadIndexes } from '../activities/ports.ts';
+import { controllerIndex, namespaceIndex, ownerIndexes, podIndexes, type Stores, workloadIndexes } from '../activities/ports.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { restoreBarePauses } from '../core/rollout/bare-pauses.ts';
 import { REVISION_LABEL } from '../core/well-known-keys.ts';
@@ -94,7 +94,7 @@ export function watchSharedStores(caches: Caches): Stores {
     gameDeployments: caches.watch(gameDeployments, { indexes: workloadIndexes, trim: restoreBarePauses }),
     gameStatefulSets: caches.watch(gameStatefulSets, { indexes: workloadIndexes, trim: restoreBarePauses }),
     pods: caches.watch(pods, { indexes: podIndexes, trim: trimPod, labelSelector: REVISION_LABEL }),
-    controllerRevisions: caches.watch(controllerRevisions, { indexes: controllerIndex, trim: trimRevision }),
+    controllerRevisions: caches.watch(controllerRevisions, { indexes: ownerIndexes, trim: trimRevision }),
     hookRuns: caches.watch(hookRuns, { indexes: controllerIndex }),
     hookTemplates: caches.watch(hookTemplates, { indexes: namespaceIndex }),
     persistentVolumeClaims: caches.watch(persistentVolumeClaims, { indexes: namespaceIndex, trim: trimClaim }),

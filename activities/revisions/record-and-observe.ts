@@ -15,7 +15,8 @@ import type { RecorderPorts } from '../ports.ts';
 import { observeOnce } from '../workload/observe.ts';
 import { reportStalled } from '../workload/report-stalled.ts';
 import { joinFences } from '../workload/store-fence.ts';
-import { NOTHING_RECORDED, readLiveWorkload, recordWorkloadRevision } from './record.ts';
+import { NOTHING_RECORDED, recordWorkloadRevision } from './record.ts';
+import { readRevisionSources } from './sources.ts';
 import type { RecordRevisionRequest, RecordRevisionResult } from './types.ts';
 
 /**
@@ -47,12 +48,12 @@ async function recordOrReportRejection(
   request: RecordRevisionRequest,
   attempt: Attempt,
 ): Promise<RecordRevisionResult> {
-  const workload = await readLiveWorkload(ports, request);
-  if (workload === undefined) return NOTHING_RECORDED;
+  const sources = await readRevisionSources(ports, request, attempt);
+  if (sources === undefined) return NOTHING_RECORDED;
   try {
-    return await recordWorkloadRevision(ports, workload, request, attempt);
+    return await recordWorkloadRevision(ports, sources, request, attempt);
   } catch (error) {
-    if (isApiError(error, 'forbidden', 'invalid', 'badRequest')) await reportRejection(ports, workload, error, attempt);
+    if (isApiError(error, 'forbidden', 'invalid', 'badRequest')) await reportRejection(ports, sources.workload, error, attempt);
     throw error;
   }
 }

@@ -226,3 +226,34 @@ describe('an invalid new revision', () => {
     expect(writes()).toHaveLength(1);
   });
 });
+
+describe('as a local activity', () => {
+  const recordLocally = (written = {}) => {
+    const ports = { ...fixture.ports, recorder: { record: (note: EventNote) => void notes.push(note) } };
+    const request = { key: KEY, uid: fixture.owner.uid, stableRevision: 'r1', fence: { written, gone: [] } };
+    return recordRevision(ports, request, { ...anAttempt(), isLocal: true });
+  };
+  const reads = () => fixture.cluster.requests.filter((request) => /^(get|list) /.test(request));
+
+  it('records a new template as the newest revision without a read from the API server', async () => {
+    setTemplate('r3', { observedGeneration: 0 });
+    const { updateRevision } = await recordLocally();
+    expect(allRevisions().find(({ metadata }) => metadata.name === updateRevision)?.revision).toBe(3);
+    expect(reads()).toEqual([]);
+  });
+
+  it('reads the API server if the stores have not reached the fence', async () => {
+    await recordLocally({ controllerrevisions: '999999' });
+    expect(reads()).toHaveLength(2);
+  });
+
+  it('adopts an orphaned revision, after a consistent read', async () => {
+    const [orphan] = allRevisions();
+    const labels = fixture.workload.spec.selector.matchLabels;
+    const metadata = { ...orphan!.metadata, labels, ownerReferences: [] };
+    fixture.cluster.put('controllerrevisions', { ...orphan!, metadata });
+    await recordLocally();
+    expect(reads()).toHaveLength(2);
+    expect(allRevisions().map(({ metadata }) => metadata.ownerReferences?.length)).toEqual([1, 1]);
+  });
+});

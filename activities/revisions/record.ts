@@ -22,7 +22,6 @@ import { mergePatch } from '../../kubernetes/patches.ts';
 import { controllerRevisions } from '../../kubernetes/resource-types.ts';
 import type { Attempt } from '../attempt.ts';
 import { CONTROLLER_INDEX, type RecorderPorts } from '../ports.ts';
-import { readWorkload } from '../workload/sources.ts';
 import { FENCE_WAIT_MS, laterVersion } from '../workload/store-fence.ts';
 import { checkTemplates } from './check-templates.ts';
 import {
@@ -33,6 +32,7 @@ import {
   warnRevisionRecreated,
 } from './history.ts';
 import { restoreMissingRevisions } from './restore-missing.ts';
+import { type RevisionSources, readRevisionSources } from './sources.ts';
 import type { RecordRevisionRequest, RecordRevisionResult } from './types.ts';
 
 /** How many name collisions to tolerate in one call. Each collision count gives a different hash. */
@@ -47,9 +47,8 @@ interface Recorded {
 }
 
 /** State of one call. `namesInUse` are the revisions that the workload's status or workflow refers to. */
-interface RecordContext {
+interface RecordContext extends RevisionSources {
   ports: RecorderPorts;
-  workload: GameWorkload;
   namesInUse: ReadonlySet<string>;
   signal: AbortSignal;
 }
@@ -64,49 +63,32 @@ export async function recordRevision(
   request: RecordRevisionRequest,
   attempt: Attempt,
 ): Promise<RecordRevisionResult> {
-  const workload = await readLiveWorkload(ports, request);
-  return workload === undefined ? NOTHING_RECORDED : await recordWorkloadRevision(ports, workload, request, attempt);
+  const sources = await readRevisionSources(ports, request, attempt);
+  return sources === undefined ? NOTHING_RECORDED : await recordWorkloadRevision(ports, sources, request, attempt);
 }
 
 export const NOTHING_RECORDED: RecordRevisionResult = { updateRevision: '', written: {} };
 
-/**
- * Consistent read. Returns undefined if the workload is gone, terminating or recreated.
- * @throws ApiError if the API server is unreachable.
- */
-export async function readLiveWorkload(
-  ports: RecorderPorts,
-  { key, uid }: Pick<RecordRevisionRequest, 'key' | 'uid'>,
-): Promise<GameWorkload | undefined> {
-  const workload = await readWorkload(ports, key);
-  const isLive = workload?.metadata.uid === uid && workload.metadata.deletionTimestamp === undefined;
-  return isLive ? workload : undefined;
-}
-
 /** Like `recordRevision`, for a workload that the caller has just read. */
 export async function recordWorkloadRevision(
   ports: RecorderPorts,
-  workload: GameWorkload,
+  sources: RevisionSources,
   request: RecordRevisionRequest,
   { signal }: Attempt,
 ): Promise<RecordRevisionResult> {
-  const context = {
-    ports,
-    workload,
-    namesInUse: getReferencedRevisionNames(workload.status, request.stableRevision),
-    signal,
-  };
-  const recorded = await ensureRevision(context);
+  const { workload } = sources;
+  const namesInUse = getReferencedRevisionNames(workload.status, request.stableRevision);
+  const context = { ...sources, ports, namesInUse, signal };
+  // The revision's name is only a label of the dry-run pod, so the dry run need not wait for the final one.
+  const { template } = workload.spec;
+  const draft: Revision = { name: revisionName(workload.metadata.name, template, 0), number: 0, template };
+  const [recorded, invalid] = await Promise.all([
+    ensureRevision(context),
+    checkTemplates(ports, workload, draft, signal),
+  ]);
   const { name } = recorded.object.metadata;
-  await truncateHistory(
-    ports,
-    workload,
-    recorded.all,
-    protectedRevisionNames(workload.status, [name, request.stableRevision]),
-    signal,
-  );
-  const revision: Revision = { name, number: recorded.object.revision, template: workload.spec.template };
-  const invalid = await checkTemplates(ports, workload, revision, signal);
+  const live = protectedRevisionNames(workload.status, [name, request.stableRevision]);
+  await truncateHistory(ports, workload, recorded.all, live, signal);
   await awaitStore(context);
   return {
     updateRevision: name,
@@ -118,7 +100,7 @@ export async function recordWorkloadRevision(
 
 async function ensureRevision(context: RecordContext): Promise<Recorded> {
   const { workload, namesInUse, signal, ports } = context;
-  const found = await claimRevisions(ports, workload, signal);
+  const found = context.cached ?? (await claimRevisions(ports, workload, signal));
   const owned = [...found, ...(await restoreMissingRevisions(ports, workload, found, signal))];
   const revisions = toRevisions(owned);
   const collisions = workload.status?.collisionCount ?? 0;

@@ -1,0 +1,43 @@
+/** Reads the workload and the revisions from which `recordRevision` starts. */
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { ControllerRevision } from '../../crds/kubernetes.ts';
+import type { Attempt } from '../attempt.ts';
+import { CONTROLLER_INDEX, ORPHAN_INDEX, type Ports, type Stores } from '../ports.ts';
+import { workloadStoreOf } from '../workload/kinds.ts';
+import { readWorkload } from '../workload/sources.ts';
+import { isFenceReached } from '../workload/store-fence.ts';
+import type { RecordRevisionRequest } from './types.ts';
+
+export interface RevisionSources {
+  workload: GameWorkload;
+  /** The workload's revisions from the store. If absent, they need a consistent read. */
+  cached?: ControllerRevision[];
+}
+
+/**
+ * Returns undefined if the workload is gone, terminating or recreated. Only a local activity reads the stores. If they
+ * lag, its write conflicts, and the workflow falls back to a regular activity.
+ * @throws ApiError if the API server is unreachable.
+ */
+export async function readRevisionSources(
+  ports: Ports,
+  request: RecordRevisionRequest,
+  { isLocal }: Attempt,
+): Promise<RevisionSources | undefined> {
+  const sources = isLocal ? getCachedSources(ports.stores, request) : undefined;
+  if (sources !== undefined) return sources;
+  const workload = await readWorkload(ports, request.key);
+  return isLive(workload, request.uid) ? { workload } : undefined;
+}
+
+/** The first revision may have a predecessor to adopt, and adoption needs a consistent read (docs/write-protocol.md). */
+function getCachedSources(stores: Stores, { key, uid, fence }: RecordRevisionRequest): RevisionSources | undefined {
+  const workload = workloadStoreOf(stores, key.kind).get(key);
+  if (!isLive(workload, uid) || !isFenceReached(stores, key.kind, fence)) return undefined;
+  const cached = [...stores.controllerRevisions.byIndex(CONTROLLER_INDEX, uid)];
+  const mayAdopt = cached.length === 0 || stores.controllerRevisions.byIndex(ORPHAN_INDEX, key.namespace).length > 0;
+  return mayAdopt ? undefined : { workload, cached };
+}
+
+const isLive = (workload: GameWorkload | undefined, uid: string): workload is GameWorkload =>
+  workload?.metadata.uid === uid && workload.metadata.deletionTimestamp === undefined;
