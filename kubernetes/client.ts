@@ -92,6 +92,8 @@ export interface WatchOptions extends Selection {
   timeoutSeconds: number;
   /** Called for each received chunk, before parsing. */
   onBytes?: () => void;
+  /** Rewrites the JSON of each event before it is parsed. */
+  trimLine?: (json: string) => string;
 }
 
 /** All cluster and network failures are thrown as ApiError. */
@@ -255,7 +257,7 @@ class HttpKubernetesClient implements KubernetesClient {
     const query = watchQuery(options);
     const request: HttpRequest = { method: 'GET', path: collectionPath(type, options.namespace), query };
     const limits = { openTimeoutMs: OPEN_WATCH_TIMEOUT_MS, signal: options.signal, onBytes: options.onBytes };
-    return readEvents<T>(this.#transport.stream(request, limits));
+    return readEvents<T>(this.#transport.stream(request, limits), options.trimLine);
   }
 
   async probe(timeoutMs: number, signal?: AbortSignal): Promise<boolean> {

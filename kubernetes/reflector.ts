@@ -8,7 +8,8 @@ import type { KubernetesClient, Selection } from './client.ts';
 import { pause } from './deadline.ts';
 import { ApiError, isApiError } from './errors.ts';
 import { InitialObjects } from './initial-objects.ts';
-import type { ResourceType } from './resource-types.ts';
+import { omitManagedFields } from './managed-fields.ts';
+import { pods, type ResourceType } from './resource-types.ts';
 import { compareResourceVersions } from './resource-versions.ts';
 import type { ApiServerProber, ProbeResult } from './server-health.ts';
 import type { ObjectStore } from './store.ts';
@@ -168,6 +169,8 @@ class ReflectorLoop<T extends KubernetesObject> {
       sendInitialEvents: initial !== undefined,
       timeoutSeconds: this.#options.streamSeconds ?? Math.round(300 + 300 * Math.random()),
       onBytes: () => this.#onBytes(),
+      // The store drops them anyway.
+      trimLine: type.kind === pods.kind ? omitManagedFields : undefined,
     });
     for await (const event of events) this.#handleEvent(event);
   }

@@ -10,12 +10,16 @@ export type WatchEvent<T> =
 const INITIAL_EVENTS_END = 'k8s.io/initial-events-end';
 const NEWLINE = 0x0a;
 
-/** @throws ApiError for an ERROR event (including 410) or a malformed line. Either one ends the watch. */
+/**
+ * `trimLine` can remove text that is not worth parsing.
+ * @throws ApiError for an ERROR event (including 410) or a malformed line. Either one ends the watch.
+ */
 export async function* readEvents<T extends KubernetesObject>(
   chunks: AsyncIterable<Buffer>,
+  trimLine = (line: string): string => line,
 ): AsyncGenerator<WatchEvent<T>> {
   for await (const line of readLines(chunks)) {
-    if (line.length > 0) yield decodeEvent<T>(line);
+    if (line.length > 0) yield decodeEvent<T>(trimLine(line));
   }
 }
 

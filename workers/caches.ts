@@ -1,5 +1,12 @@
 /** Stores and the reflectors that keep them current. Activities and controllers share one watch per resource. */
-import { controllerIndex, namespaceIndex, ownerIndexes, podIndexes, type Stores, workloadIndexes } from '../activities/ports.ts';
+import {
+  controllerIndex,
+  namespaceIndex,
+  ownerIndexes,
+  podIndexes,
+  type Stores,
+  workloadIndexes,
+} from '../activities/ports.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { restoreBarePauses } from '../core/rollout/bare-pauses.ts';
 import { REVISION_LABEL } from '../core/well-known-keys.ts';

@@ -53,7 +53,8 @@ async function recordOrReportRejection(
   try {
     return await recordWorkloadRevision(ports, sources, request, attempt);
   } catch (error) {
-    if (isApiError(error, 'forbidden', 'invalid', 'badRequest')) await reportRejection(ports, sources.workload, error, attempt);
+    if (isApiError(error, 'forbidden', 'invalid', 'badRequest'))
+      await reportRejection(ports, sources.workload, error, attempt);
     throw error;
   }
 }
