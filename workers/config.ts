@@ -137,9 +137,10 @@ const BUSYBOX_IMAGE = setting(
 const CACHED = setting(
   '--cached-workflows',
   'n',
-  '1000',
+  // Room for the largest Release, whose 1,000 members have two open workflows each.
+  '2500',
   integerBetween(1, 10_000),
-  'maximum number of workflows cached in memory; each takes 1 to 2 MB',
+  'maximum number of workflows cached in memory; a workload has one, and two during a rollout',
 );
 const REGISTER = setting(
   '--register-search-attributes',
