@@ -77,6 +77,9 @@ export function buildWorkerOptions(
     stickyQueueScheduleToStartTimeout: '5 seconds',
     // A rollout's first task is never sticky. With the default of 0.2, those tasks pile up in a bulk edit.
     nonStickyToStickyPollRatio: 0.5,
+    // The SDK prefers the sticky queue while that has a backlog. With the default of 40 slots, a bulk edit keeps one there,
+    // and first tasks wait for half a minute. This leaves room for the admitted spec changes and the tasks that follow them.
+    maxConcurrentWorkflowTaskExecutions: 100,
   };
   const byQueue = new Map<string, WorkerOptions>();
   for (const queue of [workflows, ...listQueues({ ...temporal, checkpointed })]) {
