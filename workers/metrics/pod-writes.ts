@@ -29,7 +29,10 @@ export function createPodWriteMetrics(registry: Registry, mode: MetricsMode): Po
     recordWrite(write) {
       const kind = classifyPodWrite(write);
       if (kind === undefined || stores === undefined) return;
-      const pod = 'object' in write ? (write.object as Pod) : stores.pods.get(write.ref);
+      // The watch can deliver a deletion before its response arrives.
+      const pod = ('object' in write ? write.object : (stores.pods.get(write.ref) ?? write.response)) as
+        | Pod
+        | undefined;
       const workload = pod === undefined ? undefined : getCachedOwner(stores, pod);
       if (pod === undefined || workload === undefined) return;
       const status = write.isDone ? 'success' : 'failure';

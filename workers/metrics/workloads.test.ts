@@ -72,6 +72,12 @@ test('counts a failed delete as a failure, with grace=true if a hook is configur
   ]);
 });
 
+test('counts the delete of a pod that left the cache before the response arrived', async () => {
+  stores.pods.apply('DELETED', structuredClone(pod) as never);
+  await client.delete(pods, pod.metadata);
+  expect(await counts()).toEqual([expect.stringContaining('status="success",grace="true",action="deletePod"} 1')]);
+});
+
 test('counts only spec patches as updates', async () => {
   await client.patch(pods, pod.metadata, { kind: 'merge', body: { metadata: { annotations: {} } } });
   await client.patch(pods, pod.metadata, { kind: 'merge', body: { spec: {} } }, { subresource: 'status' });

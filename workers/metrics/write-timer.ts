@@ -5,7 +5,7 @@ import type { Patch } from '../../kubernetes/patches.ts';
 import type { ObjectRef, Subresource } from '../../kubernetes/resource-types.ts';
 
 /** A finished write. `isDone` is true if it succeeded. Dry runs are not reported. */
-export type TimedWrite = { plural: string; seconds: number; isDone: boolean; error?: unknown } & (
+export type TimedWrite = { plural: string; seconds: number; isDone: boolean; response?: unknown; error?: unknown } & (
   | { verb: 'create'; object: KubernetesObject }
   | { verb: 'replaceStatus'; object: KubernetesObject }
   | { verb: 'patch'; ref: ObjectRef; patch: Patch; subresource?: Subresource }
@@ -26,14 +26,14 @@ export function withWriteTimer(client: KubernetesClient, listeners: ((write: Tim
   ): Promise<T> => {
     if (options.dryRun === true) return await call();
     const startedAt = performance.now();
-    const finish = (isDone: boolean, error?: unknown) =>
-      notify({ ...request, seconds: (performance.now() - startedAt) / 1000, isDone, error });
+    const finish = (isDone: boolean, outcome: Pick<TimedWrite, 'response' | 'error'>) =>
+      notify({ ...request, seconds: (performance.now() - startedAt) / 1000, isDone, ...outcome });
     try {
       const response = await call();
-      finish(true);
+      finish(true, { response });
       return response;
     } catch (error) {
-      finish(false, error);
+      finish(false, { error });
       throw error;
     }
   };
