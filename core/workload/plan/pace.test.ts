@@ -2,16 +2,22 @@ import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { aMarkedPod, DRAINED, UPDATED } from '../../../test/support/fixtures/hooked-pods.ts';
 import { anUnreadyPod, plan } from '../../../test/support/fixtures/plans.ts';
-import { aPod, pods } from '../../../test/support/fixtures/pods.ts';
+import { aPod, NOW, pods } from '../../../test/support/fixtures/pods.ts';
 import { terminating } from '../../../test/support/fixtures/stateful-sets.ts';
 import { getPlanIntervalMs, MAX_PLAN_INTERVAL_MS } from './pace.ts';
+
+function deletedAgo(ms: number): Pod {
+  const pod = terminating(aPod('r1').build(), NOW - ms + 600_000);
+  return { ...pod, metadata: { ...pod.metadata, deletionGracePeriodSeconds: 600 } };
+}
 
 describe('podsInFlight', () => {
   it.each<[string, Pod, number]>([
     ['an available pod', aPod('r2').build(), 0],
     ['a pod that is not ready', anUnreadyPod('r2'), 1],
     ['a pod that is not scheduled', aPod('r2').notReady().node(undefined).build(), 1],
-    ['a terminating pod', terminating(aPod('r1').build()), 1],
+    ['a pod that has just been deleted', deletedAgo(10_000), 1],
+    ['a pod that drains during a long grace period', deletedAgo(11_000), 0],
     ['a pod that waits for its pre-update hook', aMarkedPod(0, 'r1', DRAINED), 1],
     ['a pod that waits for its post-update hook', aMarkedPod(0, 'r2', UPDATED), 1],
     ['a Failed pod', aPod('r2').notReady().phase('Failed').build(), 0],

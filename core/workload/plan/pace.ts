@@ -2,6 +2,7 @@
  * Decides how soon a workload is planned again. Each plan reads all pods, so a plan for every change would make a
  * rollout's cost grow with the square of its size (docs/adr/0038).
  */
+import { parseTimestampMs } from '../../util/timestamps.ts';
 import { isOnUnreachableNode, type PodView } from './pod-view.ts';
 import type { Plan } from './types.ts';
 import { WAVE_SIZE } from './wave.ts';
@@ -12,15 +13,24 @@ const INTERVAL_PER_POD_MS = 1;
 const MIN_PODS_IN_FLIGHT = 50;
 /** Bounds how long a pod that dies during a large rollout goes unnoticed. */
 export const MAX_PLAN_INTERVAL_MS = 4_000;
+/** A pod that takes longer to terminate is draining. Such pods pile up whatever the budget, and rarely change. */
+const PROMPT_TERMINATION_MS = 10_000;
 
-/** Whether the pod is starting, terminating, being updated or waiting for a hook, and so is expected to change. */
-function isInFlight(view: PodView): boolean {
-  const { isAvailable, stage, resize, mark, postUpdateMark } = view;
-  const isSettled = isAvailable && stage.stage === 'none' && (resize ?? mark ?? postUpdateMark) === undefined;
-  return !isSettled && !view.isTerminal && !isOnUnreachableNode(view);
+function isDraining({ pod: { metadata } }: PodView, nowMs: number): boolean {
+  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metadata;
+  if (deletionTimestamp === undefined) return false;
+  return nowMs - (parseTimestampMs(deletionTimestamp) - deletionGracePeriodSeconds * 1000) > PROMPT_TERMINATION_MS;
 }
 
-export const countPodsInFlight = (views: readonly PodView[]): number => views.filter(isInFlight).length;
+/** Whether the pod is starting, terminating, being updated or waiting for a hook, and so is expected to change. */
+function isInFlight(view: PodView, nowMs: number): boolean {
+  const { isAvailable, stage, resize, mark, postUpdateMark } = view;
+  const isSettled = isAvailable && stage.stage === 'none' && (resize ?? mark ?? postUpdateMark) === undefined;
+  return !isSettled && !view.isTerminal && !isOnUnreachableNode(view) && !isDraining(view, nowMs);
+}
+
+export const countPodsInFlight = (views: readonly PodView[], nowMs: number): number =>
+  views.filter((view) => isInFlight(view, nowMs)).length;
 
 /**
  * The minimum time from this plan to the next one. It follows the pods in flight and not `replicas`: with a small

@@ -78,7 +78,7 @@ export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
     retired: decision.retired,
     counts: countPods(snapshot),
     podCount: snapshot.views.length,
-    podsInFlight: countPodsInFlight(snapshot.views),
+    podsInFlight: countPodsInFlight(snapshot.views, input.nowMs),
     resolved: { replicas, partition, maxUnavailable, maxSurge },
     reached:
       !snapshot.prewarm.isHolding &&
