@@ -64,7 +64,7 @@ export function buildWorkerOptions(
     shutdownForceTime: SHUTDOWN_FORCE_TIME,
     // Temporal serves the oldest poll first, so with the default of 10 one replica would get ten tasks in a row. An idle
     // poll also costs a request every minute.
-    maxConcurrentActivityTaskPolls: 3,
+    activityTaskPollerBehavior: { type: 'simple-maximum', maximum: 4 },
   } as const;
   const workflows: WorkerOptions = {
     taskQueue: WORKFLOW_QUEUE,
