@@ -5,7 +5,8 @@ import { SETTLE_TIMEOUT_MS } from './cluster.ts';
 import type { Testbed } from './contenders.ts';
 import { cpuTimePerUnit, readCpuTime, totalCpuTime } from './cpu-time.ts';
 
-const WINDOW_MS = 1_000;
+/** Longer than the 1.5 s by which a workload's last status write can be deferred. */
+const WINDOW_MS = 2_000;
 /** All processes together. */
 const QUIET_CORES = 0.25;
 
