@@ -15,8 +15,9 @@ export interface RevisionSources {
 }
 
 /**
- * Returns undefined if the workload is gone, terminating or recreated. Only a local activity reads the stores. If they
- * lag, its write conflicts, and the workflow falls back to a regular activity.
+ * Returns undefined if the workload is gone, terminating or recreated. Only a local activity reads the stores, and the
+ * regular activity that follows its failure does not. If the stores lag, an update conflicts, and a create finds the
+ * existing revision or repeats a number, which the next call corrects.
  * @throws ApiError if the API server is unreachable.
  */
 export async function readRevisionSources(
