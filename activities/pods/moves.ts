@@ -3,7 +3,7 @@ import type { Move } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { type Attempt, withHeartbeat } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
-import { readWorkload } from '../workload/sources.ts';
+import { isLiveWorkload, readWorkload } from '../workload/sources.ts';
 import { createPodWatchWaiter, joinFences } from '../workload/store-fence.ts';
 import { buildMoveQueue, type MoveQueue, possiblySent } from './move-queue.ts';
 import { MoveResultCollector } from './move-results.ts';
@@ -56,7 +56,7 @@ async function runAttempt(ports: Ports, request: MoveRequest, control: AttemptCo
   const onOpened = (pod: Pod) => results.recordVersion('pods', pod);
   const gates = new NewPodGates({ ports, tools, signal: attempt.signal, owner: request.uid, onOpened });
   let alive: Promise<boolean> | undefined;
-  const canAdopt = () => (alive ??= isWorkloadLive(ports, request));
+  const canAdopt = () => (alive ??= confirmWorkloadLive(ports, request));
   const { namespace } = request.key;
   try {
     const waitForPodWatch = createPodWatchWaiter(ports, () => !fence.isOpen(false));
@@ -161,7 +161,6 @@ async function runAndRecord(planned: Move, context: MoveContext): Promise<void> 
 }
 
 /** Checked before adoption, so that a deleted workload cannot take pods from its successor. */
-async function isWorkloadLive(ports: Ports, { key, uid }: MoveRequest): Promise<boolean> {
-  const workload = await readWorkload(ports, key);
-  return workload?.metadata.uid === uid && workload.metadata.deletionTimestamp === undefined;
+async function confirmWorkloadLive(ports: Ports, { key, uid }: MoveRequest): Promise<boolean> {
+  return isLiveWorkload(await readWorkload(ports, key), uid);
 }

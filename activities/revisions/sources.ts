@@ -4,7 +4,7 @@ import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import type { Attempt } from '../attempt.ts';
 import { CONTROLLER_INDEX, ORPHAN_INDEX, type Ports, type Stores } from '../ports.ts';
 import { workloadStoreOf } from '../workload/kinds.ts';
-import { readWorkload } from '../workload/sources.ts';
+import { isLiveWorkload, readWorkload } from '../workload/sources.ts';
 import { isFenceReached } from '../workload/store-fence.ts';
 import type { RecordRevisionRequest } from './types.ts';
 
@@ -28,17 +28,14 @@ export async function readRevisionSources(
   const sources = isLocal ? getCachedSources(ports.stores, request) : undefined;
   if (sources !== undefined) return sources;
   const workload = await readWorkload(ports, request.key);
-  return isLive(workload, request.uid) ? { workload } : undefined;
+  return isLiveWorkload(workload, request.uid) ? { workload } : undefined;
 }
 
 /** The first revision may have a predecessor to adopt, and adoption needs a consistent read (docs/write-protocol.md). */
 function getCachedSources(stores: Stores, { key, uid, fence }: RecordRevisionRequest): RevisionSources | undefined {
   const workload = workloadStoreOf(stores, key.kind).get(key);
-  if (!isLive(workload, uid) || !isFenceReached(stores, key.kind, fence)) return undefined;
+  if (!isLiveWorkload(workload, uid) || !isFenceReached(stores, key.kind, fence)) return undefined;
   const cached = [...stores.controllerRevisions.byIndex(CONTROLLER_INDEX, uid)];
   const mayAdopt = cached.length === 0 || stores.controllerRevisions.byIndex(ORPHAN_INDEX, key.namespace).length > 0;
   return mayAdopt ? undefined : { workload, cached };
 }
-
-const isLive = (workload: GameWorkload | undefined, uid: string): workload is GameWorkload =>
-  workload?.metadata.uid === uid && workload.metadata.deletionTimestamp === undefined;

@@ -42,6 +42,10 @@ export async function readWorkload(ports: Ports, key: WorkloadKey): Promise<Game
   return workload && restoreBarePauses(workload);
 }
 
+/** False if the workload is gone, terminating or recreated with another UID. */
+export const isLiveWorkload = (workload: GameWorkload | undefined, uid: string): workload is GameWorkload =>
+  workload?.metadata.uid === uid && workload.metadata.deletionTimestamp === undefined;
+
 export function getCachedRelatedObjects(stores: Stores, workload: GameWorkload): RelatedObjects {
   const { uid = '', namespace = '' } = workload.metadata;
   const controllerRevisions = [...stores.controllerRevisions.byIndex(CONTROLLER_INDEX, uid)];
