@@ -1,5 +1,5 @@
 /**
- * Removes `managedFields` from the JSON of a pod before it is parsed. They are about half of its text, and their keys
+ * Removes `managedFields` from the JSON of a pod before it is parsed. They are long, and their keys
  * contain UIDs and addresses, which makes V8 create new hidden classes for every pod.
  */
 
