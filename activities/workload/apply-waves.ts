@@ -32,9 +32,6 @@ export const TIME_SLICE_MS = 120_000;
 const MOVES_PER_SLICE = 1_000;
 /** Events are collected for this long, so that a short rollout has one event per type of move. */
 const EVENT_INTERVAL_MS = 15_000;
-/** Slow checkpoints mean that Temporal or this process is busy. Collecting changes for longer then gives fewer waves. */
-const COLLECT_PER_CHECKPOINT = 4;
-const MAX_COLLECT_MS = 500;
 
 /** Never throws, because the workflow needs the outcome of every write. */
 export const applyWaves = (
@@ -59,7 +56,6 @@ class WaveLoop {
   #shown: ObserveRequest['shown'];
   #reported: ApplyWavesResult['reported'];
   #hasUnreportedWave = false;
-  #collectMs = 0;
 
   constructor(ports: RecorderPorts, request: ApplyWavesRequest, checkpoints: CheckpointedAttempt<WavesCheckpoint>) {
     this.#ports = ports;
@@ -87,7 +83,7 @@ class WaveLoop {
     for (;;) {
       signal.throwIfAborted();
       const request = this.#observeRequest();
-      const observation = await waitForObservation(this.#ports, request, signal, this.#collectMs, this.#pacer);
+      const observation = await waitForObservation(this.#ports, request, signal, this.#pacer);
       const hasMoves = observation.moves.length > 0;
       const hasWork = hasMoves || this.#needsOnlyStatus(observation);
       if (!hasWork || needsWorkflow(this.#request, observation) || this.#isSliceOver()) return observation;
@@ -132,7 +128,7 @@ class WaveLoop {
   async #saveCheckpoint(moves: Move[]): Promise<void> {
     const startedAt = this.#ports.monotonicMs();
     await this.#checkpoints.save(this.#checkpoint(withMovesInFlight(this.#state, moves)));
-    this.#collectMs = Math.min(MAX_COLLECT_MS, (this.#ports.monotonicMs() - startedAt) * COLLECT_PER_CHECKPOINT);
+    this.#pacer.recordCheckpoint(this.#ports.monotonicMs() - startedAt);
   }
 
   /** If planning again fails in the middle of a wave, the outcomes of its earlier writes are lost. */

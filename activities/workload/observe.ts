@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { computeStatusKey, shouldReturn } from '../../core/workload/plan/wave.ts';
 import { progressScore } from '../../core/workload/progress.ts';
@@ -13,11 +12,6 @@ import { PlanPacer } from './plan-pacer.ts';
 import { buildStatusKeyInput } from './status-key.ts';
 import type { Observation, ObserveRequest, WorkloadKey } from './types.ts';
 
-/** The pause before planning again after a change. It collects the events of pods that change together. */
-const MIN_PLAN_DELAY_MS = 20;
-/** The pause grows with the cost of a plan, so that a large workload with busy pods leaves CPU time for the others. */
-const PLAN_DELAY_PER_COST = 10;
-const MAX_PLAN_DELAY_MS = 250;
 /** Keeps a constantly changing pod from holding an observation past the activity's timeout. */
 const MAX_LONG_POLL_MS = 300_000;
 
@@ -84,12 +78,11 @@ async function observeIfReady(
 
 const hasNothingToDo = ({ moves, inTransition }: Plan): boolean => moves.length === 0 && !inTransition;
 
-/** `observe` without the heartbeats. After a change it collects further ones for at least `collectMs`. */
+/** `observe` without the heartbeats. */
 export async function waitForObservation(
   ports: Ports,
   request: ObserveRequest,
   signal: AbortSignal,
-  collectMs = 0,
   pacer = new PlanPacer(ports),
 ): Promise<Observation> {
   const startedAtMs = ports.nowMs();
@@ -109,21 +102,17 @@ export async function waitForObservation(
       quorum = false;
       const plannedAt = ports.monotonicMs();
       const plan = makePlan(ports, request.key, observed);
-      const costMs = ports.monotonicMs() - plannedAt;
-      pacer.recordPlan(observed.workload, plan);
+      pacer.recordPlan(observed.workload, plan, ports.monotonicMs() - plannedAt);
       const times = { changedAtMs: changes?.changedAtMs ?? observed.asOfMs, startedAtMs };
       const untilMs = decideWait(request, observed, plan, times);
       if (typeof untilMs !== 'number') return buildObservation(request, observed, plan, untilMs.isQuiet);
       await listenTo(observed.workload).next(untilMs - ports.nowMs(), signal);
-      await delay(Math.max(collectMs, planDelayMs(costMs)), undefined, { signal });
+      await pacer.collectChanges(signal);
     }
   } finally {
     changes?.close();
   }
 }
-
-const planDelayMs = (costMs: number): number =>
-  Math.min(MAX_PLAN_DELAY_MS, Math.max(MIN_PLAN_DELAY_MS, costMs * PLAN_DELAY_PER_COST));
 
 function makePlan(ports: Ports, key: WorkloadKey, observed: ObservedState): Plan {
   const startedAt = ports.monotonicMs();

@@ -29,7 +29,7 @@ describe('PlanPacer', () => {
     const fixture = new PodActivityFixture();
     fixture.monotonicMs = () => fixture.nowMs;
     const pacer = new PlanPacer(fixture.ports);
-    pacer.recordPlan(fixture.workload, { moves: [], podsInFlight: 1_000 } as unknown as Plan);
+    pacer.recordPlan(fixture.workload, { moves: [], podsInFlight: 1_000 } as unknown as Plan, 0);
     fixture.nowMs += elapsedMs;
     const onDue = vi.fn<() => void>();
     return { fixture, onDue, due: pacer.waitUntilDue(signal).then(onDue) };
@@ -56,6 +56,25 @@ describe('PlanPacer', () => {
     cluster.put('gamedeployments', { ...workload, spec: { ...workload.spec, updateStrategy: { paused: true } } });
     await vi.advanceTimersByTimeAsync(0);
     expect(onDue).toHaveBeenCalled();
+  });
+
+  it.each([
+    { planMs: 0, checkpointMs: 0, expectedMs: 20 },
+    { planMs: 8, checkpointMs: 10, expectedMs: 80 },
+    { planMs: 8, checkpointMs: 30, expectedMs: 120 },
+    { planMs: 900, checkpointMs: 0, expectedMs: 250 },
+    { planMs: 900, checkpointMs: 900, expectedMs: 500 },
+  ])('collects changes for longer after slow work: %j', async ({ planMs, checkpointMs, expectedMs }) => {
+    const { ports, workload } = new PodActivityFixture();
+    const pacer = new PlanPacer(ports);
+    pacer.recordPlan(workload, { moves: [], podsInFlight: 0 } as unknown as Plan, planMs);
+    pacer.recordCheckpoint(checkpointMs);
+    const onCollected = vi.fn<() => void>();
+    void pacer.collectChanges(new AbortController().signal).then(onCollected);
+    await vi.advanceTimersByTimeAsync(expectedMs - 1);
+    expect(onCollected).not.toHaveBeenCalled();
+    await vi.advanceTimersByTimeAsync(1);
+    expect(onCollected).toHaveBeenCalled();
   });
 
   it('stops waiting on cancellation', async () => {

@@ -1,5 +1,6 @@
 /** Spaces out the plans of one activity, so that each covers many pod changes (docs/adr/0038). */
-import { getPlanIntervalMs } from '../../core/workload/plan/pace.ts';
+import { setTimeout as delay } from 'node:timers/promises';
+import { getCollectTimeMs, getPlanIntervalMs } from '../../core/workload/plan/pace.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Ports } from '../ports.ts';
@@ -8,13 +9,24 @@ import { workloadStoreOf } from './kinds.ts';
 export class PlanPacer {
   readonly #ports: Pick<Ports, 'stores' | 'monotonicMs'>;
   #last: { workload: GameWorkload; nextAt: number } | undefined;
+  readonly #costs = { planMs: 0, checkpointMs: 0 };
 
   constructor(ports: Pick<Ports, 'stores' | 'monotonicMs'>) {
     this.#ports = ports;
   }
 
-  recordPlan(workload: GameWorkload, plan: Plan): void {
+  recordPlan(workload: GameWorkload, plan: Plan, costMs: number): void {
     this.#last = { workload, nextAt: this.#ports.monotonicMs() + getPlanIntervalMs(plan) };
+    this.#costs.planMs = costMs;
+  }
+
+  recordCheckpoint(costMs: number): void {
+    this.#costs.checkpointMs = costMs;
+  }
+
+  /** Call it after a change, to wait for those that come with it. @throws AbortError on cancellation. */
+  async collectChanges(signal: AbortSignal): Promise<void> {
+    await delay(getCollectTimeMs(this.#costs), undefined, { signal });
   }
 
   /**

@@ -41,3 +41,18 @@ export function getPlanIntervalMs({ moves, podsInFlight }: Pick<Plan, 'moves' | 
   if (moves.length >= WAVE_SIZE || podsInFlight < MIN_PODS_IN_FLIGHT) return 0;
   return Math.min(MAX_PLAN_INTERVAL_MS, podsInFlight * INTERVAL_PER_POD_MS);
 }
+
+/** Pods that change together send their events within this time. */
+const MIN_COLLECT_MS = 20;
+/** A large workload with busy pods must leave CPU time for the others. */
+const COLLECT_FOR_PLAN = { factor: 10, maxMs: 250 };
+/** A slow checkpoint means that Temporal or this process is busy. Collecting for longer then gives fewer waves. */
+const COLLECT_FOR_CHECKPOINT = { factor: 4, maxMs: 500 };
+
+/** The time from a change to the plan that covers it, given how long the last plan and the last checkpoint took. */
+export const getCollectTimeMs = ({ planMs, checkpointMs }: { planMs: number; checkpointMs: number }): number =>
+  Math.max(
+    MIN_COLLECT_MS,
+    Math.min(COLLECT_FOR_PLAN.maxMs, planMs * COLLECT_FOR_PLAN.factor),
+    Math.min(COLLECT_FOR_CHECKPOINT.maxMs, checkpointMs * COLLECT_FOR_CHECKPOINT.factor),
+  );
