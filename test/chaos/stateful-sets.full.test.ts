@@ -90,10 +90,11 @@ const SCALE_INS = [
   scaleInScenario('one after the other', ORDERED, { minWrites: 17, writeLimit: 24 }),
   scaleInScenario('side by side', PARALLEL, { minWrites: 17, writeLimit: 24 }),
 ];
+/** Pods that are created before the abort takes effect are replaced again, which can double the writes. */
 const ABORTS = [
-  interruptionScenario('abort of a deployment', abort, DEPLOYMENT, { minWrites: 14, writeLimit: 26 }),
+  interruptionScenario('abort of a deployment', abort, DEPLOYMENT, { minWrites: 14, writeLimit: 42 }),
   interruptionScenario('abort one after the other', abort, ORDERED, { minWrites: 16, writeLimit: 28 }),
-  interruptionScenario('abort with a surge', abort, SURGE, { minWrites: 14, writeLimit: 32 }),
+  interruptionScenario('abort with a surge', abort, SURGE, { minWrites: 14, writeLimit: 50 }),
 ];
 const ROLLBACKS = [
   interruptionScenario('rollback of a deployment', rollBack, DEPLOYMENT, { minWrites: 16, writeLimit: 36 }),
