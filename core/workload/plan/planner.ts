@@ -66,6 +66,16 @@ export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
   kind: KindPlanner<W, S>,
   input: PlanInput<W>,
 ): Plan {
+  const plan = planOnce(kind, input);
+  if (plan.retired.length === 0 || plan.moves.length > 0) return plan;
+  // The retired names counted as pods. Without a move no event follows, so their replacements must be planned now.
+  const isKept = ({ pod }: { pod: string }): boolean => !plan.retired.includes(pod);
+  const unresolved = input.unresolved.filter((write) => write.act !== 'create' || isKept(write));
+  const next = planWorkload(kind, { ...input, issued: input.issued.filter(isKept), unresolved });
+  return { ...next, retired: [...plan.retired, ...next.retired] };
+}
+
+function planOnce<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPlanner<W, S>, input: PlanInput<W>): Plan {
   const snapshot = kind.buildSnapshot(input);
   const decision = decide(kind, snapshot);
   const { replicas, partition, maxUnavailable, maxSurge } = snapshot.limits;

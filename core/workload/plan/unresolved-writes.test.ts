@@ -35,7 +35,7 @@ describe('unresolved writes', () => {
     expect(plan({ spec: { replicas: 2 }, stableRevision: 'r2', issued, pods: [aReadyPod('r2')] }).moves).toEqual([]);
   });
   it.each([
-    ['at the target revision is retired while paused', 'r2', ['lobby-aaaaa'], []],
+    ['at the target revision is retired and replaced while paused', 'r2', ['lobby-aaaaa'], ['r1']],
     ['at the stable revision is retried while paused', 'r1', [], ['r1']],
   ])('an issued name %s', (_title, revision, retired, created) => {
     const issued = [{ pod: 'lobby-aaaaa', revision }];
@@ -44,6 +44,18 @@ describe('unresolved writes', () => {
     const result = plan({ spec: { replicas: 2 }, allowance, issued, unresolved, pods: [aReadyPod('r1')] });
     expect(result.retired).toEqual(retired);
     expect(filterMoves(result, 'create')).toMatchObject(created.map((each) => ({ revision: each })));
+  });
+  it('replaces the creates that an abort retires in the same plan, because no event would cause another', () => {
+    const names = ['lobby-aaaaa', 'lobby-bbbbb'];
+    const result = plan({
+      spec: { replicas: 3 },
+      allowance: { revision: 'r1', partition: 0, paused: false },
+      issued: names.map((pod) => ({ pod, revision: 'r2' })),
+      unresolved: names.map((pod) => ({ act: 'create' as const, pod, outcome: 'unknown' as const })),
+      pods: [aReadyPod('r1')],
+    });
+    expect(result.retired).toEqual(names);
+    expect(result.moves).toMatchObject(names.map(() => ({ act: 'create', revision: 'r1' })));
   });
   it('plans nothing for a workload that is suspended or being deleted', () => {
     const input = planInput({ spec: { replicas: 3 } });
