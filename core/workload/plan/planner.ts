@@ -36,6 +36,7 @@ import { getResizeDeadlinesMs } from './resize.ts';
 import { planScaleIn, planTerminalDeletes } from './scale-in.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
+import { pruneIssuedPods, pruneUnresolvedWrites } from './unresolved-writes.ts';
 import { getUpdateFailureBlockers } from './update-failures.ts';
 import { planUpdates } from './updates.ts';
 
@@ -69,9 +70,9 @@ export function planWorkload<W extends GameWorkload, S extends PlanSnapshot>(
   const plan = planOnce(kind, input);
   if (plan.retired.length === 0 || plan.moves.length > 0) return plan;
   // The retired names counted as pods. Without a move no event follows, so their replacements must be planned now.
-  const isKept = ({ pod }: { pod: string }): boolean => !plan.retired.includes(pod);
-  const unresolved = input.unresolved.filter((write) => write.act !== 'create' || isKept(write));
-  const next = planWorkload(kind, { ...input, issued: input.issued.filter(isKept), unresolved });
+  const unresolved = pruneUnresolvedWrites(input.unresolved, input.pods, plan.retired);
+  const issued = pruneIssuedPods(input.issued, input.pods, { unresolved, isQuorum: false, retired: plan.retired });
+  const next = planWorkload(kind, { ...input, issued, unresolved });
   return { ...next, retired: [...plan.retired, ...next.retired] };
 }
 
