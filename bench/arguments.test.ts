@@ -18,7 +18,7 @@ describe('bench arguments', () => {
   test('selects contenders, rows and sizes', () => {
     const args = ['--contenders=in-place,native', '--rows=many', '--parts=growth,speed', '--large-pods=5,50'];
     expect(readBenchArguments(args)).toMatchObject({
-      ...{ parts: ['speed', 'large', 'herd'], rows: ['many'], largePods: [5, 50] },
+      ...{ parts: ['speed', 'large', 'many'], rows: ['many'], largePods: [5, 50] },
       ...{ contenders: ['native', 'in-place'], growthContenders: ['native', 'in-place'] },
     });
   });
@@ -53,8 +53,12 @@ describe('bench arguments', () => {
   });
 
   test('runs parts in a fixed order', () => {
-    expect(readBenchArguments(['--parts', 'herd,speed']).parts).toEqual(['speed', 'herd']);
+    expect(readBenchArguments(['--parts', 'many,speed']).parts).toEqual(['speed', 'many']);
     expect(readBenchArguments(['--parts', 'all']).parts).toEqual(PARTS);
+  });
+
+  test('accepts the part name of 0.2.0', () => {
+    expect(readBenchArguments(['--parts', 'herd,speed']).parts).toEqual(['speed', 'many']);
   });
 
   test('rejects an unknown kind and lists the valid ones', () => {
@@ -66,7 +70,7 @@ describe('bench arguments', () => {
 
   test('rejects an unknown part and lists the valid ones', () => {
     expect(() => readBenchArguments(['--parts', 'speed,idle'])).toThrow(
-      '--parts: unknown part "idle"; expected speed, slow, hooks, large, herd, deployments, capacity, replicas, release, dashboard, planner, placement, vm, migration, downtime or all',
+      '--parts: unknown part "idle"; expected speed, slow, hooks, large, many, deployments, capacity, replicas, release, dashboard, planner, placement, vm, migration, downtime or all',
     );
   });
 });

@@ -9,13 +9,13 @@ import { MIN_MEMBERS } from './release/objects.ts';
 import { ROWS, type SpeedOptions } from './speed/measure.ts';
 import { KINDS, type Kind } from './workloads.ts';
 
-/** In execution order. `large` and `herd` measure growth with the number of pods and of workloads. */
+/** In execution order. `large` and `many` measure growth with the number of pods and of workloads. */
 export const PARTS = [
   'speed',
   'slow',
   'hooks',
   'large',
-  'herd',
+  'many',
   'deployments',
   'capacity',
   'replicas',
@@ -41,13 +41,13 @@ export interface BenchArguments extends SpeedOptions {
   hooks: number;
   /** Measurement window of the `hooks` part, after every HookRun has polled once. */
   hookSeconds: number;
-  /** The contenders of the `large` and `herd` parts. */
+  /** The contenders of the `large` and `many` parts. */
   growthContenders: readonly Contender[];
   /** Pod counts of the `large` part. */
   largePods: number[];
-  /** Workload counts of the `herd` part. */
+  /** Workload counts of the `many` part. */
   workloadCounts: number[];
-  /** How long the `herd` and `deployments` parts measure idle workloads, and the `release` part each wait. */
+  /** How long the `many` and `deployments` parts measure idle workloads, and the `release` part each wait. */
   idleSeconds: number;
   deployments: Omit<DeploymentBenchOptions, 'idleSeconds'>;
   /** The length of each idle period of the `capacity` part. */
@@ -76,8 +76,8 @@ step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTAC
                        slow       history size of a rollout whose pods restart slowly       8 minutes
                        hooks      poll delay and cost of HookRuns that poll every second    3 minutes
                        large      time, CPU and memory per pod, as one workload grows      45 minutes
-                       herd       the same as the number of workloads grows; idle cost     70 minutes
-                       growth     large and herd
+                       many       the same as the number of workloads grows; idle cost     70 minutes
+                       growth     large and many
                        deployments  a bulk edit of Deployments, against native             20 minutes
                        capacity   Temporal's load from each operation and idle object      30 minutes
                        replicas   how two controller replicas share a bulk edit             8 minutes
@@ -99,7 +99,7 @@ step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTAC
   --cpu-profile DIR  speed, growth, deployments, replicas, release: write Holdfast's V8 CPU profiles to DIR/CONTENDER
   --pods N           speed: pods of the large workload (default 1000)
   --workloads N      speed, replicas: number of small workloads (default 100)
-  --pods-each N      speed, herd, replicas: pods per small workload (default 10); deployments: the same (default 20)
+  --pods-each N      speed, many, replicas: pods per small workload (default 10); deployments: the same (default 20)
   --edits N          speed: number of rolls in the edit row (default 5)
   --slow-pods N      slow: number of pods (default 1000)
   --slow-seconds N   slow: maximum restart time of a pod (default 40)
@@ -107,8 +107,8 @@ step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTAC
   --hook-seconds N   hooks: measurement time (default 120)
   --large-pods N,N   large: numbers of pods (default 1000,3000,10000)
   --workload-counts N,N
-                     herd: numbers of workloads (default 100,300,1000)
-  --idle-seconds N   herd (first size), deployments, release: idle measurement time (default 60)
+                     many: numbers of workloads (default 100,300,1000)
+  --idle-seconds N   many (first size), deployments, release: idle measurement time (default 60)
                      capacity: each of two idle periods (default 600)
   --deployments N    deployments: number of Deployments (default 50)
   --deployment-rounds N
@@ -165,7 +165,7 @@ const OPTIONS = {
 export function readBenchArguments(args: readonly string[]): BenchArguments {
   const { values } = parseArgs({ args: [...args], options: OPTIONS });
   return {
-    parts: readChoices('part', values.parts.replace(/\bgrowth\b/, 'large,herd'), PARTS),
+    parts: readChoices('part', expandAliases(values.parts), PARTS),
     contenders: readChoices('contender', values.contenders ?? 'all', CONTENDERS),
     growthContenders: readChoices('contender', values.contenders ?? 'native,rolling', CONTENDERS),
     rows: readChoices('row', values.rows, ROWS),
@@ -204,6 +204,9 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     help: values.help,
   };
 }
+
+/** `herd` is the name of `many` in 0.2.0. */
+const expandAliases = (parts: string): string => parts.replace(/\bgrowth\b/, 'large,many').replace(/\bherd\b/, 'many');
 
 /** Returns the chosen values in the order of `choices`. The flag is the plural of `noun`. */
 function readChoices<T extends string>(noun: string, text: string, choices: readonly T[]): readonly T[] {

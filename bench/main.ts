@@ -55,7 +55,7 @@ async function runGrowthParts(
   };
   if (parts.includes('large'))
     await measure({ unit: 'pod', sizes: largePods.map((pods) => ({ workloads: 1, podsEach: pods })) });
-  if (parts.includes('herd'))
+  if (parts.includes('many'))
     await measure({
       unit: 'workload',
       sizes: workloadCounts.map((workloads) => ({ workloads, podsEach })),

@@ -1,4 +1,4 @@
-/** The `large` and `herd` parts: how time, CPU time and memory grow with the number of pods and of workloads. */
+/** The `large` and `many` parts: how time, CPU time and memory grow with the number of pods and of workloads. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { workloadId } from '../../workflows/ids.ts';
 import { runConcurrently } from '../concurrency.ts';

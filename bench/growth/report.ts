@@ -1,4 +1,4 @@
-/** Formats the `large` and `herd` parts. Growth is linear if the figures per pod do not rise with the size. */
+/** Formats the `large` and `many` parts. Growth is linear if the figures per pod do not rise with the size. */
 import { formatTable } from '../../cli/table.ts';
 import { splitCpuTime } from '../cpu-time.ts';
 import type { GrowthResult } from './measure.ts';
