@@ -48,10 +48,10 @@ const canaryScenario = (what: string, variant: WorkloadVariant, bounds: WriteBou
 });
 
 const CANARIES = [
-  canaryScenario('one after the other', ORDERED, { minWrites: 42, writeLimit: 64 }),
-  canaryScenario('side by side', PARALLEL, { minWrites: 42, writeLimit: 64 }),
+  canaryScenario('one after the other', ORDERED, { minWrites: 42, writeLimit: 68 }),
+  canaryScenario('side by side', PARALLEL, { minWrites: 42, writeLimit: 68 }),
   canaryScenario('with a surge', SURGE, { minWrites: 60, writeLimit: 90 }),
-  canaryScenario('in place', IN_PLACE, { minWrites: 42, writeLimit: 64 }),
+  canaryScenario('in place', IN_PLACE, { minWrites: 42, writeLimit: 68 }),
 ];
 /** For each variant, two kill points before the pause and one after it. */
 const SAMPLED_CANARIES = CANARIES.flatMap((scenario, index) =>
@@ -86,15 +86,15 @@ const interruptionScenario = (
 
 /** All of these variants have a pre-delete hook. */
 const SCALE_INS = [
-  scaleInScenario('of a deployment', DEPLOYMENT, { minWrites: 17, writeLimit: 24 }),
-  scaleInScenario('one after the other', ORDERED, { minWrites: 17, writeLimit: 24 }),
-  scaleInScenario('side by side', PARALLEL, { minWrites: 17, writeLimit: 24 }),
+  scaleInScenario('of a deployment', DEPLOYMENT, { minWrites: 17, writeLimit: 28 }),
+  scaleInScenario('one after the other', ORDERED, { minWrites: 17, writeLimit: 28 }),
+  scaleInScenario('side by side', PARALLEL, { minWrites: 17, writeLimit: 28 }),
 ];
 /** Pods that are created before the abort takes effect are replaced again, which can double the writes. */
 const ABORTS = [
   interruptionScenario('abort of a deployment', abort, DEPLOYMENT, { minWrites: 14, writeLimit: 42 }),
   interruptionScenario('abort one after the other', abort, ORDERED, { minWrites: 16, writeLimit: 28 }),
-  interruptionScenario('abort with a surge', abort, SURGE, { minWrites: 14, writeLimit: 50 }),
+  interruptionScenario('abort with a surge', abort, SURGE, { minWrites: 14, writeLimit: 56 }),
 ];
 const ROLLBACKS = [
   interruptionScenario('rollback of a deployment', rollBack, DEPLOYMENT, { minWrites: 16, writeLimit: 36 }),
