@@ -106,7 +106,8 @@ describeWith([CHROMIUM], 'a canary in the dashboard', () => {
     editor.server.resume();
     await untilText(region(page, 'Details'), 'Version missed');
     await untilButtons(page, ['Resume', 'Promote', 'Abort']);
-    expect(await button(page, 'Resume').isEnabled()).toBe(true);
+    // The buttons stay off until the user's permissions have loaded again.
+    await expect.poll(() => button(page, 'Resume').isEnabled(), POLL).toBe(true);
     expect(await textOf(page.getByRole('alert'))).toBe('');
     expect(problems).toEqual(NO_PROBLEMS);
   });
