@@ -22,8 +22,8 @@ import {
 } from './manifests.ts';
 
 const GROUP = `/apis/${API_VERSION}`;
-/** Each kill costs a 10 s heartbeat timeout, plus about as long for the restart on a busy machine. */
-const WAIT_OPTIONS = { timeoutMs: 240_000, intervalMs: 500 };
+/** One wait can span five kills. On a busy machine, each costs up to a minute of timeouts, restart and replay. */
+const WAIT_OPTIONS = { timeoutMs: 420_000, intervalMs: 500 };
 
 export class ChaosWorkload {
   readonly namespace: string;
