@@ -13,7 +13,7 @@ const read = (path: string): string => readFileSync(join(folders[0]!, path), 'ut
 beforeAll(async () => {
   vi.stubEnv('XDG_CACHE_HOME', cache);
   folders = await Promise.all([findAssetsFolder(), findAssetsFolder()]);
-}, 120_000);
+});
 afterAll(() => {
   vi.unstubAllEnvs();
   rmSync(cache, { recursive: true });

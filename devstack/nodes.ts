@@ -96,5 +96,5 @@ export async function waitForNode(api: ApiCall, name: string, wanted: string): P
     if (ready === wanted) return true;
     throw new Error(`Ready=${ready}`);
   };
-  await waitFor(check, { what: `Ready=${wanted} of ${name}`, timeoutMs: 60_000 });
+  await waitFor(check, { what: `Ready=${wanted} of ${name}` });
 }

@@ -17,7 +17,6 @@ export interface ProcessSpec {
   env?: Record<string, string>;
   /** Polled until it returns true. An error counts as not ready. */
   isReady: () => Promise<boolean>;
-  readyTimeoutMs?: number;
   /** Runs before every start. */
   beforeStart?: () => Promise<void>;
   /** Runs after every start except the first. */
@@ -62,10 +61,7 @@ export class ServerProcess {
     await this.spec.beforeStart?.();
     this.#launch();
     try {
-      await waitFor(() => this.#checkReady(), {
-        what: `start of ${this.name}`,
-        timeoutMs: this.spec.readyTimeoutMs ?? 60_000,
-      });
+      await waitFor(() => this.#checkReady(), { what: `start of ${this.name}` });
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       throw new Error(`${reason}\n--- last lines of ${this.spec.logPath}\n${this.tail()}`);

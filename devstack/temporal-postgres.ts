@@ -30,7 +30,6 @@ const PORT_VARIABLES = [
   'WORKER_GRPC_PORT',
   'WORKER_MEMBERSHIP_PORT',
 ] as const;
-const READY_TIMEOUT_MS = 120_000;
 
 type Server = Omit<ProcessSpec, 'name' | 'logPath'>;
 
@@ -100,7 +99,6 @@ function describeTemporal(context: ServerContext, databasePort: number, otherPor
       hasSchemas = true;
     },
     isReady: () => ensureNamespace(context),
-    readyTimeoutMs: READY_TIMEOUT_MS,
   };
 }
 

@@ -4,7 +4,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 export interface WaitOptions {
   /** The awaited event, as the subject of "… did not happen" in the timeout error. */
   what: string;
-  timeoutMs: number;
+  /** The default only ends a hang, so it leaves room for a very slow machine. */
+  timeoutMs?: number;
   intervalMs?: number;
 }
 
@@ -13,7 +14,8 @@ export interface WaitOptions {
  * An error thrown by `check` counts as "not yet" and is quoted when the deadline passes.
  */
 export async function waitFor<T>(check: () => Promise<T | undefined | false>, options: WaitOptions): Promise<T> {
-  const deadline = performance.now() + options.timeoutMs;
+  const { timeoutMs = 300_000 } = options;
+  const deadline = performance.now() + timeoutMs;
   let lastError = 'nothing';
   for (;;) {
     try {
@@ -24,7 +26,7 @@ export async function waitFor<T>(check: () => Promise<T | undefined | false>, op
       lastError = error instanceof Error ? error.message : String(error);
     }
     if (performance.now() > deadline) {
-      throw new Error(`${options.what} did not happen within ${options.timeoutMs / 1000} s; last seen: ${lastError}`);
+      throw new Error(`${options.what} did not happen within ${timeoutMs / 1000} s; last seen: ${lastError}`);
     }
     await delay(options.intervalMs ?? 100);
   }

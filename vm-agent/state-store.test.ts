@@ -44,7 +44,7 @@ describeWith([onPath('flock', 'the VM agent', 'Debian package util-linux')], 'St
     await first.store.open(definition(adoptedBy));
     await first.store.save({ adoptedBy, power: USED });
     const saved = (): string => readFileSync(join(first.state, 'agent.json'), 'utf8');
-    await expect.poll(saved, { timeout: 10_000 }).not.toContain('old-id');
+    await expect.poll(saved).not.toContain('old-id');
     expect((await createStore(saved()).store.open(definition(adoptedBy))).power).toEqual(USED);
   });
 
@@ -60,7 +60,7 @@ describeWith([onPath('flock', 'the VM agent', 'Debian package util-linux')], 'St
     await store.open(definition());
     const path = join(state, OWNER_FILE);
     await expect
-      .poll(() => JSON.parse(readFileSync(path, 'utf8')), { timeout: 10_000 })
+      .poll(() => JSON.parse(readFileSync(path, 'utf8')))
       .toEqual({ namespace: 'shop', name: 'web', uuid: 'uuid', mac: 'mac' });
     expect(statSync(path).mode & 0o777).toBe(0o640);
   });

@@ -187,7 +187,7 @@ describe('a namespace whose writes hang', () => {
       expect(started).toEqual(['a', 'b', 'c']);
     }, 20_000);
     await Promise.all(all);
-  }, 30_000);
+  });
 
   it('does not hold back canceled moves', async () => {
     const limiter = new WriteLimiter();

@@ -170,7 +170,7 @@ describe('a waiting observation', () => {
     await eventually('the first plan is made', () => fixture.plans > 0);
     expect(observed).toBeUndefined();
     fixture.cluster.touch('lobby-b', (pod) => Object.assign(pod, { status: aPod('r2').build().status }));
-    await eventually('the observation returns', () => observed, { timeoutMs: 10_000 });
+    await eventually('the observation returns', () => observed);
     await pending;
     expect(acts(observed!)).toEqual(['delete lobby-a']);
   });

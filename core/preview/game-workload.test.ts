@@ -187,7 +187,7 @@ describe('a large workload', () => {
     expect(fast).toEqual(exact);
   });
 
-  test('of 10,000 pods that move one at a time does not take 10,000 plans', { timeout: 60_000 }, () => {
+  test('of 10,000 pods that move one at a time does not take 10,000 plans', () => {
     expect(totalsOf({ kind: 'GameStatefulSet', pods: 10_000, spec: IN_PLACE })).toEqual({ restart: 10_000 });
   });
 });

@@ -18,7 +18,7 @@ export async function runDeploymentDemo(operator: DemoOperator, isUnattended: bo
   await runCommand('kubectl', 'wait', TARGET, '--for=condition=Paused', '--timeout=2m');
   await runCommand('kubectl', 'scale', TARGET, '--replicas=20');
   const isScaled = async (): Promise<boolean> => (await cluster.get(deployments, KEY)).status?.availableReplicas === 20;
-  await waitFor(isScaled, { what: 'the scale-out', timeoutMs: 120_000 });
+  await waitFor(isScaled, { what: 'the scale-out' });
   await runHoldfast(stack, ['get', TARGET]);
   if (isUnattended) await runCommand('temporal', ...buildResumeSignalArgs(KEY, 'demo'));
   else console.log(`\n${formatResumePrompt(stack, dashboard, KEY, process.env)}`);

@@ -156,7 +156,7 @@ export class RealCluster {
       const { body } = await this.#context.api('GET', `/api/v1/nodes/${name}`);
       return (body as { status?: { nodeInfo?: { bootID: string } } }).status?.nodeInfo?.bootID === bootId;
     };
-    await waitFor(isReported, { what: `the first status of ${name}`, timeoutMs: 60_000 });
+    await waitFor(isReported, { what: `the first status of ${name}` });
   }
 
   async #connect(machine: Namespaces, { name, ip, podCidr }: NodeAddresses): Promise<void> {

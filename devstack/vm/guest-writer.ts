@@ -17,7 +17,7 @@ import { curlCommand, type GuestEndpoint, runInGuest } from './guest.ts';
 /** A connection that is silent for this long is replaced, because the guest may have a new address. */
 const SILENCE_MS = 3_000;
 const RECONNECT_MS = 500;
-const WAIT = { timeoutMs: 60_000, intervalMs: 50 };
+const WAIT = { intervalMs: 50 };
 
 type FindEndpoint = () => GuestEndpoint | Promise<GuestEndpoint>;
 

@@ -54,5 +54,5 @@ export async function waitForNodeAgent({ api }: Devstack, nodes = 1): Promise<vo
     if (statuses.filter((status) => status?.containerStatuses?.[0]?.ready).length >= nodes) return true;
     throw new Error(JSON.stringify(statuses));
   };
-  await waitFor(isReady, { what: 'readiness of the node agent', timeoutMs: 180_000, intervalMs: 250 });
+  await waitFor(isReady, { what: 'readiness of the node agent', intervalMs: 250 });
 }

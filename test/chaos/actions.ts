@@ -81,7 +81,6 @@ async function waitForAbort(workload: ChaosWorkload): Promise<void> {
 /** Polls the result, because the superseded rollout is the latest run until the rollback starts. */
 async function waitForRollback(workload: ChaosWorkload): Promise<void> {
   await eventually(`${workload.namespace} is rolled back`, async () => (await workload.result()).outcome, {
-    ...{ timeoutMs: 480_000, intervalMs: 500 },
     until: (outcome) => outcome === 'Completed',
   });
   await workload.waitUntilSettled(1);

@@ -57,7 +57,7 @@ test('pause leaves the remaining pods of the wave unchanged until resume', async
   await assertRestartedOnce(workload);
   await chaos.fixture.exportHistory(workload.workloadId, 'workload-paused-in-a-wave');
   await chaos.fixture.assertInvariants();
-}, 300_000);
+});
 
 test('abort leaves the remaining pods of the wave unchanged', async () => {
   const workload = await chaos.fixture.startWorkload(ONE_WAVE, 'aborted');
@@ -71,4 +71,4 @@ test('abort leaves the remaining pods of the wave unchanged', async () => {
   expect(new Set(await imagesOf(workload))).toEqual(new Set(['game:1']));
   expect(restartsOf(pods)).toContain(0);
   await chaos.fixture.assertInvariants();
-}, 300_000);
+});

@@ -21,8 +21,6 @@ import { ChaosWorkload } from './workload.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const MAIN = 'cli/main.ts';
-/** A controller starts slowly when six servers share two CPUs. */
-const READY_TIMEOUT_MS = 90_000;
 const MAX_START_ATTEMPTS = 3;
 /**
  * After a kill, the next status write waits for a heartbeat timeout, a restart and a replay. That can take minutes on a
@@ -109,7 +107,6 @@ export class ChaosFixture {
       cwd: checkout,
       env: { ...this.stack.env, ...env, KUBECONFIG: proxy.kubeconfigPath },
       readyUrl: `http://${listen}/readyz`,
-      readyTimeoutMs: READY_TIMEOUT_MS,
     };
   }
 
@@ -131,7 +128,7 @@ export class ChaosFixture {
   async temporal(...args: string[]): Promise<string> {
     const all = [...args, '--address', this.stack.env.TEMPORAL_ADDRESS ?? '', '--identity', TEST_IDENTITY];
     const env = childEnvironment(this.stack.env);
-    return (await execute(this.stack.binaries.temporal, all, { env, timeout: 30_000, maxBuffer: 1 << 26 })).stdout;
+    return (await execute(this.stack.binaries.temporal, all, { env, maxBuffer: 1 << 26 })).stdout;
   }
 
   async kubectl(...args: string[]): Promise<string> {
@@ -174,14 +171,11 @@ export interface ChaosContext {
 /** Starts a fixture with one controller before the calling file's tests, and stops it after them. */
 export function setUpChaos(controllerEnv: Record<string, string> = {}, options: DevstackOptions = {}): ChaosContext {
   const context: Partial<ChaosContext> = {};
-  beforeAll(
-    async () => {
-      const fixture = await ChaosFixture.open(ROOT, options);
-      context.fixture = fixture;
-      context.operator = await fixture.startOperator(ROOT, controllerEnv);
-    },
-    MAX_START_ATTEMPTS * READY_TIMEOUT_MS + 120_000,
-  );
+  beforeAll(async () => {
+    const fixture = await ChaosFixture.open(ROOT, options);
+    context.fixture = fixture;
+    context.operator = await fixture.startOperator(ROOT, controllerEnv);
+  });
   afterAll(() => context.fixture?.close());
   return context as ChaosContext;
 }

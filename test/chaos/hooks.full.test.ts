@@ -17,7 +17,6 @@ import { type ChaosWorkload, restartsOf } from './workload.ts';
 const [REPLICAS, IN_PLACE, KILLS] = process.env.HOLDFAST_CHAOS === 'full' ? [200, 40, 20] : [30, 10, 5];
 /** The average number of writes between two kills. */
 const WRITES_PER_KILL = ((REPLICAS + IN_PLACE) * 6) / KILLS;
-const ROLLOUT_TIMEOUT_MS = 1_500_000;
 /** The hook server is down during every fourth controller restart. */
 const KILLS_PER_OUTAGE = 4;
 
@@ -78,7 +77,7 @@ function killAtRandom(workloads: readonly ChaosWorkload[]): { kills: number; out
 /** Waits for the new controller first, so that it starts while the hook server is down. */
 async function restartHookServer(): Promise<void> {
   const isReady = async () => (await fetch(chaos.operator.readyUrl)).ok || Promise.reject(new Error('not ready'));
-  await eventually('the next controller is ready', isReady, { timeoutMs: 120_000 });
+  await eventually('the next controller is ready', isReady);
   await hookServer.start();
 }
 
@@ -132,8 +131,7 @@ test(`recreates ${REPLICAS} pods and updates ${IN_PLACE} in place despite flaky 
   const [before, kept] = [await recreating.pods(), await inPlace.pods()];
   const count = killAtRandom([recreating, inPlace]);
   await Promise.all([recreating.setImage(2), inPlace.setImage(2)]);
-  for (const workload of [recreating, inPlace])
-    expect((await workload.result(ROLLOUT_TIMEOUT_MS)).outcome).toBe('Completed');
+  for (const workload of [recreating, inPlace]) expect((await workload.result()).outcome).toBe('Completed');
   const old = new Set(before.map(({ metadata }) => metadata.uid));
   expect((await recreating.waitUntilSettled(2)).filter(({ metadata }) => old.has(metadata.uid))).toEqual([]);
   expect(restartsOf(await inPlace.waitUntilSettled(2))).toEqual(kept.map(() => 1));
@@ -147,4 +145,4 @@ test(`recreates ${REPLICAS} pods and updates ${IN_PLACE} in place despite flaky 
   assertPolledUntilSuccess(await writesOf(recreating), before, 'delete', 'pre-delete-step');
   assertPolledUntilSuccess(await writesOf(inPlace), kept, 'before', 'pre-inplace-step');
   assertPolledUntilSuccess(await writesOf(inPlace), kept, 'after', 'post-inplace-step');
-}, 1_800_000);
+});

@@ -41,7 +41,7 @@ test('completes a rolling update with surge', async () => {
   expect(count.kills).toBeGreaterThan(0);
   expect((await chaos.fixture.assertInvariants()).creates).toBeGreaterThanOrEqual(10);
   await chaos.fixture.exportHistory(workload.workloadId, 'workload-rolling-killed');
-}, 600_000);
+});
 
 test('a delete that is in flight during a crash is fenced once it is no longer wanted', async () => {
   const workload = await chaos.fixture.startWorkload({ replicas: 3 }, 'fenced');
@@ -50,12 +50,12 @@ test('a delete that is in flight during a crash is fenced once it is no longer w
   const { name } = await eventually('the delete is in flight', () => held.write);
   await Promise.all([chaos.operator.controller.current.kill(), workload.scale(3)]);
   const isFenced = ({ metadata }: Pod) => metadata.name === name && FENCE_ANNOTATION in (metadata.annotations ?? {});
-  await eventually('the pod is fenced', async () => (await workload.pods()).some(isFenced), { timeoutMs: 120_000 });
+  await eventually('the pod is fenced', async () => (await workload.pods()).some(isFenced));
   held.release();
   expect(await eventually('the delete gets a response', () => held.write?.status)).toBe(409);
   await workload.waitUntilSettled(1);
   await chaos.fixture.assertInvariants();
-}, 300_000);
+});
 
 if (IS_FULL) {
   test('scale-in deletes no pod before its pre-delete hook has succeeded', async () => {
@@ -65,7 +65,7 @@ if (IS_FULL) {
     await workload.waitUntilSettled(1);
     expect(count.kills).toBeGreaterThan(0);
     expect((await chaos.fixture.assertInvariants()).disruptions).toBeGreaterThanOrEqual(4);
-  }, 600_000);
+  });
 
   test('updates 200 pods in place with one restart each', async () => {
     const workload = await chaos.fixture.startWorkload(
@@ -79,5 +79,5 @@ if (IS_FULL) {
     expect(restartsOf(pods).filter((restarts) => restarts !== 1)).toEqual([]);
     expect(count.kills).toBeGreaterThan(1);
     expect((await chaos.fixture.assertInvariants()).updates).toBeGreaterThanOrEqual(200);
-  }, 600_000);
+  });
 }

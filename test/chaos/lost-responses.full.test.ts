@@ -21,19 +21,15 @@ test.each([
     hasHooks: true,
     isDropped: seededChance('a half', 1 / 2),
   },
-])(
-  'completes a canary when $what',
-  async ({ hasHooks, isDropped }) => {
-    const workload = chaos.fixture.defineWorkload({ hasPreDeleteHook: hasHooks }, 'unanswered');
-    dropResponses(chaos.operator, workload, isDropped);
-    await workload.create();
-    await runCanary(workload);
-    const writes = chaos.operator.proxy.writes.filter((write) => belongsTo(write, workload));
-    expect(writes.filter(({ outcome }) => outcome === 'dropped').length).toBeGreaterThan(5);
-    expect((await chaos.fixture.assertInvariants()).disruptions).toBeGreaterThanOrEqual(5);
-  },
-  600_000,
-);
+])('completes a canary when $what', async ({ hasHooks, isDropped }) => {
+  const workload = chaos.fixture.defineWorkload({ hasPreDeleteHook: hasHooks }, 'unanswered');
+  dropResponses(chaos.operator, workload, isDropped);
+  await workload.create();
+  await runCanary(workload);
+  const writes = chaos.operator.proxy.writes.filter((write) => belongsTo(write, workload));
+  expect(writes.filter(({ outcome }) => outcome === 'dropped').length).toBeGreaterThan(5);
+  expect((await chaos.fixture.assertInvariants()).disruptions).toBeGreaterThanOrEqual(5);
+});
 
 const isPatch = (path: RegExp) => (write: WriteRecord) => write.method === 'PATCH' && path.test(write.path);
 const POD = /\/pods\/[^/]+$/;
@@ -91,7 +87,7 @@ test('tolerates a create, a delete and each in-place update patch arriving 60 s 
     waitForResponse('a create', () => created.write).then(() => creating.waitUntilSettled(1)),
   ]);
   expect((await chaos.fixture.assertInvariants()).disruptions).toBeGreaterThanOrEqual(15);
-}, 600_000);
+});
 
 async function runLateWrite({ what, selectorFor, act, verify }: LateWriteCase): Promise<void> {
   const workload = await chaos.fixture.startWorkload({}, 'late');
@@ -106,6 +102,4 @@ async function runLateWrite({ what, selectorFor, act, verify }: LateWriteCase): 
 }
 
 const waitForResponse = (what: string, write: () => WriteRecord | undefined) =>
-  eventually(`${what} gets a response`, () => write()?.status !== undefined, {
-    ...{ timeoutMs: 150_000, intervalMs: 500 },
-  });
+  eventually(`${what} gets a response`, () => write()?.status !== undefined);

@@ -47,7 +47,6 @@ test.each(variants(Object.entries(CONCURRENT_RESUMES)))(
     expect(rejected.length).toBeLessThanOrEqual(1);
     await assertRestartedOnce(workload);
   },
-  240_000,
 );
 
 const isPodWrite = (write: WriteRecord) => write.resource.startsWith('pods');
@@ -72,7 +71,7 @@ if (IS_FULL)
     await chaos.fixture.assertInvariants();
     await chaos.fixture.exportHistory(workload.workloadId, 'workload-temporal-restarted');
     await chaos.fixture.exportHistory(workload.rolloutId, 'rollout-temporal-restarted');
-  }, 600_000);
+  });
 
 if (IS_FULL)
   test('completes a canary when Temporal is killed and restarted during a wave', async () => {
@@ -80,7 +79,7 @@ if (IS_FULL)
     runDuringWave(workload, () => chaos.fixture.stack.process('temporal').restart('SIGKILL'));
     await runCanary(workload);
     await chaos.fixture.assertInvariants();
-  }, 600_000);
+  });
 
 test('completes a canary when the API server is killed and restarted during a wave', async () => {
   const workload = await chaos.fixture.startWorkload({}, 'apiserver-wave');
@@ -88,7 +87,7 @@ test('completes a canary when the API server is killed and restarted during a wa
   await runCanary(workload);
   await chaos.fixture.assertInvariants();
   await chaos.fixture.exportHistory(workload.workloadId, 'workload-apiserver-restarted');
-}, 600_000);
+});
 
 const imagesOf = (pods: Pod[]) => pods.map(({ spec }) => spec.containers[0]?.image ?? '').sort();
 const isInOutageMode = ({ status }: GameWorkload) =>
@@ -118,8 +117,6 @@ test('replaces and adds pods while Temporal is frozen, and leaves a paused canar
   await fleet.scale(7);
   const waitUntilReady = (workload: ChaosWorkload) =>
     eventually(`${workload.namespace} has all its pods`, () => workload.readyPods(), {
-      timeoutMs: 60_000,
-      intervalMs: 500,
       until: (pods) => pods.length === workload.replicas,
     });
   const during = await Promise.all([waitUntilReady(canary), waitUntilReady(fleet)]);
@@ -138,4 +135,4 @@ test('replaces and adds pods while Temporal is frozen, and leaves a paused canar
   expect(namesOf(await canary.waitUntilSettled(2))).toEqual(namesOf(during[0]));
   expect(namesOf(await fleet.waitUntilSettled(1))).toEqual(namesOf(during[1]));
   await chaos.fixture.assertInvariants();
-}, 600_000);
+});

@@ -13,7 +13,6 @@ import { belongsTo, setUpChaos } from './fixture.ts';
 
 const MAIN = resolve(import.meta.dirname, '../../cli/main.ts');
 const CAUSE = 'Temporal is running, but its database is unavailable';
-const WAIT = { timeoutMs: 120_000, intervalMs: 500 };
 
 describeWith([POSTGRES_PREREQUISITE], 'Temporal on PostgreSQL', () => {
   const chaos = setUpChaos({}, { postgres: true });
@@ -21,10 +20,8 @@ describeWith([POSTGRES_PREREQUISITE], 'Temporal on PostgreSQL', () => {
   const readEndpoint = async (path: string): Promise<string> =>
     await (await fetch(new URL(path, chaos.operator.readyUrl))).text();
 
-  const waitForTemporalUp = (value: number, timeoutMs: number): Promise<unknown> =>
+  const waitForTemporalUp = (value: number): Promise<unknown> =>
     eventually(`holdfast_temporal_up is ${value}`, () => readEndpoint('/metrics'), {
-      ...WAIT,
-      timeoutMs,
       until: (text) => text.includes(`\nholdfast_temporal_up ${value}\n`),
     });
 
@@ -52,26 +49,25 @@ describeWith([POSTGRES_PREREQUISITE], 'Temporal on PostgreSQL', () => {
     await workload.setImage(2);
     await crashed.promise;
 
-    await waitForTemporalUp(0, 30_000);
+    await waitForTemporalUp(0);
     expect(await readEndpoint('/readyz')).toContain(CAUSE);
     expect(operator.controller.current.tail(200)).toContain(CAUSE);
     expect(await holdfast('get', 'gamedeployment/lobby', '--namespace', workload.namespace)).toContain(CAUSE);
     const readLog = async (): Promise<string> => operator.controller.current.tail(200);
     const log = await eventually('a scan has failed', readLog, {
-      ...WAIT,
       until: (text) => text.includes('failed to scan'),
     });
     expect(log).not.toContain('Namespace not found');
 
     await postgres.start();
-    await waitForTemporalUp(1, WAIT.timeoutMs);
+    await waitForTemporalUp(1);
     await workload.waitForPause(1);
     await fixture.stack.process('temporal').restart('SIGKILL');
     await resumeWhenPaused(workload);
     await assertUpdatedInPlace(workload, before);
     await fixture.assertInvariants();
     expect(operator.controller.restarts).toBe(0);
-  }, 900_000);
+  });
 
   async function createWorkload(length: number): Promise<string> {
     const name = 'n'.repeat(length);
@@ -88,7 +84,7 @@ describeWith([POSTGRES_PREREQUISITE], 'Temporal on PostgreSQL', () => {
   }
 
   const waitFor = (name: string, condition: string): Promise<string> =>
-    chaos.fixture.kubectl('wait', `gamedeployment/${name}`, `--for=${condition}`, '--timeout=120s');
+    chaos.fixture.kubectl('wait', `gamedeployment/${name}`, `--for=${condition}`, '--timeout=10m');
 
   async function updateWhenReady(name: string): Promise<void> {
     await waitFor(name, 'condition=Ready');
@@ -101,29 +97,25 @@ describeWith([POSTGRES_PREREQUISITE], 'Temporal on PostgreSQL', () => {
     await updateWhenReady(name);
     await waitFor(name, 'jsonpath={.status.observedGeneration}=2');
     expect(await waitFor(name, 'condition=Ready')).toContain('condition met');
-  }, 400_000);
+  });
 
   test.concurrent.each([
     ['its rollout', 225, updateWhenReady],
     ['its own workflow', 250, async () => {}],
-  ])(
-    'names the limit on a workload if the ID of %s is too long',
-    async (_title, length, act) => {
-      const kubectl = chaos.fixture.kubectl.bind(chaos.fixture);
-      const name = await createWorkload(length);
-      await act(name);
-      await waitFor(name, 'condition=Stalled');
-      const ready = await kubectl(
-        'get',
-        `gamedeployment/${name}`,
-        '-o=jsonpath={.status.conditions[?(@.type=="Ready")]}',
-      );
-      const message = expect.stringContaining('metadata.name has over 224 characters');
-      expect(JSON.parse(ready)).toMatchObject({ status: 'False', reason: 'NameTooLong', message });
-      const selector = `--field-selector=type=Warning,reason=NameTooLong,involvedObject.name=${name}`;
-      const listEvents = (): Promise<string> => kubectl('get', 'events', selector, '-o=name');
-      await eventually('the workload has a Warning', listEvents, { ...WAIT, until: (text) => text !== '' });
-    },
-    400_000,
-  );
+  ])('names the limit on a workload if the ID of %s is too long', async (_title, length, act) => {
+    const kubectl = chaos.fixture.kubectl.bind(chaos.fixture);
+    const name = await createWorkload(length);
+    await act(name);
+    await waitFor(name, 'condition=Stalled');
+    const ready = await kubectl(
+      'get',
+      `gamedeployment/${name}`,
+      '-o=jsonpath={.status.conditions[?(@.type=="Ready")]}',
+    );
+    const message = expect.stringContaining('metadata.name has over 224 characters');
+    expect(JSON.parse(ready)).toMatchObject({ status: 'False', reason: 'NameTooLong', message });
+    const selector = `--field-selector=type=Warning,reason=NameTooLong,involvedObject.name=${name}`;
+    const listEvents = (): Promise<string> => kubectl('get', 'events', selector, '-o=name');
+    await eventually('the workload has a Warning', listEvents, { until: (text) => text !== '' });
+  });
 });

@@ -8,7 +8,7 @@ import { RandomFaultScenario } from './random-faults.ts';
 const [FROM = 1, TO = 8] = (process.env.HOLDFAST_FAULT_SEEDS ?? '').split('-').filter(Boolean).map(Number);
 const SEEDS = Array.from({ length: TO - FROM + 1 }, (_, index) => FROM + index);
 
-vi.setConfig({ maxConcurrency: 12, testTimeout: 600_000 });
+vi.setConfig({ maxConcurrency: 12 });
 
 let fixture: GameFixture;
 beforeAll(async () => {

@@ -21,8 +21,6 @@ import { eventually } from '../support/eventually.ts';
 
 const NAME = 'lobby';
 const ACTION_COUNT = 8;
-/** Long, because concurrent scenarios may still be killing the controller. */
-const CONVERGENCE_TIMEOUT_MS = 360_000;
 /** The maximum delay between two actions, in polls. There are five polls per second. */
 const MAX_DELAY_POLLS = 40;
 /** Pods with this image never start. */
@@ -78,7 +76,6 @@ export class RandomFaultScenario {
     await this.#edit({ replicas, updateStrategy, ...this.#template('game:9') });
     await this.#sendCommand('retry');
     await eventually(`${this.#namespace.name} converges to the final spec`, () => this.#describeState('game:9'), {
-      ...{ timeoutMs: CONVERGENCE_TIMEOUT_MS, intervalMs: 500 },
       until: (state) => state === `Ready with ${replicas} of ${replicas} pods`,
     });
   }

@@ -20,7 +20,7 @@ afterAll(() => fixture.close());
 
 beforeEach(async () => {
   operator = await fixture.startOperator();
-}, 300_000);
+});
 afterEach(() => fixture.stopOperator(operator));
 
 const isPodStatusPatch = (write: WriteRecord) => write.method === 'PATCH' && write.resource === 'pods/status';
@@ -28,7 +28,7 @@ const isPodStatusPatch = (write: WriteRecord) => write.method === 'PATCH' && wri
 /** Waits a fixed time, because no event marks the end of a stall. */
 function waitForStall(ms: number): Promise<unknown> {
   const endsAt = performance.now() + ms;
-  return eventually('the stall is over', () => performance.now() >= endsAt, { timeoutMs: ms + 10_000 });
+  return eventually('the stall is over', () => performance.now() >= endsAt);
 }
 
 const podsTouched = (writes: readonly WriteRecord[], workload: ChaosWorkload): Set<string | undefined> =>
@@ -66,7 +66,6 @@ test.each(['withhold', 'cut'] as const)(
     proxy.resumeWatch('pods');
     await assertUpdated(workload);
   },
-  600_000,
 );
 
 test.each(['its write is committed', 'its write is in flight'])(
@@ -104,7 +103,6 @@ test.each(['its write is committed', 'its write is in flight'])(
     await assertUpdated(workload);
     await fixture.stopOperator(other);
   },
-  600_000,
 );
 
 test('a controller frozen at a canary pause repeats nothing when it resumes after the rollout', async () => {
@@ -115,10 +113,8 @@ test('a controller frozen at a canary pause repeats nothing when it resumes afte
   operator.controller.current.freeze();
   await canary;
   operator.controller.current.thaw();
-  await eventually('the controller is ready again', async () => (await fetch(operator.readyUrl)).ok, {
-    timeoutMs: 60_000,
-  });
+  await eventually('the controller is ready again', async () => (await fetch(operator.readyUrl)).ok);
   await assertRestartedOnce(workload);
   await fixture.assertInvariants();
   await fixture.stopOperator(other);
-}, 600_000);
+});

@@ -61,7 +61,6 @@ const SAMPLED_CANARIES = CANARIES.flatMap((scenario, index) =>
 test.each(inBatches(isFull ? buildAllKillCases(CANARIES) : SAMPLED_CANARIES))(
   'completes a canary when killed during and between waves: $title',
   ({ cases }) => runKillCases(chaos, cases),
-  600_000,
 );
 
 const scaleInScenario = (what: string, variant: WorkloadVariant, bounds: WriteBounds): KillScenario => ({
@@ -117,7 +116,6 @@ const SAMPLED = [SCALE_INS, ABORTS, ROLLBACKS].flatMap((scenarios) =>
 test.each(inBatches(isFull ? buildAllKillCases([...SCALE_INS, ...ABORTS, ...ROLLBACKS]) : SAMPLED))(
   'completes a scale-in with hooks, or an abort or rollback during a wave, when killed: $title',
   ({ cases }) => runKillCases(chaos, cases),
-  600_000,
 );
 
 const WRITE_DELAY_MS = 60_000;
@@ -156,10 +154,9 @@ async function runLateWrite({ what, variant, method, interruption }: LateWriteCa
   });
   const createsBefore = createsOf(workload).length;
   await workload.setImage(2);
-  const waitOptions = { timeoutMs: 150_000, intervalMs: 500 };
-  await eventually(`${what} is held`, () => held.write, waitOptions);
+  await eventually(`${what} is held`, () => held.write);
   await interruption?.trigger(workload);
-  await eventually(`${what} gets a response`, () => held.write?.status, waitOptions);
+  await eventually(`${what} gets a response`, () => held.write?.status);
   await (interruption === undefined ? workload.waitUntilSettled(2) : interruption.waitForEffect(workload));
   console.log(`${what}: status ${held.write?.status}`);
   if (interruption !== undefined) return;
@@ -197,7 +194,7 @@ test('tolerates lost responses, and writes that arrive 60 s late after a pod nam
   });
   await Promise.all([...canaries, ...scenarios, ...LATE_WRITES.map(runLateWrite)]);
   expect((await chaos.fixture.assertInvariants()).disruptions).toBeGreaterThanOrEqual(26);
-}, 600_000);
+});
 
 const countDropped = (workload: ChaosWorkload): number =>
   chaos.operator.proxy.writes.filter((write) => belongsTo(write, workload) && write.outcome === 'dropped').length;
@@ -223,9 +220,9 @@ test('tolerates a 20 s pod watch stall during a rolling update, a scale-in, an a
   const endsAt = (await stopped.promise) + STALL_MS;
   // Interrupt at the first write: with the watch stalled, a wave may never reach the third.
   const interruptions = [inWave(abort, 1)(aborted!), inWave(rollBack, 1)(rolledBack!)];
-  await eventually('the stall is over', () => performance.now() >= endsAt, { timeoutMs: STALL_MS + 10_000 });
+  await eventually('the stall is over', () => performance.now() >= endsAt);
   proxy.resumeWatch('pods');
   await Promise.all([rolling.waitUntilSettled(2), shrunk, ...interruptions]);
   expect((await rolling.result()).outcome).toBe('Completed');
   expect((await chaos.fixture.assertInvariants()).disruptions).toBeGreaterThanOrEqual(13);
-}, 600_000);
+});

@@ -82,12 +82,8 @@ async function sweep(batch: Batch): Promise<number[]> {
 /** Returns the kill points that follow the batch. All of them may lie past the final write. */
 const nextBatch = ({ to, ...batch }: Batch): Batch => ({ ...batch, from: to + 1, to: to + SPARE, spare: SPARE });
 
-test.each(BATCHES)(
-  '$what: killed after write $from … $to',
-  async (batch) => {
-    let last = batch;
-    // A slow machine makes more status writes than the batches cover.
-    while ((await sweep(last)).includes(last.to) && last.spare !== undefined) last = nextBatch(last);
-  },
-  900_000,
-);
+test.each(BATCHES)('$what: killed after write $from … $to', async (batch) => {
+  let last = batch;
+  // A slow machine makes more status writes than the batches cover.
+  while ((await sweep(last)).includes(last.to) && last.spare !== undefined) last = nextBatch(last);
+});

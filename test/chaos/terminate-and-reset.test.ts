@@ -34,14 +34,10 @@ const REASON = ['--reason', 'chaos test'] as const;
 const terminate = (id: string) => chaos.fixture.temporal('workflow', 'terminate', '-w', id, ...REASON);
 /** Retries, because Temporal may reject the reset of a workflow that is busy with a wave. */
 const reset = (id: string) =>
-  eventually(
-    `${id} is reset`,
-    async () => {
-      await chaos.fixture.temporal('workflow', 'reset', '-w', id, '--type', 'FirstWorkflowTask', ...REASON);
-      return true;
-    },
-    { timeoutMs: 120_000, intervalMs: 500 },
-  );
+  eventually(`${id} is reset`, async () => {
+    await chaos.fixture.temporal('workflow', 'reset', '-w', id, '--type', 'FirstWorkflowTask', ...REASON);
+    return true;
+  });
 
 type Command = (id: string) => Promise<unknown>;
 const COMMANDS: Record<string, Command> = { terminate, reset };
@@ -73,7 +69,6 @@ test.concurrent.each(WORKLOADS)(
     await resumeWhenPaused(workload);
     await assertEnd(variant)(workload, before);
   },
-  300_000,
 );
 
 test.concurrent.each(WORKLOADS)(
@@ -87,7 +82,6 @@ test.concurrent.each(WORKLOADS)(
     await resumeWhenPaused(workload);
     await assertEnd(variant)(workload, before);
   },
-  300_000,
 );
 
 /** Waits until the current run is paused at `step`. Uses a query, since the status may describe the previous run. */
@@ -98,7 +92,7 @@ function waitForRunPaused(workload: ChaosWorkload, step: number): Promise<unknow
     const { view } = await handle.query(rolloutState);
     return status.name === 'RUNNING' && view.stepIndex === step && view.phase === 'Paused';
   };
-  return eventually(`${workload.rolloutId} is paused at step ${step}`, probe, { timeoutMs: 120_000, intervalMs: 500 });
+  return eventually(`${workload.rolloutId} is paused at step ${step}`, probe);
 }
 
 const ROLLOUTS = WORKLOADS.filter(({ variant }) => variant !== RECREATING);
@@ -121,7 +115,6 @@ test.concurrent.each(ROLLOUTS)(
     expect([outcome, ...steps.slice(-FROM_PAUSE.length)]).toEqual(['Completed', ...FROM_PAUSE]);
     await assertRestartedOnce(workload);
   },
-  300_000,
 );
 
 test.concurrent.each(ROLLOUTS.filter(({ command }) => command === 'terminate'))(
@@ -141,7 +134,6 @@ test.concurrent.each(ROLLOUTS.filter(({ command }) => command === 'terminate'))(
     expect((await workload.result()).outcome).toBe('Completed');
     await assertRestartedOnce(workload);
   },
-  300_000,
 );
 
 /** A reset returns the status to the first step, so the status may never show that partition 1 applied. */
@@ -170,7 +162,6 @@ test.concurrent.each(ROLLOUTS.filter(({ command }) => command === 'reset'))(
     expect((await workload.result()).outcome).toBe('Completed');
     await assertRestartedOnce(workload);
   },
-  300_000,
 );
 
 const ABORTED = WORKLOADS.filter(({ variant }) => variant !== STATEFUL_SET).flatMap((row) => [
@@ -178,27 +169,23 @@ const ABORTED = WORKLOADS.filter(({ variant }) => variant !== STATEFUL_SET).flat
   { ...row, target: 'a rollout that was aborted', idOf: ({ rolloutId }: ChaosWorkload) => rolloutId },
 ]);
 
-test.concurrent.each(ABORTED)(
-  '$command of $target: it stays aborted ($kind)',
-  async ({ run, variant, idOf }) => {
-    const workload = await chaos.fixture.startWorkload(variant, 'aborted');
-    await workload.setImage(2);
-    await workload.waitForPause(1);
-    await chaos.fixture.temporal('workflow', 'signal', '-w', workload.rolloutId, '--name', 'abort');
-    const waitForAbort = () =>
-      workload.waitFor('is back at the old revision', ({ status }) => {
-        const progressing = status?.conditions?.find(({ type }) => type === 'Progressing');
-        const isOld = status?.updatedReplicas === 0 && status.availableReplicas === workload.replicas;
-        return progressing?.reason === 'RolloutAborted' && status?.moving === false && isOld;
-      });
-    await waitForAbort();
-    await run(idOf(workload));
-    await workload.scale(6);
-    await waitForAbort();
-    expect((await workload.readyPods()).map(({ spec }) => spec.containers[0]?.image)).toEqual(Array(6).fill('game:1'));
-  },
-  300_000,
-);
+test.concurrent.each(ABORTED)('$command of $target: it stays aborted ($kind)', async ({ run, variant, idOf }) => {
+  const workload = await chaos.fixture.startWorkload(variant, 'aborted');
+  await workload.setImage(2);
+  await workload.waitForPause(1);
+  await chaos.fixture.temporal('workflow', 'signal', '-w', workload.rolloutId, '--name', 'abort');
+  const waitForAbort = () =>
+    workload.waitFor('is back at the old revision', ({ status }) => {
+      const progressing = status?.conditions?.find(({ type }) => type === 'Progressing');
+      const isOld = status?.updatedReplicas === 0 && status.availableReplicas === workload.replicas;
+      return progressing?.reason === 'RolloutAborted' && status?.moving === false && isOld;
+    });
+  await waitForAbort();
+  await run(idOf(workload));
+  await workload.scale(6);
+  await waitForAbort();
+  expect((await workload.readyPods()).map(({ spec }) => spec.containers[0]?.image)).toEqual(Array(6).fill('game:1'));
+});
 
 test('no write in these tests violated an invariant', async () => {
   expect((await chaos.fixture.assertInvariants()).disruptions).toBeGreaterThanOrEqual(IS_FULL ? 100 : 40);

@@ -22,8 +22,6 @@ import {
 } from './manifests.ts';
 
 const GROUP = `/apis/${API_VERSION}`;
-/** One wait can span five kills. On a busy machine, each costs up to a minute of timeouts, restart and replay. */
-const WAIT_OPTIONS = { timeoutMs: 420_000, intervalMs: 500 };
 
 export class ChaosWorkload {
   readonly namespace: string;
@@ -120,11 +118,7 @@ export class ChaosWorkload {
   async delete(): Promise<void> {
     await this.#call('DELETE', this.#path);
     const handle = this.#fixture.client.workflow.getHandle(this.workloadId);
-    await eventually(
-      `the workflow of ${this.namespace} has ended`,
-      () => getResultIfClosed(handle).then(() => true),
-      WAIT_OPTIONS,
-    );
+    await eventually(`the workflow of ${this.namespace} has ended`, () => getResultIfClosed(handle).then(() => true));
     await this.#call('DELETE', `/api/v1/namespaces/${this.namespace}/pods`);
   }
 
@@ -153,7 +147,7 @@ export class ChaosWorkload {
       if (pods.length === this.replicas && pods.every((pod) => isReadyAt(pod, `game:${tag}`))) return pods;
       throw new Error(pods.map(describePod).join('; '));
     };
-    await eventually(`${this.namespace} is ready with game:${tag}`, probe, WAIT_OPTIONS);
+    await eventually(`${this.namespace} is ready with game:${tag}`, probe);
   }
 
   /** Like `waitForPods`, but also waits for the status to settle. */
@@ -168,7 +162,7 @@ export class ChaosWorkload {
       const workload = await this.read();
       return until(workload) ? workload : Promise.reject(new Error(JSON.stringify(workload.status)));
     };
-    return eventually(`${this.namespace} ${what}`, probe, WAIT_OPTIONS) as Promise<GameWorkload>;
+    return eventually(`${this.namespace} ${what}`, probe) as Promise<GameWorkload>;
   }
 
   waitForPause(step: number): Promise<GameWorkload> {
@@ -179,12 +173,9 @@ export class ChaosWorkload {
   }
 
   /** Waits for the result of the latest rollout. Tests with many kills need a longer timeout. */
-  async result(timeoutMs = WAIT_OPTIONS.timeoutMs): Promise<RolloutResult> {
+  async result(): Promise<RolloutResult> {
     const handle = this.#fixture.client.workflow.getHandle(this.rolloutId);
-    const result = await eventually(`the rollout of ${this.namespace} has ended`, () => getResultIfClosed(handle), {
-      ...WAIT_OPTIONS,
-      timeoutMs,
-    });
+    const result = await eventually(`the rollout of ${this.namespace} has ended`, () => getResultIfClosed(handle));
     return result as RolloutResult;
   }
 

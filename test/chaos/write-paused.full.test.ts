@@ -51,7 +51,6 @@ test.each(['GameDeployment', 'GameStatefulSet'] as const)(
     await assertPausesWrittenOnce(workload);
     if (kind === 'GameDeployment') await chaos.fixture.exportHistory(workload.workloadId, 'workload-write-paused');
   },
-  600_000,
 );
 
 test('keeps a pause that the user set while the controller was down, after the canary pause ends', async () => {
@@ -72,40 +71,36 @@ test('keeps a pause that the user set while the controller was down, after the c
   await workload.result();
   await workload.waitUntilSettled(2);
   await chaos.fixture.assertInvariants();
-}, 600_000);
+});
 
 test('a pause write that arrives late from a killed controller changes nothing', async () => {
   const workload = await start('GameDeployment', 'pause-held');
   const held = chaos.operator.proxy.holdWrite(isPauseWrite(workload));
   await workload.setImage(2);
-  await eventually('the write is held', () => held.write !== undefined, { timeoutMs: 120_000 });
+  await eventually('the write is held', () => held.write !== undefined);
   expect((await workload.read()).status?.pauseConditions ?? []).toEqual([]);
   await chaos.operator.controller.current.kill();
   await workload.waitForPause(1);
   expect(isPaused(await workload.read())).toBe(true);
   await workload.unpause();
   held.release();
-  await eventually('the late write is rejected with a conflict', () => held.write?.status === 409, {
-    timeoutMs: 60_000,
-  });
+  await eventually('the late write is rejected with a conflict', () => held.write?.status === 409);
   await assertPausesWrittenOnce(workload);
-}, 600_000);
+});
 
 test('leaves no pause in the spec when killed before the write and resumed by signal', async () => {
   const workload = await start('GameDeployment', 'pause-resumed');
   const held = chaos.operator.proxy.holdWrite(isPauseWrite(workload));
   await workload.setImage(2);
-  await eventually('the write is held', () => held.write !== undefined, { timeoutMs: 120_000 });
+  await eventually('the write is held', () => held.write !== undefined);
   await chaos.operator.controller.current.kill();
   await workload.resume(1);
   expect(summarizeRollout(await workload.result())).toContain('pause until resumed: resumed');
   await workload.waitUntilSettled(2);
   held.release();
-  await eventually('the late write is rejected with a conflict', () => held.write?.status === 409, {
-    timeoutMs: 60_000,
-  });
+  await eventually('the late write is rejected with a conflict', () => held.write?.status === 409);
   const isPauseCleared = (current: GameWorkload) =>
     !isPaused(current) && current.metadata.annotations?.[PAUSED_AT_ANNOTATION] === undefined;
   await workload.waitFor('has no pause left in its spec', isPauseCleared);
   await chaos.fixture.assertInvariants();
-}, 600_000);
+});

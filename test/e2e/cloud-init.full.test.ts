@@ -19,13 +19,10 @@ const PREREQUISITES = [
 ];
 const IMAGE = 'devstack/debian:1';
 const USER_DATA = '#cloud-config\nruncmd:\n  - echo ran >>/var/user-data-runs\n';
-/** A boot takes about two minutes of CPU time under TCG, and other test files run alongside. */
-const BOOT = { timeoutMs: 720_000, intervalMs: 3000 };
 /** An efivarfs file: the attributes of a non-volatile variable, then its value. */
 const VARIABLE = '/sys/firmware/efi/efivars/Test-6f1d2c4e-8a3b-4c5d-9e7f-0a1b2c3d4e5f';
 const WRITE_VARIABLE = `printf '\\7\\0\\0\\0kept' | sudo dd of=${VARIABLE} status=none`;
 const READ_VARIABLE = `cat ${VARIABLE} | tail --bytes=4`;
-const SLOW = { timeout: 1_800_000 };
 
 describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
   const fixture = useVmFixture();
@@ -52,7 +49,7 @@ describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
   async function expectCloudInitToSucceed(vm: GuestVm): Promise<void> {
     // The guest does the polling, because each SSH login would take seconds of CPU time away from its boot.
     const readResult = () => ssh(vm, 'until cat /run/cloud-init/result.json; do sleep 2; done');
-    const result = await eventually('cloud-init has finished', readResult, BOOT);
+    const result = await eventually('cloud-init has finished', readResult);
     expect(JSON.parse(result).v1).toMatchObject({ datasource: expect.stringContaining('ConfigDrive'), errors: [] });
   }
 
@@ -74,7 +71,7 @@ describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
     expect(Number(await ssh(vm, 'df --block-size=1M --output=size / | tail -n 1'))).toBeGreaterThan(2700);
   }
 
-  test('boots with BIOS by default, grows its file system, and shows the output of GRUB once', SLOW, async () => {
+  test('boots with BIOS by default, grows its file system, and shows the output of GRUB once', async () => {
     const vm = await bootDebian('bios', { root: { sizeGiB: 3 } });
     expect((await vm.status()).firmware).toBe('BIOS');
     expect(await ssh(vm, 'ls /sys/firmware')).not.toContain('efi');
@@ -83,7 +80,7 @@ describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
     await vm.delete();
   });
 
-  test('boots with UEFI, grows its file system, and keeps a variable in a new pod and a new VM', SLOW, async () => {
+  test('boots with UEFI, grows its file system, and keeps a variable in a new pod and a new VM', async () => {
     const vm = await bootDebian('uefi', { firmware: 'UEFI', root: { sizeGiB: 3 }, onCrash: 'Stop' });
     expect((await vm.status()).firmware).toBe('UEFI');
     expect(await fixture.holdfast('vm', 'console', 'uefi', '--log')).toContain('BdsDxe: starting');
@@ -99,17 +96,17 @@ describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
     await vm.patchSpec({ deletionPolicy: 'Retain' });
     await vm.delete();
     const findDisk = async (): Promise<string> => (await fixture.get('computedisks')).items[0].metadata.name;
-    const disk = await eventually('the disk is listed', findDisk, BOOT);
+    const disk = await eventually('the disk is listed', findDisk);
     const next = await bootDebian('uefi-next', { image: undefined, root: { disk } });
     expect((await next.status()).firmware).toBe('UEFI');
     expect(await ssh(next, READ_VARIABLE)).toBe('kept');
     await next.delete();
   });
 
-  test('fails if GRUB has too little memory for the kernel under UEFI', SLOW, async () => {
+  test('fails if GRUB has too little memory for the kernel under UEFI', async () => {
     const spec = { image: { containerDisk: IMAGE }, firmware: 'UEFI', resources: { vcpus: 1, memoryMiB: 128 } };
     const vm = await GuestVm.create(fixture.stack, 'small', { ...spec, terminationGracePeriodSeconds: 0 });
-    const status = await eventually('the VM fails', () => vm.waitForPhase('Failed'), BOOT);
+    const status = await eventually('the VM fails', () => vm.waitForPhase('Failed'));
     expect(status).toMatchObject({
       reason: 'MemoryTooSmall',
       message: expect.stringContaining('spec.resources.memoryMiB'),
@@ -117,7 +114,7 @@ describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
     await vm.delete();
   });
 
-  test('takes its host name, SSH key and static address from the drive, and runs the user data', SLOW, async () => {
+  test('takes its host name, SSH key and static address from the drive, and runs the user data', async () => {
     const vm = await bootDebian('static', { hostname: 'db-1', network: { addressing: 'Static' } });
     const { uuid, address } = await vm.status();
     expect(await ssh(vm, 'hostname; cat /var/lib/cloud/data/instance-id /var/user-data-runs')).toBe(
@@ -129,12 +126,11 @@ describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
     await vm.delete();
   });
 
-  test('follows its pod to another address with DHCP, and stays the same instance', SLOW, async () => {
+  test('follows its pod to another address with DHCP, and stays the same instance', async () => {
     const vm = await bootDebian('dynamic');
     const before = await vm.status();
     await fixture.kubectl('delete', `pod/${before.podName}`, '--wait=false');
     const after = await eventually('the VM runs at another address', () => vm.status(), {
-      ...BOOT,
       until: ({ phase, address }) => phase === 'Running' && address !== before.address,
     });
     await expectCloudInitToSucceed(vm);

@@ -14,7 +14,6 @@ import { eventually } from '../support/eventually.ts';
 import type { ControllerProcess } from '../support/faults/process.ts';
 import { describeWith, MICROMAMBA } from '../support/prerequisites.ts';
 
-const WAIT = { timeoutMs: 120_000, intervalMs: 500 };
 const SECRET = 'hunter2-hunter2';
 const POD_SPEC = {
   terminationGracePeriodSeconds: 1,
@@ -67,7 +66,7 @@ function startRun(name: string, exec: ExecProvider, values: Record<string, strin
 
 async function resultOf(name: string) {
   const read = async (): Promise<HookRunStatus> => (await cluster.get(`hookrun/${name}`)).status ?? {};
-  const status = await eventually(`${name} ends`, read, { ...WAIT, until: ({ phase }) => isTerminal(phase) });
+  const status = await eventually(`${name} ends`, read, { until: ({ phase }) => isTerminal(phase) });
   return { phase: status.phase, message: status.message, value: status.metricResults?.[0]?.measurements?.[0]?.value };
 }
 
@@ -82,7 +81,6 @@ const lobbyPods = async () => (await cluster.get('pods', '--selector=app=lobby')
 /** Returns the output of kubectl once it contains `text`. */
 const waitForText = (text: string, ...args: string[]) =>
   eventually(`kubectl prints ${text}`, () => cluster.kubectl(...args), {
-    ...WAIT,
     until: (output) => output.includes(text),
   });
 
@@ -112,7 +110,7 @@ function testEnabling(): void {
     await waitForText('3', 'get', 'hookruns', '--output=jsonpath={..measurements[*].value}');
     expect((await lobbyPods())[0].metadata.deletionTimestamp).toBeUndefined();
     await setPlayers(0);
-    await eventually('the pod is deleted', async () => (await lobbyPods()).length === 0, WAIT);
+    await eventually('the pod is deleted', async () => (await lobbyPods()).length === 0);
   });
 }
 

@@ -10,8 +10,6 @@ import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { podsOf, signalContainer, useRealNodes } from './fixture.ts';
 
-const POLL = { timeout: 120_000, interval: 250 };
-
 describeWith(REAL_NODE_PREREQUISITES, 'the example game server', () => {
   const cluster = useRealNodes();
   let pod: Pod;
@@ -33,7 +31,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the example game server', () => {
     const editor = { name: 'editor', image: DEFAULT_BUSYBOX_IMAGE, restartPolicy: 'Always', command, volumeMounts };
     const podSpec = { initContainers: [editor], volumes: [{ name: 'rules', emptyDir: {} }] };
     await cluster.apply(gameWorkload('arena', { podSpec, container: { volumeMounts } }));
-    await expect.poll(() => registry.pullsOf(gameImage(1)), POLL).toEqual(['real-1']);
+    await expect.poll(() => registry.pullsOf(gameImage(1))).toEqual(['real-1']);
     await cluster.controller.restart('SIGKILL');
     expect(await podsOf(cluster, 'arena')).toMatchObject([{ status: { phase: 'Pending' } }]);
     registry.throttle(Number.POSITIVE_INFINITY);
@@ -54,7 +52,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the example game server', () => {
     await shell(rulesScript(2, { sword: 20 }));
     expect(await player.send('version')).toBe('1');
     await signalContainer(cluster, pod, 'game', 'SIGHUP');
-    await expect.poll(() => player.send('version'), POLL).toBe('2');
+    await expect.poll(() => player.send('version')).toBe('2');
     await shell(rulesScript(3, { sword: 30 }));
     await reload();
     expect(await player.send('hit sword')).toBe('damage 30, score 40');

@@ -1,6 +1,6 @@
 /** Builds the image, installs the chart and runs a canary on a real node. The tests depend on their order. */
 import { readFileSync } from 'node:fs';
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { readGameStatus, sendOnce } from '../../devstack/arena/client.ts';
 import { publishGameServer } from '../../devstack/arena/image.ts';
@@ -12,10 +12,8 @@ import { describeWith } from '../support/prerequisites.ts';
 import { IS_FULL } from '../support/tier.ts';
 import { publishChartImages } from './chart-images.ts';
 
-vi.setConfig({ testTimeout: 420_000, hookTimeout: 900_000 });
-
 const SYSTEM = '--namespace=holdfast-system';
-const RELEASE = ['holdfast', 'deploy/chart', SYSTEM, '--wait', '--timeout=5m'];
+const RELEASE = ['holdfast', 'deploy/chart', SYSTEM, '--wait', '--timeout=10m'];
 const CONTROLLERS = [SYSTEM, '--selector=app.kubernetes.io/component=controller'];
 const ARENA = 'gamedeployment/arena';
 

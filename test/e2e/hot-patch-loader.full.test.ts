@@ -9,7 +9,7 @@ import { withScratch } from '../../devstack/scratch.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { podsOf, useRealNodes } from './fixture.ts';
-import { gameContainerOf, rollOut, SLOW, waitForReason } from './updates.ts';
+import { gameContainerOf, rollOut, waitForReason } from './updates.ts';
 
 /** Scripts that create the files of versions 1 and up. */
 const FILES = [
@@ -34,11 +34,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the hot patch loader', () => {
   const cluster = useRealNodes();
   const deploy = async (...args: Parameters<typeof workload>) => (await rollOut(cluster, workload(...args)))[0]!;
   const shell = (pod: Pod, script: string) =>
-    eventually(
-      'the command succeeds',
-      () => cluster.kubectl('exec', pod.metadata.name, '--', 'sh', '-c', script),
-      SLOW,
-    );
+    eventually('the command succeeds', () => cluster.kubectl('exec', pod.metadata.name, '--', 'sh', '-c', script));
   const listFiles = async (pod: Pod) =>
     (await shell(pod, 'cd /data; find -L a b ! -type d -exec grep -H . {} + | sort')).trim().split('\n');
 
@@ -100,7 +96,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the hot patch loader', () => {
     const server = `trap : USR1; grep 2 /data/a/version || exit; ${IDLE}`;
     await cluster.apply(workload('crashing', 1, server));
     const until = ([pod]: Pod[]) => (pod?.status?.containerStatuses?.[0]?.restartCount ?? 0) > 0;
-    const [before] = await eventually('the server has crashed', () => podsOf(cluster, 'crashing'), { ...SLOW, until });
+    const [before] = await eventually('the server has crashed', () => podsOf(cluster, 'crashing'), { until });
     expect((await deploy('crashing', 2, server)).metadata.uid).toBe(before!.metadata.uid);
   });
 });

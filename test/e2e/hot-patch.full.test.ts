@@ -8,7 +8,7 @@ import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { podsOf, signalContainer, useRealNodes } from './fixture.ts';
-import { gameContainerOf, hasStayedReady, rollOut, SLOW, waitForEvent, waitForReason } from './updates.ts';
+import { gameContainerOf, hasStayedReady, rollOut, waitForEvent, waitForReason } from './updates.ts';
 
 const [INVALID_RULES, MISSING_RULES] = [8, 9];
 const BY_SIGNAL = { container: 'game', paths: ['/game/rules'], signal: 'SIGHUP' };
@@ -41,7 +41,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'hot patch', () => {
   const deploy = (...args: Parameters<typeof hotWorkload>) => rollOut(cluster, hotWorkload(...args));
   const connect = (pod?: Pod) => Player.connect(cluster.stack, pod!.status!.podIP!);
   const statusOf = (pod?: Pod) =>
-    eventually('the server answers', () => readGameStatus(cluster.stack, pod!.status!.podIP!), SLOW);
+    eventually('the server answers', () => readGameStatus(cluster.stack, pod!.status!.podIP!));
 
   async function crash(pod: Pod, player: Player) {
     await signalContainer(cluster, pod, 'game', 'SIGKILL');
@@ -84,7 +84,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'hot patch', () => {
     await waitForReason(cluster, 'steps', 'PausedByCanaryPauseStep');
     expect(await versions()).toBe('1,3');
     await cluster.holdfast('abort', 'gamedeployment/steps');
-    await eventually('the canary is rolled back', versions, { ...SLOW, until: (seen) => seen === '1,1' });
+    await eventually('the canary is rolled back', versions, { until: (seen) => seen === '1,1' });
   });
 
   test.concurrent('keeps the old files if the server rejects the new ones', async () => {
@@ -153,7 +153,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'hot patch', () => {
       metadata,
     });
     const read = async () => JSON.stringify((await cluster.get('gamedeployment', 'limited', '-n', 'limited')).status);
-    await eventually('the template is rejected', read, { ...SLOW, until: (text) => text.includes('hot patch loader') });
+    await eventually('the template is rejected', read, { until: (text) => text.includes('hot patch loader') });
   });
 
   test('keeps the patched files when the node reboots', async () => {
@@ -162,6 +162,6 @@ describeWith(REAL_NODE_PREREQUISITES, 'hot patch', () => {
     await deploy('reboot', 2);
     await cluster.stack.rebootNode('real-1');
     const read = async () => readGameStatus(cluster.stack, (await podsOf(cluster, 'reboot'))[0]!.status!.podIP!);
-    expect(await eventually('the server is back', read, SLOW)).toMatchObject({ build: '1', version: 2, loads: 1 });
+    expect(await eventually('the server is back', read)).toMatchObject({ build: '1', version: 2, loads: 1 });
   });
 });

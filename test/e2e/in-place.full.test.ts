@@ -69,7 +69,7 @@ for (const kubernetes of [OLDEST_KUBERNETES, NEWEST_KUBERNETES]) {
       const game = await startGame(tag, digests[2]!);
       await game.setImage(`example/arena:${tag}`);
       const hasFailed = async () => /Err|BackOff/.test(JSON.stringify((await game.container()).state));
-      await eventually('the new image fails', hasFailed, { timeoutMs: 60_000, intervalMs: 500 });
+      await eventually('the new image fails', hasFailed);
       expect(await game.update(digests[2]!)).toBe(2);
     });
   });

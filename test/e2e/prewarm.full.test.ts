@@ -5,14 +5,7 @@ import { Player } from '../../devstack/arena/client.ts';
 import { GAME_REPOSITORY, gameImage, publishGameServer } from '../../devstack/arena/image.ts';
 import { gameWorkload } from '../../devstack/arena/workload.ts';
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
-import {
-  imageLoader,
-  OPT_IN,
-  POLLING,
-  untilEvents,
-  untilPullPods,
-  untilReason,
-} from '../integration/prewarm/observe.ts';
+import { imageLoader, OPT_IN, untilEvents, untilPullPods, untilReason } from '../integration/prewarm/observe.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { podsOf, useRealNodes } from './fixture.ts';
@@ -35,7 +28,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'prewarming', () => {
   const throttle = (bytesPerSecond: number) =>
     cluster.stack.realCluster().registry.throttle(bytesPerSecond, GAME_REPOSITORY);
   const pullsOf = (version: number) => cluster.stack.realCluster().registry.pullsOf(gameImage(version)).toSorted();
-  const untilPulling = (version: number) => eventually('a node pulls', () => pullsOf(version).length > 0, POLLING);
+  const untilPulling = (version: number) => eventually('a node pulls', () => pullsOf(version).length > 0);
   const podStates = async (app = 'arena') =>
     (await podsOf(cluster, app)).map(({ metadata, spec, status }) => [
       metadata.labels,

@@ -47,9 +47,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'real nodes', () => {
       await exited;
       rmSync(scratch, { recursive: true });
     });
-    await eventually('the stack is ready', () => existsSync(envFile) || devstack.exitCode !== null, {
-      timeoutMs: 120_000,
-    });
+    await eventually('the stack is ready', () => existsSync(envFile) || devstack.exitCode !== null);
     const env = parseEnv(readFileSync(envFile, 'utf8'));
     const cluster = commandsFor(env);
 
@@ -68,7 +66,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'real nodes', () => {
     await cluster.kubectl('expose', 'pod/server', '--name=web', '--port=80', '--target-port=8080');
     const request = () =>
       cluster.kubectl('exec', 'client', '--', 'timeout', '3', 'wget', '-qO-', 'http://web/hostname');
-    expect(await eventually('the Service responds', request, { timeoutMs: 90_000, intervalMs: 500 })).toBe('server\n');
+    expect(await eventually('the Service responds', request)).toBe('server\n');
 
     const { cgroupRoot } = JSON.parse(readFileSync(`${env.DEVSTACK_DIR}/nodes/real-1/kubelet.json`, 'utf8'));
     const cgroups = () => globSync([`/sys/fs/cgroup${cgroupRoot}`, `/sys/fs/cgroup/*${cgroupRoot}`]);
@@ -76,7 +74,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'real nodes', () => {
     expect(findProcesses(`-r ${scratch}`)).not.toEqual([]);
     devstack.kill(signal);
     await exited;
-    await expect.poll(() => [...findProcesses(scratch), ...cgroups()], { timeout: 30_000 }).toEqual([]);
+    await expect.poll(() => [...findProcesses(scratch), ...cgroups()]).toEqual([]);
     expect(hostState()).toEqual(before);
     // A stack that was killed keeps its logs.
     expect(existsSync(env.DEVSTACK_DIR!)).toBe(signal === 'SIGKILL');

@@ -1,6 +1,6 @@
 /** Installs and upgrades the chart on a real node of a cluster that has no Deployment controller. */
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { publishGameServer } from '../../devstack/arena/image.ts';
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { type Devstack, startDevstack } from '../../devstack/stack.ts';
@@ -9,12 +9,9 @@ import { eventually } from '../support/eventually.ts';
 import { aDeployment } from '../support/fixtures/deployments.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { publishChartImages } from './chart-images.ts';
-import { SLOW } from './updates.ts';
-
-vi.setConfig({ testTimeout: 600_000, hookTimeout: 900_000 });
 
 const SYSTEM = '--namespace=holdfast-system';
-const RELEASE = ['holdfast', 'deploy/chart', SYSTEM, '--wait', '--timeout=5m'];
+const RELEASE = ['holdfast', 'deploy/chart', SYSTEM, '--wait', '--timeout=10m'];
 
 describeWith(REAL_NODE_PREREQUISITES, 'the chart in replace mode', () => {
   let stack: Devstack;
@@ -39,10 +36,10 @@ describeWith(REAL_NODE_PREREQUISITES, 'the chart in replace mode', () => {
         'wait',
         'deployment/arena',
         `--for=jsonpath={.status.conditions[?(@.type=="Paused")].reason}=${reason}`,
-        '--timeout=4m',
+        '--timeout=10m',
       );
     await cluster.apply(manifest('example/arena:1'));
-    await cluster.kubectl('rollout', 'status', 'deployment/arena', '--timeout=2m');
+    await cluster.kubectl('rollout', 'status', 'deployment/arena', '--timeout=10m');
     await cluster.apply(manifest('example/arena:2'));
     await waitForPause('PrewarmFailed');
     expect((await cluster.get('replicasets')).items).toMatchObject([{ status: { availableReplicas: 2 } }]);
@@ -65,8 +62,8 @@ describeWith(REAL_NODE_PREREQUISITES, 'the chart in replace mode', () => {
       'pass your values again',
     );
     await cluster.helm(['upgrade', ...RELEASE, '--reset-then-reuse-values', changes]);
-    await eventually('the rollout is resumed', () => holdfast('resume', 'deployment/arena'), SLOW);
-    await cluster.kubectl('rollout', 'status', 'deployment/arena', '--timeout=2m');
+    await eventually('the rollout is resumed', () => holdfast('resume', 'deployment/arena'));
+    await cluster.kubectl('rollout', 'status', 'deployment/arena', '--timeout=10m');
     expect((await cluster.get('deployment/arena')).status).toMatchObject({ replicas: 2, updatedReplicas: 2 });
   });
 });

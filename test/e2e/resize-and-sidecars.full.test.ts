@@ -10,7 +10,7 @@ import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { podsOf, useRealNodes } from './fixture.ts';
-import { gameContainerOf, hasStayedReady, rollOut, SLOW, waitForEvent, waitForReason } from './updates.ts';
+import { gameContainerOf, hasStayedReady, rollOut, waitForEvent, waitForReason } from './updates.ts';
 
 const SMALL = { requests: { cpu: '20m', memory: '32Mi' }, limits: { cpu: '200m', memory: '64Mi' } };
 const LARGE = { requests: { cpu: '50m', memory: '48Mi' }, limits: { cpu: '500m', memory: '128Mi' } };
@@ -76,7 +76,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'in place', () => {
     expect(await waitForReason(cluster, 'full', 'InPlaceNotPossible')).toMatch(/enough resource: cpu.*the pod is kept/);
     await deploy(requesting('full', '10m'));
     const until = ([pod]: Pod[]) => pod!.metadata.annotations?.['holdfast.dev/resize'] === undefined;
-    const [after] = await eventually('the resize is undone', () => podsOf(cluster, 'full'), { ...SLOW, until });
+    const [after] = await eventually('the resize is undone', () => podsOf(cluster, 'full'), { until });
     expect([after!.spec, gameContainerOf(after!)]).toEqual([before.spec, gameContainerOf(before)]);
   });
 });

@@ -17,10 +17,7 @@ import { type Commands, commandsFor } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 
-vi.setConfig({ testTimeout: 1_200_000, hookTimeout: 1_500_000 });
-
 const SYSTEM = '--namespace=holdfast-system';
-const WAIT = { timeoutMs: 240_000, intervalMs: 2_000 };
 const web = { url: 'http://{{ args.PodIP }}:8080/status', jsonPath: '{$.players}' };
 const NO_PLAYERS = {
   apiVersion: API_VERSION,
@@ -56,7 +53,7 @@ async function install(): Promise<void> {
     publishGameServer(stack, 1),
   ]);
   await cluster.kubectl('cordon', 'real-2');
-  await cluster.helm(['install', 'holdfast', 'deploy/chart', SYSTEM, '--create-namespace', '--wait', '--timeout=8m'], {
+  await cluster.helm(['install', 'holdfast', 'deploy/chart', SYSTEM, '--create-namespace', '--wait', '--timeout=10m'], {
     image: { repository: `${registry}/holdfast` },
     trialTemporal: { image: { repository: `${registry}/temporal`, tag: 'test' } },
     replicas: 1,
@@ -108,10 +105,10 @@ describeWith(REAL_NODE_PREREQUISITES, 'a shared cluster', () => {
     const onExit = vi.fn();
     const drain = cluster.kubectl('drain', 'real-2', '--delete-emptydir-data', '--timeout=10m');
     drain.then(onExit, onExit);
-    await eventually('Holdfast has left', async () => (await podsOn('real-2', SYSTEM)).length === 0, WAIT);
+    await eventually('Holdfast has left', async () => (await podsOn('real-2', SYSTEM)).length === 0);
     const polls = async () => (await runs())[0]?.status?.metricResults?.[0]?.count ?? 0;
     const before = await polls();
-    await eventually('the drain has had time for two more attempts', async () => (await polls()) > before + 10, WAIT);
+    await eventually('the drain has had time for two more attempts', async () => (await polls()) > before + 10);
     await expect(cluster.kubectl('delete', `pod/${pod?.metadata.name}`)).rejects.toThrow('its pre-delete hook');
 
     await cluster.helm([
@@ -122,19 +119,18 @@ describeWith(REAL_NODE_PREREQUISITES, 'a shared cluster', () => {
       '--reuse-values',
       '--set=logLevel=debug',
       '--wait',
-      '--timeout=8m',
+      '--timeout=10m',
     ]);
     expect(await player.send('version')).toBe('1');
 
     const scaleTemporal = (replicas: number) =>
       cluster.kubectl('scale', SYSTEM, 'statefulset/holdfast-temporal', `--replicas=${replicas}`);
     await scaleTemporal(0);
-    await cluster.kubectl('wait', SYSTEM, 'pod/holdfast-temporal-0', '--for=delete', '--timeout=2m');
+    await cluster.kubectl('wait', SYSTEM, 'pod/holdfast-temporal-0', '--for=delete', '--timeout=10m');
     const atOutage = await polls();
     await eventually(
       'the hook has polled for two minutes without Temporal',
       async () => (await polls()) > atOutage + 120,
-      WAIT,
     );
     expect(await runs()).toMatchObject([{ status: { phase: 'Running', value: '1' } }]);
     expect(await player.send('version')).toBe('1');
@@ -144,8 +140,8 @@ describeWith(REAL_NODE_PREREQUISITES, 'a shared cluster', () => {
     expect(await drain).toContain('node/real-2 drained');
     expect(await cluster.kubectl('get', 'events', '--field-selector=reason=RemovedBeforeHook')).toBe('');
     await scaleTemporal(1);
-    await eventually('the run is deleted with its pod', async () => (await runs()).length === 0, WAIT);
-    await eventually('the pod is replaced', async () => (await podsOn('real-1'))[0]?.status?.phase === 'Running', WAIT);
+    await eventually('the run is deleted with its pod', async () => (await runs()).length === 0);
+    await eventually('the pod is replaced', async () => (await podsOn('real-1'))[0]?.status?.phase === 'Running');
   });
 
   test('an account that is bound to edit commands its rollout with its token alone', async () => {

@@ -6,8 +6,6 @@ import { pods } from '../../kubernetes/resource-types.ts';
 import { eventually } from '../support/eventually.ts';
 import { podsOf, type RealNodes } from './fixture.ts';
 
-export const SLOW = { timeoutMs: 150_000, intervalMs: 500 };
-
 export const gameContainerOf = (pod: Pod) => containerStatusOf(pod, 'game')?.containerID;
 
 /** Applies a workload, and returns its pods once it is Ready. */
@@ -26,7 +24,6 @@ export async function waitForReason({ get }: RealNodes, name: string, reason: st
     return status.observedGeneration === metadata.generation ? status.conditions : [];
   };
   const conditions = await eventually(`${name} reports ${reason}`, readConditions, {
-    ...SLOW,
     until: (all) => all.some(hasReason),
   });
   return conditions.find(hasReason)?.message;
@@ -36,7 +33,6 @@ export const waitForEvent = ({ get }: RealNodes, name: string, reason: string) =
   eventually(
     `${name} has the event ${reason}`,
     async () => (await get('events', `--field-selector=involvedObject.name=${name},reason=${reason}`)).items[0],
-    SLOW,
   );
 
 /** Replays the pod's changes since `before`, and returns whether it was Ready in all of them. */

@@ -11,7 +11,6 @@ import { eventually } from '../support/eventually.ts';
 import { aDeployment, rolling } from '../support/fixtures/deployments.ts';
 import { useOperator } from '../support/operator.ts';
 
-const PATIENT = { timeoutMs: 120_000, intervalMs: 500 };
 const PAUSE = [{ partition: 2, pause: {} }];
 const BROKEN = 'web:404';
 
@@ -64,25 +63,20 @@ async function create(kind: RolloutKind, purpose: string, canary: Canary, fields
         `${name} has ${images.join()}`,
         async () =>
           (await listPods()).map((pod) => `${pod.spec.containers[0]?.image}${isReady(pod) ? '' : ' unready'}`).sort(),
-        { ...PATIENT, until: (seen) => seen.join() === images.join() },
+        { until: (seen) => seen.join() === images.join() },
       ),
     /** Waits for text to appear in the conditions, or to leave them. That is cheaper to poll than `holdfast get`. */
     reports: (text: string, isShown = true) =>
       eventually(`${name} reports ${text}`, () => operator.kubectl('get', target, '-o=jsonpath={.status.conditions}'), {
-        timeoutMs: PATIENT.timeoutMs,
-        intervalMs: 1_000,
         until: (conditions) => conditions.includes(text) === isShown,
       }),
-    isDone: () => operator.holdfast('status', target, '--timeout=2m'),
+    isDone: () => operator.holdfast('status', target, '--timeout=10m'),
     hasRun: (attempt: number, phase: string) =>
-      eventually(
-        `attempt ${attempt} of ${name} is ${phase}`,
-        async () =>
-          (await listRuns()).find(
-            ({ metadata, status }) =>
-              metadata.labels?.['holdfast.dev/attempt'] === String(attempt) && status?.phase === phase,
-          ),
-        PATIENT,
+      eventually(`attempt ${attempt} of ${name} is ${phase}`, async () =>
+        (await listRuns()).find(
+          ({ metadata, status }) =>
+            metadata.labels?.['holdfast.dev/attempt'] === String(attempt) && status?.phase === phase,
+        ),
       ),
     async labelOf(image: string) {
       const pod = (await listPods()).find(({ spec }) => spec.containers[0]?.image === image);

@@ -2,6 +2,7 @@
 import axe from 'axe-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { onTestFinished } from 'vitest';
+import { HANG_LIMIT_MS } from './hang-limit.ts';
 
 const REPORT_VIOLATIONS = `addEventListener('securitypolicyviolation', (event) =>
   reportCspViolation(event.effectiveDirective + ' blocked ' + event.blockedURI))`;
@@ -26,6 +27,7 @@ export interface OpenPage {
 export async function openPage(browser: Browser, url: string, options: BrowserContextOptions = {}): Promise<OpenPage> {
   const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, ...options });
   onTestFinished(() => context.close());
+  context.setDefaultTimeout(HANG_LIMIT_MS);
   const page = await context.newPage();
   const problems = await recordProblems(page, new URL(url).host);
   await page.goto(url);

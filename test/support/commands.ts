@@ -30,7 +30,7 @@ export function commandsFor(stackEnv: Record<string, string | undefined>) {
     },
     async waitFor(object: string, condition: string) {
       try {
-        await kubectl('wait', object, `--for=condition=${condition}`, '--timeout=150s');
+        await kubectl('wait', object, `--for=condition=${condition}`, '--timeout=10m');
       } catch (cause) {
         throw new Error(`${object} is not ${condition}:\n${await kubectl('describe', object)}`, { cause });
       }

@@ -1,7 +1,12 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { eventually } from './eventually.ts';
+import { HANG_LIMIT_MS } from './hang-limit.ts';
 
-const quick = { timeoutMs: 200, intervalMs: 5 };
+/** The clock jumps to the hang limit once the wait has started. */
+function skipToLimit() {
+  const now = vi.spyOn(performance, 'now').mockReturnValueOnce(0).mockReturnValue(HANG_LIMIT_MS);
+  onTestFinished(() => now.mockRestore());
+}
 
 describe('eventually', () => {
   test('returns the first value that is neither undefined, null nor false', async () => {
@@ -16,19 +21,22 @@ describe('eventually', () => {
   });
 
   test('reports the last value on timeout', async () => {
-    const waiting = eventually('five pods are ready', () => ({ ready: 3 }), { ...quick, until: () => false });
+    skipToLimit();
+    const waiting = eventually('five pods are ready', () => ({ ready: 3 }), { until: () => false });
     await expect(waiting).rejects.toThrow(
-      'gave up after 200 ms waiting until five pods are ready; last seen: { ready: 3 }',
+      `gave up after ${HANG_LIMIT_MS} ms waiting until five pods are ready; last seen: { ready: 3 }`,
     );
   });
 
   test('reports the last error of the probe', async () => {
-    const waiting = eventually('the server responds', () => Promise.reject(new Error('ECONNREFUSED')), quick);
+    skipToLimit();
+    const waiting = eventually('the server responds', () => Promise.reject(new Error('ECONNREFUSED')));
     await expect(waiting).rejects.toThrow('the last probe failed: ECONNREFUSED');
   });
 
   test('does not wait for a probe that hangs', async () => {
-    const waiting = eventually('the server responds', () => new Promise<string>(() => undefined), quick);
+    skipToLimit();
+    const waiting = eventually('the server responds', () => new Promise<string>(() => undefined));
     await expect(waiting).rejects.toThrow('the probe never returned');
   });
 });

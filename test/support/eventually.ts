@@ -1,38 +1,42 @@
 /** Polls until a condition holds. Tests use this instead of sleeping for a fixed time. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { inspect } from 'node:util';
+import { HANG_LIMIT_MS } from './hang-limit.ts';
 
 export interface EventuallyOptions<T> {
-  /** Defaults to 30 s. A probe that is still running at the deadline is abandoned. */
-  timeoutMs?: number;
-  /** Minimum delay between probes. Defaults to 50 ms. */
+  /** Minimum delay between probes. By default it grows with the time waited, so that a long wait costs little. */
   intervalMs?: number;
   /** The condition on the probe's value. By default, anything but `undefined`, `null` and `false` satisfies it. */
   until?: (value: T) => boolean;
 }
 
 /** A probe that starts a process would otherwise use most of a core, so slow probes get longer pauses, up to this. */
-const MAX_SLOW_PROBE_PAUSE_MS = 500;
+const MAX_PAUSE_MS = 500;
+const MIN_PAUSE_MS = 20;
 
 /**
  * Calls `probe` until its value satisfies the condition, and returns that value. A probe that throws is retried.
- * @throws Error on timeout, with `what`, the time waited and the last value or error.
+ * @throws Error at the hang limit, with `what`, the time waited and the last value or error.
  */
 export async function eventually<T>(
   what: string,
   probe: () => T | Promise<T>,
   options: EventuallyOptions<T> = {},
 ): Promise<NonNullable<Exclude<T, false>>> {
-  const { timeoutMs = 30_000, intervalMs = 50, until = isPresent } = options;
-  const deadline = performance.now() + timeoutMs;
+  const { intervalMs, until = isPresent } = options;
+  const firstAt = performance.now();
+  const deadline = firstAt + HANG_LIMIT_MS;
   let last: ProbeResult<T> = { kind: 'timeout' };
   for (;;) {
     const startedAt = performance.now();
     const result = await runProbe(probe, deadline - startedAt);
     if (result.kind === 'value' && until(result.value)) return result.value as NonNullable<Exclude<T, false>>;
     if (result.kind !== 'timeout') last = result;
-    const pauseMs = Math.max(intervalMs, Math.min(3 * (performance.now() - startedAt), MAX_SLOW_PROBE_PAUSE_MS));
-    if (performance.now() + pauseMs >= deadline) throw new Error(formatTimeout(what, timeoutMs, last));
+    const now = performance.now();
+    const leastMs = intervalMs ?? MIN_PAUSE_MS + (now - firstAt) / 10;
+    const pauseMs = Math.min(Math.max(leastMs, 3 * (now - startedAt)), MAX_PAUSE_MS);
+    if (now + pauseMs >= deadline)
+      throw new Error(`gave up after ${HANG_LIMIT_MS} ms waiting until ${what}; ${describe(last)}`);
     await delay(pauseMs);
   }
 }
@@ -62,10 +66,6 @@ async function runProbe<T>(probe: () => T | Promise<T>, remainingMs: number): Pr
 
 function isPresent(value: unknown): boolean {
   return value !== undefined && value !== null && value !== false;
-}
-
-function formatTimeout(what: string, timeoutMs: number, last: ProbeResult<unknown>): string {
-  return `gave up after ${timeoutMs} ms waiting until ${what}; ${describe(last)}`;
 }
 
 function describe(last: ProbeResult<unknown>): string {

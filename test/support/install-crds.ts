@@ -8,5 +8,5 @@ export const GENERATED_CRD_DIR = join(ROOT, 'crds', 'generated');
 export async function installCrds({ env }: Devstack): Promise<void> {
   const { kubectl } = commandsFor(env);
   await kubectl('apply', '-f', GENERATED_CRD_DIR);
-  await kubectl('wait', '--for=condition=Established', '--timeout=120s', 'crd', '--all');
+  await kubectl('wait', '--for=condition=Established', '--timeout=10m', 'crd', '--all');
 }

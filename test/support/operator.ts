@@ -1,5 +1,5 @@
 /** A stack for one suite, with `holdfast install` and a controller that authenticates as its ServiceAccount. */
-import { aroundAll, beforeEach, vi } from 'vitest';
+import { aroundAll, beforeEach } from 'vitest';
 import { type Operator, type OperatorOptions, withOperator } from '../../devstack/operator.ts';
 import { type Commands, commandsFor } from './commands.ts';
 
@@ -15,7 +15,6 @@ export function useOperator(overrides: Partial<OperatorOptions>, kinds: string):
     userAgent: 'e2e-test',
     ...overrides,
   };
-  vi.setConfig({ testTimeout: 420_000, hookTimeout: 900_000 });
   aroundAll((runSuite) =>
     withOperator(options, async (operator) => {
       Object.assign(fixture, operator, commandsFor(operator.stack.env));

@@ -54,7 +54,7 @@ export async function startTemporal(): Promise<TemporalServer> {
 
 async function runCli(command: string, args: string[]): Promise<string> {
   try {
-    const { stdout, stderr } = await promisify(execFile)(command, args, { timeout: 30_000, maxBuffer: 1 << 26 });
+    const { stdout, stderr } = await promisify(execFile)(command, args, { maxBuffer: 1 << 26 });
     return stdout + stderr;
   } catch (error) {
     const { stdout = '', stderr = '', message = '' } = error as { stdout?: string; stderr?: string; message?: string };

@@ -13,9 +13,8 @@ import { GuestWriter } from '../../../devstack/vm/guest-writer.ts';
 import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
-import { bootVm, expectNoForbiddenWrites, NODE, useVmFixture, WAIT } from './fixture.ts';
+import { bootVm, expectNoForbiddenWrites, NODE, useVmFixture } from './fixture.ts';
 
-const POLL = { timeout: WAIT.timeoutMs, interval: 500 };
 const CHECKSUM = 'sha256sum /data/random';
 
 describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
@@ -35,14 +34,14 @@ describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
 
   async function waitForEnd(name: string, phase: BackupPhase): Promise<BackupStatus> {
     const until = (status: BackupStatus) => status.phase === 'Completed' || status.phase === 'Failed';
-    const status = await eventually(`backup ${name} has ended`, () => statusOf(name), { ...WAIT, until });
+    const status = await eventually(`backup ${name} has ended`, () => statusOf(name), { until });
     expect(status.phase, `${status.reason}: ${status.message}`).toBe(phase);
     return status;
   }
 
   const waitForObjects = (name: string, kinds: string[]) =>
     expect
-      .poll(async () => (await fixture.get('pods,pvc', `--selector=${BACKUP_LABEL}=${name}`)).items, POLL)
+      .poll(async () => (await fixture.get('pods,pvc', `--selector=${BACKUP_LABEL}=${name}`)).items)
       .toMatchObject(kinds.map((kind) => ({ kind })));
 
   test('a VM from the backup of a running guest has every write that was acknowledged before', async () => {
@@ -56,7 +55,7 @@ describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
       image: { backup: 'running' },
       root: { sizeGiB: 2 },
     });
-    await expect.poll(() => restored.status(), POLL).toMatchObject({ phase: 'Pending', reason: 'BackupNotFound' });
+    await expect.poll(() => restored.status()).toMatchObject({ phase: 'Pending', reason: 'BackupNotFound' });
 
     await using writer = await GuestWriter.start(() => vm.endpoint());
     await writer.waitForWrites(20);
@@ -85,11 +84,9 @@ describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
       (await fixture.stack.api('GET', `/api/v1/namespaces/default/pods/${backupPodName('hung')}`)).body as Pod;
     const until = ({ metadata }: Pod) =>
       metadata.annotations?.[POWER_STATUS_ANNOTATION]?.includes('"copying"') === true;
-    const pod = await eventually('the receiver listens', readPod, { ...WAIT, intervalMs: 50, until });
+    const pod = await eventually('the receiver listens', readPod, { until });
     const { pid } = findContainerProcess(pod, VM_CONTAINER, /qemu-system/);
     await eventually('data flows', () => statusOf('hung'), {
-      ...WAIT,
-      intervalMs: 50,
       until: ({ phase }) => phase === 'Copying',
     });
     process.kill(pid, 'SIGSTOP');
@@ -135,9 +132,9 @@ describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
         GuestVm.create(fixture.stack, `next-${index}`, { image: { backup: 'stopped' }, root }),
       ),
     );
-    for (const each of vms) await expect.poll(async () => (await each.status()).placement, POLL).toBeDefined();
+    for (const each of vms) await expect.poll(async () => (await each.status()).placement).toBeDefined();
     await fixture.kubectl('delete', 'computenodebackup', 'stopped', '--wait=false');
-    await expect.poll(() => statusOf('stopped'), POLL).toMatchObject({ phase: 'Terminating', reason: 'InUse' });
+    await expect.poll(() => statusOf('stopped')).toMatchObject({ phase: 'Terminating', reason: 'InUse' });
     for (const each of vms) {
       await each.waitForBoot();
       expect(await each.run(CHECKSUM, 120)).toBe(checksum);

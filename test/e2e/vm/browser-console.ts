@@ -6,7 +6,6 @@ import type { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { findSeriousViolations, NO_PROBLEMS, openPage } from '../../support/browser.ts';
 import type { VmFixture } from './fixture.ts';
 
-const PATIENT = { timeout: 60_000 };
 const EXPOSE_SOCKET = `WebSocket = class extends WebSocket {
   constructor(...args) { super(...args); window.lastSocket = this; }
 }; undefined`;
@@ -22,15 +21,15 @@ export async function expectTypingToReachGuest({ stack }: VmFixture, vm: GuestVm
 
   await vm.run('echo printed-earlier >/dev/ttyS0');
   await page.evaluate(EXPOSE_SOCKET);
-  await page.getByRole('button', { name: 'Open console' }).click(PATIENT);
-  await connected.waitFor(PATIENT);
+  await page.getByRole('button', { name: 'Open console' }).click();
+  await connected.waitFor();
   await page.evaluate('lastSocket.close()');
-  await page.getByRole('button', { name: 'Reconnect' }).click(PATIENT);
-  await connected.waitFor(PATIENT);
-  await expect.poll(screen, PATIENT).toContain('printed-earlier');
+  await page.getByRole('button', { name: 'Reconnect' }).click();
+  await connected.waitFor();
+  await expect.poll(screen).toContain('printed-earlier');
 
   await page.keyboard.type('cat /proc/sys/kernel/random/boot_id\n');
-  await expect.poll(screen, PATIENT).toContain(await vm.bootId());
+  await expect.poll(screen).toContain(await vm.bootId());
 
   expect(await page.locator('.xterm :focus').count()).toBe(1);
   await page.keyboard.press('Control+]');

@@ -1,13 +1,11 @@
 /** Checks that the VM demos and the VM benchmarks run. It asserts no speed. */
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import type { MigrationResult } from '../../../bench/migration/measure.ts';
 import { VM_BENCH_PREREQUISITES, type VmResult } from '../../../bench/vm/measure.ts';
 import { run } from '../../../devstack/run.ts';
 import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
 import { ROOT } from '../../support/commands.ts';
 import { describeWith } from '../../support/prerequisites.ts';
-
-vi.setConfig({ testTimeout: 900_000 });
 
 const node = (args: string[], env: NodeJS.ProcessEnv = {}) =>
   run(process.execPath, ['--', ...args], { cwd: ROOT, env: { ...process.env, ...env } });

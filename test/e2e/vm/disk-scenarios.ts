@@ -3,24 +3,20 @@ import { expect } from 'vitest';
 import { RESTORE_ANNOTATION } from '../../../core/compute-node/names.ts';
 import { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { eventually } from '../../support/eventually.ts';
-import { expectDataToSurvive, type VmFixture, WAIT } from './fixture.ts';
+import { expectDataToSurvive, type VmFixture } from './fixture.ts';
 
 type Fixture = Pick<VmFixture, 'stack' | 'controller' | 'holdfast' | 'kubectl' | 'get' | 'apply'>;
 
-const POLL = { timeout: WAIT.timeoutMs, interval: WAIT.intervalMs };
-
 export const waitForCondition = (vm: GuestVm, type: string, reason: string) =>
-  eventually(
-    `${vm.name} has the condition ${type} with reason ${reason}`,
-    async () => (await vm.status()).conditions?.find((each) => each.type === type && each.reason === reason),
-    WAIT,
+  eventually(`${vm.name} has the condition ${type} with reason ${reason}`, async () =>
+    (await vm.status()).conditions?.find((each) => each.type === type && each.reason === reason),
   );
 
 export async function expectResize({ holdfast }: Fixture, vm: GuestVm, sizeGiB: number) {
   const bootId = await vm.waitForBoot();
   await vm.patchSpec({ resources: { vcpus: 2, memoryMiB: 256 }, root: { sizeGiB } });
   await waitForCondition(vm, 'RestartRequired', 'SpecChanged');
-  await expect.poll(() => vm.run('cat /sys/block/vda/size'), POLL).toBe(String(sizeGiB * 2 ** 21));
+  await expect.poll(() => vm.run('cat /sys/block/vda/size')).toBe(String(sizeGiB * 2 ** 21));
   expect([await vm.bootId(), await vm.run('nproc')]).toEqual([bootId, '1']);
 
   expect(await expectDataToSurvive(vm, () => holdfast('vm', 'restart', vm.name))).toEqual({ wasClean: true });
@@ -71,5 +67,5 @@ export async function expectRestore({ controller, kubectl, get, apply }: Fixture
 export function findDisk({ holdfast }: Fixture, instanceId: string): Promise<string> {
   const find = async () =>
     (await holdfast('get', 'disks')).split(/\s+/).find((word) => word.includes(instanceId.slice(0, 8)));
-  return eventually('the disk is listed', find, WAIT);
+  return eventually('the disk is listed', find);
 }

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { aroundAll, beforeEach, expect, vi } from 'vitest';
+import { aroundAll, beforeEach, expect } from 'vitest';
 import { DISK_ROOT, NAME_LABEL } from '../../../core/compute-node/names.ts';
 import { AGENT_PORT } from '../../../core/compute-node/pod-network.ts';
 import type { Operator, OperatorOptions } from '../../../devstack/operator.ts';
@@ -14,15 +14,12 @@ import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 
 export const NODE = 'real-1';
-export const WAIT = { timeoutMs: 180_000, intervalMs: 250 };
-export const TIMEOUTS = { testTimeout: 420_000, hookTimeout: 900_000 };
 
 export type VmFixture = Operator & Commands;
 
 /** Call in a `describe` block. The result is filled in before the first hook and test. */
 export function useVmFixture(options: Pick<OperatorOptions, 'kubernetes' | 'realNodes'> = {}): VmFixture {
   const fixture = {} as VmFixture;
-  vi.setConfig(TIMEOUTS);
   aroundAll((runSuite) =>
     withVmOperator(
       { log: () => {}, signal: new AbortController().signal, userAgent: 'vm-test', ...options },
@@ -65,7 +62,7 @@ export async function expectDataToSurvive(
   await disrupt();
   await vm.waitForBoot(bootId);
   expect(await vm.run('cat /data/records')).toBe(written);
-  await expect.poll(() => vm.status(), { timeout: 60_000 }).toMatchObject({ bootCount: bootCount + 1 });
+  await expect.poll(() => vm.status()).toMatchObject({ bootCount: bootCount + 1 });
   return { wasClean: (await vm.run('cat /data/clean-shutdowns || true')).includes(bootId) };
 }
 
@@ -74,7 +71,7 @@ export async function expectServiceToReach({ kubectl, get, stack }: VmFixture, v
   await kubectl('expose', `pod/${(await vm.status()).podName}`, '--port=80', ...flags);
   const service = { ...clusterEndpoint(stack, (await get('service', vm.name)).spec.clusterIP), port: 80 };
   const request = () => runInGuest(service, 'cat /proc/sys/kernel/random/boot_id');
-  expect(await eventually('the Service responds', request, WAIT)).toBe(await vm.bootId());
+  expect(await eventually('the Service responds', request)).toBe(await vm.bootId());
 }
 
 /** Waits until the agent's /readyz responds with `code`. The pod's readiness can still be that of an earlier agent. */
@@ -82,7 +79,7 @@ export async function waitForAgent({ exec }: VmFixture, vm: GuestVm, code: 200 |
   const curl = ['curl', '--silent', '--max-time', '3', '--output', '/dev/null', '--write-out', '%{http_code}'];
   const probe = async () =>
     exec('in-cluster', [...curl, `http://${(await vm.pod()).status!.podIP!}:${AGENT_PORT}/readyz`]);
-  await eventually(`the agent responds with ${code}`, probe, { ...WAIT, until: (text) => Number(text) === code });
+  await eventually(`the agent responds with ${code}`, probe, { until: (text) => Number(text) === code });
 }
 
 /** The host path of the VM's directory on the node. */

@@ -1,5 +1,5 @@
 /** Installs the chart with VMs enabled, so that the controller runs in the cluster. */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { publishImage } from '../../../devstack/images/build.ts';
 import { holdfastImage } from '../../../devstack/images/holdfast.ts';
 import { temporalImage } from '../../../devstack/images/temporal.ts';
@@ -9,11 +9,9 @@ import { publishVmImages, VM_IMAGES } from '../../../devstack/vm/images.ts';
 import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
 import { commandsFor } from '../../support/commands.ts';
 import { describeWith } from '../../support/prerequisites.ts';
-import { expectDataToSurvive, expectNoForbiddenWrites, TIMEOUTS } from './fixture.ts';
+import { expectDataToSurvive, expectNoForbiddenWrites } from './fixture.ts';
 
-vi.setConfig(TIMEOUTS);
-
-const RELEASE = ['holdfast', '--namespace=holdfast-system', '--wait', '--timeout=5m'];
+const RELEASE = ['holdfast', '--namespace=holdfast-system', '--wait', '--timeout=10m'];
 
 function imageValues(reference: string) {
   const [repository, tag] = reference.split(':');

@@ -20,7 +20,6 @@ import {
   expectServiceToReach,
   qcow2FilesIn,
   useVmFixture,
-  WAIT,
   waitForAgent,
 } from './fixture.ts';
 import { ABORT } from './migration/commands.ts';
@@ -113,7 +112,7 @@ describeWith(VM_PREREQUISITES, 'a ComputeNode on real nodes', () => {
       const bootId = await vm.bootId();
       const { pid } = await vm.agent();
       process.kill(pid, 'SIGKILL');
-      await eventually('a new agent runs', async () => (await vm.agent()).pid !== pid, WAIT);
+      await eventually('a new agent runs', async () => (await vm.agent()).pid !== pid);
       await waitForAgent(fixture, vm, 200);
       expect(await vm.waitForBoot()).toBe(bootId);
     });

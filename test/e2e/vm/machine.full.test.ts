@@ -69,7 +69,7 @@ describeWith(VM_PREREQUISITES, 'the virtual hardware', () => {
     expect(qcow2FilesIn(join(fixture.stack.dir, 'nodes', NODE, 'volumes'))).toHaveLength(1);
     await expectDataToSurvive(vm, () => deletePod(vm));
     await vm.delete();
-    await expect.poll(() => fixture.kubectl('get', 'pvc', '--output=name'), { timeout: 60_000 }).toBe('');
+    await expect.poll(() => fixture.kubectl('get', 'pvc', '--output=name')).toBe('');
   });
 
   test('a raw disk that is published with the dictionary size of xz -9 boots', async () => {
@@ -119,9 +119,7 @@ describeWith(VM_PREREQUISITES, 'the virtual hardware', () => {
     rmSync(directory, { recursive: true });
     await deletePod(vm);
     await vm.patchSpec({ powerState: 'Running' });
-    await expect
-      .poll(() => vm.status(), { timeout: 120_000, interval: 250 })
-      .toMatchObject({ phase: 'Lost', reason: 'DiskMissing' });
+    await expect.poll(() => vm.status()).toMatchObject({ phase: 'Lost', reason: 'DiskMissing' });
     expect(qcow2FilesIn(directory)).toEqual([]);
     await vm.delete();
   });

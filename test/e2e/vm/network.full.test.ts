@@ -8,7 +8,7 @@ import { EchoConnection, LAN } from '../../integration/vm-network/lan.ts';
 import { TEST_POD_PREREQUISITES } from '../../integration/vm-network/test-pod.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
-import { bootVm, expectServiceToReach, useVmFixture, WAIT } from './fixture.ts';
+import { bootVm, expectServiceToReach, useVmFixture } from './fixture.ts';
 import { defineAttachment, setUpLan } from './network-lan.ts';
 
 const NODES = 2;
@@ -19,7 +19,7 @@ describeWith([...VM_PREREQUISITES, ...TEST_POD_PREREQUISITES], 'network modes', 
   const createAttached = (name: string, attachment: string): Promise<GuestVm> =>
     GuestVm.create(fixture.stack, name, { network: { mode: 'Attached', attachment } });
   const waitForReason = (vm: GuestVm, wanted: string): Promise<{ message?: string }> =>
-    eventually(`the reason is ${wanted}`, () => vm.status(), { ...WAIT, until: ({ reason }) => reason === wanted });
+    eventually(`the reason is ${wanted}`, () => vm.status(), { until: ({ reason }) => reason === wanted });
 
   async function moveLive(vm: GuestVm): Promise<void> {
     const { placement } = await vm.status();
@@ -44,7 +44,7 @@ describeWith([...VM_PREREQUISITES, ...TEST_POD_PREREQUISITES], 'network modes', 
     await fixture.waitFor('computenode/nat', 'Ready');
     expect(await settings()).toBe(before);
     const viaOwnService = () => vm.run(`timeout 5 wget -qO- --post-data '${BOOT_ID}' nat/cgi-bin/run`);
-    expect(await eventually('the guest reaches itself by name', viaOwnService, WAIT)).toBe(bootId);
+    expect(await eventually('the guest reaches itself by name', viaOwnService)).toBe(bootId);
     await vm.delete();
   });
 
@@ -59,7 +59,7 @@ describeWith([...VM_PREREQUISITES, ...TEST_POD_PREREQUISITES], 'network modes', 
     await setUpLan(fixture, NODES);
     const vm = await createAttached('attached', 'lan');
     const bootId = () => runInGuest(clusterEndpoint(fixture.stack, LAN.guest), BOOT_ID, 15);
-    const firstBoot = await eventually('the guest answers on the network', bootId, WAIT);
+    const firstBoot = await eventually('the guest answers on the network', bootId);
     expect(await vm.waitForPhase('Running')).not.toHaveProperty('address');
     const connection = new EchoConnection(fixture.stack.realCluster().network.enter);
     onTestFinished(() => connection.close());

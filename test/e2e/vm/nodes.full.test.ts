@@ -9,16 +9,15 @@ import { VM_IMAGES } from '../../../devstack/vm/images.ts';
 import { VM_PREREQUISITES, vmInstallFlags } from '../../../devstack/vm/operator.ts';
 import { ROOT } from '../../support/commands.ts';
 import { describeWith } from '../../support/prerequisites.ts';
-import { diskDirectory, expectDataToSurvive, NODE, useVmFixture, WAIT } from './fixture.ts';
+import { diskDirectory, expectDataToSurvive, NODE, useVmFixture } from './fixture.ts';
 
 const NAMESPACE = `--namespace=${SYSTEM_NAMESPACE}`;
-const POLL = { timeout: WAIT.timeoutMs, interval: 500 };
 
 describeWith(VM_PREREQUISITES, 'VMs on a real node', () => {
   const fixture = useVmFixture();
   let vm: GuestVm;
 
-  const messageOf = (guest: GuestVm) => expect.poll(async () => (await guest.status()).message, POLL);
+  const messageOf = (guest: GuestVm) => expect.poll(async () => (await guest.status()).message);
   const doctor = async () => JSON.parse(await fixture.holdfast('doctor', '--output=json')).findings;
   const applyLimit = (limit: object) =>
     fixture.apply({
@@ -42,7 +41,7 @@ describeWith(VM_PREREQUISITES, 'VMs on a real node', () => {
 
   async function rollOut(images: { agent?: string; runtime?: string }): Promise<void> {
     await fixture.holdfast('install', ...vmInstallFlags({ ...VM_IMAGES, ...images }));
-    await fixture.kubectl('rollout', 'status', 'daemonset/holdfast-node-agent', NAMESPACE, '--timeout=150s');
+    await fixture.kubectl('rollout', 'status', 'daemonset/holdfast-node-agent', NAMESPACE, '--timeout=10m');
   }
 
   test('a VM names the LimitRange that it cannot meet, and runs under one with ratios', async () => {
@@ -84,7 +83,7 @@ describeWith(VM_PREREQUISITES, 'VMs on a real node', () => {
     const runtime = await withFile(VM_IMAGES.runtime, 'no-bios', 'usr/share/seabios/bios-256k.bin', '');
     await fixture.holdfast('install', ...vmInstallFlags({ ...VM_IMAGES, runtime }));
     const reason = 'A test guest does not run with the accelerator tcg: qemu: could not load PC BIOS';
-    await expect.poll(() => fixture.kubectl('describe', 'pods', NAMESPACE), POLL).toContain(reason);
+    await expect.poll(() => fixture.kubectl('describe', 'pods', NAMESPACE)).toContain(reason);
     await messageOf(await GuestVm.create(fixture.stack, 'waiting')).toContain(`${NODE}: ${reason}`);
     expect(await doctor()).toContainEqual(
       expect.objectContaining({ check: 'vms', status: 'warning', message: expect.stringContaining(reason) }),

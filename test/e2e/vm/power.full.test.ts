@@ -28,7 +28,7 @@ describeWith(VM_PREREQUISITES, 'the power state of a VM', () => {
     let output = '';
     for (const stream of [cli.stdout, cli.stderr]) stream.on('data', (chunk) => (output += chunk));
     cli.stdin.write('cat /proc/sys/kernel/random/boot_id\n');
-    await expect.poll(() => output, { timeout: 60_000 }).toContain(await vm.bootId());
+    await expect.poll(() => output).toContain(await vm.bootId());
     cli.stdin.end();
     expect(await exited).toEqual([0, null]);
   });
@@ -55,7 +55,7 @@ describeWith(VM_PREREQUISITES, 'the power state of a VM', () => {
   test('with onGuestShutdown: Restart, it boots again', async () => {
     await vm.patchSpec({ onGuestShutdown: 'Restart' });
     const annotations = async () => Object.values((await vm.pod()).metadata.annotations ?? {}).join();
-    await expect.poll(annotations, { timeout: 60_000 }).toContain('"onGuestShutdown":"Restart"');
+    await expect.poll(annotations).toContain('"onGuestShutdown":"Restart"');
     await expectDataToSurvive(vm, () => runLastCommand('poweroff -f'));
   });
 

@@ -8,10 +8,9 @@ import { VM_IMAGES } from '../../../devstack/vm/images.ts';
 import { VM_PREREQUISITES, vmInstallFlags } from '../../../devstack/vm/operator.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
-import { bootVm, useVmFixture, WAIT, waitForAgent } from './fixture.ts';
+import { bootVm, useVmFixture, waitForAgent } from './fixture.ts';
 
 const PORT = 8080;
-const POLL = { timeout: 90_000, interval: 250 };
 const RUNNING = { phase: 'Running', openstackStatus: 'ACTIVE' };
 const READY = { ...RUNNING, status: 'True', endpoints: 'true' };
 const NOT_READY = {
@@ -40,7 +39,7 @@ describeWith(VM_PREREQUISITES, 'the readiness probe', () => {
     await fixture.exec('crane', ['mutate', `${registry}/${VM_IMAGES.agent}`, ...flags]);
     const { pid } = await vm.agent();
     await fixture.holdfast('install', ...vmInstallFlags({ ...VM_IMAGES, agent }));
-    await eventually('a new agent runs', async () => (await vm.agent()).pid !== pid, WAIT);
+    await eventually('a new agent runs', async () => (await vm.agent()).pid !== pid);
     await waitForAgent(fixture, vm, 200);
   }
 
@@ -58,7 +57,7 @@ describeWith(VM_PREREQUISITES, 'the readiness probe', () => {
     },
   ])('$name: Ready and the endpoints follow the application', async ({ name, network, probe }) => {
     const vm = await bootVm(fixture, name, { network, readinessProbe: { ...probe, periodSeconds: 1 } });
-    const expectState = (state: object): Promise<void> => expect.poll(() => observe(vm), POLL).toMatchObject(state);
+    const expectState = (state: object): Promise<void> => expect.poll(() => observe(vm)).toMatchObject(state);
     const serve = (): Promise<string> =>
       vm.run(`touch /tmp/ok; httpd -f -p ${PORT} -h /tmp </dev/null >/dev/null 2>&1 & echo $! >/run/server`);
     const service = [`--name=${name}`, `--selector=${NAME_LABEL}=${name}`, `--port=${GUEST_PORTS.http}`];

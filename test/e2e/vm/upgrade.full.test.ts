@@ -12,7 +12,7 @@ import { VM_IMAGES } from '../../../devstack/vm/images.ts';
 import { VM_PREREQUISITES, vmInstallFlags } from '../../../devstack/vm/operator.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
-import { bootVm, expectDataToSurvive, useVmFixture, WAIT, waitForAgent } from './fixture.ts';
+import { bootVm, expectDataToSurvive, useVmFixture, waitForAgent } from './fixture.ts';
 
 const UPGRADED = { agent: 'devstack/vm-agent:2', runtime: 'devstack/vm-runtime:2' };
 /** A variable of the new images, which shows in their processes. */
@@ -57,9 +57,9 @@ function defineUpgradeTests(kubernetes: KubernetesVersion): void {
     const echo = await connectToEcho();
     expect(await echo('before')).toBe('before');
     await fixture.holdfast('install', ...vmInstallFlags(UPGRADED));
-    await eventually('the new agent runs', async () => isUpgraded(await vm.agent()), WAIT);
+    await eventually('the new agent runs', async () => isUpgraded(await vm.agent()));
     await waitForAgent(fixture, vm, 200);
-    await eventually('the new qemu image waits for a restart', restartRequired, WAIT);
+    await eventually('the new qemu image waits for a restart', restartRequired);
     expect(await vm.waitForBoot()).toBe(before.bootId);
     expect(await echo('after')).toBe('after');
     expect(await vm.qemu()).toEqual(before.qemu);
@@ -84,7 +84,7 @@ function defineUpgradeTests(kubernetes: KubernetesVersion): void {
       await vm.waitForPhase('Stopped');
       await fixture.holdfast('install', ...vmInstallFlags(VM_IMAGES));
       const image = async () => (await vm.pod()).spec.containers[0]?.image;
-      await expect.poll(image, { timeout: WAIT.timeoutMs, interval: 250 }).toBe(VM_IMAGES.runtime);
+      await expect.poll(image).toBe(VM_IMAGES.runtime);
       await vm.patchSpec({ powerState: 'Running' });
     });
     expect(isUpgraded(await vm.qemu())).toBe(false);

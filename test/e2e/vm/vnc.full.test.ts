@@ -9,9 +9,7 @@ import { ROOT } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { VncViewer } from '../../support/vnc-viewer.ts';
-import { bootVm, useVmFixture, WAIT } from './fixture.ts';
-
-const POLL = { timeout: 60_000 };
+import { bootVm, useVmFixture } from './fixture.ts';
 
 describeWith(VM_PREREQUISITES, 'the screen of a VM', () => {
   const fixture = useVmFixture();
@@ -39,7 +37,7 @@ describeWith(VM_PREREQUISITES, 'the screen of a VM', () => {
     expect(screen.length).toBe(viewer.width * viewer.height * 4);
     expect(screen.some((byte) => byte !== 0)).toBe(true);
     viewer.type(`${word}\n`);
-    await expect.poll(() => vm.run('cat /tmp/typed'), POLL).toBe(word);
+    await expect.poll(() => vm.run('cat /tmp/typed')).toBe(word);
     return viewer;
   }
 
@@ -53,14 +51,14 @@ describeWith(VM_PREREQUISITES, 'the screen of a VM', () => {
     onTestFinished(() => void child.kill());
     let output = '';
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk));
-    await eventually('the port is printed', () => output, { ...WAIT, until: (text) => text.includes('vnc://') });
+    await eventually('the port is printed', () => output, { until: (text) => text.includes('vnc://') });
     const port = Number(/vnc:\/\/127\.0\.0\.1:(\d+)/.exec(output)![1]);
 
     (await expectKeysToArrive(port, 'first')).close();
     (await expectKeysToArrive(port, 'second')).close();
     const { podName } = await vm.status();
     const processes = () => fixture.kubectl('exec', podName!, '--', 'ps', '-o', 'args');
-    await expect.poll(processes, POLL).not.toContain('main.js vnc');
+    await expect.poll(processes).not.toContain('main.js vnc');
 
     const viewer = await VncViewer.connect(port);
     const bootId = await vm.bootId();

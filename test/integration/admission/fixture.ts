@@ -15,8 +15,6 @@ import { renderChart } from '../install/render-chart.ts';
 import { gameDeployment, type Installation } from '../workers/installation.ts';
 import { writeServiceAccountKubeconfig } from '../workers/kubeconfigs.ts';
 
-export const WAIT = { timeoutMs: 90_000, intervalMs: 200 };
-
 /** Returns the server's environment. The webhooks fail closed, so a broken one cannot look like an allowed request. */
 export async function installWebhooks(installation: Installation): Promise<Record<string, string>> {
   const { env, dir } = installation.stack;
@@ -89,7 +87,7 @@ export async function createGame(
   const podsPath = `/api/v1/namespaces/${namespace}/pods`;
   const runs = () => list<HookRun>(`/apis/${API_VERSION}/namespaces/${namespace}/hookruns`);
   const findRunning = async () => (await list<Pod>(podsPath)).find(({ status }) => status?.phase === 'Running');
-  const { name, uid } = (await eventually('the pod runs', findRunning, WAIT)).metadata;
+  const { name, uid } = (await eventually('the pod runs', findRunning)).metadata;
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } };
   const isRemoved = async () =>
     (await list<Pod>(podsPath)).every(({ metadata }) => metadata.uid !== uid || metadata.deletionTimestamp);
@@ -101,8 +99,8 @@ export async function createGame(
     evict: (deleteOptions = {}) => stack.api('POST', `${podsPath}/${name}/eviction`, { ...eviction, deleteOptions }),
     delete: () => stack.api('DELETE', `${podsPath}/${name}`),
     deleteCollection: () => stack.api('DELETE', podsPath),
-    untilRemoved: () => eventually('the pod is deleted', isRemoved, WAIT),
+    untilRemoved: () => eventually('the pod is deleted', isRemoved),
     untilRun: (phase: string) =>
-      eventually(`a run is ${phase}`, async () => (await runs()).find(({ status }) => status?.phase === phase), WAIT),
+      eventually(`a run is ${phase}`, async () => (await runs()).find(({ status }) => status?.phase === phase)),
   };
 }

@@ -8,9 +8,9 @@ import { IS_FULL } from '../../support/tier.ts';
 import { HookTarget } from '../hooks/hook-target.ts';
 import { Installation } from '../workers/installation.ts';
 import { writeServiceAccountKubeconfig } from '../workers/kubeconfigs.ts';
-import { annotatedDeployment, createGame, hookTemplate, installWebhooks, WAIT } from './fixture.ts';
+import { annotatedDeployment, createGame, hookTemplate, installWebhooks } from './fixture.ts';
 
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 300_000, maxConcurrency: 6 });
+vi.setConfig({ maxConcurrency: 6 });
 
 let installation: Installation;
 let cluster: Commands;
@@ -79,7 +79,7 @@ describe.concurrent('pod removal', () => {
     expect(await game.evict()).toMatchObject(EVICTED);
     expect(await game.runs()).toEqual([]);
     const warnings = () => game.kubectl('get', 'events', '--field-selector=reason=RemovedBeforeHook');
-    expect(await eventually('the workload has a Warning', warnings, { ...WAIT, until: (text) => text !== '' })).toMatch(
+    expect(await eventually('the workload has a Warning', warnings, { until: (text) => text !== '' })).toMatch(
       new RegExp(`Warning .*gamedeployment/game .*${game.name} was removed before .*allow-removal`),
     );
   });
@@ -104,7 +104,7 @@ describe.concurrent('pod removal', () => {
     expect(await game.evict()).toMatchObject(refused(429, 'holdfast retry gamedeployment/game'));
     expect(await game.runs()).toHaveLength(1);
     const skip = () => cluster.holdfast('skip', 'gamedeployment/game', '--namespace=scale-in', `--pod=${game.name}`);
-    await eventually('the skip is accepted', skip, WAIT);
+    await eventually('the skip is accepted', skip);
     await game.untilRemoved();
   });
 
@@ -126,7 +126,7 @@ describe.concurrent('pod removal', () => {
     const game = await newGame('dead-node', { nodeName: 'node-3' });
     expect(await game.evict()).toMatchObject({ status: 429 });
     await stopNode(installation.stack.api, 'node-3');
-    await eventually('the pod is evicted', game.evict, { ...WAIT, until: ({ status }) => status === 201 });
+    await eventually('the pod is evicted', game.evict, { until: ({ status }) => status === 201 });
   });
 
   test('does not block an unrelated pod', async () => {
@@ -196,14 +196,14 @@ describe('outages', () => {
       for (const each of [waiting, later]) {
         expect(await each.evict()).toMatchObject({ status: 429 });
         each.setPlayers(0);
-        await eventually('the pod is evicted', each.evict, { ...WAIT, until: ({ status }) => status === 201 });
+        await eventually('the pod is evicted', each.evict, { until: ({ status }) => status === 201 });
       }
     });
 
     test('a controller with the admission flags serves the webhooks too', async () => {
       await server.kill();
       server = await installation.spawnController({ ...serverEnv, ...controllerEnv });
-      await eventually('it is asked', game.evict, { ...WAIT, until: ({ status }) => status === 429 });
+      await eventually('it is asked', game.evict, { until: ({ status }) => status === 429 });
     });
   }
 

@@ -7,7 +7,7 @@ import { ROOT } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment } from '../../support/fixtures/deployments.ts';
 import { STEPS, startCanary } from '../deployment/canaries.ts';
-import { observe, PATIENT, useDeployments } from '../deployment/fixture.ts';
+import { observe, useDeployments } from '../deployment/fixture.ts';
 import { gameDeployment } from '../workers/installation.ts';
 import { ARGO_CD_USER, getHealth, listEnabledActions, runAction } from './argocd.ts';
 
@@ -21,7 +21,6 @@ describe('Argo CD', () => {
 
   const waitForHealth = (object: string, expected: string) =>
     eventually(`${object} is ${expected}`, async () => getHealth(await cluster.get(object)), {
-      ...PATIENT,
       until: ([health]) => health?.status === expected,
     });
 

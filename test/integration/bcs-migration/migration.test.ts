@@ -2,7 +2,7 @@
  * Starts Holdfast in a cluster that the BCS operators managed. It must continue each workload from its current state,
  * and the takeover itself must not write to pods. Writes are checked in the API server's audit log.
  */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { readAuditLog } from '../../support/audit/audit-log.ts';
 import { checkAuditLog, isHoldfast } from '../../support/audit/checker.ts';
@@ -17,8 +17,6 @@ import {
   startBcsGracePeriod,
 } from './bcs-objects.ts';
 import { heldByFailedHook, heldByPartition, inGrace, pausedInMidCanary, scalingIn, settled } from './workloads.ts';
-
-vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
 
 const WRITE_VERBS = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
 

@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { CapacityResult } from '../../../bench/capacity/measure.ts';
 import type { DashboardResult } from '../../../bench/dashboard/measure.ts';
 import type { DeploymentResult } from '../../../bench/deployments/measure.ts';
@@ -15,8 +15,6 @@ import { CHROMIUM } from '../../../devstack/chromium.ts';
 import { run } from '../../../devstack/run.ts';
 import { ROOT } from '../../support/commands.ts';
 import { describeWith } from '../../support/prerequisites.ts';
-
-vi.setConfig({ testTimeout: 420_000 });
 
 interface Results {
   kubernetes: string;

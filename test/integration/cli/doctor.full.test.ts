@@ -125,7 +125,7 @@ describe('holdfast install', () => {
     const controller = await installation.controller();
     try {
       const isWell = (findings: object) => Object.values(findings).every((text) => text.startsWith('ok'));
-      await eventually('all checks pass', doctor, { timeoutMs: 60_000, until: isWell });
+      await eventually('all checks pass', doctor, { until: isWell });
       await cluster.kubectl(
         'annotate',
         '--overwrite',
@@ -137,7 +137,7 @@ describe('holdfast install', () => {
       await controller.kill();
     }
     const until = ({ controller }: Record<string, string>) => /^problem: No controller/.test(controller ?? '');
-    await eventually('the controller is missed', doctor, { timeoutMs: 60_000, until });
+    await eventually('the controller is missed', doctor, { until });
   });
 
   test('names an outdated CRD, a lost permission, an unbound policy and a Temporal of another cluster', async () => {

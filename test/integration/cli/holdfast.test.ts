@@ -6,8 +6,6 @@ import { IS_FULL, variants } from '../../support/tier.ts';
 import { getHealth, listEnabledActions } from '../argocd/argocd.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 
-/** The timeout is generous because five servers and other tests may share two CPU cores. */
-const WAIT = { timeoutMs: 120_000, intervalMs: 500 };
 const CANARY = { canary: { steps: [{ partition: 2 }, { pause: {} }, { partition: 1 }, { pause: {} }] } };
 
 let installation: Installation;
@@ -26,7 +24,6 @@ const waitForPause = (step: number) =>
     `the rollout is paused at step ${step}`,
     () => status('currentStepIndex}/{.status.pauseConditions[0].reason'),
     {
-      ...WAIT,
       until: (text) => text === `${step}/PausedByCanaryPauseStep`,
     },
   );
@@ -87,7 +84,6 @@ describe('install', () => {
       'the policies pass type checking',
       () => installation.kubectl(['get', 'validatingadmissionpolicies', '-o', typeCheckOutput]),
       {
-        ...WAIT,
         until: (text) => /^(1 ){4,}$/.test(text),
       },
     );
@@ -102,7 +98,7 @@ describe('a paused rollout', () => {
     await installation.holdfast(['install']);
     controller = await installation.controller();
     await installation.kubectl(['apply', '-f', '-'], gameDeployment('lobby', 'game:1'));
-    await installation.kubectl(['wait', 'gamedeployment/lobby', '--for=condition=Ready', '--timeout=120s']);
+    await installation.kubectl(['wait', 'gamedeployment/lobby', '--for=condition=Ready', '--timeout=10m']);
     await installation.kubectl(['apply', '-f', '-'], gameDeployment('lobby', 'game:2', CANARY));
     await waitForPause(1);
   });
@@ -146,7 +142,6 @@ describe('a paused rollout', () => {
     for (const id of ['gamedeployment/default/lobby/rollout', 'gamedeployment/default/lobby'])
       await installation.temporal(['workflow', 'signal', '-w', id, '--name', 'Resume']);
     const text = await eventually('both events exist', () => installation.kubectl(['describe', 'gd/lobby']), {
-      ...WAIT,
       until: (seen) => seen.match(/Warning +SignalIgnored/g)?.length === 2,
     });
     expect(text).toContain('unknown signal Resume: this workflow takes pause, resume, skip, retry, abort, promote.');
@@ -196,7 +191,7 @@ describe('a paused rollout', () => {
     const spec = { version: '1', stages: [{ name: 'all' }] };
     const release = { apiVersion: 'holdfast.dev/v1alpha1', kind: 'Release', metadata: { name: 'shards' }, spec };
     await installation.kubectl(['apply', '-f', '-'], release);
-    await installation.kubectl(['wait', 'release/shards', '--for=condition=Blocked', '--timeout=60s']);
+    await installation.kubectl(['wait', 'release/shards', '--for=condition=Blocked', '--timeout=10m']);
     const { stdout } = await installation.holdfast(['get', 'release/shards']);
     expect(stdout).toMatch(/^Release default\/shards: version 1, Blocked.*\nEmptyStage: .*\n▶ +0 +all /s);
     await installation.kubectl(['delete', 'release/shards']);
@@ -209,17 +204,15 @@ describe('a paused rollout', () => {
     await eventually(
       'both watches print a page',
       () => watch.pages('GameDeployment ').length > 0 && list.pages('[').length > 0,
-      WAIT,
     );
     await installation.kubectl(['scale', 'gamedeployment/lobby', '--replicas=4']);
     const pages = await eventually('the watch shows the fourth pod', () => watch.pages('GameDeployment '), {
-      ...WAIT,
       until: (all) => /: 4 of 4 ready, 1 updated/.test(all.at(-1) ?? ''),
     });
     expect(pages[0]).toMatch(/: 3 of 3 ready, 1 updated.*\n\nRollout 1: .*Paused for/);
     expect(pages.at(-1)).toMatch(/▶ +1 +pause +paused/);
     const replicas = () => list.pages('[').map((page) => JSON.parse(page)[0].spec.replicas);
-    await eventually('the list shows four replicas', replicas, { ...WAIT, until: (all) => all.at(-1) === 4 });
+    await eventually('the list shows four replicas', replicas, { until: (all) => all.at(-1) === 4 });
     expect(replicas()[0]).toBe(3);
     expect(list.pages('[').filter((page, index, all) => page === all[index - 1])).toEqual([]);
     await installation.kubectl(['scale', 'gamedeployment/lobby', '--replicas=3']);
@@ -233,17 +226,13 @@ describe('a paused rollout', () => {
       const brief = gameDeployment('brief', 'game:1');
       await installation.kubectl(['apply', '-f', '-'], brief);
       const watch = installation.watch(['get', 'gd/brief', '-w']);
-      await eventually('the watch shows the object', () => watch.pages('GameDeployment ').length > 0, WAIT);
+      await eventually('the watch shows the object', () => watch.pages('GameDeployment ').length > 0);
       await installation.kubectl(['delete', 'gamedeployment/brief']);
       const gone = 'holdfast: There is no gamedeployment/brief in namespace default\n';
-      await eventually('the watch reports the deletion', () => watch.text.includes(gone), WAIT);
+      await eventually('the watch reports the deletion', () => watch.text.includes(gone));
       const before = watch.pages('GameDeployment ').length;
       await installation.kubectl(['apply', '-f', '-'], brief);
-      await eventually(
-        'the watch shows the recreated object',
-        () => watch.pages('GameDeployment ').length > before,
-        WAIT,
-      );
+      await eventually('the watch shows the recreated object', () => watch.pages('GameDeployment ').length > before);
       expect(watch.text.split(gone)).toHaveLength(2);
       await watch.end();
       await installation.kubectl(['delete', 'gamedeployment/brief']);

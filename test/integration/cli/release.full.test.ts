@@ -8,7 +8,6 @@ import { type Account, createAccount } from '../commands/accounts.ts';
 import { runKstatus } from '../kstatus/kstatus.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 
-const WAIT = { timeoutMs: 120_000, intervalMs: 500 };
 const MEMBERS = ['gamedeployment/lobby', 'deployment/web'];
 
 let installation: Installation;
@@ -51,7 +50,7 @@ const waitForReason = (reason: string): Promise<string> =>
     `the Release has the reason ${reason}`,
     () =>
       installation.kubectl(['get', 'release/shards', '-o=jsonpath={.status.conditions[?(@.type=="Ready")].reason}']),
-    { ...WAIT, until: (actual) => actual === reason },
+    { until: (actual) => actual === reason },
   );
 
 /** What Argo CD and kstatus make of an object. */
@@ -121,7 +120,7 @@ test('status waits out a window and a timed pause, and get tells when they end',
   );
   expect(await holdfast('get releases')).toMatch(/ shards 2 Paused rest 1\/2 WaitingForWindow /);
   expect(await holdfast('skip release/shards --step 1 --by bo --reason urgent')).toMatch(/^0: /);
-  await eventually('the watch shows the pause', () => /paused until\s+\S+\s+\(in\s+\d\dm\)/.test(watch.text), WAIT);
+  await eventually('the watch shows the pause', () => /paused until\s+\S+\s+\(in\s+\d\dm\)/.test(watch.text));
   expect(await watch.end()).toBe('');
   expect(await holdfast('status release/shards --timeout 5s')).toMatch(/^5: /);
   expect(await holdfast('get deploy/web')).toMatch(/gate: Updated .* holdfast skip deployment\/web -n default$/);

@@ -9,8 +9,6 @@ import { IS_FULL, variants } from '../../support/tier.ts';
 import { createAccount } from '../commands/accounts.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 
-/** The timeout is generous because five servers and other tests may share two CPU cores. */
-const WAIT = { timeoutMs: 150_000, intervalMs: 500 };
 const STEPS = { canary: { steps: [{ partition: 2 }, { pause: {} }, { partition: 1 }, { pause: {} }] } };
 
 let installation: Installation;
@@ -63,9 +61,9 @@ describe.each(
           ...['get', target, '-o'],
           'jsonpath={.status.currentStepIndex}/{.status.pauseConditions[0].reason}',
         ]),
-      { ...WAIT, until: (text) => text === `${step}/PausedByCanaryPauseStep` },
+      { until: (text) => text === `${step}/PausedByCanaryPauseStep` },
     );
-  const waitForReady = () => installation.kubectl(['wait', target, '--for=condition=Ready', '--timeout=150s']);
+  const waitForReady = () => installation.kubectl(['wait', target, '--for=condition=Ready', '--timeout=10m']);
 
   beforeAll(async () => {
     await installation.kubectl(['apply', '-f', '-'], make('lobby', 'game:1'));
@@ -118,7 +116,7 @@ describe.each(
     expect(await sendUpdate(rollout, 'retry')).toMatch(/^Started again at step 0\. /);
     // The status may still show the pause from before the abort, so check the workflow first.
     const until = (text: string) => text.includes('Step 1 is paused');
-    await eventually('the rollout is paused again', () => sendUpdate(rollout, 'retry'), { ...WAIT, until });
+    await eventually('the rollout is paused again', () => sendUpdate(rollout, 'retry'), { until });
     await waitForPause(1);
   });
 
@@ -133,7 +131,7 @@ describe.each(
         expect(stdout).toMatch(new RegExp(`VERIFIED USER.*^abort +${developer.user} `, 'ms'));
       await sendUpdate(rollout, 'retry');
       const until = (text: string) => text.includes('Step 1 is paused');
-      await eventually('the rollout is paused again', () => sendUpdate(rollout, 'retry'), { ...WAIT, until });
+      await eventually('the rollout is paused again', () => sendUpdate(rollout, 'retry'), { until });
     });
 
   test('skip and promote complete the rollout, and later commands are rejected', async () => {

@@ -9,7 +9,7 @@ beforeAll(async () => {
   plane = await startControlPlane();
   await plane.kubectl('apply', '-f', 'examples/first-vm');
   await plane.whenStatus('first-vm', { phase: 'Running' });
-}, 400_000);
+});
 afterAll(() => plane?.stop());
 
 const holdfast = (line: string) => plane.holdfast(...line.split(' '));

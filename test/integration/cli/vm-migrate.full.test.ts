@@ -1,11 +1,9 @@
 /** Runs `holdfast vm migrate` as a user with a namespace token and no route to Temporal, against simulated agents. */
 import { copyFileSync } from 'node:fs';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findPorts } from '../../../devstack/ports.ts';
-import { type ControlPlane, startControlPlane, WAIT } from '../compute-node/fixture.ts';
+import { type ControlPlane, startControlPlane } from '../compute-node/fixture.ts';
 import { BEHAVIOR_LABEL } from '../compute-node/simulated-transfer.ts';
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 400_000 });
 
 let plane: ControlPlane;
 let userFlags: string[];
@@ -60,9 +58,7 @@ test('a timeout leaves the move running, and --abort ends it', async () => {
 test('a move in doubt shows in the metrics, and --force needs a fenced node', async () => {
   await createVm('unsure', 'silent');
   expect(await holdfast('vm migrate unsure --no-wait')).toBe('computenode/unsure migrate requested\n');
-  await expect
-    .poll(metrics, { timeout: WAIT.timeoutMs, interval: 500 })
-    .toContain('holdfast_computenode_migration_in_doubt{namespace="default",name="unsure"} 1');
+  await expect.poll(metrics).toContain('holdfast_computenode_migration_in_doubt{namespace="default",name="unsure"} 1');
   await expect(holdfast('vm migrate unsure --abort --force')).rejects.toThrow('node.kubernetes.io/out-of-service');
 });
 

@@ -1,6 +1,6 @@
 /** Commands under RBAC: who may send them, and that each acts at most once. The controller runs as its ServiceAccount. */
 import { Client, Connection } from '@temporalio/client';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findOtherCluster } from '../../../client/commands/other-cluster.ts';
 import type { Command } from '../../../crds/command.ts';
 import { writeControllerKubeconfig } from '../../../devstack/operator.ts';
@@ -14,8 +14,6 @@ import { gameDeployment, Installation } from '../workers/installation.ts';
 import { writeModifiedKubeconfig } from '../workers/kubeconfigs.ts';
 import { type Account, createAccount } from './accounts.ts';
 
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 400_000 });
-const WAIT = { timeoutMs: 120_000, intervalMs: 500 };
 const STEPS = { canary: { steps: [{ partition: 2 }, { pause: {} }, { pause: {} }, { pause: {} }] } };
 
 let installation: Installation;
@@ -42,9 +40,9 @@ beforeAll(async () => {
       items: names.map((name) => gameDeployment(name, image, STEPS)),
     });
   await apply('game:1');
-  await kubectl('wait gd --all --for=condition=Ready --timeout=50s');
+  await kubectl('wait gd --all --for=condition=Ready --timeout=10m');
   await apply('game:2');
-  await kubectl('wait gd --all --for=condition=Paused --timeout=50s');
+  await kubectl('wait gd --all --for=condition=Paused --timeout=10m');
 });
 afterAll(async () => {
   await temporal?.connection.close();
@@ -65,7 +63,6 @@ const resultOf = (name: string): Promise<Command> =>
     'the Command has a result',
     async () => JSON.parse(await kubectl(`get command ${name} -o json`)) as Command,
     {
-      ...WAIT,
       until: ({ status }) => status?.completionTime !== undefined,
     },
   );
@@ -144,11 +141,7 @@ test('a Temporal of another cluster gets no command, even from a user who cannot
   await installation.temporal(['operator', 'namespace', 'create', '--namespace', 'other']);
   const other = new Client({ connection: temporal.connection, namespace: 'other' });
   const start = (workflowId: string, memo: Record<string, string>) =>
-    eventually(
-      'the namespace is ready',
-      () => other.workflow.start('idle', { workflowId, taskQueue: 'none', memo }),
-      WAIT,
-    );
+    eventually('the namespace is ready', () => other.workflow.start('idle', { workflowId, taskQueue: 'none', memo }));
   await start(CLUSTER_IDENTITY_WORKFLOW_ID, { clusterUid: 'another-cluster' });
   await start('gamedeployment/default/lobby/rollout', { uid: 'another-lobby' });
   const vm = await start('computenode/default/db', {});
@@ -174,9 +167,9 @@ test('a Temporal of another cluster gets no command, even from a user who cannot
 test('a target keeps its last 20 Commands, and takes them with it', async () => {
   for (let sent = 0; sent < 22; sent += 1) await create('doomed', { step: 9 });
   const count = async () => (await kubectl('get commands')).match(/ doomed /g)?.length ?? 0;
-  await eventually('20 are left', count, { ...WAIT, until: (left) => left === 20 });
+  await eventually('20 are left', count, { until: (left) => left === 20 });
   await kubectl('delete gd doomed');
-  await eventually('none is left', count, { ...WAIT, until: (left) => left === 0 });
+  await eventually('none is left', count, { until: (left) => left === 0 });
 });
 
 test('a leader that is killed before it stores the result ends one pause, even across continue-as-new', async () => {
@@ -192,18 +185,16 @@ test('a leader that is killed before it stores the result ends one pause, even a
   const probe =
     'patch command from-git --subresource=status --type=merge --dry-run=server -p {"status":{"phase":"Applied"}}';
   await eventually('results cannot be stored', () => kubectl(probe).catch(String), {
-    ...WAIT,
     until: (text) => text.includes('no-result'),
   });
   const name = await create('killed');
-  await eventually('it is delivered', () => stepOf('killed'), { ...WAIT, until: (step) => step === 2 });
+  await eventually('it is delivered', () => stepOf('killed'), { until: (step) => step === 2 });
   const { runId } = await rolloutOf('killed').describe();
   await controller.kill();
   // This many messages make the run continue as new.
   for (let sent = 0; sent <= 1_000; sent += 1) await rolloutOf('killed').signal('unknown');
   controller = await startController();
   await eventually('another run is open', () => rolloutOf('killed').describe(), {
-    ...WAIT,
     until: (run) => run.runId !== runId,
   });
   await kubectl('delete validatingadmissionpolicybinding no-result');
@@ -219,7 +210,7 @@ test('without the binding a Command is rejected, and the CLI uses Temporal', asy
   expect(resumed).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Resumed step 2/) });
   await installation.holdfast(['install']);
   const reason = async () => (await resultOf(await create('arena', { step: 9 }))).status?.reason;
-  await eventually('the policy is in force again', reason, { ...WAIT, until: (each) => each === 'Refused' });
+  await eventually('the policy is in force again', reason, { until: (each) => each === 'Refused' });
 });
 
 test('a Command expires while Temporal is stopped, and does not act afterwards', async () => {
@@ -228,5 +219,5 @@ test('a Command expires while Temporal is stopped, and does not act afterwards',
   const name = await create('lobby', { notAfter: new Date(Date.now() + 10_000).toISOString() });
   expect((await resultOf(name)).status).toMatchObject({ phase: 'Expired', reason: 'NotDelivered' });
   await server.start();
-  expect(await eventually('Temporal is back', () => stepOf('lobby'), WAIT)).toBe(2);
+  expect(await eventually('Temporal is back', () => stepOf('lobby'))).toBe(2);
 });

@@ -1,12 +1,12 @@
 /** Backups on simulated nodes. */
+
 import { expect, vi } from 'vitest';
 import { BACKUP_LABEL } from '../../../core/compute-node/backup/names.ts';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import type { BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
 import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
-import { type VmCluster, WAIT } from './fixture.ts';
-
-const POLL = { timeout: WAIT.timeoutMs, interval: WAIT.intervalMs };
+import { UNTIL_HUNG } from '../../support/hang-limit.ts';
+import type { VmCluster } from './fixture.ts';
 
 /** Simulated agents report no size, so a VM needs this in its spec to be backed up. */
 export const SIZED = { root: { sizeGiB: 2 } };
@@ -38,9 +38,9 @@ export const whenBackup = ({ client }: VmCluster, name: string, expected: object
     const { status = {} } = await client.get(computeNodeBackups, { namespace: 'default', name });
     expect(status, `${name}: ${status.reason} ${status.message}`).toMatchObject(expected);
     return status;
-  }, POLL);
+  }, UNTIL_HUNG);
 
 export const whenBackupHas = (cluster: VmCluster, name: string, kinds: string[]) =>
   expect
-    .poll(async () => (await cluster.get('pods,pvc', `--selector=${BACKUP_LABEL}=${name}`)).items, POLL)
+    .poll(async () => (await cluster.get('pods,pvc', `--selector=${BACKUP_LABEL}=${name}`)).items)
     .toMatchObject(kinds.map((kind) => ({ kind })));

@@ -27,7 +27,7 @@ beforeAll(async () => {
       metadata: { name, labels: { site: name } },
       spec: { availabilityZone: 'az1', ...spec },
     });
-}, 400_000);
+});
 afterAll(() => Promise.all([east?.stop(), west?.stop()]));
 
 test('a backup waits for its VM, and survives the end of its workflow and of a controller', async () => {
@@ -60,7 +60,7 @@ test('a backup without storage or quota fails, says why, and leaves nothing', as
   await whenBackup(east, 'no-class', failed('ClaimNotBound', 'spec.storageClassName'));
   await whenBackupHas(west, 'no-class', []);
   await west.kubectl('create', 'quota', 'pods', '--hard=pods=1');
-  await west.kubectl('wait', 'quota/pods', '--for=jsonpath={.status.used.pods}=1', '--timeout=90s');
+  await west.kubectl('wait', 'quota/pods', '--for=jsonpath={.status.used.pods}=1', '--timeout=10m');
   await createBackup(east, 'no-quota', 'db');
   await whenBackup(east, 'no-quota', failed('RequestRejected', 'exceeded quota'));
   await whenBackupHas(west, 'no-quota', []);

@@ -3,13 +3,12 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import { computeClusters, computeNodes } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
-import { type ControlPlane, historyText, startControlPlane, startVmCluster, type VmCluster, WAIT } from './fixture.ts';
+import { type ControlPlane, historyText, startControlPlane, startVmCluster, type VmCluster } from './fixture.ts';
 
 let east: ControlPlane;
 let west: VmCluster;
 let kubeconfig: Awaited<ReturnType<VmCluster['memberKubeconfig']>>;
 
-const POLL = { timeout: WAIT.timeoutMs, interval: WAIT.intervalMs };
 const IN_WEST = { placement: { clusterSelector: { matchLabels: { site: 'west' } } } };
 
 const applyCluster = (name: string, spec: object = {}) =>
@@ -23,7 +22,7 @@ const useKubeconfig = (key: string) =>
   applyCluster('west', { kubeconfigSecretRef: { namespace: 'default', name: 'west', key } });
 const whenWestIs = (expected: object) =>
   expect
-    .poll(async () => (await east.client.get(computeClusters, { name: 'west' })).status?.conditions?.[0], POLL)
+    .poll(async () => (await east.client.get(computeClusters, { name: 'west' })).status?.conditions?.[0])
     .toMatchObject(expected);
 const podUids = async (cluster: VmCluster, name: string) =>
   (await cluster.vmPods(name)).map(({ metadata }) => metadata.uid);
@@ -36,7 +35,7 @@ beforeAll(async () => {
   const stringData = { valid: JSON.stringify(kubeconfig), exec: JSON.stringify(exec) };
   await east.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'west' }, stringData });
   await applyCluster('east');
-}, 400_000);
+});
 afterAll(() => Promise.all([east?.stop(), west?.stop()]));
 
 test('a ComputeCluster reports what is wrong with its kubeconfig', async () => {
@@ -67,7 +66,7 @@ test('concurrent creations fill both clusters without overbooking, and freed cap
   const list = async () => (await east.client.list(computeNodes)).items;
   const whenFull = async (waiting: number) => {
     const states = async () => (await list()).map(({ status }) => status?.reason ?? status?.phase).sort();
-    await expect.poll(states, POLL).toEqual([...Array(waiting).fill('NoCapacity'), ...Array(8).fill('Running')]);
+    await expect.poll(states).toEqual([...Array(waiting).fill('NoCapacity'), ...Array(8).fill('Running')]);
     const placements = (await list()).flatMap(({ status }) => status?.placement ?? []);
     expect(
       new Set(placements.flatMap(({ cluster, pinnedCPUs = [] }) => pinnedCPUs.map((cpu) => `${cluster}/${cpu}`))).size,

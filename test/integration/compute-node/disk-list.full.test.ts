@@ -1,7 +1,7 @@
 /** `holdfast get disks`, for a user who is limited to one namespace. The tests depend on their order. */
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { keyOf } from '../../../core/compute-node/disks/compute-disks.ts';
 import { DISK_ROOT, NODE_REPORT_ANNOTATION, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import type { LocalDisk } from '../../../core/compute-node/protocol.ts';
@@ -10,11 +10,8 @@ import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeDisks, pods } from '../../../kubernetes/resource-types.ts';
 import { vmControllerObjects } from '../../../manifests/vm-rbac.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
-import { type ControlPlane, startControlPlane, WAIT } from './fixture.ts';
+import { type ControlPlane, startControlPlane } from './fixture.ts';
 
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 400_000 });
-
-const POLL = { timeout: WAIT.timeoutMs, interval: WAIT.intervalMs };
 const AGENT = { namespace: SYSTEM_NAMESPACE, name: 'agent-node-1' };
 const OLD = '11111111-0000-4000-8000-000000000000';
 const ON_CLAIM = { root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 } };
@@ -27,10 +24,8 @@ let claimName: string;
 const listAll = async () => (await plane.client.list(computeDisks)).items;
 const whenListed = (expected: Record<string, string>) =>
   expect
-    .poll(
-      async () =>
-        Object.fromEntries((await listAll()).map((each) => [keyOf(each), each.spec.reason ?? each.spec.state])),
-      POLL,
+    .poll(async () =>
+      Object.fromEntries((await listAll()).map((each) => [keyOf(each), each.spec.reason ?? each.spec.state])),
     )
     .toEqual(expected);
 

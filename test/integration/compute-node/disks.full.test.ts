@@ -1,22 +1,21 @@
 /** Changes that cannot be applied, and what protects disks, with simulated agents. test/e2e/vm runs real guests. */
+
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import * as names from '../../../core/compute-node/names.ts';
 import { eventually } from '../../support/eventually.ts';
-import { type ControlPlane, startControlPlane, WAIT } from './fixture.ts';
+import { UNTIL_HUNG } from '../../support/hang-limit.ts';
+import { type ControlPlane, startControlPlane } from './fixture.ts';
 
 let plane: ControlPlane;
 beforeAll(async () => {
   plane = await startControlPlane({ nodes: 2 });
-}, 400_000);
+});
 afterAll(() => plane?.stop());
 
 const RUNNING = { phase: 'Running' };
 
 const whenEqual = (read: () => Promise<unknown>, expected: unknown) =>
-  vi.waitFor(async () => expect(await read()).toEqual(expected), {
-    timeout: WAIT.timeoutMs,
-    interval: WAIT.intervalMs,
-  });
+  vi.waitFor(async () => expect(await read()).toEqual(expected), UNTIL_HUNG);
 
 const having = (type: string, reason: string, text = '') => ({
   conditions: expect.arrayContaining([
@@ -46,7 +45,7 @@ async function createClaim(name: string, { node = '', namespace = 'default', vol
   const resources = { requests: { storage: '2Gi' } };
   const spec = { storageClassName: name, volumeMode, accessModes: ['ReadWriteOnce'], resources };
   await plane.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { namespace, name }, spec });
-  await plane.kubectl('wait', `pvc/${name}`, '-n', namespace, '--for=jsonpath={.status.phase}=Bound', '--timeout=90s');
+  await plane.kubectl('wait', `pvc/${name}`, '-n', namespace, '--for=jsonpath={.status.phase}=Bound', '--timeout=10m');
 }
 
 /** The VM has a claim of 2Gi that Holdfast created. */
@@ -217,7 +216,7 @@ describe.concurrent('protection', () => {
     const edit = '{"spec":{"minAvailable":null,"maxUnavailable":1}}';
     for (const damage of [['delete'], ['patch', '--type=merge', '-p', edit]]) {
       await plane.kubectl(...damage, `pdb/${name}`);
-      await eventually('the budget is back', async () => (await plane.get('pdb', name)).spec.minAvailable === 1, WAIT);
+      await eventually('the budget is back', async () => (await plane.get('pdb', name)).spec.minAvailable === 1);
       expect((await plane.stack.api('POST', path, eviction)).status).toBe(429);
     }
   });

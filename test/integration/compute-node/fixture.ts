@@ -1,4 +1,5 @@
 /** Real API servers, Temporal and controller processes, with simulated nodes and agents. */
+
 import { readFileSync } from 'node:fs';
 import { expect, vi } from 'vitest';
 import { parse } from 'yaml';
@@ -17,10 +18,9 @@ import { commandsFor, ROOT } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { ControllerProcess } from '../../support/faults/process.ts';
 import { computeNode } from '../../support/fixtures/compute-nodes.ts';
+import { UNTIL_HUNG } from '../../support/hang-limit.ts';
 import { TEST_IDENTITY } from '../../support/temporal.ts';
 import { createNodeAgent, runAgents } from './simulated-agents.ts';
-
-export const WAIT = { timeoutMs: 90_000, intervalMs: 200 };
 
 export type VmCluster = Awaited<ReturnType<typeof startVmCluster>>;
 export type ControlPlane = Awaited<ReturnType<typeof startControlPlane>>;
@@ -90,7 +90,6 @@ export async function startControlPlane({ nodes = 1, flags = [] as string[] } = 
       env: { ...env, ...overrides },
       cwd: ROOT,
       readyUrl: `${url}/readyz`,
-      readyTimeoutMs: 150_000,
     });
     controllers.push(Object.assign(controller, { url }));
     await controller.whenReady();
@@ -124,7 +123,7 @@ function refOf(text: string) {
 function vmOperations({ client }: VmCluster) {
   const findVm = (name: string) => findObject(client, computeNodes, refOf(name));
   const whenGone = (name: string) =>
-    eventually(`${name} is gone`, () => findVm(name), { ...WAIT, until: (vm) => vm === undefined });
+    eventually(`${name} is gone`, () => findVm(name), { until: (vm) => vm === undefined });
   return {
     findVm,
     whenGone,
@@ -144,14 +143,13 @@ function vmOperations({ client }: VmCluster) {
         });
         return status;
       };
-      return await vi.waitFor(check, { timeout: WAIT.timeoutMs, interval: WAIT.intervalMs });
+      return await vi.waitFor(check, UNTIL_HUNG);
     },
     whenEvent: (name: string, reason: string) =>
       eventually(
         `${name} has the event ${reason}`,
         async () =>
           (await client.list(events, { fieldSelector: `involvedObject.name=${name},reason=${reason}` })).items[0],
-        WAIT,
       ),
   };
 }

@@ -7,13 +7,13 @@ import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
 import { IS_FULL } from '../../support/tier.ts';
 import { createBackup, createVolume, SIZED, whenBackup, whenBackupHas } from './backup-fixture.ts';
-import { type ControlPlane, historyText, startControlPlane, WAIT } from './fixture.ts';
+import { type ControlPlane, historyText, startControlPlane } from './fixture.ts';
 import { setDevices } from './simulated-agents.ts';
 
 let plane: ControlPlane;
 beforeAll(async () => {
   plane = await startControlPlane({ nodes: 2, flags: ['--vm-scheduling-seconds=8'] });
-}, 400_000);
+});
 afterAll(() => plane?.stop());
 
 const RUNNING = { phase: 'Running' };
@@ -100,7 +100,7 @@ describe.concurrent('power', () => {
       (await plane.stack.api('POST', `/api/v1/namespaces/default/pods/${name}/eviction`, eviction)).status;
     expect(await evict()).toBe(429);
     await plane.workflow('evicted').signal('stop');
-    await eventually('the eviction is allowed', async () => (await evict()) === 201, WAIT);
+    await eventually('the eviction is allowed', async () => (await evict()) === 201);
   });
 
   if (IS_FULL)
@@ -110,10 +110,8 @@ describe.concurrent('power', () => {
       await plane.workflow('terminated').signal('stop');
       await plane.whenStatus('terminated', { phase: 'Stopped' });
       await plane.workflow('terminated').terminate();
-      const result = await eventually(
-        'a new run takes commands',
-        () => plane.workflow('terminated').executeUpdate('restart'),
-        WAIT,
+      const result = await eventually('a new run takes commands', () =>
+        plane.workflow('terminated').executeUpdate('restart'),
       );
       expect(result).toEqual({ accepted: false, message: 'The VM is stopped: use start' });
     });
@@ -219,7 +217,7 @@ test('a VM on a claim moves and is resized once it is stopped, and is Lost witho
   });
   await expect(plane.kubectl('delete', `pvc/${name}`)).rejects.toThrow('the disk of a VM');
   await plane.kubectl('delete', 'validatingadmissionpolicybinding', 'holdfast-vm-claims');
-  await eventually('the claim is deleted', () => plane.kubectl('delete', `pvc/${name}`, '--wait=false'), WAIT);
+  await eventually('the claim is deleted', () => plane.kubectl('delete', `pvc/${name}`, '--wait=false'));
   await plane.kubectl('delete', `pod/${name}`, '--wait=false');
   await plane.whenStatus('claim', { phase: 'Lost', reason: 'DiskMissing' });
   await plane.deleteVms('claim');

@@ -1,11 +1,8 @@
 /** Many commands and many VMs, with simulated agents. */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { computeNodes } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type ControlPlane, startControlPlane } from './fixture.ts';
-
-vi.setConfig({ testTimeout: 600_000, hookTimeout: 400_000 });
-const WAIT = { timeoutMs: 300_000, intervalMs: 500 };
 
 let plane: ControlPlane;
 beforeAll(async () => {
@@ -35,15 +32,15 @@ test('60 VMs are created and deleted once each, although the controller is kille
     await plane.startController();
   };
   await Promise.all(Array.from({ length: 60 }, (_, index) => plane.createVm(`vm-${index}`)));
-  await eventually('a pod exists', async () => (await plane.vmPods()).length > 0, WAIT);
+  await eventually('a pod exists', async () => (await plane.vmPods()).length > 0);
   await replaceController();
-  await eventually('all run', async () => (await list()).every(({ status }) => status?.phase === 'Running'), WAIT);
+  await eventually('all run', async () => (await list()).every(({ status }) => status?.phase === 'Running'));
   expect((await list()).map(({ status }) => status?.bootCount)).toEqual(Array(60).fill(1));
   expect(await plane.vmPods()).toHaveLength(60);
   await Promise.all((await list()).map(({ metadata }) => plane.client.delete(computeNodes, metadata)));
-  await eventually('a pod is gone', async () => (await plane.vmPods()).length < 60, WAIT);
+  await eventually('a pod is gone', async () => (await plane.vmPods()).length < 60);
   await replaceController();
-  await eventually('all are gone', async () => (await list()).length === 0, WAIT);
+  await eventually('all are gone', async () => (await list()).length === 0);
   expect((await plane.get('pods,secrets,pdb')).items).toEqual([]);
   expect((await plane.get('pods', '--all-namespaces')).items).toHaveLength(3);
 });

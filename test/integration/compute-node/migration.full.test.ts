@@ -1,11 +1,9 @@
 /** The controller's side of moves, with simulated agents. test/e2e/vm moves real guests. */
-import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import * as names from '../../../core/compute-node/names.ts';
 import { computeNodes } from '../../../kubernetes/resource-types.ts';
-import { type ControlPlane, historyText, startControlPlane, WAIT } from './fixture.ts';
+import { type ControlPlane, historyText, startControlPlane } from './fixture.ts';
 import { BEHAVIOR_LABEL } from './simulated-transfer.ts';
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 400_000 });
 
 let plane: ControlPlane;
 beforeAll(async () => {
@@ -14,7 +12,7 @@ beforeAll(async () => {
 afterAll(() => plane?.stop());
 
 const listVms = async () => (await plane.client.list(computeNodes)).items;
-const poll = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: WAIT.timeoutMs, interval: 200 });
+const poll = <T>(read: () => Promise<T>) => expect.poll(read);
 
 afterEach(async () => {
   await plane.deleteVms(...(await listVms()).map(({ metadata }) => metadata.name));

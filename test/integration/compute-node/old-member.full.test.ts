@@ -36,7 +36,7 @@ beforeAll(async () => {
     const volume = { capacity: { storage: '2Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/unused' } };
     await member.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec: volume });
   }
-}, 400_000);
+});
 afterAll(() => Promise.all([plane?.stop(), member?.stop()]));
 
 test('VMs run, are resized and are deleted, and a retained claim can be used once the member is upgraded', async () => {
@@ -52,4 +52,4 @@ test('VMs run, are resized and are deleted, and a retained claim can be used onc
   await plane.whenStatus('next', { reason: 'ClaimsUnknown', message: expect.stringContaining('spec.root.disk') });
   await member.apply({ apiVersion: 'v1', kind: 'List', items: vmAccessObjects() });
   await plane.whenStatus('next', { phase: 'Running', placement: { claimName: disk } });
-}, 300_000);
+});

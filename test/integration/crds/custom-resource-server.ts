@@ -49,7 +49,7 @@ export function getCollectionPath({ apiVersion, kind }: Manifest, namespace = NA
 
 function run(file: string, args: string[], stdin = ''): Promise<KubectlResult> {
   return new Promise((done) => {
-    const child = execFile(file, args, { timeout: 60_000 }, (error, stdout, stderr) => {
+    const child = execFile(file, args, {}, (error, stdout, stderr) => {
       done({ code: error === null ? 0 : Number(error.code ?? 1), stdout, stderr });
     });
     child.stdin?.end(stdin);

@@ -12,8 +12,6 @@ import { ask, createVmWithButton, openRequest, recordText } from '../../support/
 import { listenForTest } from '../../support/loopback-server.ts';
 import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 
-const PATIENT = { timeout: 60_000 };
-
 let stack: Devstack;
 let cluster: Commands;
 beforeAll(async () => {
@@ -27,7 +25,7 @@ test('it serves many pages up to its limit, and Ctrl-C waits only for a command 
   const child = spawn(process.execPath, args, { cwd: ROOT, env: childEnvironment(stack.env) });
   onTestFinished(() => void child.kill());
   const [stdout, stderr] = [recordText(child.stdout), recordText(child.stderr)];
-  await expect.poll(stdout, PATIENT).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/\S+#[\w-]{32}\n$/);
+  await expect.poll(stdout).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/\S+#[\w-]{32}\n$/);
   const url = new URL(stdout());
   const { origin, search, hash } = url;
   expect(search).toBe(`?namespace=${NAMESPACE}`);
@@ -38,14 +36,14 @@ test('it serves many pages up to its limit, and Ctrl-C waits only for a command 
   const streams = await Promise.all(Array.from({ length: MAX_STREAMS_PER_USER }, open));
   const pages = streams.map(recordText);
   const body = await createVmWithButton(cluster, 'lobby');
-  await expect.poll(() => pages.every((text) => text().includes('"name":"lobby"')), PATIENT).toBe(true);
+  await expect.poll(() => pages.every((text) => text().includes('"name":"lobby"'))).toBe(true);
   expect((await open()).statusCode).toBe(429);
   streams[0]!.destroy();
-  await expect.poll(async () => (await open()).statusCode, PATIENT).toBe(200);
+  await expect.poll(async () => (await open()).statusCode).toBe(200);
 
   const reply = ask(port, COMMANDS_PATH, { method: 'POST', headers, body });
   const commands = async (): Promise<unknown[]> => (await cluster.get('commands')).items;
-  await expect.poll(commands, PATIENT).toHaveLength(1);
+  await expect.poll(commands).toHaveLength(1);
   child.kill('SIGINT');
   expect(await once(child, 'close')).toEqual([0, null]);
   // No controller runs, so the command is withdrawn.

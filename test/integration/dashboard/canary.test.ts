@@ -8,7 +8,7 @@ import { useOperator } from '../../support/operator.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { createUser, EDITOR, type UserDashboard, useDashboards, VIEWER } from './browser-fixture.ts';
 import { COMPONENTS, listCommands, pathOf, startCanary } from './canaries.ts';
-import { button, confirm, link, POLL, region, textOf, untilButtons, untilText } from './page-parts.ts';
+import { button, confirm, link, region, textOf, untilButtons, untilText } from './page-parts.ts';
 
 const MARKUP = '<img/src=x/onerror=alert(1)><b>bold</b>';
 /** Chromium logs each response with an error status. */
@@ -98,7 +98,7 @@ describeWith([CHROMIUM], 'a canary in the dashboard', () => {
     onTestFinished(() => editor.server.resume());
     // Skips the time for which the page tolerates a silent server.
     const readAlertLater = () => page.clock.fastForward(5_000).then(() => textOf(page.getByRole('alert')));
-    await expect.poll(readAlertLater, POLL).toContain('Connection to the dashboard lost');
+    await expect.poll(readAlertLater).toContain('Connection to the dashboard lost');
     expect(await textOf(page.getByRole('banner'))).toContain('Disconnected');
     expect(await region(page, 'State').getByRole('button', { disabled: true }).count()).toBe(3);
     await cluster.kubectl('annotate', 'gamedeployment/idle', 'holdfast.dev/version=missed');
@@ -107,7 +107,7 @@ describeWith([CHROMIUM], 'a canary in the dashboard', () => {
     await untilText(region(page, 'Details'), 'Version missed');
     await untilButtons(page, ['Resume', 'Promote', 'Abort']);
     // The buttons stay off until the user's permissions have loaded again.
-    await expect.poll(() => button(page, 'Resume').isEnabled(), POLL).toBe(true);
+    await expect.poll(() => button(page, 'Resume').isEnabled()).toBe(true);
     expect(await textOf(page.getByRole('alert'))).toBe('');
     expect(problems).toEqual(NO_PROBLEMS);
   });

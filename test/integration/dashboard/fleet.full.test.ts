@@ -1,5 +1,5 @@
 /** The dashboard's filters, empty states and faults. These need no controller. The last tests damage the cluster. */
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { CHROMIUM } from '../../../devstack/chromium.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { userRoleObjects } from '../../../manifests/user-roles.ts';
@@ -12,9 +12,7 @@ import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 import { listOf } from '../release/fixture.ts';
 import { createUser, EDITOR, type User, type UserDashboard, useDashboards, VIEWER } from './browser-fixture.ts';
 import { aCanary, listCommands, pathOf } from './canaries.ts';
-import { button, expectAccessible, link, POLL, region, textOf, untilRows, untilText } from './page-parts.ts';
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 400_000 });
+import { button, expectAccessible, link, region, textOf, untilRows, untilText } from './page-parts.ts';
 
 const LONG_NAME = 'x'.repeat(52);
 const ALL = ['chess', 'lobby', 'arena', 'lobby-west', LONG_NAME];
@@ -66,7 +64,7 @@ describeWith([CHROMIUM], 'the fleet', () => {
     expect([await search.inputValue(), await namespace.inputValue()]).toEqual(['lob', 'west']);
     await page.goBack();
     await untilRows(page, ['lobby', 'lobby-west']);
-    await expect.poll(() => namespace.inputValue(), POLL).toBe('');
+    await expect.poll(() => namespace.inputValue()).toBe('');
     expect(problems).toEqual(NO_PROBLEMS);
   });
 
@@ -141,7 +139,7 @@ describeWith([CHROMIUM], 'the fleet', () => {
     const dashboard = await startFor({ ...ana, kubeconfig: proxy.kubeconfigPath });
     const resources = ['gamedeployments', 'releases', 'pods', 'hookruns', 'commands', 'controllerrevisions'];
     const untilWatches = (counts: number[]) =>
-      expect.poll(() => resources.map((each) => proxy.countWatches(each)), POLL).toEqual(counts);
+      expect.poll(() => resources.map((each) => proxy.countWatches(each))).toEqual(counts);
     const { page } = await dashboard.open('/');
     for (const name of ['lobby', 'arena']) {
       await untilWatches([1, 1, 0, 0, 0, 0]);
@@ -183,7 +181,7 @@ describeWith([CHROMIUM], 'the fleet', () => {
         await (fault === 'kill' ? apiServer.start() : apiServer.resume());
       }
       await cluster.kubectl('patch', 'computenode/db', '--type=merge', '--patch={"spec":{"powerState":"Stopped"}}');
-      await expect.poll(() => button(page, 'Start').isEnabled(), POLL).toBe(true);
+      await expect.poll(() => button(page, 'Start').isEnabled()).toBe(true);
       expect(await textOf(page.getByRole('alert'))).toBe('');
       expect(problems).toEqual(NO_PROBLEMS);
     },

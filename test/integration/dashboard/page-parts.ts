@@ -3,8 +3,6 @@ import type { Locator, Page } from 'playwright-core';
 import { expect } from 'vitest';
 import { findSeriousViolations } from '../../support/browser.ts';
 
-export const POLL = { timeout: 60_000, interval: 100 };
-
 export const button = (within: Page | Locator, name: string | RegExp): Locator =>
   within.getByRole('button', { name, exact: true });
 
@@ -18,14 +16,14 @@ export const textOf = async (locator: Locator): Promise<string> =>
   (await locator.allInnerTexts()).join(' ').replace(/\s+/g, ' ');
 
 export const untilText = (locator: Locator, text: string | RegExp): Promise<void> =>
-  expect.poll(() => textOf(locator), POLL).toMatch(text);
+  expect.poll(() => textOf(locator)).toMatch(text);
 
 export const untilButtons = (page: Page, labels: string[]): Promise<void> =>
-  expect.poll(() => region(page, 'State').getByRole('button').allInnerTexts(), POLL).toEqual(labels);
+  expect.poll(() => region(page, 'State').getByRole('button').allInnerTexts()).toEqual(labels);
 
 /** The names in the fleet, from top to bottom. */
 export const untilRows = (page: Page, names: string[]): Promise<void> =>
-  expect.poll(() => page.getByRole('rowheader').getByRole('link').allInnerTexts(), POLL).toEqual(names);
+  expect.poll(() => page.getByRole('rowheader').getByRole('link').allInnerTexts()).toEqual(names);
 
 /** Presses a command button, and confirms its dialog. */
 export async function confirm(page: Page, label: string, reason = ''): Promise<void> {

@@ -16,7 +16,6 @@ import {
   confirm,
   expectAccessible,
   link,
-  POLL,
   region,
   textOf,
   untilButtons,
@@ -103,7 +102,7 @@ describeWith([CHROMIUM], 'rollouts in the dashboard', () => {
 
     await tabTo(page, button(page, 'Abort'));
     await keyboard.press('Enter');
-    await expect.poll(() => hasFocus(button(page, 'Cancel')), POLL).toBe(true);
+    await expect.poll(() => hasFocus(button(page, 'Cancel'))).toBe(true);
     await keyboard.press('Enter');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     expect(await hasFocus(button(page, 'Abort'))).toBe(true);

@@ -61,7 +61,7 @@ test("each user has only their own permissions, and nobody gets those of the das
   onTestFinished(() => void child.kill());
   let log = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (log += chunk));
-  await expect.poll(() => log, { timeout: 60_000 }).toMatch(/^Listening on port \d+/);
+  await expect.poll(() => log).toMatch(/^Listening on port \d+/);
   const line = log;
   const port = Number(/port (\d+)/.exec(line)![1]);
   const proxy = await startProxy(port);
@@ -70,10 +70,10 @@ test("each user has only their own permissions, and nobody gets those of the das
   });
 
   const ada = recordText(await openRequest(proxy, FLEET, as('ada')));
-  await expect.poll(ada, { timeout: 30_000 }).toContain('"name":"lobby"');
+  await expect.poll(ada).toContain('"name":"lobby"');
   const grace = recordText(await openRequest(proxy, FLEET, as('grace')));
-  await expect.poll(grace, { timeout: 30_000 }).toContain('"reason":"forbidden"');
-  await expect.poll(grace, { timeout: 30_000 }).toContain(`${NAMESPACE}:grace`);
+  await expect.poll(grace).toContain('"reason":"forbidden"');
+  await expect.poll(grace).toContain(`${NAMESPACE}:grace`);
   expect(grace()).not.toMatch(/lobby|:ada/);
 
   const headers = { ...as('ada').headers, 'content-type': 'application/json' };

@@ -1,5 +1,5 @@
 /** A VM with simulated agents, in the dashboard. The tests depend on their order. */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { CHROMIUM } from '../../../devstack/chromium.ts';
 import { NO_PROBLEMS } from '../../support/browser.ts';
 import { describeWith } from '../../support/prerequisites.ts';
@@ -9,8 +9,6 @@ import { BEHAVIOR_LABEL } from '../compute-node/simulated-transfer.ts';
 import { createUser, EDITOR, type UserDashboard, useDashboards } from './browser-fixture.ts';
 import { listCommands } from './canaries.ts';
 import { button, confirm, expectAccessible, link, region, untilText } from './page-parts.ts';
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 400_000 });
 
 const PATH = '/ns/default/computenode/db';
 

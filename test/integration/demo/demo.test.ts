@@ -12,7 +12,6 @@ import { describeWith } from '../../support/prerequisites.ts';
 import { IS_FULL } from '../../support/tier.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
-const DEMO_MS = 480_000;
 
 /** The environment of a user whose shell points at another Temporal and another cluster. */
 const USER_ENV = {
@@ -70,7 +69,7 @@ class Demo {
   async waitForLine(text: string): Promise<string> {
     const found = () => this.lines.find((line) => line.includes(text)) ?? { lastLines: this.lines.slice(-12) };
     const until = (value: unknown) => typeof value === 'string';
-    return (await eventually(`the demo prints "${text}"`, found, { timeoutMs: DEMO_MS, until })) as string;
+    return (await eventually(`the demo prints "${text}"`, found, { until })) as string;
   }
 }
 
@@ -94,7 +93,7 @@ const getSummaryRows = ({ lines }: Demo): string[] =>
 
 const runInShell = (command: string) => promisify(execFile)('sh', ['-c', command], { cwd: ROOT, env: USER_ENV });
 
-test('--yes completes the rollout unattended and exits with 0', { timeout: DEMO_MS }, async () => {
+test('--yes completes the rollout unattended and exits with 0', async () => {
   const demo = new Demo('--yes');
   const dashboardUrl = await demo.waitForUrl('Dashboard: ');
   expect((await fetch(dashboardUrl)).headers.get('content-type')).toContain('text/html');
@@ -112,14 +111,14 @@ test('--yes completes the rollout unattended and exits with 0', { timeout: DEMO_
 });
 
 if (IS_FULL) {
-  test('the Deployment demo completes with the printed command', { timeout: DEMO_MS }, async () => {
+  test('the Deployment demo completes with the printed command', async () => {
     const demo = new Demo('deployment');
     await runInShell(await demo.waitForLine('npm run -s holdfast -- resume'));
     await demo.finish();
     expect(demo.lines).toContainEqual(expect.stringContaining('20 of 20 ready, 4 updated'));
   });
 
-  test('the release demo undoes the bad version and completes the good one', { timeout: DEMO_MS }, async () => {
+  test('the release demo undoes the bad version and completes the good one', async () => {
     const demo = new Demo('release', '--yes');
     expect(await demo.exited, demo.lines.slice(-30).join('\n')).toBe(0);
     const rows = demo.lines.slice(demo.lines.findIndex((line) => line.includes('PODS THAT HAD 1.42')) + 1).slice(0, 5);
@@ -134,14 +133,14 @@ if (IS_FULL) {
     expect(demo.lines).toContainEqual(expect.stringMatching(/Most realms in an update at once: [12]\./));
   });
 
-  test('the release demo completes with the printed signal command', { timeout: DEMO_MS }, async () => {
+  test('the release demo completes with the printed signal command', async () => {
     const demo = new Demo('release');
     await runInShell(await demo.waitForLine(' workflow signal '));
     await demo.finish();
     expect(demo.lines).toContainEqual(expect.stringContaining('1.43 passed all three in order'));
   });
 
-  test('the printed signal command resumes, and the summary names the user', { timeout: DEMO_MS }, async () => {
+  test('the printed signal command resumes, and the summary names the user', async () => {
     const demo = new Demo();
     await runInShell(await demo.waitForLine(' workflow signal '));
     await demo.finish();
@@ -150,7 +149,7 @@ if (IS_FULL) {
     expect(resumed.split(/ {3,}/)[3]).toBe(userInfo().username);
   });
 
-  test('the printed resume command works, and Ctrl-C cleans up', { timeout: DEMO_MS }, async () => {
+  test('the printed resume command works, and Ctrl-C cleans up', async () => {
     const demo = new Demo();
     await demo.waitForLine('The canary is paused');
     const command = (await demo.waitForLine('npm run -s holdfast -- resume')).trim();
@@ -169,7 +168,7 @@ if (IS_FULL) {
       { kind: 'gamedeployment', args: [], result: /^1 +pause until resumed +resumed +\S+ +[\d.]+ s$/ },
       { kind: 'deployment', args: ['deployment'], result: /20 of 20 ready, 20 updated/ },
       { kind: 'release', args: ['release'], result: /1.43 passed all three in order/ },
-    ])('a click resumes the $kind', { timeout: DEMO_MS }, async ({ kind, args, result }) => {
+    ])('a click resumes the $kind', async ({ kind, args, result }) => {
       const demo = new Demo(...args);
       const url = await demo.waitForUrl(`/ns/default/${kind}/`);
       const browser = await launchChromium();

@@ -4,7 +4,7 @@ import { outcomeOf } from '../../../core/deployment/replica-sets.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment, RECREATE, rolling } from '../../support/fixtures/deployments.ts';
 import { PAUSE, STEPS, startCanary } from './canaries.ts';
-import { imageOf, kubectlWithWarnings, observe, PATIENT, useDeployments } from './fixture.ts';
+import { imageOf, kubectlWithWarnings, observe, useDeployments } from './fixture.ts';
 
 const ABORTED = ['Stalled', 'RolloutAborted'] as const;
 
@@ -145,7 +145,6 @@ describe('the annotation form', () => {
     await eventually(
       'the old ReplicaSet has the steps',
       async () => (await app.sets())[0]!.metadata.annotations?.['holdfast.dev/canary'],
-      PATIENT,
     );
     const readBudget = await app.trackBudget();
     await cluster.kubectl('rollout', 'undo', 'deployment/undone');

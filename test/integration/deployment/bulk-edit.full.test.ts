@@ -5,7 +5,7 @@ import { deployments } from '../../../kubernetes/resource-types.ts';
 import { MAX_STARTING_WORKLOADS } from '../../../workers/dispatch/spec-change-limiter.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment } from '../../support/fixtures/deployments.ts';
-import { PATIENT, useDeployments } from './fixture.ts';
+import { useDeployments } from './fixture.ts';
 
 const NAMES = Array.from({ length: MAX_STARTING_WORKLOADS + 8 }, (_, index) => `zone-${index}`);
 
@@ -24,8 +24,6 @@ test('every Deployment of a bulk edit starts its rollout, and then rolls back', 
         .filter((each) => (image === 'web:404' ? readRecord(each)?.last !== undefined : readRecord(each) === undefined))
         .map(({ metadata }) => metadata.name);
     const until = ({ length }: string[]): boolean => length === NAMES.length;
-    expect(await eventually(`all have taken up ${image}`, listSettled, { ...PATIENT, until })).toEqual(
-      NAMES.toSorted(),
-    );
+    expect(await eventually(`all have taken up ${image}`, listSettled, { until })).toEqual(NAMES.toSorted());
   }
 });

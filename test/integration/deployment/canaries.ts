@@ -5,7 +5,7 @@ import { eventually } from '../../support/eventually.ts';
 import { aDeployment, PAUSED_FORM } from '../../support/fixtures/deployments.ts';
 import type { OperatorFixture } from '../../support/operator.ts';
 import { IS_FULL } from '../../support/tier.ts';
-import { observe, PATIENT } from './fixture.ts';
+import { observe } from './fixture.ts';
 
 export const STEPS = [{ partition: '80%' }, { pause: {} }];
 export const PAUSE = ['Paused', 'PausedByCanaryPauseStep'] as const;
@@ -63,7 +63,7 @@ function testCommands(cluster: OperatorFixture, start: Start) {
       const app = await start('daily', { steps: [{ partition: 1, pause: {} }] }, { replicas: 2 });
       const statusAfter = async (...command: string[]) => {
         await cluster.holdfast(...command);
-        return await cluster.holdfast('status', 'deploy/daily', '--timeout=90s').catch(String);
+        return await cluster.holdfast('status', 'deploy/daily', '--timeout=10m').catch(String);
       };
       await app.hasCondition(...PAUSE);
       expect(await statusAfter('abort', 'deploy/daily')).toContain('has failed (RolloutAborted)');
@@ -136,11 +136,7 @@ function testFailures(cluster: OperatorFixture, start: Start) {
       await app.hasCondition(...PAUSE);
       const handle = cluster.temporal.workflow.getHandle('deployment/default/lost/rollout');
       await handle.terminate();
-      await eventually(
-        'the rollout runs again',
-        async () => (await handle.describe()).status.name === 'RUNNING',
-        PATIENT,
-      );
+      await eventually('the rollout runs again', async () => (await handle.describe()).status.name === 'RUNNING');
       await app.hasPods('web:1=4/4 web:2=1/1');
       await cluster.kubectl(
         'annotate',
@@ -182,7 +178,7 @@ function testCrashes(cluster: OperatorFixture, start: Start) {
       await eventually('pods move', async () => (await app.sets())[1]!.spec.replicas > 2);
       await cluster.controller.restart('SIGKILL');
     }
-    await cluster.kubectl('rollout', 'status', 'deployment/killed', '--timeout=120s');
+    await cluster.kubectl('rollout', 'status', 'deployment/killed', '--timeout=10m');
     await app.hasPods('web:2=10/10');
     expect(await readBudget()).toEqual({ maxTotal: 12, minAvailable: 9 });
     const result = await cluster.temporal.workflow.getHandle('deployment/default/killed/rollout').result();

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import type { Deployment } from '../../../crds/deployment.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment, PAUSED_FORM, rolling } from '../../support/fixtures/deployments.ts';
-import { observe, PATIENT, useDeployments } from './fixture.ts';
+import { observe, useDeployments } from './fixture.ts';
 
 const CANARY = { steps: [{ partition: '50%' }, { pause: {} }] };
 const FORMS = Object.entries({ annotation: {}, paused: PAUSED_FORM });
@@ -39,8 +39,6 @@ describe('commands for Deployments', () => {
 
   const prints = (args: string[], pattern: RegExp) =>
     eventually(`holdfast ${args.join(' ')} prints ${pattern}`, () => cluster.holdfast(...args), {
-      ...PATIENT,
-      intervalMs: 1_000,
       until: (text) => pattern.test(text),
     });
 
@@ -114,7 +112,7 @@ describe('commands for Deployments', () => {
       return upgrade(object);
     };
     const template = async () => (await cluster.get(target)).spec.template;
-    const completes = () => cluster.holdfast('status', target, '--timeout=90s');
+    const completes = () => cluster.holdfast('status', target, '--timeout=10m');
     await release('web:1', { env: [{ name: 'OLD', value: '1' }], args: ['one'] });
     await completes();
     await release('web:2', { args: ['two'] });
@@ -181,6 +179,6 @@ describe('commands for Deployments', () => {
     await cluster.apply(manifest('invalid', 'web:1'));
     await observe(cluster.cluster, 'invalid').isDone();
     await cluster.apply(manifest('invalid', 'web:2', {}, { steps: 'none' }));
-    expect(await run('status', 'deploy/invalid', '--timeout=30s')).toMatch(/InvalidCanaryAnnotation[\s\S]+exit 4/);
+    expect(await run('status', 'deploy/invalid', '--timeout=10m')).toMatch(/InvalidCanaryAnnotation[\s\S]+exit 4/);
   });
 });

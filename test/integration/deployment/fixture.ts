@@ -13,8 +13,6 @@ import { type OperatorFixture, useOperator } from '../../support/operator.ts';
 import { getHealth, type Health } from '../argocd/argocd.ts';
 import { type KstatusResult, runKstatus } from '../kstatus/kstatus.ts';
 
-export const PATIENT = { timeoutMs: 90_000, intervalMs: 200 };
-
 export function useDeployments(
   mode: DeploymentMode,
   { withoutDeploymentController = mode === 'replace', withPrometheus = false, controller = [] as string[] } = {},
@@ -62,13 +60,12 @@ export function observe(client: KubernetesClient, name: string, namespace = 'def
     patch: (body: object) => client.patch(deployments, { namespace, name }, { kind: 'merge', body: { ...body } }),
     /** `expected` lists the available and desired pods of each active ReplicaSet, such as `web:1=8/8 web:2=2/2`. */
     hasPods: (expected: string) =>
-      eventually(`${name} has ${expected}`, available, { ...PATIENT, until: (seen) => seen === expected }),
+      eventually(`${name} has ${expected}`, available, { until: (seen) => seen === expected }),
     async hasCondition(type: string, reason: string) {
       const find = ({ status }: Deployment) =>
         status?.conditions?.find((each) => each.type === type && each.reason === reason);
       return find(
         await eventually(`${name} is ${type}: ${reason}`, read, {
-          ...PATIENT,
           until: (seen) => find(seen) !== undefined,
         }),
       )!;
@@ -76,7 +73,6 @@ export function observe(client: KubernetesClient, name: string, namespace = 'def
     /** The status is current, all pods are updated and the rollout has ended. */
     isDone: () =>
       eventually(`${name} is rolled out`, read, {
-        ...PATIENT,
         until: ({ metadata, spec, status = {} }) =>
           status.observedGeneration === metadata.generation &&
           isComplete(spec.replicas, status) &&
@@ -85,21 +81,19 @@ export function observe(client: KubernetesClient, name: string, namespace = 'def
     /** Waits for the verdict of Helm and Flux. */
     hasKstatus: (expected: KstatusResult['status']) =>
       eventually(`kstatus of ${name} is ${expected}`, async () => (await runKstatus([await read()]))[0]!, {
-        ...PATIENT,
         until: ({ status }) => status === expected,
       }),
     /** Waits for the verdict of Argo CD. */
     hasHealth: (expected: Health['status']) =>
       eventually(`the health of ${name} is ${expected}`, async () => (await getHealth(await read()))[0]!, {
-        ...PATIENT,
         until: ({ status }) => status === expected,
       }),
     /** Holdfast has labeled the stable ReplicaSet. */
-    isHeld: () => eventually(`${name} is held`, async () => (await sets()).find(isHeldAsStable), PATIENT),
+    isHeld: () => eventually(`${name} is held`, async () => (await sets()).find(isHeldAsStable)),
     async hasEvent(reason: string) {
       const list = () =>
         client.list(events, { namespace, fieldSelector: `involvedObject.name=${name},reason=${reason}` });
-      return await eventually(`${name} has the event ${reason}`, async () => (await list()).items[0], PATIENT);
+      return await eventually(`${name} has the event ${reason}`, async () => (await list()).items[0]);
     },
     /** Returns a function that replays the ReplicaSets' changes since now, and returns the extremes of their sums. */
     async trackBudget() {

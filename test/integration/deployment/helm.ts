@@ -15,7 +15,7 @@ async function installChart(cluster: OperatorFixture, name: string, canary: obje
   await cluster.kubectl('annotate', `deployment/${name}`, `holdfast.dev/canary=${JSON.stringify(canary)}`);
   const upgrade = (image: string) =>
     cluster
-      .helm(['upgrade', name, CHART, `--set=image=${image}`, '--rollback-on-failure', '--timeout=5m'])
+      .helm(['upgrade', name, CHART, `--set=image=${image}`, '--rollback-on-failure', '--timeout=10m'])
       .catch(String);
   const history = async () =>
     JSON.parse(await cluster.helm(['history', name, '--output=json'])).map(({ status }: { status: string }) => status);

@@ -7,7 +7,7 @@ import { createKubernetesClient, type KubernetesClient } from '../../../kubernet
 import { deployments } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment, rolling } from '../../support/fixtures/deployments.ts';
-import { imageOf, observe, PATIENT, useDeployments } from './fixture.ts';
+import { imageOf, observe, useDeployments } from './fixture.ts';
 
 const EDITS = 12;
 
@@ -114,8 +114,6 @@ describe('seeded edits', () => {
         const until = ([ours, theirs]: (string | undefined)[]) => ours !== undefined && ours === theirs;
         const what = `the results of ${JSON.stringify(edits.slice(0, index))} are equal`;
         const [ours, theirs] = await eventually(what, () => Promise.all(apps.map(readResult)), {
-          ...PATIENT,
-          timeoutMs: 45_000,
           until,
         });
         expect(ours).toBe(theirs);

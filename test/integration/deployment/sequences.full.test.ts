@@ -5,7 +5,7 @@ import { Random } from '../../model/random.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment, rolling } from '../../support/fixtures/deployments.ts';
 import { checkChanges, recordChanges } from './change-log.ts';
-import { imageOf, observe, PATIENT, useDeployments } from './fixture.ts';
+import { imageOf, observe, useDeployments } from './fixture.ts';
 
 const FIRST_SEED = Number(process.env.SEED ?? 1);
 const SEQUENCES = 8;
@@ -55,7 +55,6 @@ describe('seeded sequences in the annotation form', () => {
       app.patch({ spec: { template: { spec: { containers: [{ name: 'web', image }] } } } });
     const isSettled = () =>
       eventually(`${name} waits`, app.read, {
-        ...PATIENT,
         until: (seen) => {
           const record = readRecord(seen);
           const { pause, phase } = record?.last?.view ?? {};
@@ -93,14 +92,10 @@ describe('seeded sequences in the annotation form', () => {
     }
     await app.patch({ spec: { replicas: 3, paused: false } });
     await setImage('web:9');
-    await eventually(
-      `${name} is promoted`,
-      async () => {
-        await send('promote');
-        return (await app.sets()).some((set) => imageOf(set) === 'web:9' && set.spec.replicas === 3);
-      },
-      PATIENT,
-    );
+    await eventually(`${name} is promoted`, async () => {
+      await send('promote');
+      return (await app.sets()).some((set) => imageOf(set) === 'web:9' && set.spec.replicas === 3);
+    });
     await app.hasPods('web:9=3/3');
     await app.isDone();
     return name;
@@ -120,5 +115,5 @@ describe('seeded sequences in the annotation form', () => {
         count,
       ).toBeGreaterThan(5);
     expect(await cluster.kubectl('get', 'events', '--field-selector=reason=PolicyBypassed', '--output=name')).toBe('');
-  }, 900_000);
+  });
 });

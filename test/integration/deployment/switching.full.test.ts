@@ -3,13 +3,13 @@ import { describe, expect, test } from 'vitest';
 import { events } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment, rolling } from '../../support/fixtures/deployments.ts';
-import { observe, PATIENT, setNativeController, useDeployments } from './fixture.ts';
+import { observe, setNativeController, useDeployments } from './fixture.ts';
 
 describe('replace mode', () => {
   const cluster = useDeployments('replace', { withoutDeploymentController: false });
   const logCount = (text: string) => cluster.controller.tail(10_000).split(text).length - 1;
   const hasLogged = (text: string, times: number) =>
-    eventually(`the controller logs "${text}"`, () => logCount(text) >= times, PATIENT);
+    eventually(`the controller logs "${text}"`, () => logCount(text) >= times);
 
   test('leaves a running native controller alone, takes over mid-rollout and hands back', async () => {
     await hasLogged('while the native controller is running', 1);

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment } from '../../support/fixtures/deployments.ts';
 import { PAUSE, STEPS, startCanary } from './canaries.ts';
-import { observe, PATIENT, useDeployments } from './fixture.ts';
+import { observe, useDeployments } from './fixture.ts';
 
 const POLICY = 'holdfast-replica-sets';
 
@@ -55,7 +55,6 @@ describe('the annotation form', () => {
     };
     // The native controller retries a refused write 15 times, at doubling intervals.
     await eventually('there is no request for 30 seconds', () => countDuring(30), {
-      timeoutMs: 240_000,
       until: (count) => count === 0,
     });
     expect((await app.read()).metadata.resourceVersion).toBe(resourceVersion);
@@ -158,7 +157,6 @@ describe('the annotation form', () => {
     await eventually(
       'the label has moved',
       async () => (await app.sets()).at(-1)?.metadata.labels?.['holdfast.dev/held'] === 'stable',
-      PATIENT,
     );
   });
 });

@@ -1,10 +1,11 @@
 /** Tests `npm run devstack` as a process: its environment file, shutdown and cleanup. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { waitFor } from '../../../devstack/wait.ts';
+import { eventually } from '../../support/eventually.ts';
 import { findProcesses, run } from './programs.ts';
 
 interface Command {
@@ -45,7 +46,7 @@ async function startReady(...args: string[]): Promise<Command & { envFile: strin
     if (ended) throw new Error(command.output());
     return existsSync(envFile);
   };
-  await waitFor(check, { what: 'the environment file', timeoutMs: 120_000 });
+  await eventually('the environment file', check);
   return { ...command, envFile, env: parseEnvironment(readFileSync(envFile, 'utf8')) };
 }
 
@@ -60,7 +61,7 @@ async function waitUntilNoneLeft(text: string): Promise<void> {
     if (left.length === 0) return true;
     throw new Error(left.map(({ commandLine }) => commandLine).join('\n'));
   };
-  await waitFor(check, { what: 'the exit of every server', timeoutMs: 60_000 });
+  await eventually('the exit of every server', check);
 }
 
 function getParentPid(pid: number): number {
@@ -114,7 +115,7 @@ test('exits with the last log lines of a server that exits unexpectedly', async 
 test('SIGTERM during startup stops the started servers and cleans up', async () => {
   const { child, exit, output } = start();
   const check = async () => /etcd is ready/.test(output()) && findProcesses('holdfast-devstack-').length > 0;
-  await waitFor(check, { what: 'the first server', timeoutMs: 120_000 });
+  await eventually('the first server', check);
   const own = findProcesses('holdfast-devstack-').filter(({ pid }) => getParentPid(pid) === child.pid);
   const dir = own[0]?.commandLine.match(/\S*holdfast-devstack-\w+/)?.[0].replace(/^.*=/, '') ?? '';
   child.kill('SIGTERM');

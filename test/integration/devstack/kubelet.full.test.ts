@@ -1,8 +1,9 @@
 /** Checks through a real API server that kwok, with devstack/stages, behaves like a kubelet. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { resumeNode, stopNode } from '../../../devstack/nodes.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
-import { waitFor } from '../../../devstack/wait.ts';
+import { eventually } from '../../support/eventually.ts';
 import {
   condition,
   container,
@@ -302,7 +303,7 @@ function waitForNodeReadiness(name: string, wanted: string): Promise<true> {
     if (ready === wanted) return true as const;
     throw new Error(`Ready=${ready}`);
   };
-  return waitFor(check, { what: `Ready=${wanted} of ${name}`, timeoutMs: 30_000 });
+  return eventually(`Ready=${wanted} of ${name}`, check);
 }
 
 function hasBothGates(pod: Pod): boolean {

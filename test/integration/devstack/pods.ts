@@ -1,7 +1,8 @@
 /** Pod helpers that use raw API requests and the audit log, to stay independent of the code under test. */
+
 import { readFileSync } from 'node:fs';
 import type { Devstack } from '../../../devstack/stack.ts';
-import { waitFor } from '../../../devstack/wait.ts';
+import { eventually } from '../../support/eventually.ts';
 
 export interface Condition {
   type: string;
@@ -116,7 +117,7 @@ export function waitForPod(
     if (!predicate(pod)) throw new Error(JSON.stringify(pod.status));
     return pod;
   };
-  return waitFor(check, { what: `${what} of pod ${name}`, timeoutMs: 30_000 });
+  return eventually(`${what} of pod ${name}`, check);
 }
 
 export function waitUntilGone(stack: Devstack, name: string): Promise<boolean> {
@@ -125,7 +126,7 @@ export function waitUntilGone(stack: Devstack, name: string): Promise<boolean> {
     if (pod === undefined) return true;
     throw new Error(JSON.stringify(pod.status));
   };
-  return waitFor(check, { what: `removal of pod ${name}`, timeoutMs: 30_000 });
+  return eventually(`removal of pod ${name}`, check);
 }
 
 export function condition(pod: Pod, type: string): Condition | undefined {

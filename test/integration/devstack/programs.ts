@@ -1,12 +1,13 @@
 /** Helpers to run programs and inspect processes. */
+
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
-import { waitFor } from '../../../devstack/wait.ts';
+import { eventually } from '../../support/eventually.ts';
 
 /** Returns the program's standard output. @throws Error with its error output if it fails. */
 export async function run(command: string, args: readonly string[], env?: NodeJS.ProcessEnv): Promise<string> {
-  const { stdout } = await promisify(execFile)(command, args, { timeout: 60_000, env: env ?? process.env });
+  const { stdout } = await promisify(execFile)(command, args, { env: env ?? process.env });
   return stdout;
 }
 
@@ -38,5 +39,5 @@ export function untilStopped(pid: number | undefined): Promise<boolean> {
   const threads = `/proc/${pid}/task`;
   const isStopped = (thread: string) => readFileSync(`${threads}/${thread}/stat`, 'utf8').includes(') T ');
   const check = async () => readdirSync(threads).every(isStopped);
-  return waitFor(check, { what: 'freezing', timeoutMs: 10_000 });
+  return eventually('freezing', check);
 }

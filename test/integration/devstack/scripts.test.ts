@@ -7,6 +7,6 @@ const ROOT = new URL('../../..', import.meta.url).pathname;
 
 test('npm run devstack -- --env-file FILE reaches the devstack', async () => {
   const args = ['run', '--silent', 'devstack', '--', '--env-file', '/does/not/exist.env', '--help'];
-  const { stdout } = await promisify(execFile)('npm', args, { cwd: ROOT, timeout: 60_000 });
+  const { stdout } = await promisify(execFile)('npm', args, { cwd: ROOT });
   expect(stdout).toContain('--env-file');
 });

@@ -1,11 +1,12 @@
 /** Stack lifecycle: servers keep their address and data when they are killed, frozen or restarted. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { request } from 'undici';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
-import { waitFor } from '../../../devstack/wait.ts';
+import { eventually } from '../../support/eventually.ts';
 import { container, createPod, isReady, type Pod, readAudit, setImage, waitForPod } from './pods.ts';
 import { run, untilStopped } from './programs.ts';
 
@@ -79,7 +80,7 @@ test('prometheus scrapes the targets in its targets file', async () => {
     const response = (await body.json()) as { data: { result: unknown[] } };
     return response.data.result.length > 0;
   };
-  await waitFor(check, { what: 'a sample from the new target', timeoutMs: 60_000 });
+  await eventually('a sample from the new target', check);
 });
 
 test('no server exited unexpectedly', () => {

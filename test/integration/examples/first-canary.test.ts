@@ -9,7 +9,7 @@ import { shell } from './shell.ts';
 
 const PAGE = readFileSync(join(ROOT, 'examples/first-canary/README.md'), 'utf8');
 
-test('the first-canary commands complete a rollout', { timeout: 300_000 }, async () => {
+test('the first-canary commands complete a rollout', async () => {
   await withOperator(
     { log: () => {}, userAgent: 'examples', signal: new AbortController().signal },
     async (operator) => {

@@ -7,8 +7,6 @@ import { eventually } from '../../support/eventually.ts';
 import { commandsOf, readExamples } from './read-examples.ts';
 import { shell } from './shell.ts';
 
-/** The slowest example creates 40 pods in four consecutive batches. */
-const WAIT_OPTIONS = { timeoutMs: 180_000, intervalMs: 1_000 };
 const EXAMPLES = readExamples();
 
 /** The devstack has no volume provisioner, so create a volume for each replica that has a claim. */
@@ -29,7 +27,7 @@ async function getReadyCondition(operator: Operator, { kind, metadata: { name } 
   return `${ready?.status} ${ready?.reason}`;
 }
 
-test('every example becomes Ready', { timeout: 600_000 }, async () => {
+test('every example becomes Ready', async () => {
   const options = { log: () => {}, userAgent: 'examples', signal: new AbortController().signal };
   await withOperator(options, async (operator) => {
     await createVolumes(operator);
@@ -40,7 +38,7 @@ test('every example becomes Ready', { timeout: 600_000 }, async () => {
     for (const workload of EXAMPLES.flatMap((example) => example.workloads)) {
       const ready = () => getReadyCondition(operator, workload);
       const until = (actual: string) => actual === 'True AllPodsAvailable';
-      await eventually(`${workload.kind} ${workload.metadata.name} is Ready`, ready, { ...WAIT_OPTIONS, until });
+      await eventually(`${workload.kind} ${workload.metadata.name} is Ready`, ready, { until });
     }
     const pods = await shell(operator, 'kubectl get pods -l app=bots -o json');
     const indexes = [...pods.matchAll(/"tkex.bkbcs.tencent.com\/gamedeployment-index-id": "(\d+)"/g)];

@@ -169,7 +169,6 @@ async function controllerOptions(stack: Devstack, kubeconfig: string) {
     env: { ...stack.env, KUBECONFIG: kubeconfig },
     cwd: ROOT,
     readyUrl: `http://${listen}/readyz`,
-    readyTimeoutMs: 90_000,
   };
 }
 
@@ -182,11 +181,9 @@ function freePort(): Promise<number> {
   return promise;
 }
 
-const COMMAND_TIMEOUT_MS = 120_000;
-
 function run(command: string, args: readonly string[], env: NodeJS.ProcessEnv, input?: string): Promise<ExecResult> {
   const { promise, resolve } = Promise.withResolvers<ExecResult>();
-  const options = { env, cwd: ROOT, timeout: COMMAND_TIMEOUT_MS, maxBuffer: 1 << 26 };
+  const options = { env, cwd: ROOT, maxBuffer: 1 << 26 };
   const child = execFile(command, [...args], options, (error, stdout, stderr) => {
     const code = error === null ? 0 : typeof error.code === 'number' ? error.code : 1;
     resolve({ stdout, stderr, code });

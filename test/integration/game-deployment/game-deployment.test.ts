@@ -28,7 +28,7 @@ import { specWarnings } from './spec-warnings.ts';
 import { updates } from './updates.ts';
 import { writePaused } from './write-paused.ts';
 
-vi.setConfig({ maxConcurrency: 10, testTimeout: 300_000 });
+vi.setConfig({ maxConcurrency: 10 });
 
 let fixture: GameFixture;
 beforeAll(async () => {

@@ -10,9 +10,6 @@ import { eventually } from '../../support/eventually.ts';
 import type { ExecResult, GameFixture } from './fixture.ts';
 
 const GROUP = '/apis/tkex.tencent.com/v1alpha1';
-/** Long because many concurrent tests may share two CPU cores. */
-const WAIT_TIMEOUT_MS = 120_000;
-const POLL_INTERVAL_MS = 200;
 
 export interface EventSummary {
   reason: string;
@@ -110,9 +107,7 @@ export class GameNamespace<W extends GameWorkload = GameDeployment> {
   /** Waits for the latest rollout to finish and returns its result. */
   async rolloutResult(name: string): Promise<RolloutResult> {
     const handle = this.fixture.temporalClient.workflow.getHandle(this.rolloutId(name));
-    return eventually(`the rollout of ${name} has finished`, () => handle.result() as Promise<RolloutResult>, {
-      timeoutMs: WAIT_TIMEOUT_MS,
-    });
+    return eventually(`the rollout of ${name} has finished`, () => handle.result() as Promise<RolloutResult>);
   }
 
   async historyLength(id: string): Promise<number> {
@@ -170,7 +165,7 @@ export class GameNamespace<W extends GameWorkload = GameDeployment> {
         const workload = await this.workload(name);
         return predicate(workload) ? workload : summarizeStatus(workload);
       },
-      { timeoutMs: WAIT_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS, until: (value) => 'spec' in value },
+      { until: (value) => 'spec' in value },
     );
     return result as W;
   }
@@ -196,7 +191,7 @@ export class GameNamespace<W extends GameWorkload = GameDeployment> {
         const matches = sameCounts(ready, images) && pods.length === Object.values(images).reduce((a, b) => a + b, 0);
         return matches ? pods : { ready, all: countBy(pods.map(imageOf)) };
       },
-      { timeoutMs: WAIT_TIMEOUT_MS, intervalMs: POLL_INTERVAL_MS, until: Array.isArray },
+      { until: Array.isArray },
     );
     return result as Pod[];
   }
@@ -213,10 +208,7 @@ export class GameNamespace<W extends GameWorkload = GameDeployment> {
   }
 
   async eventually<T>(description: string, probe: () => T | Promise<T>) {
-    return eventually(`${this.name}: ${description}`, probe, {
-      timeoutMs: WAIT_TIMEOUT_MS,
-      intervalMs: POLL_INTERVAL_MS,
-    });
+    return eventually(`${this.name}: ${description}`, probe);
   }
 
   #get(path: string) {

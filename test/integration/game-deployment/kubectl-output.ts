@@ -28,7 +28,7 @@ const FULL_TIER: WorkloadScenarios = {
 
   'kubectl wait for Ready works after apply and after an update': async (fixture) => {
     const ns = await fixture.namespace('wait');
-    const wait = () => ns.kubectl('wait', '--for=condition=Ready', 'gamedeployment/lobby', '--timeout=90s');
+    const wait = () => ns.kubectl('wait', '--for=condition=Ready', 'gamedeployment/lobby', '--timeout=10m');
     await ns.apply(gameDeployment('lobby', { replicas: 2 }));
     expect(await wait()).toContain('condition met');
     await ns.untilPods({ 'game:1': 2 });
@@ -39,7 +39,7 @@ const FULL_TIER: WorkloadScenarios = {
       'wait',
       '--for=jsonpath={.status.updatedReadyReplicas}=2',
       'gamedeployment/lobby',
-      '--timeout=90s',
+      '--timeout=10m',
     );
   },
 

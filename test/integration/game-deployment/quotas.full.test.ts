@@ -1,12 +1,10 @@
 /** Workloads of both kinds that want more pods than their quota allows. */
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
 import { gameStatefulSet } from '../game-stateful-set/manifests.ts';
 import { GameFixture } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
-
-vi.setConfig({ testTimeout: 300_000 });
 
 const REPLICAS_LIMIT = '/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/replicas/maximum';
 const LIMITS = { maxUnavailable: 1, maxSurge: 1 };
@@ -45,7 +43,7 @@ describe.concurrent.each(KINDS)('a $kind', ({ kind, manifest }) => {
     const ns = await namespaceWithQuota(`tight-${kind}`);
     await ns.apply(manifest(5, 'game:1'));
     await ns.untilPods({ 'game:1': 5 });
-    await ns.kubectl('wait', `${kind}/lobby`, '--for=condition=Ready', '--timeout=120s');
+    await ns.kubectl('wait', `${kind}/lobby`, '--for=condition=Ready', '--timeout=10m');
     await ns.kubectl('patch', `${kind}/lobby`, '--type=merge', '-p', '{"spec":{"revisionHistoryLimit":0}}');
     const startedAt = Date.now();
     await ns.apply(manifest(5, 'game:2'));
@@ -67,12 +65,12 @@ describe.concurrent.each(KINDS)('a $kind', ({ kind, manifest }) => {
     await eventually('the CRD accepts the object', store);
     await setLimit(150_000);
     const [deleted] = await ns.untilPods({ 'game:1': 5 });
-    await ns.kubectl('wait', `${kind}/lobby`, '--for=jsonpath={.status.readyReplicas}=5', '--timeout=120s');
+    await ns.kubectl('wait', `${kind}/lobby`, '--for=jsonpath={.status.readyReplicas}=5', '--timeout=10m');
     expect((await ns.untilEvent('ReplicasLimited')).note).toContain('spec.replicas is 2000000000');
     await ns.kubectl('delete', 'pod', deleted?.metadata.name ?? '');
     await ns.untilPods({ 'game:1': 5 });
     await ns.kubectl('scale', `${kind}/lobby`, '--replicas=2');
     await ns.untilPods({ 'game:1': 2 });
-    await ns.kubectl('wait', `${kind}/lobby`, '--for=condition=Ready', '--timeout=120s');
+    await ns.kubectl('wait', `${kind}/lobby`, '--for=condition=Ready', '--timeout=10m');
   });
 });

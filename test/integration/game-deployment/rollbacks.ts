@@ -87,7 +87,7 @@ const FULL_TIER: WorkloadScenarios = {
     try {
       const held = proxy.holdWrite(({ method, resource }) => method === 'PATCH' && resource === 'gamedeployments');
       const pendingRollback = holdfast(ns, 'rollback', 'gd/lobby', '--kubeconfig', proxy.kubeconfigPath);
-      await eventually('the CLI has sent its patch', () => held.write !== undefined, { timeoutMs: 60_000 });
+      await eventually('the CLI has sent its patch', () => held.write !== undefined);
       await ns.setImage('lobby', 'game:3');
       held.release();
       const { code, stderr } = await pendingRollback;

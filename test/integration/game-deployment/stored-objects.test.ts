@@ -9,7 +9,7 @@ import { GameFixture } from './fixture.ts';
 import { type GameNamespace, uidsOf } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
 
-vi.setConfig({ maxConcurrency: 10, testTimeout: 300_000 });
+vi.setConfig({ maxConcurrency: 10 });
 
 const CRDS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const GROUP = 'tkex.tencent.com';

@@ -23,7 +23,7 @@ export const getSpecPause = ({ metadata, spec }: GameWorkload): [boolean | undef
 /** Acts like a BCS script: waits for `paused: true` and sets it to false, `times` times. */
 export async function resumePausesViaSpec(ns: GameNamespace<GameWorkload>, kind: string, times: number): Promise<void> {
   for (let time = 0; time < times; time += 1) {
-    await ns.kubectl('wait', `${kind}/lobby`, '--for=jsonpath={.spec.updateStrategy.paused}=true', '--timeout=90s');
+    await ns.kubectl('wait', `${kind}/lobby`, '--for=jsonpath={.spec.updateStrategy.paused}=true', '--timeout=10m');
     await clearPaused(ns);
   }
 }

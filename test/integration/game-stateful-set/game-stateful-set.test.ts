@@ -10,7 +10,7 @@ import { rolloutActions } from './rollout-actions.ts';
 import { sameName } from './same-name.ts';
 import { updates } from './updates.ts';
 
-vi.setConfig({ maxConcurrency: 10, testTimeout: 300_000 });
+vi.setConfig({ maxConcurrency: 10 });
 
 let fixture: GameFixture;
 beforeAll(async () => {

@@ -168,7 +168,7 @@ export class HookFixture {
 
   /** Waits until the HookRun satisfies `until`. */
   waitFor(name: string, description: string, until: (run: HookRun) => boolean): Promise<HookRun> {
-    return eventually(`HookRun ${name} ${description}`, () => this.read(name), { until, timeoutMs: 60_000 });
+    return eventually(`HookRun ${name} ${description}`, () => this.read(name), { until });
   }
 
   async startRollout(): Promise<WorkflowHandle<typeof fakeRollout>> {

@@ -196,9 +196,7 @@ describe('a Job', () => {
       const run = await cluster.createRun('collected');
       await cluster.measure(migration(), { run });
       await cluster.kubectl('delete', 'hookrun', 'collected');
-      // The garbage collector discovers new kinds, such as HookRun, only every 30 s.
-      const timeoutMs = 120_000;
-      await eventually('its Job is gone', async () => (await jobsOf('collected')).length === 0, { timeoutMs });
+      await eventually('its Job is gone', async () => (await jobsOf('collected')).length === 0);
     });
 });
 

@@ -59,7 +59,7 @@ describe.each(
     mkdirSync(folder);
     const flags = ['--prefer-offline', '--no-audit', '--no-fund'];
     await run('npm', ['install', '--prefix=.', ...flags, await source()], { cwd: folder });
-  }, 600_000);
+  });
 
   test('has JavaScript, the workflow bundle, the CRDs and the chart, and no sources or Node of its own', () => {
     const files = readdirSync(join(folder, 'node_modules', 'holdfast'), { recursive: true, encoding: 'utf8' });

@@ -26,7 +26,7 @@ beforeAll(async () => {
   ({ client } = server);
   await createNamespace(client, 'many');
   await inParallel(32, PODS, (i) => client.create(pods, gamePod(i)));
-}, 400_000);
+});
 
 afterAll(() => server?.stop());
 
@@ -43,7 +43,7 @@ test(`a store of 5,000 pods retains less than ${MAX_RETAINED_MIB} MiB`, async ()
   const prober = new ApiServerProber(client);
   const reflector = startReflector({ client, type: pods, store, prober });
   try {
-    await eventually('the store is fresh', () => store.isFresh(), { timeoutMs: 60_000 });
+    await eventually('the store is fresh', () => store.isFresh());
     expect(store.size).toBe(PODS);
     collectGarbage();
     const retainedMib = (process.memoryUsage().heapUsed - before) / MEBIBYTE;
@@ -59,7 +59,7 @@ test('the store receives updates to 500 pods and reaches the last resourceVersio
   const store = new ObjectStore<Pod>();
   const reflector = startReflector({ client, type: pods, store, prober: new ApiServerProber(client) });
   try {
-    await eventually('the store is fresh', () => store.isFresh(), { timeoutMs: 60_000 });
+    await eventually('the store is fresh', () => store.isFresh());
     let highest = 0n;
     await inParallel(16, 500, async (i) => {
       const patch = mergePatch({}, { metadata: { labels: { round: 'second' } } });

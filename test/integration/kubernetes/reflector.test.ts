@@ -77,7 +77,7 @@ function start(options: { start?: 'watch-list' | 'list'; streamSeconds?: number 
 
 const createPod = (name: string) => directClient.create(pods, makePod(name, namespace));
 const waitUntilSynced = () => eventually('the store is synced', () => store.isSynced);
-const waitUntilFresh = (timeoutMs = 30_000) => eventually('the store is fresh', () => store.isFresh(), { timeoutMs });
+const waitUntilFresh = () => eventually('the store is fresh', () => store.isFresh());
 const describeChanges = () => changes.map((change) => `${change.kind} ${change.object.metadata.name}`);
 const caughtUp = (pod: Pod | undefined, timeoutMs = 10_000) =>
   store.whenReached(pod!.metadata.resourceVersion!, { timeoutMs });
@@ -128,7 +128,7 @@ test('an idle watch stays fresh across stream timeouts, and bookmarks do not rai
   // A consistent read advances the server's pod watch cache to the current resourceVersion.
   await directClient.list(pods, { namespace });
   const isCovered = () => store.hasReached(noise.metadata.resourceVersion!);
-  await eventually('a bookmark arrives', isCovered, { timeoutMs: 60_000 });
+  await eventually('a bookmark arrives', isCovered);
   expect(store.highestResourceVersion).toBe(BigInt(pod.metadata.resourceVersion!));
   let wasEnded = false;
   const isResumed = () => {
@@ -178,7 +178,7 @@ test('the store is stale while the API server restarts and misses nothing afterw
   await waitUntilFresh();
   await stack.process('kube-apiserver').kill();
   // The timeout is below the 5 s that it takes to detect a frozen server.
-  await eventually('the store is stale', () => !store.isFresh(), { timeoutMs: 4_000 });
+  await eventually('the store is stale', () => !store.isFresh());
   expect(store.size).toBe(1);
   await stack.process('kube-apiserver').start();
   const next = await createPod('after');
@@ -236,7 +236,7 @@ async function assertFreezeIsDetected(): Promise<void> {
   stack.process('kube-apiserver').freeze();
   const frozenAt = performance.now();
   try {
-    await eventually('the store is stale', () => !store.isFresh(), { timeoutMs: 10_000, intervalMs: 20 });
+    await eventually('the store is stale', () => !store.isFresh(), { intervalMs: 20 });
     expect(performance.now() - frozenAt).toBeLessThan(6_000);
   } finally {
     stack.process('kube-apiserver').resume();

@@ -7,14 +7,12 @@ import { notifiers, secrets } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
 import { WEBHOOK_TOKEN, type WebhookReceiver } from '../../support/webhook-receiver.ts';
 
-export const PATIENT = { timeoutMs: 90_000, intervalMs: 100 };
-
 /** The Notifier `ops` and its Secret `webhook` in one namespace. */
 export function notifierIn(cluster: KubernetesClient, namespace: string) {
   const metadata = { namespace, name: 'ops' };
   const read = (): Promise<Notifier> => cluster.get(notifiers, metadata);
   const hasStatus = (what: string, until: (status: NonNullable<Notifier['status']>) => boolean): Promise<Notifier> =>
-    eventually(`the Notifier ${what}`, read, { ...PATIENT, until: ({ status = {} }) => until(status) });
+    eventually(`the Notifier ${what}`, read, { until: ({ status = {} }) => until(status) });
   const hasReason = async (reason: string): Promise<string | undefined> =>
     (await hasStatus(`is ${reason}`, ({ conditions }) => conditions?.[0]?.reason === reason)).status?.conditions?.[0]
       ?.message;
@@ -49,7 +47,7 @@ export type ReceivedEvent = CloudEvent<Omit<Notification, 'event' | 'time'>>;
 /** Waits for `count` requests, and returns all that have arrived. @throws if one is no valid CloudEvent. */
 export async function receiveEvents({ requests }: WebhookReceiver, count: number): Promise<ReceivedEvent[]> {
   const bodies = (): string[] => requests.map(({ body }) => body);
-  await eventually(`${count} requests have arrived`, bodies, { ...PATIENT, until: ({ length }) => length >= count });
+  await eventually(`${count} requests have arrived`, bodies, { until: ({ length }) => length >= count });
   const events = requests.map((request) => HTTP.toEvent(request) as ReceivedEvent);
   for (const event of events) event.validate();
   return events;

@@ -9,7 +9,7 @@ import { useOperator } from '../../support/operator.ts';
 import { RESPONSE_BODY, startReceiver, WEBHOOK_PATH, WEBHOOK_TOKEN } from '../../support/webhook-receiver.ts';
 import { serveCheck } from '../release/fixture.ts';
 import { gameDeployment } from '../workers/installation.ts';
-import { notifierIn, PATIENT, receiveEvents, summarize } from './fixture.ts';
+import { notifierIn, receiveEvents, summarize } from './fixture.ts';
 
 /** Loopback, like the receivers' own address. */
 const DENIED_HOST = '127.0.0.2';
@@ -29,7 +29,7 @@ async function setUp(namespace: string) {
   const setImage = (image: string, strategy: object = PAUSE) =>
     operator.apply({ ...gameDeployment('lobby', image, strategy), metadata: { namespace, name: 'lobby' } });
   await setImage('game:1');
-  await operator.kubectl('wait', '-n', namespace, 'gd/lobby', '--for=condition=Ready', '--timeout=90s');
+  await operator.kubectl('wait', '-n', namespace, 'gd/lobby', '--for=condition=Ready', '--timeout=10m');
   const lobby = await operator.cluster.get(gameDeployments, { namespace, name: 'lobby' });
   // Creation times have whole seconds, and a Notifier of the same second would report the first rollout.
   const readyAtMs = Date.now();
@@ -77,7 +77,7 @@ test('each pause, abort and completion is one Slack message, in which a reason s
   const { notifier, setImage, command } = await setUp('slack');
   const receiver = await startReceiver();
   const titles = (): string[] => receiver.requests.map(({ body }) => JSON.parse(body).text.replace(/^.*lobby /, ''));
-  const hasMessages = (count: number) => eventually(`${count} messages`, () => titles().length >= count, PATIENT);
+  const hasMessages = (count: number) => eventually(`${count} messages`, () => titles().length >= count);
   await notifier.connect(receiver, { format: 'Slack' });
   await setImage('game:2');
   await hasMessages(1);
@@ -185,11 +185,7 @@ test('a change of leader and a Temporal outage neither repeat nor lose a message
   });
   await temporal.stop();
   await writeEvent('HotPatchFailed');
-  await eventually(
-    'a start has failed',
-    () => operator.controller.tail(500).includes('failed to start a notif'),
-    PATIENT,
-  );
+  await eventually('a start has failed', () => operator.controller.tail(500).includes('failed to start a notif'));
   await temporal.start();
   const reasons = (await receiveEvents(receiver, 3)).map(({ data }) => data?.reason);
   expect(reasons).toEqual(['GateFailed', 'ResizeFailed', 'HotPatchFailed']);
@@ -219,12 +215,11 @@ test('holdfast-hook-author may write a Notifier, but only for a Secret that its 
   };
   const tryCreate = () =>
     operator.exec('kubectl', ['create', '--dry-run=server', '--as=ada', '-f', '-'], manifest).catch(String);
-  const poll = { timeout: 30_000 };
   await operator.kubectl('create', 'rolebinding', 'author', '--clusterrole=holdfast-hook-author', '--user=ada');
-  await expect.poll(tryCreate, poll).toContain('spec.secretName: ada may not get Secret webhook');
+  await expect.poll(tryCreate).toContain('spec.secretName: ada may not get Secret webhook');
   await operator.kubectl('create', 'role', 'reader', '--verb=get', '--resource=secrets', '--resource-name=webhook');
   await operator.kubectl('create', 'rolebinding', 'reader', '--role=reader', '--user=ada');
-  await expect.poll(tryCreate, poll).toContain('notifier.holdfast.dev/ops created');
+  await expect.poll(tryCreate).toContain('notifier.holdfast.dev/ops created');
 });
 
 test('the event watches of 300 namespaces hold up neither each other nor a rollout', async () => {

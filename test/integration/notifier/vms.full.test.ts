@@ -1,11 +1,9 @@
 /** The messages of VMs and their backups, with simulated agents. */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startReceiver } from '../../support/webhook-receiver.ts';
 import { createBackup, createVolume, SIZED } from '../compute-node/backup-fixture.ts';
 import { type ControlPlane, startControlPlane } from '../compute-node/fixture.ts';
 import { notifierIn, receiveEvents, summarize } from './fixture.ts';
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 400_000 });
 
 let plane: ControlPlane;
 beforeAll(async () => {

@@ -21,7 +21,7 @@ async function untilKstatus(
 ): Promise<void> {
   const until = (result: KstatusResult) => result.status === status && result.message.includes(fragment);
   const description = `${ns.name} is ${status} ${fragment}`;
-  await eventually(description, () => getKstatus(ns, 'lobby'), { timeoutMs: 90_000, intervalMs: 200, until });
+  await eventually(description, () => getKstatus(ns, 'lobby'), { until });
 }
 
 export const kstatusScenarios: Record<string, KindScenario> = {
@@ -54,7 +54,7 @@ export const kstatusScenarios: Record<string, KindScenario> = {
     await ns.kubectl('delete', kind.resource, 'lobby', '--wait=false');
     expect((await getKstatus(ns, 'lobby')).status).toBe('Terminating');
     await ns.patch('lobby', { metadata: { finalizers: null } });
-    await ns.kubectl('wait', '--for=delete', `${kind.resource}/lobby`, '--timeout=60s');
+    await ns.kubectl('wait', '--for=delete', `${kind.resource}/lobby`, '--timeout=10m');
   },
 };
 

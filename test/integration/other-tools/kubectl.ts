@@ -48,7 +48,7 @@ export const kubectlScenarios: Record<string, KindScenario> = {
     const ns = await kind.createNamespace(fixture, 'wait');
     const wait = async (...conditions: string[]) => {
       for (const each of conditions)
-        expect(await ns.kubectl('wait', `--for=${each}`, `${kind.resource}/lobby`, '--timeout=90s')).toContain('met');
+        expect(await ns.kubectl('wait', `--for=${each}`, `${kind.resource}/lobby`, '--timeout=10m')).toContain('met');
     };
     await ns.apply(kind.manifest('lobby', { replicas: PODS, steps: STEPS }));
     await wait('condition=Ready', 'condition=Available', 'condition=Progressing');
@@ -60,7 +60,7 @@ export const kubectlScenarios: Record<string, KindScenario> = {
     await wait('condition=Paused=False', 'condition=Ready', `jsonpath={.status.updatedReadyReplicas}=${PODS}`);
     await ns.untilPods({ 'game:2': PODS });
     await ns.kubectl('delete', kind.resource, 'lobby', '--wait=false');
-    await ns.kubectl('wait', '--for=delete', `${kind.resource}/lobby`, '--timeout=60s');
+    await ns.kubectl('wait', '--for=delete', `${kind.resource}/lobby`, '--timeout=10m');
   },
 
   'kubectl describe lists Ready first and events in chronological order': async ({ fixture }, kind) => {
@@ -131,7 +131,7 @@ export const kubectlScenarios: Record<string, KindScenario> = {
       '--replicas=1',
     );
     expect(wrong).toContain('Expected replicas to be 7');
-    await ns.kubectl('scale', `${kind.resource}/lobby`, '--current-replicas=3', '--replicas=1', '--timeout=90s');
+    await ns.kubectl('scale', `${kind.resource}/lobby`, '--current-replicas=3', '--replicas=1', '--timeout=10m');
     await ns.untilPods({ 'game:1': 1 });
   },
 

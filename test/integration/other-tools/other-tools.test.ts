@@ -12,13 +12,13 @@ import { kubectlScenarios } from './kubectl.ts';
 import { MetricsServer } from './metrics-server.ts';
 import { recreated } from './recreated.ts';
 
-vi.setConfig({ maxConcurrency: 10, testTimeout: 300_000 });
+vi.setConfig({ maxConcurrency: 10 });
 
 let context: ScenarioContext;
 beforeAll(async () => {
   const fixture = await GameFixture.open();
   context = { fixture, metrics: await MetricsServer.open(fixture.stack) };
-}, 300_000);
+});
 afterAll(async () => {
   await context?.fixture.close();
   context?.metrics.close();

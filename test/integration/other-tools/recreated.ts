@@ -31,7 +31,7 @@ export const recreated: Record<string, KindScenario> = {
     const ns = await startUpdate(fixture, kind, 'again');
     const before = uidsOf(await ns.pods());
     await ns.kubectl('delete', kind.resource, 'lobby', '--wait=false');
-    await ns.kubectl('wait', '--for=delete', `${kind.resource}/lobby`, '--timeout=60s');
+    await ns.kubectl('wait', '--for=delete', `${kind.resource}/lobby`, '--timeout=10m');
     await ns.apply(kind.manifest('lobby', { replicas: 2, image: 'game:7' }));
     const pods = await ns.untilPods({ 'game:7': 2 });
     expect(uidsOf(pods).filter((uid) => before.includes(uid))).toEqual([]);

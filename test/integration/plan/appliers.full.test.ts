@@ -1,7 +1,7 @@
 /** Compares both dry runs with what kubectl and Helm really store. No controller is needed for that. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { ClusterReader } from '../../../client/plan/cluster-reader.ts';
 import { dryRunApply } from '../../../client/plan/dry-run.ts';
@@ -17,7 +17,6 @@ import { aManifest, type Manifest, refOf, type Shape } from './fixture.ts';
 let stack: Devstack;
 let user: Commands;
 let client: KubernetesClient;
-vi.setConfig({ testTimeout: 180_000 });
 
 beforeAll(async () => {
   stack = await startTestCluster();

@@ -1,7 +1,7 @@
 /** The command on the examples, on edits that are refused, and for a user who may only read. */
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { ApplyPlan } from '../../../client/plan/types.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
@@ -11,7 +11,6 @@ import { aManifest, aPassingHook, aVm, runPlan } from './fixture.ts';
 
 let stack: Devstack;
 let user: Commands;
-vi.setConfig({ testTimeout: 180_000 });
 
 beforeAll(async () => {
   stack = await startTestCluster();

@@ -162,7 +162,7 @@ describe.concurrent.for(['GameDeployment', 'GameStatefulSet', 'Deployment'] as c
         (await cluster.get('pods', `--selector=app=${build(ENV).metadata.name}`)).items.map(
           ({ spec }: { spec: { containers: { env?: object }[] } }) => spec.containers[0]?.env,
         );
-      await expect.poll(readEnv, { timeout: 90_000, interval: 500 }).toEqual(Array(4).fill(undefined));
+      await expect.poll(readEnv).toEqual(Array(4).fill(undefined));
       await untilSettled(cluster, build(ENV));
       const { workload } = await planBothWays(cluster, build(ENV));
       expect(workload).toMatchObject({ rollout: { state: 'staysAborted' }, steps: [], untouched: 4 });

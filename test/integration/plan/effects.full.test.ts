@@ -1,5 +1,7 @@
 /** What `--fail-on` blames on an apply, and what it does not. */
+
 import { expect, test, vi } from 'vitest';
+import { UNTIL_HUNG } from '../../support/hang-limit.ts';
 import { useOperator } from '../../support/operator.ts';
 import { aMember, aRelease, listOf, ringStage, untilRelease } from '../release/fixture.ts';
 import {
@@ -23,12 +25,10 @@ const cluster = useOperator(
   },
   'gamedeployments,deployments,pods',
 );
-vi.setConfig({ testTimeout: 180_000 });
 
-const POLL = { timeout: 90_000, interval: 500 };
 const plan = async (input: object) => await planInProcess(cluster, input, 'server');
 const until = (probe: () => Promise<unknown>, wanted: object) =>
-  vi.waitFor(async () => expect(await probe()).toMatchObject(wanted), POLL);
+  vi.waitFor(async () => expect(await probe()).toMatchObject(wanted), UNTIL_HUNG);
 const applyAs = (manager: string, manifest: object) =>
   cluster.exec('kubectl', ['apply', '--server-side', `--field-manager=${manager}`, '-f', '-'], manifest);
 

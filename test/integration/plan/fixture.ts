@@ -188,19 +188,15 @@ export async function untilSettled(cluster: OperatorFixture, manifest: Manifest)
       return { pause };
     throw new Error(JSON.stringify(status));
   };
-  return (await eventually(`${refOf(manifest)} settles`, probe, { timeoutMs: 120_000, intervalMs: 300 })).pause;
+  return (await eventually(`${refOf(manifest)} settles`, probe)).pause;
 }
 
 /** Applies the manifest, and resumes each pause of a step. */
 export async function applyToTheEnd(cluster: OperatorFixture, manifest: Manifest): Promise<void> {
   await cluster.apply(manifest);
-  await eventually(
-    `${refOf(manifest)} passes its steps`,
-    async () => {
-      if ((await untilSettled(cluster, manifest)) !== 'PausedByCanaryPauseStep') return true;
-      await cluster.holdfast('resume', refOf(manifest));
-      return false;
-    },
-    { timeoutMs: 180_000, intervalMs: 500 },
-  );
+  await eventually(`${refOf(manifest)} passes its steps`, async () => {
+    if ((await untilSettled(cluster, manifest)) !== 'PausedByCanaryPauseStep') return true;
+    await cluster.holdfast('resume', refOf(manifest));
+    return false;
+  });
 }

@@ -6,7 +6,7 @@ import { aVm, planInProcess } from './fixture.ts';
 let plane: ControlPlane;
 beforeAll(async () => {
   plane = await startControlPlane();
-}, 400_000);
+});
 afterAll(() => plane?.stop());
 
 const sized = (vcpus: number) => ({ resources: { vcpus, memoryMiB: 256 } });
@@ -35,7 +35,7 @@ const EDITS: [spec: object, planned: object, outcome: object][] = [
   [{ ...sized(1), restart }, { power: 'start', machineChange: { appliesAt: 'now' } }, status('Running', 3, 1)],
 ];
 
-test('a VM boots and changes its size when the plan says so', { timeout: 400_000 }, async () => {
+test('a VM boots and changes its size when the plan says so', async () => {
   for (const [spec, planned, outcome] of EDITS) {
     const manifest = aVm('db', spec);
     for (const mode of ['server', 'client'] as const)

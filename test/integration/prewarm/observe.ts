@@ -5,7 +5,6 @@ import type { Commands } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 
 export const OPT_IN = { [PREWARM_ANNOTATION]: 'true' };
-export const POLLING = { timeoutMs: 120_000, intervalMs: 1_000 };
 
 export const imageLoader = (name: string, spec: object, namespace = 'default') => ({
   apiVersion: 'tkex.tencent.com/v1alpha1',
@@ -22,9 +21,7 @@ export async function untilReason({ get }: Commands, object: string, reason: str
       (each: Condition) => each.type === 'Ready' && each.observedGeneration === metadata.generation,
     );
   };
-  return (
-    await eventually(`${object} reports ${reason}`, ready, { ...POLLING, until: (each) => each?.reason === reason })
-  ).message;
+  return (await eventually(`${object} reports ${reason}`, ready, { until: (each) => each?.reason === reason })).message;
 }
 
 /** Waits until the pull pods of an object have exactly these images, one per pod. */
@@ -34,14 +31,13 @@ export function untilPullPods({ get }: Commands, name: string, images: string[])
     return items.filter(({ metadata }: Pod) => metadata.name.startsWith(`prewarm-${name}-`));
   };
   const until = (pods: Pod[]) => pods.map(({ spec }) => spec.containers[0]?.image).join() === images.join();
-  return eventually(`${name} pulls [${images}]`, list, { ...POLLING, until });
+  return eventually(`${name} pulls [${images}]`, list, { until });
 }
 
 export async function untilEvents({ get }: Commands, name: string, reasons: string[]): Promise<void> {
   const list = async (): Promise<string[]> =>
     (await get('events', `--field-selector=involvedObject.name=${name}`)).items.map(({ reason }: Condition) => reason);
   await eventually(`${name} has ${reasons}`, list, {
-    ...POLLING,
     until: (all) => reasons.every((each) => all.includes(each)),
   });
 }

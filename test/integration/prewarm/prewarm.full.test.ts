@@ -1,14 +1,12 @@
 /** Prewarming on simulated nodes, where the tag `404` cannot be pulled. The node `silent` is Ready but has no kubelet. */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { saveHistory } from '../../replay/save-history.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
-import { imageLoader, OPT_IN, POLLING, untilEvents, untilPullPods, untilReason } from './observe.ts';
-
-vi.setConfig({ testTimeout: 300_000 });
+import { imageLoader, OPT_IN, untilEvents, untilPullPods, untilReason } from './observe.ts';
 
 let installation: Installation;
 let controller: ControllerProcess;
@@ -49,17 +47,15 @@ const untilImages = (name: string, images: string) =>
         .map(({ spec }: Pod) => spec.containers[0]?.image)
         .sort()
         .join(),
-    { ...POLLING, until: (found) => found === images },
+    { until: (found) => found === images },
   );
 
 const workflow = (command: string, name: string, ...flags: string[]) =>
   cluster.exec('temporal', ['workflow', command, '-w', `gamedeployment/default/${name}/prewarm`, ...flags]);
 
 const untilWorkflow = (name: string, status: string) =>
-  eventually(
-    `the workflow is ${status}`,
-    async () => (await workflow('describe', name, '-o', 'json')).includes(`EXECUTION_STATUS_${status}`),
-    POLLING,
+  eventually(`the workflow is ${status}`, async () =>
+    (await workflow('describe', name, '-o', 'json')).includes(`EXECUTION_STATUS_${status}`),
   );
 
 test.concurrent('a GameStatefulSet pulls before its first canary step', async () => {
@@ -177,7 +173,7 @@ test.concurrent('pull pods adapt to a LimitRange, and take turns under a pod quo
       'tight',
     ),
   );
-  await cluster.kubectl('wait', 'imageloader/tight', '--namespace=tight', '--for=condition=Ready', '--timeout=120s');
+  await cluster.kubectl('wait', 'imageloader/tight', '--namespace=tight', '--for=condition=Ready', '--timeout=10m');
   expect((await cluster.get('imageloader/tight', '--namespace=tight')).status.succeeded).toBe(3);
 });
 

@@ -4,7 +4,7 @@ import { commandsFor } from '../../support/commands.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 import { imageLoader, OPT_IN, untilEvents, untilPullPods, untilReason } from './observe.ts';
 
-test('a rollout and an ImageLoader pull their images and clean up', { timeout: 300_000 }, async () => {
+test('a rollout and an ImageLoader pull their images and clean up', async () => {
   const installation = await Installation.open();
   onTestFinished(() => installation.close());
   const cluster = commandsFor(installation.stack.env);

@@ -22,7 +22,6 @@ let client: KubernetesClient;
 let clusters: MemberClusters;
 let account: MemberAccount;
 
-const POLL = { timeout: 60_000, interval: 100 };
 const labels = { [RELEASE_LABEL]: 'shards' };
 const { signal } = new AbortController();
 
@@ -31,7 +30,7 @@ const remote = (kubeconfigSecret = 'eu'): MemberCluster =>
   clusters.get({ releaseNamespace: 'default', remote: { kubeconfigSecret, namespace: 'default' } });
 const names = (from: MemberCluster): string[] => from.members('shards').map(({ object }) => object.metadata.name);
 const whenState = (expected: object, secret?: string) =>
-  expect.poll(() => remote(secret).state, POLL).toMatchObject(expected);
+  expect.poll(() => remote(secret).state).toMatchObject(expected);
 
 const command = (name: string, verb: 'admit' | 'promote' = 'admit'): MemberCommand => ({
   member: 'gamedeployment/shard',
@@ -73,10 +72,10 @@ test('a namespace is ready only with its members, and a kind is picked up when i
   const seen: string[][] = [];
   clusters.onChange(() => local().state.state === 'ready' && seen.push(names(local())));
   expect(local().state).toEqual({ state: 'connecting' });
-  await expect.poll(() => seen[0], POLL).toEqual(['lobby']);
+  await expect.poll(() => seen[0]).toEqual(['lobby']);
   await cluster.holdfast('install', '--no-temporal');
   await cluster.apply({ ...computeNode('db'), metadata: { name: 'db', labels } });
-  await expect.poll(() => seen.at(-1), POLL).toEqual(['lobby', 'db']);
+  await expect.poll(() => seen.at(-1)).toEqual(['lobby', 'db']);
 });
 
 test('each mistake in the Secret is named, and its correction is picked up', async () => {
@@ -119,7 +118,7 @@ test('a rotated token is used without an interruption', async () => {
     await remote().send(command(`probe-${count++}`), signal);
     return remote().members('shards')[0]?.lastCommand?.spec.user;
   };
-  await expect.poll(sender, { ...POLL, interval: 1_000 }).toBe(next.user);
+  await expect.poll(sender).toBe(next.user);
   unsubscribe();
   expect([...states]).toEqual(['ready']);
 });
@@ -129,9 +128,7 @@ test('a server that stops responding without closing its connections becomes unr
   apiServer.freeze();
   try {
     await whenState({ state: 'connecting' });
-    await expect
-      .poll(() => remote().state, { ...POLL, timeout: 20_000 })
-      .toMatchObject({ reason: 'ClusterUnreachable' });
+    await expect.poll(() => remote().state).toMatchObject({ reason: 'ClusterUnreachable' });
   } finally {
     apiServer.resume();
   }

@@ -21,7 +21,6 @@ const eu = useOperator(
 );
 let account: MemberAccount;
 
-const POLL = { timeout: 90_000, interval: 200 };
 const FIELD = 'Cluster eu (spec.clusters[0].kubeconfigSecret): ';
 const STAGES = [
   { name: 'home', pause: {} },
@@ -84,7 +83,7 @@ test('a version reaches the other cluster only in its stage, through Commands of
     return items.map(({ spec, status }: Command) => `${spec.verb} ${spec.target.name} ${spec.user} ${status?.phase}`);
   };
   const expected = ['admit web', 'confirm web', 'admit world', 'confirm world'];
-  await expect.poll(sent, POLL).toEqual(expected.map((each) => `${each} ${account.user} Applied`));
+  await expect.poll(sent).toEqual(expected.map((each) => `${each} ${account.user} Applied`));
 });
 
 test('an unreachable cluster blocks and is named, and the release goes on when it returns', async () => {
@@ -107,10 +106,10 @@ test('skip passes an unreachable cluster, and retry catches it up once it is bac
     expect(await hub.holdfast('skip', 'release/shards')).toContain('Skipped cluster eu');
     await untilRelease(hub, 'shards', 'ReleaseCompleted');
   });
-  await expect.poll(() => messageAt('ReleaseCompleted'), POLL).toContain('eu/gamestatefulset/world');
+  await expect.poll(() => messageAt('ReleaseCompleted')).toContain('eu/gamestatefulset/world');
   expect(await readImages(eu)).toEqual(euImages('3'));
   await hub.holdfast('retry', 'release/shards');
-  await expect.poll(() => readImages(eu), POLL).toEqual(euImages('4'));
+  await expect.poll(() => readImages(eu)).toEqual(euImages('4'));
   await untilRelease(hub, 'shards', 'ReleaseCompleted');
 });
 
@@ -132,12 +131,12 @@ test('a Release that is deleted after its Secret still tells the members that wa
   await untilRelease(hub, 'shards', 'PausedByStage', 'home');
   await hub.kubectl('delete', 'secret', 'eu');
   const unavailable = async () => (await hub.get('release/shards')).status.unavailableClusters;
-  await expect.poll(unavailable, POLL).toMatchObject([{ name: 'eu', reason: 'SecretMissing' }]);
+  await expect.poll(unavailable).toMatchObject([{ name: 'eu', reason: 'SecretMissing' }]);
   await hub.kubectl('delete', 'release/shards');
   const told = async () => {
     const { items } = await eu.get('events', '--field-selector=reason=ReleaseDeleted');
     return items.map(({ involvedObject }: { involvedObject: { name: string } }) => involvedObject.name);
   };
-  await expect.poll(told, POLL).toEqual(['web', 'world']);
+  await expect.poll(told).toEqual(['web', 'world']);
   expect(await readImages(eu)).toEqual(euImages('4'));
 });

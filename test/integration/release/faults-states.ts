@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import type { Stage } from '../../../crds/release/stage.ts';
 import { eventually } from '../../support/eventually.ts';
-import { type Shard, type ShardOptions, WAIT } from './shard.ts';
+import type { Shard, ShardOptions } from './shard.ts';
 import { closedWindow, forAll, ring, type ShardNamespace } from './shard-namespace.ts';
 
 /** `a` and `b` are in the first stage, and `c` is in the second. All wait for version 2. */
@@ -64,7 +64,7 @@ export const STATES: Record<string, ReleaseState> = {
     prepare: waitForWindow,
     async trigger(run) {
       await openWindow(run);
-      await eventually('the slot is stored', async () => (await run.home.readRelease()).status?.admitted, WAIT);
+      await eventually('the slot is stored', async () => (await run.home.readRelease()).status?.admitted);
     },
     sendsCommands: true,
     started: ALL,
@@ -107,7 +107,7 @@ export const STATES: Record<string, ReleaseState> = {
       const duration = Math.ceil((Date.now() - Date.parse(stages?.[0]?.pauseStartTime ?? '')) / 1_000) + 10;
       await home.editRelease({ stages: stagesWith({ pause: { duration } }) });
       const readEnd = async (): Promise<unknown> => (await home.readRelease()).status?.stages?.[0]?.pauseEndTime;
-      await eventually('the pause has an end', readEnd, WAIT);
+      await eventually('the pause has an end', readEnd);
     },
     started: ALL,
     check: waitUntilCompleted,

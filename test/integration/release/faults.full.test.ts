@@ -2,16 +2,14 @@
  * A release keeps its order and completes, whatever state a fault finds it in. Each state has a Release of its own, so
  * one fault covers them all.
  */
-import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { ChaosFixture, type Operator } from '../../chaos/fixture.ts';
 import { commandsFor, ROOT } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { WriteRecord } from '../../support/faults/write-faults.ts';
 import { ALL, type ReleaseState, type Run, STATES, stagesWith, waitInPause } from './faults-states.ts';
-import { conditionOf, type Shard, type ShardOptions, WAIT } from './shard.ts';
+import { conditionOf, type Shard, type ShardOptions } from './shard.ts';
 import { forAll, ShardNamespace } from './shard-namespace.ts';
-
-vi.setConfig({ testTimeout: 900_000, hookTimeout: 400_000 });
 
 const HOOK_AGES = { running: 0, passes: 1, fails: 2 };
 /** Enough for both members of a stage, and for the retries after a write timeout. */
@@ -70,7 +68,7 @@ function holdCommands({ home }: Run): HeldCommands {
     Array.from({ length: HOLDS_PER_RELEASE }, () => proxy.holdWrite(selects)),
   );
   return {
-    whenHeld: () => eventually(`${home.releaseId} sends a Command`, () => holds.some(({ write }) => write), WAIT),
+    whenHeld: () => eventually(`${home.releaseId} sends a Command`, () => holds.some(({ write }) => write)),
     end(how) {
       isHolding = false;
       for (const hold of holds) hold[how]();
@@ -162,10 +160,10 @@ test('so does one that is deleted while no controller runs, even if its workflow
 test('kill -9 of the leader of two replicas, whose Commands arrive late', async () => {
   const leads = async ({ readyUrl }: Operator): Promise<boolean> =>
     (await (await fetch(new URL('/metrics', readyUrl))).text()).includes('\nholdfast_doorbell_elected 1\n');
-  await eventually('the first replica leads', () => leads(operators[0]!), WAIT);
+  await eventually('the first replica leads', () => leads(operators[0]!));
   await addOperator();
   await runThrough('failover', 'release', async () => {
     await operators[0]!.controller.stop();
-    await eventually('the second replica leads', () => leads(operators[1]!), WAIT);
+    await eventually('the second replica leads', () => leads(operators[1]!));
   });
 });

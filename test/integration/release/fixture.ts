@@ -68,7 +68,7 @@ export async function untilRelease(
     if (!isThere) throw new Error(`${release.status?.currentStage}: ${ready?.reason}: ${ready?.message}`);
     return { ...release, message: ready.message ?? '' };
   };
-  return await eventually(`release/${name} is ${reason}`, read, { timeoutMs: 90_000, intervalMs: 200 });
+  return await eventually(`release/${name} is ${reason}`, read);
 }
 
 /** The distinct images of each workload's pods, by the label `app`. */

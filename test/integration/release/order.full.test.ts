@@ -6,7 +6,7 @@ import { type AuditEvent, readAuditLog } from '../../support/audit/audit-log.ts'
 import { findUpdateStarts, type OrderRule } from '../../support/audit/release-order.ts';
 import { eventually } from '../../support/eventually.ts';
 import { useOperator } from '../../support/operator.ts';
-import { type Shard, type ShardOptions, WAIT } from './shard.ts';
+import type { Shard, ShardOptions } from './shard.ts';
 import { closedWindow, forAll, ring, type Servers, ShardNamespace, windowAt } from './shard-namespace.ts';
 
 const MINUTE_MS = 60_000;
@@ -97,7 +97,7 @@ function testWaits(servers: Servers): void {
     await shards[0]!.waitForCondition('Paused', 'PausedByCanaryPauseStep');
     const readNext = async (): Promise<string | undefined> =>
       (await home.readRelease()).status?.stages?.[0]?.nextWindowTime;
-    const next = await eventually('the window has closed', readNext, WAIT);
+    const next = await eventually('the window has closed', readNext);
     expect(Date.parse(next)).toBe(opensAtMs + 24 * 60 * MINUTE_MS);
     await shards[0]!.send('resume');
     await shards[0]!.waitForGate('Updated');
@@ -141,7 +141,7 @@ describe('a release in one cluster', () => {
   testInterruptions(servers);
   testWaits(servers);
 
-  test('updates 200 workloads by stage, although they are edited in reverse', { timeout: 30 * MINUTE_MS }, async () => {
+  test('updates 200 workloads by stage, although they are edited in reverse', async () => {
     const home = await ShardNamespace.create(servers, 'many');
     const shards = await home.addShards(twoHundredMembers());
     const first = ring('test', { maxConcurrent: 2, pause: {} });
@@ -164,7 +164,7 @@ describe('a release in one cluster', () => {
     expect(Date.parse(stages?.[1]?.nextWindowTime ?? '')).toBe(opensAtMs);
     await home.waitForRelease('UpdatingMembers', 'europe');
     await forAll(shards.slice(195), (shard) => shard.churn(1));
-    await home.waitForRelease('ReleaseCompleted', undefined, 15 * MINUTE_MS);
+    await home.waitForRelease('ReleaseCompleted');
     for (const shard of shards) await shard.waitUntilDone();
 
     expect((await home.assertOrder()).sort()).toEqual(shards.map(({ name }) => `${name}=2`).sort());

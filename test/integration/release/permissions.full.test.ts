@@ -1,4 +1,5 @@
 /** Who may write a Release, on a real API server with the roles and policies of `holdfast install`. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -7,12 +8,12 @@ import { MAX_CLUSTERS } from '../../../crds/release/constants.ts';
 import { sanitizeKubeconfig } from '../../../kubernetes/inline-kubeconfig.ts';
 import { RELEASE_MEMBER_RULES, rule } from '../../../manifests/rbac.ts';
 import { commandsFor, ROOT } from '../../support/commands.ts';
+import { UNTIL_HUNG } from '../../support/hang-limit.ts';
 import { createAccount } from '../commands/accounts.ts';
 import { Installation } from '../workers/installation.ts';
 
 let installation: Installation;
 
-const POLL = { timeout: 60_000, interval: 200 };
 const WRITE_RELEASES = rule('holdfast.dev', ['releases'], ['get', 'create', 'patch']);
 const LOCAL = { version: '1', stages: [{ name: 'all' }] };
 
@@ -42,7 +43,10 @@ beforeAll(async () => {
   await createAccount(installation, 'author', [WRITE_RELEASES]);
   // The API server loads policies in the background.
   for (const spec of [LOCAL, remote(1)])
-    await vi.waitFor(async () => expect(await tryCreate('author', spec)).toContain('ValidatingAdmissionPolicy'), POLL);
+    await vi.waitFor(
+      async () => expect(await tryCreate('author', spec)).toContain('ValidatingAdmissionPolicy'),
+      UNTIL_HUNG,
+    );
 });
 afterAll(() => installation?.close());
 
@@ -50,10 +54,10 @@ test('edit may write and command the largest Release, and view may only read it'
   await createAccount(installation, 'editor', 'edit');
   await createAccount(installation, 'viewer', 'view');
   const { stages, ...spec } = remote(MAX_CLUSTERS);
-  await expect.poll(() => tryCreate('editor', { ...spec, stages: [...stages, { name: 'here' }] }), POLL).toBe(CREATED);
+  await expect.poll(() => tryCreate('editor', { ...spec, stages: [...stages, { name: 'here' }] })).toBe(CREATED);
   for (const verb of ['pause', 'resume', 'skip', 'retry', 'abort', 'promote'])
     expect(await kubectlAs('editor', `auth can-i ${verb} releases.holdfast.dev`)).toBe('yes\n');
-  await expect.poll(() => kubectlAs('viewer', 'auth can-i list releases.holdfast.dev'), POLL).toBe('yes\n');
+  await expect.poll(() => kubectlAs('viewer', 'auth can-i list releases.holdfast.dev')).toBe('yes\n');
   expect(await tryCreate('viewer', LOCAL)).toContain('cannot create resource "releases"');
 });
 
@@ -63,20 +67,20 @@ test('a stage that covers local needs what the controller does there for the aut
     verbs: each.verbs.filter((verb) => verb !== 'restart'),
   }));
   await createAccount(installation, 'no-vms', [WRITE_RELEASES, rule('', ['secrets'], ['get']), ...withoutRestart]);
-  await expect.poll(() => tryCreate('no-vms', remote(1)), POLL).toBe(CREATED);
+  await expect.poll(() => tryCreate('no-vms', remote(1))).toBe(CREATED);
   const { stages, ...spec } = remote(1);
   for (const stage of [{ name: 'here' }, { name: 'here', clusters: ['c0', 'local'] }])
     expect(await tryCreate('no-vms', { ...spec, stages: [...stages, stage] })).toContain(
       'spec.stages[1].clusters covers local, but system:serviceaccount:default:no-vms lacks the RBAC verb restart on computenodes',
     );
   await createAccount(installation, 'releaser', [WRITE_RELEASES, ...RELEASE_MEMBER_RULES]);
-  await expect.poll(() => tryCreate('releaser', LOCAL), POLL).toBe(CREATED);
+  await expect.poll(() => tryCreate('releaser', LOCAL)).toBe(CREATED);
 });
 
 test('the author must be able to get every Secret, up to the last cluster', async () => {
   const resourceNames = remote(MAX_CLUSTERS - 1).clusters.map(({ name }) => name);
   await createAccount(installation, 'some', [WRITE_RELEASES, { ...rule('', ['secrets'], ['get']), resourceNames }]);
-  await expect.poll(() => tryCreate('some', remote(MAX_CLUSTERS - 1)), POLL).toBe(CREATED);
+  await expect.poll(() => tryCreate('some', remote(MAX_CLUSTERS - 1))).toBe(CREATED);
   expect(await tryCreate('some', remote(MAX_CLUSTERS))).toContain(
     'spec.clusters[31].kubeconfigSecret: system:serviceaccount:default:some may not get Secret c31',
   );
@@ -93,9 +97,7 @@ test("a change to another's Release is checked only if it changes the spec", asy
 test('the admin of a namespace can bind the role for a Release in another cluster', async () => {
   await createAccount(installation, 'owner', 'admin');
   const line = `create rolebinding hub --clusterrole=${RELEASE_MEMBER_ROLE} --serviceaccount=default:hub`;
-  await expect
-    .poll(() => kubectlAs('owner', line), POLL)
-    .toContain('rolebinding.rbac.authorization.k8s.io/hub created');
+  await expect.poll(() => kubectlAs('owner', line)).toContain('rolebinding.rbac.authorization.k8s.io/hub created');
 });
 
 test("the guide's commands create a Secret with which a Release can act", async () => {

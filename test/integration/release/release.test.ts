@@ -28,7 +28,7 @@ const manifests = (version: string) =>
   ]);
 const untilImages = (lobby: string, others: string) =>
   expect
-    .poll(() => readImages(cluster), { timeout: 60_000, interval: 200 })
+    .poll(() => readImages(cluster))
     .toEqual({ lobby: `game:${lobby}`, web: `game:${others}`, world: `game:${others}` });
 
 test('a bad version is undone in the first stage, and a good one passes all stages', async () => {

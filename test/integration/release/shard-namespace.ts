@@ -14,7 +14,7 @@ import { releaseId } from '../../../workflows/ids.ts';
 import { readAuditLog } from '../../support/audit/audit-log.ts';
 import { findUpdateStarts, type UpdateStart } from '../../support/audit/release-order.ts';
 import { eventually } from '../../support/eventually.ts';
-import { RELEASE_NAME, Shard, type ShardOptions, WAIT } from './shard.ts';
+import { RELEASE_NAME, Shard, type ShardOptions } from './shard.ts';
 
 export interface Servers {
   stack: Devstack;
@@ -122,7 +122,7 @@ export class ShardNamespace {
   }
 
   /** Waits until the status describes the current spec and `Ready` has this reason. */
-  async waitForRelease(reason: ReleaseReason, stage?: string, timeoutMs = WAIT.timeoutMs): Promise<ReleaseStatus> {
+  async waitForRelease(reason: ReleaseReason, stage?: string): Promise<ReleaseStatus> {
     const probe = async (): Promise<ReleaseStatus> => {
       const { metadata, status = {} } = await this.readRelease();
       const ready = status.conditions?.find(({ type }) => type === 'Ready');
@@ -130,7 +130,7 @@ export class ShardNamespace {
       if (status.observedGeneration === metadata.generation && ready?.reason === reason && isAtStage) return status;
       throw new Error(JSON.stringify({ ready, ...status, conditions: undefined, log: undefined }));
     };
-    return await eventually(`${this.releaseId} is ${reason}`, probe, { ...WAIT, timeoutMs });
+    return await eventually(`${this.releaseId} is ${reason}`, probe);
   }
 
   /** Creates a Command, and waits for its outcome. */
@@ -143,7 +143,6 @@ export class ShardNamespace {
     const read = async (): Promise<CommandStatus | undefined> =>
       (await this.call<Command>('GET', `${collection}/${metadata.name}`)).status;
     return await eventually(`${spec.verb} ${spec.target.name} has an outcome`, read, {
-      ...WAIT,
       until: (status) => (status?.phase ?? 'Pending') !== 'Pending',
     });
   }
@@ -157,19 +156,15 @@ export class ShardNamespace {
     const path = `${collectionPath(events, this.name)}?fieldSelector=involvedObject.name=${name},reason=${reason}`;
     const first = async (): Promise<ShownEvent | undefined> =>
       (await this.call<{ items: ShownEvent[] }>('GET', path)).items[0];
-    return eventually(`${this.name}/${name} has the event ${reason}`, first, WAIT);
+    return eventually(`${this.name}/${name} has the event ${reason}`, first);
   }
 
   /** Returns the run and the length of its history, once it has no task in progress. */
   waitUntilIdle(workflowId: string): Promise<string> {
-    return eventually(
-      `${workflowId} is idle`,
-      async () => {
-        const { runId, historyLength, raw } = await this.#servers.temporal.workflow.getHandle(workflowId).describe();
-        return !raw.pendingWorkflowTask && !raw.pendingActivities?.length && `${runId}: ${historyLength} events`;
-      },
-      WAIT,
-    );
+    return eventually(`${workflowId} is idle`, async () => {
+      const { runId, historyLength, raw } = await this.#servers.temporal.workflow.getHandle(workflowId).describe();
+      return !raw.pendingWorkflowTask && !raw.pendingActivities?.length && `${runId}: ${historyLength} events`;
+    });
   }
 
   /** Terminates the workflow, and waits for the run that replaces it. */
@@ -177,7 +172,7 @@ export class ShardNamespace {
     const handle = this.#servers.temporal.workflow.getHandle(workflowId);
     const { runId } = await handle.describe();
     await handle.terminate('test');
-    await eventually(`${workflowId} runs again`, async () => (await handle.describe()).runId !== runId, WAIT);
+    await eventually(`${workflowId} runs again`, async () => (await handle.describe()).runId !== runId);
   }
 
   async updateStarts(): Promise<UpdateStart[]> {

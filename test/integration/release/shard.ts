@@ -35,8 +35,6 @@ interface ShownCondition {
 }
 
 export const RELEASE_NAME = 'shards';
-/** After a kill, progress waits for a Lease and for activity timeouts. */
-export const WAIT = { timeoutMs: 180_000, intervalMs: 500 };
 
 export class Shard {
   readonly name: string;
@@ -107,7 +105,7 @@ export class Shard {
   /** Waits until all pods are available, and returns their image tags in order, such as `1 1 2`. */
   async waitForPods(count: number): Promise<string> {
     const until = (tags: string[]): boolean => tags.length === count && !tags.join().includes('?');
-    const tags = await eventually(`${this.workloadId} has ${count} pods`, () => this.#tags(), { ...WAIT, until });
+    const tags = await eventually(`${this.workloadId} has ${count} pods`, () => this.#tags(), { until });
     return tags.join(' ');
   }
 
@@ -128,7 +126,7 @@ export class Shard {
   /** Waits until the pods are available and have exactly these image tags. */
   async waitForTags(expected: string): Promise<void> {
     const until = (tags: string[]): boolean => tags.join(' ') === expected;
-    await eventually(`${this.workloadId} runs ${expected}`, () => this.#tags(), { ...WAIT, until });
+    await eventually(`${this.workloadId} runs ${expected}`, () => this.#tags(), { until });
   }
 
   async #tags(): Promise<string[]> {
@@ -144,7 +142,7 @@ export class Shard {
       if (object.status?.observedGeneration === object.metadata.generation && until(object)) return object;
       throw new Error(JSON.stringify(object.status));
     };
-    return await eventually(`${this.workloadId} ${what}`, probe, WAIT);
+    return await eventually(`${this.workloadId} ${what}`, probe);
   }
 
   waitForGate(gate: ReleaseGate): Promise<MemberWorkload> {

@@ -73,7 +73,7 @@ beforeAll(async () => {
   await cluster.apply(listOf(policy));
   await cluster.apply(manifests('1', 128));
   await untilRelease(cluster, 'vms', 'ReleaseCompleted');
-}, 400_000);
+});
 afterAll(async () => {
   stopped.abort();
   await watching;

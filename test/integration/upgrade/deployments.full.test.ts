@@ -1,14 +1,12 @@
 /** Deployments whose rollouts a release started finish under this code. */
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { releasesWith } from '../../replay/releases.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment, PAUSED_FORM } from '../../support/fixtures/deployments.ts';
 import { STEPS, startCanary } from '../deployment/canaries.ts';
 import { observe } from '../deployment/fixture.ts';
 import { checkOut, type Installation, withRelease } from './release.ts';
-import { exportHistories, forceContinueAsNew, runIdsOf, WAIT, waitForStatus } from './workflows.ts';
-
-vi.setConfig({ testTimeout: 600_000 });
+import { exportHistories, forceContinueAsNew, runIdsOf, waitForStatus } from './workflows.ts';
 
 const FLAGS = ['--deployments=opt-in'];
 const OPTIONS = {
@@ -40,7 +38,7 @@ async function startStuckSync({ apply, cluster }: Installation, name: string) {
 async function waitForTimer({ temporal }: Installation, name: string) {
   const handle = temporal.workflow.getHandle(syncId(name));
   const probe = async () => Boolean((await handle.fetchHistory()).events?.at(-1)?.timerStartedEventAttributes);
-  await eventually(`the sync of ${name} waits on a timer`, probe, WAIT);
+  await eventually(`the sync of ${name} waits on a timer`, probe);
 }
 
 test.each(releasesWith('deployment'))('a canary paused by $version keeps its pods and its run', async (release) =>
@@ -80,7 +78,7 @@ test.each(releasesWith('deployment'))('a canary paused by $version keeps its pod
         'wait',
         `deployment/${name}`,
         `--for=jsonpath={.status.observedGeneration}=${generation}`,
-        '--timeout=120s',
+        '--timeout=10m',
       );
     }
     await paused.hasCondition(...PAUSE);

@@ -1,5 +1,5 @@
 /** Game workloads, rollouts and hooks that a release started finish under this code. */
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { hookRunId } from '../../../workflows/ids.ts';
 import { assertUpdatedInPlace, resumeWhenPaused, runCanary } from '../../chaos/canary.ts';
 import { belongsTo, ChaosFixture, type Operator } from '../../chaos/fixture.ts';
@@ -8,9 +8,7 @@ import type { ChaosWorkload } from '../../chaos/workload.ts';
 import { RELEASES } from '../../replay/releases.ts';
 import { eventually } from '../../support/eventually.ts';
 import { checkOut } from './release.ts';
-import { exportHistories, forceContinueAsNew, runIdsOf, WAIT } from './workflows.ts';
-
-vi.setConfig({ testTimeout: 600_000 });
+import { exportHistories, forceContinueAsNew, runIdsOf } from './workflows.ts';
 
 async function startCanary(fixture: ChaosFixture, name: string, variant: WorkloadVariant = {}) {
   const workload = await fixture.startWorkload(variant, name);
@@ -22,7 +20,7 @@ async function startCanary(fixture: ChaosFixture, name: string, variant: Workloa
 /** Returns the ID of the hook's workflow. */
 async function waitForHook(workload: ChaosWorkload, phase: 'Running' | 'Successful') {
   const probe = async () => (await workload.hookRuns()).find(({ status }) => status?.phase === phase);
-  const run = await eventually(`a hook of ${workload.namespace} is ${phase}`, probe, WAIT);
+  const run = await eventually(`a hook of ${workload.namespace} is ${phase}`, probe);
   return hookRunId(workload.namespace, run!.metadata.name);
 }
 

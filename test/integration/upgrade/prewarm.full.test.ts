@@ -1,12 +1,10 @@
 /** Prewarms that a release started finish under this code. The tag `404` cannot be pulled. */
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { releasesWith } from '../../replay/releases.ts';
 import { imageLoader, OPT_IN, untilPullPods, untilReason } from '../prewarm/observe.ts';
 import { gameDeployment } from '../workers/installation.ts';
 import { checkOut, type Installation, withRelease } from './release.ts';
 import { exportHistories, forceContinueAsNew, runIdsOf, waitForStatus } from './workflows.ts';
-
-vi.setConfig({ testTimeout: 600_000 });
 
 const OPTIONS = { components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] } as const;
 const IDS = {
@@ -30,7 +28,7 @@ async function startEndlessPull(installation: Installation, name: string) {
   const node = { metadata: { name: 'silent' }, spec: { unschedulable: true }, status };
   await installation.apply({ apiVersion: 'v1', kind: 'Node', ...node });
   await installation.apply(imageLoader(name, { images: ['game:2'], nodeSelector: { names: ['node-1', 'silent'] } }));
-  await installation.kubectl('wait', `imageloader/${name}`, '--for=jsonpath={.status.succeeded}=1', '--timeout=120s');
+  await installation.kubectl('wait', `imageloader/${name}`, '--for=jsonpath={.status.succeeded}=1', '--timeout=10m');
 }
 
 test.each(releasesWith('prewarm'))('prewarms started by $version finish in the same run', async (release) =>

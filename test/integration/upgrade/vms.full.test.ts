@@ -1,6 +1,6 @@
 /** VMs on a real node that a release's controller and images created go on under this checkout's. */
 import { join } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { run } from '../../../devstack/run.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
@@ -17,7 +17,7 @@ import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { checkOut, type Installation, withRelease } from './release.ts';
-import { exportHistories, runIdsOf, WAIT, waitForStatus } from './workflows.ts';
+import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
 const RELEASED_IMAGES = { agent: 'devstack/vm-agent:released', runtime: 'devstack/vm-runtime:released' };
 
@@ -61,13 +61,10 @@ async function runningImages(vm: GuestVm) {
 
 const waitForImages = (vm: GuestVm, ...images: string[]) =>
   eventually(`${vm.name} runs ${images}`, () => runningImages(vm), {
-    ...WAIT,
     until: (running) => running.join() === images.join(),
   });
 
 describeWith(VM_PREREQUISITES, 'an upgrade on a real node', () => {
-  vi.setConfig({ testTimeout: 1_200_000 });
-
   test.each(releasesWith('computeNode'))('a VM of $version keeps running, and keeps its data', async (release) => {
     const checkout = await checkOut(release);
     const prepare = (stack: Devstack) => prepareRelease(checkout, stack);
@@ -128,8 +125,6 @@ describeWith(VM_PREREQUISITES, 'an upgrade on a real node', () => {
 });
 
 describeWith(VM_PREREQUISITES, 'an upgrade on two real nodes', () => {
-  vi.setConfig({ testTimeout: 1_200_000 });
-
   test.each(releasesWith('computeNode'))('a VM of $version moves with a reboot, and then live', async (release) => {
     const checkout = await checkOut(release);
     const prepare = (stack: Devstack) => prepareRelease(checkout, stack);
@@ -138,7 +133,7 @@ describeWith(VM_PREREQUISITES, 'an upgrade on two real nodes', () => {
       await waitForNodeAgent(stack, 2);
       const vm = await bootVm(installation, 'db');
       await installation.upgrade(vmInstallFlags(VM_IMAGES));
-      await installation.kubectl('rollout', 'status', 'daemonset', `--namespace=${SYSTEM_NAMESPACE}`, '--timeout=180s');
+      await installation.kubectl('rollout', 'status', 'daemonset', `--namespace=${SYSTEM_NAMESPACE}`, '--timeout=10m');
       await waitForImages(vm, VM_IMAGES.agent, RELEASED_IMAGES.runtime);
       await waitForAgent(installation, vm, 200);
 

@@ -6,8 +6,6 @@ import { saveReleaseHistory } from '../../replay/save-history.ts';
 import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 
-export const WAIT = { timeoutMs: 120_000, intervalMs: 250 };
-
 /** Returns the run that ended. Signals count toward its continue-as-new threshold, even if they change nothing. */
 export async function forceContinueAsNew(client: Client, workflowId: string, signal: string) {
   const handle = client.workflow.getHandle(workflowId);
@@ -17,7 +15,7 @@ export async function forceContinueAsNew(client: Client, workflowId: string, sig
     await Promise.all(Array.from({ length: 100 }, () => handle.signal(signal)));
     return false;
   };
-  await eventually(`${workflowId} continues as new`, probe, WAIT);
+  await eventually(`${workflowId} continues as new`, probe);
   return { workflowId, runId };
 }
 
@@ -26,7 +24,7 @@ export const runIdsOf = (client: Client, workflowIds: readonly string[]) =>
 
 export async function waitForStatus(client: Client, workflowId: string, status: 'RUNNING' | 'COMPLETED') {
   const probe = async () => (await client.workflow.getHandle(workflowId).describe()).status.name === status;
-  await eventually(`${workflowId} is ${status}`, probe, WAIT);
+  await eventually(`${workflowId} is ${status}`, probe);
 }
 
 /** A workflow ID stands for its latest run. */

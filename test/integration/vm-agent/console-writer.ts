@@ -12,7 +12,7 @@ export const acknowledged = ({ directories }: HostPod): number[] =>
 
 export async function waitForWrites(pod: HostPod): Promise<void> {
   const before = acknowledged(pod).length;
-  await expect.poll(() => acknowledged(pod).length, { timeout: 60_000 }).toBeGreaterThan(before + 3);
+  await expect.poll(() => acknowledged(pod).length).toBeGreaterThan(before + 3);
 }
 
 export async function bootWriter(definition: Partial<VmDefinition> = {}): Promise<HostPod> {

@@ -79,7 +79,7 @@ describeWith(HOST_POD_PREREQUISITES, 'existing root disks', () => {
     pod.define({ growToGiB: 4 });
     await pod.expectStatus({ state: 'running', bootCount: 2, rootSizeGiB: 4 });
     const guestSize = (): Promise<string> => runCommand(pod, 'echo size=$(cat /sys/block/vda/size)');
-    await expect.poll(guestSize, { timeout: 60_000 }).toContain(`size=${4 * SECTORS_PER_GIB}`);
+    await expect.poll(guestSize).toContain(`size=${4 * SECTORS_PER_GIB}`);
 
     pod.define({ growToGiB: 1 });
     pod.restart({ mode: 'Hard' });

@@ -16,13 +16,12 @@ import { HOST_POD_PREREQUISITES, HostPod } from './host-pod.ts';
 const OVMF = { name: 'Debian package ovmf', neededFor: 'UEFI', isMet: () => existsSync('/usr/share/OVMF') };
 const BIOS_DISK = bootDisk({ code: FAILING_BOOT_CODE });
 const UEFI_DISK = bootDisk({ efi: 'GPT' });
-const POLL = { timeout: 60_000 };
 
 async function startPod(disk: Buffer, definition: Partial<VmDefinition> = {}): Promise<HostPod> {
   const pod = new HostPod(definition);
   writeFileSync(join(pod.directories.state, 'root.raw'), disk);
   await pod.start();
-  await expect.poll(() => new Launcher(pod.directories.run).observe(), POLL).toBe('ready');
+  await expect.poll(() => new Launcher(pod.directories.run).observe()).toBe('ready');
   return pod;
 }
 
@@ -35,11 +34,11 @@ describeWith([...HOST_POD_PREREQUISITES, OVMF], 'the firmware', () => {
     await expect(attach(pod)).rejects.toThrow('qemu is not running');
     pod.request('Running');
     await pod.expectStatus({ state: 'running', firmware: 'BIOS' });
-    await expect.poll(() => String(readConsoleLog(pod.directories.run)), POLL).toContain('No bootable device.');
+    await expect.poll(() => String(readConsoleLog(pod.directories.run))).toContain('No bootable device.');
     const [input, output] = [new PassThrough(), new PassThrough()];
     const session = attach(pod, input, output);
     const viewer = await VncViewer.open(output, input);
-    await expect.poll(async () => (await viewer.readScreen()).some((byte) => byte !== 0), POLL).toBe(true);
+    await expect.poll(async () => (await viewer.readScreen()).some((byte) => byte !== 0)).toBe(true);
     viewer.close();
     await session;
   });

@@ -6,13 +6,10 @@ import { attachConsole, readConsoleLog } from '../../../vm-agent/console.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { HostPod } from './host-pod.ts';
 
-const timeoutMs = 120_000;
-
 /** Waits until the guest has reached its shell `times` times in this pod. */
 export async function waitForShell({ directories }: HostPod, times: number): Promise<void> {
   await eventually('the guest has a shell', () => String(readConsoleLog(directories.run)), {
     until: (log) => log.split(GUEST_READY)[times]?.includes('guest# ') === true,
-    timeoutMs,
   });
 }
 
@@ -31,7 +28,7 @@ export async function runCommand({ directories }: HostPod, command: string): Pro
   input.write(`echo ${id}'<'; ${command}; echo '>'${id}\n`);
   try {
     const pattern = new RegExp(`${id}<(.*)>${id}`, 's');
-    await eventually(`the guest has run ${command}`, () => text, { until: () => pattern.test(text), timeoutMs });
+    await eventually(`the guest has run ${command}`, () => text, { until: () => pattern.test(text) });
     return pattern.exec(text)![1]!.trim();
   } finally {
     input.end();

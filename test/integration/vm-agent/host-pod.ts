@@ -163,7 +163,7 @@ export class HostPod {
   /** Waits for a status that reflects the latest request. */
   async expectStatus(expected: Partial<PowerStatus>): Promise<PowerStatus> {
     const latest = (): PowerStatus => this.statuses.at(-1)!;
-    await expect.poll(latest, { timeout: 90_000 }).toMatchObject({ sequence: this.sequence, ...expected });
+    await expect.poll(latest).toMatchObject({ sequence: this.sequence, ...expected });
     return latest();
   }
 

@@ -136,7 +136,7 @@ describeWith(HOST_POD_PREREQUISITES, 'the status of a download', () => {
     const next = new HostPod(pod.definition, state);
     next.request('Running');
     await next.start();
-    await expect.poll(() => statSync(join(state, 'root.raw')).size, { timeout: 60_000 }).toBe(DISK.length);
+    await expect.poll(() => statSync(join(state, 'root.raw')).size).toBe(DISK.length);
     expect(offsets).toEqual([0, 0, 0, 10_240]);
     await Promise.all([next.stop('agent'), next.stop('vm')]);
   });

@@ -11,7 +11,7 @@ import { HOST_POD_PREREQUISITES, HostPod } from './host-pod.ts';
 const TIMING = { periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 2 };
 
 const expectReadiness = (pod: HostPod, isReady: boolean): Promise<void> =>
-  expect.poll(() => pod.isReady(), { timeout: 60_000 }).toBe(isReady);
+  expect.poll(() => pod.isReady()).toBe(isReady);
 
 describeWith(HOST_POD_PREREQUISITES, 'the readiness probe in User mode', () => {
   test('TCP passes only if the guest completes the handshake', async () => {
@@ -24,7 +24,7 @@ describeWith(HOST_POD_PREREQUISITES, 'the readiness probe in User mode', () => {
     await pod.stop('agent');
     const qmp = new QmpClient(qmpSocket(pod.directories.run));
     const expectResult = (result: boolean): Promise<void> =>
-      expect.poll(() => attemptProbe(readinessProbe, qmp), { timeout: 30_000 }).toBe(result);
+      expect.poll(() => attemptProbe(readinessProbe, qmp)).toBe(result);
 
     expect(await attemptProbe(readinessProbe, qmp)).toBe(false);
     // A server that is silent, one that speaks first, and one that closes at once.

@@ -62,7 +62,7 @@ export class Relay {
   }
 
   async expectReport(role: Role, expected: Partial<TransferReport>): Promise<TransferReport> {
-    await expect.poll(() => this.report(role), { timeout: 90_000, interval: 10 }).toMatchObject(expected);
+    await expect.poll(() => this.report(role), { interval: 10 }).toMatchObject(expected);
     return this.report(role)!;
   }
 

@@ -10,7 +10,6 @@ import { changeDetails, diskFiles, Relay, type RelayOptions, startTarget } from 
 const LIVE = { mode: 'Live', state: 'Running' } as const;
 const RESTART = { mode: 'Restart', state: 'Running' } as const;
 const COPY = { mode: 'Copy', state: 'Running', targetState: 'Stopped' } as const;
-const POLL = { timeout: 90_000 };
 
 const killQemu = (pod: HostPod): void => void process.kill(pod.qemuPid()!, 'SIGKILL');
 
@@ -30,7 +29,7 @@ async function startCutTransfer(source: HostPod, options: RelayOptions): Promise
   const link = await Link.open(2 ** 20);
   const intercept = changeDetails('Target', ({ nbdPort }) => ({ nbdPort: link.leadTo(nbdPort) }));
   const relay = new Relay(source, await startTarget(), { ...options, intercept });
-  await expect.poll(() => link.isCut, POLL).toBe(true);
+  await expect.poll(() => link.isCut).toBe(true);
   await relay.expectReport('Source', { state: 'copying' });
   return relay;
 }
@@ -100,7 +99,7 @@ describeWith(HOST_POD_PREREQUISITES, 'a move that has not yielded', () => {
       [source, 'Source', 'copying'],
     ] as const) {
       const hasReached = (): boolean => pod.statuses.some(({ transfer }) => transfer?.state === state);
-      await expect.poll(hasReached, { ...POLL, interval: 5, message: role }).toBe(true);
+      await expect.poll(hasReached, { interval: 5, message: role }).toBe(true);
       await restartAgent(pod);
     }
     await relay.complete();

@@ -110,7 +110,7 @@ describeWith([...HOST_POD_PREREQUISITES, OVMF], 'a live move of a UEFI guest', (
     writeFileSync(join(source.directories.state, 'root.raw'), bootDisk({ efi: 'GPT' }));
     source.request('Running');
     await source.start();
-    await expect.poll(() => String(readConsoleLog(source.directories.run)), { timeout: 120_000 }).toContain('BdsDxe');
+    await expect.poll(() => String(readConsoleLog(source.directories.run))).toContain('BdsDxe');
     const target = await startTarget({ memoryMiB: 256 });
     await new Relay(source, target, LIVE).complete();
     await target.expectStatus({ state: 'running', firmware: 'UEFI', bootCount: 1 });

@@ -152,7 +152,7 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT], 'a transfer to full storage', ()
       await late.expectReport('Target', { state: 'refused' }),
     ];
     expect(reports.map(({ reason }) => reason)).toContain('TargetFull');
-    await expect.poll(() => statSync(pathIn(target, `root.${late.id}.refused`)).size, { timeout: 30_000 }).toBe(0);
+    await expect.poll(() => statSync(pathIn(target, `root.${late.id}.refused`)).size).toBe(0);
     expect(diskFiles(source)).toEqual(['root.qcow2']);
   });
 });

@@ -14,7 +14,6 @@ import { describeWith } from '../../support/prerequisites.ts';
 
 const NAMESPACE = `--namespace=${SYSTEM_NAMESPACE}`;
 const DAEMON_SET = 'daemonset/holdfast-node-agent';
-const SLOW = { timeoutMs: 150_000, intervalMs: 500 };
 
 let stack: Devstack;
 let cluster: Commands;
@@ -24,7 +23,7 @@ function imageValues(reference: string): object {
   return { repository, tag };
 }
 
-const waitForRollout = () => cluster.kubectl('rollout', 'status', DAEMON_SET, NAMESPACE, '--timeout=150s');
+const waitForRollout = () => cluster.kubectl('rollout', 'status', DAEMON_SET, NAMESPACE, '--timeout=10m');
 const agentPod = async () => (await cluster.get('pods', NAMESPACE)).items[0];
 const shell = (pod: string, script: string) => cluster.kubectl('exec', pod, '--', 'sh', '-ec', script);
 const openTun = (pod: string) => shell(pod, 'exec 3<>/dev/net/tun; stat -c %a /dev/net/tun');
@@ -33,7 +32,6 @@ const waitForDevices = (count: string) =>
   eventually(
     `the node has ${count} devices`,
     async () => (await cluster.get('node/real-1')).status.allocatable[DEVICES_RESOURCE] === count,
-    SLOW,
   );
 
 async function startPod(name: string, limits: object = { [DEVICES_RESOURCE]: 1 }): Promise<void> {
@@ -67,7 +65,7 @@ describeWith(VM_PREREQUISITES, 'the node agent', () => {
       vm: { member: true, accelerator: 'tcg', ...images },
     });
     await waitForRollout();
-  }, 900_000);
+  });
   afterAll(() => stack?.stop());
 
   test('reports the topology and advertises the devices', async () => {
@@ -88,7 +86,7 @@ describeWith(VM_PREREQUISITES, 'the node agent', () => {
     await stack.process('real-1-kubelet').restart('SIGKILL');
     const metrics = () => cluster.kubectl('get', '--raw', '/api/v1/nodes/real-1/proxy/metrics');
     const registered = `kubelet_device_plugin_registration_total{resource_name="${DEVICES_RESOURCE}"}`;
-    await eventually('the new kubelet has a registration', async () => (await metrics()).includes(registered), SLOW);
+    await eventually('the new kubelet has a registration', async () => (await metrics()).includes(registered));
     await startPod('second');
     await expectUndisturbed('first');
     expect((await agentPod()).status.containerStatuses).toMatchObject([{ restartCount: 0 }]);
@@ -111,7 +109,7 @@ describeWith(VM_PREREQUISITES, 'the node agent', () => {
     // The container's exit can also kill this command.
     await shell('first', 'kill 1').catch(() => {});
     const hasRestarted = async () => (await cluster.get('pod/first')).status.containerStatuses[0].restartCount === 1;
-    await eventually('the container has restarted', hasRestarted, SLOW);
+    await eventually('the container has restarted', hasRestarted);
     expect(await openTun('first')).toContain('666');
   });
 });

@@ -28,7 +28,6 @@ const movable = (pod: TestPod): string[] => [
 const waitForStatus = (qmp: QmpClient, wanted: string): Promise<unknown> =>
   eventually(`qemu is ${wanted}`, () => qmp.execute<{ status: string }>('query-status'), {
     until: ({ status }) => status === wanted,
-    timeoutMs: 60_000,
   });
 
 describeWith([...TEST_POD_PREREQUISITES, LAN_PREREQUISITE], 'Attached mode', () => {

@@ -142,7 +142,7 @@ export class TestPod {
     let output = '';
     for (const stream of [qemu.stdout, qemu.stderr]) stream.on('data', (data) => (output += data));
     const until = () => output.includes(GUEST_READY) || qemu.exitCode !== null;
-    await eventually('the guest has booted', () => output, { until, timeoutMs: 150_000 });
+    await eventually('the guest has booted', () => output, { until });
     if (qemu.exitCode !== null) throw new Error(`qemu exited: ${output}`);
   }
 

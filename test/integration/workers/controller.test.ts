@@ -32,9 +32,6 @@ afterAll(async () => {
   await installation.close();
 });
 
-/** The timeout is generous because five servers and other tests may share two CPU cores. */
-const WAIT = { timeoutMs: 90_000, intervalMs: 500 };
-
 const readyPods = async (name: string): Promise<number> => {
   const list = JSON.parse(await installation.kubectl(['get', 'pods', '-l', `app=${name}`, '-o', 'json']));
   return list.items.filter(({ status }: { status: { conditions?: { type: string; status: string }[] } }) =>
@@ -171,7 +168,6 @@ describe('startup errors', () => {
 
 const waitForReadyzMessage = (url: string, want: string) =>
   eventually(`/readyz reports "${want}"`, () => fetchText(`${url}/readyz`).catch(() => ''), {
-    ...WAIT,
     until: (text) => text.includes(want),
   });
 
@@ -198,7 +194,7 @@ describe('while Temporal is unavailable', () => {
     expect(await fetchText(`${controller.url}/healthz`)).toBe('ok\n');
     const holder = () =>
       installation.kubectl(['get', 'lease/holdfast', '-n', 'holdfast-system', '-o', 'jsonpath={.spec.holderIdentity}']);
-    await eventually('it holds the Lease', holder, { ...WAIT, until: (text) => text !== '' });
+    await eventually('it holds the Lease', holder, { until: (text) => text !== '' });
     expect(await controller.stop()).toEqual({ code: 0, signal: null });
     expect(await holder()).toBe('');
   });
@@ -208,28 +204,26 @@ describe('while Temporal is unavailable', () => {
       const first = await start();
       const annotations = { 'holdfast.dev/kwok-restart-delay': '5s' };
       await installation.kubectl(['apply', '-f', '-'], gameDeployment('outage', 'game:1', {}, annotations));
-      await eventually('three pods are ready', () => readyPods('outage'), { ...WAIT, until: (ready) => ready === 3 });
+      await eventually('three pods are ready', () => readyPods('outage'), { until: (ready) => ready === 3 });
       await installation.kubectl(['apply', '-f', '-'], gameDeployment('outage', 'game:2', {}, annotations));
       const imagesOf = (path: string) =>
         installation.kubectl(['get', 'pods', '-l', 'app=outage', '-o', `jsonpath={${path}}`]);
       const spec = '.items[*].spec.containers[0].image';
       await eventually('a pod has the new image in its spec', () => imagesOf(spec), {
-        timeoutMs: WAIT.timeoutMs,
         until: (text) => text.includes('game:2'),
       });
       await Promise.all([first.kill(), installation.stack.process('temporal').stop()]);
       const status = '.items[*].status.containerStatuses[0].image';
       const isRestarted = (text: string) => text.includes('game:2');
-      await eventually('its container is restarted', () => imagesOf(status), { ...WAIT, until: isRestarted });
+      await eventually('its container is restarted', () => imagesOf(status), { until: isRestarted });
       expect(await readyPods('outage')).toBe(2);
       const second = await installation.spawnController();
       running.push(second);
-      await eventually('the pod is ready again', () => readyPods('outage'), { ...WAIT, until: (ready) => ready === 3 });
+      await eventually('the pod is ready again', () => readyPods('outage'), { until: (ready) => ready === 3 });
       await waitForReadyzMessage(second.url, 'Cannot connect to Temporal');
       await installation.stack.process('temporal').restart();
       await second.whenReady();
       await eventually('all pods are updated', () => imagesOf(status), {
-        ...WAIT,
         until: (text) => text.split(' ').every((image) => image.endsWith('game:2')),
       });
     });
@@ -238,11 +232,7 @@ describe('while Temporal is unavailable', () => {
     test("logs the warnings of the SDK's native core as JSON", async () => {
       const controller = await start();
       await installation.stack.process('temporal').kill();
-      await eventually(
-        'the core logs',
-        () => controller.lines.some((line) => line.includes('"sdkComponent":"core"')),
-        WAIT,
-      );
+      await eventually('the core logs', () => controller.lines.some((line) => line.includes('"sdkComponent":"core"')));
       expect(controller.lines.filter((line) => !line.startsWith('{"level":'))).toEqual([]);
       await installation.stack.process('temporal').restart();
     });
@@ -257,12 +247,11 @@ describe('once it is installed', () => {
   test('creates three ready pods and reports them in the status, events and metrics', async () => {
     const controller = await start();
     await installation.kubectl(['apply', '-f', '-'], gameDeployment('lobby', 'game:1'));
-    await eventually('three pods are ready', () => readyPods('lobby'), { ...WAIT, until: (ready) => ready === 3 });
-    await installation.kubectl(['wait', 'gamedeployment/lobby', '--for=condition=Ready', '--timeout=90s']);
+    await eventually('three pods are ready', () => readyPods('lobby'), { until: (ready) => ready === 3 });
+    await installation.kubectl(['wait', 'gamedeployment/lobby', '--for=condition=Ready', '--timeout=10m']);
     const events = () =>
       installation.kubectl(['get', 'events', '-o', 'jsonpath={range .items[*]}{.reason}/{.involvedObject.name} {end}']);
     await eventually('a SuccessfulCreate event exists', events, {
-      ...WAIT,
       until: (text) => text.includes('SuccessfulCreate/lobby'),
     });
     expect(await fetchText(`${controller.url}/healthz`)).toBe('ok\n');
@@ -283,7 +272,7 @@ describe('once it is installed', () => {
   test('deploy/rbac.yaml suffices to create, update and delete pods', async () => {
     const controller = await start({ KUBECONFIG: await writeServiceAccountKubeconfig(installation) });
     await installation.kubectl(['apply', '-f', '-'], gameDeployment('rbac', 'game:1'));
-    await eventually('three pods are ready', () => readyPods('rbac'), { ...WAIT, until: (ready) => ready === 3 });
+    await eventually('three pods are ready', () => readyPods('rbac'), { until: (ready) => ready === 3 });
     await installation.kubectl(['apply', '-f', '-'], gameDeployment('rbac', 'game:2'));
     const updated = () =>
       installation.kubectl([
@@ -293,11 +282,10 @@ describe('once it is installed', () => {
         'jsonpath={.status.updatedReadyReplicas}/{.status.currentRevision}/{.status.updateRevision}',
       ]);
     await eventually('the update is complete', updated, {
-      ...WAIT,
       until: (text) => /^3\/(.+)\/\1$/.test(text),
     });
     await installation.kubectl(['scale', 'gamedeployment/rbac', '--replicas=1']);
-    await eventually('one pod is left', () => readyPods('rbac'), { ...WAIT, until: (ready) => ready === 1 });
+    await eventually('one pod is left', () => readyPods('rbac'), { until: (ready) => ready === 1 });
     expect(controller.lines.filter((line) => line.includes('forbidden'))).toEqual([]);
   });
 
@@ -312,12 +300,11 @@ describe('once it is installed', () => {
     test('deleting a workload completes its workflow', async () => {
       await start();
       await installation.kubectl(['apply', '-f', '-'], gameDeployment('brief', 'game:1'));
-      await eventually('three pods are ready', () => readyPods('brief'), { ...WAIT, until: (ready) => ready === 3 });
+      await eventually('three pods are ready', () => readyPods('brief'), { until: (ready) => ready === 3 });
       await installation.kubectl(['delete', 'gamedeployment/brief', '--wait=false']);
       const describeRun = () =>
         installation.temporal(['workflow', 'describe', '-w', 'gamedeployment/default/brief', '-o', 'json']);
       await eventually('its workflow is completed', describeRun, {
-        ...WAIT,
         until: (text) => text.includes('STATUS_COMPLETED'),
       });
     });
@@ -326,16 +313,12 @@ describe('once it is installed', () => {
     const both = [await start(), await start()];
     const isLeader = async ({ url }: { url: string }) =>
       (await fetchText(`${url}/metrics`)).includes('holdfast_doorbell_elected 1');
-    const leader = await eventually(
-      'a leader is elected',
-      async () => {
-        const results = await Promise.all(both.map(isLeader));
-        return both[results.indexOf(true)];
-      },
-      WAIT,
-    );
+    const leader = await eventually('a leader is elected', async () => {
+      const results = await Promise.all(both.map(isLeader));
+      return both[results.indexOf(true)];
+    });
     await leader.kill();
     await installation.kubectl(['apply', '-f', '-'], gameDeployment('after', 'game:1'));
-    await eventually('three pods are ready', () => readyPods('after'), { ...WAIT, until: (ready) => ready === 3 });
+    await eventually('three pods are ready', () => readyPods('after'), { until: (ready) => ready === 3 });
   });
 });

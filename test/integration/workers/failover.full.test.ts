@@ -31,9 +31,6 @@ afterAll(async () => {
   await installation.close();
 });
 
-/** The timeout is generous because five servers and other tests may share two CPU cores. */
-const WAIT = { timeoutMs: 90_000, intervalMs: 500 };
-
 async function start() {
   const controller = await installation.controller();
   running.push(controller);
@@ -48,15 +45,14 @@ async function getHistoryLength(name: Name): Promise<number> {
 
 /** Waits until the workload is Ready and its workflow is idle. */
 async function waitUntilIdle(name: Name): Promise<void> {
-  await installation.kubectl(['wait', `gamedeployment/${name}`, '--for=condition=Ready', '--timeout=90s']);
+  await installation.kubectl(['wait', `gamedeployment/${name}`, '--for=condition=Ready', '--timeout=10m']);
   await installation.kubectl([
     'wait',
     `gamedeployment/${name}`,
     '--for=jsonpath={.status.moving}=false',
-    '--timeout=90s',
+    '--timeout=10m',
   ]);
   await eventually(`the workflow of ${name} is idle`, () => getWorkflow(name).describe(), {
-    ...WAIT,
     until: ({ raw }) => (raw.pendingActivities ?? []).length === 0 && !raw.pendingWorkflowTask,
   });
 }
@@ -91,15 +87,12 @@ test('a new leader replaces a deleted pod, restarts a terminated workflow and le
   const second = await start();
   // The terminated workflow gets another request 15 s later, from the scan of recently closed workflows.
   await eventually('two reconcile requests are sent', () => countResyncRequests(second), {
-    ...WAIT,
     until: (count) => count === '2',
   });
   await eventually('the deleted pod is replaced', () => listPods('pod-lost'), {
-    ...WAIT,
     until: (pods) => pods.length === 3 && !pods.includes(deletedPod),
   });
   await eventually('the terminated workflow is running again', () => getWorkflow('run-lost').describe(), {
-    ...WAIT,
     until: ({ status }) => status.name === 'RUNNING',
   });
   for (const name of NAMES) await waitUntilIdle(name);
@@ -113,10 +106,9 @@ test('restarts a terminated cluster identity workflow and continues to reconcile
     'the cluster identity workflow is running again',
     () => temporal.workflow.getHandle(CLUSTER_IDENTITY_WORKFLOW_ID).describe(),
     {
-      ...WAIT,
       until: ({ status }) => status.name === 'RUNNING',
     },
   );
   await installation.kubectl(['apply', '-f', '-'], gameDeployment('after-restart', 'game:1'));
-  await installation.kubectl(['wait', 'gamedeployment/after-restart', '--for=condition=Ready', '--timeout=90s']);
+  await installation.kubectl(['wait', 'gamedeployment/after-restart', '--for=condition=Ready', '--timeout=10m']);
 });

@@ -119,11 +119,8 @@ export class WatchedCommand {
 
 function run(command: string, args: readonly string[], env: NodeJS.ProcessEnv, input?: string): Promise<ExecResult> {
   return new Promise((resolve) => {
-    const child = execFile(
-      command,
-      args,
-      { cwd: ROOT, env, timeout: 60_000, maxBuffer: 1 << 26 },
-      (error, stdout, stderr) => resolve({ stdout, stderr, code: error === null ? 0 : Number(error.code ?? 1) }),
+    const child = execFile(command, args, { cwd: ROOT, env, maxBuffer: 1 << 26 }, (error, stdout, stderr) =>
+      resolve({ stdout, stderr, code: error === null ? 0 : Number(error.code ?? 1) }),
     );
     child.stdin?.end(input ?? '');
   });

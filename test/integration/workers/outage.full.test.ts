@@ -8,7 +8,6 @@ import { writeServiceAccountKubeconfig } from './kubeconfigs.ts';
 
 type Controller = Awaited<ReturnType<Installation['controller']>>;
 
-const WAIT = { timeoutMs: 90_000, intervalMs: 500 };
 const LEADS = 'holdfast_doorbell_elected 1';
 
 let installation: Installation;
@@ -44,7 +43,7 @@ async function waitForPods(app: string, count: number): Promise<unknown[]> {
   const isReady = ({ status }: Pod) =>
     status?.conditions?.some((each) => each.type === 'Ready' && each.status === 'True');
   const until = (pods: Pod[]) => pods.length === count && pods.every(isReady);
-  const pods = await eventually(`${app} has ${count} ready pods`, list, { ...WAIT, until });
+  const pods = await eventually(`${app} has ${count} ready pods`, list, { until });
   return pods.map(({ metadata }) => metadata.uid);
 }
 
@@ -58,7 +57,7 @@ test('controllers that start during an outage replace pods, also after a failove
   });
   await installation.kubectl(['apply', '-f', '-'], gameDeployment('lobby', 'game:1'));
   const workloads = ['gamestatefulset/ranks', 'gamedeployment/lobby'];
-  await installation.kubectl(['wait', ...workloads, '--for=condition=Ready', '--timeout=50s']);
+  await installation.kubectl(['wait', ...workloads, '--for=condition=Ready', '--timeout=10m']);
   await first.stop();
   installation.stack.process('temporal').freeze();
   await installation.kubectl(['delete', 'pod', 'ranks-1', '--force']);
@@ -78,24 +77,24 @@ test('controllers that start during an outage replace pods, also after a failove
   const path =
     'jsonpath={range .items[*]}{.status.observedGeneration}{.status.conditions[?(@.type=="OutageMode")].reason},{end}';
   const statuses = () => installation.kubectl(['get', ...workloads, '-o', path]);
-  await eventually('the workflows have taken over', statuses, { ...WAIT, until: (text) => text === '2,2,' });
+  await eventually('the workflows have taken over', statuses, { until: (text) => text === '2,2,' });
   expect([await waitForPods('ranks', 5), await waitForPods('lobby', 5)]).toEqual(during);
   await installation.kubectl(['scale', ...workloads, '--replicas=6']);
   await Promise.all([waitForPods('ranks', 6), waitForPods('lobby', 6)]);
-}, 400_000);
+});
 
 test('a leader that alone cannot reach Temporal loses the Lease', async ({ onTestFinished }) => {
   const relay = await startTcpRelay(installation.stack.ports.temporal);
   onTestFinished(() => relay.close());
   const isolated = await spawn({ TEMPORAL_ADDRESS: `127.0.0.1:${relay.port}` });
   await isolated.whenReady();
-  await eventually('the first controller leads', () => exports(isolated, LEADS), WAIT);
+  await eventually('the first controller leads', () => exports(isolated, LEADS));
   const connected = await spawn();
   await connected.whenReady();
   relay.block();
-  await eventually('the second controller leads', () => exports(connected, LEADS), WAIT);
-  await eventually('the first has stepped down', async () => !(await exports(isolated, LEADS)), WAIT);
+  await eventually('the second controller leads', () => exports(connected, LEADS));
+  await eventually('the first has stepped down', async () => !(await exports(isolated, LEADS)));
   await installation.kubectl(['apply', '-f', '-'], gameDeployment('after', 'game:1'));
   expect(await waitForPods('after', 3)).toHaveLength(3);
   await isolated.kill();
-}, 300_000);
+});

@@ -9,7 +9,6 @@ const NAME = 'ranks';
 const REPLICAS = 2;
 /** A dedicated node, assigned through nodeName, so that stopping it affects no other test's pods. */
 const NODE = 'node-2';
-const WAIT = { timeoutMs: 90_000, intervalMs: 500 };
 
 const CLAIM = {
   accessModes: ['ReadWriteOnce'],
@@ -64,7 +63,6 @@ const isReady = ({ metadata, status }: Pod) =>
 /** Waits until exactly `count` pods exist, all ready and with `image`. */
 const untilReady = (installation: Installation, image: string, count = REPLICAS): Promise<Pod[]> =>
   eventually(`${count} pods are ready with ${image}`, () => listPods(installation), {
-    ...WAIT,
     until: (pods) =>
       pods.length === count && pods.every((pod) => isReady(pod) && pod.spec.containers[0]?.image === image),
   });
@@ -89,7 +87,6 @@ async function forceDeleteOnUnreachableNode(
     'pod.gamestatefulset.bkbcs.tencent.com/node-lost-force-delete=true',
   ]);
   await eventually(`pod ${name} is replaced`, () => listPods(installation), {
-    ...WAIT,
     until: (pods) => pods.some(({ metadata }) => metadata.name === name && metadata.uid !== uid),
   });
   await resumeNode(installation.stack.api, NODE);

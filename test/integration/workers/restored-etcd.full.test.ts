@@ -52,7 +52,6 @@ async function restore(): Promise<void> {
   );
 }
 
-const WAIT = { timeoutMs: 90_000, intervalMs: 500 };
 const NAMES = ['lobby', 'hall'];
 const REPLICAS = 3;
 const imageOf = (version: number) => `registry.invalid/game:${version}`;
@@ -77,15 +76,11 @@ const imagesOf = async (name: string): Promise<string[]> =>
     .filter((image) => image !== '');
 
 const waitForVersion = (name: string, version: number) =>
-  eventually(
-    `${name} runs version ${version}`,
-    async () => {
-      await installation.kubectl(['wait', '--for=condition=Ready', `gamedeployment/${name}`, '--timeout=1s']);
-      const images = await imagesOf(name);
-      return images.length === REPLICAS && images.every((image) => image === imageOf(version));
-    },
-    WAIT,
-  );
+  eventually(`${name} runs version ${version}`, async () => {
+    await installation.kubectl(['wait', '--for=condition=Ready', `gamedeployment/${name}`, '--timeout=1s']);
+    const images = await imagesOf(name);
+    return images.length === REPLICAS && images.every((image) => image === imageOf(version));
+  });
 
 test('the controller recovers from an etcd restore without a restart', async () => {
   for (const name of NAMES) {
@@ -102,4 +97,4 @@ test('the controller recovers from an etcd restore without a restart', async () 
   await setImage('lobby', 3);
   await waitForVersion('lobby', 3);
   await waitForVersion('hall', 1);
-}, 400_000);
+});

@@ -60,10 +60,7 @@ test('sets Stalled with the workflow ID, and requests a reconcile once the workf
       return object.status?.conditions?.find(({ type }) => type === 'Stalled');
     };
     // Temporal reports a workflow after two consecutive task failures, which can take about 50 s.
-    const stalled = await eventually('the workload is Stalled', getStalledCondition, {
-      timeoutMs: 150_000,
-      intervalMs: 1_000,
-    });
+    const stalled = await eventually('the workload is Stalled', getStalledCondition);
     expect(stalled).toMatchObject({ status: 'True', reason: 'WorkflowTaskFailed' });
     expect(stalled.message).toContain(ID);
     await handle.terminate('the test is over');

@@ -92,15 +92,11 @@ async function readPod(name: string): Promise<Pod> {
 }
 
 async function untilReady(name: string, image = 'game:1'): Promise<void> {
-  await eventually(
-    `${name} is ready with ${image}`,
-    async () => {
-      const { status } = await readPod(name);
-      const runs = isStartedFrom(status?.containerStatuses?.[0], image);
-      return runs && status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
-    },
-    { timeoutMs: 20_000 },
-  );
+  await eventually(`${name} is ready with ${image}`, async () => {
+    const { status } = await readPod(name);
+    const runs = isStartedFrom(status?.containerStatuses?.[0], image);
+    return runs && status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
+  });
 }
 
 test('accepts valid creates and an in-place update, then reports three violations', async () => {

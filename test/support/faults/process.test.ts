@@ -23,7 +23,7 @@ async function optionsFor(mode: 'good' | 'fail' | 'ignore-sigterm'): Promise<Con
   const port = await freePort();
   const args = ['-e', SCRIPT, String(port), mode];
   const readyUrl = `http://127.0.0.1:${port}/readyz`;
-  return { command: process.execPath, args, env: { GREETING: 'tests' }, readyUrl, readyTimeoutMs: 15_000 };
+  return { command: process.execPath, args, env: { GREETING: 'tests' }, readyUrl };
 }
 
 async function freePort(): Promise<number> {

@@ -14,7 +14,6 @@ export interface ControllerOptions {
   cwd?: string;
   /** Returns 200 once the controller is ready, e.g. `http://127.0.0.1:1234/readyz`. */
   readyUrl: string;
-  readyTimeoutMs?: number;
   /** Called for every output line. Use it to collect output across restarts. */
   onLine?: (line: string) => void;
 }
@@ -58,11 +57,11 @@ export class ControllerProcess {
 
   /** Waits until `/readyz` returns 200. @throws Error with the last output if the process exits or times out. */
   async whenReady(): Promise<void> {
-    const { readyUrl, readyTimeoutMs = 60_000 } = this.#options;
+    const { readyUrl } = this.#options;
     const earlyExit = this.exited.then((exit) =>
       Promise.reject(new Error(`it exited with ${exit.code ?? exit.signal}`)),
     );
-    const ready = eventually(`${readyUrl} returns 200`, () => respondsOk(readyUrl), { timeoutMs: readyTimeoutMs });
+    const ready = eventually(`${readyUrl} returns 200`, () => respondsOk(readyUrl));
     try {
       await Promise.race([ready, earlyExit]);
     } catch (cause) {
@@ -82,7 +81,7 @@ export class ControllerProcess {
     this.#child.kill('SIGTERM');
     this.thaw();
     try {
-      await eventually('the controller stopped', () => !this.isRunning, { timeoutMs: graceMs });
+      await eventually('the controller stopped', () => !this.isRunning);
     } catch (cause) {
       await this.kill();
       throw new Error(`the controller did not stop within ${graceMs} ms\n${this.tail()}`, { cause });

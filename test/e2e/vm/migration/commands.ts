@@ -5,7 +5,6 @@ import { eventually } from '../../../support/eventually.ts';
 import type { Hold, Point } from './holds.ts';
 import { afterCommit, type Fault, MOVES, MOVES_AND_BOOTS, STAYS, STAYS_AND_BOOTS, whileCopying } from './matrix.ts';
 import type { Move } from './move.ts';
-import { WAIT } from './side.ts';
 
 const REQUESTS = 'var/lib/kubelet/pods/*/volumes/*/pod-info/power-request.json';
 
@@ -13,16 +12,12 @@ const REQUESTS = 'var/lib/kubelet/pods/*/volumes/*/pod-info/power-request.json';
 export async function releaseAfterOrder({ vm, sequence, target }: Move, hold: Hold, point: Point): Promise<void> {
   if (point === 'Yielded' || point === 'Accepted') {
     const hasOrder = () => target.glob(REQUESTS).some((file) => readFileSync(target.path(file)).includes('"Abort"'));
-    await eventually('the target is asked to refuse', hasOrder, WAIT);
+    await eventually('the target is asked to refuse', hasOrder);
   } else if (point !== 'Adopted') {
-    await eventually(
-      'the move is given up',
-      async () => {
-        const { migration } = (await vm.exists()) ? await vm.status() : { migration: undefined };
-        return !migration || (migration.sequence === sequence && /Refused|Failed/.test(migration.phase));
-      },
-      WAIT,
-    );
+    await eventually('the move is given up', async () => {
+      const { migration } = (await vm.exists()) ? await vm.status() : { migration: undefined };
+      return !migration || (migration.sequence === sequence && /Refused|Failed/.test(migration.phase));
+    });
   }
   await hold.release();
 }

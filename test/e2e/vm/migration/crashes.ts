@@ -2,7 +2,7 @@
 import { eventually } from '../../../support/eventually.ts';
 import { afterCommit, type Fault, MOVES, MOVES_AND_BOOTS, STAYS, STAYS_AND_BOOTS, whileCopying } from './matrix.ts';
 import type { Move } from './move.ts';
-import { RUN_DIRECTORIES, type Side, WAIT } from './side.ts';
+import { RUN_DIRECTORIES, type Side } from './side.ts';
 
 const kill =
   (side: 'source' | 'target', program: 'qemu' | 'agent'): Fault['inject'] =>
@@ -47,7 +47,7 @@ async function deletePod({ fixture }: Move, side: Side): Promise<void> {
   await fixture.stack.api('DELETE', `/api/v1/namespaces/default/pods/${name}`);
   const run = RUN_DIRECTORIES.replace('*', uid!);
   const isStopping = () => side.glob(`${run}/terminating`).length > 0 || side.glob(`${run}/control`).length === 0;
-  await eventually('the pod is being stopped', isStopping, WAIT);
+  await eventually('the pod is being stopped', isStopping);
 }
 
 /** After the yield, the controller's request to refuse races with the source's call. */

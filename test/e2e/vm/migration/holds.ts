@@ -10,7 +10,7 @@ import type { MigrationPhase } from '../../../../crds/compute/migration.ts';
 import { type Endpoint, parseEndpoint } from '../../../../vm-agent/transfer/details.ts';
 import { eventually } from '../../../support/eventually.ts';
 import type { Move } from './move.ts';
-import { type Side, WAIT } from './side.ts';
+import type { Side } from './side.ts';
 
 /**
  * `Copying` has two parts. In `Accepted`, only the target knows of the commit. In `Adopted`, the status says `Accepted`
@@ -66,7 +66,7 @@ export class Hold {
     expect(await source.report()).toMatchObject({ state: 'preparing' });
     const endpoint = parseEndpoint(details);
     const isRelayed = async () => JSON.stringify((await source.pod()).metadata).includes(endpoint.signature);
-    await eventually("the source has the target's endpoint", isRelayed, WAIT);
+    await eventually("the source has the target's endpoint", isRelayed);
     return endpoint;
   }
 
@@ -99,7 +99,7 @@ export class Hold {
     const pid = await this.#move.source.pid('qemu');
     const isMigration = (file: string) => readFileSync(file, 'utf8') === 'live_migration\n';
     const findThread = () => globSync(`/proc/${pid}/task/*/comm`).find(isMigration);
-    return dirname(await eventually('qemu sends the memory', findThread, WAIT));
+    return dirname(await eventually('qemu sends the memory', findThread));
   }
 
   /** qemu pauses the guest and waits for its agent, which is frozen. So the status still says `Copying`. */
@@ -115,7 +115,7 @@ export class Hold {
       previous = switches;
       return hasSlept && watch.silenceMs > 500 && readFileSync(`${thread}/wchan`, 'utf8').includes('futex');
     };
-    await eventually('qemu waits for the switchover', isParked, { ...WAIT, intervalMs: 500 });
+    await eventually('qemu waits for the switchover', isParked);
     expect(source.hasRootDisk()).toBe(true);
   }
 

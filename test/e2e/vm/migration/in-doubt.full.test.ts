@@ -10,8 +10,6 @@ import { Hold, type Point } from './holds.ts';
 import { MOVES_AND_BOOTS, STAYS, sharedVm } from './matrix.ts';
 import { Move } from './move.ts';
 
-const POLL = { timeout: 180_000, interval: 500 };
-
 describeWith(VM_PREREQUISITES, 'a move in doubt', () => {
   const fixture = useVmFixture({ realNodes: 2 });
 
@@ -30,13 +28,13 @@ describeWith(VM_PREREQUISITES, 'a move in doubt', () => {
   }
 
   async function expectDoubt({ vm, source }: Move): Promise<void> {
-    await expect.poll(async () => (await vm.status()).migration?.reason, POLL).toBe('MigrationInDoubt');
+    await expect.poll(async () => (await vm.status()).migration?.reason).toBe('MigrationInDoubt');
     expect(await source.report()).toMatchObject({ state: 'yielded' });
     expect(source.hasRootDisk()).toBe(false);
   }
 
   const waitUntilNotReady = ({ target }: Move) =>
-    fixture.kubectl('wait', `node/${target.node}`, '--for=condition=Ready=Unknown', '--timeout=150s');
+    fixture.kubectl('wait', `node/${target.node}`, '--for=condition=Ready=Unknown', '--timeout=10m');
 
   /** Returns the function that removes the taint. */
   async function forceAbort(move: Move): Promise<() => Promise<unknown>> {
@@ -46,8 +44,8 @@ describeWith(VM_PREREQUISITES, 'a move in doubt', () => {
     let removal: Promise<string> | undefined;
     const untaint = () => (removal ??= taint('-'));
     onTestFinished(async () => void (await untaint()));
-    await expect.poll(() => move.vm.abortMigration(fixture.temporal, { force: true }), POLL).toBe(move.sequence);
-    await expect.poll(() => move.source.hasRootDisk(), POLL).toBe(true);
+    await expect.poll(() => move.vm.abortMigration(fixture.temporal, { force: true })).toBe(move.sequence);
+    await expect.poll(() => move.source.hasRootDisk()).toBe(true);
     await move.waitForGuestOn(move.source);
     return untaint;
   }
@@ -56,7 +54,7 @@ describeWith(VM_PREREQUISITES, 'a move in doubt', () => {
   async function removeKeptDisk(move: Move): Promise<void> {
     const directory = `${DISK_ROOT}/${(await move.waitForEnd()).targetInstanceId}`;
     const events = () => fixture.kubectl('get', 'events', '--field-selector=reason=DiskLeftBehind');
-    await expect.poll(events, POLL).toContain(`${directory} on node ${move.target.node}`);
+    await expect.poll(events).toContain(`${directory} on node ${move.target.node}`);
     await waitForNodeAgent(fixture.stack, 2);
     rmSync(move.target.path(directory), { recursive: true });
   }

@@ -11,7 +11,7 @@ import { GuestWriter } from '../../../../devstack/vm/guest-writer.ts';
 import { eventually } from '../../../support/eventually.ts';
 import type { VmFixture } from '../fixture.ts';
 import { GuestWatch, START_HEARTBEAT } from './guest-watch.ts';
-import { Side, WAIT } from './side.ts';
+import { Side } from './side.ts';
 
 export const NODES = ['real-1', 'real-2'] as const;
 
@@ -76,12 +76,12 @@ export class Move {
   }
 
   async waitForGuestOn({ node }: Side): Promise<void> {
-    await eventually(`the guest runs on ${node}`, () => this.watch.nodes.at(-1) === node, WAIT);
+    await eventually(`the guest runs on ${node}`, () => this.watch.nodes.at(-1) === node);
   }
 
   async waitForReboot(): Promise<void> {
     const bootId = async () => runInGuest(await this.endpoint(), 'cat /proc/sys/kernel/random/boot_id', 5);
-    await eventually('the guest has booted again', bootId, { ...WAIT, until: (id) => id !== this.bootId });
+    await eventually('the guest has booted again', bootId, { until: (id) => id !== this.bootId });
   }
 
   /** Replaces the firewall rules for what the target's node forwards. */
@@ -96,7 +96,7 @@ export class Move {
   async drain(): Promise<void> {
     const { kubectl } = this.fixture;
     onTestFinished(async () => void (await kubectl('uncordon', this.source.node)));
-    const flags = ['--force', '--delete-emptydir-data', '--ignore-daemonsets', '--timeout=240s'];
+    const flags = ['--force', '--delete-emptydir-data', '--ignore-daemonsets', '--timeout=10m'];
     await kubectl('drain', this.source.node, ...flags);
   }
 
@@ -117,7 +117,7 @@ export class Move {
     this.expectOneCopy();
     expect(outcomes, JSON.stringify(migration)).toContainEqual({ side, boots: Number(hasRebooted) });
     await expect
-      .poll(() => this.vm.status(), { timeout: 60_000 })
+      .poll(() => this.vm.status())
       .toMatchObject({
         placement: { node: this[side].node },
         address: await this[side].address(),
@@ -139,7 +139,7 @@ export class Move {
 
   /** Expects no objects and no disk but those of this instance. */
   async expectOnly(instanceId: string | undefined): Promise<void> {
-    await expect.poll(() => this.#findLeftovers(instanceId), { timeout: 30_000 }).toEqual([]);
+    await expect.poll(() => this.#findLeftovers(instanceId)).toEqual([]);
   }
 
   async #findLeftovers(instanceId: string | undefined): Promise<string[]> {

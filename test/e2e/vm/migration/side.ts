@@ -16,8 +16,6 @@ import { findContainerProcess } from '../../../../devstack/real-nodes/processes.
 import type { Devstack } from '../../../../devstack/stack.ts';
 import { eventually } from '../../../support/eventually.ts';
 
-export const WAIT = { timeoutMs: 120_000, intervalMs: 100 };
-
 /** A pattern for the directories that the agents share with qemu. */
 export const RUN_DIRECTORIES = 'var/lib/kubelet/pods/*/volumes/kubernetes.io~empty-dir/run';
 
@@ -63,7 +61,6 @@ export class Side {
 
   waitForReport(state: TransferState): Promise<TransferReport> {
     return eventually(`the agent on ${this.node} reports ${state}`, () => this.report(), {
-      ...WAIT,
       until: (report) => report?.state === state,
     });
   }
@@ -71,7 +68,7 @@ export class Side {
   async pid(program: 'qemu' | 'agent'): Promise<number> {
     const [container, pattern] = program === 'qemu' ? [VM_CONTAINER, /qemu-system/] : [AGENT_CONTAINER, /node$/];
     const find = async () => findContainerProcess(await this.pod(), container, pattern).pid;
-    return eventually(`${program} runs on ${this.node}`, find, { timeoutMs: 15_000 });
+    return eventually(`${program} runs on ${this.node}`, find);
   }
 
   async kill(program: 'qemu' | 'agent'): Promise<void> {
