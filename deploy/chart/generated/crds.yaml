@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: gamedeployments.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -1043,7 +1043,7 @@ kind: CustomResourceDefinition
 metadata:
   name: gamestatefulsets.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -2162,7 +2162,7 @@ kind: CustomResourceDefinition
 metadata:
   name: hooktemplates.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -2812,7 +2812,7 @@ kind: CustomResourceDefinition
 metadata:
   name: hookruns.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -3642,7 +3642,7 @@ kind: CustomResourceDefinition
 metadata:
   name: imageloaders.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -4025,7 +4025,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computenodes.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -6195,7 +6195,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computeclusters.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -6398,7 +6398,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computedisks.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -6519,7 +6519,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computenodebackups.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -6875,7 +6875,7 @@ kind: CustomResourceDefinition
 metadata:
   name: commands.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -7151,7 +7151,7 @@ kind: CustomResourceDefinition
 metadata:
   name: releases.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -7937,7 +7937,7 @@ kind: CustomResourceDefinition
 metadata:
   name: notifiers.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.3.0
+    app.kubernetes.io/version: 0.4.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
