@@ -11,6 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { eventually } from '../test/support/eventually.ts';
 import { buildBinaries, buildModule, formatElapsed, programCache } from './build.ts';
 
 let dir: string;
@@ -62,7 +63,7 @@ test('logs progress during a long build', async () => {
   const continueFile = join(dir, 'go-on');
   fakeGo(`until [ -e ${continueFile} ]; do sleep 0.02; done; echo built > $out`);
   const built = buildBinaries(['etcd'], (line) => log.push(line));
-  await vi.waitUntil(() => calls().length === 1, { timeout: 30_000 });
+  await eventually('the build has started', () => calls().length === 1);
   vi.advanceTimersByTime(125_000);
   writeFileSync(continueFile, '');
   await built;
@@ -87,17 +88,23 @@ test('a failed build leaves no partial binary, and the next build resumes', asyn
 });
 
 test('concurrent builds build each program once', async () => {
-  fakeGo('sleep 0.3; echo built > $out');
-  await Promise.all([build(), build()]);
+  const continueFile = join(dir, 'go-on');
+  fakeGo(`until [ -e ${continueFile} ]; do sleep 0.02; done; echo built > $out`);
+  const built = Promise.all([build(), build()]);
+  await eventually('one build waits', () => log.some((line) => line.includes('waiting for it')));
+  writeFileSync(continueFile, '');
+  await built;
   expect(calls()).toHaveLength(2);
   expect(log.filter((line) => line.includes('waiting for it'))).toHaveLength(1);
 });
 
 test('an aborted build leaves no files and can be retried', async () => {
-  fakeGo('echo half > $out; exec sleep 60');
+  fakeGo('echo half > $out; exec sleep 3600');
   const controller = new AbortController();
-  const onLog = (line: string) => line.startsWith('building etcd') && setTimeout(() => controller.abort(), 50);
-  await expect(buildBinaries(['etcd'], onLog, { signal: controller.signal })).rejects.toThrow('aborted');
+  const built = buildBinaries(['etcd'], () => {}, { signal: controller.signal });
+  await eventually('the build has started', () => calls().length === 1);
+  controller.abort();
+  await expect(built).rejects.toThrow('aborted');
   expect(readdirSync(programCache())).toEqual(['bin']);
   fakeGo('echo whole > $out');
   await build();

@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { eventually } from '../test/support/eventually.ts';
 import { ServerProcess } from './process.ts';
-import { waitFor } from './wait.ts';
 import { startWatchdog, type Watchdog } from './watchdog.ts';
 
 let dir: string;
@@ -21,7 +21,9 @@ afterEach(() => {
   rmSync(dir, { recursive: true });
 });
 
-function makeServer(script: string, readyTimeoutMs = 10_000): ServerProcess {
+const readyTimeoutMs = 3_600_000;
+
+function makeServer(script: string): ServerProcess {
   const logPath = join(dir, 'log');
   const isReady = async () => readFileSync(logPath, 'utf8').includes('ready');
   const spec = { name: 'toy', command: '/bin/sh', args: ['-c', script], logPath, isReady, readyTimeoutMs };
@@ -32,7 +34,7 @@ const readState = (pid: number) => readFileSync(`/proc/${pid}/stat`, 'utf8').spl
 
 describe('ServerProcess', () => {
   test('starts and stops without reporting a crash', async () => {
-    const server = makeServer('echo ready; exec sleep 60');
+    const server = makeServer('echo ready; exec sleep 600');
     await server.start();
     expect(server.isRunning).toBe(true);
     await server.stop();
@@ -41,11 +43,11 @@ describe('ServerProcess', () => {
   });
 
   test('kills the process group if SIGTERM is ignored', async () => {
-    const server = makeServer('trap "" TERM; sleep 60 & echo $!; echo ready; while :; do sleep 60; done');
+    const server = makeServer('trap "" TERM; sleep 600 & echo $!; echo ready; while :; do sleep 600; done');
     await server.start();
     const sleeper = Number(server.tail().split('\n')[0]);
     await server.stop(100);
-    await waitFor(async () => isGone(sleeper), { what: 'end of the child', timeoutMs: 5_000 });
+    await eventually('the child is gone', () => isGone(sleeper));
   });
 
   test('reports the last log lines if the server exits before it is ready', async () => {
@@ -54,28 +56,33 @@ describe('ServerProcess', () => {
   });
 
   test('reports the last log lines if the server never becomes ready', async () => {
-    const server = makeServer('echo "still waiting"; exec sleep 60', 200);
-    await expect(server.start()).rejects.toThrow(/start of toy did not happen.*still waiting/s);
+    const server = makeServer('echo "still waiting"; exec sleep 600');
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const starting = server.start();
+    await eventually('the server has logged', () => server.tail().includes('still waiting'));
+    vi.advanceTimersByTime(readyTimeoutMs + 1);
+    await expect(starting).rejects.toThrow(/start of toy did not happen.*still waiting/s);
     await server.kill();
   });
 
   test('reports an unexpected exit', async () => {
-    const server = makeServer('echo ready; read _ < /dev/zero; sleep 0.1');
+    const server = makeServer('echo ready; exec sleep 600');
     await server.start();
     if (server.pid === undefined) throw new Error('toy is not running');
     process.kill(server.pid, 'SIGKILL');
-    await waitFor(async () => crashed.length > 0, { what: 'report of the crash', timeoutMs: 5_000 });
+    await eventually('the crash is reported', () => crashed.length > 0);
     expect(crashed).toEqual(['toy']);
   });
 
   test('freezes and resumes the server', async () => {
-    const server = makeServer('echo ready; exec sleep 60');
+    const server = makeServer('echo ready; exec sleep 600');
     await server.start();
     const pid = server.pid ?? 0;
     server.freeze();
-    await waitFor(async () => readState(pid) === 'T', { what: 'freeze', timeoutMs: 5_000 });
+    await eventually('the server is frozen', () => readState(pid) === 'T');
     server.resume();
-    await waitFor(async () => readState(pid) === 'S', { what: 'wake', timeoutMs: 5_000 });
+    await eventually('the server runs again', () => readState(pid) === 'S');
     server.freeze();
     await server.stop();
     expect(server.isRunning).toBe(false);
@@ -86,7 +93,7 @@ test('the watchdog kills the servers when their parent is killed', async () => {
   const script = `
     const { startWatchdog } = await import('${import.meta.dirname}/watchdog.ts');
     const { spawn } = await import('node:child_process');
-    const child = spawn('sleep', ['60'], { detached: true });
+    const child = spawn('sleep', ['600'], { detached: true });
     startWatchdog().add(child.pid);
     console.log(child.pid);
     setInterval(() => {}, 1000);`;
@@ -98,16 +105,16 @@ test('the watchdog kills the servers when their parent is killed', async () => {
   );
   expect(isGone(pid)).toBe(false);
   parent.kill('SIGKILL');
-  await waitFor(async () => isGone(pid), { what: 'end of the server', timeoutMs: 5_000 });
+  await eventually('the server is gone', () => isGone(pid));
 });
 
 test('the watchdog does not kill a removed process group', async () => {
-  const [kept, killed] = [1, 2].map(() => spawn('sleep', ['60'], { detached: true }));
+  const [kept, killed] = [1, 2].map(() => spawn('sleep', ['600'], { detached: true }));
   const own = startWatchdog();
   for (const child of [kept, killed]) own.add(child?.pid ?? 0);
   own.remove(kept?.pid ?? 0);
   own.close();
-  await waitFor(async () => killed?.signalCode === 'SIGKILL', { what: 'end of the other', timeoutMs: 5_000 });
+  await eventually('the other group is killed', () => killed?.signalCode === 'SIGKILL');
   expect(kept?.signalCode).toBe(null);
   kept?.kill();
 });

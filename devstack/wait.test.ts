@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
+import { useTestClock } from '../test/support/test-clock.ts';
 import { StopWaitingError, waitFor } from './wait.ts';
+
+useTestClock('skipping');
 
 const options = { what: 'startup', timeoutMs: 50, intervalMs: 1 };
 

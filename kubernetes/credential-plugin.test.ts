@@ -33,7 +33,7 @@ it('sends the token of a plugin, which gets its variables and KUBERNETES_EXEC_IN
     env: [{ name: 'A', value: 'a' }],
     provideClusterInfo: true,
   });
-  const token = (await send(10_000)).body.replace('Bearer ', '');
+  const token = (await send(3_600_000)).body.replace('Bearer ', '');
   const spec = { interactive: false, cluster: { server: expect.stringContaining('127.0.0.1') } };
   expect(JSON.parse(Buffer.from(token, 'hex').toString())).toMatchObject([
     'a',

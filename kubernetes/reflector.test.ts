@@ -163,7 +163,8 @@ describe('a resumed watch', () => {
     await advance(2_000 + SETTLE_MS - 1);
     expect([opened.length, store.isFresh()]).toEqual([2, false]);
     historyIsGone.resolve();
-    await vi.waitFor(() => expect(errors.map(({ reason }) => reason)).toEqual(['expired']), { interval: 0 });
+    await advance(0);
+    expect(errors.map(({ reason }) => reason)).toEqual(['expired']);
     expect([opened.length, store.isFresh()]).toEqual([2, false]);
     await advance(1_000);
     expect([opened.length, store.isFresh()]).toEqual([3, true]);

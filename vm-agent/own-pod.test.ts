@@ -7,7 +7,10 @@ import { json } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { withScratch } from '../devstack/scratch.ts';
 import { makeCertificate } from '../test/support/certificates.ts';
+import { useTestClock } from '../test/support/test-clock.ts';
 import { annotateOwnPod } from './own-pod.ts';
+
+useTestClock('ticking');
 
 test('the patch names the pod by UID, uses the current token, and goes only to a trusted server', async () => {
   const issuer = makeCertificate({ name: 'cluster' });

@@ -6,6 +6,7 @@ import { GUEST_CONFIG_KEY } from '../core/compute-node/names.ts';
 import { OWNER_FILE } from '../core/compute-node/pod/layout.ts';
 import type { VmDefinition } from '../core/compute-node/protocol.ts';
 import { onPath } from '../devstack/prerequisites.ts';
+import { eventually } from '../test/support/eventually.ts';
 import { describeWith } from '../test/support/prerequisites.ts';
 import { INITIAL_STATE } from './power/types.ts';
 import { StateStore } from './state-store.ts';
@@ -44,7 +45,7 @@ describeWith([onPath('flock', 'the VM agent', 'Debian package util-linux')], 'St
     await first.store.open(definition(adoptedBy));
     await first.store.save({ adoptedBy, power: USED });
     const saved = (): string => readFileSync(join(first.state, 'agent.json'), 'utf8');
-    await expect.poll(saved).not.toContain('old-id');
+    await eventually('the state is saved', () => !saved().includes('old-id'));
     expect((await createStore(saved()).store.open(definition(adoptedBy))).power).toEqual(USED);
   });
 
@@ -59,9 +60,8 @@ describeWith([onPath('flock', 'the VM agent', 'Debian package util-linux')], 'St
     const { store, state } = createStore(stateFile());
     await store.open(definition());
     const path = join(state, OWNER_FILE);
-    await expect
-      .poll(() => JSON.parse(readFileSync(path, 'utf8')))
-      .toEqual({ namespace: 'shop', name: 'web', uuid: 'uuid', mac: 'mac' });
+    const owner = await eventually('the owner is saved', () => JSON.parse(readFileSync(path, 'utf8')));
+    expect(owner).toEqual({ namespace: 'shop', name: 'web', uuid: 'uuid', mac: 'mac' });
     expect(statSync(path).mode & 0o777).toBe(0o640);
   });
 });

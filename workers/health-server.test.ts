@@ -2,7 +2,10 @@ import { networkInterfaces } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
 import { measureWeb } from '../activities/hooks/providers/web.ts';
 import { catchProviderError, ProviderFixture } from '../test/support/fixtures/provider.ts';
+import { useTestClock } from '../test/support/test-clock.ts';
 import { startHealthServer } from './health-server.ts';
+
+useTestClock('ticking');
 
 const LOOPBACK = (networkInterfaces().lo ?? []).map(({ family }) => (family === 'IPv6' ? '[::1]' : '127.0.0.1'));
 const source = { unhealthy: () => [], unready: () => [], metrics: async () => ({ contentType: '', text: '' }) };

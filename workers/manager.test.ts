@@ -3,6 +3,7 @@ import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { startReflector } from '../kubernetes/reflector.ts';
 import type { ResourceType } from '../kubernetes/resource-types.ts';
 import type { ObjectStore } from '../kubernetes/store.ts';
+import { eventually } from '../test/support/eventually.ts';
 import { aController, FakeTemporal } from '../test/support/fixtures/dispatch.ts';
 import { workloadId } from '../workflows/ids.ts';
 import { readConfig } from './config.ts';
@@ -121,7 +122,7 @@ test('starts caches and loops without Temporal, then the workers, then the dispa
   const connection = Promise.withResolvers<void>();
   fixture.connected = connection.promise;
   const started = fixture.manager.start([fixture.feature('a'), () => undefined, fixture.feature('b')]);
-  await vi.waitFor(() => expect(fixture.events).toContain('connect'));
+  await eventually('the manager connects', () => fixture.events.includes('connect'));
   expect(fixture.take()).toEqual([...startsOf('a'), ...startsOf('b'), 'connect']);
   connection.resolve();
   await started;
@@ -178,7 +179,7 @@ describe('when the start fails', () => {
     const { promise, reject } = Promise.withResolvers<void>();
     fixture[step] = promise;
     const started = fixture.manager.start([fixture.feature('a')]);
-    await vi.waitFor(() => expect(fixture.events).toContain('connect'));
+    await eventually('the manager connects', () => fixture.events.includes('connect'));
     reject(error);
     await expect(started).rejects.toBe(error);
     await fixture.shutdown.run();
@@ -207,7 +208,7 @@ describe('a stop during the start', () => {
     const { promise, resolve } = Promise.withResolvers<void>();
     fixture[step] = promise;
     const started = fixture.manager.start([fixture.feature('a')]);
-    await vi.waitFor(() => expect(fixture.events).toContain(lastEvent));
+    await eventually(`the start-up reaches ${lastEvent}`, () => fixture.events.includes(lastEvent));
     fixture.take();
     await fixture.shutdown.run();
     expect(fixture.take()).toEqual([...stopsOf('a'), 'stop a leader task']);
@@ -257,7 +258,9 @@ test('a new kind gets its worker, and its workflow is started on election and wo
   await fixture.manager.start([fixture.feature('a'), setUpSamples]);
   expect(fixture.queues).toContainEqual({ taskQueue: 'samples' });
   const request = (reason: string) => ({ start: 'sample', workflowId: 'sample/default/one', signalArgs: [{ reason }] });
-  await vi.waitFor(() => expect(fixture.temporal.calls).toMatchObject([request('resync')]));
+  await eventually('the request is sent', () => fixture.temporal.calls.length >= 1);
+  expect(fixture.temporal.calls).toMatchObject([request('resync')]);
   store.apply('MODIFIED', sample('2'));
-  await vi.waitFor(() => expect(fixture.temporal.calls).toMatchObject([request('resync'), request('modified')]));
+  await eventually('the request is sent', () => fixture.temporal.calls.length >= 2);
+  expect(fixture.temporal.calls).toMatchObject([request('resync'), request('modified')]);
 });

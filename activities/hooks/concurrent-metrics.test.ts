@@ -3,6 +3,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { secrets } from '../../kubernetes/resource-types.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import { MeasurementFixture } from '../../test/support/fixtures/measurement.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
+
+useTestClock('ticking');
 
 let fixture: MeasurementFixture;
 
@@ -122,6 +125,7 @@ describe('progress reports', () => {
     const progress = await fixture.measure({ shown: unreported });
     expect(progress).toMatchObject({ outcome: { phase: 'Running' } });
     expect(JSON.stringify(progress)).not.toContain('12345678');
+    fixture.lastHeartbeat = undefined;
     fixture.given([{ successCondition: 'asInt(result) < 5' }]);
     const result = await fixture.measure();
     expect(result).toMatchObject({ outcome: { phase: 'Failed' } });

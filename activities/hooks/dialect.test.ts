@@ -4,8 +4,11 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { Dialect, Metric } from '../../crds/metric.ts';
 import { ProviderFixture } from '../../test/support/fixtures/provider.ts';
 import { listenForTest } from '../../test/support/loopback-server.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { makeMeasurement } from './measurement.ts';
 import { SecretReader } from './secrets.ts';
+
+useTestClock('ticking');
 
 const BODY = JSON.stringify({ players: [], status: 'success', data: { resultType: 'vector', result: [] } });
 

@@ -6,6 +6,9 @@ import { buildHookRun } from '../../core/hooks/new-hook-run.ts';
 import { validateHookTemplate } from '../../core/hooks/validation.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import { MeasurementFixture } from '../../test/support/fixtures/measurement.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
+
+useTestClock('ticking');
 
 let fixture: MeasurementFixture;
 

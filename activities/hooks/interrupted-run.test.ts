@@ -3,6 +3,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { HookRunStatus } from '../../crds/hook-run.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import { MeasurementFixture } from '../../test/support/fixtures/measurement.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
+
+useTestClock('ticking');
 
 let fixture: MeasurementFixture;
 

@@ -3,6 +3,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { ApiError, type ApiErrorReason } from '../../kubernetes/errors.ts';
 import { MeasurementFixture } from '../../test/support/fixtures/measurement.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
+
+useTestClock('ticking');
 
 let fixture: MeasurementFixture;
 /** Names of the Jobs that received a delete request. */

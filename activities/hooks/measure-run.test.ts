@@ -1,6 +1,9 @@
 /** A single uninterrupted attempt at a HookRun, and invalid input. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { MeasurementFixture } from '../../test/support/fixtures/measurement.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
+
+useTestClock('ticking');
 
 let fixture: MeasurementFixture;
 

@@ -3,8 +3,11 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ProviderFixture } from '../../test/support/fixtures/provider.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { makeMeasurement } from './measurement.ts';
 import { SecretReader } from './secrets.ts';
+
+useTestClock('ticking');
 
 const TOKEN = 'this-token-is-sent-to-the-server-and-to-nobody-else';
 const fixture = new ProviderFixture();

@@ -1,7 +1,10 @@
 /** Checks the documented cost of an hour of polling, which users rely on for capacity planning. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { MeasurementFixture } from '../../test/support/fixtures/measurement.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import type { ReportedHookProgress } from './types.ts';
+
+useTestClock('ticking');
 
 const HOUR_MS = 3_600_000;
 /** Scheduled, started and completed, for both the activity and the workflow task. */

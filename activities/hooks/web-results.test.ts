@@ -4,8 +4,11 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Metric } from '../../crds/metric.ts';
 import { ProviderFixture } from '../../test/support/fixtures/provider.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { makeMeasurement } from './measurement.ts';
 import { SecretReader } from './secrets.ts';
+
+useTestClock('ticking');
 
 const fixture = new ProviderFixture();
 let server: Server;

@@ -1,12 +1,15 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ApiError } from '../../kubernetes/errors.ts';
 import { NOTIFICATION, notifier } from '../../test/support/fixtures/notifiers.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { RESPONSE_BODY, startReceiver, WEBHOOK_PATH, WEBHOOK_TOKEN } from '../../test/support/webhook-receiver.ts';
 import { AddressPolicy } from '../hooks/http/addresses.ts';
 import { HookAgents } from '../hooks/http/agents.ts';
 import { resolveReceiver } from './receiver.ts';
 import { type SendPorts, sendNotification } from './send.ts';
 import type { SendRequest } from './types.ts';
+
+useTestClock('ticking');
 
 const SIGNAL = new AbortController().signal;
 const REQUEST: SendRequest = {

@@ -16,8 +16,11 @@ import {
   STATEFUL_SET_UID,
   StatefulSetActivityFixture,
 } from '../../test/support/fixtures/stateful-set-activities.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { observe } from '../workload/observe.ts';
 import { runMoves } from './moves.ts';
+
+useTestClock('skipping');
 
 const HELM: OwnerReference = { apiVersion: 'v1', kind: 'ConfigMap', name: 'helm', uid: 'uid-helm' };
 

@@ -8,8 +8,11 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, moveTargetOf, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { runMoves } from './moves.ts';
 import { deleteUnusedHookRuns } from './unused-hook-runs.ts';
+
+useTestClock('skipping');
 
 const hook = (templateName: string) => ({ hook: { templateName } });
 

@@ -7,7 +7,10 @@ import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { apiError, type Fault } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, moveTargetOf, PodActivityFixture, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, iso, NOW, templateOf } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { runMoves } from './moves.ts';
+
+useTestClock('skipping');
 
 const run = (fixture: PodActivityFixture, items: Move[], attempt = anAttempt()) =>
   runMoves(fixture.ports, fixture.moveRequest(items), attempt);

@@ -7,7 +7,10 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, moveTargetOf, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { runMoves } from './moves.ts';
+
+useTestClock('skipping');
 
 const HOOK_RUN = 'predelete-r1-a-drain-100';
 

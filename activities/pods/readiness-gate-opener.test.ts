@@ -5,7 +5,10 @@ import { eventually } from '../../test/support/eventually.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { type GateOpener, startGateOpener } from './readiness-gate-opener.ts';
+
+useTestClock('skipping');
 
 const openers: GateOpener[] = [];
 

@@ -6,7 +6,10 @@ import { eventually } from '../../test/support/eventually.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { releasePods } from './release.ts';
+
+useTestClock('skipping');
 
 const notes: EventNote[] = [];
 const portsOf = ({ ports }: PodActivityFixture) => ({

@@ -1,11 +1,14 @@
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { READINESS_GATE } from '../../core/well-known-keys.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import { anAttempt, moveTargetOf, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { runMoves } from './moves.ts';
 import { MAX_CONCURRENT_MOVES, MAX_SLOW_WRITES, SLOT_TIMEOUT_MS, WriteLimiter } from './write-limiter.ts';
+
+useTestClock('skipping');
 
 const neverStop = () => false;
 
@@ -58,8 +61,7 @@ it('plans a batch only after it is admitted', async () => {
 });
 
 describe('a write that hangs', () => {
-  beforeEach(() => vi.useFakeTimers());
-  afterEach(() => vi.useRealTimers());
+  beforeEach(() => void vi.setTimerTickMode('manual'));
 
   it('releases its slot after the timeout and still returns its result', async () => {
     const limiter = new WriteLimiter();
@@ -182,10 +184,11 @@ describe('a namespace whose writes hang', () => {
     respond(2);
     all.push(late('c'));
     respond(MAX_CONCURRENT_MOVES);
-    await vi.waitFor(() => {
+    await eventually('the late writes have started', () => {
       respond(MAX_CONCURRENT_MOVES);
-      expect(started).toEqual(['a', 'b', 'c']);
-    }, 20_000);
+      return started.length === all.length;
+    });
+    expect(started).toEqual(['a', 'b', 'c']);
     await Promise.all(all);
   });
 

@@ -4,7 +4,10 @@ import { ApiError } from '../../kubernetes/errors.ts';
 import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { templateOf } from '../../test/support/fixtures/pods.ts';
 import { StatefulSetActivityFixture } from '../../test/support/fixtures/stateful-set-activities.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { validatePodTemplate } from './dry-run.ts';
+
+useTestClock('skipping');
 
 const REVISION = { name: 'r3', number: 3, template: templateOf('game:r3') };
 

@@ -11,9 +11,12 @@ import {
   StatefulSetActivityFixture,
 } from '../../test/support/fixtures/stateful-set-activities.ts';
 import { terminating } from '../../test/support/fixtures/stateful-sets.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { observeOnce } from '../workload/observe.ts';
 import { report } from '../workload/report.ts';
 import type { ReportRequest } from '../workload/types.ts';
+
+useTestClock('skipping');
 
 /** Runs `report` for a workload that is stable at r2. */
 async function runReport(fixture: PodActivityFixture, changes: Partial<ReportRequest> = {}): Promise<void> {

@@ -9,7 +9,10 @@ import type { EventNote } from '../../kubernetes/event-format.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { templateOf } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { recordAndObserve } from './record-and-observe.ts';
+
+useTestClock('skipping');
 
 let fixture: PodActivityFixture;
 let notes: EventNote[];

@@ -13,8 +13,11 @@ import {
   STATEFUL_SET_UID,
   StatefulSetActivityFixture,
 } from '../../test/support/fixtures/stateful-set-activities.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { observe } from '../workload/observe.ts';
 import { recordRevision } from './record.ts';
+
+useTestClock('skipping');
 
 let fixture: PodActivityFixture;
 let notes: EventNote[];

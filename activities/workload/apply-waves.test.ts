@@ -4,9 +4,12 @@ import type { EventNote } from '../../kubernetes/event-format.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { applyWaves, TIME_SLICE_MS } from './apply-waves.ts';
 import { hashTriggerAnnotations } from './observation.ts';
 import type { ApplyWavesRequest, WavesCheckpoint } from './types.ts';
+
+useTestClock('skipping');
 
 /** A rolling update of four pods, two at a time, in which new pods are ready and deleted pods gone right away. */
 class Rollout extends PodActivityFixture {

@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
 import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { ChangeNotifier } from './change-notifier.ts';
+
+useTestClock('skipping');
 
 const claim = (name: string) => ({ metadata: { name, namespace: 'default' } });
 

@@ -1,9 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { hashTriggerAnnotations } from './observation.ts';
 import { observe, observeLocal } from './observe.ts';
 import type { ObserveRequest } from './types.ts';
+
+useTestClock('skipping');
 
 const requestOf = (fixture: PodActivityFixture, changes: Partial<ObserveRequest> = {}) =>
   fixture.observeRequest({

@@ -4,9 +4,12 @@ import { eventually } from '../../test/support/eventually.ts';
 import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, type FakeAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { hashTriggerAnnotations } from './observation.ts';
 import { observe } from './observe.ts';
 import type { Observation, ObserveRequest } from './types.ts';
+
+useTestClock('skipping');
 
 const runObserve = (
   fixture: PodActivityFixture,

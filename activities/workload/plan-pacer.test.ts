@@ -1,27 +1,15 @@
-import { syncBuiltinESMExports } from 'node:module';
-import timers from 'node:timers/promises';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { LargeRollout, type LargeRolloutOptions, TICK_MS } from '../../test/support/fixtures/large-rollout.ts';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
-import { variants } from '../../test/support/tier.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
+import { IS_FULL, variants } from '../../test/support/tier.ts';
 import { hashTriggerAnnotations } from './observation.ts';
 import { waitForObservation } from './observe.ts';
 import { PlanPacer } from './plan-pacer.ts';
 
-beforeEach(() => {
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'] });
-  // Fake timers do not cover node:timers/promises. The sync passes the stub on to its named imports.
-  vi.spyOn(timers, 'setTimeout').mockImplementation((ms) => new Promise((resolve) => setTimeout(resolve, ms)));
-  syncBuiltinESMExports();
-});
-
-afterEach(() => {
-  vi.useRealTimers();
-  vi.restoreAllMocks();
-  syncBuiltinESMExports();
-});
+useTestClock('manual');
 
 describe('PlanPacer', () => {
   /** Starts to wait `elapsedMs` after a plan with 1,000 pods in flight. */
@@ -126,8 +114,9 @@ describe('a workload of ten times the size', () => {
   );
 
   it.each(variants(cases))('is read a bounded number of times, and is no slower per pod: %j', async (options) => {
-    const small = await simulate({ ...options, pods: 300 });
-    const large = await simulate({ ...options, pods: 3_000 });
+    const pods = IS_FULL ? 300 : 100;
+    const small = await simulate({ ...options, pods });
+    const large = await simulate({ ...options, pods: 10 * pods });
     // With a plan for every change, the larger roll reads thousands of pods for each one that it updates.
     expect(Math.max(small.readsPerPod, large.readsPerPod)).toBeLessThan(250);
     expect(large.msPerPod).toBeLessThanOrEqual(small.msPerPod);

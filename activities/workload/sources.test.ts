@@ -2,7 +2,10 @@ import { expect, it } from 'vitest';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { getCachedRelatedObjects, listRelatedObjects } from './sources.ts';
+
+useTestClock('skipping');
 
 it('returns the same objects from the stores and from a consistent read, including a relabeled pod', async () => {
   const fixture = new PodActivityFixture();

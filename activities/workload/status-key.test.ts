@@ -3,9 +3,12 @@ import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { hashTriggerAnnotations } from './observation.ts';
 import { observe } from './observe.ts';
 import type { Observation, ObserveRequest } from './types.ts';
+
+useTestClock('skipping');
 
 const API_VERSION = 'tkex.tencent.com/v1alpha1';
 

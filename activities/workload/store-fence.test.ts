@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { isFenceReached, joinFences, laterVersion, resetFenceIfRestored } from './store-fence.ts';
+
+useTestClock('skipping');
 
 const noFence = { written: {}, gone: [] };
 

@@ -4,8 +4,11 @@ import type { PauseWrite } from '../../core/workload/spec-pause.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import { apiError, type Fault } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import type { WritePausedResult } from './types.ts';
 import { writePaused } from './write-paused.ts';
+
+useTestClock('skipping');
 
 const MARK = 'r2/1/1000';
 

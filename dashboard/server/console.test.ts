@@ -7,12 +7,16 @@ import { CONSOLE_EXEC, CONSOLE_LOG_EXEC } from '../../core/compute-node/pod/cons
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { createKubernetesClient } from '../../kubernetes/client.ts';
 import { serveForTest, TOKEN } from '../../test/support/dashboard-server.ts';
+import { eventually } from '../../test/support/eventually.ts';
 import { type FakeExec, type FakeExecServer, startFakeExecServer } from '../../test/support/fake-exec-server.ts';
 import { computeNode } from '../../test/support/fixtures/compute-nodes.ts';
 import { withPlacement } from '../../test/support/fixtures/placement.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { CONSOLE_PATH } from '../protocol/api.ts';
 import type { ConsoleEvent } from '../protocol/console.ts';
 import { createLocalAccess } from './local-access.ts';
+
+useTestClock('ticking');
 
 const vm = (status: ComputeNode['status'] = {}, placement: object = {}): ComputeNode =>
   withPlacement(computeNode('db', {}, { podName: 'db', phase: 'Running', ...status }), {
@@ -63,7 +67,7 @@ async function connect({ api, open }: Fixture): Promise<{ page: Page; exec: Fake
   exec.print('live');
   log.print('recent');
   log.exit();
-  await expect.poll(() => page.received).toContain('live');
+  await eventually('the page has the output', () => page.received.includes('live'));
   return { page, exec };
 }
 
@@ -78,7 +82,7 @@ test.each([
     const { page, exec } = await connect(await start(recheckMs));
     expect(page.received).toEqual(['recent', { type: 'connected' }, 'live']);
     page.socket.send(Buffer.from('uname\r'));
-    await expect.poll(() => exec.input).toBe('uname\r');
+    await eventually('the pod has the input', () => exec.input === 'uname\r');
     page.socket.terminate();
     await once(exec.socket, 'close');
   },

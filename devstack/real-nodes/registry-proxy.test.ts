@@ -1,11 +1,13 @@
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { RegistryProxy } from './registry-proxy.ts';
 
-const BLOB = randomBytes(100_000);
+useTestClock('ticking');
+
+const BLOB = Buffer.from(Uint32Array.from({ length: 25_000 }, (_, index) => index).buffer);
 
 async function listen(server: Server): Promise<number> {
   await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -45,7 +45,7 @@ export interface FakeExecServer {
 
 /** `objects` are keyed by the end of their path, such as `pods/db`. */
 export async function startFakeExecServer(objects: Record<string, object>): Promise<FakeExecServer> {
-  const server = createServer(({ url = '' }, response) => {
+  const server = createServer({ keepAliveTimeout: 0 }, ({ url = '' }, response) => {
     const object = objects[url.replace(/\?.*/, '').split('/').slice(-2).join('/')];
     response.writeHead(object === undefined ? 404 : 200, { 'content-type': 'application/json' });
     response.end(JSON.stringify(object ?? { kind: 'Status', reason: 'NotFound', code: 404 }));

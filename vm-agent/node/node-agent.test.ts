@@ -7,10 +7,13 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { NodeReport } from '../../core/compute-node/protocol.ts';
 import { eventually } from '../../test/support/eventually.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { DevicePlugin } from './device-plugin.ts';
 import { call, serve } from './grpc.ts';
 import { NodeAgent } from './node-agent.ts';
 import { decodeField, encodeMessage } from './protobuf.ts';
+
+useTestClock('ticking');
 
 const EMPTY_FRAME = Buffer.alloc(5);
 

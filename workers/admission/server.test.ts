@@ -7,8 +7,11 @@ import { measureWeb } from '../../activities/hooks/providers/web.ts';
 import { makeCertificate } from '../../test/support/certificates.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import { catchProviderError, ProviderFixture } from '../../test/support/fixtures/provider.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { type AdmissionPlugin, ALLOWED } from './plugin.ts';
 import { type AdmissionServerOptions, MAX_BODY_BYTES, startAdmissionServer } from './server.ts';
+
+useTestClock('ticking');
 
 const CERTIFICATE = makeCertificate({ name: 'first' });
 const EVICTION = JSON.stringify({
@@ -93,9 +96,10 @@ test('serves a rotated certificate once its key matches', async () => {
 });
 
 test('keeps serving while it stops, and tells clients to reconnect', async () => {
-  const { server, post } = await serve({ shutdownDelayMs: 1_000 });
+  const { server, post } = await serve({ shutdownDelayMs: 5_000 });
   const stopped = server.stop();
   expect(await post('allow')).toMatchObject({ code: 200, headers: { connection: 'close' } });
+  vi.setTimerTickMode('nextTimerAsync');
   await stopped;
 });
 

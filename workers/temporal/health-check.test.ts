@@ -1,20 +1,19 @@
 import { NamespaceNotFoundError } from '@temporalio/common';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { UserFacingError } from '../../core/errors.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { TemporalHealthCheck } from './health-check.ts';
+
+useTestClock('manual');
 
 const log = { info: () => undefined, warn: () => undefined };
 const unavailable = () => new UserFacingError('Cannot connect to Temporal at here:1', { isTransient: true });
 let health: TemporalHealthCheck;
 
 beforeEach(() => {
-  vi.useFakeTimers();
   health = new TemporalHealthCheck(log);
 });
-afterEach(() => {
-  health.stop();
-  vi.useRealTimers();
-});
+afterEach(() => health.stop());
 
 test('retries transient errors and reports them in the meantime', async () => {
   const errors = [unavailable(), unavailable()];

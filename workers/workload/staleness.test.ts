@@ -7,8 +7,11 @@ import type { GameDeployment, GameDeploymentStatus } from '../../crds/game-deplo
 import { KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
 import { createHookRunController } from '../hooks/controller.ts';
 import { findStaleKeys, isSettledWorkload } from './staleness.ts';
+
+useTestClock('skipping');
 
 const LOBBY = 'gamedeployment/default/lobby';
 

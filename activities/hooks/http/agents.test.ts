@@ -7,8 +7,11 @@ import type { ProviderTls } from '../../../crds/provider.ts';
 import { makeCertificate } from '../../../test/support/certificates.ts';
 import { eventually } from '../../../test/support/eventually.ts';
 import { catchProviderError, ProviderFixture } from '../../../test/support/fixtures/provider.ts';
+import { useTestClock } from '../../../test/support/test-clock.ts';
 import { measureWeb } from '../providers/web.ts';
 import { HookAgents } from './agents.ts';
+
+useTestClock('ticking');
 
 const authority = makeCertificate({ name: 'tests' });
 const good = makeCertificate({ name: 'good', issuer: authority });
@@ -149,7 +152,7 @@ describe('connections', () => {
     const abort = new AbortController();
     const measure = (path: string, signal?: AbortSignal) =>
       measureWeb(
-        { url: `http://127.0.0.1:${port}${path}`, timeoutSeconds: 5 },
+        { url: `http://127.0.0.1:${port}${path}`, timeoutSeconds: 600 },
         fixture.context({}, signal && { signal }),
       );
     const hung = Array.from({ length: 100 }, () => catchProviderError(measure('/never', abort.signal)));

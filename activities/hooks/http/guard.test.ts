@@ -8,11 +8,14 @@ import { ProxySettings } from '../../../kubernetes/proxy.ts';
 import { makeCertificate } from '../../../test/support/certificates.ts';
 import { catchProviderError, ProviderFixture } from '../../../test/support/fixtures/provider.ts';
 import { listenForTest } from '../../../test/support/loopback-server.ts';
+import { useTestClock } from '../../../test/support/test-clock.ts';
 import { measureWeb } from '../providers/web.ts';
 import { AddressPolicy } from './addresses.ts';
 import { HookAgents } from './agents.ts';
 import { type EndpointRule, expandEndpointRules, parseEndpointRule } from './endpoints.ts';
 import { ConnectionGuard, type LookUp } from './guard.ts';
+
+useTestClock('ticking');
 
 const DENIED = '(--hook-deny-endpoints)';
 const NAMES: Record<string, string> = { 'temporal.test': '127.0.0.1', 'alias.test': '127.0.0.1' };

@@ -2,13 +2,16 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { ExecProvider } from '../../../crds/provider.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
 import { type FakeExecServer, startFakeExecServer } from '../../../test/support/fake-exec-server.ts';
 import { catchProviderError, ProviderFixture } from '../../../test/support/fixtures/provider.ts';
+import { useTestClock } from '../../../test/support/test-clock.ts';
 import { measureExec } from './exec.ts';
 import type { ProviderContext } from './types.ts';
+
+useTestClock('ticking');
 
 const STDERR = 2;
 const SECRET = 'hunter2-hunter2';
@@ -104,9 +107,11 @@ it('closes the connection when both streams together exceed the limit', async ()
 });
 
 it('closes the connection at the timeout', async () => {
-  const error = catchProviderError(measure({ timeoutSeconds: 1 }));
-  await once((await server.nextExec()).socket, 'close');
-  expect(await error).toBe('provider.exec.timeoutSeconds: the command did not finish within 1 s');
+  const error = catchProviderError(measure({ timeoutSeconds: 600 }));
+  const { socket } = await server.nextExec();
+  vi.advanceTimersByTime(600_000);
+  await once(socket, 'close');
+  expect(await error).toBe('provider.exec.timeoutSeconds: the command did not finish within 600 s');
 });
 
 it('closes the connection on cancellation', async () => {

@@ -4,7 +4,10 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { PrometheusProvider } from '../../../crds/provider.ts';
 import { catchProviderError, ProviderFixture } from '../../../test/support/fixtures/provider.ts';
+import { useTestClock } from '../../../test/support/test-clock.ts';
 import { measurePrometheus } from './prometheus.ts';
+
+useTestClock('ticking');
 
 let server: Server;
 let origin: string;

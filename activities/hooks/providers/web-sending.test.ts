@@ -4,7 +4,10 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { WebProvider } from '../../../crds/provider.ts';
 import { catchProviderError, ProviderFixture } from '../../../test/support/fixtures/provider.ts';
+import { useTestClock } from '../../../test/support/test-clock.ts';
 import { measureWeb } from './web.ts';
+
+useTestClock('ticking');
 
 interface Received {
   method: string | undefined;

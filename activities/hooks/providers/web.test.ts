@@ -1,11 +1,17 @@
 /** The web provider against a local HTTP server, with valid and invalid responses. */
+
+import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { connect, createServer as createTcpServer, type Socket } from 'node:net';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { WebProvider } from '../../../crds/provider.ts';
 import { catchProviderError, ProviderFixture } from '../../../test/support/fixtures/provider.ts';
+import { listenForTest } from '../../../test/support/loopback-server.ts';
+import { useTestClock } from '../../../test/support/test-clock.ts';
 import { measureWeb } from './web.ts';
+
+useTestClock('ticking');
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
@@ -66,7 +72,7 @@ let origin: string;
 const fixture = new ProviderFixture();
 
 beforeAll(async () => {
-  server = createServer((request, response) => {
+  server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
     const path = new URL(request.url ?? '', 'http://localhost').pathname;
     HANDLERS[path]?.(request, response);
   });
@@ -81,7 +87,18 @@ afterAll(async () => {
 });
 
 const measure = (web: Partial<WebProvider>, signal = new AbortController().signal) =>
-  measureWeb({ url: `${origin}/age`, timeoutSeconds: 2, jsonPath: '{$.age}', ...web }, fixture.context({}, { signal }));
+  measureWeb(
+    { url: `${origin}/age`, timeoutSeconds: 60, jsonPath: '{$.age}', ...web },
+    fixture.context({}, { signal }),
+  );
+
+/** Lets the time pass once the server has been reached, and returns the error. */
+async function measureUntilTimeout(url: string, reached: Promise<unknown>) {
+  const error = catchProviderError(measure({ url, timeoutSeconds: 5 }));
+  await reached;
+  await vi.advanceTimersByTimeAsync(5_000);
+  return error;
+}
 
 describe('value extraction', () => {
   const table: [title: string, web: Partial<WebProvider>, value: string][] = [
@@ -132,8 +149,8 @@ describe('error messages', () => {
   });
 
   it.each(['/silent', '/endless'])('%s times out', async (path) => {
-    const want = `provider.web.url: GET ${origin}${path}: no response within 1 s`;
-    expect(await catchProviderError(measure({ url: `${origin}${path}`, timeoutSeconds: 1 }))).toBe(want);
+    const want = `provider.web.url: GET ${origin}${path}: no response within 5 s`;
+    expect(await measureUntilTimeout(`${origin}${path}`, once(server, 'request'))).toBe(want);
   });
 
   it('a closed port', async () => {
@@ -155,20 +172,16 @@ describe('error messages', () => {
     ],
   ])('a server %s', async (_title, scheme, serve) => {
     const slow = createTcpServer(serve);
-    await new Promise<void>((resolve) => slow.listen(0, '127.0.0.1', resolve));
-    const url = `${scheme}://127.0.0.1:${(slow.address() as AddressInfo).port}`;
-    const want = `provider.web.url: GET ${url}/: no response within 1 s`;
-    expect(await catchProviderError(measure({ url, timeoutSeconds: 1 }))).toBe(want);
-    await new Promise((resolve) => slow.close(resolve));
+    const url = `${scheme}://127.0.0.1:${await listenForTest(slow)}`;
+    const want = `provider.web.url: GET ${url}/: no response within 5 s`;
+    expect(await measureUntilTimeout(url, once(slow, 'connection'))).toBe(want);
   });
 
   it('reports the status of an error response whose body never ends', async () => {
     const slow = createTcpServer(drip('HTTP/1.1 503 Busy\r\ntransfer-encoding: chunked\r\n\r\n', '1\r\n \r\n'));
-    await new Promise<void>((resolve) => slow.listen(0, '127.0.0.1', resolve));
-    const url = `http://127.0.0.1:${(slow.address() as AddressInfo).port}`;
-    const problem = await catchProviderError(measure({ url, timeoutSeconds: 1 }));
+    const url = `http://127.0.0.1:${await listenForTest(slow)}`;
+    const problem = await measureUntilTimeout(url, once(slow, 'connection'));
     expect(problem).toBe(`provider.web.url: GET ${url}/: HTTP status 503`);
-    await new Promise((resolve) => slow.close(resolve));
   });
 
   it('a server that does not use HTTP', async () => {

@@ -67,7 +67,7 @@ describe('the annotation form', () => {
     await aborted.hasCondition(...PAUSE);
     await cluster.holdfast('abort', 'deployment/aborted');
     await aborted.hasPods('web:1=5/5');
-    await cluster.controller.stop(15_000);
+    await cluster.controller.stop();
 
     const first = observe(cluster.cluster, 'first');
     await cluster.apply(aDeployment('first', 'web:1', { replicas: 5 }, { steps: STEPS }));
@@ -108,7 +108,7 @@ describe('the annotation form', () => {
     await app.hasCondition(...PAUSE);
     await cluster.holdfast('abort', 'deployment/orphan');
     await app.hasPods('web:1=5/5');
-    await cluster.controller.stop(15_000);
+    await cluster.controller.stop();
     await cluster.holdfast('rollback', 'deployment/orphan');
     await cluster.kubectl('annotate', 'deployment/orphan', 'holdfast.dev/canary-');
     await cluster.kubectl('label', 'replicasets', '--selector=app=orphan', 'holdfast.dev/held-');

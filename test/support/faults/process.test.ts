@@ -1,7 +1,7 @@
 import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:net';
 import { request } from 'undici';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { eventually } from '../eventually.ts';
 import { type ControllerOptions, startController, superviseController } from './process.ts';
 
@@ -36,7 +36,7 @@ async function freePort(): Promise<number> {
 
 async function isResponding(url: string): Promise<boolean> {
   try {
-    const response = await request(url, { headersTimeout: 500, reset: true });
+    const response = await request(url, { signal: AbortSignal.timeout(500), reset: true });
     await response.body.dump();
     return true;
   } catch {
@@ -48,7 +48,7 @@ test('starts, freezes, thaws and stops a controller', async () => {
   const options = await optionsFor('good');
   const controller = await startController(options);
   cleanups.push(() => controller.kill());
-  expect(controller.lines).toContain('hello from tests');
+  await eventually('the output is collected', () => controller.lines.includes('hello from tests'));
   controller.freeze();
   await eventually('the frozen controller stops responding', async () => !(await isResponding(options.readyUrl)));
   expect(controller.isRunning).toBe(true);
@@ -67,7 +67,12 @@ test('kill ends the process without running its signal handler', async () => {
 
 test('stop kills a process that ignores SIGTERM and reports its last output', async () => {
   const controller = await startController(await optionsFor('ignore-sigterm'));
-  await expect(controller.stop(2_000)).rejects.toThrow(/did not stop within 2000 ms\n(.*\n)*not now/);
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const stopping = controller.stop(2_000);
+  await eventually('the signal is ignored', () => controller.lines.includes('not now'));
+  vi.advanceTimersByTime(2_000);
+  await expect(stopping).rejects.toThrow(/did not stop within 2000 ms\n(.*\n)*not now/);
   expect(controller.isRunning).toBe(false);
 });
 

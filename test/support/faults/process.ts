@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline';
 import { request } from 'undici';
 import { childEnvironment } from '../../../devstack/child-environment.ts';
 import { eventually } from '../eventually.ts';
+import { HANG_LIMIT_MS } from '../hang-limit.ts';
 
 export interface ControllerOptions {
   command: string;
@@ -77,16 +78,16 @@ export class ControllerProcess {
   }
 
   /** Sends SIGTERM and waits. @throws Error with the last output if the process had to be killed after `graceMs`. */
-  async stop(graceMs = 20_000): Promise<ControllerExit> {
+  async stop(graceMs = HANG_LIMIT_MS): Promise<ControllerExit> {
     this.#child.kill('SIGTERM');
     this.thaw();
-    try {
-      await eventually('the controller stopped', () => !this.isRunning);
-    } catch (cause) {
-      await this.kill();
-      throw new Error(`the controller did not stop within ${graceMs} ms\n${this.tail()}`, { cause });
-    }
-    return this.exited;
+    let isLate = false;
+    const timer = setTimeout(() => {
+      isLate = this.#child.kill('SIGKILL');
+    }, graceMs);
+    const exit = await this.exited.finally(() => clearTimeout(timer));
+    if (isLate) throw new Error(`the controller did not stop within ${graceMs} ms\n${this.tail()}`);
+    return exit;
   }
 
   /** Sends SIGSTOP. The process stops running, but its connections stay open. */
