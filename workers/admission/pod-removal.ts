@@ -75,6 +75,10 @@ async function decide(ports: PodRemovalPorts, request: AdmissionRequest, signal:
   try {
     return await judge(ports, protection, { isDryRun, signal });
   } catch (error) {
+    // The caller has already answered and logged a timeout.
+    signal.throwIfAborted();
+    // A namespace whose deletion began during the review rejects the new HookRun.
+    if (isApiError(error, 'forbidden') && (await isNamespaceTerminating(ports, namespace, signal))) return ALLOWED;
     // The pod is known to need its hook, so the failure policy must not let it go.
     const problem = formatErrorLine(error);
     ports.log.warn({ namespace, pod: metadata.name, problem }, 'failed to check a pre-delete hook');

@@ -8,7 +8,7 @@ import type { Shutdown } from '../shutdown.ts';
 import { readVersion } from '../version.ts';
 import { startAdmission } from './start.ts';
 
-/** @throws UserFacingError if the kubeconfig or the certificate cannot be read, or an address cannot be bound. */
+/** @throws UserFacingError if the certificate cannot be read, or an address cannot be bound. */
 export async function startAdmissionProcess(
   config: AdmissionProcessConfig,
   log: Logger,

@@ -1,5 +1,7 @@
 /** Registers the admission plugins and serves the enabled ones. They need neither Temporal nor a cache. */
 import { Counter, type Registry } from 'prom-client';
+import { formatErrorLine } from '../../core/errors.ts';
+import { namespaces } from '../../kubernetes/resource-types.ts';
 import { reviewCanaryAnnotation } from './canary-annotation.ts';
 import type { AdmissionConfig, PluginName } from './config.ts';
 import { reviewHookTemplate } from './hook-templates.ts';
@@ -9,6 +11,7 @@ import { type AdmissionServer, startAdmissionServer } from './server.ts';
 
 /** Less than the webhooks' timeoutSeconds, so that the requester learns the reason. */
 const REVIEW_TIMEOUT_MS = 8_000;
+const WARM_UP_TIMEOUT_MS = 3_000;
 const CERTIFICATE_POLL_MS = 10_000;
 /**
  * A terminating pod gets requests until its endpoint is removed. A drain often evicts a replica together with game
@@ -16,11 +19,12 @@ const CERTIFICATE_POLL_MS = 10_000;
  */
 const SHUTDOWN_DELAY_MS = 5_000;
 
-export function startAdmission(
+export async function startAdmission(
   config: AdmissionConfig,
   ports: Omit<PodRemovalPorts, 'resultValidMs'>,
   registry: Registry,
 ): Promise<AdmissionServer> {
+  if (config.plugins.includes('pod-removal')) await warmUpClient(ports);
   const { resultValidMs } = config;
   const plugins: Record<PluginName, AdmissionPlugin> = {
     'pod-removal': createPodRemovalPlugin({ ...ports, resultValidMs }),
@@ -42,4 +46,17 @@ export function startAdmission(
     log: ports.log,
     onResult: (plugin, result) => requests.inc({ plugin, result }),
   });
+}
+
+/**
+ * A client's first request imports a large library, loads the credentials and connects. On a busy node that can take
+ * longer than a review may, and a drain sends reviews to a new replica at once.
+ */
+async function warmUpClient({ client, log }: Pick<PodRemovalPorts, 'client' | 'log'>): Promise<void> {
+  try {
+    await client.get(namespaces, { name: 'default' }, { timeoutMs: WARM_UP_TIMEOUT_MS });
+  } catch (error) {
+    // The other plugins need no API server, and each review tries it again.
+    log.warn({ problem: formatErrorLine(error) }, 'failed to reach the API server before serving reviews');
+  }
 }

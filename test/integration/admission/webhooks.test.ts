@@ -138,6 +138,12 @@ describe.concurrent('pod removal', () => {
   });
 });
 
+// The metric cannot show this, because it also counts a review that a stalled machine made too slow.
+test('no removal has failed for a reason other than a slow API server', () => {
+  const failure = /admission plugin failed|failed to check a pre-delete hook/;
+  expect(server.lines.filter((line) => failure.test(line))).toEqual([]);
+});
+
 describe('HookTemplates', () => {
   test('a refusal names each invalid field, and is counted', async () => {
     const invalid = hookTemplate('new', 'default', { successCondition: 'result >' }, { jsonPath: '{$.a[}' });
@@ -146,7 +152,6 @@ describe('HookTemplates', () => {
     await expect(applied).rejects.toThrow('spec.metrics[0].provider.web.jsonPath: ');
     const metrics = await (await fetch(`${server.url}/metrics`)).text();
     expect(metrics).toContain('holdfast_admission_requests_total{plugin="hook-templates",result="refused"} 1');
-    expect(metrics).not.toMatch(/holdfast_admission_requests_total.*"error"/);
   });
 
   test('an invalid stored template accepts a label or a fix, but no other invalid spec', async () => {
