@@ -16,7 +16,7 @@ export async function startTestController(kubeconfigPath: string): Promise<TestC
   const client = createKubernetesClient({ kubeconfigPath });
   const ignore = (): void => undefined;
   const quiet = { log: { warn: ignore, error: ignore }, metrics: { watchFailed: ignore } };
-  const caches = new Caches({ client, ...quiet }, AbortSignal.timeout(30_000));
+  const caches = new Caches({ client, ...quiet }, new AbortController().signal);
   const stores = watchSharedStores(caches);
   await caches.whenSynced();
   const ports: Ports = {

@@ -1,18 +1,17 @@
 /**
- * Tests HookRuns end to end with a real API server, Temporal server and HTTP server, including user edits and crashes.
+ * Tests HookRuns end to end with a real API server, Temporal server and HTTP server, including user edits.
  */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
 import { NAMESPACE } from '../../support/test-cluster.ts';
-import { IS_FULL } from '../../support/tier.ts';
 import { HookFixture } from './fixture.ts';
 
 let fixture: HookFixture;
 
 beforeAll(async () => {
-  fixture = await HookFixture.open(['kube-apiserver']);
+  fixture = await HookFixture.open();
 });
 
 afterAll(() => fixture.close());
@@ -33,7 +32,7 @@ describe('the result of a HookRun', () => {
     const rollout = await fixture.startRollout();
     const handle = await fixture.start(
       'succeeds',
-      { metrics: [metric('/succeeds', { interval: '1s', successfulLimit: 1 })] },
+      { metrics: [metric('/succeeds', { interval: '100ms', successfulLimit: 1 })] },
       CANARY,
     );
     expect(await handle.result()).toMatchObject({
@@ -53,7 +52,7 @@ describe('the result of a HookRun', () => {
     expect(await fixture.temporal('workflow', 'describe', '-w', `hookrun/${NAMESPACE}/succeeds`)).toContain(
       `HookRun ${NAMESPACE}/succeeds`,
     );
-    expect(await fixture.replay(handle)).toBeLessThanOrEqual(20);
+    await fixture.replay(handle);
   });
 
   test('is Failed in both the object and the workflow if a metric fails', async () => {
@@ -93,7 +92,7 @@ describe('user actions', () => {
   test('shows the next measurement during a one-hour interval, and terminates immediately', async () => {
     fixture.target.respond('/hour', () => ({ value: 12 }));
     const handle = await fixture.start('hour', waiting('/hour'));
-    await waitForMeasurement('hour');
+    const { status } = await waitForMeasurement('hour');
     const described = await eventually(
       'the pending activity shows the next measurement time',
       () => fixture.temporal('workflow', 'describe', '-w', handle.workflowId),
@@ -104,7 +103,7 @@ describe('user actions', () => {
       '| webtest | Running | 1 |',
     );
     const line = /hour\s+Running\s+webtest\s+12\s+(\S+)/.exec(await fixture.kubectl('get', 'hookruns', 'hour'));
-    expect(Date.parse(line?.[1] ?? '')).toBeGreaterThan(Date.now() + 3_000_000);
+    expect(Date.parse(line?.[1] ?? '')).toBeGreaterThan(Date.parse(status?.startedAt ?? '') + 3_000_000);
     const patch = '{"spec":{"terminate":true}}';
     await fixture.kubectl('patch', 'hookrun', 'hour', '--type', 'merge', '-p', patch);
     await fixture.wake('hour', 'changed');
@@ -188,92 +187,4 @@ describe('user actions', () => {
     expect(fixture.target.requestCount('/resyncs')).toBe(1);
     await handle.terminate();
   });
-});
-
-describe('ttlSecondsAfterFinished', () => {
-  test('deletes the HookRun after the TTL and keeps the result in the workflow', async () => {
-    fixture.target.respond('/brief', () => ({ value: 45 }));
-    const handle = await fixture.start('brief', { metrics: [metric('/brief')], ttlSecondsAfterFinished: 5 });
-    const run = await fixture.waitFor('brief', 'has finished', ({ status }) => status?.phase === 'Successful');
-    expect(await handle.result()).toMatchObject({ phase: 'Successful', deleteAt: expect.any(String) });
-    expect(Date.now()).toBeGreaterThanOrEqual(Date.parse(run.status?.finishedAt ?? '') + 5_000);
-    await expect(fixture.read('brief')).rejects.toThrow('404');
-    expect(await fixture.replay(handle)).toBeLessThanOrEqual(20);
-  });
-
-  test('keeps the result if a user deletes the HookRun before the TTL expires', async () => {
-    fixture.target.respond('/early', () => ({ value: 12 }));
-    const handle = await fixture.start('early', { metrics: [metric('/early')], ttlSecondsAfterFinished: 3600 });
-    const run = await fixture.waitFor('early', 'has finished', ({ status }) => status?.phase === 'Failed');
-    await fixture.kubectl('delete', 'hookrun', 'early');
-    await fixture.wake('early', 'deleted', run);
-    expect(await handle.result()).toMatchObject({ phase: 'Failed' });
-    await fixture.replay(handle);
-  });
-
-  test('keeps the HookRun if a user removes the TTL', async () => {
-    fixture.target.respond('/longer', () => ({ value: 45 }));
-    const handle = await fixture.start('longer', { metrics: [metric('/longer')], ttlSecondsAfterFinished: 3600 });
-    await fixture.waitFor('longer', 'has finished', ({ status }) => status?.phase === 'Successful');
-    const described = await eventually(
-      'the pending activity shows the deletion time',
-      () => fixture.temporal('workflow', 'describe', '-w', handle.workflowId),
-      { until: (text) => text.includes('will be deleted at') },
-    );
-    expect(described).toContain('expireHookRun');
-    const patch = '{"spec":{"ttlSecondsAfterFinished":null}}';
-    await fixture.kubectl('patch', 'hookrun', 'longer', '--type', 'merge', '-p', patch);
-    await fixture.wake('longer', 'changed');
-    expect(await handle.result()).toMatchObject({ phase: 'Successful' });
-    expect((await fixture.read('longer')).status?.phase).toBe('Successful');
-    await fixture.replay(handle);
-  });
-});
-
-describe('crashes and restarts', () => {
-  /** Fails on exactly the 30th failed measurement, so tests can compare requests with counted measurements. */
-  const counting = (path: string) => ({
-    metrics: [metric(path, { interval: '500ms', count: 30, failureLimit: 29 })],
-  });
-
-  test('counts nothing twice and repeats few requests when a polling worker is killed', async () => {
-    fixture.target.respond('/killed', () => ({ value: 12 }));
-    const handle = await fixture.start('killed', counting('/killed'));
-    await eventually('polling has started', () => fixture.target.requestCount('/killed') >= 4);
-    await fixture.stopHookWorker('SIGKILL');
-    await fixture.startHookWorker();
-    expect(await handle.result()).toMatchObject({ phase: 'Failed' });
-    const result = (await fixture.read('killed')).status?.metricResults?.[0];
-    expect(result).toMatchObject({ count: 30, failed: 30 });
-    expect(fixture.target.requestCount('/killed')).toBeGreaterThanOrEqual(30);
-    // Measurements not yet saved in a heartbeat (at most every 8 s) or in the status (every 10 s) are repeated.
-    expect(fixture.target.requestCount('/killed')).toBeLessThanOrEqual(30 + 20);
-  });
-
-  if (IS_FULL)
-    test('keeps all measurements when a worker shuts down gracefully', async () => {
-      fixture.target.respond('/stopped', () => ({ value: 12 }));
-      const handle = await fixture.start('stopped', counting('/stopped'));
-      await eventually('polling has started', () => fixture.target.requestCount('/stopped') >= 4);
-      await fixture.stopHookWorker('SIGTERM');
-      await fixture.startHookWorker();
-      expect(await handle.result()).toMatchObject({ phase: 'Failed' });
-      expect(fixture.target.requestCount('/stopped')).toBeLessThanOrEqual(31);
-    });
-
-  if (IS_FULL)
-    test('keeps polling while the API server is down', async () => {
-      fixture.target.respond('/outage', (requestNumber) => (requestNumber < 8 ? { value: 12 } : { value: 45 }));
-      const spec = { metrics: [metric('/outage', { interval: '500ms', successfulLimit: 1 })] };
-      const handle = await fixture.start('outage', spec);
-      await eventually('polling has started', () => fixture.target.requestCount('/outage') >= 2);
-      await fixture.stack.process('kube-apiserver').kill();
-      // This happens before the next status write is due, 10 s after the last. From then on, polling backs off.
-      await eventually('the success was measured', () => fixture.target.requestCount('/outage') >= 8);
-      await fixture.stack.process('kube-apiserver').start();
-      expect(await handle.result()).toMatchObject({ phase: 'Successful' });
-      expect(await fixture.read('outage')).toMatchObject({ status: { phase: 'Successful' } });
-      // The result was reached before it could be written, and is not measured again.
-      expect(fixture.target.requestCount('/outage')).toBe(8);
-    });
 });

@@ -10,7 +10,7 @@ export class HookTarget {
   readonly #requestCounts = new Map<string, number>();
 
   private constructor() {
-    this.#server = createServer((request, response) => {
+    this.#server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
       const path = request.url ?? '/';
       const requestNumber = this.requestCount(path) + 1;
       this.#requestCounts.set(path, requestNumber);

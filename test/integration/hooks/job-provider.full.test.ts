@@ -8,7 +8,6 @@ import type { JobProvider } from '../../../crds/provider.ts';
 import { jobs, pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
 import { NAMESPACE } from '../../support/test-cluster.ts';
-import { IS_FULL } from '../../support/tier.ts';
 import { LogServer } from './log-server.ts';
 import { type MeasureOptions, ProviderCluster } from './provider-cluster.ts';
 
@@ -191,13 +190,12 @@ describe('a Job', () => {
     expect((await jobsOf('over'))[0]?.status).toMatchObject({ succeeded: 1 });
   });
 
-  if (IS_FULL)
-    test('is garbage collected with its HookRun', async () => {
-      const run = await cluster.createRun('collected');
-      await cluster.measure(migration(), { run });
-      await cluster.kubectl('delete', 'hookrun', 'collected');
-      await eventually('its Job is gone', async () => (await jobsOf('collected')).length === 0);
-    });
+  test('is garbage collected with its HookRun', async () => {
+    const run = await cluster.createRun('collected');
+    await cluster.measure(migration(), { run });
+    await cluster.kubectl('delete', 'hookrun', 'collected');
+    await eventually('its Job is gone', async () => (await jobsOf('collected')).length === 0);
+  });
 });
 
 describe('errors', () => {

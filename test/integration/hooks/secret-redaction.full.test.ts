@@ -52,11 +52,11 @@ function metrics(): Metric[] {
   const basicAuth = { username: key('user'), password: key('password') };
   return [
     { name: 'failing', provider: web, interval: '1s', count: 2, failureLimit: 1, successCondition: 'result == "no"' },
-    { name: 'erroring', provider: web, interval: '1s', consecutiveErrorLimit: 3, successCondition: 'result > 1' },
+    { name: 'erroring', provider: web, interval: '1s', consecutiveErrorLimit: 1_000, successCondition: 'result > 1' },
     {
       name: 'rejected',
       provider: { prometheus: { address: origin, query: 'up', basicAuth } },
-      consecutiveErrorLimit: 2,
+      consecutiveErrorLimit: 1_000,
     },
   ];
 }

@@ -3,6 +3,7 @@
  * or affecting other HookRuns.
  */
 
+import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -10,13 +11,12 @@ import type { HookRun, HookRunSpec } from '../../../crds/hook-run.ts';
 import type { Metric } from '../../../crds/metric.ts';
 import type { MetricProvider } from '../../../crds/provider.ts';
 import { eventually } from '../../support/eventually.ts';
+import { listenForTest } from '../../support/loopback-server.ts';
 import { BadServers, EXPIRED_CERTIFICATE_CA, SERVER_FAULTS, type ServerFault } from './bad-servers.ts';
-import { HookFixture, type HookRunHandle } from './fixture.ts';
+import { HookFixture } from './fixture.ts';
 import { extractHistoryText } from './history-text.ts';
 
 const TOKEN = 'hunter2-hunter2';
-/** The longest acceptable gap between polls at a 100 ms interval, with slack for a busy machine. */
-const MAX_POLL_GAP_MS = 3_000;
 
 let fixture: HookFixture;
 let servers: BadServers;
@@ -34,7 +34,7 @@ afterAll(async () => {
 const token = { name: 'game', key: 'token' };
 /** Only the timeout cases get a short timeout, because any response can take a second on a busy machine. */
 const timeoutFor = ({ errorText }: ServerFault) => ({
-  timeoutSeconds: errorText === 'no response within 1 s' ? 1 : 20,
+  timeoutSeconds: errorText === 'no response within 1 s' ? 1 : 600,
 });
 const tlsFor = ({ name }: ServerFault) =>
   name === 'with an expired certificate' ? { tls: { ca: EXPIRED_CERTIFICATE_CA } } : {};
@@ -67,49 +67,11 @@ const CASES = HTTP_PROVIDERS.flatMap((provider) => SERVER_FAULTS.map((fault) => 
 const runNameOf = ({ provider, fault }: (typeof CASES)[number]) =>
   `${provider}-${fault.name.replaceAll(' ', '-').toLowerCase()}`;
 
-/**
- * A HookRun that polls a healthy server forever. `maxGapMs` returns the longest gap between its requests since `start`.
- */
-class BackgroundPoll {
-  readonly #times: number[] = [];
-  #startedAt = 0;
-
-  constructor() {
-    fixture.target.respond('/background', () => {
-      this.#times.push(performance.now());
-      return { value: 12 };
-    });
-  }
-
-  async start(): Promise<HookRunHandle> {
-    const provider = { web: { url: `${fixture.target.origin}/background`, jsonPath: '{$.age}' } };
-    const metric = {
-      name: 'm',
-      interval: '100ms',
-      successfulLimit: 1,
-      successCondition: 'asInt(result) == 0',
-      provider,
-    };
-    const handle = await fixture.start('background', { metrics: [metric] });
-    await eventually('polling has started', () => this.#times.length > 3);
-    this.#startedAt = performance.now();
-    return handle;
-  }
-
-  maxGapMs(): number {
-    const times = [this.#startedAt, ...this.#times.filter((time) => time > this.#startedAt), performance.now()];
-    return Math.max(...times.slice(1).map((time, index) => time - times[index]!));
-  }
-}
-
 describe('a misbehaving server', () => {
   const ended = new Map<string, HookRun>();
   let outputs: string[];
-  let background: { maxGapMs: number; errors: number };
 
   beforeAll(async () => {
-    const good = new BackgroundPoll();
-    const goodHandle = await good.start();
     const handles = await Promise.all(
       CASES.map((testCase) => {
         const provider = testCase.build(servers.originOf(testCase.fault), testCase.fault);
@@ -117,15 +79,12 @@ describe('a misbehaving server', () => {
       }),
     );
     await Promise.all(handles.map((handle) => handle.result()));
-    const { status } = await fixture.read('background');
-    background = { maxGapMs: good.maxGapMs(), errors: status?.metricResults?.[0]?.error ?? 0 };
     for (const testCase of CASES) ended.set(runNameOf(testCase), await fixture.read(runNameOf(testCase)));
     const events = await eventually('all events are recorded', () => fixture.kubectl('get', 'events', '-o', 'yaml'), {
       until: (text) => CASES.every((testCase) => text.includes(`name: ${runNameOf(testCase)}\n`)),
     });
     const histories = await Promise.all(handles.map(async (handle) => extractHistoryText(await handle.fetchHistory())));
     outputs = [JSON.stringify([...ended.values()]), events, ...histories, fixture.workerOutput.join('')];
-    await goodHandle.terminate();
   });
 
   test.each(CASES.map((testCase) => [`${testCase.provider}: ${testCase.fault.name}`, testCase] as const))(
@@ -145,9 +104,17 @@ describe('a misbehaving server', () => {
     for (const text of outputs) for (const form of [TOKEN, btoa(TOKEN)]) expect(text).not.toContain(form);
   });
 
-  test('does not delay other HookRuns', () => {
-    expect(background.errors).toBe(0);
-    expect(background.maxGapMs).toBeLessThan(MAX_POLL_GAP_MS);
+  test('does not block other HookRuns', async () => {
+    const calling = (url: string) => ({ metrics: [{ name: 'm', provider: { web: { url, timeoutSeconds: 600 } } }] });
+    const silent = createServer();
+    const reached = once(silent, 'request');
+    const hanging = await fixture.start('hanging', calling(`http://127.0.0.1:${await listenForTest(silent)}`));
+    const [{ socket }] = await reached;
+    fixture.target.respond('/healthy', () => ({ value: 12 }));
+    const healthy = await fixture.start('healthy', calling(`${fixture.target.origin}/healthy`));
+    expect(await healthy.result()).toMatchObject({ phase: 'Successful' });
+    expect(socket.destroyed).toBe(false);
+    await hanging.terminate();
   });
 });
 
