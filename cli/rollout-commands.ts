@@ -1,7 +1,6 @@
 /** `holdfast pause`, `resume`, `skip`, `retry`, `abort` and `promote`. A rejected command exits with code 1. */
 import type { Command } from 'commander';
 import type { WithCluster } from '../client/connections.ts';
-import { sendReleaseCommand } from '../client/release/commands.ts';
 import { isPodMissing, sendRolloutCommand } from '../client/rollout/commands.ts';
 import { describeNoPodHooks } from '../core/commands/route.ts';
 import { UserFacingError } from '../core/errors.ts';
@@ -106,14 +105,7 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
     {
       fromCommand: ({ message = '' }) => message,
       sendToTemporal: (withTemporal) =>
-        kind === 'Release'
-          ? sendReleaseCommand(withTemporal, { namespace, name }, commandName, update)
-          : sendRolloutCommand(
-              { withCluster: useCluster, withTemporal },
-              { kind, namespace, name },
-              commandName,
-              update,
-            ),
+        sendRolloutCommand({ withCluster: useCluster, withTemporal }, { kind, namespace, name }, commandName, update),
     },
   );
   process.stdout.write(`${response}\n`);

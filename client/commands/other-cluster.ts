@@ -5,7 +5,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { COMMAND_TARGETS, namespaces } from '../../kubernetes/resource-types.ts';
 import { CLUSTER_IDENTITY_WORKFLOW_ID } from '../../workflows/cluster-identity/start.ts';
-import { computeNodeId, releaseId, rolloutId, workloadId } from '../../workflows/ids.ts';
+import { COMMAND_ROUTES } from '../../workflows/command-routes.ts';
 
 export type TargetKey = CommandSpec['target'] & { namespace: string };
 
@@ -48,10 +48,9 @@ async function readMemo(temporal: Client, workflowId: string, field: string): Pr
 }
 
 async function readTargetUid(temporal: Client, key: TargetKey): Promise<string | undefined> {
-  if (key.kind === 'ComputeNode') return await readLastWake(temporal, computeNodeId(key));
-  if (key.kind === 'Release') return await readLastWake(temporal, releaseId(key));
-  const ofRollout = await readMemo(temporal, rolloutId(key), 'uid').catch(() => undefined);
-  return ofRollout ?? (await readLastWake(temporal, workloadId(key)));
+  const route = COMMAND_ROUTES[key.kind];
+  const ofRollout = route.rolloutId && (await readMemo(temporal, route.rolloutId(key), 'uid').catch(() => undefined));
+  return ofRollout ?? (await readLastWake(temporal, route.workflowId(key)));
 }
 
 /** These workflows can outlive their object and serve its successor, so only the latest `wake` names the current one. */

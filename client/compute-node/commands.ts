@@ -7,14 +7,14 @@ import type {
   PowerCommandName,
   PowerCommandResult,
 } from '../../core/compute-node/commands.ts';
-import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import { UserFacingError } from '../../core/errors.ts';
+import type { RolloutOutcome } from '../../core/outcome/outcome.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { isApiServerOutage } from '../../kubernetes/errors.ts';
-import { computeNodeId } from '../../workflows/ids.ts';
+import { COMMAND_ROUTES } from '../../workflows/command-routes.ts';
 import { requireTemporal, type WithTemporal } from '../connections.ts';
 import { OperationError } from '../errors.ts';
-import { pollUntilTrue } from '../poll.ts';
+import { type Followed, follow } from '../follow.ts';
 import { sendUpdate } from '../send-update.ts';
 import { readVm } from './read.ts';
 import { printable } from './status-text.ts';
@@ -48,7 +48,13 @@ export function sendVmCommand<Name extends VmCommandName>(
 ): Promise<AcceptedCommand<Name>> {
   return withTemporal(async (connection) => {
     const temporal = requireTemporal(connection);
-    const result = await sendUpdate<PowerCommandResult>(temporal, name, input, computeNodeId(metadata));
+    const key = { kind: 'ComputeNode', namespace: metadata.namespace ?? '', name: metadata.name };
+    const result = await sendUpdate<PowerCommandResult>(
+      temporal,
+      name,
+      input,
+      COMMAND_ROUTES.ComputeNode.workflowId(key),
+    );
     if (result === undefined) {
       throw new OperationError(
         'NoVmWorkflow',
@@ -60,6 +66,13 @@ export function sendVmCommand<Name extends VmCommandName>(
   });
 }
 
+interface VmReading {
+  vm: ComputeNode;
+  outcome: Pick<RolloutOutcome, 'state' | 'message'>;
+}
+
+const POLL_INTERVAL_MS = 200;
+
 /**
  * Returns the ComputeNode in which the command is done.
  * @throws UserFacingError if the command fails or the time is up.
@@ -70,20 +83,24 @@ export async function waitForOutcome(
   { failure, timeoutSeconds, judge, describe }: OutcomeWait,
 ): Promise<ComputeNode> {
   const startedAt = performance.now();
-  let vm = initial;
-  let lastState = '';
-  const isDone = async (): Promise<boolean> => {
-    vm = await readVm(client, initial.metadata);
-    const outcome = judge(vm, performance.now() - startedAt);
-    if (typeof outcome === 'object') throw new UserFacingError(`${failure}: ${outcome.failure}`);
-    lastState = describe(vm);
-    return outcome === 'done';
+  const followed: Followed<VmReading> = {
+    initial: { vm: initial, outcome: { state: 'progressing', message: '' } },
+    intervalMs: POLL_INTERVAL_MS,
+    async read() {
+      const vm = await readVm(client, initial.metadata);
+      const result = judge(vm, performance.now() - startedAt);
+      if (typeof result === 'object') return { vm, outcome: { state: 'failed', message: result.failure } };
+      return { vm, outcome: { state: result === 'done' ? 'completed' : 'progressing', message: describe(vm) } };
+    },
+    whenUnreadable: ({ vm }, problem) => ({
+      vm,
+      outcome: { state: 'progressing', message: `Its status cannot be read: ${problem}` },
+    }),
   };
-  const tolerateOutage = (error: unknown): boolean => {
-    if (!isApiServerOutage(error)) throw error;
-    lastState = `Its status cannot be read: ${formatErrorLine(error)}`;
-    return false;
-  };
-  if (await pollUntilTrue(() => isDone().catch(tolerateOutage), timeoutSeconds * 1000)) return vm;
-  throw new UserFacingError(`${failure} within ${timeoutSeconds} s, but the request stays in effect. ${lastState}`);
+  const { vm, outcome } = await follow(followed, timeoutSeconds * 1000);
+  if (outcome.state === 'completed') return vm;
+  if (outcome.state === 'failed') throw new UserFacingError(`${failure}: ${outcome.message}`);
+  throw new UserFacingError(
+    `${failure} within ${timeoutSeconds} s, but the request stays in effect. ${outcome.message}`,
+  );
 }

@@ -1,11 +1,9 @@
 /** Polls a Release until its version has an outcome, or the time is up. */
-import { setTimeout as delay } from 'node:timers/promises';
-import { formatErrorLine } from '../../core/errors.ts';
-import { NOT_OBSERVED } from '../../core/outcome/outcome.ts';
+
 import type { ReleaseKey } from '../../core/release/types.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { isApiServerOutage } from '../../kubernetes/errors.ts';
+import { type Clock, type Followed, follow, SYSTEM_CLOCK, unreadableOutcome } from '../follow.ts';
 import { judgeRelease, type ReleaseOutcome } from './outcome.ts';
 import { readRelease } from './read.ts';
 
@@ -15,14 +13,11 @@ export interface ReleaseObservation {
   outcome: ReleaseOutcome;
 }
 
-export interface ReleaseFollowPorts {
+export interface ReleaseFollowPorts extends Clock {
   read(): Promise<Release>;
   onProgress(outcome: ReleaseOutcome): void;
-  sleep(ms: number): Promise<void>;
-  monotonicMs(): number;
 }
 
-const POLL_INTERVAL_MS = 500;
 const SETTLE_MS = 3_000;
 /** A member may leave 5 s between a command and its next status write, and the Release reads that status. */
 const MEMBER_SETTLE_MS = 8_000;
@@ -35,41 +30,33 @@ export function waitForRelease(
   const ports: ReleaseFollowPorts = {
     read: () => readRelease(client, key),
     onProgress,
-    sleep: (ms) => delay(ms),
-    monotonicMs: () => performance.now(),
+    ...SYSTEM_CLOCK,
   };
   return followRelease(ports, timeoutMs);
 }
 
-/**
- * A signal, or a fix to a member, does not change the generation of the Release. Its status may still show the pause or
- * failure that has just been ended, so such an outcome counts only once it has lasted.
- * @throws if the first read fails, or a later one fails for another reason than an outage.
- */
-export async function followRelease(ports: ReleaseFollowPorts, timeoutMs: number): Promise<ReleaseObservation> {
-  const deadlineMs = ports.monotonicMs() + timeoutMs;
-  let last = await observe(ports);
-  const { version } = last.release.spec;
-  let suspect: { reason: string; sinceMs: number } | undefined;
-  for (; ; last = await observeAgain(ports, last)) {
-    const { release, outcome } = last;
-    if (release.spec.version !== version) return { release, outcome: superseded(version, release) };
-    if (outcome.state === 'completed') return last;
-    if (outcome.state === 'progressing') {
-      suspect = undefined;
-      ports.onProgress(outcome);
-    } else {
-      if (suspect?.reason !== outcome.reason) suspect = { reason: outcome.reason, sinceMs: ports.monotonicMs() };
-      if (ports.monotonicMs() >= suspect.sinceMs + settleMs(last)) return last;
-    }
-    const leftMs = deadlineMs - ports.monotonicMs();
-    if (leftMs <= 0) return last;
-    await ports.sleep(Math.min(POLL_INTERVAL_MS, leftMs));
-  }
+export function followRelease(ports: ReleaseFollowPorts, timeoutMs: number): Promise<ReleaseObservation> {
+  let version: string | undefined;
+  const followed: Followed<ReleaseObservation> = {
+    async read() {
+      const release = await ports.read();
+      version ??= release.spec.version;
+      return {
+        release,
+        outcome: release.spec.version === version ? judgeRelease(release) : superseded(version, release),
+      };
+    },
+    whenUnreadable: ({ release }, problem) => ({ release, outcome: { ...unreadableOutcome(problem), actions: [] } }),
+    onProgress: ({ outcome }) => ports.onProgress(outcome),
+    settleMs,
+  };
+  return follow(followed, timeoutMs, ports);
 }
 
-const settleMs = ({ release, outcome }: ReleaseObservation): number =>
-  outcome.reason === 'MembersFailed' || release.status?.phase === 'Blocked' ? MEMBER_SETTLE_MS : SETTLE_MS;
+function settleMs({ release, outcome }: ReleaseObservation): number {
+  if (outcome.reason === 'Superseded') return 0;
+  return outcome.reason === 'MembersFailed' || release.status?.phase === 'Blocked' ? MEMBER_SETTLE_MS : SETTLE_MS;
+}
 
 const superseded = (version: string, { spec }: Release): ReleaseOutcome => ({
   state: 'failed',
@@ -77,18 +64,3 @@ const superseded = (version: string, { spec }: Release): ReleaseOutcome => ({
   message: `spec.version was changed to ${spec.version} before ${version} completed`,
   actions: [],
 });
-
-async function observe(ports: ReleaseFollowPorts): Promise<ReleaseObservation> {
-  const release = await ports.read();
-  return { release, outcome: judgeRelease(release) };
-}
-
-async function observeAgain(ports: ReleaseFollowPorts, { release }: ReleaseObservation): Promise<ReleaseObservation> {
-  try {
-    return await observe(ports);
-  } catch (error) {
-    if (!isApiServerOutage(error)) throw error;
-    const message = `The status cannot be read: ${formatErrorLine(error)}`;
-    return { release, outcome: { ...NOT_OBSERVED, message, actions: [] } };
-  }
-}

@@ -1,32 +1,39 @@
 /** Sends `resume` and the other rollout commands to Temporal. They are updates instead of signals, to get a response. */
-import { describeNoRollout, type Recipients, routeCommand } from '../../core/commands/route.ts';
+
 import { UserFacingError } from '../../core/errors.ts';
+import type { ReleaseKey } from '../../core/release/types.ts';
 import type { CommandInput, RolloutCommand } from '../../core/rollout/types.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { type ObjectRef, pods } from '../../kubernetes/resource-types.ts';
-import { rolloutId, workloadId } from '../../workflows/ids.ts';
+import { type Channel, COMMAND_ROUTES } from '../../workflows/command-routes.ts';
 import { type Connections, requireTemporal, type WithCluster } from '../connections.ts';
 import { sendUpdate } from '../send-update.ts';
-import { adapterOf } from '../workload/adapters.ts';
+import { deleteFailedLoader } from '../workload/deployment.ts';
 import type { WorkloadKey } from '../workload/view.ts';
 
 /** Returns what the workflow did. @throws UserFacingError if the command is rejected, times out or finds no workflow. */
 export function sendRolloutCommand(
   { withCluster, withTemporal }: Connections,
-  key: WorkloadKey,
+  key: WorkloadKey | (ReleaseKey & { kind: 'Release' }),
   command: RolloutCommand,
   input: CommandInput,
 ): Promise<string> {
   return withTemporal(async (connection) => {
     const temporal = requireTemporal(connection);
-    const recipients: Recipients = {
-      rollout: () => sendUpdate<string>(temporal, command, input, rolloutId(key)),
-      workload: () => sendUpdate<string>(temporal, command, input, workloadId(key)),
-      retryPulls: () => adapterOf(key.kind).retryPulls({ temporal, withCluster }, key, input),
+    const route = COMMAND_ROUTES[key.kind];
+    const channel: Channel = {
+      send: (workflowId) => sendUpdate(temporal, command, input, workflowId),
+      deleteFailedLoader: () => withCluster((client) => deleteFailedLoader(client, key)),
     };
-    const response = await routeCommand(recipients, key.kind, command, input);
-    if (response === undefined) throw new UserFacingError(describeNoRollout(key, temporal.options.namespace));
-    return response;
+    const applied = await route.deliver(channel, key, command, input);
+    if (applied !== undefined) return applied.message;
+    const { namespace } = temporal.options;
+    // Unlike the controller, the CLI may have looked in the wrong Temporal namespace.
+    throw new UserFacingError(
+      key.kind === 'Release'
+        ? `release/${key.name} has no workflow in Temporal namespace ${namespace}: check that it exists in namespace ${key.namespace}`
+        : route.describeMissing(key, namespace),
+    );
   });
 }
 

@@ -18,7 +18,6 @@ export const deploymentAdapter: WorkloadAdapter = {
   type: deployments,
   list: listDeployments,
   read: readDeployment,
-  retryPulls: ({ withCluster }, key) => withCluster((client) => retryPulls(client, key)),
 };
 
 async function readDeployment(client: KubernetesClient, ref: ObjectRef): Promise<LoadedWorkload> {
@@ -94,7 +93,7 @@ function listConditions({ status }: Deployment, sets: ReplicaSet[]): DeploymentC
 }
 
 /** Deletes the ImageLoader of a failed prewarm, which the controller then creates again. Returns its failed nodes. */
-async function retryPulls(client: KubernetesClient, ref: ObjectRef): Promise<number> {
+export async function deleteFailedLoader(client: KubernetesClient, ref: ObjectRef): Promise<number> {
   const name = failedLoaderName(await findObject(client, deployments, ref));
   const loader = name && (await findObject(client, imageLoaders, { namespace: ref.namespace, name }));
   if (!loader) return 0;

@@ -11,8 +11,6 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { controllerRevisions, pods as podType, type ResourceType } from '../../kubernetes/resource-types.ts';
-import { prewarmId } from '../../workflows/ids.ts';
-import { sendUpdate } from '../send-update.ts';
 import type { WorkloadAdapter } from './adapter.ts';
 import type { HistoryEntry, RevisionCount } from './view.ts';
 
@@ -29,8 +27,6 @@ export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): Wor
         listRevisions: () => listRevisions(client, workload),
       };
     },
-    retryPulls: async ({ temporal }, key, input) =>
-      (await sendUpdate<number>(temporal, 'retry', input, prewarmId(key))) ?? 0,
   };
 }
 
