@@ -1,7 +1,9 @@
 /** Renders a workload's conditions for `holdfast get`. A message is printed only if it adds something to the page. */
 
 import type { RolloutOverview } from '../client/rollout/overview.ts';
-import { HALTED_ROLLOUT_REASONS, textAfterHints, withoutHints } from '../core/outcome/status-messages.ts';
+import { HALTED_ROLLOUT_REASONS } from '../core/outcome/outcome.ts';
+import { findWait } from '../core/outcome/waiting.ts';
+import { readWaits } from '../core/workload/status/waiting.ts';
 import type { Condition } from '../crds/kubernetes.ts';
 import { formatTable } from './table.ts';
 
@@ -34,9 +36,14 @@ export function renderConditions(overview: RolloutOverview, width: number): stri
   return formatTable(headings, rows, { width, overflow: ['MESSAGE'] });
 }
 
-function describeCondition({ reason = '', message = '' }: Condition, { workload, rollout }: RolloutOverview): string {
+function describeCondition(
+  { type, reason = '', message = '' }: Condition,
+  { workload, rollout }: RolloutOverview,
+): string {
   if (reason === 'DeploymentPaused' || (reason === 'Prewarming' && workload.status?.prewarm !== undefined)) return '';
   // The page starts with the message of a running rollout, and has a progress bar.
   const isInHeader = rollout.from === 'run' && ROLLOUT_REASONS.has(reason);
-  return [isInHeader ? '' : withoutHints(message), textAfterHints(message)].filter(Boolean).join('. ');
+  // The summary of a rollout in progress lacks the number of updated pods.
+  const wait = reason === 'RolloutInProgress' ? undefined : findWait(readWaits(workload), type);
+  return [isInHeader ? '' : (wait?.summary ?? message.replace(/\.$/, '')), wait?.warning].filter(Boolean).join('. ');
 }

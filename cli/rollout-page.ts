@@ -4,7 +4,7 @@ import { printable } from '../client/compute-node/status-text.ts';
 import { findMembership } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import type { RevisionCount } from '../client/workload/view.ts';
-import { withoutHints } from '../core/outcome/status-messages.ts';
+import { readViewText } from '../core/outcome/legacy.ts';
 import { describePulls } from '../core/prewarm/progress.ts';
 import { isBackgroundEntry } from '../core/rollout/background-hook.ts';
 import { isGateEntry } from '../core/rollout/release-gate.ts';
@@ -69,7 +69,7 @@ function renderRolloutHeader({ workload, rollout }: RolloutOverview, nowMs: numb
     case 'run': {
       const { view, fromRevision, toRevision, blocked } = rollout.report;
       const phase = describePhase(rollout.report, rollout.startedAt, nowMs);
-      const lines = [`Rollout ${view.number}: ${fromRevision} → ${toRevision}, ${phase}`, withoutHints(view.message)];
+      const lines = [`Rollout ${view.number}: ${fromRevision} → ${toRevision}, ${phase}`, readViewText(view).summary];
       if (view.backgroundHook?.status === 'running')
         lines.push(`Background hook: HookRun ${view.backgroundHook.hookRun} is running`);
       if (view.skipReason) lines.push(`The steps are skipped because of ${view.skipReason}`);

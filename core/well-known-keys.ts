@@ -74,3 +74,8 @@ export const CANARY_STEP_LABEL = 'canary-step-index';
 export const BACKGROUND_HOOK_LABEL = 'holdfast.dev/background';
 export const POD_UID_LABEL = 'holdfast.dev/pod-uid';
 export const ATTEMPT_LABEL = 'holdfast.dev/attempt';
+
+/** On an event: its message without the list of ways to continue. */
+export const SUMMARY_ANNOTATION = 'holdfast.dev/summary';
+/** On a `MigrationFailed` event: the reason of the migration. */
+export const MIGRATION_REASON_ANNOTATION = 'holdfast.dev/migration-reason';

@@ -7,6 +7,7 @@ import { conditionSchema } from './condition.ts';
 import type { PrinterColumn } from './custom-resource.ts';
 import { hookPhaseSchema } from './hook-phase.ts';
 import { count, listByKey, timestamp } from './primitives.ts';
+import { waitingFields } from './waiting.ts';
 
 const PAUSE_REASONS = [
   'PausedByUser',
@@ -188,6 +189,7 @@ export const workloadStatusFields = {
       'The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only ' +
         'if user action is required, and `OutageMode` only while pods are replaced without Temporal.',
     ),
+  ...waitingFields,
   pauseConditions: z
     .array(pauseConditionSchema)
     .max(16)

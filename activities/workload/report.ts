@@ -2,6 +2,8 @@
  * Implements `report`, which writes a workload's status and events. core/workload/status computes the status from state
  * that is at least as new as the fence.
  */
+
+import { isStatusStored } from '../../core/outcome/legacy.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import type { EventNote } from '../../core/workload/state.ts';
@@ -9,7 +11,7 @@ import { computeStatusEvents, mergeEvents } from '../../core/workload/status/eve
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import { getSpecWarnings } from '../../core/workload/status/spec-warnings.ts';
 import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
-import { computeStatus, equalStatus } from '../../core/workload/status/status.ts';
+import { computeStatus } from '../../core/workload/status/status.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -132,7 +134,7 @@ async function writeDraft(
   signal: AbortSignal,
 ) {
   const previous = workload.status ?? {};
-  if (status === null || equalStatus(previous, status)) return [];
+  if (status === null || isStatusStored(previous, status)) return [];
   // The cast is safe, because the status was computed for this workload's kind.
   const next = { ...workload, status } as GameWorkload;
   await client.replaceStatus(workloadTypeOf(workload.kind), next, { signal });

@@ -1,9 +1,14 @@
 /** Decides from the status of a Release how it stands, and what a user can do next. */
+
+import { offerReleaseCommands } from '../../core/outcome/commands.ts';
+import { hasCurrentFields, parseReleaseWait } from '../../core/outcome/legacy.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
+import { listWaits } from '../../core/outcome/waiting.ts';
 import type { ReleaseReason } from '../../core/release/reasons.ts';
 import type { RolloutCommand } from '../../core/rollout/types.ts';
 import type { Release } from '../../crds/release/release.ts';
-import type { MemberCounts, StageStatus } from '../../crds/release/status.ts';
+import type { MemberCounts, ReleaseStatus, StageStatus } from '../../crds/release/status.ts';
+import type { StatusCommands, StatusWait } from '../../crds/waiting.ts';
 
 export interface ReleaseAction {
   verb: RolloutCommand;
@@ -40,7 +45,11 @@ const ACTIONS: Partial<Record<string, (step: number) => ReleaseAction[]>> = {
   ReleaseAborted: () => [{ verb: 'retry', purpose: 'try again without a new spec.version' }],
 } satisfies Partial<Record<ReleaseReason, (step: number) => ReleaseAction[]>>;
 
-const HINT = /; [^;]*`holdfast [^;]*$/;
+/** A Release waits for one thing at a time. */
+export function readReleaseWait(status: ReleaseStatus): { wait?: StatusWait; commands?: StatusCommands } {
+  if (hasCurrentFields(status)) return { wait: status.waiting?.[0], commands: status.commands };
+  return { wait: listWaits(status.conditions, parseReleaseWait)[0], commands: offerReleaseCommands(status) };
+}
 
 export function judgeRelease({ metadata, status = {} }: Release): ReleaseOutcome {
   const current = status.conditions?.filter(({ observedGeneration }) => observedGeneration === metadata.generation);
@@ -49,10 +58,11 @@ export function judgeRelease({ metadata, status = {} }: Release): ReleaseOutcome
   const { stages = [] } = status;
   const { reason = '', message = '' } = ready;
   const step = stages.findIndex(({ name }) => name === status.currentStage);
-  // Neither `retry` nor `abort` helps VMs that have failed, and the message then has their own hint.
-  const isAboutVms = reason === 'MembersFailed' && message.includes('restart them yourself');
-  const actions = isAboutVms ? [] : (ACTIONS[reason]?.(step) ?? []);
-  const text = (actions.length === 0 ? message : message.replace(HINT, '')).replace(/\.$/, '');
+  const { summary = '', verbs = [] } = readReleaseWait(status).wait ?? {};
+  const usual = ACTIONS[reason]?.(step) ?? [];
+  // If some do not help, as with VMs that have failed, the hint in the message explains what does.
+  const actions = usual.every(({ verb }) => verbs.includes(verb)) ? usual : [];
+  const text = actions.length === 0 ? message.replace(/\.$/, '') : summary;
   const details = { reason, message: text, counts: sumCounts(stages), actions };
   if (ready.status === 'True') return { state: 'completed', ...details };
   if (current?.some(({ type, status: value }) => type === 'Stalled' && value === 'True'))

@@ -1,4 +1,4 @@
-/** Sends `resume` and the other rollout commands to Temporal. They are updates instead of signals, to get a response. */
+/** Sends the commands of rollouts and Releases to Temporal. They are updates instead of signals, to get a response. */
 
 import { UserFacingError } from '../../core/errors.ts';
 import type { ReleaseKey } from '../../core/release/types.ts';

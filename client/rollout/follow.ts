@@ -1,7 +1,6 @@
 /** Polls a workload until its rollout has an outcome, or the time is up. */
 
-import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
-import { HALTED_ROLLOUT_REASONS } from '../../core/outcome/status-messages.ts';
+import { HALTED_ROLLOUT_REASONS, NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import type { WithTemporal } from '../connections.ts';

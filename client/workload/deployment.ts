@@ -3,6 +3,7 @@
 import { isPausedByUser } from '../../core/deployment/forms.ts';
 import { findNewReplicaSet, outcomeOf, revisionOf, withoutHash } from '../../core/deployment/replica-sets.ts';
 import { failedLoaderName, RECORD_CONDITION, readRecord } from '../../core/deployment/rollout-record.ts';
+import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
 import { findReplicaFailure, judgeDeployment, REPLICA_FAILURE } from '../../core/outcome/deployment.ts';
 import { toReleaseStatus } from '../../core/rollout/release-gate.ts';
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
@@ -60,6 +61,7 @@ export async function toDeploymentView(deployment: Deployment, sets: ReplicaSet[
   const record = readRecord(deployment);
   const { phase, stepIndex, pause, release } = record?.last?.view ?? {};
   const updateRevision = findNewReplicaSet(deployment, sets)?.metadata.name ?? record?.to;
+  const { waiting, commands } = readDeploymentWaiting(deployment);
   const updateStrategy = {
     paused: isPausedByUser(deployment),
     canary:
@@ -78,6 +80,8 @@ export async function toDeploymentView(deployment: Deployment, sets: ReplicaSet[
       conditions: listConditions(deployment, sets),
       currentRevision: (phase === 'Completed' ? record?.to : record?.from) ?? findStableSet(sets)?.metadata.name,
       updateRevision,
+      waiting: waiting.length > 0 ? waiting : undefined,
+      commands,
       currentStepIndex: stepIndex,
       pauseConditions: pause && [{ reason: pause.reason }],
       release: release && toReleaseStatus(release),

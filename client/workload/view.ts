@@ -36,6 +36,8 @@ type StatusField =
   | 'canary'
   | 'prewarm'
   | 'release'
+  | 'waiting'
+  | 'commands'
   | 'moving';
 
 export interface WorkloadStatusView extends Pick<GameWorkloadStatus, StatusField> {

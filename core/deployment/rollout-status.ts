@@ -1,6 +1,7 @@
 /** The conditions that Holdfast adds to a Deployment in both modes: `Paused`, `Stalled` and the rollout record. */
 import type { DeploymentCondition } from '../../crds/deployment.ts';
 import { isPausedByRelease } from '../rollout/release-gate.ts';
+import { ABORT_HINT } from '../rollout/view.ts';
 import type { EventNote } from '../workload/state.ts';
 import { formatStatusMessage } from '../workload/status/message.ts';
 import { conditionsOf, findCondition, withCondition } from './conditions.ts';
@@ -19,6 +20,9 @@ export const SCALED_TO_ZERO: Problem = {
   reason: 'ScaledToZero',
   message: 'The canary needs pods, and continues when the Deployment is scaled up',
 };
+
+const NO_STABLE_SET = 'Aborted, but there is no earlier ReplicaSet to return to';
+export const NOTHING_TO_RETURN_TO = { summary: NO_STABLE_SET, message: `${NO_STABLE_SET}; ${ABORT_HINT}` };
 
 interface RolloutStatus {
   conditions: DeploymentCondition[];
@@ -69,9 +73,7 @@ function findStall({ input, problem, prewarmHold, record, stable }: Snapshot, is
   if (input.obstacle !== undefined && input.obstacle.reason !== 'OldPodsRunning') return input.obstacle;
   if (prewarmHold?.reason === 'PrewarmFailed') return prewarmHold;
   if (view?.phase === 'Aborted') {
-    const missing =
-      'Aborted, but there is no earlier ReplicaSet to return to; retry or change the template to continue';
-    return { reason: 'RolloutAborted', message: stable === undefined ? missing : view.message };
+    return { reason: 'RolloutAborted', message: stable === undefined ? NOTHING_TO_RETURN_TO.message : view.message };
   }
   if (view?.pause?.reason === 'PausedByStepBasedHook') return { reason: 'HookFailed', message: view.message };
   if (!isLate) return undefined;

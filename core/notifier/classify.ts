@@ -7,8 +7,10 @@ import type { NotifierEvent } from '../../crds/notifier.ts';
 import { COMPLETE_ACTION, FAIL_ACTION } from '../compute-node/event-actions.ts';
 import { countsAsFailure } from '../compute-node/migration/abort.ts';
 import { ABORTED } from '../compute-node/migration/record.ts';
+import { parseMigrationReason } from '../outcome/legacy.ts';
 import { PHASE_BY_REASON } from '../release/reasons.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
+import { MIGRATION_REASON_ANNOTATION, SUMMARY_ANNOTATION } from '../well-known-keys.ts';
 import type { RecordedEvent, SubjectKind } from './types.ts';
 
 export interface Rule {
@@ -29,6 +31,8 @@ export interface Occurrence extends Rule {
   subject: { kind: SubjectKind; namespace: string; name: string; uid: string };
   reason: string;
   message: string;
+  /** The message without the list of ways to continue, if the event has that. */
+  summary?: string;
 }
 
 type Rules = Readonly<Record<string, Rule>>;
@@ -114,8 +118,7 @@ function findByReason(rules: Rules, { reason, type }: RecordedEvent): Rule | und
 function findVmRule(event: RecordedEvent): Rule | undefined {
   if (event.action === FAIL_ACTION) return RECURRING;
   if (event.reason !== 'MigrationFailed') return findByReason(VM_RULES, event);
-  // The message starts with the reason of the move.
-  const [reason] = event.message?.split(':') ?? [];
+  const reason = event.metadata.annotations?.[MIGRATION_REASON_ANNOTATION] ?? parseMigrationReason(event.message);
   return reason !== ABORTED && countsAsFailure({ reason }) ? FAILED : { event: 'Aborted' };
 }
 
@@ -141,5 +144,6 @@ export function classify(event: RecordedEvent): Occurrence | undefined {
   const isName = name.length <= MAX_DNS_NAME && DNS_NAME.test(name);
   if (uid === undefined || Number.isNaN(atMs) || !isName || !WORD.test(reason)) return undefined;
   const key = `${metadata.uid}/${rule.isRecurring ? 1 : (series?.count ?? 1)}`;
-  return { ...rule, key, atMs, subject: { kind: kind as SubjectKind, namespace, name, uid }, reason, message };
+  const summary = metadata.annotations?.[SUMMARY_ANNOTATION];
+  return { ...rule, key, atMs, subject: { kind: kind as SubjectKind, namespace, name, uid }, reason, message, summary };
 }

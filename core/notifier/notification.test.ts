@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { occurrence, subject } from '../../test/support/fixtures/notifiers.ts';
+import { occurrence, recordedEvent, subject } from '../../test/support/fixtures/notifiers.ts';
+import { classify } from './classify.ts';
 import { buildNotification, formatHeadline } from './notification.ts';
 
 const MEMBER = { 'holdfast.dev/release': 'shards' };
@@ -76,4 +77,16 @@ test('an event about an earlier object of the name is dropped', () => {
 test('the headline of a move does not say that the VM has completed', () => {
   const notification = buildNotification(occurrence('Migrated', {}, 'ComputeNode'), subject())!;
   expect(formatHeadline(notification)).toBe('The move of ComputeNode games/lobby completed');
+});
+
+test('goes by the annotations of an event, whatever its words', () => {
+  const annotated = (reason: string, kind: string, annotations: Record<string, string>) => {
+    const event = recordedEvent(reason, { message: 'Aborted: other words' }, kind);
+    return classify({ ...event, metadata: { ...event.metadata, annotations } })!;
+  };
+  const pause = annotated('PausedByUser', 'GameDeployment', { 'holdfast.dev/summary': 'Paused by ada' });
+  expect(buildNotification(pause, subject())?.message).toBe('Paused by ada');
+  expect(annotated('MigrationFailed', 'ComputeNode', { 'holdfast.dev/migration-reason': 'CopyStalled' }).event).toBe(
+    'Failed',
+  );
 });

@@ -2,7 +2,7 @@
 import type { Deployment } from '../../crds/deployment.ts';
 import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
 import { readRecord } from '../deployment/rollout-record.ts';
-import { withoutHints } from '../outcome/status-messages.ts';
+import { parseSummary } from '../outcome/legacy.ts';
 import { holdfastCommand } from '../rollout/command-text.ts';
 import { truncateText } from '../util/truncate.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
@@ -26,7 +26,7 @@ const ROLLOUT_KINDS: readonly SubjectKind[] = ['GameDeployment', 'GameStatefulSe
 
 /** Returns undefined if nothing is to be sent. `object` is the current object of the subject's name. */
 export function buildNotification(occurrence: Occurrence, object: Subject): Notification | undefined {
-  const { event, subject, reason, message, needsStall } = occurrence;
+  const { event, subject, reason, message, summary = parseSummary(message), needsStall } = occurrence;
   const conditions = object.status?.conditions?.filter((condition) => condition.reason === reason) ?? [];
   // What a VM reports is not about its Release, which only restarts it.
   const release = ROLLOUT_KINDS.includes(subject.kind) ? object.metadata.labels?.[RELEASE_LABEL] : undefined;
@@ -38,7 +38,7 @@ export function buildNotification(occurrence: Occurrence, object: Subject): Noti
     time: new Date(occurrence.atMs).toISOString(),
     object: subject,
     reason,
-    message: truncateText(ROLLOUT_KINDS.includes(subject.kind) ? withoutHints(message) : message, MAX_MESSAGE_LENGTH),
+    message: truncateText(ROLLOUT_KINDS.includes(subject.kind) ? summary : message, MAX_MESSAGE_LENGTH),
     ...findPosition(occurrence, object, conditions),
     release: release || undefined,
     command: suggestCommand(occurrence),

@@ -13,10 +13,12 @@ import { buildReplicaSet } from '../deployment/new-replica-set.ts';
 import { findNewReplicaSet } from '../deployment/replica-sets.ts';
 import { type RolloutRecord, readRecord } from '../deployment/rollout-record.ts';
 import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
+import { readDeploymentWaiting } from '../deployment/waiting.ts';
 import { isPausedByRelease } from '../rollout/release-gate.ts';
 import { resumeToken } from '../workload/status/resume-hint.ts';
+import { readViewText } from './legacy.ts';
 import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from './outcome.ts';
-import { withoutHints } from './status-messages.ts';
+import { findWait, toSummary } from './waiting.ts';
 
 export const REPLICA_FAILURE = 'ReplicaFailure';
 
@@ -47,8 +49,11 @@ function judgeStatus(deployment: Deployment, sets: ReplicaSet[]): RolloutOutcome
   const pods = { desired: spec.replicas, updated, updatedReady };
   if (record !== undefined && isResuming(deployment, record)) return NOT_OBSERVED;
   const failure = findFailure(deployment, target, record);
-  if (failure !== undefined)
-    return { state: 'failed', reason: failure.reason ?? '', message: withoutHints(failure.message ?? ''), pods };
+  if (failure !== undefined) {
+    const { summary = toSummary(failure.message) } =
+      findWait(readDeploymentWaiting(deployment).waiting, failure.type) ?? {};
+    return { state: 'failed', reason: failure.reason ?? '', message: summary, pods };
+  }
   // Without replicas, the counts are complete before Holdfast has opened the rollout.
   const isStable = newSet !== undefined && (findHeldStable(sets) ?? newSet) === newSet;
   if (isStable && record === undefined && isComplete(spec.replicas, status))
@@ -92,14 +97,14 @@ function judgeOpenRollout(record: RolloutRecord | undefined): RolloutOutcome {
       message: 'Waiting for all pods to be updated and available',
     };
   if (isPausedByRelease(view))
-    return { state: 'paused', reason: 'PausedByRelease', message: withoutHints(view.message) };
+    return { state: 'paused', reason: 'PausedByRelease', message: readViewText(view).summary };
   const { pause } = view;
   // A failed hook is reported once the Stalled condition follows the record.
   const waitsForUser = pause !== undefined && pause.endsAtMs === undefined && pause.reason !== 'PausedByStepBasedHook';
   return {
     state: waitsForUser ? 'paused' : 'progressing',
     reason: pause?.reason ?? 'RolloutInProgress',
-    message: withoutHints(view.message),
+    message: readViewText(view).summary,
   };
 }
 

@@ -4,9 +4,10 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import { toSteps } from '../rollout/steps-hash.ts';
 import { INTENDED_WAITS } from '../workload/status/reasons.ts';
 import { resumeToken } from '../workload/status/resume-hint.ts';
+import { readWaits } from '../workload/status/waiting.ts';
 import { isSuspended } from '../workload/suspension.ts';
 import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from './outcome.ts';
-import { withoutHints } from './status-messages.ts';
+import { findWait, toSummary } from './waiting.ts';
 
 const SPEC_REASONS: ReadonlySet<string> = new Set(['PartitionReached', 'InvalidTemplate', 'Suspended']);
 
@@ -21,8 +22,7 @@ export function judgeGameWorkload(workload: GameWorkload): RolloutOutcome {
   const { updatedReplicas: updated = 0, updatedReadyReplicas: updatedReady = 0 } = status;
   const pods = { desired: spec.replicas ?? 1, updated, updatedReady };
   const isFromSpec = SPEC_REASONS.has(reason) || (reason === 'PausedByUser' && spec.updateStrategy?.paused === true);
-  // `pods` has the number of updated pods.
-  const text = withoutHints(message).replace(/: \d+ of \d+ pods are updated$/, '');
+  const text = findWait(readWaits(workload), condition.type)?.summary ?? toSummary(message);
   const details = { reason, message: text, pods, isFromSpec };
   const token = resumeToken(status.updateRevision ?? '', status.currentStepIndex ?? 0);
   const isPausedByRollout = status.pauseConditions?.[0]?.reason === reason && !isFromSpec;

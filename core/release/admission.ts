@@ -80,6 +80,7 @@ function waitForWindow(draft: Draft, stage: StageDraft, opensAtMs: number): Wait
     reason: 'WaitingForWindow',
     message: withOtherVersions(draft, stage, `The next window of stage ${name} opens at ${formatRfc3339(opensAtMs)}`),
     hint: `update the stage now with ${commandFor(draft, 'skip')}`,
+    verbs: ['skip'],
     skips: [skipKey('windows', name)],
     untilMs: opensAtMs,
   };

@@ -55,6 +55,7 @@ const skippable = (draft: Draft, reason: ReleaseReason, message: string, skips: 
   message,
   skips,
   hint: `fix that, or go on regardless with ${commandFor(draft, 'skip')}`,
+  verbs: ['skip'],
 });
 
 export const memberWait = (draft: Draft, reason: ReleaseReason, message: string, members: Member[]): Wait =>
@@ -135,7 +136,7 @@ function findLeftAborted(draft: Draft, { members }: StageDraft): Wait | undefine
   if (aborted.length === 0) return undefined;
   const message = `The template that an earlier version aborted is still that of ${listMembers(aborted, () => undefined)}`;
   const hint = `change it, run it again with ${commandFor(draft, 'retry')}, or leave it out with ${commandFor(draft, 'skip')}`;
-  return { ...memberWait(draft, 'MemberAborted', message, aborted), hint };
+  return { ...memberWait(draft, 'MemberAborted', message, aborted), hint, verbs: ['retry', 'skip'] };
 }
 
 /** Returns why a stage in which no member is updating is not done. Failures within `maxFailed` do not count. */

@@ -6,6 +6,7 @@ import { LOCAL_CLUSTER, MAX_LOG_ENTRIES, MAX_PAST_VERSIONS } from '../../crds/re
 import type { Release } from '../../crds/release/release.ts';
 import type { Stage } from '../../crds/release/stage.ts';
 import type { ReleaseLogEntry, ReleaseStatus, StageStatus } from '../../crds/release/status.ts';
+import type { RolloutCommand } from '../rollout/types.ts';
 import { matchesLabelSelector } from '../util/label-selector.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 import type { StatusEvent } from '../workload/status/events.ts';
@@ -50,6 +51,8 @@ export interface Wait {
   message: string;
   /** How to go on. */
   hint?: string;
+  /** The commands to suggest, including all that `hint` names. */
+  verbs?: RolloutCommand[];
   /** What `skip` would add to `status.skipped`. */
   skips?: string[];
   untilMs?: number;
@@ -187,9 +190,16 @@ export function announce(
   addLogEntry(draft, { reason, message });
 }
 
-export const describeWait = ({ message, detail, hint }: Wait): string =>
-  withHint(detail === undefined ? message : `${message}. ${detail}`, hint);
+export const describeWait = (wait: Wait): string => withHint(withDetail(wait), wait.hint);
+
+/** The part of `describeWait` before the hint. */
+export const summarizeWait = (wait: Wait): string =>
+  wait.hint === undefined ? withDetail(wait) : shorten(withDetail(wait));
+
+const withDetail = ({ message, detail }: Wait): string => (detail === undefined ? message : `${message}. ${detail}`);
 
 /** Leaves room for the hint, which a long message would otherwise push out. */
+const shorten = (message: string): string => truncateToBytes(message.replace(/\.$/, ''), 600);
+
 const withHint = (message: string, hint: string | undefined): string =>
-  formatStatusMessage(hint === undefined ? message : `${truncateToBytes(message.replace(/\.$/, ''), 600)}; ${hint}`);
+  formatStatusMessage(hint === undefined ? message : `${shorten(message)}; ${hint}`);

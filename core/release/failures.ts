@@ -31,9 +31,10 @@ export const listFailed = (draft: Draft, members: Member[]): Member[] =>
 export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
   const { name, maxFailed = 0 } = stage.spec;
   const hint = `try again with ${commandFor(draft, 'retry')}, go on regardless with ${commandFor(draft, 'skip')}, or undo the stage with ${commandFor(draft, 'abort')}`;
+  const verbs: Wait['verbs'] = ['retry', 'skip', 'abort'];
   const { hookFailure } = stage.status;
   if (hookFailure !== undefined)
-    return { reason: 'HookFailed', message: `The hook of stage ${name} failed: ${hookFailure}`, hint, stage };
+    return { reason: 'HookFailed', message: `The hook of stage ${name} failed: ${hookFailure}`, hint, verbs, stage };
   const limit = resolveIntOrPercent(maxFailed, stage.allMembers.length, 'down') ?? 0;
   const failed = listFailed(draft, stage.members);
   if (failed.length > limit) {
@@ -41,7 +42,14 @@ export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
     const message = `${count} of stage ${name} failed, and maxFailed is ${maxFailed}: ${listMembers(failed)}`;
     const vmHint = `fix or restart them yourself, or go on regardless with ${commandFor(draft, 'skip')}`;
     const areVms = failed.every(({ kind }) => kind === 'ComputeNode');
-    return { reason: 'MembersFailed', message, hint: areVms ? vmHint : hint, stage, skips: failed.map(({ id }) => id) };
+    return {
+      reason: 'MembersFailed',
+      message,
+      hint: areVms ? vmHint : hint,
+      verbs: areVms ? ['skip'] : verbs,
+      stage,
+      skips: failed.map(({ id }) => id),
+    };
   }
   // An autoscaler's edit of a failed member must not open a gap for the next admission.
   const unsure = stage.members.filter(({ hadFailed }) => hadFailed);
@@ -79,6 +87,7 @@ export function abortMembers(draft: Draft): Wait {
     message: `Version ${draft.release.spec.version} was aborted in stage ${stage?.spec.name}. ${abort.message}`,
     detail: abort.delivered ? undefined : `Not yet aborted: ${rest}`,
     hint: `set a new spec.version, or try again with ${commandFor(draft, 'retry')}`,
+    verbs: ['retry'],
   };
 }
 

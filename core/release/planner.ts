@@ -4,7 +4,7 @@
  */
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { ReleaseStatus } from '../../crds/release/status.ts';
-import { canonicalJson } from '../util/canonical-json.ts';
+import { isStatusStored } from '../outcome/legacy.ts';
 import type { StatusEvent } from '../workload/status/events.ts';
 import { freeSlots } from './admission.ts';
 import { memberWait } from './blockers.ts';
@@ -48,7 +48,7 @@ export function planDraft(draft: Draft): ReleasePlan {
   const next = finishStatus(draft, wait);
   return {
     status: next,
-    isChanged: canonicalJson(next) !== canonicalJson(release.status ?? {}),
+    isChanged: !isStatusStored(release.status, next),
     wait,
     events: draft.events,
     commands: planCommands(orders, sender),

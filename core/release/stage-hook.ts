@@ -73,7 +73,7 @@ export function runHook(draft: Draft, stage: StageDraft, hook: HookStep): Wait {
   const built = findRun(draft, stage) ? undefined : build(draft, stage, hook, status.hookRun);
   if (typeof built === 'object') draft.newHookRun = built;
   const message = `Stage ${spec.name} is waiting for hook ${hook.templateName} (HookRun ${status.hookRun})`;
-  return { reason: 'RunningHook', message };
+  return { reason: 'RunningHook', message, verbs: ['skip'] };
 }
 
 export function findUnwantedHookRuns(draft: Draft): { terminate: HookRun[]; remove: HookRun[] } {

@@ -71,7 +71,12 @@ function advanceStage(draft: Draft, stage: StageDraft): Wait | undefined {
 function findFreeze(draft: Draft): Wait | undefined {
   const { freeze } = draft.status;
   return (
-    freeze && { reason: 'PausedByUser', message: freeze.message, hint: `go on with ${commandFor(draft, 'resume')}` }
+    freeze && {
+      reason: 'PausedByUser',
+      message: freeze.message,
+      hint: `go on with ${commandFor(draft, 'resume')}`,
+      verbs: ['resume'],
+    }
   );
 }
 
@@ -132,13 +137,20 @@ function runPause(draft: Draft, { spec, status }: StageDraft): Wait | undefined 
         reason: 'PausedByStage',
         message: `${subject} someone resumes it`,
         hint: `go on with ${resume}, ${undo}`,
+        verbs: ['resume', 'abort'],
       };
     }
     const untilMs = Date.parse(status.pauseStartTime) + durationSeconds * 1000;
     status.pauseEndTime = formatRfc3339(untilMs);
     const message = `${subject} ${status.pauseEndTime}`;
     if (draft.nowMs < untilMs)
-      return { reason: 'PausedByStage', message, hint: `end it now with ${resume}, ${undo}`, untilMs };
+      return {
+        reason: 'PausedByStage',
+        message,
+        hint: `end it now with ${resume}, ${undo}`,
+        verbs: ['resume', 'abort'],
+        untilMs,
+      };
   }
   status.phase = 'Confirming';
   return undefined;
@@ -184,6 +196,7 @@ function describeCompletion(draft: Draft): Wait {
       reason: 'NewVersionNeeded',
       message: `${passed}, but edits since then wait: ${listMembers(edited)}`,
       hint,
+      verbs: ['retry'],
     };
   const left = stages.flatMap((stage) => listLeftBehind(draft, stage));
   const clusters = draft.clusters.filter(

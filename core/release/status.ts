@@ -1,6 +1,8 @@
 /** Completes a Release's status with its counts and conditions, and announces what has changed. */
 import type { Condition } from '../../crds/kubernetes.ts';
 import type { MemberCounts, ReleaseStatus } from '../../crds/release/status.ts';
+import { offerReleaseCommands } from '../outcome/commands.ts';
+import { listWaits } from '../outcome/waiting.ts';
 import { stampConditions } from '../util/conditions.ts';
 import type { StatusEvent } from '../workload/status/events.ts';
 import { listUpdating } from './admission.ts';
@@ -12,6 +14,7 @@ import {
   findCurrentStage,
   hasVersion,
   type StageDraft,
+  summarizeWait,
   type Wait,
 } from './draft.ts';
 import { listFailed } from './failures.ts';
@@ -55,6 +58,8 @@ export function finishStatus(draft: Draft, wait: Wait): ReleaseStatus {
     conditions,
     nowMs,
   );
+  status.waiting = listWaits(status.conditions, () => ({ summary: summarizeWait(wait), verbs: wait.verbs }));
+  status.commands = offerReleaseCommands(status);
   announceWait(draft, wait, carried);
   return omitEmptyLists(status);
 }

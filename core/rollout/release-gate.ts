@@ -9,7 +9,7 @@ import { formatRfc3339 } from '../util/timestamps.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
 import { currentStep, isAwaitingAdmission, isoSeconds, type RolloutStart, type RolloutState } from './state.ts';
 import { closeEntry, ensureEntry } from './step-log.ts';
-import type { CommandInput, ReleaseView, RolloutView, StepLogEntry } from './types.ts';
+import type { CommandInput, ReleaseView, RolloutText, RolloutView, StepLogEntry } from './types.ts';
 
 const ADMISSION_ENTRY = 'admission by the release';
 const CONFIRMATION_ENTRY = 'confirmation by the release';
@@ -100,7 +100,7 @@ export const toReleaseStatus = ({ name, gate, deletedAtMs }: ReleaseView): GameW
   ...(deletedAtMs === undefined ? {} : { deletionTime: formatRfc3339(deletedAtMs) }),
 });
 
-export function describeGateWait(state: RolloutState): string {
+export function describeGateWait(state: RolloutState): RolloutText {
   const { name, deletedAtMs } = state.release!;
   const wait = isAwaitingAdmission(state)
     ? `Waiting for release/${name} to admit ${state.toRevision}`
@@ -109,7 +109,10 @@ export function describeGateWait(state: RolloutState): string {
     deletedAtMs === undefined
       ? ''
       : `. That Release was deleted at ${isoSeconds(deletedAtMs)}, so this wait has no end unless it was created again`;
-  return `${wait}${loss}; to go on without it, use holdfast skip or remove the label ${RELEASE_LABEL}`;
+  return {
+    summary: `${wait}${loss}`,
+    hint: `to go on without it, use holdfast skip or remove the label ${RELEASE_LABEL}`,
+  };
 }
 
 /** Whether a rollout with this view is waiting for its Release, and for nothing else. */

@@ -122,6 +122,18 @@ export interface RolloutView {
   consumedResume?: string[];
   /** What the rollout waits for, since when, and how to continue. */
   message: string;
+  /** Only what it waits for. Absent before release 0.4.0. */
+  summary?: string;
+  /** What it waits for and since when, if that is more than `summary`. */
+  cause?: string;
+}
+
+/** The parts of a view's `message`. */
+export interface RolloutText {
+  summary: string;
+  cause?: string;
+  /** How to continue. */
+  hint?: string;
 }
 
 /** An entry of the step log, which is part of the workflow result. Times are ISO 8601. */

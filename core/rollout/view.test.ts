@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
+import { readViewText } from '../outcome/legacy.ts';
 import { renderRolloutDetails } from './details.ts';
-import { withoutResumeHint } from './view.ts';
 
 const STEPS = [{ partition: 3 }, { pause: {} }];
 const COMMAND = '-w gamedeployment/default/lobby/rollout --namespace staging --name';
@@ -29,12 +29,13 @@ test('a rollout in the default Temporal namespace omits the namespace', () => {
   expect(state.view.message).toContain('-w gamedeployment/default/lobby/rollout --name resume');
 });
 
-test('withoutResumeHint removes the suggested commands from pause messages', () => {
+test('the summary of a pause suggests no commands, also in the view of an earlier release', () => {
   const held = new RolloutScenario(STEPS);
   held.send('pause', { by: 'ada' });
   const failed = new RolloutScenario([{ hook: { templateName: 'check' } }]).finishHook('Failed');
   for (const { state } of [held, new RolloutScenario(STEPS).reach(3), failed]) {
     expect(state.view.message).toMatch(/resume/);
-    expect(withoutResumeHint(state.view.message)).not.toMatch(/resume with|resume continues/);
+    expect(readViewText({ ...state.view, summary: undefined, cause: undefined })).toEqual(readViewText(state.view));
+    expect(state.view.summary).not.toMatch(/resume with|resume continues/);
   }
 });

@@ -12,13 +12,14 @@ import {
   resumeToken,
 } from './state.ts';
 import { targetOf } from './target.ts';
-import type { BackgroundRunView, RolloutPhase, RolloutView } from './types.ts';
+import type { BackgroundRunView, RolloutPhase, RolloutText, RolloutView } from './types.ts';
 
 /** Must not depend on the current time, because every change of the view is sent to the workload. */
 export function viewOf(state: RolloutState): RolloutView {
   const pause = pauseOf(state);
   const blocked = deadlineOf(state);
   const release = releaseViewOf(state);
+  const text = textOf(state);
   return {
     number: state.number,
     phase: phaseOf(state),
@@ -37,7 +38,9 @@ export function viewOf(state: RolloutState): RolloutView {
     ...(blocked ? { blocked } : {}),
     ...(state.aborted?.because === undefined ? {} : { abortedBecause: state.aborted.because }),
     ...(state.consumedTokens.length > 0 ? { consumedResume: state.consumedTokens } : {}),
-    message: describeRollout(state),
+    message: toMessage(text),
+    summary: text.summary,
+    ...(text.cause === undefined ? {} : { cause: text.cause }),
   };
 }
 
@@ -86,16 +89,21 @@ function deadlineOf(state: RolloutState): RolloutView['blocked'] {
   return { reason: 'ProgressDeadlineExceeded', message, sinceMs: exceededAtMs };
 }
 
-export function describeRollout(state: RolloutState): string {
-  if (state.closed) return describeClosed(state);
-  if (state.aborted) return describeAborted(state);
+export const describeRollout = (state: RolloutState): string => toMessage(textOf(state));
+
+const toMessage = ({ summary, cause = summary, hint }: RolloutText): string =>
+  hint === undefined ? cause : `${cause}; ${hint}`;
+
+function textOf(state: RolloutState): RolloutText {
+  if (state.closed) return { summary: describeClosed(state) };
+  if (state.aborted) return { summary: describeAborted(state), hint: ABORT_HINT };
   if (state.background?.failure) return describeHookPause(stepLabel(state), state.background.failure);
-  if (state.hold) return describeHold(state);
+  if (state.hold) return { summary: describeHold(state), hint: resumeHint(state) };
   if (isAtGate(state)) return describeGateWait(state);
   if (state.pause) return describePause(state, state.pause);
   const waits = describeWait(state);
-  if (state.userPausedSinceMs === undefined) return waits;
-  return `${waits}; no pod is updated while ${targetOf(state).paths.paused} is true`;
+  if (state.userPausedSinceMs === undefined) return { summary: waits };
+  return { summary: `${waits}; no pod is updated while ${targetOf(state).paths.paused} is true` };
 }
 
 const stepLabel = (state: RolloutState) => (currentStep(state) ? `Step ${state.stepIndex}` : 'The final update');
@@ -107,39 +115,45 @@ function describeClosed({ closed, toRevision }: RolloutState): string {
   return `The rollout to ${toRevision} has ended: ${closed?.outcome}`;
 }
 
+export const ABORT_HINT = 'retry or change the template to continue';
+
 function describeAborted(state: RolloutState): string {
   const back = state.reached
     ? `all pods are back at ${state.fromRevision}`
     : `pods are returning to ${state.fromRevision}`;
   const { because } = state.aborted ?? {};
-  return `Aborted${because === undefined ? '' : ` because ${withoutPeriod(because)}`}: ${back}; retry or change the template to continue`;
+  return `Aborted${because === undefined ? '' : ` because ${withoutPeriod(because)}`}: ${back}`;
 }
 
 function describeHold(state: RolloutState): string {
   const { startedAtMs, by, reason, isLoss } = state.hold!;
   if (isLoss) {
     const since = `at ${isoSeconds(startedAtMs)} because its workflow run was lost`;
-    return `Held ${since}; resuming repeats step ${state.stepIndex}; ${resumeHint(state)}`;
+    return `Held ${since}; resuming repeats step ${state.stepIndex}`;
   }
   const who = `Paused by ${by ?? 'a command'} at ${isoSeconds(startedAtMs)}${reason ? ` (${reason})` : ''}`;
-  return `${who} while at step ${state.stepIndex}; ${resumeHint(state)}`;
+  return `${who} while at step ${state.stepIndex}`;
 }
 
-const describeHookPause = (subject: string, { atMs, message }: { atMs: number; message: string }): string =>
-  `${subject} is paused since ${isoSeconds(atMs)} because ${withoutPeriod(message)}; retry runs the hook again, skip or resume continues without it, abort rolls back`;
+const describeHookPause = (subject: string, { atMs, message }: { atMs: number; message: string }): RolloutText => ({
+  ...describePausedSince(subject, atMs, `because ${withoutPeriod(message)}`),
+  hint: 'retry runs the hook again, skip or resume continues without it, abort rolls back',
+});
 
-function describePause(state: RolloutState, pause: NonNullable<RolloutState['pause']>): string {
+const describePausedSince = (subject: string, atMs: number, rest: string): RolloutText => ({
+  summary: `${subject} is paused ${rest}`,
+  cause: `${subject} is paused since ${isoSeconds(atMs)} ${rest}`,
+});
+
+function describePause(state: RolloutState, pause: NonNullable<RolloutState['pause']>): RolloutText {
   if (pause.reason === 'PausedByStepBasedHook') {
     const message = state.hook?.message ?? 'its hook did not succeed';
     return describeHookPause(`Step ${state.stepIndex}`, { atMs: pause.startedAtMs, message });
   }
-  if (pause.endsAtMs !== undefined) return `Step ${state.stepIndex} is paused until ${isoSeconds(pause.endsAtMs)}`;
-  return `Step ${state.stepIndex} is paused since ${isoSeconds(pause.startedAtMs)} until someone resumes it; ${resumeHint(state)}`;
+  const step = `Step ${state.stepIndex}`;
+  if (pause.endsAtMs !== undefined) return { summary: `${step} is paused until ${isoSeconds(pause.endsAtMs)}` };
+  return { ...describePausedSince(step, pause.startedAtMs, 'until someone resumes it'), hint: resumeHint(state) };
 }
-
-/** For callers that print the commands themselves. Must also match messages stored by earlier releases. */
-export const withoutResumeHint = (message: string): string =>
-  message.replace(/; (?:resume with|retry runs|to go on without it,) .*$/s, '');
 
 function resumeHint(state: RolloutState): string {
   return `resume with holdfast resume, with ${resumeCommand(state)}, or with the annotation holdfast.dev/resume: ${resumeToken(state)}`;

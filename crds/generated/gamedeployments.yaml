@@ -849,6 +849,75 @@ spec:
                         type: integer
                         minimum: 0
                         format: int64
+                waiting:
+                  description: What the object waits for, the most urgent cause first.
+                  maxItems: 8
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - reason
+                      - conditions
+                      - summary
+                    properties:
+                      reason:
+                        type: string
+                        maxLength: 1024
+                        description: The cause, as one word.
+                      conditions:
+                        maxItems: 8
+                        type: array
+                        description: Types of the conditions that report this cause.
+                        items:
+                          type: string
+                          maxLength: 64
+                      summary:
+                        type: string
+                        maxLength: 4096
+                        description: Their message, without the list of ways to continue.
+                      verbs:
+                        description: The commands that are suggested to end this wait.
+                        maxItems: 16
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 64
+                      since:
+                        description: Time at which a blocker of pods began.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                      containerReason:
+                        description: Why a container of the awaited pod cannot run, such as `CrashLoopBackOff`.
+                        type: string
+                        maxLength: 64
+                      warning:
+                        description: A further problem, which does not cause the wait.
+                        type: string
+                        maxLength: 4096
+                commands:
+                  description: The commands that apply now. Absent if none does.
+                  type: object
+                  required:
+                    - verbs
+                  properties:
+                    verbs:
+                      maxItems: 16
+                      type: array
+                      description: The commands to offer. The workflow still rejects one that has nothing to do.
+                      items:
+                        type: string
+                        maxLength: 64
+                    revision:
+                      description: The open rollout's revision or the Release's version, for a Command's `spec.revision`.
+                      type: string
+                      maxLength: 253
+                    step:
+                      description: The index of the current step or stage, for a Command's `spec.step`.
+                      type: integer
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
                 pauseConditions:
                   description: Reason and start time of the rollout's current pause. Absent if no rollout is paused.
                   maxItems: 16

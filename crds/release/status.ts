@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { conditionSchema } from '../condition.ts';
 import { count, listByKey, objectName, timestamp } from '../primitives.ts';
+import { waitingFields } from '../waiting.ts';
 import { MAX_CLUSTERS, MAX_LOG_ENTRIES, MAX_MEMBERS, MAX_PAST_VERSIONS, MAX_SKIPPED, MAX_STAGES } from './constants.ts';
 
 export const RELEASE_PHASES = ['Progressing', 'Paused', 'Blocked', 'Halted', 'Aborted', 'Completed'] as const;
@@ -98,6 +99,7 @@ export const releaseStatusSchema = z.object({
     .max(8)
     .optional()
     .describe('`Ready`, `Paused`, `Blocked` and `Stalled`.'),
+  ...waitingFields,
   currentStage: word.optional().describe('Name of the first stage that has not passed.'),
   startTime: timestamp.optional().describe('Time at which the release of this version began.'),
   completionTime: timestamp.optional().describe('Time at which the last stage passed.'),

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { submitCommand } from '../../client/commands/submit.ts';
 import { listOwnedSets } from '../../client/workload/deployment-sets.ts';
 import { UserFacingError } from '../../core/errors.ts';
-import { withoutHints } from '../../core/outcome/status-messages.ts';
+import { parseSummary } from '../../core/outcome/legacy.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Deployment } from '../../crds/deployment.ts';
@@ -66,7 +66,7 @@ export async function sendCommand(client: KubernetesClient, body: unknown): Prom
     { namespace, target, verb, step, revision, unlessFailed, reason },
     async () => true,
   );
-  return { message: withoutHints(message) };
+  return { message: parseSummary(message) };
 }
 
 async function readOffer(client: KubernetesClient, { kind, namespace, name }: TargetKey): Promise<Offer | undefined> {

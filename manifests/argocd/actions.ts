@@ -8,9 +8,12 @@ type Verb = CommandSpec['verb'];
 interface ActionSet {
   /** Lua statements that run before `enabledIf`. */
   prelude: string;
-  /** A Lua expression for each verb. */
+  /**
+   * A Lua expression for each verb, for a status without `commands`: that of a VM, of a Deployment, whose record Lua
+   * cannot parse, or of a release before 0.4.0. It must agree with core/outcome/commands.ts.
+   */
   enabledIf: Partial<Record<Verb, string>>;
-  /** Lua statements that bind `resume` and `skip` to the position that Argo CD sees. */
+  /** Lua statements that bind `resume` and `skip` to the position that Argo CD sees, without `commands`. */
   pin?: string;
 }
 
@@ -23,7 +26,6 @@ export interface ResourceActions {
 
 /** Keeps a repeated click from passing the next step too. The status of a Deployment has neither field. */
 const PIN_TO_STEP = lua`
-  local status = obj.status or {}
   if status.currentRevision ~= status.updateRevision then
     command.spec.step = status.currentStepIndex
     command.spec.revision = status.updateRevision
@@ -77,7 +79,6 @@ export const RELEASE_ACTIONS: ActionSet = {
     promote: 'isActive and not status.promoted',
   },
   pin: lua`
-  local status = obj.status or {}
   command.spec.revision = status.version
   for index, stage in ipairs(status.stages or {}) do
     if stage.name == status.currentStage then
@@ -95,14 +96,38 @@ export const COMPUTE_NODE_ACTIONS: ActionSet = {
 /** The prefix keeps the built-in `pause`, `resume` and `restart` of Deployments, which an equal name would replace. */
 const nameOf = (verb: string): string => `holdfast-${verb}`;
 
+const APPLIES = lua`
+  local function applies(verb, fallback)
+    if status.commands == nil then
+      return fallback
+    end
+    for _, offered in ipairs(status.commands.verbs) do
+      if offered == verb then
+        return true
+      end
+    end
+    return false
+  end
+`;
+
+const pinToPosition = (fallback: string): string => lua`
+  local status = obj.status or {}
+  if status.commands then
+    command.spec.step = status.commands.step
+    command.spec.revision = status.commands.revision
+  else
+    ${fallback.replaceAll('\n', '\n  ')}
+  end
+`;
+
 /** `user` is the Kubernetes user that Argo CD's API server acts as. */
 export function buildActions({ prelude, enabledIf, pin = '' }: ActionSet, user: string): ResourceActions {
   const entries = Object.entries(enabledIf).map(
-    ([verb, when]) => `  ["${nameOf(verb)}"] = { disabled = not (${when}) },`,
+    ([verb, when]) => `  ["${nameOf(verb)}"] = { disabled = not applies("${verb}", ${when}) },`,
   );
   return {
     mergeBuiltinActions: true,
-    'discovery.lua': [OBJECT_HELPERS, prelude, 'return {', ...entries, '}', ''].join('\n'),
+    'discovery.lua': [OBJECT_HELPERS, APPLIES, prelude, 'return {', ...entries, '}', ''].join('\n'),
     definitions: Object.keys(enabledIf).map((verb) => ({
       name: nameOf(verb),
       'action.lua': `${createCommand(verb, user, pin)}\n`,
@@ -121,6 +146,6 @@ const createCommand = (verb: string, user: string, pin: string): string => lua`
     spec = { target = { kind = obj.kind, name = name }, verb = "${verb}" },
   }
   command.spec.user = ${toLuaString(user)}
-  ${verb === 'resume' || verb === 'skip' ? pin : ''}
+  ${verb === 'resume' || verb === 'skip' ? pinToPosition(pin) : ''}
   return { { operation = "create", resource = command } }
 `;

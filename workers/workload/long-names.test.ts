@@ -9,6 +9,7 @@ const aWorkload = (length: number, observedGeneration?: number): GameWorkload =>
   ({
     kind: 'GameDeployment',
     metadata: { namespace: 'default', name: 'n'.repeat(length), uid: 'u', generation: 2 },
+    spec: {},
     status: { observedGeneration },
   }) as GameWorkload;
 

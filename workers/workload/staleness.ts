@@ -6,11 +6,13 @@ import { setImmediate } from 'node:timers/promises';
 import type { Ports } from '../../activities/ports.ts';
 import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { getCachedState, type ObservedState, planWithBlockers } from '../../activities/workload/plan-input.ts';
+import { isStatusStored } from '../../core/outcome/legacy.ts';
 import { countExcessRevisions } from '../../core/revisions/history-limit.ts';
 import { findUnusedHookRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
-import { parseFirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
-import { computeStatus, equalStatus } from '../../core/workload/status/status.ts';
+import { toFirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
+import { computeStatus } from '../../core/workload/status/status.ts';
+import { readWaits } from '../../core/workload/status/waiting.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { findOwnersOfUnreleasedPods } from './orphaned-pods.ts';
 import { hasUnobservedGeneration } from './projections.ts';
@@ -93,7 +95,7 @@ const hasPodsAtOtherRevisions = ({ status }: GameWorkload, { counts }: Plan): bo
  * that an event was missed, such as a readiness change or a new annotation.
  */
 function isStatusUpToDate({ input, workload }: ObservedState, plan: Plan): boolean {
-  const since = parseFirstSeenTimes(workload.status?.conditions);
+  const since = toFirstSeenTimes(readWaits(workload));
   const status = computeStatus({ planInput: input, plan, view: null, moving: false, consumedResume: [], since });
-  return equalStatus(workload.status, status);
+  return isStatusStored(workload.status, status);
 }

@@ -273,6 +273,10 @@ export interface Blocker {
   message: string;
   pod?: string;
   sinceMs?: number;
+  /** The message has a time of its own, so `sinceMs` is not appended. */
+  hasTime?: true;
+  /** Why a container of the pod cannot run. */
+  containerReason?: string;
   /** The blocker is informational and does not stop progress. */
   isNotice?: true;
 }

@@ -4,16 +4,18 @@
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PauseReason } from '../../../crds/workload-status.ts';
+import { readViewText } from '../../outcome/legacy.ts';
+import type { WaitDetails } from '../../outcome/waiting.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
 import { isPausedByRelease } from '../../rollout/release-gate.ts';
-import type { RolloutView } from '../../rollout/types.ts';
-import { withoutResumeHint } from '../../rollout/view.ts';
+import type { RolloutText, RolloutView } from '../../rollout/types.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import { SUSPEND_ANNOTATION } from '../../well-known-keys.ts';
 import { getActiveSpecPartition } from '../plan/limits.ts';
 import type { Blocker, Plan, PlanInput } from '../plan/types.ts';
 import { isSuspended } from '../suspension.ts';
 import { type FirstSeenTimes, formatBlockedSince, withFirstSeenTime } from './blocked-since.ts';
+import { formatStatusMessage } from './message.ts';
 import { formatCommandHint, formatResumeOptions } from './resume-hint.ts';
 
 export interface StatusInput {
@@ -37,6 +39,8 @@ export interface StatusInput {
 export interface Finding<R extends string = string> {
   reason: R;
   message: string;
+  /** For its entry in `status.waiting`. */
+  wait?: WaitDetails;
 }
 
 export interface WorkloadAssessment {
@@ -53,7 +57,7 @@ export interface WorkloadAssessment {
   isAborted: boolean;
   pause: Finding<PauseReason> | null;
   deadline: Finding | null;
-  blockers: Blocker[];
+  blockers: (Blocker & Finding)[];
   /** The rollout has reached the spec's partition, and no step remains that would lower it. */
   isHeldByPartition: boolean;
 }
@@ -78,20 +82,25 @@ export function assessWorkload(input: StatusInput): WorkloadAssessment {
     updateRevision,
     isOpen,
     isCreating: planInput.hasNeverServed === true && plan.resolved.replicas > 0 && plan.counts.ready === 0,
-    invalid:
-      invalid?.revision === updateRevision ? { reason: 'InvalidTemplate', message: formatBlockedSince(invalid) } : null,
+    invalid: invalid?.revision === updateRevision ? { reason: 'InvalidTemplate', ...describeBlocker(invalid) } : null,
     suspended: describeSuspension(workload, blockers),
     isAborted: view?.phase === 'Aborted',
     pause: appendPauseError(describePause(input), input.pauseTrouble) ?? describePrewarmPause(blockers),
     deadline: isOpenView(view) ? describeExceededDeadline(workload, view) : null,
-    blockers: blockers.map((blocker) => ({ ...blocker, message: formatBlockedSince(blocker) })),
+    blockers: blockers.map((blocker) => ({ ...blocker, ...describeBlocker(blocker) })),
     isHeldByPartition: isOpen && plan.reached && partitionKeepsOldPods(input) && !hasStepsLeft(view),
   };
 }
 
+function describeBlocker(blocker: Omit<Blocker, 'reason'>): Omit<Finding, 'reason'> {
+  const { sinceMs = 0, hasTime, containerReason } = blocker;
+  const since = sinceMs > 0 && !hasTime ? formatRfc3339(sinceMs) : undefined;
+  return { message: formatBlockedSince(blocker), wait: { since, containerReason } };
+}
+
 function describePrewarmPause(blockers: Blocker[]): Finding<PauseReason> | null {
   const failure = blockers.find(({ reason, isNotice }) => reason === 'PrewarmFailed' && !isNotice);
-  return failure === undefined ? null : { reason: 'PausedByPrewarm', message: formatBlockedSince(failure) };
+  return failure === undefined ? null : { reason: 'PausedByPrewarm', ...describeBlocker(failure) };
 }
 
 function describeSuspension({ metadata }: GameWorkload, blockers: Blocker[]): Finding | null {
@@ -99,7 +108,7 @@ function describeSuspension({ metadata }: GameWorkload, blockers: Blocker[]): Fi
   const value = metadata.annotations?.[SUSPEND_ANNOTATION];
   const message = `No pod is moved or replaced while the annotation holdfast.dev/suspend is "${value}": remove it to go on`;
   const { sinceMs } = blockers.find(({ reason }) => reason === 'Suspended') ?? {};
-  return { reason: 'Suspended', message: formatBlockedSince({ message, sinceMs }) };
+  return { reason: 'Suspended', ...describeBlocker({ message, sinceMs }) };
 }
 
 /** An exceeded progress deadline does not stop the rollout. The user decides whether to keep waiting. */
@@ -109,7 +118,7 @@ function describeExceededDeadline(workload: GameWorkload, { blocked, temporalNam
   const abort = holdfastCommand('abort', workload, ...temporalNamespaceFlags(temporalNamespace));
   const rollbackHint = `roll back with \`${abort}\``;
   const message = `${cause}; the rollout keeps trying: change the template, or ${rollbackHint}`;
-  return { ...blocked, message: formatBlockedSince({ ...blocked, message }) };
+  return { ...blocked, ...describeBlocker({ ...blocked, message }) };
 }
 
 /** Also true at zero replicas if a partition is set, because it will apply to pods created later. */
@@ -118,16 +127,22 @@ const partitionKeepsOldPods = ({ planInput, plan: { resolved } }: StatusInput): 
 
 const hasStepsLeft = (view: RolloutView | null): boolean => view !== null && view.stepIndex < view.stepCount;
 
-const appendPauseError = (pause: Finding<PauseReason> | null, error: string | undefined): typeof pause =>
-  pause === null || error === undefined ? pause : { ...pause, message: `${pause.message}. ${error}` };
+function appendPauseError(pause: Finding<PauseReason> | null, error: string | undefined): typeof pause {
+  if (pause === null || error === undefined) return pause;
+  // Without a summary of its own, the wait has the whole message.
+  const wait = pause.wait && { ...pause.wait, warning: formatStatusMessage(error) };
+  return { ...pause, message: `${pause.message}. ${error}`, wait };
+}
 
 /** The rollout's own pause takes precedence over `paused: true`, which BCS users also set during a canary pause. */
 function describePause({ planInput, view }: StatusInput): Finding<PauseReason> | null {
-  if (isOpenView(view) && isPausedByRelease(view)) return { reason: 'PausedByRelease', message: view.message };
+  if (isOpenView(view) && isPausedByRelease(view))
+    return { reason: 'PausedByRelease', message: view.message, wait: { summary: readViewText(view).summary } };
   const pause = isOpenView(view) ? view.pause : undefined;
   const isPausedBySpec = planInput.workload.spec.updateStrategy?.paused === true;
   if (isOpenView(view) && pause !== undefined && !(isPausedBySpec && pause.reason === 'PausedByUser')) {
-    return { reason: pause.reason, message: describeRolloutPause(planInput, view, pause) };
+    const { summary, cause, hint } = describeRolloutPause(planInput, view, pause);
+    return { reason: pause.reason, message: `${cause}; ${hint}`, wait: { summary } };
   }
   if (!isPausedBySpec) return null;
   const since = pause === undefined ? '' : ` since ${formatRfc3339(pause.startedAtMs)}`;
@@ -139,17 +154,22 @@ function describeRolloutPause(
   { workload, updateRevision }: PlanInput<GameWorkload>,
   view: RolloutView,
   { reason, startedAtMs, endsAtMs }: NonNullable<RolloutView['pause']>,
-): string {
-  const { stepIndex, stepCount, message, temporalNamespace } = view;
+): Required<RolloutText> {
+  const { stepIndex, stepCount, temporalNamespace } = view;
   const resumeHint = formatResumeOptions(workload, updateRevision, view);
-  // Only the rollout's message has the cause of the pause. Keep that, and replace its hint with full commands.
-  const cause = withoutResumeHint(message).replace(/[.\s]+$/, '');
-  if (reason === 'PausedByUser' || reason === 'PausedByLostRun') return `${cause}; resume with ${resumeHint}`;
+  // Only the rollout knows the cause of these pauses. Its hint is replaced with full commands.
+  const { summary, cause } = readViewText(view);
+  const text = { summary, cause: cause.replace(/[.\s]+$/, '') };
+  if (reason === 'PausedByUser' || reason === 'PausedByLostRun') return { ...text, hint: `resume with ${resumeHint}` };
   if (reason === 'PausedByStepBasedHook') {
     const retry = formatCommandHint(workload, 'retry', { step: stepIndex, temporalNamespace });
-    return `${cause}; run the hook again with ${retry}, or skip it with ${resumeHint}`;
+    return { ...text, hint: `run the hook again with ${retry}, or skip it with ${resumeHint}` };
   }
-  const since = `Step ${stepIndex} of ${stepCount} is paused since ${formatRfc3339(startedAtMs)}`;
-  if (endsAtMs !== undefined) return `${since} until ${formatRfc3339(endsAtMs)}; end it now with ${resumeHint}`;
-  return `${since} and waits for a user; resume with ${resumeHint}`;
+  const subject = `Step ${stepIndex} of ${stepCount} is paused`;
+  const end = endsAtMs === undefined ? 'and waits for a user' : `until ${formatRfc3339(endsAtMs)}`;
+  return {
+    summary: `${subject} ${end}`,
+    cause: `${subject} since ${formatRfc3339(startedAtMs)} ${end}`,
+    hint: `${endsAtMs === undefined ? 'resume' : 'end it now'} with ${resumeHint}`,
+  };
 }

@@ -1,18 +1,26 @@
 import { describe, expect, it } from 'vitest';
+import type { Condition } from '../../../crds/kubernetes.ts';
 import type { Blocker } from '../plan/types.ts';
-import { formatBlockedSince, parseFirstSeenTimes, updateFirstSeenTimes, withFirstSeenTime } from './blocked-since.ts';
+import { formatBlockedSince, toFirstSeenTimes, updateFirstSeenTimes, withFirstSeenTime } from './blocked-since.ts';
 import { utf8ByteLength } from './message.ts';
+import { readWaits } from './waiting.ts';
 
 const AT = Date.parse('2026-11-30T12:00:00.400Z');
 
 it.each([
   ['Pod a waits for HookRun b.', AT, 'Pod a waits for HookRun b (since 2026-11-30T12:00:00Z).'],
-  ['Pod a should be gone since 2026-11-30T11:00:00Z.', AT, 'Pod a should be gone since 2026-11-30T11:00:00Z.'],
   ['Unknown start.', undefined, 'Unknown start.'],
   ['Unknown start.', 0, 'Unknown start.'],
   ['Unknown start.', Number.NaN, 'Unknown start.'],
 ])('%s %s', (message, sinceMs, want) => {
   expect(formatBlockedSince({ message, sinceMs })).toBe(want);
+});
+
+const parseFirstSeenTimes = (conditions?: Condition[]) =>
+  toFirstSeenTimes(readWaits({ spec: {}, status: { conditions } }));
+
+it('adds no second time', () => {
+  expect(formatBlockedSince({ message: 'Stuck from 11:00.', sinceMs: AT, hasTime: true })).toBe('Stuck from 11:00.');
 });
 
 it('adds the pod name if the message lacks it', () => {

@@ -6,6 +6,7 @@
  */
 
 import type { Condition, ConditionStatus } from '../../../crds/kubernetes.ts';
+import { INITIAL_CREATION, type WaitDetails } from '../../outcome/waiting.ts';
 import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
 import { transitionTime } from '../../util/conditions.ts';
 import type { Blocker } from '../plan/types.ts';
@@ -46,6 +47,15 @@ const USER_ACTION_REASONS: Blocker['reason'][] = [
 
 const needsUserAction = ({ reason, isNotice }: Blocker): boolean => USER_ACTION_REASONS.includes(reason) && !isNotice;
 
+const CONDITIONS: Record<string, (assessment: WorkloadAssessment) => ConditionResult | null> = {
+  Ready: computeReady,
+  Available: computeAvailable,
+  Progressing: computeProgressing,
+  Paused: computePaused,
+  Degraded: computeDegraded,
+  Stalled: computeStalled,
+};
+
 /** `previous` supplies the lastTransitionTime of conditions whose status is unchanged. */
 export function computeConditions(
   assessment: WorkloadAssessment,
@@ -53,18 +63,14 @@ export function computeConditions(
   generation: number,
   nowMs: number,
 ): Condition[] {
-  const results: [string, ConditionResult | null][] = [
-    ['Ready', computeReady(assessment)],
-    ['Available', computeAvailable(assessment)],
-    ['Progressing', computeProgressing(assessment)],
-    ['Paused', computePaused(assessment)],
-    ['Degraded', computeDegraded(assessment)],
-    ['Stalled', computeStalled(assessment)],
-  ];
-  return results.flatMap(([type, result]) =>
-    result === null ? [] : [toCondition(type, result, previous, generation, nowMs)],
-  );
+  return Object.entries(CONDITIONS).flatMap(([type, compute]) => {
+    const result = compute(assessment);
+    return result === null ? [] : [toCondition(type, result, previous, generation, nowMs)];
+  });
 }
+
+export const computeWaitDetails = (assessment: WorkloadAssessment, { type }: Condition): WaitDetails | undefined =>
+  CONDITIONS[type]?.(assessment)?.wait;
 
 /** Builds a condition, keeping its lastTransitionTime if the status is unchanged. */
 export function toCondition(
@@ -128,11 +134,11 @@ const describeAvailability = ({ plan: { counts, resolved } }: WorkloadAssessment
 function computeProgressing(assessment: WorkloadAssessment): ConditionResult {
   const failed =
     assessment.invalid ?? describeAbort(assessment) ?? assessment.deadline ?? findCreationFailure(assessment);
-  if (failed !== null) return { status: 'False', reason: failed.reason, message: failed.message };
+  if (failed !== null) return { status: 'False', ...failed };
   if (!assessment.isOpen)
     return { status: 'True', ...(assessment.isCreating ? initialCreation(assessment) : rolloutCompleted(assessment)) };
   const cause = assessment.pause ?? assessment.suspended;
-  if (cause !== null) return { status: 'Unknown', reason: 'RolloutPaused', message: cause.message };
+  if (cause !== null) return { status: 'Unknown', ...cause, reason: 'RolloutPaused' };
   return {
     status: 'True',
     ...(assessment.isHeldByPartition ? partitionReached(assessment) : rolloutInProgress(assessment)),
@@ -146,16 +152,18 @@ function describeAbort({ isAborted, workload, updateRevision, view }: WorkloadAs
   if (!isAborted) return null;
   const cause = view?.abortedBecause === undefined ? '' : ` because ${view.abortedBecause}`;
   const retry = formatCommandHint(workload, 'retry', { temporalNamespace: view?.temporalNamespace });
+  const summary = `The rollout to ${updateRevision} was aborted${cause} and pods return to the stable revision`;
   return {
     reason: 'RolloutAborted',
-    message: `The rollout to ${updateRevision} was aborted${cause} and pods return to the stable revision; change the template, or start again with ${retry}`,
+    message: `${summary}; change the template, or start again with ${retry}`,
+    wait: { summary },
   };
 }
 
 function rolloutInProgress({ view, blockers, plan, updateRevision }: WorkloadAssessment): Finding {
   const summary = view?.message || `Rollout to ${updateRevision}`;
   const detail = blockers[0]?.message ?? `${plan.counts.updated} of ${plan.resolved.replicas} pods are updated`;
-  return { reason: 'RolloutInProgress', message: `${summary.replace(/[.\s]+$/, '')}: ${detail}` };
+  return { reason: 'RolloutInProgress', message: `${summary.replace(/[.\s]+$/, '')}: ${detail}`, wait: { summary } };
 }
 
 function partitionReached({ plan, updateRevision, workload }: WorkloadAssessment): Finding {
@@ -168,11 +176,10 @@ function partitionReached({ plan, updateRevision, workload }: WorkloadAssessment
   return { reason: 'PartitionReached', message };
 }
 
-export const INITIAL_CREATION = 'Creating the initial pods';
-
 const initialCreation = (assessment: WorkloadAssessment): Finding => ({
   reason: 'RolloutInProgress',
-  message: `${INITIAL_CREATION}: ${describeAvailability(assessment)}`,
+  message: `Creating the initial pods: ${describeAvailability(assessment)}`,
+  wait: { reason: INITIAL_CREATION },
 });
 
 const rolloutCompleted = ({ updateRevision }: WorkloadAssessment): Finding => ({
@@ -180,17 +187,17 @@ const rolloutCompleted = ({ updateRevision }: WorkloadAssessment): Finding => ({
   message: `The rollout to ${updateRevision} is complete`,
 });
 
-const computePaused = ({ pause }: WorkloadAssessment): ConditionResult =>
-  pause === null
+function computePaused({ pause }: WorkloadAssessment): ConditionResult {
+  return pause === null
     ? { status: 'False', reason: 'NotPaused', message: 'Nothing is paused' }
     : { status: 'True', ...pause };
+}
 
 function computeDegraded(assessment: WorkloadAssessment): ConditionResult {
   const { blockers, pause } = assessment;
   const blocker = blockers.find(({ reason }) => DEGRADED_REASONS.includes(reason));
-  if (blocker !== undefined) return { status: 'True', reason: blocker.reason, message: blocker.message };
-  if (pause?.reason === 'PausedByStepBasedHook')
-    return { status: 'True', reason: 'GateFailed', message: pause.message };
+  if (blocker !== undefined) return { status: 'True', ...blocker };
+  if (pause?.reason === 'PausedByStepBasedHook') return { status: 'True', ...pause, reason: 'GateFailed' };
   return { status: 'False', reason: 'AsExpected', message: 'No hook or update has failed' };
 }
 
@@ -204,5 +211,5 @@ function computeStalled(assessment: WorkloadAssessment): ConditionResult | null 
     (pause?.reason === 'PausedByStepBasedHook' ? pause : null) ??
     blockers.find(needsUserAction) ??
     null;
-  return cause === null ? null : { status: 'True', reason: cause.reason, message: cause.message };
+  return cause === null ? null : { status: 'True', ...cause };
 }

@@ -5,6 +5,7 @@
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { toCondition } from './conditions.ts';
+import { withWaiting } from './waiting.ts';
 
 /** The reason for `Stalled` and `Ready=False` while the API server rejects the template's ControllerRevision. */
 export const REVISION_REFUSED = 'RevisionRefused';
@@ -41,12 +42,11 @@ export function withStalledConditions(
   return [...conditions.filter(({ type }) => type !== 'Ready' && type !== 'Stalled'), ...updated];
 }
 
-/** Returns the workload's status with only Ready and Stalled changed. */
-export function stalledStatus({ metadata, status }: GameWorkload, finding: Finding, nowMs: number): GameWorkloadStatus {
-  return {
-    ...status,
-    conditions: withStalledConditions(status?.conditions ?? [], finding, metadata.generation ?? 0, nowMs),
-  };
+/** Returns the workload's status with no other conditions changed than Ready and Stalled. */
+export function stalledStatus(workload: GameWorkload, finding: Finding, nowMs: number): GameWorkloadStatus {
+  const { metadata, status } = workload;
+  const conditions = withStalledConditions(status?.conditions ?? [], finding, metadata.generation ?? 0, nowMs);
+  return withWaiting(workload, { ...status, conditions });
 }
 
 /**

@@ -15,8 +15,9 @@ import { isGameStatefulSet } from '../kinds.ts';
 import { findOutageCondition } from '../outage/status.ts';
 import { isCreatedInFull } from '../plan/create-batch.ts';
 import { assessWorkload, isOpenView, type StatusInput } from './assessment.ts';
-import { computeConditions } from './conditions.ts';
+import { computeConditions, computeWaitDetails } from './conditions.ts';
 import { hookConditions } from './hook-conditions.ts';
+import { withWaiting } from './waiting.ts';
 
 const MAX_CONSUMED_RESUMES = 20;
 const MAX_RESUME_LENGTH = 512;
@@ -30,11 +31,12 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
   const { workload, updateRevision, stableRevision, nowMs } = input.planInput;
   const previous = workload.status ?? {};
   const generation = workload.metadata.generation ?? 0;
-  const conditions = computeConditions(assessWorkload(input), previous.conditions ?? [], generation, nowMs);
+  const assessment = assessWorkload(input);
+  const conditions = computeConditions(assessment, previous.conditions ?? [], generation, nowMs);
   // Only the leader removes this condition.
   const outage = findOutageCondition(workload);
   if (outage !== undefined) conditions.push(outage);
-  return omitEmptyFields({
+  const status = omitEmptyFields({
     observedGeneration: generation,
     ...countsOf(input),
     ...statefulSetCountsOf(input),
@@ -53,6 +55,7 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
     consumedResume: mergeConsumedResumes(input),
     ...hookConditions(input.planInput.pods, input.planInput.hookRuns, previous),
   });
+  return withWaiting(workload, status, (condition) => computeWaitDetails(assessment, condition));
 }
 
 /** Timestamps are compared too. They change only together with the state that they describe. */

@@ -1,21 +1,25 @@
 /** The commands that apply to a Release now. Each is bound to its version, and to its stage where it has one. */
-import { judgeRelease, type ReleaseAction, type ReleaseOutcome } from '../../../client/release/outcome.ts';
+import {
+  judgeRelease,
+  type ReleaseAction,
+  type ReleaseOutcome,
+  readReleaseWait,
+} from '../../../client/release/outcome.ts';
 import type { Release } from '../../../crds/release/release.ts';
+import type { StatusWait } from '../../../crds/waiting.ts';
 import type { Action } from '../../protocol/pages.ts';
-
-const SKIP_HINT = /; [^;]*`holdfast skip [^;]*$/;
 
 export function listReleaseActions(release: Release): Action[] {
   const { spec, status = {} } = release;
   const outcome = judgeRelease(release);
   if (outcome.counts === undefined) return [];
-  const index = status.stages?.findIndex(({ name }) => name === status.currentStage) ?? -1;
-  const step = index < 0 ? undefined : index;
-  const actions = [...outcome.actions, ...listOtherSkips(outcome, step)].flatMap((each) => toAction(each, outcome));
+  const { wait, commands } = readReleaseWait(status);
+  const { verbs = [], step } = commands ?? {};
+  const actions = wait === undefined ? [] : listRemedies(outcome, wait, step).flatMap((each) => toAction(each, wait));
   // `resume` ends a freeze before anything else, also while a failure hides it.
-  if (status.freeze === undefined) actions.push({ verb: 'pause', label: 'Freeze' });
+  if (verbs.includes('pause')) actions.push({ verb: 'pause', label: 'Freeze' });
   else if (outcome.reason !== 'PausedByUser') actions.push({ verb: 'resume', label: 'Unfreeze', step });
-  if (step !== undefined && status.abort === undefined) actions.push(...listEndings(release, step));
+  actions.push(...listEndings(release, step).filter(({ verb }) => verbs.includes(verb)));
   const isHalted = status.phase === 'Halted';
   return actions.map((action) => ({
     ...action,
@@ -24,16 +28,22 @@ export function listReleaseActions(release: Release): Action[] {
   }));
 }
 
-/** `holdfast get` suggests no command for these: a hook needs nobody, and a blocker's message has its own hint. */
-function listOtherSkips({ reason, message }: ReleaseOutcome, step: number | undefined): ReleaseAction[] {
-  if (reason === 'RunningHook') return [{ verb: 'skip', step, purpose: "continue without the hook's result" }];
-  return SKIP_HINT.test(message) ? [{ verb: 'skip', step, purpose: 'go on without that, for this version' }] : [];
+function listRemedies(
+  { actions }: ReleaseOutcome,
+  { reason, verbs }: StatusWait,
+  step: number | undefined,
+): ReleaseAction[] {
+  if (actions.length > 0 || !verbs?.includes('skip')) return actions;
+  // `holdfast get` suggests no command for these: a hook needs nobody, and a blocker's message has its own hint.
+  const purpose =
+    reason === 'RunningHook' ? "continue without the hook's result" : 'go on without that, for this version';
+  return [{ verb: 'skip', step, purpose }];
 }
 
-function toAction({ verb, step, purpose }: ReleaseAction, { reason, message }: ReleaseOutcome): Action | [] {
+function toAction({ verb, step, purpose }: ReleaseAction, { reason, summary }: StatusWait): Action | [] {
   if (verb === 'abort') return [];
   if (verb === 'skip') {
-    const consequence = `${message.replace(SKIP_HINT, '')}. The release will ${purpose}.`;
+    const consequence = `${summary}. The release will ${purpose}.`;
     return { verb, step, label: 'Skip', consequence, unlessFailed: true };
   }
   if (reason === 'PausedByUser') return { verb, step, label: 'Unfreeze', emphasis: 'primary' };
@@ -42,7 +52,7 @@ function toAction({ verb, step, purpose }: ReleaseAction, { reason, message }: R
   return { verb, step, label: 'Retry', emphasis: 'primary', consequence };
 }
 
-function listEndings({ spec, status = {} }: Release, step: number): Action[] {
+function listEndings({ spec, status = {} }: Release, step: number | undefined): Action[] {
   const promote: Action = {
     verb: 'promote',
     label: 'Promote',
@@ -57,5 +67,5 @@ function listEndings({ spec, status = {} }: Release, step: number): Action[] {
     emphasis: 'danger',
     consequence: `The members of stage ${status.currentStage} return to their stable revisions. Earlier stages stay updated.`,
   };
-  return status.promoted ? [abort] : [promote, abort];
+  return [promote, abort];
 }

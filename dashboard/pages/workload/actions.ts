@@ -1,9 +1,9 @@
 /** The commands that apply to a rollout now. Each is bound to its step and revision, so a stale click does nothing. */
+
+import { POD_HOOK_FAILURES } from '../../../core/outcome/commands.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import type { Action } from '../../protocol/pages.ts';
-import type { OpenRollout, Rollout } from './rollout.ts';
-
-const POD_HOOK_FAILURES: readonly string[] = ['GateFailed', 'PostInplaceHookFailed'];
+import { findOutcomeWait, type OpenRollout, type Rollout } from './rollout.ts';
 
 const PAUSE: Action = { verb: 'pause', label: 'Pause' };
 const RESUME: Action = { verb: 'resume', label: 'Resume', emphasis: 'primary' };
@@ -37,12 +37,12 @@ function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {
 const hasFailedStepHook = ({ pause }: OpenRollout): boolean => pause?.reason === 'PausedByStepBasedHook';
 
 /** Pod hooks and image pulls can also fail outside a rollout. */
-function listRepairs({ outcome: { reason }, open }: Rollout): Action[] {
+function listRepairs(rollout: Rollout): Action[] {
+  const { reason = '', verbs = [] } = findOutcomeWait(rollout) ?? {};
   if (reason === 'PrewarmFailed') return [{ verb: 'retry', label: 'Retry pulls', emphasis: 'primary' }];
   if (!POD_HOOK_FAILURES.includes(reason)) return [];
   const retry: Action = { verb: 'retry', label: 'Retry pod hooks', emphasis: 'primary' };
-  // `skip` would pass the pause or the step's hook instead.
-  if (open?.pause !== undefined || open?.hookRun !== undefined) return [retry];
+  if (!verbs.includes('skip')) return [retry];
   const consequence =
     'Every pod whose hook has failed goes ahead without it. Players on those pods may be disconnected.';
   return [retry, { verb: 'skip', label: 'Skip pod hooks', consequence }];

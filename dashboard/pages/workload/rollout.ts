@@ -5,23 +5,30 @@ import { isCompleted, readRecord } from '../../../core/deployment/rollout-record
 import { judgeDeployment } from '../../../core/outcome/deployment.ts';
 import { judgeGameWorkload } from '../../../core/outcome/game-workload.ts';
 import type { RolloutOutcome } from '../../../core/outcome/outcome.ts';
+import { INITIAL_CREATION } from '../../../core/outcome/waiting.ts';
 import { isPausedByRelease } from '../../../core/rollout/release-gate.ts';
 import { toSteps } from '../../../core/rollout/steps-hash.ts';
 import type { Step } from '../../../core/rollout/types.ts';
-import { INITIAL_CREATION } from '../../../core/workload/status/conditions.ts';
+import { readWaits } from '../../../core/workload/status/waiting.ts';
 import type { Deployment, ReplicaSet } from '../../../crds/deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { StatusWait } from '../../../crds/waiting.ts';
 import type { PauseReason } from '../../../crds/workload-status.ts';
 import { findSince } from '../badges.ts';
 
 export interface Rollout {
   workload: WorkloadView;
   outcome: RolloutOutcome;
+  waits: StatusWait[];
   steps: Step[];
   backgroundHook?: string;
   /** Absent unless a rollout workflow is running. */
   open?: OpenRollout;
 }
+
+/** Undefined while the status describes an earlier spec. */
+export const findOutcomeWait = ({ waits, outcome }: Rollout): StatusWait | undefined =>
+  waits.find(({ reason }) => reason === outcome.reason);
 
 export interface OpenRollout {
   revision: string;
@@ -46,13 +53,14 @@ export function fromGameWorkload(workload: GameWorkload): Rollout {
   const { currentRevision, updateRevision, currentStepIndex: step, ...status } = workload.status ?? {};
   const steps = toSteps(workload.spec);
   const backgroundHook = workload.spec.updateStrategy?.canary?.backgroundHook?.templateName;
-  const rollout = { workload, outcome: judgeGameWorkload(workload), steps, backgroundHook };
+  const waits = readWaits(workload);
+  const rollout = { workload, waits, outcome: judgeGameWorkload(workload), steps, backgroundHook };
   if (!updateRevision || !currentRevision) return rollout;
   const isRollback = updateRevision === currentRevision && status.release === undefined;
   const progressing = status.conditions?.find(({ type }) => type === 'Progressing');
   // The first pods are created without a rollout, under the same reason.
   const isMoving =
-    OPEN_REASONS.includes(progressing?.reason ?? '') && !progressing?.message?.startsWith(INITIAL_CREATION);
+    OPEN_REASONS.includes(progressing?.reason ?? '') && !waits.some(({ reason }) => reason === INITIAL_CREATION);
   if (isRollback && !isMoving) return rollout;
   const stopped = status.pauseConditions?.[0];
   const seconds = stopped?.reason === 'PausedByCanaryPauseStep' ? steps[step ?? 0]?.pause?.durationSeconds : undefined;
@@ -75,7 +83,13 @@ export async function fromDeployment(deployment: Deployment, sets: ReplicaSet[])
   const workload = await toDeploymentView(deployment, sets);
   const steps = toSteps(workload.spec);
   const backgroundHook = workload.spec.updateStrategy?.canary?.backgroundHook?.templateName;
-  const rollout = { workload, outcome: judgeDeployment(deployment, sets), steps, backgroundHook };
+  const rollout = {
+    workload,
+    waits: readWaits(workload),
+    outcome: judgeDeployment(deployment, sets),
+    steps,
+    backgroundHook,
+  };
   const record = readRecord(deployment);
   if (record?.last === undefined || isCompleted(record)) return rollout;
   const { phase, stepIndex, stepCount, pause, hookRun } = record.last.view;

@@ -4,13 +4,12 @@ import { findMembership } from '../../../client/release/membership.ts';
 import { SCALED_TO_ZERO } from '../../../core/deployment/rollout-status.ts';
 import { REPLICA_FAILURE } from '../../../core/outcome/deployment.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
-import { FAILURE_WAITING_REASONS } from '../../../core/pods/predicates.ts';
 import { OUTAGE_CONDITION } from '../../../core/workload/outage/status.ts';
 import type { DeploymentCondition } from '../../../crds/deployment.ts';
 import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { Badge, Progress, Row, Status } from '../../protocol/pages.ts';
 import { findSince, toWords } from '../badges.ts';
-import type { Rollout } from './rollout.ts';
+import { findOutcomeWait, type Rollout } from './rollout.ts';
 
 /** Pods take a while to start after a scale-out, which needs nobody. */
 const NOT_READY_AFTER_MS = 120_000;
@@ -111,10 +110,10 @@ function judgePause({ workload, outcome: { reason } }: Rollout): Badge {
   return { tone: 'queued', label: gate === 'Updated' ? 'Updated' : 'Queued' };
 }
 
-function judgeProgress({ workload, outcome: { reason, message }, open }: Rollout): Badge {
-  // The fleet reads no pods, but the message names the state of a container that fails.
-  if (message.split(/\W+/).some((word) => FAILURE_WAITING_REASONS.has(word)))
-    return { tone: 'failed', label: 'Pods failing' };
+function judgeProgress(rollout: Rollout): Badge {
+  const { workload, open } = rollout;
+  const { reason } = rollout.outcome;
+  if (findOutcomeWait(rollout)?.containerReason !== undefined) return { tone: 'failed', label: 'Pods failing' };
   const isRefused = workload.status?.conditions?.some(({ type }) => type === REPLICA_FAILURE);
   if (isRefused || reason === 'PodCreateFailed') return { tone: 'failed', label: 'Pods refused' };
   if (reason === NOT_OBSERVED.reason) return { tone: 'progressing', label: 'Pending' };

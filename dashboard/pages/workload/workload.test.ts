@@ -51,7 +51,7 @@ test.each([
 });
 
 test('a container that cannot start needs a person at once', () => {
-  const blockers = [{ reason: 'PodsNotReady', message: 'Pod a is not available: container game: ImagePullBackOff' }];
+  const blockers = [{ reason: 'PodsNotReady', message: 'Any words', containerReason: 'ImagePullBackOff' }];
   const { status } = toWorkloadRow(rolloutOf(makeView(), { ...ROLLOUT_DUE, ...({ blockers } as object) }), NOW_MS);
   expect(status).toMatchObject({ tone: 'failed', label: 'Pods failing' });
 });

@@ -1,7 +1,10 @@
 /** Checks the health checks and actions for Argo CD. live.full.test.ts runs them on the objects of a real cluster. */
 import { describe, expect, it } from 'vitest';
+import { offerReleaseCommands, offerRolloutCommands } from '../../../core/outcome/commands.ts';
+import { readWaits } from '../../../core/workload/status/waiting.ts';
 import { commandDefinition } from '../../../crds/command.ts';
 import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
+import type { ReleaseStatus } from '../../../crds/release/status.ts';
 import { argoCdConfig } from '../../../manifests/argocd/config.ts';
 import { SCENARIOS } from '../../model/scenarios/all.ts';
 import { InOrderRunner } from '../../model/scenarios/run-in-order.ts';
@@ -120,6 +123,9 @@ describe('health', () => {
     const checkpoints = SCENARIOS.flatMap((scenario) => new InOrderRunner(scenario).run().checkpoints);
     const results = await getHealth(...checkpoints.map(({ workload }) => workload));
     for (const [index, { workload, isDone, text }] of checkpoints.entries()) {
+      // Clients read the same waits from the messages if an old CRD has pruned the fields.
+      const pruned = { ...workload.status, waiting: undefined, commands: undefined };
+      expect(readWaits({ ...workload, status: pruned }), text).toEqual(workload.status?.waiting ?? []);
       const isStalled = workload.status?.conditions?.some(({ type }) => type === 'Stalled');
       const wanted = isStalled ? ['Degraded'] : isDone ? ['Healthy'] : ['Progressing', 'Suspended'];
       expect(wanted, text).toContain(results[index]?.status);
@@ -152,6 +158,23 @@ describe('actions', () => {
     ['a stopped VM', build('ComputeNode', { phase: 'Stopped' }), ['start']],
   ])('are enabled as fits %s', async (_, object, verbs) => {
     expect(await listEnabledActions(object)).toEqual(verbs.map((verb) => `holdfast-${verb}`));
+    if (object.kind === 'ComputeNode') return;
+    // The controller offers the same verbs in `status.commands`.
+    const status = object.status as ReleaseStatus;
+    const { conditions = [] } = status;
+    const isOpen = 'updateRevision' in status || conditions.some(({ type }) => type === 'RolloutState');
+    const commands =
+      object.kind === 'Release'
+        ? offerReleaseCommands(status)
+        : offerRolloutCommands(conditions, isOpen ? {} : undefined);
+    expect(commands?.verbs.toSorted() ?? []).toEqual(verbs);
+  });
+
+  it.each(['GameDeployment', 'Release'])('of a %s follow status.commands', async (kind) => {
+    const object = build(kind, { commands: { verbs: ['resume'], revision: 'r7', step: 3 } });
+    expect(await listEnabledActions(object)).toEqual(['holdfast-resume']);
+    const [created] = await runAction(object, 'holdfast-resume');
+    expect(created?.resource.spec).toMatchObject({ step: 3, revision: 'r7' });
   });
 
   it.each([paused, canary(), build('ComputeNode'), build('Release')])(

@@ -33,11 +33,10 @@ function forceDelete(view: PodView): Move {
   return { act: 'delete', ...buildMoveBase(view, reason), spends: false, force: true };
 }
 
-/** Keep "since <timestamp>" in the message: status/blocked-since.ts matches it to avoid adding a second timestamp. */
 function buildOverdueBlocker(view: PodView): Blocker {
   const nodeDetail = view.isNodeReady ? '' : `, its node ${view.pod.spec.nodeName} is not Ready`;
   const message = `Pod ${view.name} has been stuck terminating since ${view.pod.metadata.deletionTimestamp}${nodeDetail}; its ordinal is reused once it is gone.`;
-  return { reason: 'PodTerminating', message, pod: view.name, sinceMs: getTerminationDeadlineMs(view) };
+  return { reason: 'PodTerminating', message, pod: view.name, sinceMs: getTerminationDeadlineMs(view), hasTime: true };
 }
 
 function buildTerminatingBlocker(view: PodView): Blocker {

@@ -23,6 +23,15 @@ spec:
       maxFailed: 1
       windows: [{ days: [Tue], start: "04:00", minutes: 180, timeZone: Europe/Berlin }]
 status:
+  waiting:
+    - reason: PodsNotReady
+      conditions: [Ready]
+      summary: A pod is not available
+      verbs: [abort]
+      since: "2026-03-03T04:00:00Z"
+      containerReason: CrashLoopBackOff
+      warning: The pause could not be written
+  commands: { verbs: [pause, abort], revision: r2, step: 1 }
   observedGeneration: 1
   version: "1.42"
   phase: Aborted

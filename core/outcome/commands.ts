@@ -1,0 +1,73 @@
+/** Decides which commands a status offers, and which ones it suggests for a rollout's wait. */
+import type { Condition } from '../../crds/kubernetes.ts';
+import type { ReleaseStatus } from '../../crds/release/status.ts';
+import type { StatusCommands } from '../../crds/waiting.ts';
+import { ROLLOUT_COMMANDS, type RolloutCommand } from '../rollout/types.ts';
+
+/** Lifecycle hooks can also fail outside a rollout. */
+export const POD_HOOK_FAILURES: readonly string[] = ['GateFailed', 'PostInplaceHookFailed'];
+
+type Position = Omit<StatusCommands, 'verbs'>;
+
+function offer(applies: Record<RolloutCommand, boolean>, position: Position | undefined): StatusCommands | undefined {
+  const verbs = ROLLOUT_COMMANDS.filter((verb) => applies[verb]);
+  return verbs.length === 0 ? undefined : { verbs, ...position };
+}
+
+/** `open` is undefined unless a rollout is open. */
+export function offerRolloutCommands(conditions: Condition[], open: Position | undefined): StatusCommands | undefined {
+  const reasonOf = (wanted: string): string | undefined =>
+    conditions.find(({ type, status }) => type === wanted && status === 'True')?.reason;
+  const stall = reasonOf('Stalled');
+  const pause = reasonOf('Paused');
+  const isActive = open !== undefined && stall !== 'RolloutAborted';
+  const applies = {
+    pause: isActive && pause !== 'PausedByUser',
+    resume: isActive && pause !== undefined && pause !== 'PausedByRelease',
+    skip: isActive || POD_HOOK_FAILURES.includes(stall ?? ''),
+    retry: stall !== undefined,
+    abort: isActive,
+    promote: isActive && pause !== 'PausedByRelease',
+  };
+  return offer(applies, open);
+}
+
+export function offerReleaseCommands(status: ReleaseStatus): StatusCommands | undefined {
+  const { phase, freeze, currentStage, stages = [] } = status;
+  const reason = status.conditions?.find(({ type }) => type === 'Ready')?.reason;
+  const step = stages.findIndex(({ name }) => name === currentStage);
+  const isActive = step >= 0 && phase !== 'Aborted';
+  const applies = {
+    pause: freeze === undefined,
+    resume: freeze !== undefined || reason === 'PausedByStage' || phase === 'Halted',
+    skip: isActive && reason !== 'PausedByUser',
+    // It also reopens a completed release, for members that were edited without a new version.
+    retry: phase === 'Halted' || phase === 'Aborted' || phase === 'Completed',
+    abort: isActive,
+    promote: isActive && status.promoted !== true,
+  };
+  return offer(applies, { revision: status.version, step: step < 0 ? undefined : step });
+}
+
+const SUGGESTED_VERBS: Partial<Record<string, RolloutCommand[]>> = {
+  PausedByUser: ['resume'],
+  PausedByCanaryPauseStep: ['resume'],
+  PausedByLostRun: ['resume'],
+  PausedByRelease: ['skip'],
+  PausedByStepBasedHook: ['retry', 'skip', 'abort'],
+  HookFailed: ['retry', 'skip', 'abort'],
+  PrewarmFailed: ['retry'],
+  RolloutAborted: ['retry'],
+};
+
+interface RolloutFacts {
+  /** No command overrides `paused` in the spec. */
+  isPausedInSpec: boolean;
+  /** `skip` would pass that pause or step hook, and not the hooks of pods. */
+  isAtPauseOrHook?: boolean;
+}
+
+export function suggestRolloutVerbs(reason = '', { isPausedInSpec, isAtPauseOrHook }: RolloutFacts): RolloutCommand[] {
+  if (POD_HOOK_FAILURES.includes(reason)) return isAtPauseOrHook ? ['retry'] : ['retry', 'skip'];
+  return reason === 'PausedByUser' && isPausedInSpec ? [] : (SUGGESTED_VERBS[reason] ?? []);
+}
