@@ -82,7 +82,7 @@ async function findManagedDeployments({ client, installation }: DoctorContext): 
     return problem(`${target} is opted in`, fix);
   });
   if (installation.features.deployments === 'replace') {
-    const fix = 'Switch back to the native controller: see docs/guides/replacing-deployment-controller.md.';
+    const fix = 'Switch back to the native controller: see docs/guides/deployments.md#switch-back.';
     findings.unshift(problem('Holdfast replaces the native controller, so no Deployment would be reconciled', fix));
   }
   return orOk(findings, 'No Deployment is opted in');

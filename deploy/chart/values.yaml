@@ -127,7 +127,7 @@ admission:
   # If empty, requests of 250m CPU and 128Mi, and a limit of 512Mi.
   resources: {}
 
-# The dashboard for a team, behind your login proxy. It has no permissions of its own. See docs/guides/shared-dashboard.md.
+# The dashboard for a team, behind your login proxy. It has no permissions of its own. See docs/guides/dashboard.md.
 dashboard:
   enabled: false
   # Required. The address that browsers use, without a path, for example https://holdfast.example.com.

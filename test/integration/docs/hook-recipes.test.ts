@@ -11,7 +11,12 @@ import { HOOK_TEMPLATE } from '../../../crds/api.ts';
 import { type HookTemplate, hookTemplateDefinition } from '../../../crds/hook-template.ts';
 
 const read = (path: string) => readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', path), 'utf8');
-const HOOK_PAGES = ['reference/hooks.md', 'guides/draining-players.md', 'guides/migrating-from-argo-rollouts.md']
+const HOOK_PAGES = [
+  'reference/hooks.md',
+  'guides/draining-players.md',
+  'reference/hook-recipes.md',
+  'guides/migrating-from-argo-rollouts.md',
+]
   .map(read)
   .join('');
 const EXPRESSIONS = read('reference/expressions.md');

@@ -118,9 +118,7 @@ describe('rendering', () => {
   });
 
   test("the dashboard's guide gives a pod without a token that only the proxy reaches, and the API server accepts it", async () => {
-    const [, text = ''] = /```yaml\n(.*?)```/s.exec(
-      readFileSync(join(ROOT, 'docs/guides/shared-dashboard.md'), 'utf8'),
-    )!;
+    const [, text = ''] = /```yaml\n(.*?)```/s.exec(readFileSync(join(ROOT, 'docs/guides/dashboard.md'), 'utf8'))!;
     const values = parse(text);
     const objects = await renderChart(cluster, values, '--namespace=default');
     const { metadata, spec } = objects['Deployment/holdfast-dashboard'].spec.template;
