@@ -1,6 +1,7 @@
 /** Retries startup steps, so that a temporarily unavailable server does not crash the process. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatErrorLine } from '../core/errors.ts';
+import { backoffMs } from '../core/util/backoff.ts';
 
 const FIRST_RETRY_MS = 1_000;
 const MAX_RETRY_MS = 15_000;
@@ -20,13 +21,13 @@ export async function retryTransientErrors<T>(
   attempt: () => Promise<T>,
   { isTransient, onProblem, signal }: StartupRetryOptions,
 ): Promise<T> {
-  for (let retryMs = FIRST_RETRY_MS; ; retryMs = Math.min(2 * retryMs, MAX_RETRY_MS)) {
+  for (let retries = 0; ; retries += 1) {
     try {
       return await attempt();
     } catch (error) {
       if (!isTransient(error)) throw error;
       onProblem(formatErrorLine(error));
     }
-    await delay(retryMs, undefined, { signal });
+    await delay(backoffMs(retries, FIRST_RETRY_MS, MAX_RETRY_MS), undefined, { signal });
   }
 }

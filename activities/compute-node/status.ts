@@ -8,11 +8,8 @@ import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import type { Migration } from '../../crds/compute/migration.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import type { VmPorts } from './ports.ts';
-
-const MAX_CONFLICTS = 5;
 
 /** Skips an unchanged status. @throws a conflict if the object has changed since `vm` was read. */
 export async function writeStatus<S extends ComputeNodeStatus>(
@@ -87,15 +84,4 @@ export function recordEvent(
     action,
     note: message,
   });
-}
-
-/** `attempt` must read the object again. */
-export async function retryOnConflict<T>(attempt: () => Promise<T>): Promise<T> {
-  for (let conflicts = 0; ; conflicts += 1) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (!isApiError(error, 'conflict') || conflicts === MAX_CONFLICTS) throw error;
-    }
-  }
 }

@@ -17,11 +17,12 @@ import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.t
 import { ApiError, isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
+import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
 import { readBackups, readCachedBackups } from './backup/vm-backups.ts';
 import { readChangeInput, readLeftovers } from './inventory.ts';
 import type { VmPorts } from './ports.ts';
 import type { VmProvider } from './provider.ts';
-import { retryOnConflict, writeStatus } from './status.ts';
+import { writeStatus } from './status.ts';
 import type { VmKey } from './types.ts';
 
 export interface Snapshot {

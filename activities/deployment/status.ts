@@ -11,17 +11,17 @@ import {
   withRecord,
 } from '../../core/deployment/rollout-record.ts';
 import type { Deployment, DeploymentStatus } from '../../crds/deployment.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { referenceTo } from '../../kubernetes/event-format.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { deployments } from '../../kubernetes/resource-types.ts';
+import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
 import type { Ports, RecorderPorts } from '../ports.ts';
 import type { StoreAllowanceRequest } from '../rollout/types.ts';
 
 type StatusPorts = Pick<Ports, 'client' | 'nowMs'>;
 
-const MAX_CONFLICTS = 10;
+const MAX_WRITE_ATTEMPTS = 11;
 
 /** The status subresource also accepts annotations, and does not raise the generation for them. */
 export function patchStatus(
@@ -57,24 +57,19 @@ export async function storeAllowance(
   { key, uid, toRevision, ...permit }: StoreAllowanceRequest,
   signal: AbortSignal,
 ): Promise<void> {
-  for (let conflicts = 0; ; conflicts += 1) {
+  await retryOnConflict(async () => {
     const deployment = await findObject(ports.client, deployments, key, { signal });
     if (deployment?.metadata.uid !== uid) return;
     const record = readRecord(deployment);
     const next = applyPermit(record, toRevision, permit);
     if (next === record) return;
-    try {
-      // Without the annotation, no ReplicaSet is labeled at the end of a rollout.
-      const isOver = isCompleted(next) && !hasCanaryAnnotation(deployment);
-      await patchRecord(ports, deployment, isOver ? undefined : next, signal);
-      const event = findCompletion(record, next);
-      if (event !== undefined) {
-        const { type, reason, message: note } = event;
-        ports.recorder.record({ regarding: referenceTo(deployment), action: 'Sync', type, reason, note });
-      }
-      return;
-    } catch (error) {
-      if (!isApiError(error, 'conflict') || conflicts === MAX_CONFLICTS) throw error;
+    // Without the annotation, no ReplicaSet is labeled at the end of a rollout.
+    const isOver = isCompleted(next) && !hasCanaryAnnotation(deployment);
+    await patchRecord(ports, deployment, isOver ? undefined : next, signal);
+    const event = findCompletion(record, next);
+    if (event !== undefined) {
+      const { type, reason, message: note } = event;
+      ports.recorder.record({ regarding: referenceTo(deployment), action: 'Sync', type, reason, note });
     }
-  }
+  }, MAX_WRITE_ATTEMPTS);
 }

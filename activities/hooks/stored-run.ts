@@ -9,6 +9,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { hookRuns, type ResourceType } from '../../kubernetes/resource-types.ts';
+import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
 import type { HookRunRequest } from './types.ts';
 
 export type HookRunClient = Pick<KubernetesClient, 'get' | 'replaceStatus'>;
@@ -46,20 +47,17 @@ export async function writeStatus(
   status: HookRunStatus,
   signal?: AbortSignal,
 ): Promise<WrittenRun | undefined> {
-  let base = run;
-  for (let writes = 1; ; writes += 1) {
+  return await retryOnConflict(async (attempt) => {
+    const found = attempt === 1 ? { run } : await findRun(client, toRequest(run), signal);
+    if (!('run' in found)) return undefined;
+    if (attempt > 1 && !isNewerRunStatus(status, found.run.status)) return { run: found.run, won: false };
     try {
-      return { run: await client.replaceStatus(HOOK_RUNS, { ...base, status }, { signal }), won: true };
+      return { run: await client.replaceStatus(HOOK_RUNS, { ...found.run, status }, { signal }), won: true };
     } catch (error) {
       if (isApiError(error, 'notFound')) return undefined;
-      if (!isApiError(error, 'conflict') || writes === MAX_WRITE_ATTEMPTS) throw error;
+      throw error;
     }
-    const found = await findRun(client, toRequest(run), signal);
-    if (!('run' in found)) return undefined;
-    const fresh = found.run;
-    if (!isNewerRunStatus(status, fresh.status)) return { run: fresh, won: false };
-    base = fresh;
-  }
+  }, MAX_WRITE_ATTEMPTS);
 }
 
 /** Resumes from the stored status or the previous attempt's last heartbeat, whichever is more advanced. */

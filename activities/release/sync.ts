@@ -6,9 +6,9 @@ import { renderReleaseDetails } from '../../core/release/details.ts';
 import { planRelease, type ReleasePlan } from '../../core/release/planner.ts';
 import type { ReleaseKey } from '../../core/release/types.ts';
 import type { Release } from '../../crds/release/release.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { releases } from '../../kubernetes/resource-types.ts';
+import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
 import { performActions, storeStatus } from './apply-plan.ts';
 import { type ReleasePorts, readInput } from './ports.ts';
 import type { ReleaseActivities, ReleaseReport } from './types.ts';
@@ -58,15 +58,11 @@ async function withRelease<T>(
   signal: AbortSignal,
   work: (release: Release) => Promise<T>,
 ): Promise<T | null> {
-  for (;;) {
+  return await retryOnConflict(async () => {
     const release = await findObject(client, releases, key, { signal });
     if (release === undefined || release.metadata.deletionTimestamp !== undefined) return null;
-    try {
-      return await work(restoreBareFields(release));
-    } catch (error) {
-      if (!isApiError(error, 'conflict')) throw error;
-    }
-  }
+    return await work(restoreBareFields(release));
+  }, Number.POSITIVE_INFINITY);
 }
 
 function toReport(release: Release, { wait, events, commands }: ReleasePlan): ReleaseReport {

@@ -9,6 +9,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import { FIELD_MANAGER } from '../../kubernetes/client.ts';
 import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch, type PatchBody } from '../../kubernetes/patches.ts';
+import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
 import type { Attempt } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
 import { getFieldManagers } from './field-owners.ts';
@@ -30,7 +31,7 @@ export async function writePaused(
   request: WritePausedRequest,
   { signal }: Attempt,
 ): Promise<WritePausedResult> {
-  for (let round = 1; ; round += 1) {
+  return await retryOnConflict(async () => {
     const workload = await readWorkload(ports, request.key);
     if (workload === undefined || !isLive(workload, request)) return { written: {} };
     const body = buildPatch(workload, request);
@@ -42,9 +43,9 @@ export async function writePaused(
       );
     } catch (error) {
       if (isRejection(error)) return { written: {}, refused: describeRejection(workload, request.write, error) };
-      if (!isApiError(error, 'conflict') || round === MAX_ROUNDS) throw error;
+      throw error;
     }
-  }
+  }, MAX_ROUNDS);
 }
 
 const isLive = ({ metadata }: GameWorkload, { uid }: WritePausedRequest): boolean =>

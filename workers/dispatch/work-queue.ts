@@ -3,6 +3,7 @@
  * backing off to one per ten seconds while there is no progress. Events of related objects are deferred while the
  * object is reconciling. The caller supplies the time and sends the requests.
  */
+import { backoffMs } from '../../core/util/backoff.ts';
 
 /** `object`: the object itself changed. `related`: another object changed, such as one of its pods. */
 export type EventClass = 'object' | 'related';
@@ -108,7 +109,7 @@ export class WorkQueue {
   markFailed({ key, reason }: ReconcileRequest, now: number): void {
     const entry = this.#getOrCreateEntry(key);
     if (entry.pending === undefined) this.#setPending(key, entry, { reason, class: 'object' });
-    entry.retryAt = now + Math.min(FIRST_RETRY_MS * 2 ** entry.failures, MAX_RETRY_MS);
+    entry.retryAt = now + backoffMs(entry.failures, FIRST_RETRY_MS, MAX_RETRY_MS);
     entry.failures += 1;
     this.#nextDueAt = undefined;
   }
@@ -160,6 +161,6 @@ export class WorkQueue {
 
 /** The first request is due immediately. Without progress, the next ones follow after 1, 2, 4, 8 and then 10 s. */
 function dueAt({ lastTakenAt, noProgressCount, retryAt }: Entry, firstIntervalMs: number): number {
-  const interval = Math.min(firstIntervalMs * 2 ** Math.max(0, noProgressCount - 1), MAX_INTERVAL_MS);
+  const interval = backoffMs(Math.max(0, noProgressCount - 1), firstIntervalMs, MAX_INTERVAL_MS);
   return Math.max(lastTakenAt + interval, retryAt);
 }

@@ -3,18 +3,16 @@ import { BACKUP_FINALIZER } from '../../../core/compute-node/backup/names.ts';
 import { type Backup, findTransferVm, isComplete } from '../../../core/compute-node/backup/observation.ts';
 import { isSettled } from '../../../core/compute-node/backup/plan.ts';
 import { requestPatch } from '../../../core/compute-node/backup/pod.ts';
-import { BACKUP_STEPS, type BackupStep, listUnwantedClaims } from '../../../core/compute-node/backup/steps.ts';
+import { type BackupStep, listUnwantedClaims } from '../../../core/compute-node/backup/steps.ts';
 import { isPlaced } from '../../../core/compute-node/observation.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
-import { currentAttempt, withHeartbeat } from '../../attempt.ts';
-import { toCause } from '../activities.ts';
 import type { VmPorts } from '../ports.ts';
 import { StepError } from '../provider.ts';
-import { retryOnConflict } from '../status.ts';
+import { createStepActivities, heartbeating } from '../step-runner.ts';
 import { type BackupSnapshot, syncBackup } from './sync.ts';
-import type { BackupActivities, BackupKey, BackupProgress } from './types.ts';
+import type { BackupActivities, BackupProgress } from './types.ts';
 
 const HANDLERS: Record<BackupStep, (snapshot: BackupSnapshot, ports: VmPorts) => Promise<void>> = {
   addBackupFinalizer: ({ backup }, ports) => setFinalizers(ports, backup, [BACKUP_FINALIZER]),
@@ -53,27 +51,10 @@ async function setFinalizers({ client }: VmPorts, { metadata }: Backup, own: str
 }
 
 export function createBackupActivities(ports: VmPorts): BackupActivities {
-  const heartbeating = <T>(work: () => Promise<T>): Promise<T> => withHeartbeat(currentAttempt(), work);
-  const steps = BACKUP_STEPS.map((step) => [step, (key: BackupKey) => heartbeating(() => runStep(ports, key, step))]);
   return {
-    ...(Object.fromEntries(steps) as Pick<BackupActivities, BackupStep>),
+    ...createStepActivities(ports, { subject: 'backup', sync: syncBackup, handlers: HANDLERS, toProgress }),
     syncBackup: (key) => heartbeating(async () => toProgress(await syncBackup(ports, key))),
   };
-}
-
-/** Runs the step if it is still the next one. A failure is stored in the status, and the workflow retries the step. */
-async function runStep(ports: VmPorts, key: BackupKey, step: BackupStep): Promise<BackupProgress> {
-  try {
-    await retryOnConflict(async () => {
-      const snapshot = await syncBackup(ports, key);
-      if (snapshot?.step === step) await HANDLERS[step](snapshot, ports);
-    });
-  } catch (error) {
-    const cause = toCause(error);
-    if (cause === undefined) ports.log.warn({ ...key, step, problem: String(error) }, 'a backup step failed; retrying');
-    return toProgress(await syncBackup(ports, key, cause && { stepError: { step, ...cause } }));
-  }
-  return toProgress(await syncBackup(ports, key, { stepError: undefined }));
 }
 
 function toProgress(snapshot: BackupSnapshot | undefined): BackupProgress {

@@ -2,6 +2,7 @@
 
 import type { BackupStatus, FailedRestore } from '../../../crds/compute/compute-node-backup.ts';
 import { isTerminating } from '../../pods/predicates.ts';
+import { backoffMs } from '../../util/backoff.ts';
 import { truncateText } from '../../util/truncate.ts';
 import type { Cause } from '../observation.ts';
 import { DISK_MISSING } from '../protocol.ts';
@@ -90,7 +91,7 @@ const toFailure = (target: ObservedVm, cause: Cause, earlier: FailedRestore[], n
 function chooseNext(readers: ObservedVm[], failures: FailedRestore[], nowMs: number): ObservedVm | undefined {
   const isDue = (failure: FailedRestore | undefined): boolean =>
     failure === undefined ||
-    nowMs - Date.parse(failure.at) >= Math.min(FIRST_RETRY_MS * 2 ** (failure.attempts - 1), MAX_RETRY_MS);
+    nowMs - Date.parse(failure.at) >= backoffMs(failure.attempts - 1, FIRST_RETRY_MS, MAX_RETRY_MS);
   const order = (reader: ObservedVm): string =>
     `${failureOf(reader, failures)?.at ?? reader.vm.metadata.creationTimestamp} ${reader.vm.metadata.name}`;
   return readers
