@@ -7,7 +7,14 @@ import { Backoff } from './backoff.ts';
 import type { KubernetesClient } from './client.ts';
 import { pause } from './deadline.ts';
 import { isApiError, isOutcomeUnknown } from './errors.ts';
-import { buildEventObject, type EventNote, type EventReporter, eventSuffix, eventTimes } from './event-format.ts';
+import {
+  buildEventObject,
+  type EventNote,
+  type EventReporter,
+  eventSuffix,
+  eventTimes,
+  referenceTo,
+} from './event-format.ts';
 import { EventSeries, type Series, type SeriesClock } from './event-series.ts';
 import { events } from './resource-types.ts';
 
@@ -34,6 +41,25 @@ const SYSTEM_CLOCK: SeriesClock = { wall: () => new Date(), monotonic: () => per
 
 export function createEventRecorder(options: EventRecorderOptions): EventRecorder {
   return new QueueingRecorder(options);
+}
+
+/** Records an event about `object`, given in the form that the planners return. */
+export function recordEvent(
+  recorder: Pick<EventRecorder, 'record'>,
+  object: Parameters<typeof referenceTo>[0],
+  action: string,
+  { type, reason, message }: Pick<EventNote, 'type' | 'reason'> & { message: string },
+): void {
+  recorder.record({ regarding: referenceTo(object), type, reason, action, note: message });
+}
+
+export function recordWarning(
+  recorder: Pick<EventRecorder, 'record'>,
+  object: Parameters<typeof referenceTo>[0],
+  action: string,
+  cause: { reason: string; message: string },
+): void {
+  recordEvent(recorder, object, action, { ...cause, type: 'Warning' });
 }
 
 class QueueingRecorder implements EventRecorder {

@@ -5,8 +5,7 @@
 
 import type { RecorderPorts } from '../activities/ports.ts';
 import { isApiError } from '../kubernetes/errors.ts';
-import { referenceTo } from '../kubernetes/event-format.ts';
-import type { EventRecorder } from '../kubernetes/event-recorder.ts';
+import { type EventRecorder, recordWarning } from '../kubernetes/event-recorder.ts';
 import { type TimedWrite, withWriteTimer } from './metrics/write-timer.ts';
 
 /** Returns `ports` with a client that records a Warning event for each status write that fails validation. */
@@ -17,11 +16,8 @@ export function withRejectedStatusEvents<P extends Pick<RecorderPorts, 'client' 
 function reportRejectedStatus(recorder: Pick<EventRecorder, 'record'>, write: TimedWrite): void {
   if (write.verb !== 'replaceStatus' || !isApiError(write.error, 'invalid')) return;
   const { apiVersion = '', kind = '', metadata } = write.object;
-  recorder.record({
-    regarding: referenceTo({ apiVersion, kind, metadata }),
-    type: 'Warning',
+  recordWarning(recorder, { apiVersion, kind, metadata }, 'Report', {
     reason: 'StatusWriteRejected',
-    action: 'Report',
-    note: `The status is out of date, because the API server rejects the object until this is fixed: ${write.error.message}`,
+    message: `The status is out of date, because the API server rejects the object until this is fixed: ${write.error.message}`,
   });
 }

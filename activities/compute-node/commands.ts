@@ -7,7 +7,7 @@ import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.t
 import { findObject } from '../../kubernetes/find-object.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import type { VmPorts } from './ports.ts';
-import { recordEvent, writeStatus } from './status.ts';
+import { recordVmEvent, writeStatus } from './status.ts';
 import { observeCached } from './sync.ts';
 import type { VmKey } from './types.ts';
 
@@ -19,7 +19,7 @@ export async function recordCommand(
   const vm = await findObject(ports.client, computeNodes, key);
   if (vm === undefined) return { accepted: false, message: 'The ComputeNode does not exist' };
   const refuse = (message: string): PowerCommandResult => {
-    recordEvent(ports, vm, 'Warning', { reason: 'CommandRefused', message });
+    recordVmEvent(ports, vm, 'Warning', { reason: 'CommandRefused', message });
     return { accepted: false, message };
   };
   if (typeof command === 'string') return refuse(command);
@@ -28,7 +28,7 @@ export async function recordCommand(
   await writeStatus(ports, vm, { ...vm.status, ...result.change });
   const { name, by, reason } = command;
   const message = `Received ${name}${by ? ` from ${by}` : ''}${reason ? `: ${reason}` : ''}`;
-  recordEvent(ports, vm, 'Normal', {
+  recordVmEvent(ports, vm, 'Normal', {
     reason: isMigrationCommand(command) ? 'MigrationCommand' : 'PowerCommand',
     message,
   });

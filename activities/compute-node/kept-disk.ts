@@ -3,7 +3,7 @@ import { ownerOf, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
 import { DISK_ROOT } from '../../core/compute-node/names.ts';
 import type { PlacedVm } from '../../core/compute-node/observation.ts';
 import type { VmPorts } from './ports.ts';
-import { recordEvent } from './status.ts';
+import { recordVmEvent } from './status.ts';
 
 /** Also logs the location, because events expire and a terminating namespace refuses them. */
 export function reportKeptDisk(
@@ -13,7 +13,7 @@ export function reportKeptDisk(
 ): void {
   const disk = describeDisk(vm);
   ports.log.info({ computeNode: ownerOf(vm), reason, disk }, 'kept a disk that no VM holds');
-  recordEvent(ports, vm, reason === 'DiskRetained' ? 'Normal' : 'Warning', { reason, message: `Kept ${disk}` });
+  recordVmEvent(ports, vm, reason === 'DiskRetained' ? 'Normal' : 'Warning', { reason, message: `Kept ${disk}` });
 }
 
 function describeDisk(vm: PlacedVm): string {

@@ -14,7 +14,7 @@ import type { Allocation } from '../../crds/compute/allocation.ts';
 import { readChangeInput, readPlacementInput } from './inventory.ts';
 import type { VmPorts } from './ports.ts';
 import { StepError } from './provider.ts';
-import { recordEvent, writeStatus } from './status.ts';
+import { recordVmEvent, writeStatus } from './status.ts';
 
 const CACHE_TIMEOUT_MS = 10_000;
 /** Two proposals that saw each other are both withdrawn. The jitter keeps their retries apart. */
@@ -45,7 +45,7 @@ export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string): P
   const mac = vm.spec.network.mac ?? result.diskOwner?.mac ?? vm.status.mac;
   const cleared = { proposedPlacement: undefined, nextPlacement: undefined };
   await writeStatus(ports, vm, { ...vm.status, ...cleared, placement, uuid, mac });
-  recordEvent(ports, vm, 'Normal', {
+  recordVmEvent(ports, vm, 'Normal', {
     reason: 'Placed',
     message: `Placed on node ${placement.node} of cluster ${placement.cluster}`,
   });

@@ -8,6 +8,7 @@ import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import type { Migration } from '../../crds/compute/migration.ts';
+import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import type { VmPorts } from './ports.ts';
 
@@ -28,7 +29,7 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
   const before = vm.status ?? {};
   const { phase = 'Pending', reason, message, power, stepError } = status;
   if (phase !== before.phase || reason !== before.reason)
-    recordEvent(ports, vm, isWarningPhase(phase) ? 'Warning' : 'Normal', {
+    recordVmEvent(ports, vm, isWarningPhase(phase) ? 'Warning' : 'Normal', {
       reason: reason ?? phase,
       message: message ?? `The VM is ${phase}`,
       action: isNewFailure(before, status) ? FAIL_ACTION : undefined,
@@ -40,13 +41,13 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
     stepError.reason !== reason &&
     stepError.reason !== before.stepError?.reason
   )
-    recordEvent(ports, vm, 'Warning', stepError);
+    recordVmEvent(ports, vm, 'Warning', stepError);
   for (const condition of status.conditions?.filter(deservesWarningEvent) ?? []) {
     const { type, reason: cause = type, message: text = '' } = condition;
     const isNew = !before.conditions?.some((each) => each.type === type && each.reason === cause);
     // A step error has its own event, but whoever drains a node looks for one reason.
     if (isNew && (cause !== stepError?.reason || type === 'DrainBlocked'))
-      recordEvent(ports, vm, 'Warning', { reason: type, message: text });
+      recordVmEvent(ports, vm, 'Warning', { reason: type, message: text });
   }
   recordMigration(ports, vm, status.migration);
   const result = power?.restart?.result ?? 'Pending';
@@ -55,7 +56,10 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
     result !== 'Completed' &&
     canonicalJson(power?.restart) !== canonicalJson(before.power?.restart)
   )
-    recordEvent(ports, vm, 'Warning', { reason: 'RestartSkipped', message: `The restart ended with result ${result}` });
+    recordVmEvent(ports, vm, 'Warning', {
+      reason: 'RestartSkipped',
+      message: `The restart ended with result ${result}`,
+    });
 }
 
 function recordMigration(ports: VmPorts, vm: ComputeNode, migration: Migration | undefined): void {
@@ -64,24 +68,20 @@ function recordMigration(ports: VmPorts, vm: ComputeNode, migration: Migration |
   const { phase, mode, cause, sourceNode, targetNode, reason, message } = migration;
   const move = `${mode} move from node ${sourceNode} to node ${targetNode}`;
   if (phase === 'Preparing')
-    recordEvent(ports, vm, 'Normal', { reason: 'MigrationStarted', message: `${move}, for a ${cause.toLowerCase()}` });
-  if (phase === 'Accepted') recordEvent(ports, vm, 'Normal', { reason: 'Migrated', message: move });
+    recordVmEvent(ports, vm, 'Normal', {
+      reason: 'MigrationStarted',
+      message: `${move}, for a ${cause.toLowerCase()}`,
+    });
+  if (phase === 'Accepted') recordVmEvent(ports, vm, 'Normal', { reason: 'Migrated', message: move });
   if (phase === 'Failed')
-    recordEvent(ports, vm, 'Warning', { reason: 'MigrationFailed', message: `${reason}: ${message}` });
+    recordVmEvent(ports, vm, 'Warning', { reason: 'MigrationFailed', message: `${reason}: ${message}` });
 }
 
-export function recordEvent(
+export function recordVmEvent(
   { recorder }: VmPorts,
-  { apiVersion, kind, metadata }: ComputeNode | ComputeNodeBackup,
+  object: ComputeNode | ComputeNodeBackup,
   type: 'Normal' | 'Warning',
   { reason, message, action = 'Reconcile' }: Cause & { action?: string },
 ): void {
-  const { namespace, name, uid } = metadata;
-  recorder.record({
-    regarding: { apiVersion, kind, namespace, name, uid },
-    type,
-    reason,
-    action,
-    note: message,
-  });
+  recordEvent(recorder, object, action, { type, reason, message });
 }

@@ -11,7 +11,7 @@ import {
   withRecord,
 } from '../../core/deployment/rollout-record.ts';
 import type { Deployment, DeploymentStatus } from '../../crds/deployment.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
+import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { deployments } from '../../kubernetes/resource-types.ts';
@@ -67,9 +67,6 @@ export async function storeAllowance(
     const isOver = isCompleted(next) && !hasCanaryAnnotation(deployment);
     await patchRecord(ports, deployment, isOver ? undefined : next, signal);
     const event = findCompletion(record, next);
-    if (event !== undefined) {
-      const { type, reason, message: note } = event;
-      ports.recorder.record({ regarding: referenceTo(deployment), action: 'Sync', type, reason, note });
-    }
+    if (event !== undefined) recordEvent(ports.recorder, deployment, 'Sync', event);
   }, MAX_WRITE_ATTEMPTS);
 }

@@ -11,7 +11,7 @@ import type { EventNote } from '../../core/workload/state.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
+import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { type JsonPatchOperation, mergePatch } from '../../kubernetes/patches.ts';
 import {
@@ -214,8 +214,8 @@ export class DeploymentWriter {
     this.#record(deployment, { type: 'Normal', reason: 'ScalingReplicaSet', message });
   }
 
-  #record(deployment: Deployment, { type, reason, message }: EventNote): void {
-    this.#ports.recorder.record({ regarding: referenceTo(deployment), action: 'Sync', type, reason, note: message });
+  #record(deployment: Deployment, event: EventNote): void {
+    recordEvent(this.#ports.recorder, deployment, 'Sync', event);
   }
 }
 

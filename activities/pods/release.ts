@@ -12,8 +12,7 @@ import { REMOVE_ALL_MARKS } from '../../core/workload/plan/hooks/mark-annotation
 import { getMarkedHookRunNames } from '../../core/workload/plan/pod-view.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
-import type { EventRecorder } from '../../kubernetes/event-recorder.ts';
+import { type EventRecorder, recordWarning } from '../../kubernetes/event-recorder.ts';
 import { pods as podType } from '../../kubernetes/resource-types.ts';
 import { type Attempt, withHeartbeat } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
@@ -84,16 +83,10 @@ function recordReleaseFailure(
   failure: string | null,
 ): void {
   if (failure === null) return;
-  const note = formatStatusMessage(
+  const message = formatStatusMessage(
     `${kind} ${name} was deleted, and this pod could not be released: ${failure}; will retry`,
   );
-  recorder.record({
-    regarding: referenceTo({ ...pod, apiVersion: 'v1', kind: 'Pod' }),
-    type: 'Warning',
-    reason: 'FailedRelease',
-    action: 'Release',
-    note,
-  });
+  recordWarning(recorder, { ...pod, apiVersion: 'v1', kind: 'Pod' }, 'Release', { reason: 'FailedRelease', message });
 }
 
 const isMarked = ({ metadata }: Pod): boolean =>

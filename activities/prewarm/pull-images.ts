@@ -12,7 +12,7 @@ import {
 } from '../../core/prewarm/progress.ts';
 import type { PullProgress } from '../../core/prewarm/types.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
+import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { createLoaderJobReader } from './loader-job.ts';
 import { isCachedNodeReady, type PrewarmPorts, type StoredJob } from './ports.ts';
 import { PullPods } from './pull-pods.ts';
@@ -79,8 +79,8 @@ async function advanceJob(
 
 /** Uses the event reasons of the BCS webhook. */
 function recordEvents({ recorder }: PrewarmPorts, { subject, job, progress }: StoredJob, next: PullProgress): void {
-  const record = (type: 'Normal' | 'Warning', reason: string, note: string): void =>
-    recorder.record({ regarding: referenceTo(subject), action: 'Prewarm', type, reason, note });
+  const record = (type: 'Normal' | 'Warning', reason: string, message: string): void =>
+    recordEvent(recorder, subject, 'Prewarm', { type, reason, message });
   const { phase, desired, succeeded } = summarizePulls(job, next);
   const onNodes = (count: number): string =>
     `${job.images.map(({ image }) => image).join(', ')} on ${count} ${count === 1 ? 'node' : 'nodes'}`;

@@ -11,7 +11,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { controllerRevisions, pods } from '../../kubernetes/resource-types.ts';
 import type { RecorderPorts } from '../ports.ts';
@@ -86,8 +86,8 @@ export async function createOrGetRevision(
   }
 }
 
-export function warn({ recorder }: RecorderPorts, workload: GameWorkload, reason: string, note: string): void {
-  recorder.record({ regarding: referenceTo(workload), type: 'Warning', reason, action: 'RecordRevision', note });
+export function warn({ recorder }: RecorderPorts, workload: GameWorkload, reason: string, message: string): void {
+  recordWarning(recorder, workload, 'RecordRevision', { reason, message });
 }
 
 export const warnRevisionRecreated = (ports: RecorderPorts, workload: GameWorkload, name: string): void =>

@@ -15,8 +15,7 @@ import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
-import type { EventRecorder } from '../../kubernetes/event-recorder.ts';
+import { type EventRecorder, recordWarning } from '../../kubernetes/event-recorder.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { hookRuns, hookTemplates } from '../../kubernetes/resource-types.ts';
 import type { Ports } from '../ports.ts';
@@ -137,9 +136,8 @@ function warnDroppedArgs(
   template: HookTemplate,
   dropped: string[],
 ): void {
-  const note = formatStatusMessage(
+  const message = formatStatusMessage(
     `HookTemplate ${template.metadata.name} does not declare ${dropped.join(', ')}: ignored`,
   );
-  const regarding = referenceTo(workload);
-  recorder.record({ regarding, type: 'Warning', reason: 'HookArgumentDropped', action: 'CreateHookRun', note });
+  recordWarning(recorder, workload, 'CreateHookRun', { reason: 'HookArgumentDropped', message });
 }

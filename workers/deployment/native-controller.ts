@@ -8,7 +8,7 @@ import { formatErrorLine } from '../../core/errors.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { FIELD_MANAGER } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { deployments } from '../../kubernetes/resource-types.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
 
@@ -93,8 +93,7 @@ export class NativeControllerDetector {
     if (this.state === 'running') return;
     this.state = 'running';
     log.warn({}, MESSAGE);
-    const regarding = referenceTo(object);
-    recorder.record({ regarding, type: 'Warning', reason: 'NativeControllerRunning', action: 'Sync', note: MESSAGE });
+    recordWarning(recorder, object, 'Sync', { reason: 'NativeControllerRunning', message: MESSAGE });
   }
 
   /** If a policy rejects the probe, the result rests on the writes to other Deployments. */

@@ -7,7 +7,7 @@ import { findRisingPartition } from '../../core/rollout/rising-partitions.ts';
 import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment } from '../../crds/deployment.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 
 const NOT_OPTED_IN: Problem = {
@@ -27,10 +27,8 @@ export function warnAboutSpecs({
 }: Pick<DeploymentPorts, 'mode' | 'deployments' | 'recorder'>): Unsubscribe {
   const warn = (deployment: Deployment, previous?: Deployment): void => {
     const known = previous === undefined ? [] : findWarnings(mode, previous).map(({ message }) => message);
-    for (const { reason, message: note } of findWarnings(mode, deployment)) {
-      if (known.includes(note)) continue;
-      recorder.record({ regarding: referenceTo(deployment), type: 'Warning', reason, action: 'Sync', note });
-    }
+    for (const warning of findWarnings(mode, deployment))
+      if (!known.includes(warning.message)) recordWarning(recorder, deployment, 'Sync', warning);
   };
   for (const deployment of deployments.list()) warn(deployment);
   return deployments.onChange((change) => {

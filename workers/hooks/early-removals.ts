@@ -8,7 +8,7 @@ import { isTerminating } from '../../core/pods/predicates.ts';
 import { getMoveMark } from '../../core/workload/plan/pod-view.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
 
 type Ports = Pick<RecorderPorts, 'stores' | 'recorder'>;
 
@@ -39,11 +39,8 @@ function hasPassed({ hookRuns }: Ports['stores'], pod: Pod, hook: HookStep): boo
 function report(ports: Ports, pod: Pod): void {
   const workload = getCachedOwner(ports.stores, pod);
   if (workload === undefined || !isEarly(ports, pod)) return;
-  ports.recorder.record({
-    regarding: referenceTo(workload),
-    type: 'Warning',
+  recordWarning(ports.recorder, workload, 'Delete', {
     reason: 'RemovedBeforeHook',
-    action: 'Delete',
-    note: describeEarlyRemoval(pod),
+    message: describeEarlyRemoval(pod),
   });
 }

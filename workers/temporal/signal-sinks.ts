@@ -4,7 +4,7 @@ import type { RecorderPorts } from '../../activities/ports.ts';
 import { workloadTypeOf } from '../../activities/workload/kinds.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import {
   apiVersionOf,
@@ -41,11 +41,8 @@ async function recordIgnoredSignal(ports: SinkPorts, workflowId: string, explana
   const type = TYPES.find((each) => each.kind.toLowerCase() === kind);
   const object = type && (await findObject(ports.client, type, { namespace, name }));
   if (type === undefined || object === undefined) return;
-  ports.recorder.record({
-    regarding: referenceTo({ ...object, apiVersion: apiVersionOf(type), kind: type.kind }),
-    type: 'Warning',
+  recordWarning(ports.recorder, { ...object, apiVersion: apiVersionOf(type), kind: type.kind }, 'Signal', {
     reason: 'SignalIgnored',
-    action: 'Signal',
-    note: formatStatusMessage(`Workflow ${workflowId}: ${explanation}`),
+    message: formatStatusMessage(`Workflow ${workflowId}: ${explanation}`),
   });
 }

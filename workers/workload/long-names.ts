@@ -10,7 +10,7 @@ import { describeLongName } from '../../core/workload/status/long-name.ts';
 import { hasStalledCondition } from '../../core/workload/status/stalled.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { Scan } from '../dispatch/controller.ts';
 import { limitsWorkflowIds } from '../temporal/id-limit.ts';
@@ -23,9 +23,7 @@ export function warnAboutLongNames({ stores, recorder }: RecorderPorts): Unsubsc
   return WORKLOAD_KINDS.map((kind) =>
     workloadStoreOf(stores, kind).onChange(({ kind: change, object }) => {
       const finding = change === 'added' ? describeLongName(object) : undefined;
-      if (finding === undefined) return;
-      const { reason, message: note } = finding;
-      recorder.record({ regarding: referenceTo(object), type: 'Warning', reason, action: 'Reconcile', note });
+      if (finding !== undefined) recordWarning(recorder, object, 'Reconcile', finding);
     }),
   );
 }

@@ -10,7 +10,7 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
 import { retryOnConflict } from '../../../kubernetes/retry-on-conflict.ts';
 import type { VmPorts } from '../ports.ts';
-import { recordEvent } from '../status.ts';
+import { recordVmEvent } from '../status.ts';
 import { stampStepError } from '../sync.ts';
 import { type ObservedBackup, observe, observeCached } from './observe.ts';
 import type { BackupKey } from './types.ts';
@@ -57,6 +57,6 @@ async function writeStatus(ports: VmPorts, stored: ComputeNodeBackup, status: Ba
   const hasCompleted = phase === 'Completed' && stored.status?.completedAt === undefined;
   const action = hasFailed ? FAIL_ACTION : hasCompleted ? COMPLETE_ACTION : undefined;
   if (phase !== stored.status?.phase || reason !== stored.status.reason)
-    recordEvent(ports, stored, hasFailed ? 'Warning' : 'Normal', { reason: reason ?? phase, message, action });
+    recordVmEvent(ports, stored, hasFailed ? 'Warning' : 'Normal', { reason: reason ?? phase, message, action });
   return { ...written, status };
 }
