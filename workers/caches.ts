@@ -12,7 +12,6 @@ import { restoreBarePauses } from '../core/rollout/bare-pauses.ts';
 import { REVISION_LABEL } from '../core/well-known-keys.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
-import { type Reflector, startReflector } from '../kubernetes/reflector.ts';
 import {
   controllerRevisions,
   gameDeployments,
@@ -24,9 +23,8 @@ import {
   pods,
   type ResourceType,
 } from '../kubernetes/resource-types.ts';
-import { ApiServerProber } from '../kubernetes/server-health.ts';
 import { ObjectStore, type StoreOptions } from '../kubernetes/store.ts';
-import type { StoreReader } from '../kubernetes/store-reader.ts';
+import { WatchGroup } from '../kubernetes/watch-group.ts';
 import { whenSynced } from './initial-sync.ts';
 import { trimClaim, trimNode, trimPod, trimRevision } from './trim.ts';
 
@@ -40,15 +38,14 @@ export interface CachePorts {
 export class Caches {
   readonly #ports: CachePorts;
   readonly #signal: AbortSignal;
-  readonly #prober: ApiServerProber;
-  readonly #watches: { store: StoreReader<KubernetesObject>; reflector: Reflector }[] = [];
+  readonly #watches: WatchGroup;
   readonly #onError = (err: unknown): void => this.#ports.log.error({ err }, 'store event handler failed');
 
   /** `signal` ends the wait of `whenSynced`. */
   constructor(ports: CachePorts, signal: AbortSignal) {
     this.#ports = ports;
     this.#signal = signal;
-    this.#prober = new ApiServerProber(ports.client, this.#onError);
+    this.#watches = new WatchGroup(ports.client, this.#onError);
   }
 
   /** Creates a store and keeps it current. */
@@ -67,18 +64,17 @@ export class Caches {
   }
 
   fill<T extends KubernetesObject>(type: ResourceType<T>, store: ObjectStore<T>, labelSelector?: string): void {
-    const { client, log, metrics } = this.#ports;
+    const { log, metrics } = this.#ports;
     const onWatchError = (problem: Error): void => {
       metrics.watchFailed(type.plural);
       log.warn({ resource: type.plural, problem: formatErrorLine(problem) }, 'watch failed; retrying');
     };
-    const reflector = startReflector({ client, type, store, prober: this.#prober, labelSelector, onWatchError });
-    this.#watches.push({ store, reflector });
+    this.#watches.add(type, store, { labelSelector, onWatchError });
   }
 
   /** @throws UserFacingError that names `subject` if the sync stalls. @throws the signal's reason. */
   async whenSynced(subject?: string): Promise<void> {
-    const stores = this.#watches.map(({ store }) => store);
+    const stores = this.#watches.list().map(({ store }) => store);
     try {
       await whenSynced(stores, this.#signal);
     } catch (cause) {
@@ -88,7 +84,7 @@ export class Caches {
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.#watches.map(({ reflector }) => reflector.stop()));
+    await this.#watches.stop();
   }
 }
 

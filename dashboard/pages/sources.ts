@@ -6,10 +6,9 @@ import { printable } from '../../client/compute-node/status-text.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient, Selection } from '../../kubernetes/client.ts';
 import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
-import { type Reflector, startReflector } from '../../kubernetes/reflector.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
-import { ApiServerProber } from '../../kubernetes/server-health.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
+import { StaleTimer, type Watch, WatchGroup } from '../../kubernetes/watch-group.ts';
 import { trimOf } from './trim.ts';
 
 export type Listing<T> =
@@ -30,13 +29,11 @@ const RETRY_MS = 2_000;
 /** A watch is briefly not fresh whenever it is reopened. */
 const OUTAGE_AFTER_MS = 2_000;
 
-interface Watch {
-  store: ObjectStore<KubernetesObject>;
-  reflector: Reflector;
+interface Source {
+  watch: Watch;
+  staleTimer: StaleTimer;
   refusal?: Extract<Listing<never>, { state: 'refused' }>;
   retryAtMs?: number;
-  lastError?: ApiError;
-  freshAtMs: number;
 }
 
 interface Answer {
@@ -48,15 +45,15 @@ export class PageSources implements Sources {
   nowMs = 0;
   readonly #client: KubernetesClient;
   readonly #onChange: () => void;
-  readonly #prober: ApiServerProber;
-  readonly #watches = new Map<string, Watch>();
+  readonly #watches: WatchGroup;
+  readonly #sources = new Map<string, Source>();
   readonly #answers = new Map<string, Answer>();
   readonly #used = new Set<string>();
 
   constructor(client: KubernetesClient, onChange: () => void) {
     this.#client = client;
     this.#onChange = onChange;
-    this.#prober = new ApiServerProber(client);
+    this.#watches = new WatchGroup(client);
   }
 
   async build<T>(page: (sources: Sources) => T | Promise<T>): Promise<T> {
@@ -75,15 +72,16 @@ export class PageSources implements Sources {
   list<T extends KubernetesObject>(type: ResourceType<T>, selection: Selection): Listing<T> {
     const key = JSON.stringify([type.group, type.plural, selection]);
     this.#used.add(key);
-    let watch = this.#watches.get(key);
-    if (watch === undefined || this.nowMs >= (watch.retryAtMs ?? Number.POSITIVE_INFINITY)) {
-      watch = this.#start(type, selection, watch?.refusal);
-      this.#watches.set(key, watch);
+    let source = this.#sources.get(key);
+    if (source === undefined || this.nowMs >= (source.retryAtMs ?? Number.POSITIVE_INFINITY)) {
+      source = this.#start(type, selection, source?.refusal);
+      this.#sources.set(key, source);
     }
+    const { store } = source.watch;
     // A user may be allowed to list, but not to watch. So only an open watch ends a refusal.
-    if (watch.store.isFresh()) watch.refusal = undefined;
-    if (watch.refusal !== undefined) return watch.refusal;
-    return watch.store.isSynced ? { state: 'ready', data: watch.store.list() as T[] } : { state: 'loading' };
+    if (store.isFresh()) source.refusal = undefined;
+    if (source.refusal !== undefined) return source.refusal;
+    return store.isSynced ? { state: 'ready', data: store.list() as T[] } : { state: 'loading' };
   }
 
   ask<T>(key: string, question: (client: KubernetesClient) => Promise<T>): T | undefined {
@@ -106,28 +104,26 @@ export class PageSources implements Sources {
 
   /** Why the page may be out of date, if it may. Call it about once a second. */
   findOutage(): string | undefined {
-    const nowMs = Date.now();
     let outage: string | undefined;
-    for (const watch of this.#watches.values()) {
-      const { store, refusal, lastError } = watch;
+    for (const { watch, refusal, staleTimer } of this.#sources.values()) {
+      const { store, error } = watch;
       // A long first list is no outage.
-      if (refusal !== undefined || store.isFresh() || (!store.isSynced && lastError === undefined)) {
-        watch.freshAtMs = nowMs;
-        watch.lastError = undefined;
-      } else if (nowMs - watch.freshAtMs >= OUTAGE_AFTER_MS) outage ??= describeOutage(lastError);
+      const isHealthy = refusal !== undefined || store.isFresh() || (!store.isSynced && error === undefined);
+      staleTimer.recordCheck(isHealthy);
+      if (isHealthy) watch.error = undefined;
+      else if (staleTimer.msSinceFresh() >= OUTAGE_AFTER_MS) outage ??= describeOutage(error);
     }
     return outage;
   }
 
-  #start<T extends KubernetesObject>(type: ResourceType<T>, selection: Selection, refusal: Watch['refusal']): Watch {
+  #start<T extends KubernetesObject>(type: ResourceType<T>, selection: Selection, refusal: Source['refusal']): Source {
     const store = new ObjectStore<T>({ trim: trimOf(type) });
     store.onChange(this.#onChange);
     const onWatchError = (error: ApiError): void => {
-      watch.lastError = error;
       if (!isApiError(error, 'forbidden', 'notFound')) return;
-      watch.refusal = toRefusal(type, error);
-      watch.retryAtMs = Date.now() + RENEW_MS;
-      void watch.reflector.stop();
+      source.refusal = toRefusal(type, error);
+      source.retryAtMs = Date.now() + RENEW_MS;
+      void watch.stop();
       this.#onChange();
     };
     const client: Pick<KubernetesClient, 'list' | 'watch' | 'latestVersion'> = {
@@ -140,26 +136,21 @@ export class PageSources implements Sources {
         return this.#client.watch(...args);
       },
     };
-    const options = { client, type, store, prober: this.#prober, onWatchError, start: 'list', ...selection } as const;
-    const watch: Watch = {
-      store: store as unknown as Watch['store'],
-      reflector: startReflector(options),
-      refusal,
-      freshAtMs: this.nowMs,
-    };
-    return watch;
+    const watch = this.#watches.add(type, store, { client, onWatchError, start: 'list', ...selection });
+    const source: Source = { watch, refusal, staleTimer: new StaleTimer() };
+    return source;
   }
 
   #stopUnused(): void {
-    for (const [key, { reflector }] of this.#watches) {
+    for (const [key, { watch }] of this.#sources) {
       if (this.#used.has(key)) continue;
-      void reflector.stop();
-      this.#watches.delete(key);
+      void watch.stop();
+      this.#sources.delete(key);
     }
   }
 }
 
-const toRefusal = ({ kind }: ResourceType, error: ApiError): Watch['refusal'] =>
+const toRefusal = ({ kind }: ResourceType, error: ApiError): Source['refusal'] =>
   error.reason === 'forbidden'
     ? { state: 'refused', reason: 'forbidden', message: printable(error.message) }
     : { state: 'refused', reason: 'notInstalled', message: `The ${kind} CRD is not installed in this cluster` };

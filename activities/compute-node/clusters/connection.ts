@@ -3,7 +3,6 @@
 import { INSTANCE_LABEL } from '../../../core/compute-node/names.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { pause } from '../../../kubernetes/deadline.ts';
-import { startReflector } from '../../../kubernetes/reflector.ts';
 import {
   namespaces,
   nodes,
@@ -12,7 +11,7 @@ import {
   podDisruptionBudgets,
   pods,
 } from '../../../kubernetes/resource-types.ts';
-import { ApiServerProber } from '../../../kubernetes/server-health.ts';
+import { StaleTimer, WatchGroup } from '../../../kubernetes/watch-group.ts';
 import { ClusterBackups } from '../backup/objects.ts';
 import type { VmProvider } from '../provider.ts';
 import { QemuProvider } from '../qemu/provider.ts';
@@ -28,7 +27,7 @@ export class ClusterConnection {
   uid: string | undefined;
   /** The first error of the current outage. */
   error: string | undefined;
-  #lastFreshAt = performance.now();
+  readonly #staleTimer = new StaleTimer();
   readonly #stopped = new AbortController();
   readonly #running: Promise<void>;
 
@@ -43,7 +42,7 @@ export class ClusterConnection {
   }
 
   msSinceFresh(): number {
-    return this.isFresh() ? 0 : performance.now() - this.#lastFreshAt;
+    return this.isFresh() ? 0 : this.#staleTimer.msSinceFresh();
   }
 
   stop(): Promise<void> {
@@ -56,19 +55,17 @@ export class ClusterConnection {
     const onWatchError = ({ message }: Error): undefined => {
       this.error ??= message;
     };
-    const optional = { client, prober: new ApiServerProber(client) };
-    const shared = { ...optional, onWatchError };
     const { storage, budgets } = this.cache;
-    const reflectors = [
-      startReflector({ ...shared, type: nodes, store: this.cache.nodes }),
-      startReflector({ ...shared, type: pods, store: this.cache.pods }),
-      startReflector({ ...optional, type: persistentVolumeClaims, store: storage.claims }),
-      startReflector({ ...optional, type: persistentVolumes, store: storage.volumes }),
-      startReflector({ ...optional, type: podDisruptionBudgets, store: budgets, labelSelector: INSTANCE_LABEL }),
-    ];
+    const watches = new WatchGroup(client);
+    watches.add(nodes, this.cache.nodes, { onWatchError });
+    watches.add(pods, this.cache.pods, { onWatchError });
+    // The cluster is usable without these.
+    watches.add(persistentVolumeClaims, storage.claims);
+    watches.add(persistentVolumes, storage.volumes);
+    watches.add(podDisruptionBudgets, budgets, { labelSelector: INSTANCE_LABEL });
     while (!signal.aborted) {
+      this.#staleTimer.recordCheck(this.isFresh());
       if (this.isFresh()) {
-        this.#lastFreshAt = performance.now();
         this.error = undefined;
       } else {
         // After an outage, the address can belong to a rebuilt cluster.
@@ -77,6 +74,6 @@ export class ClusterConnection {
       }
       await pause(CHECK_INTERVAL_MS, signal);
     }
-    await Promise.all(reflectors.map((reflector) => reflector.stop()));
+    await watches.stop();
   }
 }

@@ -5,12 +5,13 @@ import type { ClusterInventory } from '../../../core/compute-node/placement/type
 import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeCluster } from '../../../crds/compute/compute-cluster.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
-import { pause } from '../../../kubernetes/deadline.ts';
-import { InvalidKubeconfigError, sanitizeKubeconfig } from '../../../kubernetes/inline-kubeconfig.ts';
+import { InvalidKubeconfigError } from '../../../kubernetes/inline-kubeconfig.ts';
+import { KubeconfigFollower } from '../../../kubernetes/kubeconfig-follower.ts';
+import type { Unsubscribe } from '../../../kubernetes/listeners.ts';
+import { MissingSecretError, type SecretKeyRef } from '../../../kubernetes/secret-key.ts';
 import type { StoreReader } from '../../../kubernetes/store-reader.ts';
 import type { Logger } from '../../ports.ts';
-import { StepError } from '../provider.ts';
-import { readSecretValue } from '../secrets.ts';
+import { describeMissingSecret } from '../secrets.ts';
 import { ClusterConnection } from './connection.ts';
 
 export interface RegistryOptions {
@@ -32,27 +33,29 @@ export type ClusterEntry = Omit<ClusterInventory, 'uid' | 'isReachable' | 'nodes
   connection?: ClusterConnection;
 };
 
-type Member =
-  | { kubeconfig: string; client: KubernetesClient; connection: ClusterConnection; problem?: undefined }
-  | { problem: Cause; connection?: undefined };
+type Member = KubeconfigFollower<ClusterConnection, Cause>;
 
 const LOCAL_CLUSTER = 'local';
 const FIELD = 'spec.kubeconfigSecretRef';
-/** Secrets are polled, because watching them would need permission to list every Secret. */
-const REFRESH_INTERVAL_MS = 10_000;
 
 export class ClusterRegistry {
   readonly #options: RegistryOptions;
   readonly #local: ClusterConnection;
   readonly #members = new Map<string, Member>();
-  readonly #running: Promise<void>;
-  #changed = new AbortController();
-  #isStopped = false;
+  readonly #unsubscribe: Unsubscribe;
+  /** Resolves once every removed member has closed its connection. */
+  #closed: Promise<unknown> = Promise.resolve();
 
   constructor(options: RegistryOptions) {
     this.#options = options;
     this.#local = this.#connect(options.client);
-    this.#running = this.#run();
+    for (const { metadata, spec } of options.computeClusters.list())
+      this.#follow(metadata.name, spec.kubeconfigSecretRef);
+    this.#unsubscribe = options.computeClusters.onChange((change) => {
+      const { metadata, spec } = change.object;
+      if (change.kind === 'modified' && change.previous.metadata.generation === metadata.generation) return;
+      this.#follow(metadata.name, change.kind === 'deleted' ? undefined : spec.kubeconfigSecretRef);
+    });
   }
 
   list(): ClusterEntry[] {
@@ -97,58 +100,40 @@ export class ClusterRegistry {
     return (connection?.msSinceFresh() ?? 0) > this.#options.unreachableAfterMs ? unreachable(name) : { kind: 'stale' };
   }
 
-  stop(): Promise<void> {
-    this.#isStopped = true;
-    this.#changed.abort();
-    return this.#running;
+  async stop(): Promise<void> {
+    this.#unsubscribe();
+    for (const name of this.#members.keys()) this.#follow(name, undefined);
+    await Promise.all([this.#local.stop(), this.#closed]);
   }
 
-  async #run(): Promise<void> {
-    const { computeClusters } = this.#options;
-    const unsubscribe = computeClusters.onChange((change) => {
-      if (change.kind !== 'modified' || change.previous.metadata.generation !== change.object.metadata.generation)
-        this.#changed.abort();
+  #follow(name: string, secret: SecretKeyRef | undefined): void {
+    const member = this.#members.get(name);
+    if (secret === undefined) {
+      this.#members.delete(name);
+      if (member !== undefined) this.#closed = Promise.all([this.#closed, member.stop()]);
+    } else if (member === undefined) this.#members.set(name, this.#createMember(name, secret));
+    else member.follow(secret);
+  }
+
+  #createMember(name: string, secret: SecretKeyRef): Member {
+    const { client, createClient, log } = this.#options;
+    return new KubeconfigFollower(secret, {
+      client,
+      createClient,
+      connect: (remote) => this.#connect(remote),
+      classifyError(error) {
+        const problem = toProblem(error);
+        if (problem === undefined)
+          log.warn({ cluster: name, problem: String(error) }, 'failed to read a kubeconfig Secret; retrying');
+        return problem && { problem };
+      },
     });
-    while (!this.#isStopped) {
-      this.#changed = new AbortController();
-      const names = new Set([...this.#members.keys(), ...computeClusters.list().map(({ metadata }) => metadata.name)]);
-      await Promise.all([...names].map((name) => this.#refresh(name)));
-      await pause(REFRESH_INTERVAL_MS, this.#changed.signal);
-    }
-    unsubscribe();
-    await Promise.all([this.#local.stop(), ...[...this.#members.keys()].map((name) => this.#replace(name, undefined))]);
-  }
-
-  async #refresh(name: string): Promise<void> {
-    const { computeClusters, createClient, log } = this.#options;
-    const ref = computeClusters.get({ name })?.spec.kubeconfigSecretRef;
-    if (ref === undefined) return await this.#replace(name, undefined);
-    try {
-      const kubeconfig = sanitizeKubeconfig(await readSecretValue(this.#options.client, FIELD, ref));
-      const current = this.#members.get(name);
-      if (current?.connection !== undefined && current.kubeconfig === kubeconfig) return;
-      const client = createClient(kubeconfig);
-      await this.#replace(name, { kubeconfig, client, connection: this.#connect(client) });
-    } catch (error) {
-      const problem = toProblem(error);
-      if (problem !== undefined) await this.#replace(name, { problem });
-      else log.warn({ cluster: name, problem: String(error) }, 'failed to read a kubeconfig Secret; retrying');
-    }
   }
 
   #connect(client: KubernetesClient): ClusterConnection {
     const connection = new ClusterConnection(client);
     this.#options.onConnection(connection);
     return connection;
-  }
-
-  async #replace(name: string, member: Member | undefined): Promise<void> {
-    const old = this.#members.get(name);
-    if (member === undefined) this.#members.delete(name);
-    else this.#members.set(name, member);
-    if (old?.connection === undefined) return;
-    await old.connection.stop();
-    await old.client.close();
   }
 }
 
@@ -167,7 +152,7 @@ const replaced = (name: string, successorUid: string | undefined): ClusterAccess
 });
 
 function toProblem(error: unknown): Cause | undefined {
-  if (error instanceof StepError) return { reason: error.reason, message: error.message };
+  if (error instanceof MissingSecretError) return describeMissingSecret(FIELD, error);
   if (!(error instanceof InvalidKubeconfigError)) return undefined;
   return { reason: 'InvalidKubeconfig', message: `${FIELD}: the kubeconfig is refused: ${error.message}` };
 }

@@ -4,18 +4,15 @@ import type { ClusterState, MemberCommand, MemberObjects } from '../../../core/r
 import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
 import { COMMAND, HOLDFAST_API_VERSION } from '../../../crds/api.ts';
 import type { Command } from '../../../crds/command.ts';
-import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { pause, untilAborted } from '../../../kubernetes/deadline.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
-import { type Reflector, startReflector } from '../../../kubernetes/reflector.ts';
 import { commands, deployments, type ResourceType, replicaSets } from '../../../kubernetes/resource-types.ts';
 import { reviewSelf } from '../../../kubernetes/self-review.ts';
-import { ApiServerProber } from '../../../kubernetes/server-health.ts';
-import type { ObjectStore } from '../../../kubernetes/store.ts';
+import { StaleTimer, type Watch, WatchGroup } from '../../../kubernetes/watch-group.ts';
 import type { Logger } from '../../ports.ts';
 import { MemberCache } from './cache.ts';
-import { describeSendError, findRefusal, UNREACHABLE, type WatchFailure } from './problems.ts';
+import { describeSendError, findRefusal, UNREACHABLE } from './problems.ts';
 import type { MemberCluster } from './types.ts';
 
 export interface ConnectionOptions {
@@ -25,11 +22,6 @@ export interface ConnectionOptions {
   namespace: string;
   onChange(): void;
   log: Logger;
-}
-
-interface Watch extends WatchFailure {
-  isFresh(): boolean;
-  reflector: Reflector;
 }
 
 export const UNREACHABLE_AFTER_MS = 10_000;
@@ -46,28 +38,26 @@ export class NamespaceConnection implements MemberCluster {
   readonly #watches: Watch[];
   readonly #stopped = new AbortController();
   readonly #running: Promise<void>;
-  #lastFreshAt = Number.NEGATIVE_INFINITY;
-  /** When a check first found the caches stale. Time in which this process was frozen is not the cluster's fault. */
-  #staleSince: number | undefined;
+  readonly #staleTimer = new StaleTimer();
   #user: Promise<string> | undefined;
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
     this.#cache = new MemberCache(options.onChange);
-    const prober = new ApiServerProber(options.client);
-    this.#watches = [
-      ...[...this.#cache.members].map(([type, store]) => this.#watch(prober, type, store, RELEASE_LABEL)),
-      this.#watch(prober, replicaSets, this.#cache.replicaSets),
-      this.#watch(prober, commands, this.#cache.commands, RELEASE_LABEL),
-    ];
-    this.#running = this.#run();
+    const { client, namespace } = options;
+    const labeled = { namespace, labelSelector: RELEASE_LABEL };
+    const group = new WatchGroup(client);
+    for (const [type, store] of this.#cache.members) group.add(type, store, labeled);
+    group.add(replicaSets, this.#cache.replicaSets, { namespace });
+    group.add(commands, this.#cache.commands, labeled);
+    this.#watches = group.list();
+    this.#running = this.#run().then(() => group.stop());
   }
 
   get state(): ClusterState {
-    const now = performance.now();
     const stale = this.#listStale();
-    if (stale.length === 0 || now - this.#lastFreshAt < RESUME_GRACE_MS) return { state: 'ready' };
-    const isOverdue = now - (this.#staleSince ?? now) > UNREACHABLE_AFTER_MS;
+    if (stale.length === 0 || this.#staleTimer.wasFreshWithin(RESUME_GRACE_MS)) return { state: 'ready' };
+    const isOverdue = this.#staleTimer.msSinceFoundStale() > UNREACHABLE_AFTER_MS;
     // Waiting for every response keeps the message from changing as they arrive.
     const isKnown = isOverdue || stale.every(({ error }) => error !== undefined);
     const refusal = isKnown ? findRefusal(stale, this.#options.namespace) : undefined;
@@ -126,30 +116,15 @@ export class NamespaceConnection implements MemberCluster {
     }
   }
 
-  #watch<T extends KubernetesObject>(
-    prober: ApiServerProber,
-    type: ResourceType<T>,
-    store: ObjectStore<T>,
-    labelSelector?: string,
-  ): Watch {
-    const { client, namespace } = this.#options;
-    const onWatchError = (error: Watch['error']): void => {
-      watch.error = error;
-    };
-    const reflector = startReflector({ client, prober, type, store, namespace, labelSelector, onWatchError });
-    const watch: Watch = { type, error: undefined, isFresh: () => store.isFresh(), reflector };
-    return watch;
-  }
-
   #listStale(): Watch[] {
-    return this.#watches.filter((watch) => !watch.isFresh() && !isAbsent(watch));
+    return this.#watches.filter((watch) => !watch.store.isFresh() && !isAbsent(watch));
   }
 
   async #run(): Promise<void> {
     const { signal } = this.#stopped;
     let reported: ClusterState = { state: 'connecting' };
     while (await pause(reported.state === 'connecting' ? CONNECTING_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, signal)) {
-      const hasNewKind = this.#watches.some((watch) => watch.isFresh() && isApiError(watch.error, 'notFound'));
+      const hasNewKind = this.#watches.some((watch) => watch.store.isFresh() && isApiError(watch.error, 'notFound'));
       this.#recordFreshness();
       const { state } = this;
       const hasChanged = JSON.stringify(state) !== JSON.stringify(reported);
@@ -157,14 +132,11 @@ export class NamespaceConnection implements MemberCluster {
       reported = state;
       if (hasChanged || hasNewKind) this.#options.onChange();
     }
-    await Promise.all(this.#watches.map(({ reflector }) => reflector.stop()));
   }
 
   #recordFreshness(): void {
-    for (const watch of this.#watches) if (watch.isFresh()) watch.error = undefined;
-    const isFresh = this.#listStale().length === 0;
-    if (isFresh) this.#lastFreshAt = performance.now();
-    this.#staleSince = isFresh ? undefined : (this.#staleSince ?? performance.now());
+    for (const watch of this.#watches) if (watch.store.isFresh()) watch.error = undefined;
+    this.#staleTimer.recordCheck(this.#listStale().length === 0);
   }
 
   /** The log has the network error that the status leaves out. */
@@ -178,4 +150,4 @@ export class NamespaceConnection implements MemberCluster {
 
 /** A kind whose CRD is not installed has no members. Its reflector keeps trying. */
 const isAbsent = (watch: Watch): boolean =>
-  !REQUIRED_TYPES.includes(watch.type) && isApiError(watch.error, 'notFound') && !watch.isFresh();
+  !REQUIRED_TYPES.includes(watch.type) && isApiError(watch.error, 'notFound') && !watch.store.isFresh();

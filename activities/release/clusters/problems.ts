@@ -6,20 +6,16 @@ import type { ClusterProblem } from '../../../core/release/types.ts';
 import { RELEASE_MEMBER_ROLE } from '../../../crds/api.ts';
 import type { CommandSpec } from '../../../crds/command.ts';
 import { errorCode, isPermanentTlsError } from '../../../kubernetes/connection-errors.ts';
-import { type ApiError, isApiError } from '../../../kubernetes/errors.ts';
-import { commands, type ResourceType } from '../../../kubernetes/resource-types.ts';
-
-export interface WatchFailure {
-  type: ResourceType;
-  error: ApiError | undefined;
-}
+import { isApiError } from '../../../kubernetes/errors.ts';
+import { commands } from '../../../kubernetes/resource-types.ts';
+import type { Watch } from '../../../kubernetes/watch-group.ts';
 
 export const UNREACHABLE: ClusterProblem = { reason: 'ClusterUnreachable', message: 'The API server does not respond' };
 const CREDENTIALS_REJECTED = 'The API server rejects the credentials, which may have expired';
 const NEEDS_ROLE = `it needs the ClusterRole ${RELEASE_MEMBER_ROLE} there`;
 
 /** Returns undefined unless the errors show a cause that waiting does not fix. */
-export function findRefusal(failures: readonly WatchFailure[], namespace: string): ClusterProblem | undefined {
+export function findRefusal(failures: readonly Watch[], namespace: string): ClusterProblem | undefined {
   if (failures.some(({ error }) => isApiError(error, 'unauthorized')))
     return { reason: 'ClusterForbidden', message: CREDENTIALS_REJECTED };
   const forbidden = failures.filter(({ error }) => isApiError(error, 'forbidden')).map(({ type }) => type.plural);

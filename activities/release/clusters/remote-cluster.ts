@@ -3,11 +3,10 @@ import type { LookupFunction } from 'node:net';
 import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
 import type { ClusterProblem, ClusterState, MemberCommand, MemberObjects } from '../../../core/release/types.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
-import { pause, untilAborted } from '../../../kubernetes/deadline.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
-import { findObject } from '../../../kubernetes/find-object.ts';
-import { InvalidKubeconfigError, sanitizeKubeconfig } from '../../../kubernetes/inline-kubeconfig.ts';
-import { secrets } from '../../../kubernetes/resource-types.ts';
+import { InvalidKubeconfigError } from '../../../kubernetes/inline-kubeconfig.ts';
+import { type FollowFailure, KubeconfigFollower } from '../../../kubernetes/kubeconfig-follower.ts';
+import { MissingSecretError } from '../../../kubernetes/secret-key.ts';
 import type { Logger } from '../../ports.ts';
 import { NamespaceConnection, UNREACHABLE_AFTER_MS } from './connection.ts';
 import { UNREACHABLE } from './problems.ts';
@@ -27,119 +26,79 @@ interface RemoteOptions extends RemoteAccess {
   onChange(): void;
 }
 
-interface Session {
-  kubeconfig: string;
-  client: KubernetesClient;
-  connection: NamespaceConnection;
-}
-
 const KEY = 'kubeconfig';
-/** Secrets are polled, because watching them would need permission to list every Secret. */
-const REFRESH_INTERVAL_MS = 10_000;
 const RETRY_INTERVAL_MS = 2_000;
-const HANDOVER_CHECK_INTERVAL_MS = 50;
 /** A GitOps tool deletes a Release and its Secret in any order, and the Release has yet to tell its members. */
 const KEPT_WITHOUT_SECRET_MS = 60_000;
 
 export class RemoteCluster implements MemberCluster {
   readonly #options: RemoteOptions;
-  readonly #stopped = new AbortController();
-  readonly #running: Promise<void>;
-  #session: Session | undefined;
-  #problem: ClusterProblem | undefined;
-  /** When the Secret was last usable, or the first attempt began. */
-  #lastUsableAt = performance.now();
+  readonly #follower: KubeconfigFollower<NamespaceConnection, ClusterProblem>;
+  #isStopped = false;
 
   constructor(options: RemoteOptions) {
     this.#options = options;
-    this.#running = this.#run();
+    const secret = { ...options.secret, key: KEY };
+    this.#follower = new KubeconfigFollower<NamespaceConnection, ClusterProblem>(secret, {
+      ...options,
+      checkRoute: (kubeconfig) => checkRoute(kubeconfig, options),
+      connect: (client, route) => new NamespaceConnection({ ...options, client, server: route?.server }),
+      // The old connection serves until the new one has synced, so that a rotated token does not interrupt a release.
+      delaysHandover: (next) => this.state.state !== 'connecting' && next.state.state === 'connecting',
+      classifyError: (error, unusableForMs) => this.#classifyError(error, unusableForMs),
+      retryIntervalMs: RETRY_INTERVAL_MS,
+    });
+  }
+
+  get #problem(): ClusterProblem | undefined {
+    return this.#isStopped ? UNREACHABLE : this.#follower.problem;
   }
 
   get state(): ClusterState {
     if (this.#problem !== undefined) return { state: 'failed', ...this.#problem };
-    return this.#session?.connection.state ?? { state: 'connecting' };
+    return this.#follower.connection?.state ?? { state: 'connecting' };
   }
 
   get address(): string | undefined {
-    return this.#problem === undefined ? this.#session?.connection.address : undefined;
+    return this.#problem === undefined ? this.#follower.connection?.address : undefined;
   }
 
   members(release: string): MemberObjects[] {
-    return this.#session?.connection.members(release) ?? [];
+    return this.#follower.connection?.members(release) ?? [];
   }
 
   async send(command: MemberCommand, signal: AbortSignal): Promise<void> {
-    if (this.#session === undefined) throw new UserFacingError((this.#problem ?? UNREACHABLE).message);
-    await this.#session.connection.send(command, signal);
+    if (this.#follower.connection === undefined) throw new UserFacingError((this.#problem ?? UNREACHABLE).message);
+    await this.#follower.connection.send(command, signal);
   }
 
-  stop(): Promise<void> {
-    this.#stopped.abort();
-    return this.#running;
+  async stop(): Promise<void> {
+    await this.#follower.stop();
+    this.#isStopped = true;
   }
 
-  async #run(): Promise<void> {
-    const { signal } = this.#stopped;
-    do await this.#refresh().catch((error: unknown) => (signal.aborted ? undefined : this.#handleError(error)));
-    while (await pause(this.#problem || !this.#session ? RETRY_INTERVAL_MS : REFRESH_INTERVAL_MS, signal));
-    await this.#update(undefined, UNREACHABLE);
-  }
-
-  async #refresh(): Promise<void> {
-    const { client, secret: ref } = this.#options;
-    const { signal } = this.#stopped;
-    const secret = await untilAborted(findObject(client, secrets, ref), signal);
-    const value = secret?.data?.[KEY];
-    if (typeof value !== 'string') {
-      const message = `Secret ${ref.name} ${secret === undefined ? 'does not exist' : `has no key ${KEY}`}`;
-      const isKept = performance.now() - this.#lastUsableAt < KEPT_WITHOUT_SECRET_MS;
-      return await this.#update(isKept ? this.#session : undefined, { reason: 'SecretMissing', message });
-    }
-    const kubeconfig = sanitizeKubeconfig(Buffer.from(value, 'base64'));
-    const route = await untilAborted(checkRoute(kubeconfig, this.#options), signal).catch((error: unknown) => {
-      // An open connection outlasts a DNS outage, unless the kubeconfig has changed.
-      if (error instanceof InvalidKubeconfigError || kubeconfig !== this.#session?.kubeconfig) throw error;
-    });
-    this.#lastUsableAt = performance.now();
-    if (route === undefined || kubeconfig === this.#session?.kubeconfig)
-      return await this.#update(this.#session, undefined);
-    const remote = this.#options.createClient(kubeconfig, route.lookup);
-    const connection = new NamespaceConnection({ ...this.#options, client: remote, server: route.server });
-    // The old connection serves until the new one has synced, so that a rotated token does not interrupt a release.
-    const isHandingOver = (): boolean => this.state.state !== 'connecting' && connection.state.state === 'connecting';
-    while (this.#session !== undefined && isHandingOver() && (await pause(HANDOVER_CHECK_INTERVAL_MS, signal)));
-    await this.#update({ kubeconfig, client: remote, connection }, undefined);
-  }
-
-  async #handleError(error: unknown): Promise<void> {
+  #classifyError(error: unknown, unusableForMs: number): FollowFailure<ClusterProblem> | undefined {
     const { secret, log } = this.#options;
+    if (error instanceof MissingSecretError) {
+      const message = `Secret ${secret.name} ${error.problem}`;
+      return { problem: { reason: 'SecretMissing', message }, keepsConnection: unusableForMs < KEPT_WITHOUT_SECRET_MS };
+    }
     if (error instanceof InvalidKubeconfigError) {
       const message = `The kubeconfig in Secret ${secret.name} is refused: ${error.message}`;
-      return await this.#update(undefined, { reason: 'InvalidKubeconfig', message });
+      return { problem: { reason: 'InvalidKubeconfig', message } };
     }
     if (isApiError(error, 'forbidden')) {
       const message = `The controller may not read Secret ${secret.name}`;
-      return await this.#update(undefined, { reason: 'SecretMissing', message });
+      return { problem: { reason: 'SecretMissing', message } };
     }
     // An outage of the controller's own cluster says nothing about an open connection to this one.
-    if (isApiError(error) && this.#session !== undefined) return;
-    if (performance.now() - this.#lastUsableAt < UNREACHABLE_AFTER_MS) return;
+    if (isApiError(error) && this.#follower.connection !== undefined) return undefined;
+    if (unusableForMs < UNREACHABLE_AFTER_MS) return undefined;
     const message = isApiError(error)
       ? `Secret ${secret.name} cannot be read`
       : `The host in the kubeconfig of Secret ${secret.name} cannot be resolved`;
     if (this.#problem?.message !== message)
       log.warn({ ...secret, problem: formatErrorLine(error) }, 'cannot connect with a kubeconfig Secret');
-    await this.#update(undefined, { reason: 'ClusterUnreachable', message });
-  }
-
-  async #update(session: Session | undefined, problem: ClusterProblem | undefined): Promise<void> {
-    const old = this.#session;
-    if (session === old && problem?.message === this.#problem?.message) return;
-    this.#session = session;
-    this.#problem = problem;
-    this.#options.onChange();
-    if (old === undefined || old === session) return;
-    await old.connection.stop();
-    await old.client.close();
+    return { problem: { reason: 'ClusterUnreachable', message } };
   }
 }

@@ -1,6 +1,6 @@
 /** Applies the network rules of hooks to a kubeconfig, whose author could otherwise reach what hooks may not. */
-import type { LookupFunction } from 'node:net';
 import { endpointOf, InvalidKubeconfigError } from '../../../kubernetes/inline-kubeconfig.ts';
+import type { Route } from '../../../kubernetes/kubeconfig-follower.ts';
 import type { ProxySettings } from '../../../kubernetes/proxy.ts';
 import { AddressDenied, type ConnectionGuard } from '../../hooks/http/guard.ts';
 
@@ -8,13 +8,6 @@ export interface NetworkRules {
   guard: ConnectionGuard;
   /** The controller's own proxies, which are trusted. */
   proxies: ProxySettings;
-}
-
-export interface Route {
-  /** The URL without user name and password. */
-  server: string;
-  /** Checks each new connection again, because a name can resolve to another address by then. */
-  lookup: LookupFunction | undefined;
 }
 
 /** `kubeconfig` is a result of `sanitizeKubeconfig`. @throws InvalidKubeconfigError, or a DNS error. */
