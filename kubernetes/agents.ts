@@ -10,8 +10,6 @@ import type { RestConfig } from './credentials.ts';
 /** An HTTP/2 connection that misses a ping is dropped one interval later, so detection takes at most 4 s. */
 const PING_INTERVAL_MS = 2_000;
 const CONNECT_TIMEOUT_MS = 5_000;
-/** An idle watch receives a bookmark every 60 s. A longer gap means a dead stream (HTTP/1.1 has no ping). */
-const WATCH_IDLE_TIMEOUT_MS = 100_000;
 const MEBIBYTE = 1024 * 1024;
 
 interface Agents {
@@ -62,11 +60,10 @@ function callOptions(connections: number): Agent.Options {
   };
 }
 
-/** Uses HTTP/2 if the server supports it, otherwise one HTTP/1.1 connection per watch. */
+/** Uses HTTP/2 if the server supports it, otherwise one HTTP/1.1 connection per watch, with TCP keep-alive. */
 function watchOptions(): Agent.Options {
   return {
     allowH2: true,
-    bodyTimeout: WATCH_IDLE_TIMEOUT_MS,
     // A paused stream must not exhaust the connection's flow-control window.
     h2Options: {
       pingInterval: PING_INTERVAL_MS,

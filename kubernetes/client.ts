@@ -140,6 +140,11 @@ export interface KubernetesClient {
 export const FIELD_MANAGER = 'holdfast';
 const PAGE_SIZE = '500';
 const OPEN_WATCH_TIMEOUT_MS = 15_000;
+/**
+ * A healthy watch can be silent until the server ends it, because the server sends no bookmark while its cache of the
+ * resource is still at the version where the watch began. Only a silence this much longer shows a dead stream.
+ */
+const WATCH_END_MARGIN_MS = 30_000;
 /** Kept short because resuming a watch waits for this request. */
 const LATEST_VERSION_TIMEOUT_MS = 5_000;
 
@@ -255,7 +260,8 @@ class HttpKubernetesClient implements KubernetesClient {
 
   watch<T extends KubernetesObject>(type: ResourceType<T>, options: WatchOptions): AsyncGenerator<WatchEvent<T>> {
     const query = watchQuery(options);
-    const request: HttpRequest = { method: 'GET', path: collectionPath(type, options.namespace), query };
+    const idleTimeoutMs = options.timeoutSeconds * 1000 + WATCH_END_MARGIN_MS;
+    const request: HttpRequest = { method: 'GET', path: collectionPath(type, options.namespace), query, idleTimeoutMs };
     const limits = { openTimeoutMs: OPEN_WATCH_TIMEOUT_MS, signal: options.signal, onBytes: options.onBytes };
     return readEvents<T>(this.#transport.stream(request, limits), options.trimLine);
   }

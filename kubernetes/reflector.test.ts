@@ -51,9 +51,10 @@ const failing = (reason: ApiError['reason'], status: number): Script =>
 interface FixtureOptions extends Partial<ReflectorOptions<Pod>> {
   /** The server's resourceVersion when a watch resumes. Defaults to far ahead. */
   latest?: string;
+  probe?: () => Promise<boolean>;
 }
 
-function setUp(scripts: Script[], { latest = '1000000', ...options }: FixtureOptions = {}) {
+function setUp(scripts: Script[], { latest = '1000000', probe = async () => true, ...options }: FixtureOptions = {}) {
   const opened: WatchOptions[] = [];
   const lists: string[] = [];
   const errors: ApiError[] = [];
@@ -71,7 +72,7 @@ function setUp(scripts: Script[], { latest = '1000000', ...options }: FixtureOpt
     watch,
     list,
     latestVersion: async () => latest,
-    probe: async () => true,
+    probe,
   } as unknown as KubernetesClient;
   const onWatchError = (error: ApiError) => errors.push(error);
   const prober = new ApiServerProber(client);
@@ -118,6 +119,13 @@ describe('initial sync', () => {
     await advance(1_000);
     expect([names(store), lists, store.isFresh()]).toEqual([['listed'], ['list'], true]);
     expect(opened[1]).toMatchObject({ sendInitialEvents: false, resourceVersion: '50' });
+    await reflector.stop();
+  });
+
+  test.each([400, 422, 500])('reports status %i of a watch, but not of a declined watch-list', async (status) => {
+    const { reflector, problems } = setUp([failing('invalid', status), failing('other', status), sending()]);
+    await advance(2_000);
+    expect(problems.map(({ reason }) => reason)).toEqual(['other']);
     await reflector.stop();
   });
 
@@ -239,6 +247,20 @@ describe('when a watch ends', () => {
     expect(opened).toHaveLength(3);
     await reflector.stop();
   });
+});
+
+test('keeps a silent watch while the server answers probes, and is stale 5 s after the last answer', async () => {
+  const probe = vi.fn(async () => true);
+  const { reflector, store, opened, problems } = setUp([sending(initialEventsEnd('9')), sending()], { probe });
+  await advance(600_000);
+  probe.mockResolvedValue(false);
+  await advance(4_999);
+  expect([store.isFresh(), opened.length, problems]).toEqual([true, 1, []]);
+  await advance(1);
+  expect(store.isFresh()).toBe(false);
+  await advance(1_000);
+  expect(problems.map(({ message }) => message)).toEqual(['the API server stopped responding']);
+  await reflector.stop();
 });
 
 test('marks the store stale and restarts a watch that misses a known change', async () => {

@@ -22,7 +22,7 @@ export interface ReflectorOptions<T extends KubernetesObject> extends Selection 
   type: ResourceType<T>;
   store: ObjectStore<T>;
   prober: ApiServerProber;
-  /** Called for every list or watch error. The reflector retries on its own. */
+  /** Called for every list or watch error, except that the server lacks watch-lists. The reflector retries on its own. */
   onWatchError?: (watchError: ApiError) => void;
   backoff?: BackoffOptions;
   /** Server-side watch timeout. Defaults to a random 5 to 10 minutes. */
@@ -51,6 +51,8 @@ const VERY_SHORT_WATCH_MS = 1_000;
 const SETTLE_MS = 300;
 /** If a watch-list is idle for this long, the server is assumed not to support it. */
 const WATCH_LIST_IDLE_MS = 15_000;
+/** How a server declines a watch-list: 400 or 422 with the feature off, 500 on an old etcd. */
+const NO_WATCH_LIST_STATUSES: ReadonlySet<number | undefined> = new Set([400, 422, 500]);
 
 export function startReflector<T extends KubernetesObject>(options: ReflectorOptions<T>): Reflector {
   const loop = new ReflectorLoop(options);
@@ -114,7 +116,7 @@ class ReflectorLoop<T extends KubernetesObject> {
     }
   }
 
-  /** Runs one watch, listing first if needed. Returns the error that ended it, or undefined on a normal close. */
+  /** Runs one watch, listing first if needed. Returns the failure that ended it, if any. */
   async #listAndWatch(): Promise<ApiError | undefined> {
     try {
       await this.#detectEtcdRestore();
@@ -245,13 +247,15 @@ class ReflectorLoop<T extends KubernetesObject> {
     if (isRepeated) this.#lastSyncVersion = undefined;
   }
 
-  #handleWatchError(error: unknown): ApiError {
+  #handleWatchError(error: unknown): ApiError | undefined {
     const watchError = toApiError(error, this.#stream?.abortReason);
     const hasResponse = watchError.status !== undefined;
     if (isApiError(watchError, 'gone', 'expired')) this.#lastSyncVersion = undefined;
-    // Servers reject a watch-list in several ways: 400 or 422 with the feature off, 500 on an old etcd. A list always works.
+    // A list works on every server.
     else if (this.#lastSyncVersion === undefined && hasResponse) this.#start = 'list';
-    return watchError;
+    // If the server is really failing, the list that follows reports it.
+    const lacksWatchList = this.#stream?.initial !== undefined && NO_WATCH_LIST_STATUSES.has(watchError.status);
+    return lacksWatchList ? undefined : watchError;
   }
 
   async #backOff(startedAt: number, watchError: ApiError | undefined): Promise<void> {

@@ -1,6 +1,6 @@
 /**
- * Probes the API server every 2 s for all reflectors of a client. An idle watch receives only one bookmark a minute,
- * which is too rare to show liveness. HTTP/2 pings detect dead connections, but not that this process was frozen.
+ * Probes the API server every 2 s for all reflectors of a client. An idle watch can be silent for minutes,
+ * so it does not show liveness. HTTP/2 pings detect dead connections, but not that this process was frozen.
  */
 import type { KubernetesClient } from './client.ts';
 import { pause } from './deadline.ts';

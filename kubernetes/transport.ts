@@ -23,6 +23,8 @@ export interface HttpRequest {
   query?: URLSearchParams;
   body?: string;
   contentType?: string;
+  /** The longest silence within the body of the response. */
+  idleTimeoutMs?: number;
 }
 
 export interface HttpResponse {
@@ -158,6 +160,7 @@ export class Transport {
         ...config.headers,
       },
       body: request.body,
+      bodyTimeout: request.idleTimeoutMs,
       // By default, undici closes the connection after a DELETE that has a body.
       reset: false,
       signal,
