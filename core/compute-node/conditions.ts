@@ -6,8 +6,8 @@ import { isPodOutdated, listChangedFields, needsSameAddress } from './machine-ch
 import { liveMigratable } from './migration/summary.ts';
 import { type Instance, isPlaced, type Observation, type Vm } from './observation.ts';
 import { findUnreachable, type Summary } from './phase.ts';
+import { wantsOtherNode } from './pod-replacement.ts';
 import { hasOutdatedAgent, hasOutdatedQemu } from './pod-updates.ts';
-import { wantsOtherNode } from './steps.ts';
 import { listWarnings } from './warnings.ts';
 
 export function listConditions(vm: Vm, observation: Observation, summary: Summary): Condition[] {

@@ -17,7 +17,7 @@ import { advanceMigration } from './migration/advance.ts';
 import { type InitializedStatus, type Instance, isPlaced, type Observation, type Vm } from './observation.ts';
 import { summarize, toOpenStackStatus } from './phase.ts';
 import { applyObservation, applySpec } from './power.ts';
-import { nextStep, type Step } from './steps.ts';
+import { keepsStepError, nextStep, type Step } from './steps.ts';
 
 export interface PlanOptions {
   nowMs: number;
@@ -50,10 +50,7 @@ export function planVm(stored: ComputeNode, observation: Observation, options: P
     options,
   );
   const step = nextStep({ ...stored, status }, observation, nowMs);
-  // The error of an upgrade is what lets an update go first, so it stays until that has run.
-  const failedStep = status.stepError?.step;
-  const isRelevant = failedStep === step || (failedStep === 'upgradeVmPod' && step === 'updateVmPod');
-  const stepError = isRelevant ? status.stepError : undefined;
+  const stepError = keepsStepError(status.stepError?.step, step) ? status.stepError : undefined;
   const proposedPlacement = PLACING_STEPS.has(step) ? status.proposedPlacement : undefined;
   const vm: Vm = { ...stored, status: { ...status, stepError, proposedPlacement } };
   const { phase, reason, message } = summarize(vm, observation, nowMs);

@@ -1,30 +1,21 @@
 /** Chooses the next step in a VM's life. Without a current observation of its cluster there is none. */
 
-import type { Pod } from '../../crds/kubernetes.ts';
 import { isTerminating } from '../pods/predicates.ts';
-import { hasReleaseLabel } from '../release/label.ts';
 import { isHeldByCopy } from './backup/active-copy.ts';
-import { isCopy, isNodeLocal } from './disks/disk.ts';
+import { isCopy } from './disks/disk.ts';
 import { claimExpansion } from './disks/growth.ts';
-import { findTerminatingClaim, listClaimPatches } from './disks/protection.ts';
-import { isPodOutdated, needsReservation, needsSameAddress } from './machine-change.ts';
+import { listClaimPatches } from './disks/protection.ts';
+import { isPodOutdated, needsReservation } from './machine-change.ts';
 import { awaitsRollBack } from './migration/advance.ts';
 import { isAlive, isReceiver, isReplacingReceiver } from './migration/peer.ts';
 import { activeMigration, isUndecided } from './migration/record.ts';
 import { isHeldByCordon, MIGRATION_STEPS, needsTarget, nextReleaseStep, nextTransferStep } from './migration/steps.ts';
 import { ABANDON_ANNOTATION, FINALIZER, RESTORE_ANNOTATION } from './names.ts';
-import {
-  deliveredSequence,
-  type Instance,
-  isPlaced,
-  isPoweredOff,
-  type Observation,
-  type PlacedVm,
-  type Vm,
-} from './observation.ts';
-import { hasOutdatedAgent, hasOutdatedQemu, imagePatch, metadataPatch } from './pod-updates.ts';
+import { type Instance, isPlaced, type Observation, type PlacedVm, type Vm } from './observation.ts';
+import { canCreatePod, isMoving, shouldReplacePod } from './pod-replacement.ts';
+import { imagePatch, metadataPatch } from './pod-updates.ts';
 import { cutsPower } from './power.ts';
-import { awaitsRecovery, isTooYoungToReplace } from './recovery.ts';
+import { isTooYoungToReplace } from './recovery.ts';
 
 /** Each step is an activity type, so the names must not change. */
 export const STEPS = [
@@ -76,66 +67,80 @@ function nextRemovalStep(vm: PlacedVm, instance: Instance, isLeaving: boolean, n
   return 'deleteVmPod';
 }
 
-function nextSetupStep(vm: PlacedVm, instance: Instance): Step | undefined {
-  const { pod, peer } = instance;
-  if (isReceiver(pod)) return 'deleteVmPod';
-  if (pod === undefined && isReplacingReceiver(vm) && peer?.pod !== undefined) return undefined;
-  if (pod === undefined && isMoving(vm)) return 'placeVm';
-  return needsReservation(vm, instance) ? 'reserveVmChange' : nextPodStep(vm, instance);
+interface SetupRule {
+  name: string;
+  when(vm: PlacedVm, instance: Instance): boolean;
+  /** Undefined means that the setup waits. */
+  step: Step | undefined;
 }
 
-function nextPodStep(vm: PlacedVm, instance: Instance): Step | undefined {
-  const { pod, node, runtime } = instance;
-  if (pod === undefined)
-    return node === 'Ready' && runtime !== undefined && !awaitsRecovery(vm) ? 'createVmPod' : undefined;
-  if (pod.spec.nodeName === undefined)
-    return isMoving(vm) || isPodOutdated(vm, pod) || isHeldByCordon(vm, instance) ? 'deleteVmPod' : undefined;
-  if (pod.spec.nodeName !== vm.status.placement.node || shouldReplacePod(vm, pod, instance)) return 'deleteVmPod';
+const RESERVE_CHANGE: SetupRule = {
+  name: 'a change needs a reservation',
+  when: needsReservation,
+  step: 'reserveVmChange',
+};
+
+/** In both lists, the first rule that applies decides. */
+const RULES_WITHOUT_POD: readonly SetupRule[] = [
+  {
+    name: 'the other pod of a migration still exists',
+    when: (vm, { peer }) => isReplacingReceiver(vm) && peer?.pod !== undefined,
+    step: undefined,
+  },
+  { name: 'the VM changes node', when: isMoving, step: 'placeVm' },
+  RESERVE_CHANGE,
+  { name: 'the node can take a pod', when: canCreatePod, step: 'createVmPod' },
+];
+
+const RULES_WITH_POD: readonly SetupRule[] = [
+  { name: 'the pod is only a receiver', when: (_, { pod }) => isReceiver(pod), step: 'deleteVmPod' },
+  RESERVE_CHANGE,
+  { name: 'the unscheduled pod is of no use', when: hasUselessUnscheduledPod, step: 'deleteVmPod' },
+  { name: 'the pod awaits the scheduler', when: (_, { pod }) => pod?.spec.nodeName === undefined, step: undefined },
+  {
+    name: 'the pod is on another node',
+    when: (vm, { pod }) => pod?.spec.nodeName !== vm.status.placement.node,
+    step: 'deleteVmPod',
+  },
+  // Comes before a new request is sent to the pod, so that a start or a restart applies a pending change.
+  { name: 'the VM needs a new pod', when: shouldReplacePod, step: 'deleteVmPod' },
   // A request must not wait in the pod for a node that returns after the request has expired.
-  if (node !== 'Ready') return undefined;
-  const update = metadataPatch(vm, instance) && 'updateVmPod';
-  const upgrade = isHeldByCopy(vm, instance) ? undefined : imagePatch(instance) && 'upgradeVmPod';
-  // An upgrade comes before a start, unless it keeps failing and would block the start.
-  const failed = vm.status.stepError?.step;
-  return failed === 'upgradeVmPod' || failed === 'updateVmPod' ? (update ?? upgrade) : (upgrade ?? update);
+  { name: 'the node is not ready', when: (_, { node }) => node !== 'Ready', step: undefined },
+  // An upgrade comes before a start, unless it keeps failing and would block the start. See also `keepsStepError`.
+  {
+    name: 'an update is due after a failed patch',
+    when: (vm, instance) => hasFailedPatch(vm) && needsUpdate(vm, instance),
+    step: 'updateVmPod',
+  },
+  {
+    name: 'an upgrade is due',
+    when: (vm, instance) => !isHeldByCopy(vm, instance) && imagePatch(instance) !== undefined,
+    step: 'upgradeVmPod',
+  },
+  { name: 'an update is due', when: needsUpdate, step: 'updateVmPod' },
+];
+
+function nextSetupStep(vm: PlacedVm, instance: Instance): Step | undefined {
+  const rules = instance.pod === undefined ? RULES_WITHOUT_POD : RULES_WITH_POD;
+  return rules.find((rule) => rule.when(vm, instance))?.step;
 }
 
-/** Runs before a new request is sent to the pod, so that a start or a restart applies a pending change. */
-function shouldReplacePod(vm: PlacedVm, pod: Pod, instance: Instance): boolean {
-  if (findTerminatingClaim(vm, instance) !== undefined || isHeldByCopy(vm, instance)) return false;
-  const { node, runtime, agent, change } = instance;
-  // A Pending pod has no qemu container, for example because its volume cannot be attached on this node.
-  const isOff = isPoweredOff(instance) || pod.status?.phase === 'Pending';
-  if (isMoving(vm) && isOff) return true;
-  const delivered = deliveredSequence(pod);
-  if (!isPodOutdated(vm, pod)) return isUpgradedByRestart(vm, instance) && isRestarting(vm, delivered);
-  if (delivered === undefined && agent?.state !== 'running') return true;
-  const isConfirmed = vm.status.nextPlacement === undefined || change !== undefined;
-  if (!isConfirmed || node !== 'Ready' || runtime === undefined || awaitsRecovery(vm)) return false;
-  if (isOff && agent?.state !== 'running') return true;
-  const { state, sequence } = vm.status.power;
-  // Without a pod the VM would also be moved, which only a stop may cause.
-  if (isMoving(vm) || state !== 'Running' || sequence <= (delivered ?? 0)) return false;
-  return isRestarting(vm, delivered) || agent?.state === 'failed';
+function hasUselessUnscheduledPod(vm: PlacedVm, instance: Instance): boolean {
+  const { pod } = instance;
+  if (pod === undefined || pod.spec.nodeName !== undefined) return false;
+  return isMoving(vm) || isPodOutdated(vm, pod) || isHeldByCordon(vm, instance);
 }
 
-/** The kubelet always cuts the power in the end, which a restart with fallback None does not allow. */
-function isRestarting({ status: { power } }: PlacedVm, delivered = 0): boolean {
-  const { state, restart } = power;
-  const isPending = restart?.result === 'Pending' && restart.sequence > delivered;
-  return state === 'Running' && isPending && restart.fallback === 'Hard';
+function needsUpdate(vm: PlacedVm, instance: Instance): boolean {
+  return metadataPatch(vm, instance) !== undefined;
 }
 
-/**
- * A restart is all that a Release can ask for, so that of a member also applies a new qemu or agent. Other VMs keep their
- * pod, and with it their address.
- */
-function isUpgradedByRestart(vm: PlacedVm, instance: Instance): boolean {
-  const isOutdated = hasOutdatedQemu(instance) || hasOutdatedAgent(instance);
-  const canReplace = instance.node === 'Ready' && instance.runtime !== undefined && !awaitsRecovery(vm);
-  const isMember = hasReleaseLabel(vm);
-  return isMember && isOutdated && canReplace && !isMoving(vm) && !needsSameAddress(vm);
-}
+const hasFailedPatch = ({ status: { stepError } }: Vm): boolean =>
+  stepError?.step === 'upgradeVmPod' || stepError?.step === 'updateVmPod';
+
+/** An error stays while its step is next. That of an upgrade lets an update go first, so it stays until that has run. */
+export const keepsStepError = (failed: string | undefined, next: Step | undefined): boolean =>
+  failed === next || (failed === 'upgradeVmPod' && next === 'updateVmPod');
 
 function nextUpkeepStep(vm: PlacedVm, instance: Instance): Step | undefined {
   const lacksBudget = instance.pod !== undefined && instance.lacksBudget === true;
@@ -153,10 +158,3 @@ export function restoreTarget(vm: Vm, observation: Observation): string | undefi
 }
 
 const isAbandoned = ({ metadata }: Vm): boolean => metadata.annotations?.[ABANDON_ANNOTATION] === 'true';
-
-export const wantsOtherNode = ({ spec, status: { placement } }: PlacedVm): boolean =>
-  (spec.placement?.nodeName ?? placement.node) !== placement.node;
-
-/** A VM on a claim follows `nodeName` without a copy. A migration that has no second pod must not keep it on a dead node. */
-const isMoving = (vm: PlacedVm): boolean =>
-  wantsOtherNode(vm) && !isNodeLocal(vm, vm.status.placement) && vm.status.migration?.peer === undefined;

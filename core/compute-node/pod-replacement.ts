@@ -1,0 +1,97 @@
+/** Decides whether a VM's scheduled pod is deleted, so that a new one applies a change. */
+import type { Pod } from '../../crds/kubernetes.ts';
+import { hasReleaseLabel } from '../release/label.ts';
+import { isHeldByCopy } from './backup/active-copy.ts';
+import { isNodeLocal } from './disks/disk.ts';
+import { findTerminatingClaim } from './disks/protection.ts';
+import { isPodOutdated, needsSameAddress } from './machine-change.ts';
+import { deliveredSequence, type Instance, isPoweredOff, type PlacedVm } from './observation.ts';
+import { hasOutdatedAgent, hasOutdatedQemu } from './pod-updates.ts';
+import { awaitsRecovery } from './recovery.ts';
+
+interface Situation {
+  vm: PlacedVm;
+  pod: Pod;
+  instance: Instance;
+}
+
+interface ReplaceRule {
+  name: string;
+  when(situation: Situation): boolean;
+  replace: boolean;
+}
+
+/** The first rule that applies decides. If none does, the pod stays. */
+const REPLACE_RULES: readonly ReplaceRule[] = [
+  {
+    name: 'a claim is being deleted',
+    when: ({ vm, instance }) => findTerminatingClaim(vm, instance) !== undefined,
+    replace: false,
+  },
+  { name: 'a copy holds the pod', when: ({ vm, instance }) => isHeldByCopy(vm, instance), replace: false },
+  { name: 'a stopped VM changes node', when: ({ vm, instance }) => isMoving(vm) && isOff(instance), replace: true },
+  {
+    name: 'a restart upgrades a member of a Release',
+    when: ({ vm, pod, instance }) =>
+      !isPodOutdated(vm, pod) && isUpgradedByRestart(vm, instance) && isRestarting(vm, pod),
+    replace: true,
+  },
+  { name: 'the pod is up to date', when: ({ vm, pod }) => !isPodOutdated(vm, pod), replace: false },
+  {
+    name: 'the pod never got a power request',
+    when: ({ pod, instance }) => deliveredSequence(pod) === undefined && !isRunning(instance),
+    replace: true,
+  },
+  {
+    name: 'the change is not confirmed',
+    when: ({ vm, instance }) => vm.status.nextPlacement !== undefined && instance.change === undefined,
+    replace: false,
+  },
+  { name: 'no new pod could follow', when: ({ vm, instance }) => !canCreatePod(vm, instance), replace: false },
+  { name: 'the VM is off', when: ({ instance }) => isOff(instance) && !isRunning(instance), replace: true },
+  // Without a pod the VM would also be moved, which only a stop may cause.
+  { name: 'a running VM wants another node', when: ({ vm }) => isMoving(vm), replace: false },
+  { name: 'no start or restart is due', when: ({ vm, pod }) => !hasUndeliveredStart(vm, pod), replace: false },
+  { name: 'the VM restarts', when: ({ vm, pod }) => isRestarting(vm, pod), replace: true },
+  { name: 'a failed VM starts again', when: ({ instance }) => instance.agent?.state === 'failed', replace: true },
+];
+
+export function shouldReplacePod(vm: PlacedVm, instance: Instance): boolean {
+  const { pod } = instance;
+  return pod !== undefined && REPLACE_RULES.find((rule) => rule.when({ vm, pod, instance }))?.replace === true;
+}
+
+export const canCreatePod = (vm: PlacedVm, { node, runtime }: Instance): boolean =>
+  node === 'Ready' && runtime !== undefined && !awaitsRecovery(vm);
+
+/** A Pending pod has no qemu container, for example because its volume cannot be attached on this node. */
+const isOff = (instance: Instance): boolean => isPoweredOff(instance) || instance.pod?.status?.phase === 'Pending';
+
+const isRunning = ({ agent }: Instance): boolean => agent?.state === 'running';
+
+const hasUndeliveredStart = ({ status: { power } }: PlacedVm, pod: Pod): boolean =>
+  power.state === 'Running' && power.sequence > (deliveredSequence(pod) ?? 0);
+
+/** The kubelet always cuts the power in the end, which a restart with fallback None does not allow. */
+function isRestarting({ status: { power } }: PlacedVm, pod: Pod): boolean {
+  const { state, restart } = power;
+  const isPending = restart?.result === 'Pending' && restart.sequence > (deliveredSequence(pod) ?? 0);
+  return state === 'Running' && isPending && restart.fallback === 'Hard';
+}
+
+/**
+ * A restart is all that a Release can ask for, so that of a member also applies a new qemu or agent. Other VMs keep their
+ * pod, and with it their address.
+ */
+function isUpgradedByRestart(vm: PlacedVm, instance: Instance): boolean {
+  const isOutdated = hasOutdatedQemu(instance) || hasOutdatedAgent(instance);
+  const isMember = hasReleaseLabel(vm);
+  return isMember && isOutdated && canCreatePod(vm, instance) && !isMoving(vm) && !needsSameAddress(vm);
+}
+
+export const wantsOtherNode = ({ spec, status: { placement } }: PlacedVm): boolean =>
+  (spec.placement?.nodeName ?? placement.node) !== placement.node;
+
+/** A VM on a claim follows `nodeName` without a copy. A migration that has no second pod must not keep it on a dead node. */
+export const isMoving = (vm: PlacedVm): boolean =>
+  wantsOtherNode(vm) && !isNodeLocal(vm, vm.status.placement) && vm.status.migration?.peer === undefined;
