@@ -3,7 +3,7 @@ import { RestClient } from './calls.ts';
 import { TokenBucket } from './token-bucket.ts';
 import type { HttpRequest, HttpResponse } from './transport.ts';
 
-/** Returns the responses in order and repeats the last. throttling.test.ts covers a real API server. */
+/** Returns the responses in order and repeats the last. throttling.full.test.ts covers a real API server. */
 function fakeTransport(...responses: HttpResponse[]) {
   const sent: { request: HttpRequest; at: number; timeoutMs: number }[] = [];
   const transport = {

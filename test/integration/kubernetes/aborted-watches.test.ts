@@ -66,7 +66,7 @@ async function startAndAbortWatches(fixture: Fixture, turns: number): Promise<vo
   for (const { ended } of watches) expect(await ended).toMatchObject({ name: 'AbortError' });
 }
 
-const WAIT = { timeoutMs: 10_000, intervalMs: 5 };
+const WAIT = { intervalMs: 5 };
 const TURNS = [0, 1, 2, 3, 4];
 
 const ENDINGS: Record<string, (fixture: Fixture) => unknown> = {

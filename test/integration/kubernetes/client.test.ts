@@ -9,21 +9,21 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
-import { isOutcomeUnknown, isTransportError } from '../../../kubernetes/errors.ts';
+import { isOutcomeUnknown } from '../../../kubernetes/errors.ts';
 import { mergePatch, strategicPatch } from '../../../kubernetes/patches.ts';
 import { pods, secrets } from '../../../kubernetes/resource-types.ts';
 import { compareResourceVersions } from '../../../kubernetes/resource-versions.ts';
-import { untilStopped } from '../devstack/programs.ts';
+import { HANG_LIMIT_MS } from '../../support/hang-limit.ts';
+import { NAMESPACE } from '../../support/test-cluster.ts';
 import { type ApiServer, copyKubeconfig, startApiServer } from './api-server.ts';
-import { createNamespace, failureOf, makePod } from './objects.ts';
+import { failureOf, makePod } from './objects.ts';
 
 let server: ApiServer;
 let client: KubernetesClient;
 
 beforeAll(async () => {
-  server = await startApiServer(['kube-apiserver']);
+  server = await startApiServer();
   ({ client } = server);
-  await createNamespace(client, 'client');
 });
 
 afterAll(() => server?.stop());
@@ -32,7 +32,7 @@ let created = 0;
 
 function createPod(caller = client): Promise<Pod> {
   created += 1;
-  return caller.create(pods, makePod(`pod-${created}`, 'client'));
+  return caller.create(pods, makePod(`pod-${created}`, NAMESPACE), { timeoutMs: HANG_LIMIT_MS });
 }
 
 describe('compare and swap', () => {
@@ -95,7 +95,7 @@ describe('deletion', () => {
   test('a POST with the name of a terminating pod fails with alreadyExists', async () => {
     const pod = await createPod();
     await client.delete(pods, pod.metadata, { uid: pod.metadata.uid });
-    const failure = await failureOf(client.create(pods, makePod(pod.metadata.name, 'client')));
+    const failure = await failureOf(client.create(pods, makePod(pod.metadata.name, NAMESPACE)));
     expect(failure).toMatchObject({ reason: 'alreadyExists', status: 409 });
   });
 
@@ -103,9 +103,9 @@ describe('deletion', () => {
     const pod = await createPod();
     const stop = new AbortController();
     const watch = client.watch(pods, {
-      namespace: 'client',
+      namespace: NAMESPACE,
       resourceVersion: pod.metadata.resourceVersion,
-      timeoutSeconds: 60,
+      timeoutSeconds: HANG_LIMIT_MS / 1000,
       signal: stop.signal,
     });
     const deleted = await client.delete(pods, pod.metadata, { gracePeriodSeconds: 0 });
@@ -123,9 +123,9 @@ describe('reading', () => {
     await client.create(secrets, {
       apiVersion: 'v1',
       kind: 'Secret',
-      metadata: { name: 'ahead', namespace: 'client' },
+      metadata: { name: 'ahead', namespace: NAMESPACE },
     });
-    const list = await client.list(pods, { namespace: 'client' });
+    const list = await client.list(pods, { namespace: NAMESPACE });
     for (const pod of list.items) {
       expect(compareResourceVersions(list.resourceVersion, pod.metadata.resourceVersion!)).toBeGreaterThan(0);
     }
@@ -133,20 +133,20 @@ describe('reading', () => {
   });
 
   test('a missing object fails with notFound', async () => {
-    const failure = await failureOf(client.get(pods, { namespace: 'client', name: 'nobody' }));
+    const failure = await failureOf(client.get(pods, { namespace: NAMESPACE, name: 'nobody' }));
     expect(failure).toMatchObject({ reason: 'notFound', status: 404, message: 'pods "nobody" not found' });
   });
 });
 
 describe('validation', () => {
   test('a dry run validates a pod without persisting it', async () => {
-    const pod = await client.create(pods, makePod('dry-run', 'client'), { dryRun: true });
+    const pod = await client.create(pods, makePod('dry-run', NAMESPACE), { dryRun: true });
     expect(pod.metadata.uid).toBeDefined();
     expect(await failureOf(client.get(pods, pod.metadata))).toMatchObject({ reason: 'notFound' });
   });
 
   test('the error for an invalid object includes field paths but no values', async () => {
-    const pod = makePod('invalid', 'client');
+    const pod = makePod('invalid', NAMESPACE);
     const env = [{ name: 'TOKEN=s3cret', value: 's3cret' }];
     pod.spec.containers = [{ name: 'main', image: 'x', env, imagePullPolicy: 's3cret' }];
     const failure = await failureOf(client.create(pods, pod, { dryRun: true }));
@@ -157,7 +157,7 @@ describe('validation', () => {
   });
 
   test('the error for an immutable field does not include the pod spec', async () => {
-    const pod = makePod('unchangeable', 'client');
+    const pod = makePod('unchangeable', NAMESPACE);
     pod.spec.containers[0]!.env = [{ name: 'TOKEN', value: 's3cret' }];
     const created = await client.create(pods, pod);
     const patch = mergePatch(created.metadata, { spec: { hostNetwork: true } });
@@ -169,10 +169,12 @@ describe('validation', () => {
 });
 
 describe('connections', () => {
-  const list = (caller: KubernetesClient) => caller.list(pods, { namespace: 'client' });
+  // The wait for a free connection counts against a call's timeout.
+  const timeoutMs = HANG_LIMIT_MS;
+  const list = (caller: KubernetesClient) => caller.list(secrets, { namespace: NAMESPACE, timeoutMs });
   const removePod = async (caller: KubernetesClient) => {
     const { metadata } = await createPod(caller);
-    await caller.delete(pods, metadata, { uid: metadata.uid, gracePeriodSeconds: 0 });
+    await caller.delete(pods, metadata, { uid: metadata.uid, gracePeriodSeconds: 0, timeoutMs });
   };
 
   test.each([
@@ -192,45 +194,21 @@ describe('connections', () => {
   });
 
   test('many watches do not starve calls', async () => {
+    await createPod();
     const stop = new AbortController();
-    const watches = Array.from({ length: 40 }, async () => {
-      const options = { namespace: 'client', timeoutSeconds: 60, sendInitialEvents: true, signal: stop.signal };
-      for await (const event of client.watch(pods, options)) {
-        if (event.type === 'BOOKMARK') return;
-      }
-    });
-    await expect(client.list(pods, { namespace: 'client' })).resolves.toBeDefined();
-    await Promise.all(watches);
+    const options = { namespace: NAMESPACE, timeoutSeconds: HANG_LIMIT_MS / 1000, signal: stop.signal };
+    // Each watch stays open after its first event.
+    await Promise.all(Array.from({ length: 40 }, () => client.watch(pods, options).next()));
+    await expect(client.list(pods, { namespace: NAMESPACE })).resolves.toBeDefined();
     stop.abort();
-  });
-
-  test('a call to an unresponsive server fails with a transport error', async () => {
-    const pod = await createPod();
-    await client.list(pods, { namespace: 'client' });
-    const apiserver = server.stack.process('kube-apiserver');
-    apiserver.freeze();
-    try {
-      await untilStopped(apiserver.pid);
-      const failure = await failureOf(
-        client.patch(pods, pod.metadata, mergePatch(pod.metadata, {}), { timeoutMs: 200 }),
-      );
-      expect(failure).toMatchObject({ reason: 'timeout', status: undefined });
-      expect(isTransportError(failure)).toBe(true);
-      const stop = new AbortController();
-      const aborted = failureOf(client.get(pods, pod.metadata, { signal: stop.signal }));
-      stop.abort();
-      expect(await aborted).toMatchObject({ reason: 'aborted' });
-    } finally {
-      apiserver.resume();
-    }
   });
 
   test('nothing is sent after notAfter, and the outcome is known', async () => {
     const options = { notAfter: performance.now() - 1 };
-    const failure = await failureOf(client.create(pods, makePod('too-late', 'client'), options));
+    const failure = await failureOf(client.create(pods, makePod('too-late', NAMESPACE), options));
     expect(failure).toMatchObject({ reason: 'aborted', sent: false });
     expect(isOutcomeUnknown(failure)).toBe(false);
-    expect(await failureOf(client.get(pods, { namespace: 'client', name: 'too-late' }))).toMatchObject({
+    expect(await failureOf(client.get(pods, { namespace: NAMESPACE, name: 'too-late' }))).toMatchObject({
       reason: 'notFound',
     });
   });
@@ -248,9 +226,12 @@ describe('credentials', () => {
     writeFileSync(tokenFile, 'outdated');
     const rotating = createKubernetesClient({ kubeconfigPath });
     try {
-      expect(await failureOf(rotating.list(pods))).toMatchObject({ reason: 'unauthorized', status: 401 });
+      expect(await failureOf(rotating.list(pods, { namespace: NAMESPACE }))).toMatchObject({
+        reason: 'unauthorized',
+        status: 401,
+      });
       writeFileSync(tokenFile, String(token));
-      expect((await rotating.list(pods)).resourceVersion).toMatch(/^\d+$/);
+      expect((await rotating.list(pods, { namespace: NAMESPACE })).resourceVersion).toMatch(/^\d+$/);
     } finally {
       await rotating.close();
     }

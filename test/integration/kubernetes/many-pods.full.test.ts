@@ -10,6 +10,7 @@ import { pods } from '../../../kubernetes/resource-types.ts';
 import { ApiServerProber } from '../../../kubernetes/server-health.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import { eventually } from '../../support/eventually.ts';
+import { HANG_LIMIT_MS } from '../../support/hang-limit.ts';
 import { type ApiServer, startApiServer } from './api-server.ts';
 import { createNamespace, makePod } from './objects.ts';
 
@@ -67,7 +68,7 @@ test('the store receives updates to 500 pods and reaches the last resourceVersio
       const version = BigInt(patched.metadata.resourceVersion!);
       if (version > highest) highest = version;
     });
-    expect(await store.whenReached(highest, { timeoutMs: 10_000 })).toBe(true);
+    expect(await store.whenReached(highest, { timeoutMs: HANG_LIMIT_MS })).toBe(true);
     expect(store.list().filter((pod) => pod.metadata.labels?.round === 'second')).toHaveLength(500);
   } finally {
     await reflector.stop();

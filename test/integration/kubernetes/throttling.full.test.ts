@@ -3,7 +3,7 @@
  * occupied by a request blocked in an admission webhook.
  */
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
 import { pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
@@ -29,6 +29,8 @@ let admin: KubernetesClient;
 let limited: KubernetesClient;
 let webhook: BlockingWebhook;
 let throttled: number[] = [];
+/** Runs before the client waits to retry, so that a test does not race the retries. */
+let whenThrottled: (() => void) | undefined;
 let blockedRequest: Promise<unknown>;
 let count = 0;
 
@@ -36,7 +38,10 @@ beforeAll(async () => {
   server = await startApiServer(['kube-apiserver']);
   admin = server.client;
   const kubeconfigPath = copyKubeconfig(server.stack, 'limited', ({ user }) => ({ user: { ...user, as: 'limited' } }));
-  const onThrottle = (event: { waitedMs: number }) => throttled.push(event.waitedMs);
+  const onThrottle = (event: { waitedMs: number }) => {
+    throttled.push(event.waitedMs);
+    whenThrottled?.();
+  };
   limited = createKubernetesClient({ kubeconfigPath, onThrottle });
   webhook = await startBlockingWebhook(join(server.stack.dir, 'certs'), 'crowded');
   await createNamespace(admin, 'crowded');
@@ -59,22 +64,26 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
+  vi.restoreAllMocks();
+  whenThrottled = undefined;
   webhook.release();
   await blockedRequest;
 });
 
 test('a throttled write honors Retry-After and succeeds once a seat is free', async () => {
+  whenThrottled = () => webhook.release();
   const creating = limited.create(pods, makePod('patient', 'crowded'));
-  await eventually('the write is throttled', () => throttled.length > 0);
-  webhook.release();
   expect((await creating).metadata.name).toBe('patient');
+  expect(throttled).not.toEqual([]);
   // API Priority and Fairness sets Retry-After in whole seconds, at least 1.
   for (const waitedMs of throttled) expect(waitedMs).toBeGreaterThanOrEqual(1_000);
 });
 
 test('retries stop at notAfter, and the write is known not to have been applied', async () => {
-  // Shorter than the 1 s Retry-After, but long enough for the 429 to arrive.
-  const options = { notAfter: performance.now() + 950 };
+  // The clock stands still, so only the Retry-After of 1 s can exceed the deadline.
+  const now = performance.now();
+  vi.spyOn(performance, 'now').mockReturnValue(now);
+  const options = { notAfter: now + 950 };
   const failure = await failureOf(limited.create(pods, makePod('fenced', 'crowded'), options));
   expect(failure).toMatchObject({ reason: 'tooManyRequests', status: 429 });
   expect(throttled).toEqual([]);
@@ -84,17 +93,17 @@ test('retries stop at notAfter, and the write is known not to have been applied'
 
 test('retries stop when the signal aborts', async () => {
   const stop = new AbortController();
+  whenThrottled = () => stop.abort();
   const failing = failureOf(limited.create(pods, makePod('cancelled', 'crowded'), { signal: stop.signal }));
-  await eventually('the write is throttled', () => throttled.length > 0);
-  stop.abort();
   expect(await failing).toMatchObject({ reason: 'tooManyRequests' });
+  expect(throttled).not.toEqual([]);
 });
 
 test('a throttled read is also retried', async () => {
+  whenThrottled = () => webhook.release();
   const reading = limited.list(pods, { namespace: 'crowded' });
-  await eventually('the read is throttled', () => throttled.length > 0);
-  webhook.release();
   expect((await reading).resourceVersion).toMatch(/^\d+$/);
+  expect(throttled).not.toEqual([]);
 });
 
 /** Occupies the limited user's seat until the webhook is released. Returns false if the request was not blocked. */
