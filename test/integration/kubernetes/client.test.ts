@@ -194,9 +194,15 @@ describe('connections', () => {
   });
 
   test('many watches do not starve calls', async () => {
+    const { resourceVersion } = (await createPod()).metadata;
     await createPod();
     const stop = new AbortController();
-    const options = { namespace: NAMESPACE, timeoutSeconds: HANG_LIMIT_MS / 1000, signal: stop.signal };
+    const options = {
+      namespace: NAMESPACE,
+      resourceVersion,
+      timeoutSeconds: HANG_LIMIT_MS / 1000,
+      signal: stop.signal,
+    };
     // Each watch stays open after its first event.
     await Promise.all(Array.from({ length: 40 }, () => client.watch(pods, options).next()));
     await expect(client.list(pods, { namespace: NAMESPACE })).resolves.toBeDefined();

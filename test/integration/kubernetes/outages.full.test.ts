@@ -6,7 +6,7 @@ import type { Devstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
 import { isTransportError } from '../../../kubernetes/errors.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
-import { pods, secrets } from '../../../kubernetes/resource-types.ts';
+import { pods } from '../../../kubernetes/resource-types.ts';
 import type { ObjectStore } from '../../../kubernetes/store.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startFaultProxy } from '../../support/faults/proxy.ts';
@@ -52,12 +52,9 @@ const createPod = (name: string) => directClient.create(pods, makePod(name, name
 
 test('an idle watch stays fresh across stream timeouts, and bookmarks do not raise highestResourceVersion', async () => {
   const pod = await createPod('quiet');
-  // The server sends a bookmark each minute, and one shortly before it ends a stream.
+  // The server sends a bookmark shortly before it ends a stream, if its cache of pods has advanced.
   const { store, changes, rejections } = await reflectPods(client, { namespace, streamSeconds: 8 });
-  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'noise', namespace } };
-  const noise = await directClient.create(secrets, secret);
-  // A consistent read advances the server's pod watch cache to the current resourceVersion.
-  await directClient.list(pods, { namespace });
+  const noise = await directClient.create(pods, makePod('noise', 'default'));
   const isCovered = () => store.hasReached(noise.metadata.resourceVersion!);
   await eventually('a bookmark arrives', isCovered);
   expect(store.highestResourceVersion).toBe(BigInt(pod.metadata.resourceVersion!));
