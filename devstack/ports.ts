@@ -7,7 +7,6 @@ import { createServer } from 'node:net';
 
 const MIN_PORT = 12_000;
 const MAX_PORT = 32_000;
-const allocated = new Set<number>();
 
 /** Returns one port per name, each free on the loopback address at the time of the call. */
 export async function findPorts<Name extends string>(names: readonly Name[]): Promise<Record<Name, number>> {
@@ -19,11 +18,20 @@ export async function findPorts<Name extends string>(names: readonly Name[]): Pr
 async function findPort(): Promise<number> {
   for (let attempt = 0; attempt < 200; attempt++) {
     const port = randomInt(MIN_PORT, MAX_PORT);
-    if (allocated.has(port) || !(await isFree(port))) continue;
-    allocated.add(port);
-    return port;
+    if ((await reserve(port)) && (await isFree(port))) return port;
   }
   throw new Error(`no free port found between ${MIN_PORT} and ${MAX_PORT}`);
+}
+
+/**
+ * A port looks free until its server has started, and while a test has stopped it. An abstract socket keeps other stacks
+ * from choosing it for as long as this process lives.
+ */
+function reserve(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const lock = createServer().once('error', () => resolve(false));
+    lock.listen(`\0holdfast-port-${port}`, () => resolve(true)).unref();
+  });
 }
 
 function isFree(port: number): Promise<boolean> {
