@@ -1,5 +1,6 @@
 /** The command line, dependencies and readiness check of each server that a stack can run. */
 import { execFile } from 'node:child_process';
+import { existsSync, readFileSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { request } from 'undici';
@@ -143,7 +144,16 @@ function describeApiserver({
   if (!components.includes('kube-controller-manager')) args.push('--disable-admission-plugins=ServiceAccount');
   // On conda-forge's old etcd a watch-list fails inside the stream, and kwok does not fall back to a plain watch then.
   if (components.includes('kwok') && hasOldEtcd(kubernetes)) args.push('--feature-gates=WatchList=false');
-  return { args, isReady: async () => (await api('GET', '/readyz')).status === 200 };
+  return {
+    args,
+    isReady: async () => (await api('GET', '/readyz')).status === 200,
+    beforeStart: async () => dropUnfinishedLine(auditLogPath(dir)),
+  };
+}
+
+/** SIGKILL can end a write midway. The next server would append to that line, and make its own first event unreadable. */
+function dropUnfinishedLine(path: string): void {
+  if (existsSync(path)) truncateSync(path, readFileSync(path).lastIndexOf('\n') + 1);
 }
 
 export function auditLogPath(dir: string): string {
