@@ -21,12 +21,10 @@ afterEach(() => {
   rmSync(dir, { recursive: true });
 });
 
-const readyTimeoutMs = 3_600_000;
-
 function makeServer(script: string): ServerProcess {
   const logPath = join(dir, 'log');
   const isReady = async () => readFileSync(logPath, 'utf8').includes('ready');
-  const spec = { name: 'toy', command: '/bin/sh', args: ['-c', script], logPath, isReady, readyTimeoutMs };
+  const spec = { name: 'toy', command: '/bin/sh', args: ['-c', script], logPath, isReady };
   return new ServerProcess(spec, watchdog, ({ name }) => crashed.push(name));
 }
 
@@ -61,7 +59,7 @@ describe('ServerProcess', () => {
     onTestFinished(() => void vi.useRealTimers());
     const starting = server.start();
     await eventually('the server has logged', () => server.tail().includes('still waiting'));
-    vi.advanceTimersByTime(readyTimeoutMs + 1);
+    vi.advanceTimersByTime(3_600_000);
     await expect(starting).rejects.toThrow(/start of toy did not happen.*still waiting/s);
     await server.kill();
   });

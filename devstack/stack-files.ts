@@ -21,7 +21,7 @@ export function writeConfigurations(dir: string, ports: Ports, audit: AuditDetai
     global: { scrape_interval: '2s', scrape_timeout: '2s' },
     scrape_configs: [
       { job_name: 'prometheus', static_configs: [{ targets: [`127.0.0.1:${ports.prometheus}`] }] },
-      { job_name: 'targets', file_sd_configs: [{ files: [targetsPath(dir)], refresh_interval: '5s' }] },
+      { job_name: 'targets', file_sd_configs: [{ files: [join(dir, 'targets*.json')], refresh_interval: '5s' }] },
     ],
   };
   writeFileSync(prometheusConfigPath(dir), stringify(configuration));

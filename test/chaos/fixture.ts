@@ -21,7 +21,6 @@ import { ChaosWorkload } from './workload.ts';
 
 const ROOT = resolve(import.meta.dirname, '../..');
 const MAIN = 'cli/main.ts';
-const MAX_START_ATTEMPTS = 3;
 /**
  * After a kill, the next status write waits for a heartbeat timeout, a restart and a replay. That can take minutes on a
  * busy machine. The lag applies only to open rollouts: finished ones are checked against their step log.
@@ -83,7 +82,7 @@ export class ChaosFixture {
   ): Promise<Operator> {
     const proxy = await startFaultProxy({ target: { kubeconfigPath: this.stack.kubeconfig }, countedResources });
     const options = await this.#controllerOptions(proxy, checkout, env);
-    const operator = { proxy, controller: await startWithRetries(options), readyUrl: options.readyUrl };
+    const operator = { proxy, controller: await superviseController(options), readyUrl: options.readyUrl };
     this.#operators.add(operator);
     return operator;
   }
@@ -178,17 +177,6 @@ export function setUpChaos(controllerEnv: Record<string, string> = {}, options: 
   });
   afterAll(() => context.fixture?.close());
   return context as ChaosContext;
-}
-
-/** Retries the initial start, which can fail on a busy machine if the servers respond too slowly. */
-async function startWithRetries(options: ControllerOptions): Promise<SupervisedController> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await superviseController(options);
-    } catch (error) {
-      if (attempt === MAX_START_ATTEMPTS) throw error;
-    }
-  }
 }
 
 export const belongsTo = ({ path }: WriteRecord, { namespace }: ChaosWorkload): boolean =>

@@ -1,5 +1,6 @@
-/** Temporal outages, API server outages and concurrent commands must not skip or repeat a rollout step. */
+/** Crashes, outages of Temporal or the API server, and concurrent commands must not skip or repeat a rollout step. */
 import { expect, test } from 'vitest';
+import { FENCE_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { eventually } from '../support/eventually.ts';
@@ -87,6 +88,20 @@ test('completes a canary when the API server is killed and restarted during a wa
   await runCanary(workload);
   await chaos.fixture.assertInvariants();
   await chaos.fixture.exportHistory(workload.workloadId, 'workload-apiserver-restarted');
+});
+
+test('a delete that is in flight during a crash is fenced once it is no longer wanted', async () => {
+  const workload = await chaos.fixture.startWorkload({ replicas: 3 }, 'fenced');
+  const held = chaos.operator.proxy.holdWrite((write) => write.method === 'DELETE' && belongsTo(write, workload));
+  await workload.scale(2);
+  const { name } = await eventually('the delete is in flight', () => held.write);
+  await Promise.all([chaos.operator.controller.current.kill(), workload.scale(3)]);
+  const isFenced = ({ metadata }: Pod) => metadata.name === name && FENCE_ANNOTATION in (metadata.annotations ?? {});
+  await eventually('the pod is fenced', async () => (await workload.pods()).some(isFenced));
+  held.release();
+  expect(await eventually('the delete gets a response', () => held.write?.status)).toBe(409);
+  await workload.waitUntilSettled(1);
+  await chaos.fixture.assertInvariants();
 });
 
 const imagesOf = (pods: Pod[]) => pods.map(({ spec }) => spec.containers[0]?.image ?? '').sort();

@@ -10,7 +10,7 @@ export default class DurationReporter implements Reporter {
     for (const module of modules.filter((each) => each.state() === 'passed')) {
       const { collectDuration, duration } = module.diagnostic();
       const seconds = Math.round((collectDuration + duration) / 1_000);
-      if (module.project.name === 'integration' || seconds > 1)
+      if (!module.project.name.startsWith('unit') || seconds > 1)
         measured[module.relativeModuleId] = Math.max(1, seconds);
     }
     const slowest = slowestFirst(Object.keys(measured), (path) => measured[path]!).slice(0, PRINTED_FILES);

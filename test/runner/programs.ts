@@ -16,7 +16,7 @@ export async function preparePrograms(): Promise<void> {
   if (process.env.TEST_TIER === 'full') process.env.DEVSTACK_KUBERNETES ||= NEWEST_KUBERNETES;
   // The controller's watch-lists need a current etcd.
   process.env.DEVSTACK_ETCD ??= 'compiled';
-  // Tests start `holdfast` hundreds of times, and each start would strip types and compile again.
+  // Each start of a controller or of the CLI would otherwise strip types and compile again.
   process.env.NODE_COMPILE_CACHE ??= join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'node');
   // The servers and kubectl are short-lived Go programs. By default, much of their CPU time is garbage collection.
   process.env.GOGC ??= '400';
@@ -28,4 +28,11 @@ export async function preparePrograms(): Promise<void> {
   await buildBinaries(wanted, log, { prerequisites });
   await buildKstatus(log);
   await buildArgoCdLua(log);
+}
+
+/** The first global setup of each vitest project that uses servers. */
+export async function setup(): Promise<void> {
+  await preparePrograms();
+  // Dozens of Go programs share the cores, and idle threads of each would spin. Set after the build, which wants all cores.
+  process.env.GOMAXPROCS ??= '1';
 }

@@ -3,7 +3,7 @@ import { relative } from 'node:path';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { readDurations, slowestFirst, splitIntoShards } from './durations.ts';
 
-/** A file without a figure is new or in the full tier, and may be slow. Fast unit test files have no figure either. */
+/** A file without a figure is new, and may be slow. Fast unit test files have no figure either. */
 const UNKNOWN_INTEGRATION_SECONDS = 300;
 const UNKNOWN_UNIT_SECONDS = 0.1;
 
@@ -28,7 +28,7 @@ export class DurationSequencer extends BaseSequencer {
     const byPath = new Map(files.map((file) => [relative(this.ctx.config.root, file.moduleId), file]));
     const secondsOf: SecondsOf = (path) =>
       durations[path] ??
-      (byPath.get(path)!.project.name === 'integration' ? UNKNOWN_INTEGRATION_SECONDS : UNKNOWN_UNIT_SECONDS);
+      (byPath.get(path)!.project.name.startsWith('unit') ? UNKNOWN_UNIT_SECONDS : UNKNOWN_INTEGRATION_SECONDS);
     return choose([...byPath.keys()], secondsOf).map((path) => byPath.get(path)!);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * npm test: builds the servers that tests need, then runs every check and every test and ends with "N passed, N failed".
+ * npm test: runs every check and every test, and ends with "N passed, N failed".
  * A failed test does not stop the run.
  * Usage: suite.ts [--quick | --full] [unit | integration] [vitest arguments, such as a folder or --shard=1/3]
  */
@@ -39,7 +39,7 @@ function vitestPart(project: string, args: readonly string[]): Part {
     const path = join(folder, 'report.json');
     const reporters = ['default', 'json', join(import.meta.dirname, 'duration-reporter.ts')];
     const output = [...reporters.map((reporter) => `--reporter=${reporter}`), `--outputFile.json=${path}`];
-    const exitCode = await run(['vitest', 'run', '--project', `${project}*`, ...output, ...args]);
+    const exitCode = await run(['vitest', 'run', '--project', `${project}*`, '--passWithNoTests', ...output, ...args]);
     const report = existsSync(path) ? readFileSync(path, 'utf8') : undefined;
     rmSync(folder, { recursive: true, force: true });
     return tallyReport(project, report, exitCode);
@@ -58,35 +58,33 @@ async function runPart(name: string, part: Part): Promise<Tally> {
   printHeading(name);
   const started = performance.now();
   const tally = await part().catch((error: unknown) => tallyCheck(`${name}: ${String(error)}`, false));
+  for (const line of tally.failures) console.log(`failed: ${line}`);
   printHeading(`${name}: ${formatTally(tally)} in ${formatElapsed(performance.now() - started)}`);
   return tally;
 }
 
-function selectParts(wanted: string | undefined, args: readonly string[]): Record<string, Part> {
-  const all: Record<string, Part> = {
-    ...Object.fromEntries(CHECKS.map((check) => [check.name, checkPart(check)])),
-    unit: vitestPart('unit', args),
-    integration: vitestPart('integration', args),
-  };
-  if (wanted === undefined) return all;
-  return { [wanted]: all[wanted] ?? noSuchPart(wanted) };
+async function runInOrder(parts: readonly (readonly [name: string, part: Part])[]): Promise<Tally> {
+  let total = EMPTY;
+  for (const [name, part] of parts) total = addTallies(total, await runPart(name, part));
+  return total;
 }
-
-const noSuchPart = (name: string): Part => {
-  return async () => tallyCheck(`unknown part "${name}"`, false);
-};
 
 async function runParts(words: readonly string[]): Promise<Tally> {
   const wanted = words[0]?.startsWith('-') ? undefined : words[0];
   const args = wanted === undefined ? words : words.slice(1);
-  let total = EMPTY;
-  // A missing prerequisite is reported at once, not after minutes of tests.
-  if (wanted === undefined) total = await runPart('servers for the tests', () => preparePrograms().then(() => EMPTY));
-  if (total.failed > 0) return total;
-  for (const [name, part] of Object.entries(selectParts(wanted, args))) {
-    total = addTallies(total, await runPart(name, part));
-  }
-  return total;
+  const runProjects = (...names: string[]): Promise<Tally> =>
+    runInOrder(names.map((name) => [name, vitestPart(name, args)]));
+  // Each project stops its servers before the next one starts, so real nodes have the machine to themselves.
+  const onServers = process.env.TEST_TIER === 'quick' ? ['shared'] : ['shared', 'integration', 'e2e'];
+  if (wanted === 'unit') return await runProjects('unit');
+  if (wanted === 'integration') return await runProjects(...onServers);
+  if (wanted !== undefined) return tallyCheck(`unknown part "${wanted}"`, false);
+
+  const building = runPart('servers for the tests', () => preparePrograms().then(() => EMPTY));
+  const checked = await runInOrder(CHECKS.map((check) => [check.name, checkPart(check)]));
+  const withoutServers = addTallies(checked, await runProjects('unit'));
+  const built = await building;
+  return addTallies(withoutServers, built.failed > 0 ? built : await runProjects(...onServers));
 }
 
 /** Runs the parts, lists skipped and failed tests, and prints the summary line that CI parses. */

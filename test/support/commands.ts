@@ -2,35 +2,46 @@
 import { join } from 'node:path';
 import { childEnvironment } from '../../devstack/child-environment.ts';
 import { run } from '../../devstack/run.ts';
+import { runCli } from './cli.ts';
+import { HANG_LIMIT_MS } from './hang-limit.ts';
 
 export const ROOT = join(import.meta.dirname, '..', '..');
 
 export type Commands = ReturnType<typeof commandsFor>;
 
-export function commandsFor(stackEnv: Record<string, string | undefined>) {
+/** The tests' manifests are written for the namespace `default`. As input, they get `namespace` instead. */
+export function commandsFor(stackEnv: Record<string, string | undefined>, namespace = 'default') {
+  const toNamespace = (key: string, value: unknown) => (key === 'namespace' && value === 'default' ? namespace : value);
   const env = childEnvironment({
     ...stackEnv,
     PATH: `${stackEnv.DEVSTACK_BIN}:${process.env.PATH}`,
     KUBECACHEDIR: `${stackEnv.DEVSTACK_DIR}/kubectl-cache`,
   });
   const exec = (command: string, args: readonly string[], input?: unknown) =>
-    run(command, args, { cwd: ROOT, env, input: JSON.stringify(input) });
+    run(command, args, { cwd: ROOT, env, input: JSON.stringify(input, toNamespace) });
   const kubectl = (...args: string[]) => exec('kubectl', args);
   const get = async (...args: string[]) => JSON.parse(await kubectl('get', ...args, '--output=json'));
   return {
+    namespace,
     exec,
     kubectl,
     get,
     apply: (object: object) => exec('kubectl', ['apply', '-f', '-'], object),
     helm: (args: string[], values?: object) => exec('helm', values ? [...args, '--values=-'] : args, values),
-    holdfast: (...args: string[]) => exec(process.execPath, ['cli/main.ts', ...args]),
+    /** Returns a failure, instead of throwing it. */
+    tryHoldfast: (...args: string[]) => runCli(args, env),
+    async holdfast(...args: string[]) {
+      const { code, stdout, stderr } = await runCli(args, env);
+      if (code !== 0) throw new Error(`holdfast ${args[0]} exited with ${code}:\n${(stdout + stderr).trimEnd()}`);
+      return stdout;
+    },
     setImage(workload: string, value: string) {
       const patch = [{ op: 'replace', path: '/spec/template/spec/containers/0/image', value }];
       return kubectl('patch', workload, '--type=json', '--patch', JSON.stringify(patch));
     },
     async waitFor(object: string, condition: string) {
       try {
-        await kubectl('wait', object, `--for=condition=${condition}`, '--timeout=10m');
+        await kubectl('wait', object, `--for=condition=${condition}`, `--timeout=${HANG_LIMIT_MS}ms`);
       } catch (cause) {
         throw new Error(`${object} is not ${condition}:\n${await kubectl('describe', object)}`, { cause });
       }

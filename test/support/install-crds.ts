@@ -2,11 +2,13 @@
 import { join } from 'node:path';
 import type { Devstack } from '../../devstack/stack.ts';
 import { commandsFor, ROOT } from './commands.ts';
+import { eventually } from './eventually.ts';
 
 export const GENERATED_CRD_DIR = join(ROOT, 'crds', 'generated');
 
 export async function installCrds({ env }: Devstack): Promise<void> {
   const { kubectl } = commandsFor(env);
   await kubectl('apply', '-f', GENERATED_CRD_DIR);
-  await kubectl('wait', '--for=condition=Established', '--timeout=10m', 'crd', '--all');
+  // `kubectl wait` fails at once on a CRD that has no conditions yet.
+  await eventually('the CRDs are established', () => kubectl('wait', '--for=condition=Established', 'crd', '--all'));
 }

@@ -1,8 +1,8 @@
 /** True in `npm run test:full`, which adds the exhaustive sweeps and long random runs that `npm test` only samples. */
 export const IS_FULL = process.env.TEST_TIER === 'full';
 
-/** True in `npm run test:quick`, which leaves out the slow files. */
-export const IS_QUICK = process.env.TEST_TIER === 'quick';
+/** True in `npm run test:quick`, which starts only the shared stack. */
+const IS_QUICK = process.env.TEST_TIER === 'quick';
 
 /** How many seeds a random test runs: `full` in the full tier, else a tenth, or a hundredth in the quick tier. */
 export const seedCount = (full: number): number => (IS_FULL ? full : Math.ceil(full / (IS_QUICK ? 100 : 10)));

@@ -8,7 +8,7 @@ import { bundleWorkflows } from '../../workers/temporal/workflow-bundle.ts';
 
 /** The bundle is kept until the end of the run, in the folder of the shared API server. */
 export async function bundleOnce(entry: string): Promise<WorkflowBundleOption> {
-  const codePath = join(inject('sharedApiServer').dir, `workflows-${fingerprint(entry)}.js`);
+  const codePath = join(inject('sharedStack').dir, `workflows-${fingerprint(entry)}.js`);
   if (!existsSync(codePath)) {
     const { code } = await bundleWorkflows(entry, new DefaultLogger('ERROR'));
     // Another file may be reading it.

@@ -16,7 +16,10 @@ import { gameDeployment, type Installation } from '../workers/installation.ts';
 import { writeServiceAccountKubeconfig } from '../workers/kubeconfigs.ts';
 
 /** Returns the server's environment. The webhooks fail closed, so a broken one cannot look like an allowed request. */
-export async function installWebhooks(installation: Installation): Promise<Record<string, string>> {
+export async function installWebhooks(
+  installation: Installation,
+  namespaceSelector: object = {},
+): Promise<Record<string, string>> {
   const { env, dir } = installation.stack;
   const cluster = commandsFor(env);
   const { cert, key } = makeCertificate({ name: 'admission' });
@@ -24,11 +27,8 @@ export async function installWebhooks(installation: Installation): Promise<Recor
   writeFileSync(join(dir, 'tls.key'), key);
   const tls = { secretName: 'unused', caBundle: cert };
   const podRemoval = { exemptUsers: ['match"maker'], deletionExemptUsers: ['janitor'] };
-  const admission = { enabled: true, failurePolicy: 'Fail', podRemoval, tls };
-  const [objects] = await Promise.all([
-    renderChart(cluster, { admission, deployments: { mode: 'replace' } }),
-    cluster.holdfast('install'),
-  ]);
+  const admission = { enabled: true, failurePolicy: 'Fail', podRemoval, tls, namespaceSelector };
+  const objects = await renderChart(cluster, { admission, deployments: { mode: 'replace' } });
   const listen = `127.0.0.1:${(await findPorts(['admission'])).admission}`;
   const configuration = objects['ValidatingWebhookConfiguration/holdfast'];
   for (const { clientConfig } of configuration.webhooks) {
@@ -38,8 +38,6 @@ export async function installWebhooks(installation: Installation): Promise<Recor
   const rbac = ['ServiceAccount', 'ClusterRole', 'ClusterRoleBinding'].map(
     (kind) => objects[`${kind}/holdfast-admission`],
   );
-  await cluster.apply(hookTemplate('stored', 'default', { successCondition: 'result ==' }));
-  await cluster.apply(annotatedDeployment('stored', 'default', 'steps: [{setWeight: 20}]'));
   await cluster.apply({ apiVersion: 'v1', kind: 'List', items: [configuration, ...rbac] });
   return {
     KUBECONFIG: await writeServiceAccountKubeconfig(installation, 'holdfast-admission'),

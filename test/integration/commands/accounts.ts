@@ -11,11 +11,12 @@ export interface Account {
   holdfast(line: string, env?: NodeJS.ProcessEnv): Promise<ExecResult>;
 }
 
-/** Creates the account in the namespace `default`, and binds it there to a ClusterRole or to a Role with these rules. */
+/** Creates the account in the kubeconfig's `namespace`, and binds it there to a ClusterRole or to a Role with these rules. */
 export async function createAccount(
   installation: Installation,
   name: string,
   role: string | object[],
+  namespace = 'default',
 ): Promise<Account> {
   const kubectl = (...args: string[]): Promise<string> => installation.kubectl(args);
   await kubectl('create', 'serviceaccount', name);
@@ -24,14 +25,14 @@ export async function createAccount(
     await installation.kubectl(['apply', '-f', '-'], object);
   }
   const roleFlag = typeof role === 'string' ? `--clusterrole=${role}` : `--role=${name}`;
-  await kubectl('create', 'rolebinding', name, roleFlag, `--serviceaccount=default:${name}`);
+  await kubectl('create', 'rolebinding', name, roleFlag, `--serviceaccount=${namespace}:${name}`);
   const kubeconfig = join(installation.stack.dir, `${name}.kubeconfig`);
   copyFileSync(installation.stack.kubeconfig, kubeconfig);
   const token = (await kubectl('create', 'token', name)).trim();
   await kubectl('--kubeconfig', kubeconfig, 'config', 'set-credentials', 'devstack', `--token=${token}`);
   const { closed } = await findPorts(['closed']);
   return {
-    user: `system:serviceaccount:default:${name}`,
+    user: `system:serviceaccount:${namespace}:${name}`,
     kubeconfig,
     holdfast: (line, env) =>
       installation.holdfast(line.split(' '), {

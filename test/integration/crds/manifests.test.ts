@@ -33,8 +33,7 @@ function readManifests(folder: string): LoadedManifest[] {
 
 let server: CustomResourceServer;
 beforeAll(async () => {
-  // ComputeClusters have no namespace.
-  server = await startCustomResourceServer(['kube-apiserver']);
+  server = await startCustomResourceServer();
 });
 afterAll(() => server?.stop());
 

@@ -67,6 +67,7 @@ test.each([
 });
 
 test('a missing kubeconfig is reported', async () => {
-  const { holdfast } = commandsFor({ ...stack.env, KUBECONFIG: '', HOME: stack.dir });
-  await expect(holdfast('dashboard')).rejects.toThrow('There is no kubeconfig');
+  // Only a process can have another home directory.
+  const { exec } = commandsFor({ ...stack.env, KUBECONFIG: '', HOME: stack.dir });
+  await expect(exec(process.execPath, ['cli/main.ts', 'dashboard'])).rejects.toThrow('There is no kubeconfig');
 });

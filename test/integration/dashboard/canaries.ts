@@ -25,7 +25,7 @@ export const aCanary = (name: string, { namespace, steps = THREE_PAUSES, image =
   },
 });
 
-/** Creates a GameDeployment in the default namespace, and updates it to `image` until its rollout pauses. */
+/** Creates a GameDeployment, and updates it to `image` until its rollout pauses. */
 export async function startCanary(
   cluster: Commands,
   name: string,

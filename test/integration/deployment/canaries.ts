@@ -4,6 +4,7 @@ import type { Form } from '../../../core/deployment/forms.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment, PAUSED_FORM } from '../../support/fixtures/deployments.ts';
 import type { OperatorFixture } from '../../support/operator.ts';
+import type { SharedOperator } from '../../support/shared-operator.ts';
 import { IS_FULL } from '../../support/tier.ts';
 import { observe } from './fixture.ts';
 
@@ -12,7 +13,7 @@ export const PAUSE = ['Paused', 'PausedByCanaryPauseStep'] as const;
 
 /** Rolls out web:1, then applies web:2. */
 export async function startCanary(
-  cluster: OperatorFixture,
+  cluster: SharedOperator,
   form: Form,
   name: string,
   rollout: object | string,
@@ -20,7 +21,7 @@ export async function startCanary(
 ) {
   const manifest = (image: string, annotation = rollout) =>
     aDeployment(name, image, { ...(form === 'paused' && PAUSED_FORM), ...spec }, annotation);
-  const app = observe(cluster.cluster, name);
+  const app = observe(cluster.cluster, name, cluster.namespace);
   await cluster.apply(manifest('web:1', {}));
   await app.isDone();
   const readBudget = await app.trackBudget();
@@ -30,14 +31,13 @@ export async function startCanary(
 
 type Start = (name: string, rollout: object | string, spec?: object) => ReturnType<typeof startCanary>;
 
-export function testCanaries(cluster: OperatorFixture, form: Form) {
-  // The forms share their commands and hooks, so only the full tier tests those in each.
-  const shared = IS_FULL || form === 'annotation' ? [testCommands, testFailures] : [];
-  for (const define of [...shared, testCrashes])
-    define(cluster, (name, rollout, spec) => startCanary(cluster, form, name, rollout, spec));
+export function testCanaries(cluster: SharedOperator, form: Form) {
+  const start: Start = (name, rollout, spec) => startCanary(cluster, form, name, rollout, spec);
+  testCommands(cluster, start);
+  testFailures(cluster, start);
 }
 
-function testCommands(cluster: OperatorFixture, start: Start) {
+function testCommands(cluster: SharedOperator, start: Start) {
   test.concurrent('aborts from the last step, retries, and rolls back with the CLI', async () => {
     const app = await start('abort', { steps: [{ partition: 0, pause: {} }] }, { replicas: 4 });
     await app.hasCondition(...PAUSE);
@@ -90,7 +90,7 @@ function testCommands(cluster: OperatorFixture, start: Start) {
         ],
         args: [
           { name: 'PodName', value: 'judged' },
-          { name: 'PodNamespace', value: 'default' },
+          { name: 'PodNamespace', value: cluster.namespace },
         ],
       },
     });
@@ -109,7 +109,7 @@ function testCommands(cluster: OperatorFixture, start: Start) {
   });
 }
 
-function testFailures(cluster: OperatorFixture, start: Start) {
+function testFailures(cluster: SharedOperator, start: Start) {
   test.concurrent('names a malformed step, and still scales', async () => {
     const app = await start('malformed', 'steps:\n- partition: half', { replicas: 2 });
     const message = expect.stringContaining('steps[0].partition');
@@ -125,7 +125,9 @@ function testFailures(cluster: OperatorFixture, start: Start) {
     const app = await start('deleted', { steps: STEPS }, { replicas: 1 });
     await app.hasCondition(...PAUSE);
     await cluster.kubectl('delete', 'deployment/deleted');
-    expect(await cluster.temporal.workflow.getHandle('deployment/default/deleted/rollout').result()).toMatchObject({
+    expect(
+      await cluster.temporal.workflow.getHandle(`deployment/${cluster.namespace}/deleted/rollout`).result(),
+    ).toMatchObject({
       outcome: 'Superseded',
     });
   });
@@ -134,7 +136,7 @@ function testFailures(cluster: OperatorFixture, start: Start) {
     test.concurrent('restarts a terminated rollout at its pause, and resumes by annotation', async () => {
       const app = await start('lost', { steps: STEPS }, { replicas: 5 });
       await app.hasCondition(...PAUSE);
-      const handle = cluster.temporal.workflow.getHandle('deployment/default/lost/rollout');
+      const handle = cluster.temporal.workflow.getHandle(`deployment/${cluster.namespace}/lost/rollout`);
       await handle.terminate();
       await eventually('the rollout runs again', async () => (await handle.describe()).status.name === 'RUNNING');
       await app.hasPods('web:1=4/4 web:2=1/1');
@@ -147,9 +149,11 @@ function testFailures(cluster: OperatorFixture, start: Start) {
     });
 }
 
-function testCrashes(cluster: OperatorFixture, start: Start) {
+export function testCrash(cluster: OperatorFixture, form: Form) {
   test('survives kill -9 and scaling during a pause, within its budget', async () => {
-    const app = await start(
+    const app = await startCanary(
+      cluster,
+      form,
       'killed',
       { steps: [...STEPS, { partition: '50%' }], maxSurge: 2, maxUnavailable: 1 },
       { minReadySeconds: 1 },
@@ -170,18 +174,16 @@ function testCrashes(cluster: OperatorFixture, start: Start) {
       'workflow',
       'signal',
       '-w',
-      'deployment/default/killed/rollout',
+      `deployment/${cluster.namespace}/killed/rollout`,
       '--name',
       'resume',
     ]);
-    if (IS_FULL) {
-      await eventually('pods move', async () => (await app.sets())[1]!.spec.replicas > 2);
-      await cluster.controller.restart('SIGKILL');
-    }
+    await eventually('pods move', async () => (await app.sets())[1]!.spec.replicas > 2);
+    await cluster.controller.restart('SIGKILL');
     await cluster.kubectl('rollout', 'status', 'deployment/killed', '--timeout=10m');
     await app.hasPods('web:2=10/10');
     expect(await readBudget()).toEqual({ maxTotal: 12, minAvailable: 9 });
-    const result = await cluster.temporal.workflow.getHandle('deployment/default/killed/rollout').result();
+    const result = await cluster.temporal.workflow.getHandle(`deployment/${cluster.namespace}/killed/rollout`).result();
     expect(result).toMatchObject({
       outcome: 'Completed',
       steps: [{ outcome: 'done' }, { outcome: 'resumed' }, { outcome: 'done' }, { outcome: 'done' }],

@@ -35,7 +35,7 @@ describe('commands for Deployments', () => {
 
   /** Returns both output streams of a holdfast command, and then its exit code. */
   const run = (...args: string[]) =>
-    cluster.exec('sh', ['-c', '"$0" cli/main.ts "$@" 2>&1; echo "exit $?"', process.execPath, ...args]);
+    cluster.tryHoldfast(...args).then(({ stdout, stderr, code }) => `${stdout}${stderr}exit ${code}\n`);
 
   const prints = (args: string[], pattern: RegExp) =>
     eventually(`holdfast ${args.join(' ')} prints ${pattern}`, () => cluster.holdfast(...args), {

@@ -9,17 +9,18 @@ import type { Operator } from '../../../devstack/operator.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { deployments, events, pods, replicaSets } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
-import { type OperatorFixture, useOperator } from '../../support/operator.ts';
+import { HANG_LIMIT_MS } from '../../support/hang-limit.ts';
+import { useOperator } from '../../support/operator.ts';
+import type { SharedOperator } from '../../support/shared-operator.ts';
 import { getHealth, type Health } from '../argocd/argocd.ts';
 import { type KstatusResult, runKstatus } from '../kstatus/kstatus.ts';
 
 export function useDeployments(
   mode: DeploymentMode,
-  { withoutDeploymentController = mode === 'replace', withPrometheus = false, controller = [] as string[] } = {},
+  { withoutDeploymentController = mode === 'replace', controller = [] as string[] } = {},
 ) {
   const flags = [`--deployments=${mode}`];
-  const servers = ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] as const;
-  const components = withPrometheus ? ([...servers, 'prometheus'] as const) : servers;
+  const components = ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] as const;
   const prepare = async () => ({ install: flags, controller: [...flags, ...controller] });
   return useOperator(
     { components, withoutDeploymentController, audit: 'metadata', prepare },
@@ -36,7 +37,7 @@ export async function setNativeController({ stack }: Operator, isOn: boolean) {
 }
 
 /** Runs kubectl, and returns its warnings too. */
-export const kubectlWithWarnings = ({ exec }: OperatorFixture, args: string[], input?: object) =>
+export const kubectlWithWarnings = ({ exec }: SharedOperator, args: string[], input?: object) =>
   exec('sh', ['-c', 'kubectl "$@" 2>&1', 'sh', ...args], input);
 
 export const imageOf = ({ spec }: ReplicaSet | Deployment) => spec.template.spec.containers[0]!.image!;
@@ -102,7 +103,12 @@ export function observe(client: KubernetesClient, name: string, namespace = 'def
         const latest = Math.max(...(await sets()).map(({ metadata }) => Number(metadata.resourceVersion)));
         const current = new Map(items.map((set) => [set.metadata.name, set]));
         const extremes = { maxTotal: 0, minAvailable: Number.POSITIVE_INFINITY };
-        const options = { ...selection, resourceVersion, timeoutSeconds: 30, signal: AbortSignal.timeout(30_000) };
+        const options = {
+          ...selection,
+          resourceVersion,
+          timeoutSeconds: 600,
+          signal: AbortSignal.timeout(HANG_LIMIT_MS),
+        };
         for await (const event of client.watch(replicaSets, options)) {
           if (event.type !== 'ADDED' && event.type !== 'MODIFIED') continue;
           const all = [...current.set(event.object.metadata.name, event.object).values()];

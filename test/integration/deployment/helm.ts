@@ -3,14 +3,14 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { errorRateTemplate, serveErrorRates } from '../../support/error-rates.ts';
-import type { OperatorFixture } from '../../support/operator.ts';
+import type { SharedOperator } from '../../support/shared-operator.ts';
 import { IS_FULL } from '../../support/tier.ts';
 import { PAUSE } from './canaries.ts';
 import { imageOf, observe } from './fixture.ts';
 
 const CHART = join(import.meta.dirname, 'chart');
 
-async function installChart(cluster: OperatorFixture, name: string, canary: object) {
+async function installChart(cluster: SharedOperator, name: string, canary: object) {
   await cluster.helm(['install', name, CHART, '--wait']);
   await cluster.kubectl('annotate', `deployment/${name}`, `holdfast.dev/canary=${JSON.stringify(canary)}`);
   const upgrade = (image: string) =>
@@ -19,10 +19,10 @@ async function installChart(cluster: OperatorFixture, name: string, canary: obje
       .catch(String);
   const history = async () =>
     JSON.parse(await cluster.helm(['history', name, '--output=json'])).map(({ status }: { status: string }) => status);
-  return { ...observe(cluster.cluster, name), upgrade, history };
+  return { ...observe(cluster.cluster, name, cluster.namespace), upgrade, history };
 }
 
-export function testHelm(cluster: OperatorFixture) {
+export function testHelm(cluster: SharedOperator) {
   test.concurrent('Helm waits through a pause, and rolls back after a failed background hook', async () => {
     using rates = await serveErrorRates(cluster.stack);
     await cluster.apply(errorRateTemplate(cluster.stack));
@@ -43,7 +43,7 @@ export function testHelm(cluster: OperatorFixture) {
     const bad = app.upgrade('web:3');
     await app.hasPods('web:2=3/3 web:3=1/1');
     const canary = (await app.sets()).find((set) => imageOf(set) === 'web:3');
-    rates.set('default/helm', canary!.metadata.labels!['pod-template-hash']!, 0.5);
+    rates.set(`${cluster.namespace}/helm`, canary!.metadata.labels!['pod-template-hash']!, 0.5);
     expect(await bad).toContain('has been rolled back');
     expect(await app.history()).toEqual(['superseded', 'superseded', 'failed', 'deployed']);
     await app.hasPods('web:2=4/4');

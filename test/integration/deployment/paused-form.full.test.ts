@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment, PAUSED_FORM, rolling } from '../../support/fixtures/deployments.ts';
-import { STEPS, startCanary, testCanaries } from './canaries.ts';
+import { STEPS, startCanary, testCanaries, testCrash } from './canaries.ts';
 import { observe, useDeployments } from './fixture.ts';
 
 describe('the paused form', () => {
@@ -42,6 +42,7 @@ describe('the paused form', () => {
   });
 
   testCanaries(cluster, 'paused');
+  testCrash(cluster, 'paused');
 
   test('starts no rollout while the admission policy is missing', async () => {
     await cluster.kubectl('delete', 'validatingadmissionpolicybinding', 'holdfast-deployment-unpause');

@@ -2,7 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment, RECREATE } from '../../support/fixtures/deployments.ts';
-import { testCanaries } from './canaries.ts';
+import { IS_FULL } from '../../support/tier.ts';
+import { testCanaries, testCrash } from './canaries.ts';
 import { imageOf, observe, useDeployments } from './fixture.ts';
 
 describe('replace mode', () => {
@@ -43,6 +44,12 @@ describe('replace mode', () => {
     expect(await workflow.getHandle('deployment/default/web/rollout').result()).toMatchObject({ outcome: 'Completed' });
     expect(await workflow.getHandle('deployment/default/web').result()).toHaveProperty('changes');
   });
+
+  test.concurrent('holdfast doctor finds no problem', async () => {
+    await expect.poll(() => cluster.holdfast('doctor')).toContain('Problems: 0.');
+  });
+
+  if (!IS_FULL) return;
 
   test.concurrent('with Recreate, waits for a terminating pod', async () => {
     const app = await deploy('recreate', RECREATE);
@@ -94,4 +101,5 @@ describe('replace mode', () => {
   });
 
   testCanaries(cluster, 'replace');
+  testCrash(cluster, 'replace');
 });

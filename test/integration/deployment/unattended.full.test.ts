@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment } from '../../support/fixtures/deployments.ts';
-import { PAUSE, STEPS, startCanary } from './canaries.ts';
+import { PAUSE, STEPS, startCanary, testCrash } from './canaries.ts';
 import { observe, useDeployments } from './fixture.ts';
 
 const POLICY = 'holdfast-replica-sets';
@@ -125,6 +125,8 @@ describe('the annotation form', () => {
     await app.hasPods('web:3=5/5');
     await cluster.controller.start();
   });
+
+  testCrash(cluster, 'annotation');
 
   test('reports a native controller that the policy does not match, and holds the next rollout once it does', async () => {
     const app = await start('bypassed', {});

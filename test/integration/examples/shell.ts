@@ -7,7 +7,7 @@ import type { Operator } from '../../../devstack/operator.ts';
 import { ROOT } from './read-examples.ts';
 
 /** Returns the command's stdout. @throws Error if the command fails. */
-export async function shell({ stack }: Operator, command: string): Promise<string> {
+export async function shell({ stack }: Pick<Operator, 'stack'>, command: string): Promise<string> {
   const PATH = [dirname(stack.binaries.kubectl), dirname(process.execPath), process.env.PATH].join(delimiter);
   const { stdout } = await promisify(execFile)('sh', ['-c', command], {
     cwd: ROOT,

@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
 import type { WorkloadScenarios } from './fixture.ts';
-import { GameNamespace, imageOf, restartsOf, uidsOf } from './game-namespace.ts';
+import { imageOf, restartsOf, uidsOf } from './game-namespace.ts';
 
 const NAME = 'test-gamedeployment';
 
@@ -39,7 +39,7 @@ const isPausedAt = (index: number) => (workload: GameDeployment) =>
 
 export const bcsCanary: WorkloadScenarios = {
   'runs all steps after an image change, resumed with temporal workflow signal': async (fixture) => {
-    const ns = new GameNamespace(fixture, 'default');
+    const ns = await fixture.namespace('bcs');
     fixture.target.respond('/canary', () => ({ value: 10 }));
     const resume = (by: string) => ns.signal(ns.rolloutId(NAME), 'resume', { by, reason: 'looks good' });
     await ns.apply(readTemplate(`${fixture.target.origin}/canary`), readWorkload());

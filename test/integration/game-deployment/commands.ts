@@ -1,24 +1,9 @@
 /** Rollout commands: pause, skip, abort, retry, promote and cancel. */
 import { expect } from 'vitest';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { uidsOf } from './game-namespace.ts';
 import { canary, gameDeployment, hookTemplate } from './manifests.ts';
 import { createPausedCanary } from './pauses.ts';
-
-const FULL_TIER: WorkloadScenarios = {
-  'temporal workflow cancel aborts the rollout': async (fixture) => {
-    const ns = await fixture.namespace('command-cancel');
-    await createPausedCanary(ns);
-    await fixture.temporal(['workflow', 'cancel', '-w', ns.rolloutId('lobby')]);
-    await ns.untilReason('lobby', 'Ready', 'RolloutAborted');
-    await ns.untilPods({ 'game:1': 3 });
-    expect(await ns.isRunning(ns.rolloutId('lobby'))).toBe(true);
-    await ns.setImage('lobby', 'game:3');
-    await ns.untilPods({ 'game:1': 2, 'game:3': 1 });
-    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
-  },
-};
 
 export const commands: WorkloadScenarios = {
   'pause stops a running rollout and reports the user, and resume continues it': async (fixture) => {
@@ -139,5 +124,15 @@ export const commands: WorkloadScenarios = {
     expect((await ns.rolloutResult('lobby')).outcome).toBe('Completed');
   },
 
-  ...(IS_FULL && FULL_TIER),
+  'temporal workflow cancel aborts the rollout': async (fixture) => {
+    const ns = await fixture.namespace('command-cancel');
+    await createPausedCanary(ns);
+    await fixture.temporal(['workflow', 'cancel', '-w', ns.rolloutId('lobby')]);
+    await ns.untilReason('lobby', 'Ready', 'RolloutAborted');
+    await ns.untilPods({ 'game:1': 3 });
+    expect(await ns.isRunning(ns.rolloutId('lobby'))).toBe(true);
+    await ns.setImage('lobby', 'game:3');
+    await ns.untilPods({ 'game:1': 2, 'game:3': 1 });
+    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
+  },
 };

@@ -1,6 +1,5 @@
 /** Workflow history usage: no events while a workload is idle, and a bounded number during a rollout. */
 import { expect } from 'vitest';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
 import { canary, gameDeployment } from './manifests.ts';
@@ -24,22 +23,6 @@ async function untilIdle(ns: GameNamespace, length: () => Promise<number>): Prom
   });
   return last.length;
 }
-
-const FULL_TIER: WorkloadScenarios = {
-  'the history of a rollout does not grow with its waves': async (fixture) => {
-    const ns = await fixture.namespace('waves');
-    const updateStrategy = { type: 'RollingUpdate', maxUnavailable: 1, maxSurge: 0 } as const;
-    await ns.apply(gameDeployment('lobby', { replicas: 6, updateStrategy }));
-    await ns.untilReady('lobby');
-    const length = () => ns.historyLength(ns.workloadId('lobby'));
-    const before = await length();
-    await ns.setImage('lobby', 'game:2');
-    await ns.untilPods({ 'game:2': 6 });
-    await ns.untilReady('lobby');
-    const events = (await length()) - before + (await ns.historyLength(ns.rolloutId('lobby')));
-    expect(events).toBeLessThan(MAX_EVENTS_PER_ROLLOUT);
-  },
-};
 
 export const costs: WorkloadScenarios = {
   'an idle workload adds no history events when its pods are annotated': async (fixture) => {
@@ -70,5 +53,17 @@ export const costs: WorkloadScenarios = {
     expect(await ns.historyLength(ns.rolloutId('lobby'))).toBeLessThan(MAX_ROLLOUT_EVENTS);
   },
 
-  ...(IS_FULL && FULL_TIER),
+  'the history of a rollout does not grow with its waves': async (fixture) => {
+    const ns = await fixture.namespace('waves');
+    const updateStrategy = { type: 'RollingUpdate', maxUnavailable: 1, maxSurge: 0 } as const;
+    await ns.apply(gameDeployment('lobby', { replicas: 6, updateStrategy }));
+    await ns.untilReady('lobby');
+    const length = () => ns.historyLength(ns.workloadId('lobby'));
+    const before = await length();
+    await ns.setImage('lobby', 'game:2');
+    await ns.untilPods({ 'game:2': 6 });
+    await ns.untilReady('lobby');
+    const events = (await length()) - before + (await ns.historyLength(ns.rolloutId('lobby')));
+    expect(events).toBeLessThan(MAX_EVENTS_PER_ROLLOUT);
+  },
 };

@@ -2,7 +2,6 @@
 import { expect } from 'vitest';
 import { INDEX_ID_ANNOTATION, INDEX_ON_ANNOTATION, INDEX_RANGE_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { uidsOf } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
@@ -12,27 +11,6 @@ const formatRange = (podStartIndex: number, podEndIndex: number) => JSON.stringi
 const getIndex = ({ metadata }: Pod) => metadata.annotations?.[INDEX_ID_ANNOTATION];
 const getEnv = ({ spec }: Pod) => spec.containers.map(({ env }) => env);
 const indexesOf = (pods: Pod[]) => pods.map(getIndex).sort();
-
-const FULL_TIER: WorkloadScenarios = {
-  'reports an index range that is too small and scales out once it is widened': async (fixture) => {
-    const ns = await fixture.namespace('few-indexes');
-    const annotations = { [INDEX_ON_ANNOTATION]: 'true', [INDEX_RANGE_ANNOTATION]: formatRange(0, 2) };
-    await ns.apply(gameDeployment('lobby', { replicas: 2, annotations }));
-    await ns.untilPods({ 'game:1': 2 });
-    await ns.untilReady('lobby');
-    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
-    const message = await ns.untilReason('lobby', 'Degraded', 'FailedScale');
-    expect(message).toContain('has 2 indexes, which is less than replicas (3)');
-    await ns.untilReason('lobby', 'Stalled', 'FailedScale');
-    await ns.untilEvent('FailedScale');
-    await ns.kubectl(
-      ...['annotate', 'gamedeployment', 'lobby', '--overwrite', `${INDEX_RANGE_ANNOTATION}=${formatRange(0, 3)}`],
-    );
-    expect(indexesOf(await ns.untilPods({ 'game:1': 3 }))).toEqual(['0', '1', '2']);
-    await ns.untilReady('lobby');
-    await ns.untilReason('lobby', 'Degraded', 'AsExpected');
-  },
-};
 
 export const creation: WorkloadScenarios = {
   'createBatch stops at an unready first batch and continues once the template is fixed': async (fixture) => {
@@ -66,5 +44,22 @@ export const creation: WorkloadScenarios = {
     await ns.untilReady('lobby');
   },
 
-  ...(IS_FULL && FULL_TIER),
+  'reports an index range that is too small and scales out once it is widened': async (fixture) => {
+    const ns = await fixture.namespace('few-indexes');
+    const annotations = { [INDEX_ON_ANNOTATION]: 'true', [INDEX_RANGE_ANNOTATION]: formatRange(0, 2) };
+    await ns.apply(gameDeployment('lobby', { replicas: 2, annotations }));
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.untilReady('lobby');
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
+    const message = await ns.untilReason('lobby', 'Degraded', 'FailedScale');
+    expect(message).toContain('has 2 indexes, which is less than replicas (3)');
+    await ns.untilReason('lobby', 'Stalled', 'FailedScale');
+    await ns.untilEvent('FailedScale');
+    await ns.kubectl(
+      ...['annotate', 'gamedeployment', 'lobby', '--overwrite', `${INDEX_RANGE_ANNOTATION}=${formatRange(0, 3)}`],
+    );
+    expect(indexesOf(await ns.untilPods({ 'game:1': 3 }))).toEqual(['0', '1', '2']);
+    await ns.untilReady('lobby');
+    await ns.untilReason('lobby', 'Degraded', 'AsExpected');
+  },
 };

@@ -1,32 +1,27 @@
-/**
- * Runs the whole product on real servers, once per test file: devstack, one controller process and a hook target. Each
- * test gets its own namespace, so tests can run concurrently.
- */
+/** The whole product on real servers, and a hook target. Each test gets its own namespace, so tests can run concurrently. */
 import { execFile, spawn } from 'node:child_process';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Client, Connection } from '@temporalio/client';
 import { childEnvironment } from '../../../devstack/child-environment.ts';
-import type { ComponentName } from '../../../devstack/servers.ts';
+import { findPorts } from '../../../devstack/ports.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
+import { readAuditLog } from '../../support/audit/audit-log.ts';
+import { type AuditResult, assertNoViolations, checkAuditEvents } from '../../support/audit/checker.ts';
 import type { SentCommand } from '../../support/audit/sent-commands.ts';
+import { type ExecResult, runCli } from '../../support/cli.ts';
+import { commandsFor } from '../../support/commands.ts';
 import { type ControllerProcess, startController } from '../../support/faults/process.ts';
+import { joinSharedOperator } from '../../support/shared-operator.ts';
+import { newNamespaceName } from '../../support/shared-stack.ts';
 import { HookTarget } from '../hooks/hook-target.ts';
 import { GameNamespace } from './game-namespace.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 
-/** Runs only pods that set it as `nodeName`, so a test can stop this node without affecting concurrent tests. */
-export const CORDONED_NODE = 'node-4';
+export type { ExecResult };
 
-export interface ExecResult {
-  stdout: string;
-  stderr: string;
-  code: number;
-}
-
-/** Test functions by title. */
+/** Test functions by title. `npm test` runs the first one, and the full tier all. */
 export type WorkloadScenarios = Record<string, (fixture: GameFixture) => Promise<void>>;
 
 export class GameFixture {
@@ -37,6 +32,7 @@ export class GameFixture {
   readonly sentCommands: SentCommand[] = [];
   #controller: ControllerProcess | undefined;
   #replacing: Promise<void> | undefined;
+  readonly #namespacePrefix = newNamespaceName();
   #namespaceCount = 0;
 
   private constructor(stack: Devstack, target: HookTarget, temporalClient: Client) {
@@ -45,8 +41,19 @@ export class GameFixture {
     this.temporalClient = temporalClient;
   }
 
-  static async open(extras: ComponentName[] = []): Promise<GameFixture> {
-    const fixture = await GameFixture.install(extras);
+  /** Uses the shared stack, whose controller a test cannot stop. */
+  static async join(): Promise<GameFixture> {
+    return await GameFixture.#connect(await joinSharedOperator(newNamespaceName()));
+  }
+
+  static async #connect(stack: Devstack): Promise<GameFixture> {
+    const client = new Client({ connection: await Connection.connect({ address: stack.env.TEMPORAL_ADDRESS }) });
+    return new GameFixture(stack, await HookTarget.open(), client);
+  }
+
+  /** Starts a stack and a controller for one file. */
+  static async open(): Promise<GameFixture> {
+    const fixture = await GameFixture.install();
     try {
       await fixture.startController();
       return fixture;
@@ -57,24 +64,15 @@ export class GameFixture {
   }
 
   /** Starts everything except the controller, so a test can prepare the cluster first. */
-  static async install(extras: ComponentName[] = []): Promise<GameFixture> {
-    const components = [
-      'kube-apiserver',
-      'kube-controller-manager',
-      'kube-scheduler',
-      'kwok',
-      'temporal',
-      ...extras,
-    ] as const;
-    const [stack, target] = await Promise.all([startDevstack({ components, nodes: 4 }), HookTarget.open()]);
+  static async install(): Promise<GameFixture> {
+    const stack = await startDevstack({
+      components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'],
+    });
     try {
-      const address = stack.env.TEMPORAL_ADDRESS ?? '';
-      await runOrThrow(process.execPath, ['cli/main.ts', 'install', '--temporal-address', address], envOf(stack));
-      await runOrThrow(stack.binaries.kubectl, ['cordon', CORDONED_NODE], envOf(stack));
-      const client = new Client({ connection: await Connection.connect({ address }) });
-      return new GameFixture(stack, target, client);
+      await commandsFor(stack.env).holdfast('install');
+      return await GameFixture.#connect(stack);
     } catch (error) {
-      await Promise.all([stack.stop(), target.close()]);
+      await stack.stop();
       throw error;
     }
   }
@@ -112,9 +110,17 @@ export class GameFixture {
   /** Creates a uniquely named namespace that is ready for pods. */
   async namespace(prefix: string): Promise<GameNamespace> {
     this.#namespaceCount += 1;
-    const namespace = new GameNamespace(this, `${prefix}-${this.#namespaceCount}`);
+    const namespace = new GameNamespace(this, `${this.#namespacePrefix}-${prefix}-${this.#namespaceCount}`);
     await namespace.create();
     return namespace;
+  }
+
+  /** Checks the writes in this fixture's namespaces. @throws Error listing the violations. */
+  async assertInvariants(): Promise<AuditResult['checked']> {
+    const events = await readAuditLog(this.stack.auditLogPath, this.#namespacePrefix);
+    const result = checkAuditEvents(events, { commands: this.sentCommands });
+    assertNoViolations(result);
+    return result.checked;
   }
 
   kubectl(args: readonly string[], input?: string): Promise<ExecResult> {
@@ -147,9 +153,7 @@ export class GameFixture {
     const option = (name: string) => args[args.indexOf(name) + 1];
     const workload = `${option('-n')}/${object.slice(object.indexOf('/') + 1)}`;
     const pod = args.includes('--pod') ? option('--pod') : undefined;
-    return this.recordCommand({ workload, verb, pod }, () =>
-      run(process.execPath, ['cli/main.ts', ...args], envOf(this.stack)),
-    );
+    return this.recordCommand({ workload, verb, pod }, () => runCli(args, envOf(this.stack)));
   }
 
   /** Runs the stock Temporal CLI. */
@@ -159,10 +163,15 @@ export class GameFixture {
 }
 
 const envOf = ({ env, kubeconfig }: Devstack): NodeJS.ProcessEnv =>
-  childEnvironment({ ...env, KUBECONFIG: kubeconfig, TEMPORAL_CLI_SHOW_STACKS: '0' });
+  childEnvironment({
+    ...env,
+    KUBECONFIG: kubeconfig,
+    KUBECACHEDIR: `${env.DEVSTACK_DIR}/kubectl-cache`,
+    TEMPORAL_CLI_SHOW_STACKS: '0',
+  });
 
 async function controllerOptions(stack: Devstack, kubeconfig: string) {
-  const listen = `127.0.0.1:${await freePort()}`;
+  const listen = `127.0.0.1:${(await findPorts(['metrics'])).metrics}`;
   return {
     command: process.execPath,
     args: ['cli/main.ts', 'controller', '--listen', listen, '--log-level', 'warn'],
@@ -170,15 +179,6 @@ async function controllerOptions(stack: Devstack, kubeconfig: string) {
     cwd: ROOT,
     readyUrl: `http://${listen}/readyz`,
   };
-}
-
-function freePort(): Promise<number> {
-  const { promise, resolve } = Promise.withResolvers<number>();
-  const server = createServer().listen(0, '127.0.0.1', () => {
-    const address = server.address();
-    server.close(() => resolve(typeof address === 'object' && address !== null ? address.port : 0));
-  });
-  return promise;
 }
 
 function run(command: string, args: readonly string[], env: NodeJS.ProcessEnv, input?: string): Promise<ExecResult> {
@@ -190,10 +190,4 @@ function run(command: string, args: readonly string[], env: NodeJS.ProcessEnv, i
   });
   child.stdin?.end(input ?? '');
   return promise;
-}
-
-/** @throws Error with the command's output if it fails. */
-async function runOrThrow(command: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<void> {
-  const { code, stdout, stderr } = await run(command, args, env);
-  if (code !== 0) throw new Error(`${args.join(' ')} exited with ${code}: ${stdout}${stderr}`);
 }

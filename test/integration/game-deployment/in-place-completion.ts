@@ -7,7 +7,6 @@ import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '.
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { defaultKubernetesVersion, NEWEST_KUBERNETES } from '../../../devstack/binaries.ts';
 import { iso } from '../../support/fixtures/pods.ts';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { conditionOf, type GameNamespace, restartsOf, uidsAndRestartsOf, uidsOf } from './game-namespace.ts';
 import { gameDeployment, type ManifestOverrides } from './manifests.ts';
@@ -85,7 +84,19 @@ const withMutatingPolicy: WorkloadScenarios = {
   },
 };
 
-const FULL_TIER: WorkloadScenarios = {
+export const inPlaceCompletion: WorkloadScenarios = {
+  ...(defaultKubernetesVersion() === NEWEST_KUBERNETES && withMutatingPolicy),
+
+  'a new tag of the same digest completes without observedGeneration': async (fixture) => {
+    const ns = await fixture.namespace('same-digest');
+    const before = await createLobby(ns, { podAnnotations: WITHOUT_OBSERVED_GENERATION });
+    const { image, imageID } = before[0]!.status!.containerStatuses![0]!;
+    for (const { status } of await rollOut(ns, 'game:1-alias')) {
+      expect(status?.observedGeneration).toBeUndefined();
+      expect(status?.containerStatuses).toMatchObject([{ image, imageID, restartCount: 1 }]);
+    }
+  },
+
   'a pod left stuck by an earlier release returns to service at its completion deadline': async (fixture) => {
     const ns = await fixture.namespace('left-stuck');
     const before = await createLobby(ns, { image: PINNED });
@@ -111,20 +122,4 @@ const FULL_TIER: WorkloadScenarios = {
     expect(uidsOf(after)).toEqual(uidsOf(before));
     expect(after.map(restartsOf).sort((a, b) => a - b)).toEqual([0, 1]);
   },
-};
-
-export const inPlaceCompletion: WorkloadScenarios = {
-  ...(defaultKubernetesVersion() === NEWEST_KUBERNETES && withMutatingPolicy),
-
-  'a new tag of the same digest completes without observedGeneration': async (fixture) => {
-    const ns = await fixture.namespace('same-digest');
-    const before = await createLobby(ns, { podAnnotations: WITHOUT_OBSERVED_GENERATION });
-    const { image, imageID } = before[0]!.status!.containerStatuses![0]!;
-    for (const { status } of await rollOut(ns, 'game:1-alias')) {
-      expect(status?.observedGeneration).toBeUndefined();
-      expect(status?.containerStatuses).toMatchObject([{ image, imageID, restartCount: 1 }]);
-    }
-  },
-
-  ...(IS_FULL && FULL_TIER),
 };

@@ -1,7 +1,6 @@
 /** Hooks before and after in-place updates, and per-pod hook commands. These scenarios run for both workload kinds. */
 import { expect } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import { IS_FULL } from '../../support/tier.ts';
 import type { GameFixture, WorkloadScenarios } from './fixture.ts';
 import { type GameNamespace, imageOf } from './game-namespace.ts';
 import { gameDeployment, hookTemplate, type ManifestOverrides } from './manifests.ts';
@@ -73,7 +72,67 @@ async function untilBlocked(ns: GameNamespace<GameWorkload>): Promise<GameWorklo
 
 type KindScenarios = Record<string, (fixture: GameFixture, kind: HookTestKind) => Promise<void>>;
 
-const FULL_TIER: KindScenarios = {
+const SCENARIOS: KindScenarios = {
+  'runs preInplace instead of preDelete before each in-place update, then cleans up': async (fixture, kind) => {
+    const ns = await kind.createNamespace(fixture, 'in-place-before');
+    const { requestCount } = await createLobbyWithHooks(ns, kind, {
+      preDeleteUpdateStrategy: hook('join'),
+      preInplaceUpdateStrategy: hook('leave'),
+    });
+    await ns.setImage('lobby', 'game:2');
+    await ns.untilPods({ 'game:2': 3 });
+    await ns.untilReady('lobby');
+    expect(requestCount('leave')).toBeGreaterThanOrEqual(3);
+    expect(requestCount('join')).toBe(0);
+    expect([await ns.hookRuns(), await listMarkAnnotations(ns)]).toEqual([[], []]);
+  },
+
+  'a failed post-update hook is reported and blocks further updates until retry': async (fixture, kind) => {
+    const ns = await kind.createNamespace(fixture, 'in-place-after');
+    const { setResponse, requestCount } = await createLobbyWithHooks(ns, kind, WITH_POST_UPDATE_HOOK);
+    setResponse('join', 99);
+    await ns.setImage('lobby', 'game:2');
+    const updated = (await untilBlocked(ns)).status?.updatedReplicas ?? 0;
+    await ns.kubectl('scale', `${kind.resource}/lobby`, '--replicas=4');
+    await ns.until('it has scaled out', 'lobby', (lobby) => lobby.status?.availableReplicas === 4);
+    expect((await ns.workload('lobby')).status?.updatedReplicas).toBe(updated + 1);
+    setResponse('join', 10);
+    await ns.signal(ns.rolloutId('lobby'), 'retry', { by: 'ana' });
+    await ns.untilPods({ 'game:2': 4 });
+    await ns.untilReady('lobby');
+    expect((await ns.rolloutResult('lobby')).outcome).toBe('Completed');
+    expect(requestCount('join')).toBeGreaterThanOrEqual(3);
+    expect(await listMarkAnnotations(ns)).toEqual([]);
+    await ns.untilEvent('PostInplaceHookFailed');
+  },
+
+  'holdfast abort --pod fails a running hook, and skip --pod skips it': async (fixture, kind) => {
+    const ns = await kind.createNamespace(fixture, 'hook-skip-pod');
+    const { setResponse } = await createLobbyWithHooks(ns, kind, {
+      preInplaceUpdateStrategy: hook('leave'),
+      poll: ['leave'],
+    });
+    setResponse('leave', 99);
+    await ns.setImage('lobby', 'game:2');
+    const { status } = await ns.until('one pod waits', 'lobby', (lobby) => lobby.status?.waitingReplicas === 1);
+    const [{ podName = '' } = {}] = status?.preInplaceHookCondition ?? [];
+    const runCommand = (command: string) =>
+      fixture.holdfast([command, `${kind.shortName}/lobby`, '-n', ns.name, '--pod', podName]);
+    expect(await runCommand('abort')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining(`of pod ${podName} will be terminated`),
+    });
+    await ns.untilReason('lobby', 'Degraded', 'GateFailed');
+    expect(await runCommand('skip')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining(`of pod ${podName} will be skipped`),
+    });
+    await ns.until('that pod is updated', 'lobby', (lobby) => lobby.status?.updatedReplicas === 1);
+    setResponse('leave', 10);
+    await ns.untilPods({ 'game:2': 3 });
+    await ns.untilReady('lobby');
+  },
+
   'a failed post-update hook blocks updates until skip, even after its pod is replaced': async (fixture, kind) => {
     const ns = await kind.createNamespace(fixture, 'in-place-gone');
     const { setResponse } = await createLobbyWithHooks(ns, kind, WITH_POST_UPDATE_HOOK);
@@ -158,70 +217,6 @@ const FULL_TIER: KindScenarios = {
       expect.objectContaining({ type: 'Ready', status: 'True' }),
     );
   },
-};
-
-const SCENARIOS: KindScenarios = {
-  'runs preInplace instead of preDelete before each in-place update, then cleans up': async (fixture, kind) => {
-    const ns = await kind.createNamespace(fixture, 'in-place-before');
-    const { requestCount } = await createLobbyWithHooks(ns, kind, {
-      preDeleteUpdateStrategy: hook('join'),
-      preInplaceUpdateStrategy: hook('leave'),
-    });
-    await ns.setImage('lobby', 'game:2');
-    await ns.untilPods({ 'game:2': 3 });
-    await ns.untilReady('lobby');
-    expect(requestCount('leave')).toBeGreaterThanOrEqual(3);
-    expect(requestCount('join')).toBe(0);
-    expect([await ns.hookRuns(), await listMarkAnnotations(ns)]).toEqual([[], []]);
-  },
-
-  'a failed post-update hook is reported and blocks further updates until retry': async (fixture, kind) => {
-    const ns = await kind.createNamespace(fixture, 'in-place-after');
-    const { setResponse, requestCount } = await createLobbyWithHooks(ns, kind, WITH_POST_UPDATE_HOOK);
-    setResponse('join', 99);
-    await ns.setImage('lobby', 'game:2');
-    const updated = (await untilBlocked(ns)).status?.updatedReplicas ?? 0;
-    await ns.kubectl('scale', `${kind.resource}/lobby`, '--replicas=4');
-    await ns.until('it has scaled out', 'lobby', (lobby) => lobby.status?.availableReplicas === 4);
-    expect((await ns.workload('lobby')).status?.updatedReplicas).toBe(updated + 1);
-    setResponse('join', 10);
-    await ns.signal(ns.rolloutId('lobby'), 'retry', { by: 'ana' });
-    await ns.untilPods({ 'game:2': 4 });
-    await ns.untilReady('lobby');
-    expect((await ns.rolloutResult('lobby')).outcome).toBe('Completed');
-    expect(requestCount('join')).toBeGreaterThanOrEqual(3);
-    expect(await listMarkAnnotations(ns)).toEqual([]);
-    await ns.untilEvent('PostInplaceHookFailed');
-  },
-
-  'holdfast abort --pod fails a running hook, and skip --pod skips it': async (fixture, kind) => {
-    const ns = await kind.createNamespace(fixture, 'hook-skip-pod');
-    const { setResponse } = await createLobbyWithHooks(ns, kind, {
-      preInplaceUpdateStrategy: hook('leave'),
-      poll: ['leave'],
-    });
-    setResponse('leave', 99);
-    await ns.setImage('lobby', 'game:2');
-    const { status } = await ns.until('one pod waits', 'lobby', (lobby) => lobby.status?.waitingReplicas === 1);
-    const [{ podName = '' } = {}] = status?.preInplaceHookCondition ?? [];
-    const runCommand = (command: string) =>
-      fixture.holdfast([command, `${kind.shortName}/lobby`, '-n', ns.name, '--pod', podName]);
-    expect(await runCommand('abort')).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining(`of pod ${podName} will be terminated`),
-    });
-    await ns.untilReason('lobby', 'Degraded', 'GateFailed');
-    expect(await runCommand('skip')).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining(`of pod ${podName} will be skipped`),
-    });
-    await ns.until('that pod is updated', 'lobby', (lobby) => lobby.status?.updatedReplicas === 1);
-    setResponse('leave', 10);
-    await ns.untilPods({ 'game:2': 3 });
-    await ns.untilReady('lobby');
-  },
-
-  ...(IS_FULL && FULL_TIER),
 };
 
 /** Binds the scenarios to a workload kind. */

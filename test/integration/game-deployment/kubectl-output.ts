@@ -1,7 +1,6 @@
 /** The output of kubectl wait, get --watch and describe, including events. */
 
 import { expect } from 'vitest';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { canary, gameDeployment } from './manifests.ts';
 import { createPausedCanary } from './pauses.ts';
@@ -9,7 +8,30 @@ import { createPausedCanary } from './pauses.ts';
 /** Allows two events per move and a few for the rollout. Any more would be noise. */
 const MAX_EVENTS = 40;
 
-const FULL_TIER: WorkloadScenarios = {
+export const kubectlOutput: WorkloadScenarios = {
+  'the current details of a rollout workflow show what it is waiting for': async (fixture) => {
+    const ns = await fixture.namespace('details');
+    await createPausedCanary(ns);
+    // Polls, because the query can time out on a busy worker.
+    const untilDetailsContain = (id: string, ...fragments: string[]) =>
+      ns.eventually(`the details of ${id} contain ${fragments}`, async () => {
+        const { stdout } = await fixture.temporal(['workflow', 'metadata', '-w', id]);
+        return fragments.every((fragment) => stdout.includes(fragment));
+      });
+    await untilDetailsContain(ns.rolloutId('lobby'), 'resume', '--input');
+    await untilDetailsContain(ns.workloadId('lobby'), '3 of 3 pods available');
+  },
+
+  'API server validation errors name the field': async (fixture) => {
+    const ns = await fixture.namespace('validation');
+    await ns.apply(gameDeployment('lobby', { replicas: 1, ...canary([{ pause: {} }]) }));
+    const patch = (spec: object) =>
+      ns.kubectlExpectingError('patch', 'gamedeployment', 'lobby', '--type=merge', '-p', JSON.stringify({ spec }));
+    expect(await patch({ updateStrategy: { type: 'Sideways' } })).toContain('spec.updateStrategy.type');
+    expect(await patch({ updateStrategy: { maxUnavailable: 0, maxSurge: 0 } })).toContain('spec.updateStrategy');
+    expect(await patch({ updateStrategy: { maxUnavailable: 'many' } })).toContain('spec.updateStrategy.maxUnavailable');
+  },
+
   'kubectl get -w shows the progress of a scale-out': async (fixture) => {
     const ns = await fixture.namespace('watch');
     await ns.apply(gameDeployment('lobby', { replicas: 1 }));
@@ -68,31 +90,4 @@ const FULL_TIER: WorkloadScenarios = {
     for (const { note } of workloadEvents) expect(note).toMatch(/^[^\n]{1,1024}$/);
     expect(workloadEvents.reduce((sum, { count }) => sum + count, 0)).toBeLessThan(MAX_EVENTS);
   },
-};
-
-export const kubectlOutput: WorkloadScenarios = {
-  'the current details of a rollout workflow show what it is waiting for': async (fixture) => {
-    const ns = await fixture.namespace('details');
-    await createPausedCanary(ns);
-    // Polls, because the query can time out on a busy worker.
-    const untilDetailsContain = (id: string, ...fragments: string[]) =>
-      ns.eventually(`the details of ${id} contain ${fragments}`, async () => {
-        const { stdout } = await fixture.temporal(['workflow', 'metadata', '-w', id]);
-        return fragments.every((fragment) => stdout.includes(fragment));
-      });
-    await untilDetailsContain(ns.rolloutId('lobby'), 'resume', '--input');
-    await untilDetailsContain(ns.workloadId('lobby'), '3 of 3 pods available');
-  },
-
-  'API server validation errors name the field': async (fixture) => {
-    const ns = await fixture.namespace('validation');
-    await ns.apply(gameDeployment('lobby', { replicas: 1, ...canary([{ pause: {} }]) }));
-    const patch = (spec: object) =>
-      ns.kubectlExpectingError('patch', 'gamedeployment', 'lobby', '--type=merge', '-p', JSON.stringify({ spec }));
-    expect(await patch({ updateStrategy: { type: 'Sideways' } })).toContain('spec.updateStrategy.type');
-    expect(await patch({ updateStrategy: { maxUnavailable: 0, maxSurge: 0 } })).toContain('spec.updateStrategy');
-    expect(await patch({ updateStrategy: { maxUnavailable: 'many' } })).toContain('spec.updateStrategy.maxUnavailable');
-  },
-
-  ...(IS_FULL && FULL_TIER),
 };

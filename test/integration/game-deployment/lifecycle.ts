@@ -1,72 +1,9 @@
 /** Deleting and recreating a GameDeployment, and orphaning, adopting and releasing its pods. */
 import { expect } from 'vitest';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { uidsAndRestartsOf, uidsOf } from './game-namespace.ts';
 import { canary, gameDeployment, hookTemplate } from './manifests.ts';
 import { createPausedCanary } from './pauses.ts';
-
-const FULL_TIER: WorkloadScenarios = {
-  'a recreated workload does not continue the canary of the deleted one': async (fixture) => {
-    const ns = await fixture.namespace('again');
-    await createPausedCanary(ns);
-    const before = uidsOf(await ns.pods());
-    await ns.kubectl('delete', 'gamedeployment', 'lobby', '--wait=false');
-    await ns.eventually('the workload is deleted', async () => {
-      const remaining = await ns.kubectl('get', 'gamedeployment', '-o', 'name');
-      return remaining === '';
-    });
-    await ns.apply(
-      gameDeployment('lobby', { replicas: 2, image: 'game:7', ...canary([{ partition: 1 }, { pause: {} }]) }),
-    );
-    const pods = await ns.untilPods({ 'game:7': 2 });
-    expect(uidsOf(pods).filter((uid) => before.includes(uid))).toEqual([]);
-    await ns.untilReady('lobby');
-    await ns.setImage('lobby', 'game:8');
-    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
-    await ns.untilPods({ 'game:7': 1, 'game:8': 1 });
-    await ns.signal(ns.rolloutId('lobby'), 'resume');
-    await ns.untilPods({ 'game:8': 2 });
-    await ns.untilReady('lobby');
-  },
-
-  'adopts orphaned pods without a restart even if their revisions were deleted': async (fixture) => {
-    const ns = await fixture.namespace('adoptlost');
-    const manifest = gameDeployment('lobby', { replicas: 3, updateStrategy: { type: 'InplaceUpdate' } });
-    await ns.apply(manifest);
-    await ns.untilOwned('lobby', 3);
-    await ns.untilReady('lobby');
-    await ns.setImage('lobby', 'game:2');
-    const before = await ns.untilPods({ 'game:2': 3 });
-    await ns.untilReady('lobby');
-    await ns.kubectl('delete', 'gamedeployment', 'lobby', '--cascade=orphan');
-    await ns.eventually('its workflow ended', async () => !(await ns.isRunning(ns.workloadId('lobby'))));
-    await ns.kubectl('delete', 'controllerrevisions', '--all');
-
-    await ns.apply(
-      gameDeployment('lobby', { ...{ replicas: 3, image: 'game:2' }, updateStrategy: { type: 'InplaceUpdate' } }),
-    );
-    expect(uidsAndRestartsOf(await ns.untilOwned('lobby', 3))).toEqual(uidsAndRestartsOf(before));
-    const { status } = await ns.untilReady('lobby');
-    expect(new Set((await ns.pods()).map(({ metadata }) => metadata.labels?.['controller-revision-hash']))).toEqual(
-      new Set([status?.updateRevision]),
-    );
-  },
-
-  'adopts orphaned pods of another template as the stable revision and runs the canary': async (fixture) => {
-    const ns = await fixture.namespace('adoptold');
-    await ns.apply(gameDeployment('lobby', { replicas: 3, ...canary([]) }));
-    const before = uidsOf(await ns.untilOwned('lobby', 3));
-    await ns.untilReady('lobby');
-    await ns.kubectl('delete', 'gamedeployment', 'lobby', '--cascade=orphan');
-    const steps = canary([{ partition: 2 }, { pause: {} }]);
-    await ns.apply(gameDeployment('lobby', { replicas: 3, image: 'game:2', ...steps }));
-    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
-    const pods = await ns.untilPods({ 'game:1': 2, 'game:2': 1 });
-    expect(uidsOf(pods)).toEqual(before);
-    await ns.untilOwned('lobby', 3);
-  },
-};
 
 export const lifecycle: WorkloadScenarios = {
   'deleting a workload during a canary ends its workflows and deletes its pods': async (fixture) => {
@@ -147,5 +84,63 @@ export const lifecycle: WorkloadScenarios = {
     expect(await ns.untilOwned('lobby', 2)).toHaveLength(2);
   },
 
-  ...(IS_FULL && FULL_TIER),
+  'a recreated workload does not continue the canary of the deleted one': async (fixture) => {
+    const ns = await fixture.namespace('again');
+    await createPausedCanary(ns);
+    const before = uidsOf(await ns.pods());
+    await ns.kubectl('delete', 'gamedeployment', 'lobby', '--wait=false');
+    await ns.eventually('the workload is deleted', async () => {
+      const remaining = await ns.kubectl('get', 'gamedeployment', '-o', 'name');
+      return remaining === '';
+    });
+    await ns.apply(
+      gameDeployment('lobby', { replicas: 2, image: 'game:7', ...canary([{ partition: 1 }, { pause: {} }]) }),
+    );
+    const pods = await ns.untilPods({ 'game:7': 2 });
+    expect(uidsOf(pods).filter((uid) => before.includes(uid))).toEqual([]);
+    await ns.untilReady('lobby');
+    await ns.setImage('lobby', 'game:8');
+    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
+    await ns.untilPods({ 'game:7': 1, 'game:8': 1 });
+    await ns.signal(ns.rolloutId('lobby'), 'resume');
+    await ns.untilPods({ 'game:8': 2 });
+    await ns.untilReady('lobby');
+  },
+
+  'adopts orphaned pods without a restart even if their revisions were deleted': async (fixture) => {
+    const ns = await fixture.namespace('adoptlost');
+    const manifest = gameDeployment('lobby', { replicas: 3, updateStrategy: { type: 'InplaceUpdate' } });
+    await ns.apply(manifest);
+    await ns.untilOwned('lobby', 3);
+    await ns.untilReady('lobby');
+    await ns.setImage('lobby', 'game:2');
+    const before = await ns.untilPods({ 'game:2': 3 });
+    await ns.untilReady('lobby');
+    await ns.kubectl('delete', 'gamedeployment', 'lobby', '--cascade=orphan');
+    await ns.eventually('its workflow ended', async () => !(await ns.isRunning(ns.workloadId('lobby'))));
+    await ns.kubectl('delete', 'controllerrevisions', '--all');
+
+    await ns.apply(
+      gameDeployment('lobby', { ...{ replicas: 3, image: 'game:2' }, updateStrategy: { type: 'InplaceUpdate' } }),
+    );
+    expect(uidsAndRestartsOf(await ns.untilOwned('lobby', 3))).toEqual(uidsAndRestartsOf(before));
+    const { status } = await ns.untilReady('lobby');
+    expect(new Set((await ns.pods()).map(({ metadata }) => metadata.labels?.['controller-revision-hash']))).toEqual(
+      new Set([status?.updateRevision]),
+    );
+  },
+
+  'adopts orphaned pods of another template as the stable revision and runs the canary': async (fixture) => {
+    const ns = await fixture.namespace('adoptold');
+    await ns.apply(gameDeployment('lobby', { replicas: 3, ...canary([]) }));
+    const before = uidsOf(await ns.untilOwned('lobby', 3));
+    await ns.untilReady('lobby');
+    await ns.kubectl('delete', 'gamedeployment', 'lobby', '--cascade=orphan');
+    const steps = canary([{ partition: 2 }, { pause: {} }]);
+    await ns.apply(gameDeployment('lobby', { replicas: 3, image: 'game:2', ...steps }));
+    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
+    const pods = await ns.untilPods({ 'game:1': 2, 'game:2': 1 });
+    expect(uidsOf(pods)).toEqual(before);
+    await ns.untilOwned('lobby', 3);
+  },
 };

@@ -1,42 +1,10 @@
 /** Updates and deletions that users trigger per pod: the OnDelete strategy and `podsToDelete`. */
 import { expect } from 'vitest';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { imageOf, uidsOf } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
 
 const ON_DELETE = { type: 'OnDelete' as const, maxUnavailable: 1 };
-
-const FULL_TIER: WorkloadScenarios = {
-  'OnDelete recreates a pod at the old revision until the partition is lowered': async (fixture) => {
-    const ns = await fixture.namespace('on-delete-partition');
-    await ns.apply(gameDeployment('lobby', { replicas: 2, updateStrategy: { ...ON_DELETE, partition: 2 } }));
-    const [first] = await ns.untilPods({ 'game:1': 2 });
-    await ns.untilReady('lobby');
-    await ns.setImage('lobby', 'game:2');
-    await ns.untilReason('lobby', 'Ready', 'PartitionReached');
-    await ns.kubectl('delete', 'pod', first!.metadata.name, '--wait=false');
-    await ns.eventually('the pod is deleted', async () => !uidsOf(await ns.pods()).includes(first!.metadata.uid!));
-    const [one, other] = await ns.untilPods({ 'game:1': 2 });
-    await ns.patch('lobby', { spec: { updateStrategy: { partition: 1 } } });
-    await ns.untilReason('lobby', 'Ready', 'WaitsForDeletion');
-    await ns.kubectl('delete', 'pod', one!.metadata.name, '--wait=false');
-    const after = await ns.untilPods({ 'game:1': 1, 'game:2': 1 });
-    expect(after.map(({ metadata }) => metadata.uid)).toContain(other!.metadata.uid);
-  },
-
-  'podsToDelete with maxUnavailable 0 waits for a ready surge pod before deleting': async (fixture) => {
-    const ns = await fixture.namespace('named-surge');
-    const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 0, maxSurge: 1 };
-    await ns.apply(gameDeployment('lobby', { replicas: 2, updateStrategy }));
-    const [first] = await ns.untilPods({ 'game:1': 2 });
-    await ns.untilReady('lobby');
-    await ns.patch('lobby', { spec: { scaleStrategy: { podsToDelete: [first!.metadata.name] } } });
-    await ns.eventually('the pod is deleted', async () => !uidsOf(await ns.pods()).includes(first!.metadata.uid!));
-    expect((await ns.untilPods({ 'game:1': 2 })).map(imageOf)).toEqual(['game:1', 'game:1']);
-    await ns.untilReady('lobby');
-  },
-};
 
 export const manualUpdates: WorkloadScenarios = {
   'OnDelete updates a pod only when a user deletes it': async (fixture) => {
@@ -77,5 +45,32 @@ export const manualUpdates: WorkloadScenarios = {
     expect(spec.scaleStrategy).toEqual(scaleStrategy);
   },
 
-  ...(IS_FULL && FULL_TIER),
+  'OnDelete recreates a pod at the old revision until the partition is lowered': async (fixture) => {
+    const ns = await fixture.namespace('on-delete-partition');
+    await ns.apply(gameDeployment('lobby', { replicas: 2, updateStrategy: { ...ON_DELETE, partition: 2 } }));
+    const [first] = await ns.untilPods({ 'game:1': 2 });
+    await ns.untilReady('lobby');
+    await ns.setImage('lobby', 'game:2');
+    await ns.untilReason('lobby', 'Ready', 'PartitionReached');
+    await ns.kubectl('delete', 'pod', first!.metadata.name, '--wait=false');
+    await ns.eventually('the pod is deleted', async () => !uidsOf(await ns.pods()).includes(first!.metadata.uid!));
+    const [one, other] = await ns.untilPods({ 'game:1': 2 });
+    await ns.patch('lobby', { spec: { updateStrategy: { partition: 1 } } });
+    await ns.untilReason('lobby', 'Ready', 'WaitsForDeletion');
+    await ns.kubectl('delete', 'pod', one!.metadata.name, '--wait=false');
+    const after = await ns.untilPods({ 'game:1': 1, 'game:2': 1 });
+    expect(after.map(({ metadata }) => metadata.uid)).toContain(other!.metadata.uid);
+  },
+
+  'podsToDelete with maxUnavailable 0 waits for a ready surge pod before deleting': async (fixture) => {
+    const ns = await fixture.namespace('named-surge');
+    const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 0, maxSurge: 1 };
+    await ns.apply(gameDeployment('lobby', { replicas: 2, updateStrategy }));
+    const [first] = await ns.untilPods({ 'game:1': 2 });
+    await ns.untilReady('lobby');
+    await ns.patch('lobby', { spec: { scaleStrategy: { podsToDelete: [first!.metadata.name] } } });
+    await ns.eventually('the pod is deleted', async () => !uidsOf(await ns.pods()).includes(first!.metadata.uid!));
+    expect((await ns.untilPods({ 'game:1': 2 })).map(imageOf)).toEqual(['game:1', 'game:1']);
+    await ns.untilReady('lobby');
+  },
 };

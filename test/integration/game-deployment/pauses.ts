@@ -1,6 +1,5 @@
 /** The ways a user can resume a paused canary. */
 import { expect } from 'vitest';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
 import { canary, gameDeployment } from './manifests.ts';
@@ -30,7 +29,31 @@ const untilCompleted = async (ns: GameNamespace) => {
   return ns.rolloutResult('lobby');
 };
 
-const FULL_TIER: WorkloadScenarios = {
+export const pauses: WorkloadScenarios = {
+  'the command in the Paused condition resumes the rollout when run verbatim': async (fixture) => {
+    const ns = await fixture.namespace('pause-command');
+    const message = await createPausedCanary(ns);
+    const command = /`temporal (workflow signal [^`]+)`/.exec(message)?.[1] ?? '';
+    expect(command).toContain(`--name resume --input '{"step":1}'`);
+    const args = command.match(/'[^']*'|\S+/g)?.map((arg) => arg.replaceAll("'", '')) ?? [];
+    expect((await fixture.temporal(args)).code).toBe(0);
+    expect((await untilCompleted(ns)).steps).toContainEqual(expect.objectContaining({ step: 1, outcome: 'resumed' }));
+  },
+
+  'changing paused from true to false resumes, as with the BCS operators': async (fixture) => {
+    const ns = await fixture.namespace('pause-spec');
+    await createPausedCanary(ns);
+    await ns.patch('lobby', { spec: { updateStrategy: { paused: true } } });
+    const isOffered = async () =>
+      (await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep')).includes('paused: false');
+    await ns.eventually('the condition suggests paused: false', isOffered);
+    await ns.patch('lobby', { spec: { updateStrategy: { paused: false } } });
+    const { steps } = await untilCompleted(ns);
+    expect(steps).toContainEqual(
+      expect.objectContaining({ step: 1, outcome: 'resumed', by: 'spec.updateStrategy.paused' }),
+    );
+  },
+
   'a timed pause reports its end time and can be resumed early': async (fixture) => {
     const ns = await fixture.namespace('pause-timed');
     const message = await createPausedCanary(ns, [{ partition: 2 }, { pause: { duration: 3_600 } }]);
@@ -110,32 +133,4 @@ const FULL_TIER: WorkloadScenarios = {
     await ns.signal(ns.rolloutId('lobby'), 'resume', { step: 1 });
     expect((await untilCompleted(ns)).outcome).toBe('Completed');
   },
-};
-
-export const pauses: WorkloadScenarios = {
-  'the command in the Paused condition resumes the rollout when run verbatim': async (fixture) => {
-    const ns = await fixture.namespace('pause-command');
-    const message = await createPausedCanary(ns);
-    const command = /`temporal (workflow signal [^`]+)`/.exec(message)?.[1] ?? '';
-    expect(command).toContain(`--name resume --input '{"step":1}'`);
-    const args = command.match(/'[^']*'|\S+/g)?.map((arg) => arg.replaceAll("'", '')) ?? [];
-    expect((await fixture.temporal(args)).code).toBe(0);
-    expect((await untilCompleted(ns)).steps).toContainEqual(expect.objectContaining({ step: 1, outcome: 'resumed' }));
-  },
-
-  'changing paused from true to false resumes, as with the BCS operators': async (fixture) => {
-    const ns = await fixture.namespace('pause-spec');
-    await createPausedCanary(ns);
-    await ns.patch('lobby', { spec: { updateStrategy: { paused: true } } });
-    const isOffered = async () =>
-      (await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep')).includes('paused: false');
-    await ns.eventually('the condition suggests paused: false', isOffered);
-    await ns.patch('lobby', { spec: { updateStrategy: { paused: false } } });
-    const { steps } = await untilCompleted(ns);
-    expect(steps).toContainEqual(
-      expect.objectContaining({ step: 1, outcome: 'resumed', by: 'spec.updateStrategy.paused' }),
-    );
-  },
-
-  ...(IS_FULL && FULL_TIER),
 };

@@ -1,12 +1,58 @@
 /** Pods that are evicted, deleted, failed or on an unreachable node. */
 import { expect } from 'vitest';
 import { resumeNode, stopNode } from '../../../devstack/nodes.ts';
-import { IS_FULL } from '../../support/tier.ts';
-import { CORDONED_NODE, type WorkloadScenarios } from './fixture.ts';
+import { CORDONED_NODES } from '../../support/shared-stack.ts';
+import type { WorkloadScenarios } from './fixture.ts';
 import { uidsOf } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
 
-const FULL_TIER: WorkloadScenarios = {
+export const podReplacement: WorkloadScenarios = {
+  'an evicted pod is replaced': async (fixture) => {
+    const ns = await fixture.namespace('evicted');
+    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
+    const [pod] = await ns.untilPods({ 'game:1': 2 });
+    const name = pod?.metadata.name ?? '';
+    const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace: ns.name } };
+    const path = `/api/v1/namespaces/${ns.name}/pods/${name}/eviction`;
+    expect((await fixture.stack.api('POST', path, eviction)).status).toBe(201);
+    await ns.eventually('the pod is deleted', async () => !uidsOf(await ns.pods()).includes(pod?.metadata.uid ?? ''));
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.untilReady('lobby');
+  },
+
+  'pods on a node that is not Ready count as unavailable and are not touched': async (fixture) => {
+    const ns = await fixture.namespace('node');
+    const { api } = fixture.stack;
+    const lobby = gameDeployment('lobby', { replicas: 2 }) as { spec: { template: { spec: { nodeName?: string } } } };
+    lobby.spec.template.spec.nodeName = CORDONED_NODES.GameDeployment;
+    await ns.apply(lobby);
+    const before = uidsOf(await ns.untilPods({ 'game:1': 2 }));
+    await ns.untilReady('lobby');
+    await stopNode(api, CORDONED_NODES.GameDeployment);
+    const { status } = await ns.until('it is not Ready', 'lobby', (workload) => workload.status?.readyReplicas === 0);
+    expect(status).toMatchObject({ replicas: 2, availableReplicas: 0 });
+    await ns.setImage('lobby', 'game:2');
+    const message = await ns.untilReason('lobby', 'Ready', 'PodsNotReady');
+    expect(message).toContain(`its node ${CORDONED_NODES.GameDeployment} is not Ready`);
+    expect(uidsOf(await ns.pods())).toEqual(before);
+    await resumeNode(api, CORDONED_NODES.GameDeployment);
+    await ns.untilPods({ 'game:2': 2 });
+    await ns.untilReady('lobby');
+  },
+
+  'the holdfast.dev/suspend annotation also stops pod replacement': async (fixture) => {
+    const ns = await fixture.namespace('suspend');
+    await ns.apply(gameDeployment('lobby', { replicas: 2, annotations: { 'holdfast.dev/suspend': 'false' } }));
+    const [pod] = await ns.untilPods({ 'game:1': 2 });
+    await ns.kubectl('annotate', 'gamedeployment', 'lobby', '--overwrite', 'holdfast.dev/suspend=true');
+    await ns.untilReason('lobby', 'Ready', 'Suspended');
+    await ns.kubectl('delete', 'pod', pod?.metadata.name ?? '');
+    await ns.until('the status counts one pod', 'lobby', ({ status }) => status?.replicas === 1);
+    expect(await ns.pods()).toHaveLength(1);
+    await ns.kubectl('annotate', 'gamedeployment', 'lobby', 'holdfast.dev/suspend-');
+    await ns.untilPods({ 'game:1': 2 });
+  },
+
   'a failed pod is deleted and replaced': async (fixture) => {
     const ns = await fixture.namespace('failed');
     await ns.apply(gameDeployment('lobby', { replicas: 2 }));
@@ -33,54 +79,4 @@ const FULL_TIER: WorkloadScenarios = {
     await ns.apply(gameDeployment('lobby', { replicas: 1, podAnnotations: { 'holdfast.dev/kwok-fail': 'false' } }));
     await ns.untilReady('lobby');
   },
-};
-
-export const podReplacement: WorkloadScenarios = {
-  'an evicted pod is replaced': async (fixture) => {
-    const ns = await fixture.namespace('evicted');
-    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
-    const [pod] = await ns.untilPods({ 'game:1': 2 });
-    const name = pod?.metadata.name ?? '';
-    const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace: ns.name } };
-    const path = `/api/v1/namespaces/${ns.name}/pods/${name}/eviction`;
-    expect((await fixture.stack.api('POST', path, eviction)).status).toBe(201);
-    await ns.eventually('the pod is deleted', async () => !uidsOf(await ns.pods()).includes(pod?.metadata.uid ?? ''));
-    await ns.untilPods({ 'game:1': 2 });
-    await ns.untilReady('lobby');
-  },
-
-  'pods on a node that is not Ready count as unavailable and are not touched': async (fixture) => {
-    const ns = await fixture.namespace('node');
-    const { api } = fixture.stack;
-    const lobby = gameDeployment('lobby', { replicas: 2 }) as { spec: { template: { spec: { nodeName?: string } } } };
-    lobby.spec.template.spec.nodeName = CORDONED_NODE;
-    await ns.apply(lobby);
-    const before = uidsOf(await ns.untilPods({ 'game:1': 2 }));
-    await ns.untilReady('lobby');
-    await stopNode(api, CORDONED_NODE);
-    const { status } = await ns.until('it is not Ready', 'lobby', (workload) => workload.status?.readyReplicas === 0);
-    expect(status).toMatchObject({ replicas: 2, availableReplicas: 0 });
-    await ns.setImage('lobby', 'game:2');
-    const message = await ns.untilReason('lobby', 'Ready', 'PodsNotReady');
-    expect(message).toContain(`its node ${CORDONED_NODE} is not Ready`);
-    expect(uidsOf(await ns.pods())).toEqual(before);
-    await resumeNode(api, CORDONED_NODE);
-    await ns.untilPods({ 'game:2': 2 });
-    await ns.untilReady('lobby');
-  },
-
-  'the holdfast.dev/suspend annotation also stops pod replacement': async (fixture) => {
-    const ns = await fixture.namespace('suspend');
-    await ns.apply(gameDeployment('lobby', { replicas: 2, annotations: { 'holdfast.dev/suspend': 'false' } }));
-    const [pod] = await ns.untilPods({ 'game:1': 2 });
-    await ns.kubectl('annotate', 'gamedeployment', 'lobby', '--overwrite', 'holdfast.dev/suspend=true');
-    await ns.untilReason('lobby', 'Ready', 'Suspended');
-    await ns.kubectl('delete', 'pod', pod?.metadata.name ?? '');
-    await ns.until('the status counts one pod', 'lobby', ({ status }) => status?.replicas === 1);
-    expect(await ns.pods()).toHaveLength(1);
-    await ns.kubectl('annotate', 'gamedeployment', 'lobby', 'holdfast.dev/suspend-');
-    await ns.untilPods({ 'game:1': 2 });
-  },
-
-  ...(IS_FULL && FULL_TIER),
 };

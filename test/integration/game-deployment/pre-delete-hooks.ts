@@ -2,7 +2,6 @@
 import { expect } from 'vitest';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
 import { uidsOf } from './game-namespace.ts';
@@ -29,54 +28,6 @@ async function createLobby(ns: GameNamespace, overrides: ManifestOverrides = {},
   await ns.untilReady('lobby');
   return { setResponse, requestCount: () => target.requestCount(path) };
 }
-
-const FULL_TIER: WorkloadScenarios = {
-  'scale-out unmarks a pod that waits for its hook and stops its HookRun': async (fixture) => {
-    const ns = await fixture.namespace('hook-cancel');
-    await createLobby(ns, {}, { interval: '1s', failureLimit: 1_000, successfulLimit: 1 });
-    const uids = uidsOf(await ns.pods());
-    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
-    await ns.until('one pod waits for its pre-delete hook', 'lobby', ({ status }) => status?.waitingReplicas === 1);
-    await ns.eventually('the HookRun runs', async () => phasesOf(await ns.hookRuns())[0] === 'Running');
-    const marked = (await ns.pods()).filter(
-      ({ metadata }) => metadata.annotations?.['io.tencent.bcs.dev/game-pod-deleting'] === 'true',
-    );
-    expect(marked).toHaveLength(1);
-    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
-    await ns.untilReady('lobby');
-    // A pod that waits for its hook is still available, so the workload can be Ready before the mark is removed.
-    await ns.eventually('no pod is marked', async () => (await ns.pods()).every(isUnmarked));
-    expect(uidsOf(await ns.pods())).toEqual(uids);
-    await ns.eventually('no HookRun runs', async () => !phasesOf(await ns.hookRuns()).includes('Running'));
-  },
-
-  'reruns a hook that succeeded while the workload was suspended': async (fixture) => {
-    const ns = await fixture.namespace('hook-suspend');
-    const { setResponse, requestCount } = await createLobby(
-      ns,
-      {},
-      { interval: '1s', failureLimit: 1_000, successfulLimit: 1 },
-    );
-    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
-    await ns.until('one pod waits for its pre-delete hook', 'lobby', ({ status }) => status?.waitingReplicas === 1);
-    await ns.kubectl('annotate', 'gamedeployment', 'lobby', 'holdfast.dev/suspend=true');
-    await ns.untilReason('lobby', 'Ready', 'Suspended');
-    setResponse(10);
-    await ns.eventually('the mark and the HookRun are removed', async () => {
-      const marks = (await ns.pods()).map(({ metadata }) => metadata.annotations?.['holdfast.dev/move']);
-      return marks.every((mark) => mark === undefined) && (await ns.hookRuns()).length === 0;
-    });
-    expect(await ns.pods()).toHaveLength(3);
-    setResponse(99);
-    const before = requestCount();
-    await ns.kubectl('annotate', 'gamedeployment', 'lobby', 'holdfast.dev/suspend-');
-    await ns.eventually('the hook runs again', () => requestCount() > before);
-    expect(await ns.pods()).toHaveLength(3);
-    setResponse(10);
-    await ns.untilPods({ 'game:1': 2 });
-    await ns.untilReady('lobby');
-  },
-};
 
 export const preDeleteHooks: WorkloadScenarios = {
   'a failed hook is reported and blocks scale-in until retry': async (fixture) => {
@@ -172,5 +123,49 @@ export const preDeleteHooks: WorkloadScenarios = {
     });
   },
 
-  ...(IS_FULL && FULL_TIER),
+  'scale-out unmarks a pod that waits for its hook and stops its HookRun': async (fixture) => {
+    const ns = await fixture.namespace('hook-cancel');
+    await createLobby(ns, {}, { interval: '1s', failureLimit: 1_000, successfulLimit: 1 });
+    const uids = uidsOf(await ns.pods());
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
+    await ns.until('one pod waits for its pre-delete hook', 'lobby', ({ status }) => status?.waitingReplicas === 1);
+    await ns.eventually('the HookRun runs', async () => phasesOf(await ns.hookRuns())[0] === 'Running');
+    const marked = (await ns.pods()).filter(
+      ({ metadata }) => metadata.annotations?.['io.tencent.bcs.dev/game-pod-deleting'] === 'true',
+    );
+    expect(marked).toHaveLength(1);
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
+    await ns.untilReady('lobby');
+    // A pod that waits for its hook is still available, so the workload can be Ready before the mark is removed.
+    await ns.eventually('no pod is marked', async () => (await ns.pods()).every(isUnmarked));
+    expect(uidsOf(await ns.pods())).toEqual(uids);
+    await ns.eventually('no HookRun runs', async () => !phasesOf(await ns.hookRuns()).includes('Running'));
+  },
+
+  'reruns a hook that succeeded while the workload was suspended': async (fixture) => {
+    const ns = await fixture.namespace('hook-suspend');
+    const { setResponse, requestCount } = await createLobby(
+      ns,
+      {},
+      { interval: '1s', failureLimit: 1_000, successfulLimit: 1 },
+    );
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
+    await ns.until('one pod waits for its pre-delete hook', 'lobby', ({ status }) => status?.waitingReplicas === 1);
+    await ns.kubectl('annotate', 'gamedeployment', 'lobby', 'holdfast.dev/suspend=true');
+    await ns.untilReason('lobby', 'Ready', 'Suspended');
+    setResponse(10);
+    await ns.eventually('the mark and the HookRun are removed', async () => {
+      const marks = (await ns.pods()).map(({ metadata }) => metadata.annotations?.['holdfast.dev/move']);
+      return marks.every((mark) => mark === undefined) && (await ns.hookRuns()).length === 0;
+    });
+    expect(await ns.pods()).toHaveLength(3);
+    setResponse(99);
+    const before = requestCount();
+    await ns.kubectl('annotate', 'gamedeployment', 'lobby', 'holdfast.dev/suspend-');
+    await ns.eventually('the hook runs again', () => requestCount() > before);
+    expect(await ns.pods()).toHaveLength(3);
+    setResponse(10);
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.untilReady('lobby');
+  },
 };

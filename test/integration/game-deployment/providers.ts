@@ -6,6 +6,23 @@ import { canary, gameDeployment, hookTemplate } from './manifests.ts';
 const fields = [{ path: 'metadata.annotations.game.example/drained', value: 'yes' }];
 const PRE_DELETE_HOOK = { preDeleteUpdateStrategy: { hook: { templateName: 'drained' } } };
 
+export const jobHooks: WorkloadScenarios = {
+  'a canary step runs its Job, and passes when that is complete': async (fixture) => {
+    const ns = await fixture.namespace('job');
+    // A simulated container never exits, so this Job needs no pod to complete.
+    const job = { spec: { completions: 0, template: { spec: { containers: [{ name: 'm', image: 'm:1' }] } } } };
+    await ns.apply(
+      hookTemplate('migrated', '', { args: [], provider: { job }, successCondition: undefined }),
+      gameDeployment('lobby', { replicas: 1, ...canary([{ hook: { templateName: 'migrated' } }]) }),
+    );
+    await ns.untilReady('lobby');
+    await ns.setImage('lobby', 'game:2');
+    await ns.untilPods({ 'game:2': 1 });
+    expect(await ns.hookRuns()).toMatchObject([{ status: { phase: 'Successful' } }]);
+    expect((await ns.untilEvent('Completed')).regarding).toMatch(/^Job/);
+  },
+};
+
 export const providers: WorkloadScenarios = {
   'a pre-delete hook with the kubernetes provider succeeds once the pod is annotated': async (fixture) => {
     const ns = await fixture.namespace('provider-kubernetes');

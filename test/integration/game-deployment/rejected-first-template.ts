@@ -1,6 +1,5 @@
 /** An admission policy rejects the pods or revisions of a valid template. The workload recovers once it is removed. */
 import { expect } from 'vitest';
-import { IS_FULL } from '../../support/tier.ts';
 import type { GameFixture, WorkloadScenarios } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
@@ -58,7 +57,18 @@ async function deleteDenyPolicy(fixture: GameFixture, ns: GameNamespace, target:
   await untilPolicyApplied(ns, target, false);
 }
 
-const FULL_TIER: WorkloadScenarios = {
+export const rejectedFirstTemplate: WorkloadScenarios = {
+  'creates pods on the next spec edit after the policy is removed': async (fixture) => {
+    const ns = await fixture.namespace('rejected-first');
+    await createDenyPolicy(fixture, ns, PODS);
+    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
+    expect(await ns.untilReason('lobby', 'Ready', 'InvalidTemplate')).toMatch(/no pods today.* \(since .*Z\)\.$/);
+    await deleteDenyPolicy(fixture, ns, PODS);
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
+    await ns.untilPods({ 'game:1': 3 });
+    await ns.untilReady('lobby');
+  },
+
   'creates pods on the next resync after the policy is removed': async (fixture) => {
     const ns = await fixture.namespace('rejected-resync');
     await createDenyPolicy(fixture, ns, PODS);
@@ -88,19 +98,4 @@ const FULL_TIER: WorkloadScenarios = {
     await ns.untilPods({ 'game:2': 2 });
     await ns.untilReady('lobby');
   },
-};
-
-export const rejectedFirstTemplate: WorkloadScenarios = {
-  'creates pods on the next spec edit after the policy is removed': async (fixture) => {
-    const ns = await fixture.namespace('rejected-first');
-    await createDenyPolicy(fixture, ns, PODS);
-    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
-    expect(await ns.untilReason('lobby', 'Ready', 'InvalidTemplate')).toMatch(/no pods today.* \(since .*Z\)\.$/);
-    await deleteDenyPolicy(fixture, ns, PODS);
-    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=3');
-    await ns.untilPods({ 'game:1': 3 });
-    await ns.untilReady('lobby');
-  },
-
-  ...(IS_FULL && FULL_TIER),
 };

@@ -2,7 +2,6 @@
 import { expect } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
 import { startFaultProxy } from '../../support/faults/proxy.ts';
-import { IS_FULL } from '../../support/tier.ts';
 import type { ExecResult, WorkloadScenarios } from './fixture.ts';
 import { type GameNamespace, uidsAndRestartsOf, uidsOf } from './game-namespace.ts';
 import { canary, gameDeployment } from './manifests.ts';
@@ -34,7 +33,32 @@ async function getHistoryRows(ns: GameNamespace): Promise<string[]> {
   return rows.map((row) => row.replace(/^(\d+) +\S+ +\S+ +/, '$1 ').replaceAll(/ {2,}/g, ' | '));
 }
 
-const FULL_TIER: WorkloadScenarios = {
+export const rollbacks: WorkloadScenarios = {
+  'rolls a canary back to the stable revision without steps and records the outcome': async (fixture) => {
+    const ns = await fixture.namespace('rollback-canary');
+    await createPausedCanary(ns);
+    const before = uidsAndRestartsOf(await ns.pods());
+    expect(await getHistoryRows(ns)).toEqual(['1 2 | 2 | stable', '2 1 | 1 | update | Paused at step 1 of 2']);
+    const generation = await generationOf(ns);
+    const dryRunOutput = await expectSuccess(ns, 'rollback', 'gd/lobby', '--dry-run');
+    expect(dryRunOutput).toMatch(/^gamedeployment\/lobby would roll back to revision 1 \(lobby-\w+, stable\)\.$/m);
+    expect(dryRunOutput).toMatch(/^-.*image: game:2\n\+.*image: game:1$/m);
+    expect(await generationOf(ns)).toBe(generation);
+    const output = await expectSuccess(ns, 'rollback', 'gd/lobby');
+    expect(output).toMatch(
+      /^gamedeployment\/lobby rolls back to revision 1 .*\nThis is the stable revision: .*\nChanges: the image of game \(game:2 → game:1\); pods are updated in place\.\n$/,
+    );
+    const pods = await ns.untilPods({ 'game:1': 3 });
+    await ns.untilReady('lobby');
+    expect(uidsOf(pods).map((uid) => before.some((entry) => entry.startsWith(uid)))).toEqual([true, true, true]);
+    await ns.eventually('the history shows RolledBack', async () =>
+      (await getHistoryRows(ns)).some((row) => row === '2 0 | 0 | RolledBack'),
+    );
+    expect(await expectFailure(ns, 'rollback', 'gd/lobby', '--to-revision', 'nothing')).toMatch(
+      /^holdfast: gamedeployment\/lobby has no revision nothing: available revisions are 2 \(lobby-\w+\), 3 \(lobby-\w+, stable, update\)\n$/,
+    );
+  },
+
   'rolling back to an older revision starts a new rollout with steps': async (fixture) => {
     const ns = await fixture.namespace('rollback-two');
     const steps = canary([{ partition: 2 }, { pause: {} }]);
@@ -110,33 +134,4 @@ const FULL_TIER: WorkloadScenarios = {
       'holdfast: gamedeployment/lobby has no revision other than the current one: nothing to roll back to\n',
     );
   },
-};
-
-export const rollbacks: WorkloadScenarios = {
-  'rolls a canary back to the stable revision without steps and records the outcome': async (fixture) => {
-    const ns = await fixture.namespace('rollback-canary');
-    await createPausedCanary(ns);
-    const before = uidsAndRestartsOf(await ns.pods());
-    expect(await getHistoryRows(ns)).toEqual(['1 2 | 2 | stable', '2 1 | 1 | update | Paused at step 1 of 2']);
-    const generation = await generationOf(ns);
-    const dryRunOutput = await expectSuccess(ns, 'rollback', 'gd/lobby', '--dry-run');
-    expect(dryRunOutput).toMatch(/^gamedeployment\/lobby would roll back to revision 1 \(lobby-\w+, stable\)\.$/m);
-    expect(dryRunOutput).toMatch(/^-.*image: game:2\n\+.*image: game:1$/m);
-    expect(await generationOf(ns)).toBe(generation);
-    const output = await expectSuccess(ns, 'rollback', 'gd/lobby');
-    expect(output).toMatch(
-      /^gamedeployment\/lobby rolls back to revision 1 .*\nThis is the stable revision: .*\nChanges: the image of game \(game:2 → game:1\); pods are updated in place\.\n$/,
-    );
-    const pods = await ns.untilPods({ 'game:1': 3 });
-    await ns.untilReady('lobby');
-    expect(uidsOf(pods).map((uid) => before.some((entry) => entry.startsWith(uid)))).toEqual([true, true, true]);
-    await ns.eventually('the history shows RolledBack', async () =>
-      (await getHistoryRows(ns)).some((row) => row === '2 0 | 0 | RolledBack'),
-    );
-    expect(await expectFailure(ns, 'rollback', 'gd/lobby', '--to-revision', 'nothing')).toMatch(
-      /^holdfast: gamedeployment\/lobby has no revision nothing: available revisions are 2 \(lobby-\w+\), 3 \(lobby-\w+, stable, update\)\n$/,
-    );
-  },
-
-  ...(IS_FULL && FULL_TIER),
 };

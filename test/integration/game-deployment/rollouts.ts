@@ -1,11 +1,32 @@
 /** Spec edits during a canary. */
 import { expect } from 'vitest';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { conditionOf, uidsOf } from './game-namespace.ts';
 import { createPausedCanary } from './pauses.ts';
 
-const FULL_TIER: WorkloadScenarios = {
+export const rollouts: WorkloadScenarios = {
+  'a third revision supersedes the canary, starts at step 0 and updates the canary pod first': async (fixture) => {
+    const ns = await fixture.namespace('third');
+    await createPausedCanary(ns);
+    const { status } = await ns.workload('lobby');
+    const canaryPod = (await ns.pods()).find(({ spec }) => spec.containers[0]?.image === 'game:2');
+    await ns.setImage('lobby', 'game:3');
+    const pods = await ns.untilPods({ 'game:1': 2, 'game:3': 1 });
+    const moved = pods.find(({ spec }) => spec.containers[0]?.image === 'game:3');
+    expect(moved?.metadata.uid).toBe(canaryPod?.metadata.uid);
+    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
+    const { metadata } = await ns.revision(status?.updateRevision ?? '');
+    expect(JSON.parse(metadata.annotations?.['holdfast.dev/rollout'] ?? '{}')).toMatchObject({
+      outcome: 'Superseded',
+    });
+    await ns.signal(ns.rolloutId('lobby'), 'resume');
+    await ns.untilPods({ 'game:3': 3 });
+    expect(await ns.rolloutResult('lobby')).toMatchObject({
+      outcome: 'Completed',
+      fromRevision: status?.currentRevision,
+    });
+  },
+
   'restoring the old template during a canary rolls back in place without steps': async (fixture) => {
     const ns = await fixture.namespace('rollback');
     await createPausedCanary(ns);
@@ -73,30 +94,4 @@ const FULL_TIER: WorkloadScenarios = {
     await untilListed(2, `WorkflowId = '${ns.rolloutId('lobby')}'`);
     await untilListed(1, `HoldfastPaused = true AND HoldfastWorkload = '${ns.workloadId('lobby')}'`);
   },
-};
-
-export const rollouts: WorkloadScenarios = {
-  'a third revision supersedes the canary, starts at step 0 and updates the canary pod first': async (fixture) => {
-    const ns = await fixture.namespace('third');
-    await createPausedCanary(ns);
-    const { status } = await ns.workload('lobby');
-    const canaryPod = (await ns.pods()).find(({ spec }) => spec.containers[0]?.image === 'game:2');
-    await ns.setImage('lobby', 'game:3');
-    const pods = await ns.untilPods({ 'game:1': 2, 'game:3': 1 });
-    const moved = pods.find(({ spec }) => spec.containers[0]?.image === 'game:3');
-    expect(moved?.metadata.uid).toBe(canaryPod?.metadata.uid);
-    await ns.untilReason('lobby', 'Paused', 'PausedByCanaryPauseStep');
-    const { metadata } = await ns.revision(status?.updateRevision ?? '');
-    expect(JSON.parse(metadata.annotations?.['holdfast.dev/rollout'] ?? '{}')).toMatchObject({
-      outcome: 'Superseded',
-    });
-    await ns.signal(ns.rolloutId('lobby'), 'resume');
-    await ns.untilPods({ 'game:3': 3 });
-    expect(await ns.rolloutResult('lobby')).toMatchObject({
-      outcome: 'Completed',
-      fromRevision: status?.currentRevision,
-    });
-  },
-
-  ...(IS_FULL && FULL_TIER),
 };

@@ -1,7 +1,6 @@
 /** Scaling out and in with `kubectl scale`. */
 import { expect } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { imageOf, uidsOf } from './game-namespace.ts';
 import { canary, gameDeployment } from './manifests.ts';
@@ -23,22 +22,6 @@ const isOnNode =
   (node: string) =>
   ({ spec }: Pod): boolean =>
     spec.nodeName === node;
-
-const FULL_TIER: WorkloadScenarios = {
-  'scales to zero and back, skipping the steps of a template change made at zero': async (fixture) => {
-    const ns = await fixture.namespace('zero');
-    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
-    await ns.untilPods({ 'game:1': 2 });
-    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=0');
-    await ns.untilPods({});
-    await ns.untilReady('lobby');
-    await ns.apply(gameDeployment('lobby', { replicas: 0, image: 'game:2', ...canary([{ pause: {} }]) }));
-    await ns.untilReady('lobby');
-    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
-    await ns.untilPods({ 'game:2': 2 });
-    await ns.untilReady('lobby');
-  },
-};
 
 export const scaling: WorkloadScenarios = {
   'kubectl scale adds and removes pods without replacing the others': async (fixture) => {
@@ -95,5 +78,17 @@ export const scaling: WorkloadScenarios = {
     await ns.untilPods({ 'game:2': 2 });
   },
 
-  ...(IS_FULL && FULL_TIER),
+  'scales to zero and back, skipping the steps of a template change made at zero': async (fixture) => {
+    const ns = await fixture.namespace('zero');
+    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
+    await ns.untilPods({ 'game:1': 2 });
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=0');
+    await ns.untilPods({});
+    await ns.untilReady('lobby');
+    await ns.apply(gameDeployment('lobby', { replicas: 0, image: 'game:2', ...canary([{ pause: {} }]) }));
+    await ns.untilReady('lobby');
+    await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
+    await ns.untilPods({ 'game:2': 2 });
+    await ns.untilReady('lobby');
+  },
 };

@@ -3,7 +3,6 @@ import { expect } from 'vitest';
 import { hasReadinessGate } from '../../../core/pods/predicates.ts';
 import { HOT_PATCH_ANNOTATION, REVISION_LABEL } from '../../../core/well-known-keys.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { IS_FULL } from '../../support/tier.ts';
 import { signalsSent } from '../rollout/rollout-history.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { conditionOf, imageOf, isCurrent, restartsOf, uidsOf } from './game-namespace.ts';
@@ -12,100 +11,6 @@ import { gameDeployment, withContainers } from './manifests.ts';
 const createdAtMs = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
 const readyAtMs = ({ status }: Pod) =>
   Date.parse(status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '');
-
-const FULL_TIER: WorkloadScenarios = {
-  'policy OrderedReady updates the containers of a pod one at a time': async (fixture) => {
-    const ns = await fixture.namespace('ordered');
-    const inPlaceUpdateStrategy = { policy: 'OrderedReady' as const };
-    const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1, inPlaceUpdateStrategy };
-    const buildWithSidecar = (version: number) => {
-      const containers = ['game', 'side'].map((name) => ({ name, image: `${name}:${version}` }));
-      return withContainers(gameDeployment('lobby', { replicas: 2, updateStrategy }), containers);
-    };
-    await ns.apply(buildWithSidecar(1));
-    const before = uidsOf(await ns.untilPods({ 'game:1': 2 }));
-    await ns.untilReady('lobby');
-    await ns.apply(buildWithSidecar(2));
-    await ns.untilReady('lobby');
-    const pods = await ns.untilPods({ 'game:2': 2 });
-    expect(uidsOf(pods)).toEqual(before);
-    for (const { spec } of pods) expect(spec.containers.map(({ image }) => image)).toEqual(['game:2', 'side:2']);
-  },
-
-  'creates new pods at the new revision if one edit changes both template and replicas': async (fixture) => {
-    const ns = await fixture.namespace('one-edit');
-    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
-    const before = uidsOf(await ns.untilPods({ 'game:1': 2 }));
-    await ns.untilReady('lobby');
-    const columns = 'custom-columns=UID:.metadata.uid,IMAGE:.spec.containers[0].image';
-    const watching = fixture.follow(['-n', ns.name, 'get', 'pods', '-w', '--no-headers', '-o', columns]);
-    await ns.patch('lobby', {
-      spec: { replicas: 6, template: { spec: { containers: [{ name: 'game', image: 'game:2' }] } } },
-    });
-    await ns.untilPods({ 'game:2': 6 });
-    await ns.untilReady('lobby');
-    watching.end();
-    const old = new Set(watching.lines.filter((line) => line.includes('game:1')).map((line) => line.split(' ')[0]!));
-    expect([...old].filter((uid) => !before.includes(uid))).toEqual([]);
-  },
-
-  'after a switch from RollingUpdate, pods are recreated once and then updated in place': async (fixture) => {
-    const ns = await fixture.namespace('switched');
-    await ns.apply(gameDeployment('lobby', { replicas: 1 }));
-    await ns.untilReady('lobby');
-    const ungated = await ns.pods();
-    expect(ungated.map(hasReadinessGate)).toEqual([false]);
-    await ns.apply(
-      gameDeployment('lobby', { replicas: 1, image: 'game:2', updateStrategy: { type: 'InplaceUpdate' } }),
-    );
-    const gated = await ns.untilPods({ 'game:2': 1 });
-    expect(gated.map(hasReadinessGate)).toEqual([true]);
-    await ns.untilEvent('InPlaceNotPossible');
-    await ns.setImage('lobby', 'game:3');
-    expect(uidsOf(await ns.untilPods({ 'game:3': 1 }))).toEqual(uidsOf(gated));
-  },
-
-  'HotPatchUpdate to a broken image stops at maxUnavailable until it is fixed': async (fixture) => {
-    const ns = await fixture.namespace('hot-patch-404');
-    const updateStrategy = { type: 'HotPatchUpdate' as const, maxUnavailable: 1 };
-    await ns.apply(gameDeployment('lobby', { replicas: 3, updateStrategy }));
-    await ns.untilPods({ 'game:1': 3 });
-    await ns.untilReady('lobby');
-    await ns.setImage('lobby', 'game:404');
-    await ns.eventually('the reason is in the Ready condition', async () =>
-      /ImagePull/.test(conditionOf(await ns.workload('lobby'), 'Ready')?.message ?? ''),
-    );
-    expect((await ns.pods()).map(imageOf).sort()).toEqual(['game:1', 'game:1', 'game:404']);
-    await ns.setImage('lobby', 'game:2');
-    await ns.untilPods({ 'game:2': 3 });
-    await ns.untilReady('lobby');
-  },
-
-  'signals progress to the rollout, which resets its progress deadline': async (fixture) => {
-    const ns = await fixture.namespace('progress');
-    const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1 };
-    await ns.apply(gameDeployment('lobby', { replicas: 4, updateStrategy, progressDeadlineSeconds: 20 }));
-    await ns.untilReady('lobby');
-    await ns.setImage('lobby', 'game:2');
-    await ns.untilReady('lobby');
-    const workload = fixture.temporalClient.workflow.getHandle(ns.workloadId('lobby'));
-    expect(signalsSent(await workload.fetchHistory())).toContain('progressed');
-  },
-
-  'the progress deadline applies again after the partition is lowered': async (fixture) => {
-    const ns = await fixture.namespace('lowered');
-    const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1, partition: 2 };
-    await ns.apply(gameDeployment('lobby', { replicas: 2, updateStrategy, progressDeadlineSeconds: 3 }));
-    await ns.untilReady('lobby');
-    await ns.setImage('lobby', 'game:404');
-    await ns.untilReason('lobby', 'Ready', 'PartitionReached');
-    await ns.patch('lobby', { spec: { updateStrategy: { partition: 1 } } });
-    await ns.untilReason('lobby', 'Progressing', 'ProgressDeadlineExceeded');
-    await ns.patch('lobby', { spec: { updateStrategy: { partition: 0 } } });
-    await ns.setImage('lobby', 'game:2');
-    await ns.untilReady('lobby');
-  },
-};
 
 export const updates: WorkloadScenarios = {
   'RollingUpdate with maxSurge replaces every pod and never goes below replicas': async (fixture) => {
@@ -284,5 +189,95 @@ export const updates: WorkloadScenarios = {
     await ns.untilReady('lobby');
   },
 
-  ...(IS_FULL && FULL_TIER),
+  'policy OrderedReady updates the containers of a pod one at a time': async (fixture) => {
+    const ns = await fixture.namespace('ordered');
+    const inPlaceUpdateStrategy = { policy: 'OrderedReady' as const };
+    const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1, inPlaceUpdateStrategy };
+    const buildWithSidecar = (version: number) => {
+      const containers = ['game', 'side'].map((name) => ({ name, image: `${name}:${version}` }));
+      return withContainers(gameDeployment('lobby', { replicas: 2, updateStrategy }), containers);
+    };
+    await ns.apply(buildWithSidecar(1));
+    const before = uidsOf(await ns.untilPods({ 'game:1': 2 }));
+    await ns.untilReady('lobby');
+    await ns.apply(buildWithSidecar(2));
+    await ns.untilReady('lobby');
+    const pods = await ns.untilPods({ 'game:2': 2 });
+    expect(uidsOf(pods)).toEqual(before);
+    for (const { spec } of pods) expect(spec.containers.map(({ image }) => image)).toEqual(['game:2', 'side:2']);
+  },
+
+  'creates new pods at the new revision if one edit changes both template and replicas': async (fixture) => {
+    const ns = await fixture.namespace('one-edit');
+    await ns.apply(gameDeployment('lobby', { replicas: 2 }));
+    const before = uidsOf(await ns.untilPods({ 'game:1': 2 }));
+    await ns.untilReady('lobby');
+    const columns = 'custom-columns=UID:.metadata.uid,IMAGE:.spec.containers[0].image';
+    const watching = fixture.follow(['-n', ns.name, 'get', 'pods', '-w', '--no-headers', '-o', columns]);
+    await ns.patch('lobby', {
+      spec: { replicas: 6, template: { spec: { containers: [{ name: 'game', image: 'game:2' }] } } },
+    });
+    await ns.untilPods({ 'game:2': 6 });
+    await ns.untilReady('lobby');
+    watching.end();
+    const old = new Set(watching.lines.filter((line) => line.includes('game:1')).map((line) => line.split(' ')[0]!));
+    expect([...old].filter((uid) => !before.includes(uid))).toEqual([]);
+  },
+
+  'after a switch from RollingUpdate, pods are recreated once and then updated in place': async (fixture) => {
+    const ns = await fixture.namespace('switched');
+    await ns.apply(gameDeployment('lobby', { replicas: 1 }));
+    await ns.untilReady('lobby');
+    const ungated = await ns.pods();
+    expect(ungated.map(hasReadinessGate)).toEqual([false]);
+    await ns.apply(
+      gameDeployment('lobby', { replicas: 1, image: 'game:2', updateStrategy: { type: 'InplaceUpdate' } }),
+    );
+    const gated = await ns.untilPods({ 'game:2': 1 });
+    expect(gated.map(hasReadinessGate)).toEqual([true]);
+    await ns.untilEvent('InPlaceNotPossible');
+    await ns.setImage('lobby', 'game:3');
+    expect(uidsOf(await ns.untilPods({ 'game:3': 1 }))).toEqual(uidsOf(gated));
+  },
+
+  'HotPatchUpdate to a broken image stops at maxUnavailable until it is fixed': async (fixture) => {
+    const ns = await fixture.namespace('hot-patch-404');
+    const updateStrategy = { type: 'HotPatchUpdate' as const, maxUnavailable: 1 };
+    await ns.apply(gameDeployment('lobby', { replicas: 3, updateStrategy }));
+    await ns.untilPods({ 'game:1': 3 });
+    await ns.untilReady('lobby');
+    await ns.setImage('lobby', 'game:404');
+    await ns.eventually('the reason is in the Ready condition', async () =>
+      /ImagePull/.test(conditionOf(await ns.workload('lobby'), 'Ready')?.message ?? ''),
+    );
+    expect((await ns.pods()).map(imageOf).sort()).toEqual(['game:1', 'game:1', 'game:404']);
+    await ns.setImage('lobby', 'game:2');
+    await ns.untilPods({ 'game:2': 3 });
+    await ns.untilReady('lobby');
+  },
+
+  'signals progress to the rollout, which resets its progress deadline': async (fixture) => {
+    const ns = await fixture.namespace('progress');
+    const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1 };
+    await ns.apply(gameDeployment('lobby', { replicas: 4, updateStrategy, progressDeadlineSeconds: 20 }));
+    await ns.untilReady('lobby');
+    await ns.setImage('lobby', 'game:2');
+    await ns.untilReady('lobby');
+    const workload = fixture.temporalClient.workflow.getHandle(ns.workloadId('lobby'));
+    expect(signalsSent(await workload.fetchHistory())).toContain('progressed');
+  },
+
+  'the progress deadline applies again after the partition is lowered': async (fixture) => {
+    const ns = await fixture.namespace('lowered');
+    const updateStrategy = { type: 'InplaceUpdate' as const, maxUnavailable: 1, partition: 2 };
+    await ns.apply(gameDeployment('lobby', { replicas: 2, updateStrategy, progressDeadlineSeconds: 3 }));
+    await ns.untilReady('lobby');
+    await ns.setImage('lobby', 'game:404');
+    await ns.untilReason('lobby', 'Ready', 'PartitionReached');
+    await ns.patch('lobby', { spec: { updateStrategy: { partition: 1 } } });
+    await ns.untilReason('lobby', 'Progressing', 'ProgressDeadlineExceeded');
+    await ns.patch('lobby', { spec: { updateStrategy: { partition: 0 } } });
+    await ns.setImage('lobby', 'game:2');
+    await ns.untilReady('lobby');
+  },
 };

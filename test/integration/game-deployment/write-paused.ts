@@ -5,7 +5,6 @@
 import { expect } from 'vitest';
 import { PAUSED_AT_ANNOTATION, WRITE_PAUSED_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
 import { canary, gameDeployment, type ManifestOverrides } from './manifests.ts';
@@ -59,7 +58,34 @@ const untilCompleted = async (ns: GameNamespace) => {
   return ns.rolloutResult('lobby');
 };
 
-const FULL_TIER: WorkloadScenarios = {
+export const writePaused: WorkloadScenarios = {
+  'a script that sets paused: false at every pause completes the canary': async (fixture) => {
+    const ns = await fixture.namespace('script');
+    const outputFormat =
+      'jsonpath={.spec.updateStrategy.paused} {.status.currentStepIndex} {.status.pauseConditions[0].reason}{"\\n"}';
+    await startCanary(ns, [{ partition: 2 }, PAUSE, { partition: 1 }, PAUSE, PAUSE]);
+    const watching = fixture.follow(['-n', ns.name, 'get', 'gamedeployment/lobby', '-w', '-o', outputFormat]);
+    await ns.eventually('the watch has started', () => watching.lines.length > 0);
+    await resumePausesViaSpec(ns, 'gamedeployment', 3);
+    const { outcome, steps } = await untilCompleted(ns);
+    expect(outcome).toBe('Completed');
+    const pauses = steps.filter(({ what }) => what === 'pause until resumed');
+    expect(pauses.map(({ step, outcome: end, by }) => [step, end, by])).toEqual(
+      [1, 3, 4].map((step) => [step, 'resumed', 'spec.updateStrategy.paused']),
+    );
+    const { metadata } = await untilSpecPause(ns, [false, false]);
+    // One write each for the apply and the image, and two per pause: true by the controller and false by the script.
+    expect(metadata.generation).toBe(8);
+    expect((await ns.events('PauseNotWritten')).length).toBe(0);
+    watching.end();
+    // The spec must be paused before the status reports the pause, or a script could clear the field before it is set.
+    // A pause that is cleared immediately may never appear in the status (docs/adr/0018).
+    const isTrue = (line = '') => line.startsWith('true');
+    const written = watching.lines.flatMap((line, at, all) => (isTrue(line) && !isTrue(all[at - 1]) ? [at] : []));
+    const reported = [1, 3, 4].map((step) => watching.lines.findIndex((line) => line.endsWith(` ${step} ${PAUSED}`)));
+    expect([written.length, reported.filter((at, index) => at !== -1 && at < (written[index] ?? 0))]).toEqual([3, []]);
+  },
+
   'a resume signal clears paused, and the next pause sets it again': async (fixture) => {
     const ns = await fixture.namespace('script-message');
     await startCanary(ns, [{ partition: 2 }, PAUSE, PAUSE, { partition: 1 }]);
@@ -132,35 +158,4 @@ const FULL_TIER: WorkloadScenarios = {
     await untilPaused(ns);
     await ns.untilPods({ 'game:1': 2, 'game:2': 1 });
   },
-};
-
-export const writePaused: WorkloadScenarios = {
-  'a script that sets paused: false at every pause completes the canary': async (fixture) => {
-    const ns = await fixture.namespace('script');
-    const outputFormat =
-      'jsonpath={.spec.updateStrategy.paused} {.status.currentStepIndex} {.status.pauseConditions[0].reason}{"\\n"}';
-    await startCanary(ns, [{ partition: 2 }, PAUSE, { partition: 1 }, PAUSE, PAUSE]);
-    const watching = fixture.follow(['-n', ns.name, 'get', 'gamedeployment/lobby', '-w', '-o', outputFormat]);
-    await ns.eventually('the watch has started', () => watching.lines.length > 0);
-    await resumePausesViaSpec(ns, 'gamedeployment', 3);
-    const { outcome, steps } = await untilCompleted(ns);
-    expect(outcome).toBe('Completed');
-    const pauses = steps.filter(({ what }) => what === 'pause until resumed');
-    expect(pauses.map(({ step, outcome: end, by }) => [step, end, by])).toEqual(
-      [1, 3, 4].map((step) => [step, 'resumed', 'spec.updateStrategy.paused']),
-    );
-    const { metadata } = await untilSpecPause(ns, [false, false]);
-    // One write each for the apply and the image, and two per pause: true by the controller and false by the script.
-    expect(metadata.generation).toBe(8);
-    expect((await ns.events('PauseNotWritten')).length).toBe(0);
-    watching.end();
-    // The spec must be paused before the status reports the pause, or a script could clear the field before it is set.
-    // A pause that is cleared immediately may never appear in the status (docs/adr/0018).
-    const isTrue = (line = '') => line.startsWith('true');
-    const written = watching.lines.flatMap((line, at, all) => (isTrue(line) && !isTrue(all[at - 1]) ? [at] : []));
-    const reported = [1, 3, 4].map((step) => watching.lines.findIndex((line) => line.endsWith(` ${step} ${PAUSED}`)));
-    expect([written.length, reported.filter((at, index) => at !== -1 && at < (written[index] ?? 0))]).toEqual([3, []]);
-  },
-
-  ...(IS_FULL && FULL_TIER),
 };

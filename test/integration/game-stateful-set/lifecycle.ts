@@ -1,38 +1,11 @@
 /** Orphaning, adopting and releasing the pods of a GameStatefulSet. */
 
 import { expect } from 'vitest';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from '../game-deployment/fixture.ts';
 import { uidsAndRestartsOf } from '../game-deployment/game-namespace.ts';
 import { gameDeployment } from '../game-deployment/manifests.ts';
 import { gameStatefulSet } from './manifests.ts';
 import { namesAndImagesOf } from './ordinals.ts';
-
-const FULL_TIER: WorkloadScenarios = {
-  'workloads of both kinds with the same name each adopt their own pods without restarts': async (fixture) => {
-    const ns = await fixture.namespace('setadopts');
-    const manifests = [gameDeployment('lobby', { replicas: 2 }), gameStatefulSet('lobby', { replicas: 2 })];
-    await ns.apply(...manifests);
-    const deploymentPods = uidsAndRestartsOf(await ns.untilOwned('lobby', 2));
-    const statefulSetPods = uidsAndRestartsOf(await ns.statefulSets.untilOwned('lobby', 2));
-    await Promise.all([ns.untilReady('lobby'), ns.statefulSets.untilReady('lobby')]);
-    for (const kind of ['gamedeployment', 'gamestatefulset'])
-      await ns.kubectl('delete', kind, 'lobby', '--cascade=orphan');
-    expect((await ns.pods()).flatMap(({ metadata }) => metadata.ownerReferences ?? [])).toEqual([]);
-
-    await ns.apply(...manifests.reverse());
-    const { status } = await ns.statefulSets.untilReady('lobby');
-    expect(status).toMatchObject({ replicas: 2, readyReplicas: 2, updatedReplicas: 2, currentReplicas: 2 });
-    expect((await ns.untilReady('lobby')).status).toMatchObject({
-      replicas: 2,
-      readyReplicas: 2,
-      updatedReplicas: 2,
-    });
-    expect(uidsAndRestartsOf(await ns.statefulSets.untilOwned('lobby', 2))).toEqual(statefulSetPods);
-    expect(uidsAndRestartsOf(await ns.untilOwned('lobby', 2))).toEqual(deploymentPods);
-    expect(await ns.pods()).toHaveLength(4);
-  },
-};
 
 export const lifecycle: WorkloadScenarios = {
   'releases a relabeled pod and reuses its ordinal once it is deleted': async (fixture) => {
@@ -56,5 +29,27 @@ export const lifecycle: WorkloadScenarios = {
     await statefulSets.untilReady('lobby');
   },
 
-  ...(IS_FULL && FULL_TIER),
+  'workloads of both kinds with the same name each adopt their own pods without restarts': async (fixture) => {
+    const ns = await fixture.namespace('setadopts');
+    const manifests = [gameDeployment('lobby', { replicas: 2 }), gameStatefulSet('lobby', { replicas: 2 })];
+    await ns.apply(...manifests);
+    const deploymentPods = uidsAndRestartsOf(await ns.untilOwned('lobby', 2));
+    const statefulSetPods = uidsAndRestartsOf(await ns.statefulSets.untilOwned('lobby', 2));
+    await Promise.all([ns.untilReady('lobby'), ns.statefulSets.untilReady('lobby')]);
+    for (const kind of ['gamedeployment', 'gamestatefulset'])
+      await ns.kubectl('delete', kind, 'lobby', '--cascade=orphan');
+    expect((await ns.pods()).flatMap(({ metadata }) => metadata.ownerReferences ?? [])).toEqual([]);
+
+    await ns.apply(...manifests.reverse());
+    const { status } = await ns.statefulSets.untilReady('lobby');
+    expect(status).toMatchObject({ replicas: 2, readyReplicas: 2, updatedReplicas: 2, currentReplicas: 2 });
+    expect((await ns.untilReady('lobby')).status).toMatchObject({
+      replicas: 2,
+      readyReplicas: 2,
+      updatedReplicas: 2,
+    });
+    expect(uidsAndRestartsOf(await ns.statefulSets.untilOwned('lobby', 2))).toEqual(statefulSetPods);
+    expect(uidsAndRestartsOf(await ns.untilOwned('lobby', 2))).toEqual(deploymentPods);
+    expect(await ns.pods()).toHaveLength(4);
+  },
 };

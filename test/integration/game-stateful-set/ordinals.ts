@@ -2,7 +2,8 @@
 import { expect } from 'vitest';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import { resumeNode, stopNode } from '../../../devstack/nodes.ts';
-import { CORDONED_NODE, type WorkloadScenarios } from '../game-deployment/fixture.ts';
+import { CORDONED_NODES } from '../../support/shared-stack.ts';
+import type { WorkloadScenarios } from '../game-deployment/fixture.ts';
 import { conditionOf, type GameNamespace, imageOf } from '../game-deployment/game-namespace.ts';
 import { gameStatefulSet, persistentVolumes, withDataVolume } from './manifests.ts';
 
@@ -120,11 +121,14 @@ export const ordinals: WorkloadScenarios = {
     const ns = await fixture.namespace('lost-node');
     const { api } = fixture.stack;
     const lobby = gameStatefulSet('lobby', { replicas: 1 }) as { spec: { template: { spec: object } } };
-    Object.assign(lobby.spec.template.spec, { nodeName: CORDONED_NODE, terminationGracePeriodSeconds: 1 });
+    Object.assign(lobby.spec.template.spec, {
+      nodeName: CORDONED_NODES.GameStatefulSet,
+      terminationGracePeriodSeconds: 1,
+    });
     await ns.apply(lobby);
     const [pod] = await ns.untilPods({ 'game:1': 1 });
     await ns.statefulSets.untilReady('lobby');
-    await stopNode(api, CORDONED_NODE);
+    await stopNode(api, CORDONED_NODES.GameStatefulSet);
     await ns.kubectl('delete', 'pod', 'lobby-0', '--wait=false');
     await ns.eventually('the Ready condition names the stuck pod and its node', async () =>
       /lobby-0 has been stuck terminating.*node-4 is not Ready/.test(
@@ -140,7 +144,7 @@ export const ordinals: WorkloadScenarios = {
     expect(next?.metadata.name).toBe('lobby-0');
     await ns.untilEvent('SuccessfulForce Delete');
     expect(next?.metadata.uid).not.toBe(pod?.metadata.uid);
-    await resumeNode(api, CORDONED_NODE);
+    await resumeNode(api, CORDONED_NODES.GameStatefulSet);
     await ns.statefulSets.untilReady('lobby');
   },
 };

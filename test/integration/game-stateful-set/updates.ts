@@ -1,7 +1,6 @@
 /** GameStatefulSet updates: ordering, in-place updates, canary steps and recovery from a broken template. */
 
 import { expect } from 'vitest';
-import { IS_FULL } from '../../support/tier.ts';
 import type { WorkloadScenarios } from '../game-deployment/fixture.ts';
 import { conditionOf, restartsOf, uidsOf } from '../game-deployment/game-namespace.ts';
 import { hookTemplate } from '../game-deployment/manifests.ts';
@@ -10,85 +9,6 @@ import { getClaimUids, namesAndImagesOf } from './ordinals.ts';
 
 const createdAtMs = (pod: { metadata: { creationTimestamp?: string } } | undefined): number =>
   Date.parse(pod?.metadata.creationTimestamp ?? '');
-
-const FULL_TIER: WorkloadScenarios = {
-  'paused stops updates but not scaling, and surge ordinals are removed after the update': async (fixture) => {
-    const ns = await fixture.namespace('paused-surge');
-    const rollingUpdate = { maxSurge: 2, maxUnavailable: 0 };
-    const updateStrategy = { type: 'RollingUpdate', paused: true, rollingUpdate } as const;
-    await ns.apply(gameStatefulSet('lobby', { podManagementPolicy: 'Parallel', updateStrategy }));
-    await ns.untilPods({ 'game:1': 3 });
-    await ns.statefulSets.until('three pods are ready', 'lobby', ({ status }) => status?.readyReplicas === 3);
-    await ns.statefulSets.setImage('lobby', 'game:2');
-    await ns.statefulSets.untilReason('lobby', 'Paused', 'PausedByUser');
-    await ns.kubectl('scale', 'gamestatefulset/lobby', '--replicas=4');
-    expect(namesAndImagesOf(await ns.untilPods({ 'game:1': 4 }))).toEqual(
-      [0, 1, 2, 3].map((ordinal) => `lobby-${ordinal} game:1`),
-    );
-    const names = ['--no-headers', '-o', 'custom-columns=NAME:.metadata.name'];
-    const watching = fixture.follow(['-n', ns.name, 'get', 'pods', '-w', ...names]);
-    await ns.eventually('the watch has started', () => watching.lines.length > 0);
-    await ns.statefulSets.patch('lobby', { spec: { updateStrategy: { paused: false } } });
-    await ns.eventually('a surge pod has been created', () => watching.lines.some((line) => line.trim() === 'lobby-4'));
-    watching.end();
-    const wanted = [0, 1, 2, 3].map((ordinal) => `lobby-${ordinal} game:2`);
-    await ns.eventually(
-      'the surge pods are deleted',
-      async () => namesAndImagesOf(await ns.pods()).join() === wanted.join(),
-    );
-    await ns.statefulSets.untilReady('lobby');
-  },
-
-  'a broken image stops at the first pod, and a fixed template recovers automatically': async (fixture) => {
-    const ns = await fixture.namespace('set-stuck');
-    await ns.apply(gameStatefulSet('lobby'));
-    await ns.untilPods({ 'game:1': 3 });
-    await ns.statefulSets.untilReady('lobby');
-    await ns.statefulSets.setImage('lobby', 'game:404');
-    await ns.eventually('the reason is in the Ready condition', async () =>
-      /lobby-2.*(ImagePullBackOff|ErrImagePull)/.test(
-        conditionOf(await ns.statefulSets.workload('lobby'), 'Ready')?.message ?? '',
-      ),
-    );
-    expect(namesAndImagesOf(await ns.pods())).toEqual(['lobby-0 game:1', 'lobby-1 game:1', 'lobby-2 game:404']);
-    await ns.statefulSets.setImage('lobby', 'game:2');
-    expect(namesAndImagesOf(await ns.untilPods({ 'game:2': 3 }))).toEqual([
-      ...['lobby-0 game:2', 'lobby-1 game:2', 'lobby-2 game:2'],
-    ]);
-    await ns.statefulSets.untilReady('lobby');
-  },
-
-  'OnDelete recreates a deleted pod at the new revision': async (fixture) => {
-    const ns = await fixture.namespace('set-on-delete');
-    await ns.apply(gameStatefulSet('lobby', { updateStrategy: { type: 'OnDelete' } }));
-    await ns.untilPods({ 'game:1': 3 });
-    await ns.statefulSets.untilReady('lobby');
-    await ns.statefulSets.setImage('lobby', 'game:2');
-    await ns.statefulSets.untilReason('lobby', 'Ready', 'WaitsForDeletion');
-    await ns.kubectl('delete', 'pod', 'lobby-1', '--wait=false');
-    expect(namesAndImagesOf(await ns.untilPods({ 'game:1': 2, 'game:2': 1 }))[1]).toBe('lobby-1 game:2');
-    await ns.kubectl('delete', 'pod', 'lobby-0', 'lobby-2', '--wait=false');
-    await ns.untilPods({ 'game:2': 3 });
-    await ns.statefulSets.untilReady('lobby');
-    expect(await ns.statefulSets.rolloutResult('lobby')).toMatchObject({ outcome: 'Completed' });
-  },
-
-  'HotPatchUpdate patches pods in order and waits for the kubelet to report each image': async (fixture) => {
-    const ns = await fixture.namespace('hot-patch-set');
-    await ns.apply(gameStatefulSet('lobby', { updateStrategy: { type: 'HotPatchUpdate' } }));
-    const before = await ns.untilPods({ 'game:1': 3 });
-    await ns.statefulSets.untilReady('lobby');
-    await ns.statefulSets.setImage('lobby', 'game:2');
-    const after = await ns.untilPods({ 'game:2': 3 });
-    expect(uidsOf(after)).toEqual(uidsOf(before));
-    for (const { metadata } of after) expect(metadata.annotations?.['io.kubernetes.hotpatch.container']).toBe('true');
-    await ns.statefulSets.untilReady('lobby');
-    await ns.eventually(
-      'the event is recorded',
-      async () => (await ns.events('SuccessfulUpdatePodHotPatch')).length > 0,
-    );
-  },
-};
 
 export const updates: WorkloadScenarios = {
   'RollingUpdate starts at the highest ordinal and waits at the partition until it is lowered': async (fixture) => {
@@ -184,5 +104,80 @@ export const updates: WorkloadScenarios = {
     expect(fixture.target.requestCount(`/${ns.name}`)).toBeGreaterThanOrEqual(3);
   },
 
-  ...(IS_FULL && FULL_TIER),
+  'paused stops updates but not scaling, and surge ordinals are removed after the update': async (fixture) => {
+    const ns = await fixture.namespace('paused-surge');
+    const rollingUpdate = { maxSurge: 2, maxUnavailable: 0 };
+    const updateStrategy = { type: 'RollingUpdate', paused: true, rollingUpdate } as const;
+    await ns.apply(gameStatefulSet('lobby', { podManagementPolicy: 'Parallel', updateStrategy }));
+    await ns.untilPods({ 'game:1': 3 });
+    await ns.statefulSets.until('three pods are ready', 'lobby', ({ status }) => status?.readyReplicas === 3);
+    await ns.statefulSets.setImage('lobby', 'game:2');
+    await ns.statefulSets.untilReason('lobby', 'Paused', 'PausedByUser');
+    await ns.kubectl('scale', 'gamestatefulset/lobby', '--replicas=4');
+    expect(namesAndImagesOf(await ns.untilPods({ 'game:1': 4 }))).toEqual(
+      [0, 1, 2, 3].map((ordinal) => `lobby-${ordinal} game:1`),
+    );
+    const names = ['--no-headers', '-o', 'custom-columns=NAME:.metadata.name'];
+    const watching = fixture.follow(['-n', ns.name, 'get', 'pods', '-w', ...names]);
+    await ns.eventually('the watch has started', () => watching.lines.length > 0);
+    await ns.statefulSets.patch('lobby', { spec: { updateStrategy: { paused: false } } });
+    await ns.eventually('a surge pod has been created', () => watching.lines.some((line) => line.trim() === 'lobby-4'));
+    watching.end();
+    const wanted = [0, 1, 2, 3].map((ordinal) => `lobby-${ordinal} game:2`);
+    await ns.eventually(
+      'the surge pods are deleted',
+      async () => namesAndImagesOf(await ns.pods()).join() === wanted.join(),
+    );
+    await ns.statefulSets.untilReady('lobby');
+  },
+
+  'a broken image stops at the first pod, and a fixed template recovers automatically': async (fixture) => {
+    const ns = await fixture.namespace('set-stuck');
+    await ns.apply(gameStatefulSet('lobby'));
+    await ns.untilPods({ 'game:1': 3 });
+    await ns.statefulSets.untilReady('lobby');
+    await ns.statefulSets.setImage('lobby', 'game:404');
+    await ns.eventually('the reason is in the Ready condition', async () =>
+      /lobby-2.*(ImagePullBackOff|ErrImagePull)/.test(
+        conditionOf(await ns.statefulSets.workload('lobby'), 'Ready')?.message ?? '',
+      ),
+    );
+    expect(namesAndImagesOf(await ns.pods())).toEqual(['lobby-0 game:1', 'lobby-1 game:1', 'lobby-2 game:404']);
+    await ns.statefulSets.setImage('lobby', 'game:2');
+    expect(namesAndImagesOf(await ns.untilPods({ 'game:2': 3 }))).toEqual([
+      ...['lobby-0 game:2', 'lobby-1 game:2', 'lobby-2 game:2'],
+    ]);
+    await ns.statefulSets.untilReady('lobby');
+  },
+
+  'OnDelete recreates a deleted pod at the new revision': async (fixture) => {
+    const ns = await fixture.namespace('set-on-delete');
+    await ns.apply(gameStatefulSet('lobby', { updateStrategy: { type: 'OnDelete' } }));
+    await ns.untilPods({ 'game:1': 3 });
+    await ns.statefulSets.untilReady('lobby');
+    await ns.statefulSets.setImage('lobby', 'game:2');
+    await ns.statefulSets.untilReason('lobby', 'Ready', 'WaitsForDeletion');
+    await ns.kubectl('delete', 'pod', 'lobby-1', '--wait=false');
+    expect(namesAndImagesOf(await ns.untilPods({ 'game:1': 2, 'game:2': 1 }))[1]).toBe('lobby-1 game:2');
+    await ns.kubectl('delete', 'pod', 'lobby-0', 'lobby-2', '--wait=false');
+    await ns.untilPods({ 'game:2': 3 });
+    await ns.statefulSets.untilReady('lobby');
+    expect(await ns.statefulSets.rolloutResult('lobby')).toMatchObject({ outcome: 'Completed' });
+  },
+
+  'HotPatchUpdate patches pods in order and waits for the kubelet to report each image': async (fixture) => {
+    const ns = await fixture.namespace('hot-patch-set');
+    await ns.apply(gameStatefulSet('lobby', { updateStrategy: { type: 'HotPatchUpdate' } }));
+    const before = await ns.untilPods({ 'game:1': 3 });
+    await ns.statefulSets.untilReady('lobby');
+    await ns.statefulSets.setImage('lobby', 'game:2');
+    const after = await ns.untilPods({ 'game:2': 3 });
+    expect(uidsOf(after)).toEqual(uidsOf(before));
+    for (const { metadata } of after) expect(metadata.annotations?.['io.kubernetes.hotpatch.container']).toBe('true');
+    await ns.statefulSets.untilReady('lobby');
+    await ns.eventually(
+      'the event is recorded',
+      async () => (await ns.events('SuccessfulUpdatePodHotPatch')).length > 0,
+    );
+  },
 };

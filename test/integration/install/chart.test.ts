@@ -8,6 +8,7 @@ import { RULES } from '../../../manifests/rbac.ts';
 import { readConfig } from '../../../workers/config.ts';
 import { readVersion } from '../../../workers/version.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
+import { IS_FULL } from '../../support/tier.ts';
 import { gameDeployment } from '../workers/installation.ts';
 import { IMAGE, renderChart } from './render-chart.ts';
 
@@ -18,7 +19,7 @@ const HOOK_KINDS = ['deployments.v1.apps=Deployment', 'configmaps.v1=ConfigMap',
 let stack: Devstack;
 let cluster: Commands;
 beforeAll(async () => {
-  stack = await startDevstack({ components: ['kube-apiserver', 'prometheus'] });
+  stack = await startDevstack({ components: IS_FULL ? ['kube-apiserver', 'prometheus'] : ['prometheus'] });
   cluster = commandsFor(stack.env);
 });
 afterAll(() => stack?.stop());
@@ -160,49 +161,55 @@ describe('rendering', () => {
   });
 });
 
-describe('a release', () => {
-  const upgrade = (chart: string, values: object, ...flags: string[]) =>
-    cluster.helm(['upgrade', '--install', 'holdfast', chart, NAMESPACE, ...flags], { image: IMAGE, ...values });
+if (IS_FULL)
+  describe('a release', () => {
+    const upgrade = (chart: string, values: object, ...flags: string[]) =>
+      cluster.helm(['upgrade', '--install', 'holdfast', chart, NAMESPACE, ...flags], { image: IMAGE, ...values });
 
-  test('takes over from holdfast install, and its notes list the production requirements', async () => {
-    await cluster.holdfast('install', '--no-temporal');
-    await cluster.apply(gameDeployment('arena', 'game:1'));
-    const notes = await upgrade(CHART, { networkPolicy: { enabled: true } }, '--take-ownership', '--server-side=false');
-    expect(notes).toContain('Production needs');
-    expect((await cluster.get('networkpolicies', NAMESPACE)).items).toHaveLength(2);
-  });
+    test('takes over from holdfast install, and its notes list the production requirements', async () => {
+      await cluster.holdfast('install', '--no-temporal');
+      await cluster.apply(gameDeployment('arena', 'game:1'));
+      const notes = await upgrade(
+        CHART,
+        { networkPolicy: { enabled: true } },
+        '--take-ownership',
+        '--server-side=false',
+      );
+      expect(notes).toContain('Production needs');
+      expect((await cluster.get('networkpolicies', NAMESPACE)).items).toHaveLength(2);
+    });
 
-  test('upgrades the CRDs', async () => {
-    const next = join(stack.dir, 'next-chart');
-    cpSync(CHART, next, { recursive: true });
-    const crds = join(next, 'generated/crds.yaml');
-    writeFileSync(crds, readFileSync(crds, 'utf8').replaceAll('Desired number of pods', 'NEXT VERSION'));
-    await upgrade(next, { temporal: { address: 'temporal:7233', tls: { ca: { secretName: 'ca' } } } });
-    expect(JSON.stringify(await cluster.get('crd/gamedeployments.tkex.tencent.com'))).toContain('NEXT VERSION');
-  });
+    test('upgrades the CRDs', async () => {
+      const next = join(stack.dir, 'next-chart');
+      cpSync(CHART, next, { recursive: true });
+      const crds = join(next, 'generated/crds.yaml');
+      writeFileSync(crds, readFileSync(crds, 'utf8').replaceAll('Desired number of pods', 'NEXT VERSION'));
+      await upgrade(next, { temporal: { address: 'temporal:7233', tls: { ca: { secretName: 'ca' } } } });
+      expect(JSON.stringify(await cluster.get('crd/gamedeployments.tkex.tencent.com'))).toContain('NEXT VERSION');
+    });
 
-  test('does not fall back to the trial Temporal when an upgrade omits the address', async () => {
-    await expect(upgrade(CHART, {})).rejects.toThrow('this release uses the Temporal at temporal:7233');
-  });
+    test('does not fall back to the trial Temporal when an upgrade omits the address', async () => {
+      await expect(upgrade(CHART, {})).rejects.toThrow('this release uses the Temporal at temporal:7233');
+    });
 
-  test('is the only one in its cluster', async () => {
-    const values = { image: IMAGE, crds: { install: false } };
-    await expect(cluster.helm(['install', 'second', CHART], values)).rejects.toThrow('ClusterRole "holdfast"');
-  });
+    test('is the only one in its cluster', async () => {
+      const values = { image: IMAGE, crds: { install: false } };
+      await expect(cluster.helm(['install', 'second', CHART], values)).rejects.toThrow('ClusterRole "holdfast"');
+    });
 
-  test('leaves CRDs, workloads and the policies of Deployments when it is uninstalled, and can be installed again', async () => {
-    const optIn = { deployments: { mode: 'opt-in' } };
-    await upgrade(CHART, optIn, '--reuse-values');
-    const before = await cluster.get('gamedeployment/arena');
-    await cluster.helm(['uninstall', 'holdfast', NAMESPACE]);
-    expect((await cluster.get('deployments', NAMESPACE)).items).toEqual([]);
-    expect((await cluster.get('crds')).items).toHaveLength(12);
-    for (const kind of ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'])
-      expect((await cluster.get(kind)).items).toMatchObject([
-        { metadata: { name: 'holdfast-deployment-unpause' } },
-        { metadata: { name: 'holdfast-replica-sets' } },
-      ]);
-    await upgrade(CHART, optIn);
-    expect(await cluster.get('gamedeployment/arena')).toEqual(before);
+    test('leaves CRDs, workloads and the policies of Deployments when it is uninstalled, and can be installed again', async () => {
+      const optIn = { deployments: { mode: 'opt-in' } };
+      await upgrade(CHART, optIn, '--reuse-values');
+      const before = await cluster.get('gamedeployment/arena');
+      await cluster.helm(['uninstall', 'holdfast', NAMESPACE]);
+      expect((await cluster.get('deployments', NAMESPACE)).items).toEqual([]);
+      expect((await cluster.get('crds')).items).toHaveLength(12);
+      for (const kind of ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'])
+        expect((await cluster.get(kind)).items).toMatchObject([
+          { metadata: { name: 'holdfast-deployment-unpause' } },
+          { metadata: { name: 'holdfast-replica-sets' } },
+        ]);
+      await upgrade(CHART, optIn);
+      expect(await cluster.get('gamedeployment/arena')).toEqual(before);
+    });
   });
-});

@@ -13,7 +13,7 @@ import { pods as podType } from '../../../kubernetes/resource-types.ts';
 import { type AuditEvent, orderWrites, readAuditLog } from '../../support/audit/audit-log.ts';
 import { ROOT } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
-import type { OperatorFixture } from '../../support/operator.ts';
+import type { SharedOperator } from '../../support/shared-operator.ts';
 
 export type Kind = 'GameDeployment' | 'GameStatefulSet' | 'Deployment';
 
@@ -71,7 +71,7 @@ export const aPassingHook = (name: string) => ({
 });
 
 /** Runs `holdfast plan -f -` without a Temporal address. */
-export function runPlan({ stack }: Pick<OperatorFixture, 'stack'>, input: object | string, ...args: string[]) {
+export function runPlan({ stack }: Pick<SharedOperator, 'stack'>, input: object | string, ...args: string[]) {
   const options = { cwd: ROOT, env: childEnvironment({ KUBECONFIG: stack.kubeconfig }) };
   return new Promise<{ code: number | null; stdout: string; stderr: string }>((resolve) => {
     const child = execFile(
@@ -85,17 +85,17 @@ export function runPlan({ stack }: Pick<OperatorFixture, 'stack'>, input: object
 }
 
 export async function planInProcess(
-  { cluster }: Pick<OperatorFixture, 'cluster'>,
+  { cluster, namespace = 'default' }: Pick<SharedOperator, 'cluster'> & { namespace?: string },
   input: object,
   dryRun: 'server' | 'client',
 ): Promise<ObjectPlan[]> {
   const documents = parseManifests('input', Buffer.from(JSON.stringify(input)));
-  const request = { documents, namespace: 'default', isExplicit: false, dryRun, forceConflicts: false };
+  const request = { documents, namespace, isExplicit: false, dryRun, forceConflicts: false };
   return (await planApply(cluster, { ...request, nowMs: Date.now() })).objects;
 }
 
 /** Plans one object with both dry runs, which must agree. */
-export async function planBothWays(cluster: OperatorFixture, manifest: object): Promise<ObjectPlan> {
+export async function planBothWays(cluster: SharedOperator, manifest: object): Promise<ObjectPlan> {
   const [[server], [client]] = [
     await planInProcess(cluster, manifest, 'server'),
     await planInProcess(cluster, manifest, 'client'),
@@ -118,11 +118,16 @@ export interface PodWrites {
   hookRuns: string[];
 }
 
-export const markAuditLog = async ({ stack }: OperatorFixture) => (await readAuditLog(stack.auditLogPath)).length;
+export const markAuditLog = async ({ stack, namespace }: SharedOperator) =>
+  (await readAuditLog(stack.auditLogPath, namespace)).length;
 
 /** The names of the pods that were written since `mark`, once for each pod and revision. */
-export async function readPodWrites({ stack }: OperatorFixture, app: string, mark: number): Promise<PodWrites> {
-  const events = orderWrites((await readAuditLog(stack.auditLogPath)).slice(mark))
+export async function readPodWrites(
+  { stack, namespace }: SharedOperator,
+  app: string,
+  mark: number,
+): Promise<PodWrites> {
+  const events = orderWrites((await readAuditLog(stack.auditLogPath, namespace)).slice(mark))
     .map(({ event }) => event)
     // kwok finishes each deletion with one of its own.
     .filter(({ userAgent = '', objectRef }) => !userAgent.startsWith('kwok') && !objectRef?.subresource);
@@ -167,12 +172,15 @@ export const countWrites = (writes: PodWrites) =>
   Object.fromEntries(Object.entries(writes).map(([write, names]: [string, string[]]) => [write, names.length]));
 
 /** Waits until the controller has seen the spec and has nothing left to do, or pauses. Returns the reason of a pause. */
-export async function untilSettled(cluster: OperatorFixture, manifest: Manifest): Promise<string | undefined> {
+export async function untilSettled(cluster: SharedOperator, manifest: Manifest): Promise<string | undefined> {
   const { kind, metadata } = manifest;
-  const ref = { namespace: 'default', name: metadata.name };
+  const ref = { namespace: cluster.namespace, name: metadata.name };
   const probe = async () => {
     const { metadata: meta, spec, status = {} } = (await cluster.cluster.get(adapterOf(kind).type, ref)) as Deployment;
-    const all = await cluster.cluster.list(podType, { namespace: 'default', labelSelector: `app=${metadata.name}` });
+    const all = await cluster.cluster.list(podType, {
+      namespace: cluster.namespace,
+      labelSelector: `app=${metadata.name}`,
+    });
     const isTrue = (wanted: string) =>
       status.conditions?.find((each) => each.type === wanted && each.status === 'True');
     const pause = isTrue('Paused')?.reason;
@@ -192,7 +200,7 @@ export async function untilSettled(cluster: OperatorFixture, manifest: Manifest)
 }
 
 /** Applies the manifest, and resumes each pause of a step. */
-export async function applyToTheEnd(cluster: OperatorFixture, manifest: Manifest): Promise<void> {
+export async function applyToTheEnd(cluster: SharedOperator, manifest: Manifest): Promise<void> {
   await cluster.apply(manifest);
   await eventually(`${refOf(manifest)} passes its steps`, async () => {
     if ((await untilSettled(cluster, manifest)) !== 'PausedByCanaryPauseStep') return true;

@@ -5,21 +5,18 @@ import { join } from 'node:path';
 import { childEnvironment } from '../../../devstack/child-environment.ts';
 import { findPorts } from '../../../devstack/ports.ts';
 import { type Devstack, type DevstackOptions, startDevstack } from '../../../devstack/stack.ts';
+import { type ExecResult, runCli } from '../../support/cli.ts';
 import { type ControllerOptions, ControllerProcess, startController } from '../../support/faults/process.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] as const;
 
-export interface ExecResult {
-  stdout: string;
-  stderr: string;
-  code: number;
-}
+export type { ExecResult };
 
 export class Installation {
   readonly stack: Devstack;
 
-  private constructor(stack: Devstack) {
+  constructor(stack: Devstack) {
     this.stack = stack;
   }
 
@@ -32,7 +29,8 @@ export class Installation {
   }
 
   holdfast(args: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<ExecResult> {
-    return run(process.execPath, ['cli/main.ts', ...args], { ...this.#env, ...env });
+    const all = { ...this.#env, ...env };
+    return args[0] === 'controller' ? run(process.execPath, ['cli/main.ts', ...args], all) : runCli(args, all);
   }
 
   /** Starts a `holdfast` command that runs until it is interrupted. */

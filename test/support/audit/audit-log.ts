@@ -26,27 +26,30 @@ export interface AuditEvent {
 
 /**
  * Reads the completed requests from a log and its rotated files (`audit-<time>.jsonl` for `audit.jsonl`). Ignores a
- * partial last line.
+ * partial last line. With `namespacePrefix`, it reads only the requests in those namespaces, and those for nodes.
  * @throws Error with the file and line number if any other line is not valid JSON.
  */
-export async function readAuditLog(path: string): Promise<AuditEvent[]> {
+export async function readAuditLog(path: string, namespacePrefix?: string): Promise<AuditEvent[]> {
   const extension = extname(path);
   const stem = `${basename(path, extension)}-`;
   const rotated = (await readdir(dirname(path))).filter((name) => name.startsWith(stem) && name.endsWith(extension));
   const files = [...rotated.sort().map((name) => join(dirname(path), name)), path];
   const events: AuditEvent[] = [];
-  for (const file of files) await readFileInto(events, file);
+  for (const file of files) await readFileInto(events, file, namespacePrefix);
   return events;
 }
 
 /** Streams the file, because the log of a long run exceeds the maximum string length. */
-async function readFileInto(events: AuditEvent[], file: string): Promise<void> {
+async function readFileInto(events: AuditEvent[], file: string, namespacePrefix?: string): Promise<void> {
   let lineNumber = 0;
   let parseError: Error | undefined;
   for await (const line of createInterface({ input: createReadStream(file), crlfDelay: Number.POSITIVE_INFINITY })) {
     lineNumber++;
     // Only the last line may be invalid, since it may still be being written.
     if (parseError) throw parseError;
+    // Parsing is most of the cost, and a shared log has every file's writes.
+    if (namespacePrefix && !line.includes(`"namespace":"${namespacePrefix}`) && !line.includes('"resource":"nodes"'))
+      continue;
     try {
       const event = JSON.parse(line) as AuditEvent;
       if (event.stage === 'ResponseComplete') events.push(event);

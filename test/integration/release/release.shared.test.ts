@@ -1,18 +1,10 @@
 /** The main path of a Release, with the controller's own permissions. The full tier has the order, faults and clusters. */
 import { expect, test } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
-import { useOperator } from '../../support/operator.ts';
+import { useSharedOperator } from '../../support/shared-operator.ts';
 import { aMember, aRelease, listOf, readImages, ringStage, serveCheck, untilRelease } from './fixture.ts';
 
-const FLAGS = ['--deployments=opt-in'];
-const cluster = useOperator(
-  {
-    components: ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'],
-    nodes: 1,
-    prepare: async () => ({ install: FLAGS, controller: [...FLAGS, '--hook-allow=127.0.0.1/32'] }),
-  },
-  'releases,gamedeployments,gamestatefulsets,deployments,commands',
-);
+const cluster = useSharedOperator('releases,gamedeployments,gamestatefulsets,deployments,commands');
 
 /** `kubectl apply` drops the pause without a value, which must hold all the same. */
 const STAGES = [

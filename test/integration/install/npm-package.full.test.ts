@@ -9,7 +9,6 @@ import { run } from '../../../devstack/run.ts';
 import { readVersion } from '../../../workers/version.ts';
 import { commandsFor, ROOT } from '../../support/commands.ts';
 import { startController } from '../../support/faults/process.ts';
-import { variants } from '../../support/tier.ts';
 import { Installation } from '../workers/installation.ts';
 import { runCanary } from './canary.ts';
 
@@ -45,12 +44,10 @@ afterAll(async () => {
   rmSync(scratch, { recursive: true, force: true });
 });
 
-describe.each(
-  variants([
-    { name: 'tarball', source: pack },
-    { name: 'git', source: async () => `git+file://${repository}` },
-  ]),
-)('installed from $name', ({ name, source }) => {
+describe.each([
+  { name: 'tarball', source: pack },
+  { name: 'git', source: async () => `git+file://${repository}` },
+])('installed from $name', ({ name, source }) => {
   const folder = join(scratch, name);
   const bin = join(folder, 'node_modules', '.bin');
   const holdfast = join(bin, 'holdfast');

@@ -4,10 +4,10 @@ import { CHROMIUM } from '../../../devstack/chromium.ts';
 import { rolloutId } from '../../../workflows/ids.ts';
 import type { RolloutReport } from '../../../workflows/rollout/query.ts';
 import { findSeriousViolations, NO_PROBLEMS } from '../../support/browser.ts';
-import { useOperator } from '../../support/operator.ts';
 import { describeWith } from '../../support/prerequisites.ts';
+import { useSharedOperator } from '../../support/shared-operator.ts';
 import { createUser, EDITOR, type UserDashboard, useDashboards, VIEWER } from './browser-fixture.ts';
-import { COMPONENTS, listCommands, pathOf, startCanary } from './canaries.ts';
+import { listCommands, pathOf, startCanary } from './canaries.ts';
 import { button, confirm, link, region, textOf, untilButtons, untilText } from './page-parts.ts';
 
 const MARKUP = '<img/src=x/onerror=alert(1)><b>bold</b>';
@@ -15,20 +15,19 @@ const MARKUP = '<img/src=x/onerror=alert(1)><b>bold</b>';
 const REFUSED_REQUEST = expect.stringContaining('status of 400');
 
 describeWith([CHROMIUM], 'a canary in the dashboard', () => {
-  const cluster = useOperator({ components: COMPONENTS, nodes: 1 }, 'gamedeployments,commands');
+  const cluster = useSharedOperator('gamedeployments,commands');
+  const { namespace } = cluster;
   const startFor = useDashboards();
   let editor: UserDashboard;
   let viewer: UserDashboard;
 
   const readRollout = (name: string): Promise<RolloutReport> =>
-    cluster.temporal.workflow
-      .getHandle(rolloutId({ kind: 'GameDeployment', namespace: 'default', name }))
-      .query('state');
+    cluster.temporal.workflow.getHandle(rolloutId({ kind: 'GameDeployment', namespace, name })).query('state');
 
   beforeAll(async () => {
     [editor, viewer] = await Promise.all([
-      createUser(cluster.stack, 'ana', EDITOR).then(startFor),
-      createUser(cluster.stack, 'guest', VIEWER).then(startFor),
+      createUser(cluster.stack, 'ana', { ...EDITOR, namespace }).then(startFor),
+      createUser(cluster.stack, 'guest', { ...VIEWER, namespace }).then(startFor),
       ...['lobby', 'stale', 'idle'].map((name) => startCanary(cluster, name)),
       startCanary(cluster, 'marked', { image: MARKUP }),
     ]);
@@ -61,14 +60,14 @@ describeWith([CHROMIUM], 'a canary in the dashboard', () => {
   });
 
   test('a read-only user sees the rollout without its buttons', async () => {
-    const { page, problems } = await viewer.open(pathOf('idle'));
+    const { page, problems } = await viewer.open(pathOf('idle', namespace));
     await untilText(region(page, 'State'), /Paused Step 0 .*Read-only/);
     await untilButtons(page, []);
     expect(problems).toEqual(NO_PROBLEMS);
   });
 
   test('a confirmation for an earlier revision, and a click for an earlier step, change nothing', async () => {
-    const { page, problems } = await editor.open(pathOf('stale'));
+    const { page, problems } = await editor.open(pathOf('stale', namespace));
     await button(page, 'Promote').click();
     await cluster.setImage('gamedeployment/stale', 'game:3');
     await untilText(page.getByRole('main'), /Paused Step 0 .*game:3/);
@@ -91,7 +90,7 @@ describeWith([CHROMIUM], 'a canary in the dashboard', () => {
   test('a page whose stream is lost says so, turns its buttons off, and recovers by itself', async () => {
     const { page, problems } = await editor.open('/');
     await page.clock.install();
-    await page.goto(editor.urlOf(pathOf('idle')));
+    await page.goto(editor.urlOf(pathOf('idle', namespace)));
     await untilButtons(page, ['Resume', 'Promote', 'Abort']);
 
     editor.server.freeze();

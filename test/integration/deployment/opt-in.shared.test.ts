@@ -1,14 +1,11 @@
 /** `--deployments=opt-in`, next to the native controller. */
 import { describe, expect, test } from 'vitest';
-import { testDeploymentMessages } from '../notifier/deployment-messages.ts';
+import { useSharedOperator } from '../../support/shared-operator.ts';
 import { STEPS, startCanary, testCanaries } from './canaries.ts';
-import { useDeployments } from './fixture.ts';
 import { testHelm } from './helm.ts';
 
 describe('opt-in mode', () => {
-  const cluster = useDeployments('opt-in', { withPrometheus: true });
-
-  testDeploymentMessages(cluster);
+  const cluster = useSharedOperator('deployments,replicasets,hookruns');
 
   testHelm(cluster);
 

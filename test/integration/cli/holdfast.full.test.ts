@@ -2,7 +2,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
-import { IS_FULL, variants } from '../../support/tier.ts';
 import { getHealth, listEnabledActions } from '../argocd/argocd.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 
@@ -181,7 +180,7 @@ describe('a paused rollout', () => {
     ['a malformed timeout', ['status', 'gd/lobby', '--timeout', 'soon'], 2, /^holdfast: --timeout is "soon": must/],
     ['no such format', ['get', 'gd/lobby', '-o', 'xml'], 2, /^holdfast: -o xml: must be table, json, yaml\n$/],
   ];
-  test.each([...variants(rejections), ...variants(usageErrors)])('rejects: %s', async (_, args, code, want) => {
+  test.each([...rejections, ...usageErrors])('rejects: %s', async (_, args, code, want) => {
     const result = await installation.holdfast(args);
     expect(result.stderr).toMatch(want);
     expect(result.code).toBe(code);
@@ -219,24 +218,23 @@ describe('a paused rollout', () => {
     for (const each of [watch, list]) expect(await each.end()).toBe('');
   });
 
-  if (IS_FULL)
-    test('get -w exits if the first read fails, but reports and retries later failures', async () => {
-      const first = await installation.holdfast(['get', 'gd/brief', '-w']);
-      expect([first.code, first.stderr]).toEqual([1, expect.stringMatching(/^holdfast: There is no gamedeployment/)]);
-      const brief = gameDeployment('brief', 'game:1');
-      await installation.kubectl(['apply', '-f', '-'], brief);
-      const watch = installation.watch(['get', 'gd/brief', '-w']);
-      await eventually('the watch shows the object', () => watch.pages('GameDeployment ').length > 0);
-      await installation.kubectl(['delete', 'gamedeployment/brief']);
-      const gone = 'holdfast: There is no gamedeployment/brief in namespace default\n';
-      await eventually('the watch reports the deletion', () => watch.text.includes(gone));
-      const before = watch.pages('GameDeployment ').length;
-      await installation.kubectl(['apply', '-f', '-'], brief);
-      await eventually('the watch shows the recreated object', () => watch.pages('GameDeployment ').length > before);
-      expect(watch.text.split(gone)).toHaveLength(2);
-      await watch.end();
-      await installation.kubectl(['delete', 'gamedeployment/brief']);
-    });
+  test('get -w exits if the first read fails, but reports and retries later failures', async () => {
+    const first = await installation.holdfast(['get', 'gd/brief', '-w']);
+    expect([first.code, first.stderr]).toEqual([1, expect.stringMatching(/^holdfast: There is no gamedeployment/)]);
+    const brief = gameDeployment('brief', 'game:1');
+    await installation.kubectl(['apply', '-f', '-'], brief);
+    const watch = installation.watch(['get', 'gd/brief', '-w']);
+    await eventually('the watch shows the object', () => watch.pages('GameDeployment ').length > 0);
+    await installation.kubectl(['delete', 'gamedeployment/brief']);
+    const gone = 'holdfast: There is no gamedeployment/brief in namespace default\n';
+    await eventually('the watch reports the deletion', () => watch.text.includes(gone));
+    const before = watch.pages('GameDeployment ').length;
+    await installation.kubectl(['apply', '-f', '-'], brief);
+    await eventually('the watch shows the recreated object', () => watch.pages('GameDeployment ').length > before);
+    expect(watch.text.split(gone)).toHaveLength(2);
+    await watch.end();
+    await installation.kubectl(['delete', 'gamedeployment/brief']);
+  });
 
   test('resume advances the rollout and records the user', async () => {
     const { stdout, code } = await installation.holdfast([
@@ -256,19 +254,18 @@ describe('a paused rollout', () => {
     expect(page).toMatch(/^✔ +1 +pause +resumed +\w+ +ana$/m);
   });
 
-  if (IS_FULL)
-    test('without a worker, get falls back to the workload status and resume times out', async () => {
-      await controller.kill();
-      const { stdout, code } = await installation.holdfast(['get', 'gd/lobby']);
-      expect(code).toBe(0);
-      expect(stdout).toMatch(/according to the workload status\nTemporal: .+/);
-      expect(stdout).toMatch(/^▶ +3 +pause +paused/m);
-      const result = await installation.holdfast(['resume', 'gd/lobby']);
-      expect([result.code, result.stderr]).toEqual([
-        1,
-        expect.stringMatching(/^holdfast: No response to resume within 15 s/),
-      ]);
-    });
+  test('without a worker, get falls back to the workload status and resume times out', async () => {
+    await controller.kill();
+    const { stdout, code } = await installation.holdfast(['get', 'gd/lobby']);
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/according to the workload status\nTemporal: .+/);
+    expect(stdout).toMatch(/^▶ +3 +pause +paused/m);
+    const result = await installation.holdfast(['resume', 'gd/lobby']);
+    expect([result.code, result.stderr]).toEqual([
+      1,
+      expect.stringMatching(/^holdfast: No response to resume within 15 s/),
+    ]);
+  });
 
   test('without a controller, status times out instead of reporting the previous rollout', async () => {
     await controller.kill();

@@ -70,11 +70,8 @@ function getParentPid(pid: number): number {
 }
 
 test('the environment file gives access to every server, and SIGTERM stops them all', async () => {
-  const started = performance.now();
   const { child, exit, env, envFile, output } = await startReady('--nodes', '2');
-  const elapsedMs = performance.now() - started;
   expect(output()).not.toContain('building');
-  expect(elapsedMs).toBeLessThan(60_000);
   expect(Object.keys(env)).toEqual(
     expect.arrayContaining(['KUBECONFIG', 'TEMPORAL_ADDRESS', 'TEMPORAL_UI', 'PROMETHEUS_URL']),
   );

@@ -1,6 +1,6 @@
 /** User-visible GameStatefulSet behavior on real servers. All scenarios run concurrently against one controller. */
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { checkAuditLog } from '../../support/audit/checker.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { IS_FULL, variants } from '../../support/tier.ts';
 import { GameFixture } from '../game-deployment/fixture.ts';
 import { inPlaceHooks } from './in-place-hooks.ts';
 import { lifecycle } from './lifecycle.ts';
@@ -10,11 +10,9 @@ import { rolloutActions } from './rollout-actions.ts';
 import { sameName } from './same-name.ts';
 import { updates } from './updates.ts';
 
-vi.setConfig({ maxConcurrency: 10 });
-
 let fixture: GameFixture;
 beforeAll(async () => {
-  fixture = await GameFixture.open();
+  fixture = await GameFixture.join();
 });
 afterAll(() => fixture?.close());
 
@@ -29,11 +27,10 @@ const SUITES = {
 };
 
 describe.concurrent.each(Object.entries(SUITES))('%s', (_suite, scenarios) => {
-  it.each(Object.entries(scenarios))('%s', (_name, run) => run(fixture));
+  it.each(variants(Object.entries(scenarios)))('%s', (_name, run) => run(fixture));
 });
 
 it('the audit log shows no invariant violations in any scenario', async () => {
-  const { violations, checked } = await checkAuditLog(fixture.stack.auditLogPath, { commands: fixture.sentCommands });
-  expect(violations.map(({ message }) => message)).toEqual([]);
-  expect(checked.disruptions).toBeGreaterThan(15);
+  const checked = await fixture.assertInvariants();
+  expect(checked.disruptions).toBeGreaterThan(IS_FULL ? 15 : 5);
 });

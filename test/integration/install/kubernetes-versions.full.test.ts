@@ -5,7 +5,6 @@ import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
 import { describeWith, MICROMAMBA } from '../../support/prerequisites.ts';
-import { variants } from '../../support/tier.ts';
 import { getCollectionPath } from '../crds/custom-resource-server.ts';
 import { INVALID_CASES } from '../crds/invalid.ts';
 import { change } from '../crds/objects.ts';
@@ -33,7 +32,7 @@ const LAX_CRD = {
   },
 };
 
-for (const kubernetes of variants(KUBERNETES_VERSIONS)) {
+for (const kubernetes of KUBERNETES_VERSIONS) {
   const minor = Number(kubernetes.split('.')[1]);
 
   describeWith(kubernetes === NEWEST_KUBERNETES ? [] : [MICROMAMBA], `Kubernetes ${kubernetes}`, () => {

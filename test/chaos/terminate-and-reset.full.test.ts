@@ -6,7 +6,6 @@ import { expect, test, vi } from 'vitest';
 import { rolloutState } from '../../workflows/rollout/query.ts';
 import { eventually } from '../support/eventually.ts';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
-import { IS_FULL, variants } from '../support/tier.ts';
 import {
   assertRecreated,
   assertRestartedOnce,
@@ -54,7 +53,7 @@ function runDuringWave(workload: ChaosWorkload, act: () => Promise<unknown>): Pr
 
 const assertEnd = (variant: WorkloadVariant) => (variant === RECREATING ? assertRecreated : assertUpdatedInPlace);
 
-const WORKLOADS = variants([DEPLOYMENT, STATEFUL_SET, RECREATING]).flatMap((variant) =>
+const WORKLOADS = [DEPLOYMENT, STATEFUL_SET, RECREATING].flatMap((variant) =>
   Object.entries(COMMANDS).map(([command, run]) => ({ command, run, variant, kind: variant.kind ?? 'GameDeployment' })),
 );
 
@@ -188,5 +187,5 @@ test.concurrent.each(ABORTED)('$command of $target: it stays aborted ($kind)', a
 });
 
 test('no write in these tests violated an invariant', async () => {
-  expect((await chaos.fixture.assertInvariants()).disruptions).toBeGreaterThanOrEqual(IS_FULL ? 100 : 40);
+  expect((await chaos.fixture.assertInvariants()).disruptions).toBeGreaterThanOrEqual(100);
 });

@@ -7,7 +7,6 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { makeCertificate } from '../../support/certificates.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
-import { IS_FULL } from '../../support/tier.ts';
 import { gameDeployment, Installation } from './installation.ts';
 import { writeModifiedKubeconfig, writeServiceAccountKubeconfig } from './kubeconfigs.ts';
 import { exerciseGameStatefulSet } from './rbac.ts';
@@ -51,24 +50,20 @@ describe('startup errors', () => {
 
   test('an invalid flag value', () =>
     expectExit(['--write-qps', 'many'], {}, 2, /^holdfast: --write-qps is "many": must be/));
-  if (IS_FULL)
-    test('no kubeconfig', () =>
-      expectExit([], { KUBECONFIG: '/does/not/exist' }, 1, /^holdfast: The Kubernetes API server cannot/));
-  if (IS_FULL)
-    test('an untrusted API server certificate', async () => {
-      const KUBECONFIG = await writeModifiedKubeconfig(installation, 'foreign', ({ clusters: [{ cluster }] }) => {
-        delete cluster['certificate-authority'];
-        cluster['certificate-authority-data'] = Buffer.from(makeCertificate({ name: 'foreign' }).cert).toString(
-          'base64',
-        );
-      });
-      await expectExit(
-        [],
-        { KUBECONFIG },
-        1,
-        /^holdfast: The Kubernetes API server cannot be used: .* certificate not accep/,
-      );
+  test('no kubeconfig', () =>
+    expectExit([], { KUBECONFIG: '/does/not/exist' }, 1, /^holdfast: The Kubernetes API server cannot/));
+  test('an untrusted API server certificate', async () => {
+    const KUBECONFIG = await writeModifiedKubeconfig(installation, 'foreign', ({ clusters: [{ cluster }] }) => {
+      delete cluster['certificate-authority'];
+      cluster['certificate-authority-data'] = Buffer.from(makeCertificate({ name: 'foreign' }).cert).toString('base64');
     });
+    await expectExit(
+      [],
+      { KUBECONFIG },
+      1,
+      /^holdfast: The Kubernetes API server cannot be used: .* certificate not accep/,
+    );
+  });
   test('missing CRDs', () => expectExit([], {}, 1, /^holdfast: CRDs are missing .* run `holdfast install`\n$/));
 
   describe('once the cluster is prepared', () => {
@@ -77,62 +72,49 @@ describe('startup errors', () => {
       expect([code, stderr]).toEqual([0, '']);
     });
 
-    if (IS_FULL)
-      test('a Lease that cannot be created or is not permitted', async () => {
-        const want = /^holdfast: Lease \w+\/holdfast cannot be used for leader election: run `holdfast install`/;
-        await expectExit(['--leader-election-namespace', 'nowhere'], {}, 1, want);
-        const KUBECONFIG = await writeServiceAccountKubeconfig(installation);
-        await expectExit(['--leader-election-namespace', 'default'], { KUBECONFIG }, 1, want);
-      });
-    if (IS_FULL)
-      test('no such namespace in Temporal', () =>
-        expectExit(
-          ['--temporal-namespace', 'nowhere'],
-          {},
-          1,
-          /^holdfast: Temporal at .* rejected namespace nowhere: .*; create it with `temporal operator namespace create --namespace nowhere /,
-        ));
+    test('a Lease that cannot be created or is not permitted', async () => {
+      const want = /^holdfast: Lease \w+\/holdfast cannot be used for leader election: run `holdfast install`/;
+      await expectExit(['--leader-election-namespace', 'nowhere'], {}, 1, want);
+      const KUBECONFIG = await writeServiceAccountKubeconfig(installation);
+      await expectExit(['--leader-election-namespace', 'default'], { KUBECONFIG }, 1, want);
+    });
+    test('no such namespace in Temporal', () =>
+      expectExit(
+        ['--temporal-namespace', 'nowhere'],
+        {},
+        1,
+        /^holdfast: Temporal at .* rejected namespace nowhere: .*; create it with `temporal operator namespace create --namespace nowhere /,
+      ));
     test('missing search attributes, with the command for each', () =>
       expectExit([], {}, 1, /search-attribute create --namespace default --name HoldfastStep --type Int/));
-    if (IS_FULL)
-      test('a search attribute of the wrong type', async () => {
-        await installation.temporal(['operator', 'namespace', 'create', '-n', 'other-types']);
-        const create = [
-          'search-attribute',
-          'create',
-          '-n',
-          'other-types',
-          '--name',
-          'HoldfastStep',
-          '--type',
-          'Keyword',
-        ];
-        const wrongType = /search attribute HoldfastStep is not of type Int\b/;
-        await installation.temporal(['operator', ...create]);
-        const args = ['--temporal-namespace', 'other-types'];
-        await eventually(
-          'the attribute is listed',
-          () => installation.temporal(['operator', 'search-attribute', 'list', '-n', 'other-types']),
-          {
-            until: (list) => list.includes('HoldfastStep'),
-          },
-        );
-        await expectExit(args, {}, 1, wrongType);
-        await expectExit([...args, '--register-search-attributes'], {}, 1, wrongType);
-      });
+    test('a search attribute of the wrong type', async () => {
+      await installation.temporal(['operator', 'namespace', 'create', '-n', 'other-types']);
+      const create = ['search-attribute', 'create', '-n', 'other-types', '--name', 'HoldfastStep', '--type', 'Keyword'];
+      const wrongType = /search attribute HoldfastStep is not of type Int\b/;
+      await installation.temporal(['operator', ...create]);
+      const args = ['--temporal-namespace', 'other-types'];
+      await eventually(
+        'the attribute is listed',
+        () => installation.temporal(['operator', 'search-attribute', 'list', '-n', 'other-types']),
+        {
+          until: (list) => list.includes('HoldfastStep'),
+        },
+      );
+      await expectExit(args, {}, 1, wrongType);
+      await expectExit([...args, '--register-search-attributes'], {}, 1, wrongType);
+    });
 
-    if (IS_FULL)
-      test('a listen address that is in use', async () => {
-        const server = createServer().listen(0, '127.0.0.1');
-        const port = await eventually('the server listens', () => (server.address() as { port: number } | null)?.port);
-        await expectExit(
-          ['--listen', `127.0.0.1:${port}`],
-          {},
-          1,
-          /^holdfast: Cannot listen on 127.0.0.1:\d+ \(--listen\)/,
-        );
-        server.close();
-      });
+    test('a listen address that is in use', async () => {
+      const server = createServer().listen(0, '127.0.0.1');
+      const port = await eventually('the server listens', () => (server.address() as { port: number } | null)?.port);
+      await expectExit(
+        ['--listen', `127.0.0.1:${port}`],
+        {},
+        1,
+        /^holdfast: Cannot listen on 127.0.0.1:\d+ \(--listen\)/,
+      );
+      server.close();
+    });
 
     test('an unexpired leader lease of a BCS operator, until it is released', async () => {
       const lease = (holderIdentity: string) => ({
@@ -199,43 +181,41 @@ describe('while Temporal is unavailable', () => {
     expect(await holder()).toBe('');
   });
 
-  if (IS_FULL)
-    test('a new controller sets the readiness gate of an updated pod, and continues once Temporal is back', async () => {
-      const first = await start();
-      const annotations = { 'holdfast.dev/kwok-restart-delay': '5s' };
-      await installation.kubectl(['apply', '-f', '-'], gameDeployment('outage', 'game:1', {}, annotations));
-      await eventually('three pods are ready', () => readyPods('outage'), { until: (ready) => ready === 3 });
-      await installation.kubectl(['apply', '-f', '-'], gameDeployment('outage', 'game:2', {}, annotations));
-      const imagesOf = (path: string) =>
-        installation.kubectl(['get', 'pods', '-l', 'app=outage', '-o', `jsonpath={${path}}`]);
-      const spec = '.items[*].spec.containers[0].image';
-      await eventually('a pod has the new image in its spec', () => imagesOf(spec), {
-        until: (text) => text.includes('game:2'),
-      });
-      await Promise.all([first.kill(), installation.stack.process('temporal').stop()]);
-      const status = '.items[*].status.containerStatuses[0].image';
-      const isRestarted = (text: string) => text.includes('game:2');
-      await eventually('its container is restarted', () => imagesOf(status), { until: isRestarted });
-      expect(await readyPods('outage')).toBe(2);
-      const second = await installation.spawnController();
-      running.push(second);
-      await eventually('the pod is ready again', () => readyPods('outage'), { until: (ready) => ready === 3 });
-      await waitForReadyzMessage(second.url, 'Cannot connect to Temporal');
-      await installation.stack.process('temporal').restart();
-      await second.whenReady();
-      await eventually('all pods are updated', () => imagesOf(status), {
-        until: (text) => text.split(' ').every((image) => image.endsWith('game:2')),
-      });
+  test('a new controller sets the readiness gate of an updated pod, and continues once Temporal is back', async () => {
+    const first = await start();
+    const annotations = { 'holdfast.dev/kwok-restart-delay': '5s' };
+    await installation.kubectl(['apply', '-f', '-'], gameDeployment('outage', 'game:1', {}, annotations));
+    await eventually('three pods are ready', () => readyPods('outage'), { until: (ready) => ready === 3 });
+    await installation.kubectl(['apply', '-f', '-'], gameDeployment('outage', 'game:2', {}, annotations));
+    const imagesOf = (path: string) =>
+      installation.kubectl(['get', 'pods', '-l', 'app=outage', '-o', `jsonpath={${path}}`]);
+    const spec = '.items[*].spec.containers[0].image';
+    await eventually('a pod has the new image in its spec', () => imagesOf(spec), {
+      until: (text) => text.includes('game:2'),
     });
+    await Promise.all([first.kill(), installation.stack.process('temporal').stop()]);
+    const status = '.items[*].status.containerStatuses[0].image';
+    const isRestarted = (text: string) => text.includes('game:2');
+    await eventually('its container is restarted', () => imagesOf(status), { until: isRestarted });
+    expect(await readyPods('outage')).toBe(2);
+    const second = await installation.spawnController();
+    running.push(second);
+    await eventually('the pod is ready again', () => readyPods('outage'), { until: (ready) => ready === 3 });
+    await waitForReadyzMessage(second.url, 'Cannot connect to Temporal');
+    await installation.stack.process('temporal').restart();
+    await second.whenReady();
+    await eventually('all pods are updated', () => imagesOf(status), {
+      until: (text) => text.split(' ').every((image) => image.endsWith('game:2')),
+    });
+  });
 
-  if (IS_FULL)
-    test("logs the warnings of the SDK's native core as JSON", async () => {
-      const controller = await start();
-      await installation.stack.process('temporal').kill();
-      await eventually('the core logs', () => controller.lines.some((line) => line.includes('"sdkComponent":"core"')));
-      expect(controller.lines.filter((line) => !line.startsWith('{"level":'))).toEqual([]);
-      await installation.stack.process('temporal').restart();
-    });
+  test("logs the warnings of the SDK's native core as JSON", async () => {
+    const controller = await start();
+    await installation.stack.process('temporal').kill();
+    await eventually('the core logs', () => controller.lines.some((line) => line.includes('"sdkComponent":"core"')));
+    expect(controller.lines.filter((line) => !line.startsWith('{"level":'))).toEqual([]);
+    await installation.stack.process('temporal').restart();
+  });
 });
 
 describe('once it is installed', () => {
@@ -289,25 +269,23 @@ describe('once it is installed', () => {
     expect(controller.lines.filter((line) => line.includes('forbidden'))).toEqual([]);
   });
 
-  if (IS_FULL)
-    test('deploy/rbac.yaml suffices for the claims, in-place updates and force deletes of a GameStatefulSet', async () => {
-      const controller = await start({ KUBECONFIG: await writeServiceAccountKubeconfig(installation) });
-      await exerciseGameStatefulSet(installation);
-      expect(controller.lines.filter((line) => /forbidden|is not allowed/i.test(line))).toEqual([]);
-    });
+  test('deploy/rbac.yaml suffices for the claims, in-place updates and force deletes of a GameStatefulSet', async () => {
+    const controller = await start({ KUBECONFIG: await writeServiceAccountKubeconfig(installation) });
+    await exerciseGameStatefulSet(installation);
+    expect(controller.lines.filter((line) => /forbidden|is not allowed/i.test(line))).toEqual([]);
+  });
 
-  if (IS_FULL)
-    test('deleting a workload completes its workflow', async () => {
-      await start();
-      await installation.kubectl(['apply', '-f', '-'], gameDeployment('brief', 'game:1'));
-      await eventually('three pods are ready', () => readyPods('brief'), { until: (ready) => ready === 3 });
-      await installation.kubectl(['delete', 'gamedeployment/brief', '--wait=false']);
-      const describeRun = () =>
-        installation.temporal(['workflow', 'describe', '-w', 'gamedeployment/default/brief', '-o', 'json']);
-      await eventually('its workflow is completed', describeRun, {
-        until: (text) => text.includes('STATUS_COMPLETED'),
-      });
+  test('deleting a workload completes its workflow', async () => {
+    await start();
+    await installation.kubectl(['apply', '-f', '-'], gameDeployment('brief', 'game:1'));
+    await eventually('three pods are ready', () => readyPods('brief'), { until: (ready) => ready === 3 });
+    await installation.kubectl(['delete', 'gamedeployment/brief', '--wait=false']);
+    const describeRun = () =>
+      installation.temporal(['workflow', 'describe', '-w', 'gamedeployment/default/brief', '-o', 'json']);
+    await eventually('its workflow is completed', describeRun, {
+      until: (text) => text.includes('STATUS_COMPLETED'),
     });
+  });
 
   test('another controller takes over when the leader is killed', async () => {
     const both = [await start(), await start()];

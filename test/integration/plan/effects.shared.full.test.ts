@@ -2,7 +2,7 @@
 
 import { expect, test, vi } from 'vitest';
 import { UNTIL_HUNG } from '../../support/hang-limit.ts';
-import { useOperator } from '../../support/operator.ts';
+import { useSharedOperator } from '../../support/shared-operator.ts';
 import { aMember, aRelease, listOf, ringStage, untilRelease } from '../release/fixture.ts';
 import {
   aManifest,
@@ -16,15 +16,7 @@ import {
   type Shape,
 } from './fixture.ts';
 
-const FLAGS = ['--deployments=opt-in'];
-const cluster = useOperator(
-  {
-    components: ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'],
-    nodes: 1,
-    prepare: async () => ({ install: FLAGS, controller: FLAGS }),
-  },
-  'gamedeployments,deployments,pods',
-);
+const cluster = useSharedOperator('gamedeployments,deployments,pods');
 
 const plan = async (input: object) => await planInProcess(cluster, input, 'server');
 const until = (probe: () => Promise<unknown>, wanted: object) =>

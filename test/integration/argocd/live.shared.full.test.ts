@@ -6,13 +6,14 @@ import { parse, parseAllDocuments } from 'yaml';
 import { ROOT } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment } from '../../support/fixtures/deployments.ts';
+import { useSharedOperator } from '../../support/shared-operator.ts';
 import { STEPS, startCanary } from '../deployment/canaries.ts';
-import { observe, useDeployments } from '../deployment/fixture.ts';
+import { observe } from '../deployment/fixture.ts';
 import { gameDeployment } from '../workers/installation.ts';
 import { ARGO_CD_USER, getHealth, listEnabledActions, runAction } from './argocd.ts';
 
 describe('Argo CD', () => {
-  const cluster = useDeployments('opt-in');
+  const cluster = useSharedOperator('deployments,replicasets,hookruns');
 
   beforeAll(async () => {
     const [, rbac = ''] = /```yaml\n(.*?)```/s.exec(readFileSync(join(ROOT, 'docs/guides/argo-cd.md'), 'utf8')) ?? [];
@@ -40,7 +41,7 @@ describe('Argo CD', () => {
   });
 
   test.concurrent('judges an ordinary Deployment', async () => {
-    const app = observe(cluster.cluster, 'ordinary');
+    const app = observe(cluster.cluster, 'ordinary', cluster.namespace);
     await cluster.apply(aDeployment('ordinary', 'web:1', { replicas: 2 }));
     await app.hasHealth('Healthy');
     await app.patch({ spec: { progressDeadlineSeconds: 3 } });

@@ -1,13 +1,10 @@
 /** The main path of `holdfast plan`. The full tier has the seeded edits, the other kinds and the other ways to apply. */
 import { expect, test } from 'vitest';
 import { orderWrites, readAuditLog } from '../../support/audit/audit-log.ts';
-import { useOperator } from '../../support/operator.ts';
+import { useSharedOperator } from '../../support/shared-operator.ts';
 import { aManifest, applyToTheEnd, markAuditLog, readPodWrites, runPlan } from './fixture.ts';
 
-const cluster = useOperator(
-  { components: ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'], nodes: 1 },
-  'gamedeployments,pods',
-);
+const cluster = useSharedOperator('gamedeployments,pods');
 
 test('a removed variable is planned as the recreation that follows, and the plan writes nothing', async () => {
   const spec = { replicas: 3, updateStrategy: { type: 'InplaceUpdate', partition: 1 } };
@@ -21,7 +18,9 @@ test('a removed variable is planned as the recreation that follows, and the plan
   );
   expect(stdout).not.toContain('hunter2');
   expect({ code, stderr }).toEqual({ code: 4, stderr: 'holdfast: --fail-on recreate: gamedeployment/lobby\n' });
-  const sent = (await readAuditLog(cluster.stack.auditLogPath)).filter(({ userAgent }) => userAgent === 'holdfast/dev');
+  const sent = (await readAuditLog(cluster.stack.auditLogPath, cluster.namespace)).filter(
+    ({ userAgent }) => userAgent === 'holdfast/dev',
+  );
   expect(sent.map(({ verb, objectRef }) => `${verb} ${objectRef?.resource}`)).toEqual([
     'patch gamedeployments',
     'create pods',

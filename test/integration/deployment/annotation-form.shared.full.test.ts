@@ -3,17 +3,20 @@ import { describe, expect, test } from 'vitest';
 import { outcomeOf } from '../../../core/deployment/replica-sets.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment, RECREATE, rolling } from '../../support/fixtures/deployments.ts';
+import { useSharedOperator } from '../../support/shared-operator.ts';
 import { PAUSE, STEPS, startCanary } from './canaries.ts';
-import { imageOf, kubectlWithWarnings, observe, useDeployments } from './fixture.ts';
+import { imageOf, kubectlWithWarnings, observe } from './fixture.ts';
 
 const ABORTED = ['Stalled', 'RolloutAborted'] as const;
 
 describe('the annotation form', () => {
-  const cluster = useDeployments('opt-in');
+  const cluster = useSharedOperator('deployments,replicasets,hookruns');
   const start = (name: string, rollout: object, spec: object) =>
     startCanary(cluster, 'annotation', name, rollout, spec);
   const send = (name: string, command: string) =>
-    cluster.temporal.workflow.getHandle(`deployment/default/${name}/rollout`).executeUpdate(command, { args: [{}] });
+    cluster.temporal.workflow
+      .getHandle(`deployment/${cluster.namespace}/${name}/rollout`)
+      .executeUpdate(command, { args: [{}] });
 
   test.concurrent('starts no pod of an aborted revision after a scale to zero', async () => {
     const app = await start('zero', { steps: STEPS }, { replicas: 5 });
@@ -47,7 +50,7 @@ describe('the annotation form', () => {
   });
 
   test.concurrent('runs the steps for a template that changed at zero replicas', async () => {
-    const app = observe(cluster.cluster, 'idle');
+    const app = observe(cluster.cluster, 'idle', cluster.namespace);
     await cluster.apply(aDeployment('idle', 'web:1', { replicas: 0, revisionHistoryLimit: 0 }, { steps: STEPS }));
     await app.isHeld();
     await cluster.setImage('deployment/idle', 'web:2');
@@ -103,7 +106,7 @@ describe('the annotation form', () => {
   });
 
   test.concurrent('opts in by server-side apply, without a restart, and clears an earlier missed deadline', async () => {
-    const app = observe(cluster.cluster, 'applied');
+    const app = observe(cluster.cluster, 'applied', cluster.namespace);
     const spec = { replicas: 3, strategy: undefined, progressDeadlineSeconds: 5 };
     const apply = (image: string, rollout?: object) =>
       cluster.exec('kubectl', ['apply', '--server-side', '-f', '-'], aDeployment('applied', image, spec, rollout));
@@ -123,7 +126,7 @@ describe('the annotation form', () => {
   });
 
   test.concurrent('stays Available within its budget', async () => {
-    const app = observe(cluster.cluster, 'available');
+    const app = observe(cluster.cluster, 'available', cluster.namespace);
     const manifest = aDeployment('available', 'web:1', { replicas: 8, ...rolling(1, 0) }, { maxUnavailable: 2 });
     await cluster.apply(manifest);
     await app.isDone();
@@ -136,7 +139,7 @@ describe('the annotation form', () => {
   });
 
   test.concurrent('holds kubectl rollout undo like any other change, also without a surge', async () => {
-    const app = observe(cluster.cluster, 'undone');
+    const app = observe(cluster.cluster, 'undone', cluster.namespace);
     await cluster.apply(aDeployment('undone', 'web:1', { replicas: 5, ...rolling(0, 3) }));
     await app.isDone();
     await cluster.setImage('deployment/undone', 'web:2');
@@ -170,7 +173,7 @@ describe('the annotation form', () => {
   });
 
   test.concurrent('warns of Recreate at apply, and still rolls it out', async () => {
-    const app = observe(cluster.cluster, 'recreated');
+    const app = observe(cluster.cluster, 'recreated', cluster.namespace);
     const apply = (image: string, rollout?: object) =>
       kubectlWithWarnings(
         cluster,
@@ -218,10 +221,10 @@ describe('the annotation form', () => {
   });
 
   test.concurrent('lets a garbage collector with the native user name delete the stable ReplicaSet', async () => {
-    const app = observe(cluster.cluster, 'collected');
+    const app = observe(cluster.cluster, 'collected', cluster.namespace);
     await cluster.apply(aDeployment('collected', 'web:1', { replicas: 1 }, {}));
     const { name } = (await app.isHeld()).metadata;
-    const path = `/apis/apps/v1/namespaces/default/replicasets/${name}?dryRun=All`;
+    const path = `/apis/apps/v1/namespaces/${cluster.namespace}/replicasets/${name}?dryRun=All`;
     const remove = (query: string) =>
       cluster.kubectl(
         'delete',

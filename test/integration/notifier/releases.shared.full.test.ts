@@ -1,14 +1,11 @@
 /** The messages of a Release and its members, on real servers. */
 import { expect, test } from 'vitest';
-import { useOperator } from '../../support/operator.ts';
+import { useSharedOperator } from '../../support/shared-operator.ts';
 import { startReceiver } from '../../support/webhook-receiver.ts';
 import { aMember, aRelease, listOf, ringStage, serveCheck, untilRelease } from '../release/fixture.ts';
 import { notifierIn, receiveEvents, summarize } from './fixture.ts';
 
-const operator = useOperator(
-  { components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] },
-  'notifiers,releases,gamedeployments,events',
-);
+const operator = useSharedOperator('notifiers,releases,gamedeployments,events');
 
 const STAGES = [
   ringStage('test', { maxConcurrent: 2, hook: { templateName: 'check' }, pause: {}, onFailure: 'abort' }),
@@ -28,7 +25,7 @@ test('a Release sends its abort, pause and completion once, and its members only
     seen += events.length;
     return events;
   };
-  await notifierIn(operator.cluster, 'default').connect(receiver);
+  await notifierIn(operator.cluster, operator.namespace).connect(receiver);
   await operator.apply(await serveCheck((version) => version !== '2'));
   await apply('1');
   expect(summarize(await receive(1))).toEqual(['release/shards release.completed ReleaseCompleted']);
@@ -44,7 +41,7 @@ test('a Release sends its abort, pause and completion once, and its members only
   expect(await receive(1)).toMatchObject([
     {
       type: 'dev.holdfast.release.paused',
-      data: { stage: 'test', version: '3', command: 'holdfast resume release/shards -n default' },
+      data: { stage: 'test', version: '3', command: `holdfast resume release/shards -n ${operator.namespace}` },
     },
   ]);
   await operator.holdfast('resume', 'release/shards');

@@ -1,8 +1,6 @@
 /** Compatibility of both workload kinds with kubectl, Helm, Flux and the HorizontalPodAutoscaler, on real servers. */
 
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { checkAuditLog } from '../../support/audit/checker.ts';
-import { IS_FULL, variants } from '../../support/tier.ts';
 import { GameFixture } from '../game-deployment/fixture.ts';
 import { autoscaling } from './autoscaling.ts';
 import { flapping } from './flapping.ts';
@@ -31,21 +29,15 @@ const SCENARIOS = Object.entries({
   ...kstatusScenarios,
   ...recreated,
 });
-/** The kinds take turns. The full tier runs each scenario with both. */
-const CASES = SCENARIOS.flatMap(([title, run], index) =>
-  variants(index % 2 === 0 ? KINDS : KINDS.toReversed()).map((kind) => ({ title, kind, run })),
-);
+const CASES = SCENARIOS.flatMap(([title, run]) => KINDS.map((kind) => ({ title, kind, run })));
 
 describe.concurrent('both kinds', () => {
   it.each(CASES)('$kind.kind: $title', ({ kind, run }) => run(context, kind));
 });
 
 it('the audit log shows no invariant violations in any scenario', async () => {
-  const { violations, checked } = await checkAuditLog(context.fixture.stack.auditLogPath, {
-    commands: context.fixture.sentCommands,
-  });
-  expect(violations.map(({ message }) => message)).toEqual([]);
-  expect(checked.disruptions).toBeGreaterThan(IS_FULL ? 15 : 7);
+  const checked = await context.fixture.assertInvariants();
+  expect(checked.disruptions).toBeGreaterThan(15);
 });
 
 describe('without a controller', () => {

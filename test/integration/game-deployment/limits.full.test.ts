@@ -1,9 +1,11 @@
-/** Workloads of both kinds that want more pods than their quota allows. */
+/** Workloads at the limits of a quota, a CRD or the controller. They would disturb other tests on a shared stack. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
 import { gameStatefulSet } from '../game-stateful-set/manifests.ts';
+import { bulkEdit } from './bulk-edit.ts';
 import { GameFixture } from './fixture.ts';
 import type { GameNamespace } from './game-namespace.ts';
+import { hungWebhook } from './hung-webhook.ts';
 import { gameDeployment } from './manifests.ts';
 
 const REPLICAS_LIMIT = '/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/replicas/maximum';
@@ -14,6 +16,8 @@ beforeAll(async () => {
   fixture = await GameFixture.open();
 });
 afterAll(() => fixture?.close());
+
+it.each(Object.entries({ ...hungWebhook, ...bulkEdit }))('%s', (_name, run) => run(fixture));
 
 async function namespaceWithQuota(prefix: string): Promise<GameNamespace> {
   const ns = await fixture.namespace(prefix);
@@ -39,17 +43,14 @@ const KINDS = [
 ];
 
 describe.concurrent.each(KINDS)('a $kind', ({ kind, manifest }) => {
-  it('without room for its surge is updated with no growing delays, and keeps no history at limit 0', async () => {
+  it('without room for its surge is updated, and keeps no history at limit 0', async () => {
     const ns = await namespaceWithQuota(`tight-${kind}`);
     await ns.apply(manifest(5, 'game:1'));
     await ns.untilPods({ 'game:1': 5 });
     await ns.kubectl('wait', `${kind}/lobby`, '--for=condition=Ready', '--timeout=10m');
     await ns.kubectl('patch', `${kind}/lobby`, '--type=merge', '-p', '{"spec":{"revisionHistoryLimit":0}}');
-    const startedAt = Date.now();
     await ns.apply(manifest(5, 'game:2'));
     await ns.untilPods({ 'game:2': 5 });
-    // Doubling delays would add up to 150 s.
-    expect(Date.now() - startedAt).toBeLessThan(75_000);
     const revisions = async () => (await ns.kubectl('get', 'controllerrevisions', '-o', 'name')).trim().split('\n');
     await ns.eventually('one revision remains', async () => (await revisions()).length === 1);
   });

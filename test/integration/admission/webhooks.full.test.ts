@@ -4,7 +4,6 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import { stopNode } from '../../../devstack/nodes.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
-import { IS_FULL } from '../../support/tier.ts';
 import { HookTarget } from '../hooks/hook-target.ts';
 import { Installation } from '../workers/installation.ts';
 import { writeServiceAccountKubeconfig } from '../workers/kubeconfigs.ts';
@@ -24,6 +23,9 @@ beforeAll(async () => {
   target = await HookTarget.open();
   installation = await Installation.open({ nodes: 4 });
   cluster = commandsFor(installation.stack.env);
+  await cluster.holdfast('install');
+  await cluster.apply(hookTemplate('stored', 'default', { successCondition: 'result ==' }));
+  await cluster.apply(annotatedDeployment('stored', 'default', 'steps: [{setWeight: 20}]'));
   serverEnv = await installWebhooks(installation);
   controllerEnv = { KUBECONFIG: await writeServiceAccountKubeconfig(installation), HOLDFAST_OUTAGE_AFTER_SECONDS: '5' };
   [controller, server] = await Promise.all([installation.controller(controllerEnv), installation.admission(serverEnv)]);
@@ -54,21 +56,20 @@ describe.concurrent('pod removal', () => {
     expect(await game.evict()).toMatchObject(EVICTED);
   });
 
-  if (IS_FULL)
-    test('an old failure and an old success each run the hook again', async () => {
-      const game = await newGame('old-results');
-      game.setPlayers('not a number');
-      await game.evict();
-      const failed = await game.untilRun('Error');
-      expect(await game.evict()).toMatchObject(refused(429, 'ended as Error. To run it again'));
-      await backdate(failed);
-      game.setPlayers(0);
-      expect(await game.evict()).toMatchObject(refused(429, 'has started again'));
-      await backdate(await game.untilRun('Successful'));
-      game.setPlayers(2);
-      expect(await Promise.all([game.delete(), game.delete()])).toMatchObject([{ status: 403 }, { status: 403 }]);
-      await game.untilRun('Running');
-    });
+  test('an old failure and an old success each run the hook again', async () => {
+    const game = await newGame('old-results');
+    game.setPlayers('not a number');
+    await game.evict();
+    const failed = await game.untilRun('Error');
+    expect(await game.evict()).toMatchObject(refused(429, 'ended as Error. To run it again'));
+    await backdate(failed);
+    game.setPlayers(0);
+    expect(await game.evict()).toMatchObject(refused(429, 'has started again'));
+    await backdate(await game.untilRun('Successful'));
+    game.setPlayers(2);
+    expect(await Promise.all([game.delete(), game.delete()])).toMatchObject([{ status: 403 }, { status: 403 }]);
+    await game.untilRun('Running');
+  });
 
   test('dry runs and evictions of another UID start nothing, and the override counts at once', async () => {
     const game = await newGame('dry-run', { nodeName: 'node-4' });
@@ -188,29 +189,27 @@ describe('outages', () => {
     for (const passed of ['gamedeployment', 'gamestatefulset', 'budget']) expect(namespaces).not.toContain(passed);
   });
 
-  if (IS_FULL) {
-    test('without Temporal, a pod stays protected until its hook passes', async () => {
-      const [waiting, later] = await Promise.all([newGame('no-temporal'), newGame('no-temporal-later')]);
-      expect(await waiting.evict()).toMatchObject({ status: 429 });
-      await waiting.untilRun('Running');
-      await installation.stack.process('temporal').kill();
-      await controller.kill();
-      expect([await waiting.evict(), await later.evict()]).toMatchObject([{ status: 429 }, { status: 429 }]);
-      controller = await installation.spawnController(controllerEnv);
-      await later.untilRun('Running');
-      for (const each of [waiting, later]) {
-        expect(await each.evict()).toMatchObject({ status: 429 });
-        each.setPlayers(0);
-        await eventually('the pod is evicted', each.evict, { until: ({ status }) => status === 201 });
-      }
-    });
+  test('without Temporal, a pod stays protected until its hook passes', async () => {
+    const [waiting, later] = await Promise.all([newGame('no-temporal'), newGame('no-temporal-later')]);
+    expect(await waiting.evict()).toMatchObject({ status: 429 });
+    await waiting.untilRun('Running');
+    await installation.stack.process('temporal').kill();
+    await controller.kill();
+    expect([await waiting.evict(), await later.evict()]).toMatchObject([{ status: 429 }, { status: 429 }]);
+    controller = await installation.spawnController(controllerEnv);
+    await later.untilRun('Running');
+    for (const each of [waiting, later]) {
+      expect(await each.evict()).toMatchObject({ status: 429 });
+      each.setPlayers(0);
+      await eventually('the pod is evicted', each.evict, { until: ({ status }) => status === 201 });
+    }
+  });
 
-    test('a controller with the admission flags serves the webhooks too', async () => {
-      await server.kill();
-      server = await installation.spawnController({ ...serverEnv, ...controllerEnv });
-      await eventually('it is asked', game.evict, { until: ({ status }) => status === 429 });
-    });
-  }
+  test('a controller with the admission flags serves the webhooks too', async () => {
+    await server.kill();
+    server = await installation.spawnController({ ...serverEnv, ...controllerEnv });
+    await eventually('it is asked', game.evict, { until: ({ status }) => status === 429 });
+  });
 
   test('without the server, webhooks that fail closed still honor the exemptions', async () => {
     await server.kill();

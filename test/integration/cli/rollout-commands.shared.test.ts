@@ -1,31 +1,15 @@
-/** Rollout commands for both workload kinds, sent through the CLI and as Temporal updates. */
-import { Client, Connection } from '@temporalio/client';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { type CommandInput, ROLLOUT_COMMANDS } from '../../../core/rollout/types.ts';
 import type { RolloutReport } from '../../../workflows/rollout/query.ts';
 import { eventually } from '../../support/eventually.ts';
-import type { ControllerProcess } from '../../support/faults/process.ts';
+import { useSharedOperator } from '../../support/shared-operator.ts';
 import { IS_FULL, variants } from '../../support/tier.ts';
 import { createAccount } from '../commands/accounts.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 
 const STEPS = { canary: { steps: [{ partition: 2 }, { pause: {} }, { partition: 1 }, { pause: {} }] } };
 
-let installation: Installation;
-let controller: ControllerProcess;
-let client: Client;
-
-beforeAll(async () => {
-  installation = await Installation.open();
-  await installation.holdfast(['install', '--temporal-address', installation.stack.env.TEMPORAL_ADDRESS ?? '']);
-  controller = await installation.controller();
-  client = new Client({ connection: await Connection.connect({ address: installation.stack.env.TEMPORAL_ADDRESS }) });
-});
-afterAll(async () => {
-  await client?.connection.close();
-  await controller?.kill();
-  await installation.close();
-});
+const cluster = useSharedOperator('gamedeployments,gamestatefulsets,commands');
 
 function gameStatefulSet(name: string, image: string, updateStrategy: object = {}): object {
   const { spec, ...rest } = gameDeployment(name, image, updateStrategy);
@@ -35,7 +19,7 @@ function gameStatefulSet(name: string, image: string, updateStrategy: object = {
 /** Returns the result of the update, or `rejected: <message>`. */
 async function sendUpdate(workflowId: string, command: string, input: CommandInput = {}): Promise<string> {
   try {
-    return await client.workflow
+    return await cluster.temporal.workflow
       .getHandle(workflowId)
       .executeUpdate<string, [CommandInput]>(command, { args: [input] });
   } catch (error) {
@@ -50,32 +34,32 @@ describe.each(
   ]),
 )('$kind', ({ kind, make }) => {
   const target = `${kind}/lobby`;
-  const workload = `${kind}/default/lobby`;
+  const workload = `${kind}/${cluster.namespace}/lobby`;
   const rollout = `${workload}/rollout`;
 
   const waitForPause = (step: number) =>
     eventually(
       `the rollout is paused at step ${step}`,
       () =>
-        installation.kubectl([
+        cluster.kubectl(
           ...['get', target, '-o'],
           'jsonpath={.status.currentStepIndex}/{.status.pauseConditions[0].reason}',
-        ]),
+        ),
       { until: (text) => text === `${step}/PausedByCanaryPauseStep` },
     );
-  const waitForReady = () => installation.kubectl(['wait', target, '--for=condition=Ready', '--timeout=10m']);
+  const waitForReady = () => cluster.kubectl('wait', target, '--for=condition=Ready', '--timeout=10m');
 
   beforeAll(async () => {
-    await installation.kubectl(['apply', '-f', '-'], make('lobby', 'game:1'));
+    await cluster.apply(make('lobby', 'game:1'));
     await waitForReady();
-    await installation.kubectl(['apply', '-f', '-'], make('lobby', 'game:1', STEPS));
-    const { stdout } = await installation.holdfast(['set', 'image', target, 'game=game:2']);
+    await cluster.apply(make('lobby', 'game:1', STEPS));
+    const { stdout } = await cluster.tryHoldfast('set', 'image', target, 'game=game:2');
     expect(stdout).toBe(`${target} image updated\n  game: game:1 → game:2\n`);
     await waitForPause(1);
   });
 
   test('registers each command as a signal and an update, with a description', async () => {
-    const text = await installation.temporal(['workflow', 'metadata', '-w', rollout, '-o', 'json']);
+    const text = await cluster.exec('temporal', ['workflow', 'metadata', '-w', rollout, '-o', 'json']);
     const countDefinitions = (command: string) => text.match(new RegExp(`"name": ?"${command}"`, 'g'))?.length ?? 0;
     expect(ROLLOUT_COMMANDS.map((command) => [command, countDefinitions(command)])).toEqual(
       ROLLOUT_COMMANDS.map((command) => [command, 2]),
@@ -101,9 +85,9 @@ describe.each(
   });
 
   test('accepts a command for a missing pod with a warning, because its hook may still be waiting', async () => {
-    const { code, stdout, stderr } = await installation.holdfast(['abort', target, '--pod', 'nobody']);
+    const { code, stdout, stderr } = await cluster.tryHoldfast('abort', target, '--pod', 'nobody');
     expect([code, stdout]).toEqual([0, expect.stringContaining('running hooks of pod nobody will be terminated')]);
-    expect(stderr).toContain('there is no pod nobody in namespace default');
+    expect(stderr).toContain(`there is no pod nobody in namespace ${cluster.namespace}`);
   });
 
   test('an aborted rollout accepts only retry, which restarts it', async () => {
@@ -122,9 +106,9 @@ describe.each(
 
   if (kind === 'gamedeployment')
     test('a user bound to edit sends commands under a verified name, without Temporal', async () => {
-      const developer = await createAccount(installation, 'developer', 'edit');
+      const developer = await createAccount(new Installation(cluster.stack), 'developer', 'edit', cluster.namespace);
       expect(await developer.holdfast(`abort ${target}`)).toMatchObject({ code: 0, stderr: '' });
-      const { log } = await client.workflow.getHandle(rollout).query<RolloutReport>('state');
+      const { log } = await cluster.temporal.workflow.getHandle(rollout).query<RolloutReport>('state');
       expect(log.at(-1)).toMatchObject({ by: developer.user, commandUid: expect.any(String) });
       const pages = await Promise.all(['get', 'history'].map((command) => developer.holdfast(`${command} ${target}`)));
       for (const { stdout } of pages)
@@ -135,26 +119,26 @@ describe.each(
     });
 
   test('skip and promote complete the rollout, and later commands are rejected', async () => {
-    const skipped = await installation.holdfast(['skip', target, '--step', '1']);
+    const skipped = await cluster.tryHoldfast('skip', target, '--step', '1');
     expect(skipped).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Skipped the pause of step 1\. /) });
     await waitForPause(3);
     expect(await sendUpdate(rollout, 'promote', { step: 3 })).toMatch(/^Promoted: all remaining steps are skipped\. /);
-    await client.workflow.getHandle(rollout).result();
-    const late = await installation.holdfast(['pause', target]);
-    const expectedError = `holdfast: No rollout of ${target} is in progress in namespace default: see \`holdfast get ${target} -n default\`\n`;
+    await cluster.temporal.workflow.getHandle(rollout).result();
+    const late = await cluster.tryHoldfast('pause', target);
+    const expectedError = `holdfast: No rollout of ${target} is in progress in namespace ${cluster.namespace}: see \`holdfast get ${target} -n ${cluster.namespace}\`\n`;
     expect([late.code, late.stderr]).toEqual([1, expectedError]);
-    const idle = await installation.holdfast(['retry', target]);
+    const idle = await cluster.tryHoldfast('retry', target);
     expect([idle.code, idle.stderr]).toEqual([1, expect.stringContaining('no lifecycle hook had failed')]);
     await waitForReady();
   });
 
   if (IS_FULL)
     test('restart recreates the pods through the steps, and status follows each outcome', async () => {
-      const uids = () => installation.kubectl(['get', 'pods', '-o', 'jsonpath={.items[*].metadata.uid}']);
+      const uids = () => cluster.kubectl('get', 'pods', '-o', 'jsonpath={.items[*].metadata.uid}');
       const before = (await uids()).split(' ');
       const exitCodeAfter = async (command: string) => {
-        expect(await installation.holdfast([command, target])).toMatchObject({ code: 0 });
-        return (await installation.holdfast(['status', target])).code;
+        expect(await cluster.tryHoldfast(command, target)).toMatchObject({ code: 0 });
+        return (await cluster.tryHoldfast('status', target)).code;
       };
       const codes = [];
       for (const command of ['restart', 'abort', 'retry', 'promote']) codes.push(await exitCodeAfter(command));

@@ -1,20 +1,17 @@
 /** The main path of prewarming. prewarm.full.test.ts has the failures, whose retries take longer. */
-import { expect, onTestFinished, test } from 'vitest';
-import { commandsFor } from '../../support/commands.ts';
-import { gameDeployment, Installation } from '../workers/installation.ts';
+import { expect, test } from 'vitest';
+import { useSharedOperator } from '../../support/shared-operator.ts';
+import { gameDeployment } from '../workers/installation.ts';
 import { imageLoader, OPT_IN, untilEvents, untilPullPods, untilReason } from './observe.ts';
 
-test('a rollout and an ImageLoader pull their images and clean up', async () => {
-  const installation = await Installation.open();
-  onTestFinished(() => installation.close());
-  const cluster = commandsFor(installation.stack.env);
-  await cluster.holdfast('install');
-  const controller = await installation.controller();
-  onTestFinished(async () => void (await controller.kill()));
+const cluster = useSharedOperator('gamedeployments,imageloaders,pods');
 
-  await cluster.apply(imageLoader('next', { images: ['game:3'] }));
+test('a rollout and an ImageLoader pull their images and clean up', async () => {
+  const lobby = gameDeployment('lobby', 'game:1', { partition: 2 });
+  Object.assign(lobby.spec.template.spec, { nodeName: 'node-1' });
+  await cluster.apply(imageLoader('next', { images: ['game:3'], nodeSelector: { names: ['node-2'] } }));
   await cluster.apply({
-    ...gameDeployment('lobby', 'game:1', { partition: 2 }),
+    ...lobby,
     metadata: { name: 'lobby', annotations: OPT_IN },
   });
   await cluster.waitFor('gamedeployment/lobby', 'Ready');

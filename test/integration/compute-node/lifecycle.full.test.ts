@@ -5,7 +5,6 @@ import { ABANDON_ANNOTATION, DEFINITION_ANNOTATION, FINALIZER } from '../../../c
 import { resumeNode, stopNode } from '../../../devstack/nodes.ts';
 import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
-import { IS_FULL } from '../../support/tier.ts';
 import { createBackup, createVolume, SIZED, whenBackup, whenBackupHas } from './backup-fixture.ts';
 import { type ControlPlane, historyText, startControlPlane } from './fixture.ts';
 import { setDevices } from './simulated-agents.ts';
@@ -103,18 +102,17 @@ describe.concurrent('power', () => {
     await eventually('the eviction is allowed', async () => (await evict()) === 201);
   });
 
-  if (IS_FULL)
-    test('a terminated workflow is started again and keeps the last command', async () => {
-      await plane.createVm('terminated');
-      await plane.whenStatus('terminated', RUNNING);
-      await plane.workflow('terminated').signal('stop');
-      await plane.whenStatus('terminated', { phase: 'Stopped' });
-      await plane.workflow('terminated').terminate();
-      const result = await eventually('a new run takes commands', () =>
-        plane.workflow('terminated').executeUpdate('restart'),
-      );
-      expect(result).toEqual({ accepted: false, message: 'The VM is stopped: use start' });
-    });
+  test('a terminated workflow is started again and keeps the last command', async () => {
+    await plane.createVm('terminated');
+    await plane.whenStatus('terminated', RUNNING);
+    await plane.workflow('terminated').signal('stop');
+    await plane.whenStatus('terminated', { phase: 'Stopped' });
+    await plane.workflow('terminated').terminate();
+    const result = await eventually('a new run takes commands', () =>
+      plane.workflow('terminated').executeUpdate('restart'),
+    );
+    expect(result).toEqual({ accepted: false, message: 'The VM is stopped: use start' });
+  });
 
   test('with recoveryPolicy Manual, a deleted pod returns after start, and requires the old disk', async () => {
     await plane.createVm('manual', { recoveryPolicy: 'Manual' });
