@@ -39,7 +39,7 @@ jobs:
 
   test:
     needs: check
-    uses: ./.github/workflows/ci.yml
+    uses: ./.github/workflows/full.yml
 
   publish:
     needs: [check, test]

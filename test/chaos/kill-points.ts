@@ -12,7 +12,7 @@ import type { ChaosWorkload } from './workload.ts';
 export interface WriteBounds {
   /** Every run commits at least this many writes. */
   minWrites: number;
-  /** Every run commits fewer writes than this. */
+  /** A run usually commits fewer writes than this. If one does not, the sweep goes on. */
   writeLimit: number;
 }
 
@@ -45,6 +45,7 @@ export const buildAllKillCases = (scenarios: readonly KillScenario[]): KillCase[
 
 /** The number of workloads that a restarted controller can replay within the 10 s workflow task timeout. */
 const BATCH_SIZE = 18;
+const FURTHER_KILL_POINTS = 6;
 
 export function inBatches(cases: readonly KillCase[]): { title: string; cases: readonly KillCase[] }[] {
   const starts = Array.from({ length: Math.ceil(cases.length / BATCH_SIZE) }, (_, index) => index * BATCH_SIZE);
@@ -77,8 +78,12 @@ export async function runKillCases(chaos: ChaosContext, cases: readonly KillCase
     formatKillPoints(cases.filter((each) => each.n <= each.minWrites && !hit.includes(each))),
     'kill points not reached',
   ).toBe('');
-  expect(formatKillPoints(hit.filter(({ n, writeLimit }) => n >= writeLimit)), 'more writes than kill points').toBe('');
   await Promise.all(workloads.map((workload) => workload.delete()));
+  // A slow machine makes more status writes.
+  for (const last of hit.filter(({ n, writeLimit }) => n === writeLimit)) {
+    const further = buildAllKillCases([{ ...last, writeLimit: last.n + FURTHER_KILL_POINTS }]).slice(last.n);
+    await runKillCases(chaos, further);
+  }
 }
 
 const countCommits = ({ operator: { proxy } }: ChaosContext, workload: ChaosWorkload): number =>

@@ -90,10 +90,7 @@ async function runParts(words: readonly string[]): Promise<Tally> {
 /** Runs the parts, lists skipped and failed tests, and prints the summary line that CI parses. */
 async function main(args: readonly string[]): Promise<number> {
   console.log(`Node ${process.version}, ${availableParallelism()} processors`);
-  if (args.includes('--full')) {
-    process.env.TEST_TIER = 'full';
-    process.env.HOLDFAST_CHAOS ??= 'full';
-  }
+  if (args.includes('--full')) process.env.TEST_TIER = 'full';
   if (args.includes('--quick')) process.env.TEST_TIER = 'quick';
   const total = await runParts(args.filter((arg) => arg !== '--full' && arg !== '--quick'));
   for (const name of total.skipped) console.log(`skipped: ${name}`);

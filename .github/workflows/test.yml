@@ -1,0 +1,55 @@
+# One run of .ci/run, for ci.yml and full.yml.
+name: Test
+
+on:
+  workflow_call:
+    inputs:
+      arguments:
+        description: The arguments of .ci/run
+        type: string
+        default: ""
+      chaos:
+        description: The value of HOLDFAST_CHAOS
+        type: string
+        default: ""
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    # The tests need root, and build the VM images and the test guest from Debian's packages.
+    container:
+      image: node:24-bookworm
+      # Real nodes create namespaces and cgroups. The init process reaps the servers that tests kill.
+      options: --privileged --cgroupns=host --init
+      # containerd cannot keep its overlay mounts on the container's own overlay file system.
+      volumes: [/tmp]
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+          # The upgrade tests run the releases from their commits.
+          fetch-depth: 0
+      - name: Let root use the runner's checkout
+        run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-go@v7
+        with:
+          go-version: "1.26"
+          # The next cache holds the compiled programs.
+          cache: false
+      - uses: actions/cache@v6
+        with:
+          path: ~/.cache/holdfast
+          # Each run builds only what its own tests need.
+          key: holdfast-${{ inputs.arguments }}-${{ hashFiles('devstack/**', 'vm-agent/**', '**/go.sum') }}
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - name: Test
+        env:
+          ARGUMENTS: ${{ inputs.arguments }}
+          HOLDFAST_CHAOS: ${{ inputs.chaos }}
+        run: echo "$ARGUMENTS" | xargs .ci/run
