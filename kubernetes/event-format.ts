@@ -22,6 +22,8 @@ export interface EventNote {
   action: string;
   /** The event message. Truncated to 1 KiB. */
   note: string;
+  /** What programs need to know of the message. A series keeps those of its first event. */
+  annotations?: Record<string, string>;
 }
 
 /** The event source. `controller` is a qualified name, and `instance` identifies the process. */
@@ -75,6 +77,7 @@ export function buildEventObject(
       name: `${note.regarding.name.slice(0, MAX_NAME_LENGTH)}.${suffix}`,
       // Events for cluster-scoped objects go in the `default` namespace.
       namespace: note.regarding.namespace ?? 'default',
+      annotations: note.annotations,
     },
     eventTime: microTime(at),
     firstTimestamp: secondTime(at),

@@ -48,9 +48,9 @@ export function recordEvent(
   recorder: Pick<EventRecorder, 'record'>,
   object: Parameters<typeof referenceTo>[0],
   action: string,
-  { type, reason, message }: Pick<EventNote, 'type' | 'reason'> & { message: string },
+  { type, reason, message, annotations }: Pick<EventNote, 'type' | 'reason' | 'annotations'> & { message: string },
 ): void {
-  recorder.record({ regarding: referenceTo(object), type, reason, action, note: message });
+  recorder.record({ regarding: referenceTo(object), type, reason, action, note: message, annotations });
 }
 
 export function recordWarning(

@@ -4,6 +4,7 @@ import { TOO_MANY_MOVES } from '../../core/compute-node/migration/target.ts';
 import type { Cause } from '../../core/compute-node/observation.ts';
 import { deservesWarningEvent } from '../../core/compute-node/warnings.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
+import { MIGRATION_REASON_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
@@ -74,14 +75,23 @@ function recordMigration(ports: VmPorts, vm: ComputeNode, migration: Migration |
     });
   if (phase === 'Accepted') recordVmEvent(ports, vm, 'Normal', { reason: 'Migrated', message: move });
   if (phase === 'Failed')
-    recordVmEvent(ports, vm, 'Warning', { reason: 'MigrationFailed', message: `${reason}: ${message}` });
+    recordVmEvent(ports, vm, 'Warning', {
+      reason: 'MigrationFailed',
+      message: `${reason}: ${message}`,
+      annotations: { [MIGRATION_REASON_ANNOTATION]: reason ?? '' },
+    });
 }
 
 export function recordVmEvent(
   { recorder }: VmPorts,
   object: ComputeNode | ComputeNodeBackup,
   type: 'Normal' | 'Warning',
-  { reason, message, action = 'Reconcile' }: Cause & { action?: string },
+  {
+    reason,
+    message,
+    action = 'Reconcile',
+    annotations,
+  }: Cause & { action?: string; annotations?: Record<string, string> },
 ): void {
-  recordEvent(recorder, object, action, { type, reason, message });
+  recordEvent(recorder, object, action, { type, reason, message, annotations });
 }

@@ -4,6 +4,8 @@
  */
 import { findNewReplicaSet, ROLLBACK_ANNOTATION } from '../../core/deployment/replica-sets.ts';
 import type { DeploymentAction, DeploymentInput, KeyChanges, ReplicaSetUpdate } from '../../core/deployment/types.ts';
+import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
+import { summaryAnnotation } from '../../core/outcome/waiting.ts';
 import { isTerminal, isTerminating } from '../../core/pods/predicates.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerReferenceTo, hasController, isControlledBy } from '../../core/util/ownership.ts';
@@ -101,7 +103,7 @@ export class DeploymentWriter {
         return await this.#rollBack(deployment, action);
       case 'write-status':
         await this.waitForCache(ports.deployments, await patchStatus(ports, deployment, action, this.#signal));
-        for (const event of action.events) this.#record(deployment, event);
+        for (const event of action.events) this.#recordTransition({ ...deployment, status: action.status }, event);
         return;
       case 'create-image-loader':
         return await this.waitForCache(
@@ -212,6 +214,14 @@ export class DeploymentWriter {
     const message = `Scaled ${to > from ? 'up' : 'down'} replica set ${metadata.name} from ${from} to ${to}`;
     this.changes.push(message);
     this.#record(deployment, { type: 'Normal', reason: 'ScalingReplicaSet', message });
+  }
+
+  #recordTransition(deployment: Deployment, event: EventNote): void {
+    const annotations = summaryAnnotation(
+      { ...deployment.status, ...readDeploymentWaiting(deployment) },
+      event.message,
+    );
+    recordEvent(this.#ports.recorder, deployment, 'Sync', { ...event, annotations });
   }
 
   #record(deployment: Deployment, event: EventNote): void {

@@ -4,6 +4,7 @@
  */
 
 import { isStatusStored } from '../../core/outcome/legacy.ts';
+import { summaryAnnotation } from '../../core/outcome/waiting.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import type { EventNote } from '../../core/workload/state.ts';
@@ -55,7 +56,8 @@ export async function report(
     try {
       // Record transitions right away. Once the status is written, a retry would find none.
       const transitions = await writeDraft(ports, draft, request, attempt.signal);
-      recordEvents(ports, draft.workload, mergeEvents(transitions, request.events));
+      const written = { ...draft.workload, status: draft.status ?? undefined } as GameWorkload;
+      recordEvents(ports, written, mergeEvents(transitions, request.events));
       await pruneRevisions(ports, draft, request, attempt.signal);
       await deleteUnusedHookRuns(ports, draft.input, attempt.signal);
       return draft.status === null ? undefined : { shown: draft.statusKey };
@@ -150,5 +152,12 @@ export function recordEvents(
 ): void {
   const regarding = referenceTo(workload);
   for (const { type, reason, message } of notes)
-    recorder.record({ regarding, type, reason, action, note: formatStatusMessage(message) });
+    recorder.record({
+      regarding,
+      type,
+      reason,
+      action,
+      note: formatStatusMessage(message),
+      annotations: summaryAnnotation(workload.status ?? {}, message),
+    });
 }
