@@ -1,4 +1,5 @@
 /** Renders the field reference of a kind from its schema. */
+import { isDeepStrictEqual } from 'node:util';
 import { API_VERSION_NAME } from '../../crds/api.ts';
 import type { KindDefinition } from '../../crds/custom-resource.ts';
 import { type StructuralSchema, toStructural } from '../../crds/structural.ts';
@@ -14,27 +15,52 @@ const KUBERNETES_TYPES = [
 ];
 const MAX_INT32 = 2 ** 31 - 1;
 
-/** `documentedIn` maps a field to the place that already lists its subfields. */
-export function renderFields(definition: KindDefinition, documentedIn: Record<string, string> = {}): string {
-  const { group, scope, kind, singular, description, spec, status } = definition;
-  const sections = Object.entries({ spec, status }).flatMap(([name, schema]) =>
-    schema === undefined ? [] : [`## ${name}`, listFields(toStructural(schema), [name], documentedIn).join('\n')],
-  );
+export interface PageOptions {
+  /** Maps a field to the place that already lists its subfields. */
+  documentedIn?: Record<string, string>;
+  /** A similar kind and a link to its page. Fields that are identical in that kind are only named. */
+  base?: { definition: KindDefinition; link: string };
+}
+
+export function renderFields(definition: KindDefinition, options: PageOptions = {}): string {
+  const { group, scope, kind, singular, description } = definition;
+  const sections = (['spec', 'status'] as const).flatMap((name) => {
+    const [schema, baseSchema] = [definition[name], options.base?.definition[name]].map(
+      (each) => each && toStructural(each),
+    );
+    return schema === undefined ? [] : [`## ${name}`, listFields(schema, baseSchema, [name], options).join('\n')];
+  });
   const scopeNote = scope === 'Cluster' ? ', cluster-scoped' : '';
   const intro = `API version \`${group}/${API_VERSION_NAME}\`${scopeNote}. \`kubectl explain ${singular}\` shows the same descriptions.`;
   return [`# ${kind}`, escapeText(description), intro, ...sections].join('\n\n');
 }
 
-function listFields(schema: StructuralSchema, parents: string[], documentedIn: Record<string, string>): string[] {
+function listFields(
+  schema: StructuralSchema,
+  baseSchema: StructuralSchema | undefined,
+  parents: string[],
+  options: PageOptions,
+): string[] {
+  const { documentedIn = {}, base } = options;
   const { properties = {}, required = [] } = schema.items ?? schema;
+  const { properties: baseFields = {}, required: baseRequired = [] } = baseSchema?.items ?? baseSchema ?? {};
   const indent = '  '.repeat(parents.length - 1);
-  return Object.entries(properties).flatMap(([name, field]) => {
+  const shared = Object.keys(properties).filter(
+    (name) =>
+      isDeepStrictEqual(properties[name], baseFields[name]) && required.includes(name) === baseRequired.includes(name),
+  );
+  const lines = Object.entries(properties).flatMap(([name, field]) => {
+    if (shared.includes(name)) return [];
     const path = [...parents, name].join('.');
     const traits = [typeName(field), ...(required.includes(name) ? ['required'] : []), ...constraints(field)];
     const line = `${indent}- **\`${name}\`** (${traits.join(', ')}): ${escapeText(field.description ?? '')}`;
     if (path in documentedIn) return [`${line} For its fields, see ${documentedIn[path]}.`];
-    return KUBERNETES_TYPES.includes(path) ? [line] : [line, ...listFields(field, [...parents, name], documentedIn)];
+    if (KUBERNETES_TYPES.includes(path)) return [line];
+    return [line, ...listFields(field, baseFields[name], [...parents, name], options)];
   });
+  if (base === undefined || shared.length === 0) return lines;
+  const names = shared.map((name) => `**\`${name}\`**${required.includes(name) ? ' (required)' : ''}`);
+  return [`${indent}- ${names.join(', ')}: The same as in ${base.link}.`, ...lines];
 }
 
 function typeName(schema: StructuralSchema): string {

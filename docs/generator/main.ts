@@ -2,20 +2,27 @@
 import { join } from 'node:path';
 import { buildProgram } from '../../cli/command.ts';
 import { KIND_DEFINITIONS } from '../../crds/definition.ts';
+import { gameDeploymentDefinition } from '../../crds/game-deployment.ts';
 import { writeOrVerify } from '../../deploy/generated-files.ts';
 import { renderCommands } from './commands.ts';
-import { renderFields } from './fields.ts';
+import { type PageOptions, renderFields } from './fields.ts';
 
 const LIFECYCLE_HOOKS = {
   'spec.preInplaceUpdateStrategy': '`preDeleteUpdateStrategy`',
   'spec.postInplaceUpdateStrategy': '`preDeleteUpdateStrategy`',
 };
 
-const DOCUMENTED_ELSEWHERE: Record<string, Record<string, string>> = {
-  GameDeployment: LIFECYCLE_HOOKS,
-  GameStatefulSet: LIFECYCLE_HOOKS,
-  HookRun: { 'spec.metrics': '[HookTemplate](hook-template.md)' },
-  ComputeNode: { 'status.nextPlacement': '`placement`', 'status.proposedPlacement': '`placement`' },
+const PAGE_OPTIONS: Record<string, PageOptions> = {
+  GameDeployment: { documentedIn: LIFECYCLE_HOOKS },
+  GameStatefulSet: { base: { definition: gameDeploymentDefinition, link: '[GameDeployment](game-deployment.md)' } },
+  HookRun: { documentedIn: { 'spec.metrics': '[HookTemplate](hook-template.md)' } },
+  ComputeNode: {
+    documentedIn: {
+      'status.nextPlacement': '`placement`',
+      'status.proposedPlacement': '`placement`',
+      'status.migration.peer': '`placement`',
+    },
+  },
 };
 
 const page = (source: string, body: string): string =>
@@ -24,6 +31,6 @@ const page = (source: string, body: string): string =>
 const files: Record<string, string> = { 'cli.md': page('cli/', renderCommands(buildProgram())) };
 for (const definition of KIND_DEFINITIONS) {
   const name = definition.kind.replace(/\B[A-Z]/g, '-$&').toLowerCase();
-  files[`${name}.md`] = page('crds/', renderFields(definition, DOCUMENTED_ELSEWHERE[definition.kind]));
+  files[`${name}.md`] = page('crds/', renderFields(definition, PAGE_OPTIONS[definition.kind]));
 }
 writeOrVerify(join(import.meta.dirname, '..', 'reference'), files);

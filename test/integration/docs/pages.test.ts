@@ -25,10 +25,10 @@ const namesIn = (page: string) =>
   new Set([...page.replaceAll(/```[\s\S]*?```/g, '').matchAll(/`([^`\n]+)`/g)].map(([, name = '']) => name));
 
 test.each([
-  { definition: gameDeploymentDefinition, page: 'docs/reference/game-deployment.md' },
-  { definition: gameStatefulSetDefinition, page: 'docs/reference/game-stateful-set.md' },
-])('$page lists every spec and status field', ({ definition, page }) => {
-  const names = namesIn(read(page));
+  { definition: gameDeploymentDefinition, pages: ['game-deployment'] },
+  { definition: gameStatefulSetDefinition, pages: ['game-stateful-set', 'game-deployment'] },
+])('the reference lists every spec and status field of $definition.kind', ({ definition, pages }) => {
+  const names = namesIn(pages.map((page) => read(`docs/reference/${page}.md`)).join('\n'));
   const fields = [definition.spec, definition.status!].flatMap((schema) => fieldNames(toStructural(schema)));
   expect(fields).toEqual(expect.arrayContaining(['templateName', 'observedGeneration']));
   expect(fields.filter((field) => !names.has(field))).toEqual([]);
