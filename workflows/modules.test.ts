@@ -1,4 +1,4 @@
-/** All workflow runs in a process share their modules (docs/adr/0021), so modules must not hold mutable state. */
+/** All workflow runs in a process share their modules (see `bundleWorkflows`), so modules must not hold mutable state. */
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 

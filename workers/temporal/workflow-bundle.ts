@@ -35,8 +35,12 @@ export async function prepareWorkflowBundle(env: NodeJS.ProcessEnv, logger: Logg
 }
 
 /**
- * Modules are preloaded once instead of per run. This is safe because none keeps state (docs/adr/0021). The source map
- * omits the source text: stack traces do not need it, and the SDK keeps several copies of the map.
+ * By default the SDK evaluates every module again for each run, which is expensive when hundreds of rollouts start
+ * together. Preloaded modules are shared by all runs, so they must keep no state: the SDK freezes shared objects, but not
+ * variables or the contents of a `Map`, and a regular expression with the `g` or `y` flag has state too. They also cannot
+ * call `workflowInfo` or `makeContinueAsNewFunc` at import time. `workflows/modules.test.ts` checks for state.
+ *
+ * The source map omits the source text: stack traces do not need it, and the SDK keeps several copies of the map.
  */
 export const bundleWorkflows = (workflowsPath: string, logger: Logger): Promise<WorkflowBundleWithSourceMap> =>
   bundleWorkflowCode({

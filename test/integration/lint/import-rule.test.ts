@@ -1,4 +1,11 @@
-/** Runs the layering rules of .oxlintrc.json against allowed and forbidden sample files. */
+/**
+ * Runs the layering rules of .oxlintrc.json against allowed and forbidden sample files. The rules match import paths as
+ * text, so each new top-level folder must be added to them.
+ *
+ * oxlint enforces them because it can allow only `import type`: workflows need the types of activities, but activity code
+ * in the sandbox would break replay. Biome's `noRestrictedImports` cannot, and dependency-cruiser needs a compiler API
+ * that TypeScript 7 lacks.
+ */
 import { execFile } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
