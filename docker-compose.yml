@@ -1,5 +1,5 @@
 # Temporal with PostgreSQL, its UI and Prometheus, for trying Holdfast against a cluster of your own.
-# Ports are bound to loopback because there is no authentication. See docs/installing.md to connect the controller.
+# Ports are bound to loopback because there is no authentication. See docs/reference/installation.md to connect the controller.
 name: holdfast
 
 x-database: &database

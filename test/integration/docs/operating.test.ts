@@ -2,12 +2,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { buildProgram } from '../../../cli/command.ts';
 import { READY_REASONS } from '../../../core/workload/status/reasons.ts';
 import { CLUSTER_IDENTITY_WORKFLOW_ID } from '../../../workflows/cluster-identity/start.ts';
-import { HOOK_RUN_WORKFLOW } from '../../../workflows/hooks/start.ts';
 import { SEARCH_ATTRIBUTES } from '../../../workflows/search-attributes.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
@@ -48,10 +47,19 @@ test('documented search attributes and workflow names match the code', () => {
     const listed = new RegExp(`\`${name}\`[^()]*\\(${type}\\)`);
     expect(read('docs/installing.md')).toMatch(listed);
   }
-  expect(OPERATING).toContain(`temporal workflow terminate -w ${CLUSTER_IDENTITY_WORKFLOW_ID}`);
-  expect(OPERATING).toContain(
-    `WorkflowType IN ('workload','rollout','${HOOK_RUN_WORKFLOW}','prewarm','deployment','computeNode')`,
-  );
+  for (const page of ['docs/reference/controller.md', 'docs/reference/installation.md'])
+    expect(read(page)).toContain(`temporal workflow terminate -w ${CLUSTER_IDENTITY_WORKFLOW_ID}`);
+});
+
+test('the downgrade query names every workflow type, except the one that binds the namespace to its cluster', async () => {
+  // The entry point of the bundle replaces the global `Error`.
+  const original = Error;
+  onTestFinished(() => {
+    globalThis.Error = original;
+  });
+  const types = Object.keys(await import('../../../workflows/index.ts')).filter((type) => type !== 'doorbell');
+  const listed = /WorkflowType IN \((.*?)\)/.exec(OPERATING)?.[1]?.match(/\w+/g);
+  expect(listed?.toSorted()).toEqual(types.toSorted());
 });
 
 const PAGES = [
