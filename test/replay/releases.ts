@@ -16,6 +16,21 @@ export const RELEASES: readonly Release[] = [
     commit: '99cec15',
     workflowTypes: ['computeNode', 'deployment', 'hookRun', 'prewarm', 'rollout', 'workload'],
   },
+  {
+    version: '0.3.0',
+    commit: '422d11d9',
+    workflowTypes: [
+      'computeNode',
+      'computeNodeBackup',
+      'deployment',
+      'hookRun',
+      'notification',
+      'prewarm',
+      'release',
+      'rollout',
+      'workload',
+    ],
+  },
 ];
 
 export const LATEST_RELEASE = RELEASES.at(-1)!;

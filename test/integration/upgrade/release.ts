@@ -1,25 +1,33 @@
 /** Runs a release from its own sources, and upgrades it to this checkout. Needs a clone that has the release's commit. */
-import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
+import { fingerprint } from '../../../devstack/cache.ts';
 import { entryOf, type Operator, type OperatorOptions, withOperator } from '../../../devstack/operator.ts';
 import { run } from '../../../devstack/run.ts';
+import { cachedBuild } from '../../../devstack/vm/cached-build.ts';
 import type { Release } from '../../replay/releases.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
 
-/** Returns a temporary checkout. It uses this checkout's dependencies. */
-export async function checkOut({ commit }: Release): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-release-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const archive = join(folder, 'release.tar');
-  await run('git', ['archive', '--output', archive, commit], { cwd: ROOT });
-  await run('tar', ['-xf', archive], { cwd: folder });
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  return folder;
-}
+export const OPT_IN_FLAGS = ['--deployments=opt-in'];
+export const KWOK_STACK = {
+  components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'],
+  prepare: async () => ({ install: OPT_IN_FLAGS, controller: OPT_IN_FLAGS }),
+} as const;
+
+/** Returns a checkout that uses this one's dependencies. Its path stays the same, so that Node's compile cache applies. */
+export const checkOut = ({ commit }: Release): Promise<string> =>
+  cachedBuild(`release-${commit}-${fingerprint(ROOT)}`, async (folder) => {
+    mkdirSync(folder);
+    const archive = join(folder, 'release.tar');
+    await run('git', ['archive', '--output', archive, commit], { cwd: ROOT });
+    await run('tar', ['-xf', archive], { cwd: folder });
+    rmSync(archive);
+    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  });
 
 export interface Installation extends Operator, Commands {
+  /** Runs the release's CLI. */
+  releasedHoldfast(...args: string[]): Promise<string>;
   /** Runs this checkout's `holdfast install`, then replaces the controller with this checkout's. */
   upgrade(installFlags: readonly string[]): Promise<void>;
 }
@@ -39,8 +47,9 @@ export function withRelease(
       controller.spec.args = controller.spec.args.with(controller.spec.args.indexOf('--') + 1, entryOf(ROOT));
       await controller.restart();
     };
+    const releasedHoldfast = (...args: string[]) => commands.exec(process.execPath, [entryOf(checkout), ...args]);
     try {
-      await use({ ...operator, ...commands, upgrade });
+      await use({ ...operator, ...commands, releasedHoldfast, upgrade });
     } catch (error) {
       console.log(controller.tail());
       throw error;

@@ -1,18 +1,18 @@
-/** VMs on a real node that a release's controller and images created go on under this checkout's. */
+/** VMs on real nodes that a release's controller and images created go on under this checkout's. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { backupPodName } from '../../../core/compute-node/backup/names.ts';
 import { SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { run } from '../../../devstack/run.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { publishVmImages, VM_IMAGES } from '../../../devstack/vm/images.ts';
 import { VM_PREREQUISITES, vmInstallFlags, waitForNodeAgent } from '../../../devstack/vm/operator.ts';
-import { computeNodeId } from '../../../workflows/ids.ts';
+import { computeNodeBackupId } from '../../../workflows/ids.ts';
 import { expectResize, expectRestore, expectReuse } from '../../e2e/vm/disk-scenarios.ts';
 import { bootVm, expectDataToSurvive, expectNoForbiddenWrites, waitForAgent } from '../../e2e/vm/fixture.ts';
-import { MOVES, MOVES_AND_BOOTS } from '../../e2e/vm/migration/matrix.ts';
-import { Move } from '../../e2e/vm/migration/move.ts';
-import { releasesWith } from '../../replay/releases.ts';
+import { createBackup, expectBackupToEnd, expectMigration, NAT, readBackup } from '../../e2e/vm/transfers.ts';
+import { type Release, releasesWith } from '../../replay/releases.ts';
 import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
@@ -21,7 +21,7 @@ import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
 const RELEASED_IMAGES = { agent: 'devstack/vm-agent:released', runtime: 'devstack/vm-runtime:released' };
 
-const idOf = (name: string) => computeNodeId({ namespace: 'default', name });
+const backupIdOf = (name: string) => computeNodeBackupId({ namespace: 'default', name });
 
 /** The release's own code builds its images and pushes them as `VM_IMAGES`, so they are copied to other tags. */
 async function publishReleasedImages(checkout: string, { env }: Devstack) {
@@ -49,7 +49,7 @@ async function bootWithData(installation: Installation, name: string, spec?: obj
 }
 
 async function stop({ temporal }: Installation, vm: GuestVm) {
-  await temporal.workflow.getHandle(idOf(vm.name)).signal('stop');
+  await temporal.workflow.getHandle(vm.workflowId).signal('stop');
   await vm.waitForPhase('Stopped');
 }
 
@@ -64,88 +64,131 @@ const waitForImages = (vm: GuestVm, ...images: string[]) =>
     until: (running) => running.join() === images.join(),
   });
 
-describeWith(VM_PREREQUISITES, 'an upgrade on a real node', () => {
-  test.each(releasesWith('computeNode'))('a VM of $version keeps running, and keeps its data', async (release) => {
-    const checkout = await checkOut(release);
-    const prepare = (stack: Devstack) => prepareRelease(checkout, stack);
-    await withRelease(checkout, { realNodes: 1, components: ['temporal'], prepare }, async (installation) => {
-      const { stack, temporal, holdfast } = installation;
-      await waitForNodeAgent(stack);
-      const stopped = await bootWithData(installation, 'stopped');
-      await stop(installation, stopped);
-      const running = await bootWithData(installation, 'running');
-      const claim = await bootWithData(installation, 'claim', {
-        root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 },
-      });
-      const deleted = await GuestVm.create(stack, 'deleted', { powerState: 'Stopped' });
-      await deleted.waitForPhase('Stopped');
-      await deleted.delete();
-      await waitForStatus(temporal, idOf('deleted'), 'COMPLETED');
-      await waitForImages(running, RELEASED_IMAGES.agent, RELEASED_IMAGES.runtime);
-      await exportHistories(release, stack, {
-        'compute-node-open-running': idOf('running'),
-        'compute-node-open-stopped': idOf('stopped'),
-        'compute-node-deleted': idOf('deleted'),
-      });
-      const runIds = await runIdsOf(temporal, [idOf('running'), idOf('stopped')]);
-      const before = { bootId: await running.bootId(), qemu: await running.qemu() };
+/** Runs under the release, and returns the part that runs after the upgrade. */
+type Scenario = (installation: Installation, release: Release) => Promise<() => Promise<void>>;
 
-      await installation.upgrade(vmInstallFlags(VM_IMAGES));
+async function waitForNewAgent(installation: Installation, vm: GuestVm) {
+  await waitForImages(vm, VM_IMAGES.agent, RELEASED_IMAGES.runtime);
+  await waitForAgent(installation, vm, 200);
+}
 
-      await waitForImages(running, VM_IMAGES.agent, RELEASED_IMAGES.runtime);
-      await waitForAgent(installation, running, 200);
-      expect({ bootId: await running.waitForBoot(), qemu: await running.qemu() }).toEqual(before);
-      expect(await running.status()).toMatchObject({ bootCount: 1 });
-      expect(await stopped.status()).toMatchObject({ phase: 'Stopped', bootCount: 1 });
-
-      // This VM's disk grows under the release's qemu.
-      await expectResize(installation, claim, 2);
-      await (await expectReuse(installation, claim, 'claim-next')).delete();
-
-      const shutdown = await expectDataToSurvive(running, async () => {
-        await stop(installation, running);
-        await holdfast('vm', 'start', 'running');
-      });
-      expect(shutdown).toEqual({ wasClean: true });
-      await holdfast('vm', 'start', 'stopped');
-      await stopped.waitForBoot();
-      for (const vm of [running, stopped]) {
-        expect(await vm.run('cat /data/name')).toBe(vm.name);
-        await waitForImages(vm, VM_IMAGES.agent, VM_IMAGES.runtime);
-      }
-      expect(await runIdsOf(temporal, [idOf('running'), idOf('stopped')])).toEqual(runIds);
-
-      await expectResize(installation, running, 2);
-      await expectRestore(installation, running);
-      await running.delete();
-      await expectReuse(installation, stopped, 'stopped-next');
-      expectNoForbiddenWrites(stack);
+const runningVm: Scenario = async (installation, release) => {
+  const { stack, temporal, holdfast } = installation;
+  const vm = await bootWithData(installation, 'running');
+  await waitForImages(vm, RELEASED_IMAGES.agent, RELEASED_IMAGES.runtime);
+  await exportHistories(release, stack, { 'compute-node-open-running': vm.workflowId });
+  const runIds = await runIdsOf(temporal, [vm.workflowId]);
+  const before = { bootId: await vm.bootId(), qemu: await vm.qemu() };
+  return async () => {
+    await waitForNewAgent(installation, vm);
+    expect({ bootId: await vm.waitForBoot(), qemu: await vm.qemu() }).toEqual(before);
+    expect(await vm.status()).toMatchObject({ bootCount: 1 });
+    const shutdown = await expectDataToSurvive(vm, async () => {
+      await stop(installation, vm);
+      await holdfast('vm', 'start', vm.name);
     });
-  });
-});
+    expect(shutdown).toEqual({ wasClean: true });
+    expect(await vm.run('cat /data/name')).toBe(vm.name);
+    await waitForImages(vm, VM_IMAGES.agent, VM_IMAGES.runtime);
+    expect(await runIdsOf(temporal, [vm.workflowId])).toEqual(runIds);
+    await expectResize(installation, vm, 2);
+  };
+};
+
+const stoppedVm: Scenario = async (installation, release) => {
+  const { stack, temporal, holdfast } = installation;
+  const vm = await bootWithData(installation, 'stopped');
+  await stop(installation, vm);
+  await exportHistories(release, stack, { 'compute-node-open-stopped': vm.workflowId });
+  const runIds = await runIdsOf(temporal, [vm.workflowId]);
+  return async () => {
+    await waitForImages(vm, VM_IMAGES.agent, VM_IMAGES.runtime);
+    expect(await vm.waitForPhase('Stopped')).toMatchObject({ bootCount: 1 });
+    await holdfast('vm', 'start', vm.name);
+    await vm.waitForBoot();
+    expect(await vm.run('cat /data/name')).toBe(vm.name);
+    expect(await runIdsOf(temporal, [vm.workflowId])).toEqual(runIds);
+    await (await expectReuse(installation, vm, 'stopped-next')).delete();
+  };
+};
+
+/** This VM's disk grows under the release's qemu. */
+const vmOnClaim: Scenario = async (installation) => {
+  const vm = await bootWithData(installation, 'claim', { root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 } });
+  return async () => {
+    await waitForNewAgent(installation, vm);
+    await expectResize(installation, vm, 2);
+    await (await expectReuse(installation, vm, 'claim-next')).delete();
+  };
+};
+
+/** A release without migrations has no Nat mode, which a live one needs. */
+const firstMigration: Scenario = async (installation) => {
+  const vm = await bootVm(installation, 'mover');
+  return async () => {
+    await waitForNewAgent(installation, vm);
+    await vm.patchSpec(NAT);
+    await expectMigration(vm, 'Restart', () => vm.migrate(installation.temporal, { restart: true }));
+    await waitForImages(vm, VM_IMAGES.agent, VM_IMAGES.runtime);
+    await expectMigration(vm, 'Live', () => vm.migrate(installation.temporal));
+  };
+};
+
+const migratedVm: Scenario = async (installation, release) => {
+  const vm = await bootVm(installation, 'mover', NAT);
+  await expectMigration(vm, 'Live', () => vm.migrate(installation.temporal));
+  await exportHistories(release, installation.stack, { 'compute-node-open-migrated': vm.workflowId });
+  return async () => {
+    await waitForNewAgent(installation, vm);
+    await expectMigration(vm, 'Live', () => vm.migrate(installation.temporal));
+  };
+};
+
+const backups: Scenario = async (installation, release) => {
+  const { stack, temporal, kubectl } = installation;
+  const vm = await bootWithData(installation, 'original');
+  await createBackup(stack, vm, 'completed');
+  await expectBackupToEnd(stack, 'completed', 'Completed');
+  await waitForStatus(temporal, backupIdOf('completed'), 'COMPLETED');
+  await exportHistories(release, stack, { 'backup-completed': backupIdOf('completed') });
+  await vm.delete();
+  await waitForStatus(temporal, vm.workflowId, 'COMPLETED');
+  await exportHistories(release, stack, { 'compute-node-deleted': vm.workflowId });
+
+  // No volume has this class, so the backup's workflow stays open.
+  const other = await bootVm(installation, 'other');
+  await createBackup(stack, other, 'waiting', { storageClassName: 'none' });
+  await eventually('the backup has a pod', () => kubectl('get', 'pod', backupPodName('waiting')));
+  await exportHistories(release, stack, { 'backup-open-waiting': backupIdOf('waiting') });
+  return async () => {
+    await kubectl('delete', 'computenodebackup/waiting');
+    await waitForStatus(temporal, backupIdOf('waiting'), 'COMPLETED');
+    await other.delete();
+    expect(await readBackup(stack, 'completed')).toMatchObject({ phase: 'Completed' });
+    const restored = await bootVm(installation, 'restored', { image: { backup: 'completed' } });
+    expect(await restored.run('cat /data/name')).toBe(vm.name);
+  };
+};
 
 describeWith(VM_PREREQUISITES, 'an upgrade on two real nodes', () => {
-  test.each(releasesWith('computeNode'))('a VM of $version moves with a reboot, and then live', async (release) => {
+  test.each(releasesWith('computeNode'))('the VMs of $version keep running, and keep their data', async (release) => {
     const checkout = await checkOut(release);
     const prepare = (stack: Devstack) => prepareRelease(checkout, stack);
+    // Backups and migrations came in the same release.
+    const transfers = release.workflowTypes.includes('computeNodeBackup') ? [migratedVm, backups] : [firstMigration];
     await withRelease(checkout, { realNodes: 2, components: ['temporal'], prepare }, async (installation) => {
-      const { stack, temporal } = installation;
+      const { stack, kubectl } = installation;
       await waitForNodeAgent(stack, 2);
-      const vm = await bootVm(installation, 'db');
+      const start = (scenarios: Scenario[]) => Promise.all(scenarios.map((each) => each(installation, release)));
+      // The agents give up a transfer that stalls, so transfers do not compete with the other guests' boots.
+      const groups = [await start(transfers), await start([runningVm, stoppedVm, vmOnClaim])];
+
       await installation.upgrade(vmInstallFlags(VM_IMAGES));
-      await installation.kubectl('rollout', 'status', 'daemonset', `--namespace=${SYSTEM_NAMESPACE}`, '--timeout=10m');
-      await waitForImages(vm, VM_IMAGES.agent, RELEASED_IMAGES.runtime);
-      await waitForAgent(installation, vm, 200);
 
-      const first = await Move.prepare(installation, vm);
-      await vm.patchSpec({ network: { mode: 'Nat' } });
-      await vm.migrate(temporal, { restart: true });
-      await first.expectOutcome(MOVES_AND_BOOTS);
-      await waitForImages(vm, VM_IMAGES.agent, VM_IMAGES.runtime);
-
-      const second = await Move.prepare(installation, vm);
-      await vm.migrate(temporal);
-      await second.expectOutcome(MOVES);
+      await kubectl('rollout', 'status', 'daemonset', `--namespace=${SYSTEM_NAMESPACE}`);
+      for (const checks of groups) await Promise.all(checks.map((check) => check()));
+      // This kills the controller, so it runs alone.
+      await expectRestore(installation, new GuestVm(stack, 'running'));
       expectNoForbiddenWrites(stack);
     });
   });

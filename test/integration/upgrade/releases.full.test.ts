@@ -1,0 +1,65 @@
+/** Releases in the states that latest.test.ts leaves out go on under this code. */
+import { expect, test } from 'vitest';
+import { releasesWith } from '../../replay/releases.ts';
+import { eventually } from '../../support/eventually.ts';
+import { aMember, aRelease, listOf, readImages, ringStage, serveCheck, untilRelease } from '../release/fixture.ts';
+import { checkOut, type Installation, KWOK_STACK, OPT_IN_FLAGS, withRelease } from './release.ts';
+import { exportHistories, forceContinueAsNew, runIdsOf, waitForStatus } from './workflows.ts';
+
+const STAGES = [
+  ringStage('test', { hook: { templateName: 'check' }, pause: {}, onFailure: 'abort' }),
+  ringStage('live'),
+];
+
+const idOf = (name: string) => `release/default/${name}`;
+
+async function applyVersion(installation: Installation, release: string, version: string, reason: string) {
+  const members = [
+    aMember(`${release}-test`, { release, ring: 'test', version, kind: 'GameStatefulSet' }),
+    aMember(`${release}-live`, { release, ring: 'live', version, kind: 'Deployment' }),
+  ];
+  await installation.apply(listOf([...members, aRelease(release, version, STAGES)]));
+  await untilRelease(installation, release, reason);
+}
+
+test.each(releasesWith('release'))('an aborted and a continued Release of $version complete', async (release) =>
+  withRelease(await checkOut(release), KWOK_STACK, async (installation) => {
+    const { temporal, holdfast } = installation;
+    await installation.apply(await serveCheck((version) => version !== 'bad'));
+    const start = async (name: string, version: string, reason: string) => {
+      await applyVersion(installation, name, '1', 'ReleaseCompleted');
+      await applyVersion(installation, name, version, reason);
+    };
+    await Promise.all([
+      start('aborted', 'bad', 'ReleaseAborted'),
+      start('continued', '2', 'PausedByStage'),
+      start('deleted', '2', 'PausedByStage'),
+    ]);
+    await installation.releasedHoldfast('resume', 'release/deleted');
+    await untilRelease(installation, 'deleted', 'ReleaseCompleted');
+    await installation.kubectl('delete', 'release/deleted');
+    await waitForStatus(temporal, idOf('deleted'), 'COMPLETED');
+    await exportHistories(release, installation.stack, {
+      'release-continued': await forceContinueAsNew(temporal, idOf('continued'), 'wake'),
+      'release-deleted': idOf('deleted'),
+      'release-open-aborted': idOf('aborted'),
+      'release-open-continued': idOf('continued'),
+      'rollout-member-aborted': 'gamestatefulset/default/aborted-test/rollout',
+      'rollout-deployment-open-gated': 'deployment/default/continued-live/rollout',
+      'rollout-deployment-admitted': 'deployment/default/deleted-live/rollout',
+      'workload-open-member': 'gamestatefulset/default/aborted-test',
+    });
+    const names = ['aborted', 'continued'];
+    const runIds = await runIdsOf(temporal, names.map(idOf));
+
+    await installation.upgrade(OPT_IN_FLAGS);
+
+    await applyVersion(installation, 'aborted', '2', 'PausedByStage');
+    for (const name of names) await holdfast('resume', `release/${name}`);
+    for (const name of names) await untilRelease(installation, name, 'ReleaseCompleted');
+    await eventually('all members run version 2', () => readImages(installation), {
+      until: (images) => Object.values(images).every((image) => image === 'game:2'),
+    });
+    expect(await runIdsOf(temporal, names.map(idOf))).toEqual(runIds);
+  }),
+);
