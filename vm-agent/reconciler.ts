@@ -7,7 +7,7 @@ import { readDefinition, readRequest } from './inputs.ts';
 import { log } from './log.ts';
 import { decide } from './power/decide.ts';
 import { type Summary, summarize } from './power/summarize.ts';
-import { INITIAL_STATE, type Observation, type PowerState } from './power/types.ts';
+import { INITIAL_STATE, type PowerObservation, type PowerState } from './power/types.ts';
 import { Machine } from './qemu/machine.ts';
 import { StateStore } from './state-store.ts';
 import { hasTransferFiles } from './transfer/presence.ts';
@@ -17,7 +17,7 @@ import type { AgentSetup, InheritedStatus, TransferResult } from './transfer/typ
 const MAX_MESSAGE_LENGTH = 1000;
 
 export class Reconciler {
-  /** Loaded when it is first needed, because most VMs never move. */
+  /** Loaded when it is first needed, because most VMs never migrate. */
   transfers?: Transfers;
   readonly #setup: AgentSetup;
   readonly #store: StateStore;
@@ -107,7 +107,7 @@ export class Reconciler {
     const summary = summarize(state, observation);
     const bootFailure = summary.state === 'running' && this.#machine.findBootFailure(definition);
     const status = this.#updateStatus(bootFailure ? { state: 'failed', ...bootFailure } : summary);
-    // qemu can pause the guest for a live move at any moment, and then waits for this loop.
+    // qemu can pause the guest for a live migration at any moment, and then waits for this loop.
     await this.#save(definition, this.#transfer.isActive && !action ? 0 : undefined);
     if (action && state.boot)
       await this.#machine
@@ -116,7 +116,7 @@ export class Reconciler {
     return status;
   }
 
-  async #observe({ boot, bootCount }: PowerState, definition: VmDefinition): Promise<Observation> {
+  async #observe({ boot, bootCount }: PowerState, definition: VmDefinition): Promise<PowerObservation> {
     const request = this.#request;
     const { isActive, usesLauncher } = this.#transfer;
     // A mirror needs disks of equal size.

@@ -1,11 +1,11 @@
-/** Carries out the steps of a move. */
+/** Carries out the steps of a migration. */
 import { randomUUID } from 'node:crypto';
 import { rootDiskOf } from '../../core/compute-node/disks/disk.ts';
 import { fail, keepsDisk, withCause } from '../../core/compute-node/migration/advance.ts';
 import { asPeer, swapSides, toTargetPlacement } from '../../core/compute-node/migration/peer.ts';
 import { enterPhase, isUndecided } from '../../core/compute-node/migration/record.ts';
 import { listRelays } from '../../core/compute-node/migration/steps.ts';
-import { type Attempt, placeTarget, TOO_MANY_MOVES } from '../../core/compute-node/migration/target.ts';
+import { type MigrationOption, placeTarget, TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import type { Instance, PlacedVm } from '../../core/compute-node/observation.ts';
 import type { PlacementInput } from '../../core/compute-node/placement/types.ts';
 import { readUserData } from './inputs.ts';
@@ -23,13 +23,13 @@ const PEER_GRACE_SECONDS = 1;
 export async function reserveTarget(ports: VmPorts, stored: PlacedVm, instance: Instance): Promise<void> {
   const { migration, power } = stored.status;
   if (migration === undefined) return;
-  const readInput = ({ vm, move }: Attempt): PlacementInput => ({
+  const readInput = ({ vm, migration }: MigrationOption): PlacementInput => ({
     ...readPlacementInput(ports, vm, migration.requestedNode),
-    move,
+    migration,
   });
   const result = placeTarget(stored, instance, migration, readInput);
   if ('reason' in result) {
-    if (migration.cause === 'Cordon' || result === TOO_MANY_MOVES) throw new StepError(result);
+    if (migration.cause === 'Cordon' || result === TOO_MANY_MIGRATIONS) throw new StepError(result);
     await writeStatus(ports, stored, {
       ...stored.status,
       migration: fail(withCause(migration, result), {}, ports.nowMs()),
@@ -93,14 +93,14 @@ export async function releasePeer(
   if (migration === undefined || side === undefined || peer === undefined) return;
   if (peer.pod !== undefined) return provider.deletePod(side, peer, PEER_GRACE_SECONDS);
   const { placement } = side.status;
-  // After a forced abort the target may have newer data. So may either side of a move that was never decided.
+  // After a forced abort the target may have newer data. So may either side of a migration that was never decided.
   const mayBeNewer = (migration.phase === 'Refused' && migration.isForced) || (isUndecided(migration) && keepsDisk(vm));
   const isOutOfReach = peer.node !== 'Ready' && rootDiskOf(side, placement).diskId !== undefined;
   const keepDisk = placement.state === 'Bound' && (mayBeNewer || isOutOfReach);
   try {
     await provider.destroy(side, peer, { keepDisk });
   } catch (error) {
-    // The workflow repeats the step, and a wait that is part of every move deserves no warning.
+    // The workflow repeats the step, and a wait that is part of every migration deserves no warning.
     if (error instanceof StepError && error.reason === DELETING_DISK) return;
     throw error;
   }

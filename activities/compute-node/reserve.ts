@@ -26,7 +26,7 @@ export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string): P
   const readInput = (): PlacementInput => ({ ...readPlacementInput(ports, placed), restoreTo });
   const startedAt = performance.now();
   let result = place(readInput());
-  // The change may be what lets the VM move, such as less memory or the removal of a data disk.
+  // The change may be what lets the VM migrate, such as less memory or the removal of a data disk.
   if ('reason' in result && placed !== stored) {
     placed = stored;
     result = place(readInput());

@@ -1,6 +1,6 @@
 /** Writes a ComputeNode's status and its events. */
 import { FAIL_ACTION, isNewFailure, isWarningPhase } from '../../core/compute-node/event-actions.ts';
-import { TOO_MANY_MOVES } from '../../core/compute-node/migration/target.ts';
+import { TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import type { Cause } from '../../core/compute-node/observation.ts';
 import { deservesWarningEvent } from '../../core/compute-node/warnings.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
@@ -35,7 +35,7 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
       message: message ?? `The VM is ${phase}`,
       action: isNewFailure(before, status) ? FAIL_ACTION : undefined,
     });
-  const isWaitingForTurn = stepError?.reason === TOO_MANY_MOVES.reason;
+  const isWaitingForTurn = stepError?.reason === TOO_MANY_MIGRATIONS.reason;
   if (
     stepError !== undefined &&
     !isWaitingForTurn &&
@@ -67,13 +67,13 @@ function recordMigration(ports: VmPorts, vm: ComputeNode, migration: Migration |
   const before = vm.status?.migration;
   if (migration === undefined || (migration.phase === before?.phase && migration.sequence === before.sequence)) return;
   const { phase, mode, cause, sourceNode, targetNode, reason, message } = migration;
-  const move = `${mode} move from node ${sourceNode} to node ${targetNode}`;
+  const summary = `${mode} move from node ${sourceNode} to node ${targetNode}`;
   if (phase === 'Preparing')
     recordVmEvent(ports, vm, 'Normal', {
       reason: 'MigrationStarted',
-      message: `${move}, for a ${cause.toLowerCase()}`,
+      message: `${summary}, for a ${cause.toLowerCase()}`,
     });
-  if (phase === 'Accepted') recordVmEvent(ports, vm, 'Normal', { reason: 'Migrated', message: move });
+  if (phase === 'Accepted') recordVmEvent(ports, vm, 'Normal', { reason: 'Migrated', message: summary });
   if (phase === 'Failed')
     recordVmEvent(ports, vm, 'Warning', {
       reason: 'MigrationFailed',

@@ -4,9 +4,9 @@ import { matchesSpec } from '../../core/compute-node/machine-change.ts';
 import {
   type Instance,
   isPlaced,
-  type Observation,
   type StoredVm,
   type Vm,
+  type VmObservation,
 } from '../../core/compute-node/observation.ts';
 import { placeChange } from '../../core/compute-node/placement/change.ts';
 import { planVm, type VmPlan } from '../../core/compute-node/plan.ts';
@@ -28,7 +28,7 @@ import type { VmKey } from './types.ts';
 export interface Snapshot {
   vm: Vm;
   step: Step | undefined;
-  observation: Observation;
+  observation: VmObservation;
   /** Set if the VM is placed and its cluster responds. */
   provider?: VmProvider;
 }
@@ -94,7 +94,7 @@ export function needsSync(ports: VmPorts, vm: ComputeNode): boolean {
   return (step !== undefined && status.stepError?.step !== step) || canonicalJson(status) !== canonicalJson(vm.status);
 }
 
-export function observeCached(ports: VmPorts, vm: ComputeNode): Observation {
+export function observeCached(ports: VmPorts, vm: ComputeNode): VmObservation {
   if (!isPlaced(vm)) return { kind: 'unplaced', leftovers: readLeftovers(ports, vm) };
   const access = ports.clusters.find(vm.status.placement);
   if (access.kind !== 'connected') return access;
@@ -103,7 +103,7 @@ export function observeCached(ports: VmPorts, vm: ComputeNode): Observation {
 }
 
 /** Whether a change fits is observed and not retried, so a blocked one adds nothing to the history while it waits. */
-function withInventory(ports: VmPorts, vm: StoredVm, instance: Instance): Observation {
+function withInventory(ports: VmPorts, vm: StoredVm, instance: Instance): VmObservation {
   const { placement } = vm.status;
   const canTell = instance.runtime !== undefined && instance.node === 'Ready';
   const change =
@@ -111,5 +111,5 @@ function withInventory(ports: VmPorts, vm: StoredVm, instance: Instance): Observ
   return { ...instance, change, leftovers: readLeftovers(ports, vm) };
 }
 
-const plan = ({ nowMs, config }: VmPorts, vm: ComputeNode, observation: Observation): VmPlan =>
+const plan = ({ nowMs, config }: VmPorts, vm: ComputeNode, observation: VmObservation): VmPlan =>
   planVm(vm, observation, { nowMs: nowMs(), schedulingTimeoutMs: config.schedulingTimeoutMs });

@@ -16,7 +16,7 @@ export interface VmProgress {
   /** `cluster/node` */
   location?: string;
   bootCount?: number;
-  /** The latest move. `phases` has all so far, because several can pass within one activity. */
+  /** The latest migration. `phases` has all so far, because several can pass within one activity. */
   migration?: Pick<Migration, 'sequence' | 'cause' | 'mode' | 'sourceNode' | 'targetNode' | 'reason'> & {
     phases: MigrationPhase[];
   };

@@ -1,4 +1,4 @@
-import type { Fence, Observation, ObserveRequest, WorkloadKey } from '../workload/types.ts';
+import type { Fence, ObserveRequest, WorkloadKey, WorkloadObservation } from '../workload/types.ts';
 
 export interface RecordRevisionRequest {
   key: WorkloadKey;
@@ -17,7 +17,7 @@ export interface RecordRevisionResult {
   collisionCount?: number;
   written: Record<string, string>;
   /** The observation requested in `look`. Absent if the workload is gone, terminating or recreated. */
-  seen?: Observation;
+  seen?: WorkloadObservation;
 }
 
 export interface RevisionActivities {

@@ -25,7 +25,13 @@ import { needsWorkflow } from './needs-workflow.ts';
 import { waitForObservation } from './observe.ts';
 import { PlanPacer } from './plan-pacer.ts';
 import { report } from './report.ts';
-import type { ApplyWavesRequest, ApplyWavesResult, Observation, ObserveRequest, WavesCheckpoint } from './types.ts';
+import type {
+  ApplyWavesRequest,
+  ApplyWavesResult,
+  ObserveRequest,
+  WavesCheckpoint,
+  WorkloadObservation,
+} from './types.ts';
 
 /** The activity returns after this time, or this many moves, which bounds the size of its checkpoints and result. */
 export const TIME_SLICE_MS = 120_000;
@@ -78,7 +84,7 @@ class WaveLoop {
   }
 
   /** @throws the signal's reason, or ApiError if the workload cannot be read. */
-  async #loop(): Promise<Observation> {
+  async #loop(): Promise<WorkloadObservation> {
     const { signal } = this.#attempt;
     for (;;) {
       signal.throwIfAborted();
@@ -96,7 +102,7 @@ class WaveLoop {
   }
 
   /** Without a wave, status changes are left to the workflow, which backs off if a pod keeps flapping. */
-  #needsOnlyStatus(observation: Observation): boolean {
+  #needsOnlyStatus(observation: WorkloadObservation): boolean {
     const isForRollout = hasUnsignaledBlocker(observation, this.#request.rolloutBlocker);
     return this.#hasUnreportedWave && this.#isStatusDue() && !observation.isQuiet && !isForRollout;
   }
@@ -111,7 +117,7 @@ class WaveLoop {
     return isStuck || this.#moveCount >= MOVES_PER_SLICE || this.#ports.nowMs() >= this.#startedAtMs + TIME_SLICE_MS;
   }
 
-  async #applyWave(observation: Observation): Promise<void> {
+  async #applyWave(observation: WorkloadObservation): Promise<void> {
     const { moves } = observation;
     // Opening a readiness gate late disrupts nothing, so such a wave needs no checkpoint.
     if (moves.some(({ act }) => act !== 'open-gate')) await this.#saveCheckpoint(moves);
@@ -132,7 +138,7 @@ class WaveLoop {
   }
 
   /** If planning again fails in the middle of a wave, the outcomes of its earlier writes are lost. */
-  async #send({ uid, moves: items, asOfMs }: Observation): Promise<MoveResult> {
+  async #send({ uid, moves: items, asOfMs }: WorkloadObservation): Promise<MoveResult> {
     const { key, context, fence } = this.#observeRequest();
     const { updateRevision, stableRevision } = this.#request.status;
     const request = { key, uid, context, fence, updateRevision, stableRevision, items, asOfMs };

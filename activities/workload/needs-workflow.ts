@@ -2,10 +2,10 @@
 import { hasNewUrgentBlocker } from '../../core/workload/plan/wave.ts';
 import { progressScore } from '../../core/workload/progress.ts';
 import { findRolloutBlocker } from '../../core/workload/rollout-notifications.ts';
-import type { ApplyWavesRequest, Observation } from './types.ts';
+import type { ApplyWavesRequest, WorkloadObservation } from './types.ts';
 
 /** One pass of the workflow clears each of these reasons, so the next `applyWaves` can make progress. */
-export const needsWorkflow = (request: ApplyWavesRequest, observation: Observation): boolean =>
+export const needsWorkflow = (request: ApplyWavesRequest, observation: WorkloadObservation): boolean =>
   isSpecNew(request, observation) ||
   (observation.reached && !request.toldReached) ||
   hasNewUrgentBlocker(observation.blockers, request.toldBlocked) ||
@@ -13,18 +13,18 @@ export const needsWorkflow = (request: ApplyWavesRequest, observation: Observati
   isProgressDue(request, observation);
 
 /** Also true for a workload that is gone, terminating or recreated, because it has no update revision. */
-const isSpecNew = ({ handled, status }: ApplyWavesRequest, observation: Observation): boolean =>
+const isSpecNew = ({ handled, status }: ApplyWavesRequest, observation: WorkloadObservation): boolean =>
   observation.updateRevision !== status.updateRevision ||
   observation.generation !== handled.generation ||
   observation.triggers !== handled.triggers;
 
-const isRolloutBlockerOver = ({ rolloutBlocker }: ApplyWavesRequest, observation: Observation): boolean =>
+const isRolloutBlockerOver = ({ rolloutBlocker }: ApplyWavesRequest, observation: WorkloadObservation): boolean =>
   Boolean(rolloutBlocker) && rolloutBlocker !== findRolloutBlocker(observation)?.reason;
 
 /** With a progress deadline, the workflow also needs a first observation to compare later ones with. */
 function isProgressDue(
   { progress, needsProgressBaseline }: ApplyWavesRequest,
-  { spec, counts, asOfMs }: Observation,
+  { spec, counts, asOfMs }: WorkloadObservation,
 ): boolean {
   if (needsProgressBaseline === true) return spec.progressDeadlineSeconds !== undefined;
   return progress !== undefined && progressScore(counts) > progress.stages && asOfMs >= progress.fromMs;

@@ -26,7 +26,7 @@ import type { Ports } from '../ports.ts';
 import type { ObservedState, ObservedStateResult } from './plan-input.ts';
 import { recoverRollout } from './recover-rollout.ts';
 import { buildStatusKeyInput } from './status-key.ts';
-import type { Observation, ObserveRequest, RolloutSpec } from './types.ts';
+import type { ObserveRequest, RolloutSpec, WorkloadObservation } from './types.ts';
 
 /** Hashes the annotations and the label through which users control the workload. */
 export function hashTriggerAnnotations({ metadata }: GameWorkload): string {
@@ -72,7 +72,7 @@ export function buildObservation(
   observed: ObservedState,
   plan: Plan,
   isQuiet: boolean,
-): Observation {
+): WorkloadObservation {
   const { workload, input, asOfMs } = observed;
   const { retired } = plan;
   const { hooks } = buildStatusKeyInput(observed, plan);
@@ -125,7 +125,7 @@ export function buildEmptyObservation(
   ports: Ports,
   { context, uid, fence }: ObserveRequest,
   result: Exclude<ObservedStateResult, { state: 'live' }>,
-): Observation {
+): WorkloadObservation {
   const isGone = result.state === 'gone';
   const emptySpec: RolloutSpec = { steps: [], stepsHash: '', pausedByUser: false, retryGates: false };
   return {
@@ -150,7 +150,7 @@ export function buildEmptyObservation(
   };
 }
 
-function identityOf(workload: GameWorkload): Pick<Observation, 'uid' | 'generation' | 'triggers' | 'spec'> {
+function identityOf(workload: GameWorkload): Pick<WorkloadObservation, 'uid' | 'generation' | 'triggers' | 'spec'> {
   return {
     uid: workload.metadata.uid ?? '',
     generation: workload.metadata.generation ?? 0,

@@ -7,7 +7,7 @@ import { aPod } from '../../test/support/fixtures/pods.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { hashTriggerAnnotations } from './observation.ts';
 import { observe } from './observe.ts';
-import type { Observation, ObserveRequest } from './types.ts';
+import type { ObserveRequest, WorkloadObservation } from './types.ts';
 
 useTestClock('skipping');
 
@@ -19,7 +19,7 @@ const runObserve = (
 
 const handled = ({ workload }: PodActivityFixture) => ({ generation: 1, triggers: hashTriggerAnnotations(workload) });
 
-const acts = ({ moves }: Observation) => moves.map(({ act, pod }) => `${act} ${pod}`);
+const acts = ({ moves }: WorkloadObservation) => moves.map(({ act, pod }) => `${act} ${pod}`);
 
 describe('observe', () => {
   it('returns immediately for a settled workload, without an API request', async () => {
@@ -166,7 +166,7 @@ describe('a waiting observation', () => {
     fixture.runClock();
     fixture.adopt(aPod('r1', 'lobby-a').build());
     fixture.adopt(aPod('r2', 'lobby-b').notReady(1_000).build());
-    let observed: Observation | undefined;
+    let observed: WorkloadObservation | undefined;
     const pending = runObserve(fixture).then((observation) => {
       observed = observation;
     });
@@ -238,7 +238,7 @@ describe('recovery after the workflow state is lost', () => {
     expect((await runObserve(fixture, { context })).stableRevision).toBe(want);
   });
 
-  async function recover(status: GameDeploymentStatus): Promise<Observation['recovered']> {
+  async function recover(status: GameDeploymentStatus): Promise<WorkloadObservation['recovered']> {
     const fixture = new PodActivityFixture({ replicas: 2 });
     const known = { canary: { revision: 'r1' }, updateRevision: 'r2', currentStepIndex: 3, ...status };
     fixture.cluster.put('gamedeployments', { ...fixture.workload, status: known });

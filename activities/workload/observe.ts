@@ -10,7 +10,7 @@ import { buildEmptyObservation, buildObservation, hashTriggerAnnotations } from 
 import { type ObservedState, planWithBlockers, readObservedState } from './plan-input.ts';
 import { PlanPacer } from './plan-pacer.ts';
 import { buildStatusKeyInput } from './status-key.ts';
-import type { Observation, ObserveRequest, WorkloadKey } from './types.ts';
+import type { ObserveRequest, WorkloadKey, WorkloadObservation } from './types.ts';
 
 /** Keeps a constantly changing pod from holding an observation past the activity's timeout. */
 const MAX_LONG_POLL_MS = 300_000;
@@ -20,7 +20,7 @@ const MAX_LONG_POLL_MS = 300_000;
  * @throws ApiError if neither the stores nor the API server can be read.
  * @throws the signal's reason on cancellation.
  */
-export async function observe(ports: Ports, request: ObserveRequest, attempt: Attempt): Promise<Observation> {
+export async function observe(ports: Ports, request: ObserveRequest, attempt: Attempt): Promise<WorkloadObservation> {
   const poll = async () => {
     try {
       return await waitForObservation(ports, request, attempt.signal);
@@ -33,7 +33,11 @@ export async function observe(ports: Ports, request: ObserveRequest, attempt: At
 }
 
 /** Observes once, without waiting for work. @throws like `observe`. */
-export async function observeOnce(ports: Ports, request: ObserveRequest, signal: AbortSignal): Promise<Observation> {
+export async function observeOnce(
+  ports: Ports,
+  request: ObserveRequest,
+  signal: AbortSignal,
+): Promise<WorkloadObservation> {
   const result = await readObservedState(ports, { ...request, minGeneration: request.handled.generation }, signal);
   if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
   const plan = makePlan(ports, request.key, result.observed);
@@ -51,7 +55,7 @@ export async function observeLocal(
   ports: Ports,
   request: ObserveRequest,
   signal: AbortSignal,
-): Promise<Observation | undefined> {
+): Promise<WorkloadObservation | undefined> {
   const timeout = AbortSignal.timeout(LOCAL_TIMEOUT_MS);
   try {
     return await observeIfReady(ports, request, AbortSignal.any([signal, timeout]));
@@ -66,7 +70,7 @@ async function observeIfReady(
   ports: Ports,
   request: ObserveRequest,
   signal: AbortSignal,
-): Promise<Observation | undefined> {
+): Promise<WorkloadObservation | undefined> {
   const result = await readObservedState(ports, { ...request, minGeneration: request.handled.generation }, signal);
   if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
   const { observed } = result;
@@ -84,7 +88,7 @@ export async function waitForObservation(
   request: ObserveRequest,
   signal: AbortSignal,
   pacer = new PlanPacer(ports),
-): Promise<Observation> {
+): Promise<WorkloadObservation> {
   const startedAtMs = ports.nowMs();
   let { fence, quorum } = request;
   const minGeneration = request.handled.generation;

@@ -7,10 +7,10 @@ import type { PlanInput } from '../../core/workload/plan/types.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { PauseCondition } from '../../crds/workload-status.ts';
 import type { ObservedState } from './plan-input.ts';
-import type { Observation } from './types.ts';
+import type { WorkloadObservation } from './types.ts';
 
 /** Recovers the step, pause and abort state from the status, for a workflow that lost its state. */
-export function recoverRollout({ workload, input }: ObservedState): NonNullable<Observation['recovered']> {
+export function recoverRollout({ workload, input }: ObservedState): NonNullable<WorkloadObservation['recovered']> {
   const { status } = workload;
   const isSameRollout = status?.updateRevision === input.updateRevision;
   const progressing = status?.conditions?.find(({ type }) => type === 'Progressing');

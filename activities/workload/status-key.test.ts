@@ -6,7 +6,7 @@ import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { hashTriggerAnnotations } from './observation.ts';
 import { observe } from './observe.ts';
-import type { Observation, ObserveRequest } from './types.ts';
+import type { ObserveRequest, WorkloadObservation } from './types.ts';
 
 useTestClock('skipping');
 
@@ -37,7 +37,7 @@ function podWaitingForHook() {
     });
   putRun({});
   const handled = { generation: 1, triggers: hashTriggerAnnotations(fixture.workload) };
-  const runObserve = (changes: Partial<ObserveRequest>): Promise<Observation> =>
+  const runObserve = (changes: Partial<ObserveRequest>): Promise<WorkloadObservation> =>
     observe(fixture.ports, fixture.observeRequest({ handled, ...changes }), anAttempt());
   return { runObserve, putRun };
 }

@@ -112,7 +112,7 @@ export interface DesiredScale {
   partition?: IntOrString;
 }
 
-export interface Observation {
+export interface WorkloadObservation {
   /** A consistent read found no such object. */
   gone: boolean;
   deleting: boolean;
@@ -217,7 +217,7 @@ export interface WavesCheckpoint {
 
 export interface ApplyWavesResult extends WavesCheckpoint {
   /** What the workflow must act on. Its moves have not been applied. Absent after an interruption or an error. */
-  observation?: Observation;
+  observation?: WorkloadObservation;
   /** How often the activity wrote the status, and the key and time of the last write. */
   reported?: { count: number; key: string; atMs: number };
   /** The message of the error that ended the activity. */
@@ -242,9 +242,9 @@ export interface WritePausedResult {
 
 /** The keys are the activity names stored in workflow histories. */
 export interface WorkloadActivities {
-  observe(request: ObserveRequest): Promise<Observation>;
+  observe(request: ObserveRequest): Promise<WorkloadObservation>;
   /** Observes without waiting, as a local activity (docs/adr/0018). Returns undefined if `observe` would wait. */
-  lookNow(request: ObserveRequest): Promise<Observation | undefined>;
+  lookNow(request: ObserveRequest): Promise<WorkloadObservation | undefined>;
   /** Observes, plans and applies waves until the workflow has something to do (docs/adr/0006). */
   applyWaves(request: ApplyWavesRequest): Promise<ApplyWavesResult>;
   /** Returns undefined if the workload is gone, or has a template that the workflow has not seen yet. */

@@ -6,7 +6,7 @@ import type { Operator } from '../../devstack/operator.ts';
 import { run } from '../../devstack/run.ts';
 import type { Devstack } from '../../devstack/stack.ts';
 import { applyObject, type BenchWorkloadRef, changeImage, waitForReady } from '../workloads.ts';
-import { type Observation, observeUpdate } from './observe.ts';
+import { type DowntimeObservation, observeUpdate } from './observe.ts';
 
 const MIB = 2 ** 20;
 const REGISTRY_MIB_PER_SECOND = 8;
@@ -27,7 +27,7 @@ const METHODS = {
 export type Method = keyof typeof METHODS;
 export type ImageSize = keyof typeof PADDING_MIB;
 
-export interface Update extends Observation {
+export interface Update extends DowntimeObservation {
   method: Method;
   size: ImageSize;
   /** Compressed. */

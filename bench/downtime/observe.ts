@@ -8,7 +8,7 @@ import { longestGapSeconds, type Sample, secondsDown } from './samples.ts';
 export const REQUEST_INTERVAL_MS = 20;
 const ENDPOINTS_INTERVAL_MS = 50;
 
-export interface Observation {
+export interface DowntimeObservation {
   downSeconds: number;
   longestGapSeconds: number;
   /** Time without a ready endpoint. */
@@ -72,7 +72,7 @@ export async function observeUpdate(
   service: string,
   version: number,
   update: () => Promise<void>,
-): Promise<Observation> {
+): Promise<DowntimeObservation> {
   const player = new ReconnectingPlayer(stack, service);
   const isServing = async (): Promise<boolean> =>
     (await player.sampleEndpoints()).isUp && (await player.sampleAnswer()).isUp;

@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander';
 import { type AcceptedCommand, waitForOutcome } from '../../client/compute-node/commands.ts';
 import { migrationOutcome } from '../../client/compute-node/migration-outcome.ts';
-import { describeCompletedMove, describeMovePhase } from '../../client/compute-node/migration-text.ts';
+import { describeCompletedMigration, describeMigrationPhase } from '../../client/compute-node/migration-text.ts';
 import { readVm } from '../../client/compute-node/read.ts';
 import { describePhase } from '../../client/compute-node/status-text.ts';
 import {
@@ -32,7 +32,7 @@ interface MigrateFlags extends RequestFlags {
   force?: boolean;
 }
 
-const MOVE_TIMEOUT_SECONDS = 3600;
+const MIGRATION_TIMEOUT_SECONDS = 3600;
 
 const HELP = `
 Ctrl-C and --timeout end only the waiting: the move continues.
@@ -56,14 +56,15 @@ export function addMigrateCommand(parent: Command): void {
       '--force',
       'with --abort: take the disk back from a target whose node is powered off and has the taint node.kubernetes.io/out-of-service; any writes there are lost',
     );
-  addRequestOptions(command, `${MOVE_TIMEOUT_SECONDS}, or ${DEFAULT_TIMEOUT_SECONDS} with --abort`)
+  addRequestOptions(command, `${MIGRATION_TIMEOUT_SECONDS}, or ${DEFAULT_TIMEOUT_SECONDS} with --abort`)
     .addHelpText('after', HELP)
     .action((vmName: string, flags: MigrateFlags) => runMigrateCommand(parseVmName(vmName), flags));
 }
 
 async function runMigrateCommand(vmName: string, flags: MigrateFlags): Promise<void> {
   const input = readInput(flags);
-  const timeoutSeconds = readTimeoutSeconds(flags) ?? (flags.abort ? DEFAULT_TIMEOUT_SECONDS : MOVE_TIMEOUT_SECONDS);
+  const timeoutSeconds =
+    readTimeoutSeconds(flags) ?? (flags.abort ? DEFAULT_TIMEOUT_SECONDS : MIGRATION_TIMEOUT_SECONDS);
   await withCluster(flags, async (client, namespace) => {
     const vm = await readVm(client, { namespace, name: vmName });
     const command = await sendRequest(flags, vm, flags.abort ? 'abortMigration' : 'migrate', input);
@@ -90,28 +91,28 @@ async function follow(
 ): Promise<string> {
   const isAbort = command.name === 'abortMigration';
   const progress = new MigrationProgress(process.stdout);
-  let move = vm.status?.migration;
+  let migration = vm.status?.migration;
   const { status } = await waitForOutcome(client, vm, {
     failure: `computenode/${vm.metadata.name} did not ${isAbort ? 'abort its move' : 'migrate'}`,
     timeoutSeconds,
     judge(current, waitedMs) {
       if (current.metadata.uid === command.uid && current.status?.migration?.sequence === command.sequence) {
-        move = current.status.migration;
-        progress.show(move, waitedMs);
+        migration = current.status.migration;
+        progress.show(migration, waitedMs);
       }
-      return migrationOutcome(current, command, move);
+      return migrationOutcome(current, command, migration);
     },
     describe: describeState,
   }).finally(() => progress.end());
   if (isAbort) return `stays on node ${status?.placement?.node}: its move was aborted`;
-  return move?.phase === 'Completed'
-    ? `migrated ${describeCompletedMove(move)}`
+  return migration?.phase === 'Completed'
+    ? `migrated ${describeCompletedMigration(migration)}`
     : `migrated to node ${status?.placement?.node}`;
 }
 
 function describeState(vm: ComputeNode): string {
-  const move = activeMigration(vm);
-  return move
-    ? `The move is in phase ${describeMovePhase(move)}`
+  const migration = activeMigration(vm);
+  return migration
+    ? `The move is in phase ${describeMigrationPhase(migration)}`
     : `It is on node ${vm.status?.placement?.node}, and ${describePhase(vm.status)}`;
 }

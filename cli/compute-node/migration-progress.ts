@@ -1,6 +1,6 @@
-/** Prints the progress of a move: a line for each phase, which a terminal updates in place. */
+/** Prints the progress of a migration: a line for each phase, which a terminal updates in place. */
 
-import { describeMovePhase } from '../../client/compute-node/migration-text.ts';
+import { describeMigrationPhase } from '../../client/compute-node/migration-text.ts';
 import { hasEnded } from '../../core/compute-node/migration/record.ts';
 import type { Migration, MigrationPhase } from '../../crds/compute/migration.ts';
 
@@ -24,15 +24,15 @@ export class MigrationProgress {
     this.#output = output;
   }
 
-  show(move: Migration, nowMs: number): void {
-    const { phase, reason, transitions } = move;
+  show(migration: Migration, nowMs: number): void {
+    const { phase, reason, transitions } = migration;
     // A short phase can pass between two reads.
     for (const earlier of transitions.slice(0, -1)) {
       if (!this.#phases.has(earlier.phase)) this.#startLine(earlier.phase, false);
       this.#phases.add(earlier.phase);
     }
-    if (hasEnded(move)) return;
-    const text = describeMovePhase(move);
+    if (hasEnded(migration)) return;
+    const text = describeMigrationPhase(migration);
     const isSameStep = this.#phases.has(phase) && this.#last?.reason === reason;
     if (isSameStep && text === this.#last?.text) return;
     if (isSameStep && this.#isLineOpen && this.#fits(text)) this.#output.write(`${CLEAR_LINE}${text}`);

@@ -1,7 +1,11 @@
 /** Renders ComputeNodes for `holdfast get`. */
 
 import { describeStepError, describeVm, joinParts } from '../../client/compute-node/fields.ts';
-import { describeCompletedMove, describeMovePhase, describeRoute } from '../../client/compute-node/migration-text.ts';
+import {
+  describeCompletedMigration,
+  describeMigrationPhase,
+  describeRoute,
+} from '../../client/compute-node/migration-text.ts';
 import { describeCause, describePhase, printable } from '../../client/compute-node/status-text.ts';
 import { hasEnded } from '../../core/compute-node/migration/record.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
@@ -53,7 +57,7 @@ function renderFields(vm: ComputeNode, nowMs: number): string {
   const { migration, stepError } = vm.status ?? {};
   const fields = {
     ...describeVm(vm),
-    ...(migration && describeMove(migration, nowMs)),
+    ...(migration && describeMigration(migration, nowMs)),
     Retrying: stepError && describeStepError(stepError),
   };
   return Object.entries(fields)
@@ -62,11 +66,11 @@ function renderFields(vm: ComputeNode, nowMs: number): string {
     .join('\n');
 }
 
-function describeMove(move: Migration, nowMs: number): Record<string, string> {
-  const summary = move.phase === 'Completed' ? describeCompletedMove(move) : describeRoute(move);
-  const route = joinParts(summary, move.cause === 'Cordon' && 'for a cordon');
-  if (!hasEnded(move)) return { Moving: `${route}; ${describeMovePhase(move)}` };
-  const cause = describeCause(move);
-  const age = formatTimeSince(move.transitions.at(-1)?.at, nowMs);
-  return { 'Last move': `${route}; ${move.phase} ${age} ago${cause && `: ${cause}`}` };
+function describeMigration(migration: Migration, nowMs: number): Record<string, string> {
+  const summary = migration.phase === 'Completed' ? describeCompletedMigration(migration) : describeRoute(migration);
+  const route = joinParts(summary, migration.cause === 'Cordon' && 'for a cordon');
+  if (!hasEnded(migration)) return { Moving: `${route}; ${describeMigrationPhase(migration)}` };
+  const cause = describeCause(migration);
+  const age = formatTimeSince(migration.transitions.at(-1)?.at, nowMs);
+  return { 'Last move': `${route}; ${migration.phase} ${age} ago${cause && `: ${cause}`}` };
 }

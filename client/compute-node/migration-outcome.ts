@@ -10,7 +10,7 @@ import { describeCause, describePhase } from './status-text.ts';
 const REPLACED: CommandOutcome = { failure: 'a later move replaced this one' };
 const UNSETTLED_PHASES: readonly ComputeNodeStatus['phase'][] = ['Provisioning', 'Starting', 'Restarting'];
 
-/** `lastSeen` is the latest state of the command's move, or of an earlier one if that has not been seen. */
+/** `lastSeen` is the latest state of the command's migration, or of an earlier one if that has not been seen. */
 export function migrationOutcome(
   { metadata, status = {} }: ComputeNode,
   command: AcceptedCommand<MigrationCommandName>,
@@ -20,25 +20,25 @@ export function migrationOutcome(
   const { migration, placement } = status;
   if (migration === undefined || migration.sequence < command.sequence) return 'pending';
   const isReplaced = migration.sequence > command.sequence;
-  const move = isReplaced ? lastSeen : migration;
-  if (move?.sequence !== command.sequence) return REPLACED;
-  // A cordon can start the next move between two reads. That one starts from where this one has left the VM.
-  const hasMoved = isReplaced ? migration.sourceNode !== move.sourceNode : isCommitted(move);
-  const isOver = isReplaced || hasEnded(move);
+  const own = isReplaced ? lastSeen : migration;
+  if (own?.sequence !== command.sequence) return REPLACED;
+  // A cordon can start the next migration between two reads. That one starts from where this one has left the VM.
+  const hasMigrated = isReplaced ? migration.sourceNode !== own.sourceNode : isCommitted(own);
+  const isOver = isReplaced || hasEnded(own);
   if (command.name === 'abortMigration') {
-    if (hasMoved) return { failure: `the abort came too late, and the VM is now on node ${placement?.node}` };
+    if (hasMigrated) return { failure: `the abort came too late, and the VM is now on node ${placement?.node}` };
     return isOver ? 'done' : 'pending';
   }
   if (!isOver) return 'pending';
-  if (hasMoved) return bootOutcome(status);
-  // A command can redirect a move that waits.
-  if (move.phase === 'Pending') return REPLACED;
-  return { failure: `${describeCause(move) || 'the move was given up'}. It is still on node ${move.sourceNode}` };
+  if (hasMigrated) return bootOutcome(status);
+  // A command can redirect a migration that waits.
+  if (own.phase === 'Pending') return REPLACED;
+  return { failure: `${describeCause(own) || 'the move was given up'}. It is still on node ${own.sourceNode}` };
 }
 
 const isCommitted = ({ phase }: Migration): boolean => phase === 'Accepted' || phase === 'Completed';
 
-/** After a move with a reboot, the guest may boot only when the move has ended. */
+/** After a migration with a reboot, the guest may boot only when the migration has ended. */
 function bootOutcome(status: ComputeNodeStatus): CommandOutcome {
   const { phase, power, placement } = status;
   if (power?.state !== 'Running') return 'done';

@@ -1,4 +1,4 @@
-/** Describes the move of a VM. */
+/** Describes the migration of a VM. */
 
 import { formatAge } from '../../core/util/age.ts';
 import type { Migration, MigrationMode, MigrationPhase } from '../../crds/compute/migration.ts';
@@ -6,7 +6,7 @@ import { describeCause, printable } from './status-text.ts';
 
 const MODES: Record<MigrationMode, string> = { Live: 'live', Restart: 'with a reboot', Stopped: 'while stopped' };
 
-const ACTIVITIES: Record<MigrationPhase, (move: Migration) => string> = {
+const ACTIVITIES: Record<MigrationPhase, (migration: Migration) => string> = {
   Pending: () => '',
   Preparing: ({ targetNode }) => `starting a pod on node ${targetNode}`,
   Copying: describeCopy,
@@ -23,9 +23,9 @@ const ACTIVITIES: Record<MigrationPhase, (move: Migration) => string> = {
 };
 
 /** `Copying: disk 45% of 20.0 GiB`. A reason takes the place of what the phase usually does. */
-export function describeMovePhase(move: Migration): string {
-  const detail = describeCause(move) || printable(ACTIVITIES[move.phase](move));
-  return detail === '' ? move.phase : `${move.phase}: ${detail}`;
+export function describeMigrationPhase(migration: Migration): string {
+  const detail = describeCause(migration) || printable(ACTIVITIES[migration.phase](migration));
+  return detail === '' ? migration.phase : `${migration.phase}: ${detail}`;
 }
 
 /** `from node n1 to node n2, live` */
@@ -35,11 +35,11 @@ export function describeRoute({ sourceNode, targetNode, requestedNode, mode }: M
 }
 
 /** `from node n1 to node n2, live, in 14s, with a pause of 180 ms` */
-export function describeCompletedMove(move: Migration): string {
-  const [first, last] = [move.transitions[0], move.transitions.at(-1)];
+export function describeCompletedMigration(migration: Migration): string {
+  const [first, last] = [migration.transitions[0], migration.transitions.at(-1)];
   const duration = first && last ? `, in ${formatAge(Date.parse(first.at), Date.parse(last.at))}` : '';
-  const pauseMs = move.progress?.pauseMs;
-  return `${describeRoute(move)}${duration}${pauseMs === undefined ? '' : `, with a pause of ${pauseMs} ms`}`;
+  const pauseMs = migration.progress?.pauseMs;
+  return `${describeRoute(migration)}${duration}${pauseMs === undefined ? '' : `, with a pause of ${pauseMs} ms`}`;
 }
 
 function describeCopy({ progress }: Migration): string {

@@ -5,10 +5,10 @@ import { ApiError } from '../../kubernetes/errors.ts';
 import { makeView, paused } from '../../test/support/fixtures/status.ts';
 import type { RolloutReport } from '../../workflows/rollout/query.ts';
 import type { WorkloadView } from '../workload/view.ts';
-import { followRollout, type Observation } from './follow.ts';
+import { followRollout, type RolloutObservation } from './follow.ts';
 import type { RolloutLookup } from './overview.ts';
 
-const seen = (state: RolloutOutcome['state'], reason: string, template = 'a'): Observation => ({
+const seen = (state: RolloutOutcome['state'], reason: string, template = 'a'): RolloutObservation => ({
   workload: { spec: { template }, status: { updateRevision: 'r2', currentStepIndex: 1 } } as unknown as WorkloadView,
   outcome: { state, reason, message: '' },
 });
@@ -23,7 +23,7 @@ const running = (view: RolloutView, toRevision = 'r2'): RolloutLookup => ({
 });
 
 /** `timeline` maps seconds to what is read from then on. Returns the outcome and when it was reported. */
-async function follow(timeline: Record<number, Observation | Error>, rollout: RolloutLookup = NO_TEMPORAL) {
+async function follow(timeline: Record<number, RolloutObservation | Error>, rollout: RolloutLookup = NO_TEMPORAL) {
   let nowMs = 0;
   const { outcome } = await followRollout(
     {

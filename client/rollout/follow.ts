@@ -9,19 +9,19 @@ import { readWorkload } from '../workload/adapters.ts';
 import type { WorkloadKey, WorkloadView } from '../workload/view.ts';
 import { type RolloutLookup, readRollout } from './overview.ts';
 
-export interface Observation {
+export interface RolloutObservation {
   workload: WorkloadView;
   outcome: RolloutOutcome;
 }
 
 export interface FollowPorts extends Clock {
-  observe(): Promise<Observation>;
+  observe(): Promise<RolloutObservation>;
   readRollout(workload: WorkloadView): Promise<RolloutLookup>;
   onProgress(outcome: RolloutOutcome): void;
 }
 
 /** An outcome that is still `progressing` means that the time is up. */
-export interface FollowResult extends Observation {
+export interface FollowResult extends RolloutObservation {
   /** Present if the rollout workflow was asked about the outcome. */
   rollout?: RolloutLookup;
 }
@@ -89,7 +89,7 @@ const SUPERSEDED: RolloutOutcome = {
 const OUTDATED: RolloutOutcome = { ...NOT_OBSERVED, message: 'Waiting for the status to catch up with the rollout' };
 
 /** Undefined if the workflow's state is unknown. */
-function confirms(rollout: RolloutLookup, { workload, outcome }: Observation): boolean | undefined {
+function confirms(rollout: RolloutLookup, { workload, outcome }: RolloutObservation): boolean | undefined {
   const { updateRevision, currentStepIndex } = workload.status ?? {};
   if (rollout.from === 'result')
     return rollout.result.outcome === 'Completed' && rollout.result.toRevision === updateRevision ? false : undefined;

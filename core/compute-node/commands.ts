@@ -26,7 +26,7 @@ export type MigrationCommandName = (typeof MIGRATION_COMMANDS)[number];
 export interface MigrationCommandInput extends Pick<PowerCommandInput, 'by' | 'reason'> {
   /** Only `migrate`. Defaults to the best node. */
   node?: string;
-  /** Only `migrate`: reboot a running guest once instead of moving it live. */
+  /** Only `migrate`: reboot a running guest once instead of migrating it live. */
   restart?: boolean;
   /** Only `abortMigration`: take the disk back from a target whose node is fenced. */
   force?: boolean;

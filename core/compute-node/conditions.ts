@@ -4,13 +4,13 @@ import { isNodeLocal } from './disks/disk.ts';
 import { GUEST_NOT_READY } from './guest-readiness.ts';
 import { isPodOutdated, listChangedFields, needsSameAddress } from './machine-change.ts';
 import { liveMigratable } from './migration/summary.ts';
-import { type Instance, isPlaced, type Observation, type Vm } from './observation.ts';
+import { type Instance, isPlaced, type Vm, type VmObservation } from './observation.ts';
 import { findUnreachable, type Summary } from './phase.ts';
 import { wantsOtherNode } from './pod-replacement.ts';
 import { hasOutdatedAgent, hasOutdatedQemu } from './pod-updates.ts';
 import { listWarnings } from './warnings.ts';
 
-export function listConditions(vm: Vm, observation: Observation, summary: Summary): Condition[] {
+export function listConditions(vm: Vm, observation: VmObservation, summary: Summary): Condition[] {
   const stored = (type: string): Condition | undefined => vm.status.conditions?.find((each) => each.type === type);
   const isRuntimeKnown = observation.kind === 'instance' && observation.runtime !== undefined;
   return [
@@ -53,7 +53,7 @@ function placed(vm: Vm): Condition {
       };
 }
 
-function reachable(vm: Vm, observation: Observation): Condition | undefined {
+function reachable(vm: Vm, observation: VmObservation): Condition | undefined {
   if (observation.kind === 'unplaced') return undefined;
   const cause = findUnreachable(vm, observation);
   return { type: 'Reachable', status: cause === undefined ? 'True' : 'False', reason: 'Reachable', ...cause };

@@ -29,7 +29,7 @@ export const POWER_STATUS_ANNOTATION = `${KEY_PREFIX}power-status`;
 export const AGENT_IMAGE_ANNOTATION = `${KEY_PREFIX}agent-image`;
 /** The allocation that a pod was created for. Pods of 0.2 have none. */
 export const ALLOCATION_ANNOTATION = `${KEY_PREFIX}allocation`;
-/** "true" on the target pod of a move if it only receives the disk, and another pod will run the guest. */
+/** "true" on the target pod of a migration if it only receives the disk, and another pod will run the guest. */
 export const RECEIVER_ANNOTATION = `${KEY_PREFIX}receiver`;
 export const NODE_REPORT_ANNOTATION = `${KEY_PREFIX}node-report`;
 

@@ -47,7 +47,7 @@ export interface Leftovers {
   pods: string[];
 }
 
-export type Observation = { leftovers?: Leftovers } & (
+export type VmObservation = { leftovers?: Leftovers } & (
   | Instance
   | { kind: 'unplaced' }
   /** The cluster stopped responding a short time ago. The phase is kept, and nothing is done. */
@@ -98,6 +98,6 @@ export const isPodOfOtherVm = ({ metadata }: Pod, vm: ComputeNode): boolean => {
   return instanceId !== undefined && !listInstanceIds(vm).includes(instanceId);
 };
 
-/** A VM has two during a move. */
+/** A VM has two during a migration. */
 export const listInstanceIds = ({ status }: ComputeNode): string[] =>
   [status?.placement, status?.migration?.peer].flatMap((placement) => placement?.instanceId ?? []);

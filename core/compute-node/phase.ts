@@ -10,7 +10,7 @@ import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readi
 import { explainStuckPeer } from './migration/peer.ts';
 import { summarizeHandover } from './migration/summary.ts';
 import { ABANDON_ANNOTATION, AGENT_CONTAINER } from './names.ts';
-import { type Cause, type Instance, isPlaced, type Observation, type Vm } from './observation.ts';
+import { type Cause, type Instance, isPlaced, type Vm, type VmObservation } from './observation.ts';
 import { findContainerProblem } from './pod-problems.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
 import { awaitsRecovery } from './recovery.ts';
@@ -22,7 +22,7 @@ export interface Summary extends Partial<Cause> {
 /** How long a pod may be unready while its agent last reported a running guest. This covers a restart of the agent. */
 const AGENT_GRACE_MS = 60_000;
 
-export function summarize(vm: Vm, observation: Observation, nowMs: number): Summary {
+export function summarize(vm: Vm, observation: VmObservation, nowMs: number): Summary {
   const { phase = 'Pending', reason, message, stepError, power } = vm.status;
   const unreachable = findUnreachable(vm, observation);
   const stuckPeer = observation.kind === 'instance' ? explainStuckPeer(vm, observation) : undefined;
@@ -44,7 +44,7 @@ export function summarize(vm: Vm, observation: Observation, nowMs: number): Summ
   return power.state === 'Running' ? { phase: 'Pending' } : { phase: 'Stopped', reason: 'NeverStarted' };
 }
 
-export function findUnreachable({ status }: Vm, observation: Observation): Cause | undefined {
+export function findUnreachable({ status }: Vm, observation: VmObservation): Cause | undefined {
   if (observation.kind === 'unreachable') return { reason: observation.reason, message: observation.message };
   if (observation.kind !== 'instance' || observation.node === 'Ready') return undefined;
   const problem = observation.node === 'Missing' ? 'does not exist' : 'is not ready';

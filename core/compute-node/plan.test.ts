@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type Changes, LONG_AGO, NOW, OPTIONS, scenario } from '../../test/support/fixtures/vm-scenario.ts';
 import { ABANDON_ANNOTATION, NAME_LABEL, RESTORE_ANNOTATION } from './names.ts';
-import type { Observation } from './observation.ts';
+import type { VmObservation } from './observation.ts';
 import { planVm } from './plan.ts';
 import { findContainerProblem } from './pod-problems.ts';
 import { imagePatch, metadataPatch } from './pod-updates.ts';
@@ -78,7 +78,7 @@ test.for(CASES)('%s', ([, changes, summary, step]) => {
   expect(planVm({ ...vm, status: plan.status }, instance, { ...OPTIONS, nowMs: OPTIONS.nowMs + 1_000 })).toEqual(plan);
 });
 
-test.for<Observation>([{ kind: 'stale' }, UNREACHABLE])(
+test.for<VmObservation>([{ kind: 'stale' }, UNREACHABLE])(
   'nothing is done or given up while the cluster is $kind',
   (observation) => {
     for (const [, changes] of CASES) {

@@ -14,7 +14,7 @@ import { importedSizeGiB } from './disks/growth.ts';
 import { recordChange } from './machine-change.ts';
 import { countsAsFailure } from './migration/abort.ts';
 import { advanceMigration } from './migration/advance.ts';
-import { type InitializedStatus, type Instance, isPlaced, type Observation, type Vm } from './observation.ts';
+import { type InitializedStatus, type Instance, isPlaced, type Vm, type VmObservation } from './observation.ts';
 import { summarize, toOpenStackStatus } from './phase.ts';
 import { applyObservation, applySpec } from './power.ts';
 import { keepsStepError, nextStep, type Step } from './steps.ts';
@@ -34,7 +34,7 @@ export const MAX_MESSAGE_LENGTH = 2048;
 const MAX_FAILED_NODES = 16;
 const PLACING_STEPS = new Set<Step | undefined>(['placeVm', 'reserveVmChange', 'placeVmTarget']);
 
-export function planVm(stored: ComputeNode, observation: Observation, options: PlanOptions): VmPlan {
+export function planVm(stored: ComputeNode, observation: VmObservation, options: PlanOptions): VmPlan {
   const { nowMs } = options;
   const observed: Vm = {
     ...stored,
@@ -74,7 +74,7 @@ function initialize(vm: ComputeNode, nowMs: number): InitializedStatus {
 /** A locally administered unicast address, from the last 40 bits of a random UUID. */
 const generateMac = (uid: string): string => `02${uid.slice(-10).replace(/../g, ':$&')}`;
 
-function recordObservation(vm: Vm, observation: Observation, options: PlanOptions): InitializedStatus {
+function recordObservation(vm: Vm, observation: VmObservation, options: PlanOptions): InitializedStatus {
   const { status } = vm;
   const { power, placement } = status;
   if (placement === undefined) return { ...status, power: { ...power, observedSequence: power.sequence } };
@@ -106,7 +106,7 @@ function recordObservation(vm: Vm, observation: Observation, options: PlanOption
 const addFailedNode = ({ failedNodes = [] }: InitializedStatus, node: string): string[] =>
   [...new Set([node, ...failedNodes])].slice(0, MAX_FAILED_NODES);
 
-function recordMigration(vm: Vm, observation: Observation, options: PlanOptions): InitializedStatus {
+function recordMigration(vm: Vm, observation: VmObservation, options: PlanOptions): InitializedStatus {
   if (!isPlaced(vm) || isCopy(vm) || observation.kind !== 'instance') return vm.status;
   const { status } = vm;
   const migration = advanceMigration(vm, observation, options);

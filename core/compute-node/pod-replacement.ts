@@ -29,7 +29,11 @@ const REPLACE_RULES: readonly ReplaceRule[] = [
     replace: false,
   },
   { name: 'a copy holds the pod', when: ({ vm, instance }) => isHeldByCopy(vm, instance), replace: false },
-  { name: 'a stopped VM changes node', when: ({ vm, instance }) => isMoving(vm) && isOff(instance), replace: true },
+  {
+    name: 'a stopped VM changes node',
+    when: ({ vm, instance }) => isChangingNode(vm) && isOff(instance),
+    replace: true,
+  },
   {
     name: 'a restart upgrades a member of a Release',
     when: ({ vm, pod, instance }) =>
@@ -50,7 +54,7 @@ const REPLACE_RULES: readonly ReplaceRule[] = [
   { name: 'no new pod could follow', when: ({ vm, instance }) => !canCreatePod(vm, instance), replace: false },
   { name: 'the VM is off', when: ({ instance }) => isOff(instance) && !isRunning(instance), replace: true },
   // Without a pod the VM would also be moved, which only a stop may cause.
-  { name: 'a running VM wants another node', when: ({ vm }) => isMoving(vm), replace: false },
+  { name: 'a running VM wants another node', when: ({ vm }) => isChangingNode(vm), replace: false },
   { name: 'no start or restart is due', when: ({ vm, pod }) => !hasUndeliveredStart(vm, pod), replace: false },
   { name: 'the VM restarts', when: ({ vm, pod }) => isRestarting(vm, pod), replace: true },
   { name: 'a failed VM starts again', when: ({ instance }) => instance.agent?.state === 'failed', replace: true },
@@ -86,12 +90,12 @@ function isRestarting({ status: { power } }: PlacedVm, pod: Pod): boolean {
 function isUpgradedByRestart(vm: PlacedVm, instance: Instance): boolean {
   const isOutdated = hasOutdatedQemu(instance) || hasOutdatedAgent(instance);
   const isMember = hasReleaseLabel(vm);
-  return isMember && isOutdated && canCreatePod(vm, instance) && !isMoving(vm) && !needsSameAddress(vm);
+  return isMember && isOutdated && canCreatePod(vm, instance) && !isChangingNode(vm) && !needsSameAddress(vm);
 }
 
 export const wantsOtherNode = ({ spec, status: { placement } }: PlacedVm): boolean =>
   (spec.placement?.nodeName ?? placement.node) !== placement.node;
 
 /** A VM on a claim follows `nodeName` without a copy. A migration that has no second pod must not keep it on a dead node. */
-export const isMoving = (vm: PlacedVm): boolean =>
+export const isChangingNode = (vm: PlacedVm): boolean =>
   wantsOtherNode(vm) && !isNodeLocal(vm, vm.status.placement) && vm.status.migration?.peer === undefined;

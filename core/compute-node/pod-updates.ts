@@ -7,7 +7,7 @@ import { canonicalJson } from '../util/canonical-json.ts';
 import { toDefinition } from './definition.ts';
 import { findTerminatingClaim } from './disks/protection.ts';
 import { isPodOfPlacement } from './machine-change.ts';
-import { findMoveBlocker, movesOnCordon } from './migration/eligibility.ts';
+import { findMigrationBlocker, migratesOnCordon } from './migration/eligibility.ts';
 import { activeMigration } from './migration/record.ts';
 import { requestFor } from './migration/requests.ts';
 import {
@@ -61,9 +61,11 @@ export function metadataPatch(
   if (pod === undefined || isReplacingQemu(pod)) return undefined;
   const { labels: currentLabels = {}, annotations: current = {} } = pod.metadata;
   const staysOff = agent?.state === 'stopped' && agent.sequence === vm.status.power.sequence;
-  // A drain must not take the pod that a move or a backup needs to read the disk.
-  const mayMove = activeMigration(vm) !== undefined || (movesOnCordon(vm) && findMoveBlocker(vm) === undefined);
-  const isEvictable = staysOff && !mayMove && !vm.status.activeCopy && findTerminatingClaim(vm, instance) === undefined;
+  // A drain must not take the pod that a migration or a backup needs to read the disk.
+  const mayMigrate =
+    activeMigration(vm) !== undefined || (migratesOnCordon(vm) && findMigrationBlocker(vm) === undefined);
+  const isEvictable =
+    staysOff && !mayMigrate && !vm.status.activeCopy && findTerminatingClaim(vm, instance) === undefined;
   // After the restore of an older status, the pod may have no room or no volumes for the placement's machine.
   const definition = isPodOfPlacement(vm, pod) && {
     [DEFINITION_ANNOTATION]: canonicalJson(toDefinition(vm, vm.status.placement, instance)),

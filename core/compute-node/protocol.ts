@@ -53,7 +53,10 @@ export interface PowerRequest {
   gracePeriodSeconds: number;
   /** Carried out at most once per `sequence`. If the VM is off, it is started instead. */
   restart?: { sequence: number; mode: PowerMode; gracePeriodSeconds: number; fallback: 'Hard' | 'None' };
-  /** During a move, the other fields do not change, and a `Restart` move shuts down within `gracePeriodSeconds`. */
+  /**
+   * During a migration, the other fields do not change, and a `Restart` migration shuts down within
+   * `gracePeriodSeconds`.
+   */
   transfer?: TransferRequest;
 }
 
@@ -96,7 +99,7 @@ export interface PowerStatus {
   firmware?: Firmware;
   /** Absent for the agents of 0.2, which ignore `PowerRequest.transfer`. */
   canTransfer?: boolean;
-  /** Why the running qemu process cannot move live, whatever the spec says. */
+  /** Why the running qemu process cannot migrate live, whatever the spec says. */
   liveBlocker?: { reason: string; message: string };
   transfer?: TransferReport;
 }

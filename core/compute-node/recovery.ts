@@ -13,11 +13,12 @@ export const isTooYoungToReplace = ({ metadata }: Pod, nowMs: number): boolean =
 /** With recovery policy Manual, a lost pod is replaced only for a request that it never saw. */
 export function awaitsRecovery(vm: Vm): boolean {
   const { bootCount, power } = vm.status;
-  const isNeededForMove = isReplacingReceiver(vm) || (activeMigration(vm) !== undefined && power.state === 'Stopped');
+  const isNeededForMigration =
+    isReplacingReceiver(vm) || (activeMigration(vm) !== undefined && power.state === 'Stopped');
   return (
     vm.spec.recoveryPolicy === 'Manual' &&
     bootCount > 0 &&
     power.observedSequence === power.sequence &&
-    !isNeededForMove
+    !isNeededForMigration
   );
 }

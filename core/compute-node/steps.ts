@@ -11,8 +11,8 @@ import { isAlive, isReceiver, isReplacingReceiver } from './migration/peer.ts';
 import { activeMigration, isUndecided } from './migration/record.ts';
 import { isHeldByCordon, MIGRATION_STEPS, needsTarget, nextReleaseStep, nextTransferStep } from './migration/steps.ts';
 import { ABANDON_ANNOTATION, FINALIZER, RESTORE_ANNOTATION } from './names.ts';
-import { type Instance, isPlaced, type Observation, type PlacedVm, type Vm } from './observation.ts';
-import { canCreatePod, isMoving, shouldReplacePod } from './pod-replacement.ts';
+import { type Instance, isPlaced, type PlacedVm, type Vm, type VmObservation } from './observation.ts';
+import { canCreatePod, isChangingNode, shouldReplacePod } from './pod-replacement.ts';
 import { imagePatch, metadataPatch } from './pod-updates.ts';
 import { cutsPower } from './power.ts';
 import { isTooYoungToReplace } from './recovery.ts';
@@ -34,7 +34,7 @@ export const STEPS = [
 ] as const;
 export type Step = (typeof STEPS)[number];
 
-export function nextStep(vm: Vm, observation: Observation, nowMs: number): Step | undefined {
+export function nextStep(vm: Vm, observation: VmObservation, nowMs: number): Step | undefined {
   const hasFinalizer = vm.metadata.finalizers?.includes(FINALIZER) === true;
   if (!hasFinalizer) return isTerminating(vm) ? undefined : 'addVmFinalizer';
   if (isTerminating(vm) && (!isPlaced(vm) || isAbandoned(vm) || isCopy(vm))) return 'removeVmFinalizer';
@@ -87,7 +87,7 @@ const RULES_WITHOUT_POD: readonly SetupRule[] = [
     when: (vm, { peer }) => isReplacingReceiver(vm) && peer?.pod !== undefined,
     step: undefined,
   },
-  { name: 'the VM changes node', when: isMoving, step: 'placeVm' },
+  { name: 'the VM changes node', when: isChangingNode, step: 'placeVm' },
   RESERVE_CHANGE,
   { name: 'the node can take a pod', when: canCreatePod, step: 'createVmPod' },
 ];
@@ -128,7 +128,7 @@ function nextSetupStep(vm: PlacedVm, instance: Instance): Step | undefined {
 function hasUselessUnscheduledPod(vm: PlacedVm, instance: Instance): boolean {
   const { pod } = instance;
   if (pod === undefined || pod.spec.nodeName !== undefined) return false;
-  return isMoving(vm) || isPodOutdated(vm, pod) || isHeldByCordon(vm, instance);
+  return isChangingNode(vm) || isPodOutdated(vm, pod) || isHeldByCordon(vm, instance);
 }
 
 function needsUpdate(vm: PlacedVm, instance: Instance): boolean {
@@ -150,7 +150,7 @@ function nextUpkeepStep(vm: PlacedVm, instance: Instance): Step | undefined {
 }
 
 /** The UID of the rebuilt cluster, once a user has confirmed it. The old cluster might still run the VM. */
-export function restoreTarget(vm: Vm, observation: Observation): string | undefined {
+export function restoreTarget(vm: Vm, observation: VmObservation): string | undefined {
   const successorUid = observation.kind === 'unreachable' ? observation.successorUid : undefined;
   return !isTerminating(vm) && successorUid === vm.metadata.annotations?.[RESTORE_ANNOTATION]
     ? successorUid

@@ -2,7 +2,7 @@
  * The messages with which two agents copy a root disk. They travel in `PowerRequest` and `PowerStatus`, because the
  * volumes of an existing pod cannot change. They are stored in the API, so they hold no secret.
  *
- * An agent boots only a disk file that has its usual name, and in a move at most one side has that name. The source
+ * An agent boots only a disk file that has its usual name, and in a migration at most one side has that name. The source
  * yields by renaming its file away. The target accepts or refuses by renaming the file that it received, so exactly one
  * of the two happens.
  */
@@ -16,7 +16,7 @@ export type TransferMode = MigrationMode | 'Copy';
 
 /** Controller to agent. */
 export interface TransferRequest {
-  /** A UUID for one attempt. In a move, it is the instance ID of the target. */
+  /** A UUID for one attempt. In a migration, it is the instance ID of the target. */
   id: string;
   role: 'Source' | 'Target';
   mode: TransferMode;

@@ -11,9 +11,9 @@ import {
   type Instance,
   isPlaced,
   type Leftovers,
-  type Observation,
   type PlacedVm,
   type Vm,
+  type VmObservation,
 } from './observation.ts';
 
 const MAX_NAMES = 3;
@@ -38,7 +38,7 @@ export const deservesWarningEvent = ({ type, reason = '' }: Condition): boolean 
   (type in OF_INSTANCE || type in OF_LEFTOVERS) && !HARMLESS_REASONS.has(reason);
 
 /** A condition stays as it is while its cause cannot be observed. */
-export function listWarnings(vm: Vm, observation: Observation): (Condition | undefined)[] {
+export function listWarnings(vm: Vm, observation: VmObservation): (Condition | undefined)[] {
   const stored = (type: string): Condition | undefined => vm.status.conditions?.find((each) => each.type === type);
   const { leftovers } = observation;
   const ofInstance = Object.entries(OF_INSTANCE).map(([type, explain]) => {

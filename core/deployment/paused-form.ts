@@ -36,7 +36,7 @@ export const hideSaturation = (newSet: ReplicaSet, goals: Sizes, replicas: numbe
 export const hiddenSaturationFirst = (left: ReplicaSetUpdate, right: ReplicaSetUpdate): number =>
   Number(right.annotations?.[DESIRED_ANNOTATION] === null) - Number(left.annotations?.[DESIRED_ANNOTATION] === null);
 
-export interface Progress extends Pick<RolloutRecord, 'progress'> {
+export interface PausedFormProgress extends Pick<RolloutRecord, 'progress'> {
   endsAtMs?: number;
 }
 
@@ -44,7 +44,7 @@ export interface Progress extends Pick<RolloutRecord, 'progress'> {
 export function trackProgress(
   { record, target, sets }: { record: RolloutRecord; target: ReplicaSet; sets: ReplicaSet[] },
   { deadlineMs, nowMs }: { deadlineMs: number; nowMs: number },
-): Progress {
+): PausedFormProgress {
   const score = 2 * sizeOf(target) + availableOf(target) - sumOf(sets, sizeOf);
   const intervalMs = deadlineMs / MAX_WRITES_PER_DEADLINE;
   const stored = record.progress;

@@ -8,7 +8,7 @@ import { conditionsOf, findCondition, withCondition } from './conditions.ts';
 import { findMissedDeadline } from './events.ts';
 import { isPausedByUser } from './forms.ts';
 import { deadlineMsOf } from './native-status.ts';
-import { type Progress, trackProgress } from './paused-form.ts';
+import { type PausedFormProgress, trackProgress } from './paused-form.ts';
 import { RECORD_CONDITION, withRecord } from './rollout-record.ts';
 import type { Snapshot } from './snapshot.ts';
 import type { Problem } from './types.ts';
@@ -84,7 +84,7 @@ function findStall({ input, problem, prewarmHold, record, stable }: Snapshot, is
 }
 
 /** In the other forms, the `Progressing` condition holds the clock. */
-function findProgress(snapshot: Snapshot): Progress {
+function findProgress(snapshot: Snapshot): PausedFormProgress {
   const { input, form, record, target, sets, isHeld, isReached } = snapshot;
   const deadlineMs = deadlineMsOf(snapshot);
   if (form !== 'paused' || deadlineMs === undefined || record === undefined || isHeld || isReached) return {};

@@ -6,7 +6,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isGameStatefulSet } from '../workload/kinds.ts';
 import type { Plan } from '../workload/plan/types.ts';
 
-export interface Progress {
+export interface SimulationProgress {
   limits: Plan['resolved'];
   /** The old pods that the partition lets be updated. */
   remaining: number;
@@ -16,7 +16,10 @@ export interface Progress {
 /** The last waves keep their real size, because they decide which pods a surge replaces. */
 const EXACT_LAST_WAVES = 2;
 
-export function withWiderBudget(workload: GameWorkload, { limits, remaining, usesSurge }: Progress): GameWorkload {
+export function withWiderBudget(
+  workload: GameWorkload,
+  { limits, remaining, usesSurge }: SimulationProgress,
+): GameWorkload {
   const { maxSurge, replicas } = limits;
   const wave = limits.maxUnavailable + maxSurge;
   const skipped = Math.max(0, Math.floor(remaining / wave) - EXACT_LAST_WAVES) * wave;

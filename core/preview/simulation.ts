@@ -14,7 +14,7 @@ import { buildPlanSnapshot } from '../workload/plan/snapshot.ts';
 import type { Allowance, Move, Plan, PlanInput } from '../workload/plan/types.ts';
 import { createDiffLookup } from '../workload/plan/updates.ts';
 import { explainMove, type MovedPod, SCALE_IN_REASON } from './explain-move.ts';
-import { type Progress, withWiderBudget } from './fast-forward.ts';
+import { type SimulationProgress, withWiderBudget } from './fast-forward.ts';
 import type { PodEvent } from './pod-groups.ts';
 import {
   createPod,
@@ -70,7 +70,7 @@ export class Simulation {
   /** Applies waves until the planner has none left. `plan` is that last, empty one. */
   run(allowance: Allowance): { events: PodEvent[]; plan: Plan } {
     const events: PodEvent[] = [];
-    let progress: Progress | undefined;
+    let progress: SimulationProgress | undefined;
     let hasRecovered = allowance.paused;
     for (let wave = 0; wave < MAX_WAVES; wave += 1) {
       const isExact = this.#visitsLeft > 0 || wave < EXACT_FIRST_WAVES;
@@ -95,7 +95,7 @@ export class Simulation {
     throw new Error(`the planner did not finish within ${MAX_WAVES} waves`);
   }
 
-  #buildInput(allowance: Allowance, progress: Progress | undefined): Input {
+  #buildInput(allowance: Allowance, progress: SimulationProgress | undefined): Input {
     const { pods } = this;
     const { workload } = this.#base;
     return {

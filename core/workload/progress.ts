@@ -21,7 +21,7 @@ interface ProgressObservation {
   asked?: { replicas: number; partition?: IntOrString };
 }
 
-export interface Progress {
+export interface WorkloadProgress {
   goodForMs: number;
   isReopened?: true;
 }
@@ -37,7 +37,7 @@ export function recordProgress(
   state: WorkloadState,
   basis: PlanBasis,
   observation: ProgressObservation,
-): Progress | undefined {
+): WorkloadProgress | undefined {
   const { rollout } = state;
   if (rollout?.isOpen !== true || rollout.number !== basis.number) {
     delete state.sent.progress;

@@ -1,4 +1,4 @@
-/** The parts of a ComputeNode that concern a move to another node. */
+/** The parts of a ComputeNode that concern a migration to another node. */
 import { z } from 'zod';
 import { count, timestamp } from '../primitives.ts';
 import { placementSchema } from './allocation.ts';

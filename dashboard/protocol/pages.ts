@@ -46,7 +46,7 @@ export interface Status extends Badge {
   until?: string;
 }
 
-export interface Progress {
+export interface ProgressCount {
   done: number;
   total: number;
   /** Such as `updated`. */
@@ -57,7 +57,7 @@ export interface Row extends TargetKey {
   status: Status;
   /** Such as `Step 2`, or the stage of a Release. */
   position?: string;
-  progress?: Progress;
+  progress?: ProgressCount;
   /** The images of a workload, the version of a Release or the size of a VM. */
   detail: string;
   release?: string;

@@ -2,20 +2,20 @@
 import { json } from 'node:stream/consumers';
 import { type Cause, causeOf } from '../failure.ts';
 import { type ImageSource, importDisk } from './import.ts';
-import type { Progress } from './progress.ts';
+import type { ImportProgress } from './progress.ts';
 
 export interface ImportJob extends ImageSource {
   directory: string;
 }
 
-export type ImportEvent = { progress: Progress } | { failure: Cause };
+export type ImportEvent = { progress: ImportProgress } | { failure: Cause };
 
 const PRINT_MS = 250;
 
 const print = (event: ImportEvent): void => console.log(JSON.stringify(event));
 
 const job = (await json(process.stdin)) as ImportJob;
-let progress: Progress | undefined;
+let progress: ImportProgress | undefined;
 const timer = setInterval(() => {
   if (progress) print({ progress });
   progress = undefined;

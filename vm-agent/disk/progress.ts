@@ -1,13 +1,13 @@
 /** The progress of an import, as the status shows it. */
 
-export interface Progress {
+export interface ImportProgress {
   stage: 'Downloading' | 'Verifying' | 'Unpacking';
   /** Both count the file as published. */
   bytes: number;
   totalBytes?: number;
 }
 
-export type ReportProgress = (progress: Progress) => void;
+export type ReportProgress = (progress: ImportProgress) => void;
 
 /** Each new message is a write to the pod and an activity in the history of the VM's workflow. */
 const UPDATE_MS = 10_000;
@@ -20,10 +20,10 @@ function formatBytes(bytes: number): string {
 
 /** Limits how often the message changes. */
 export class ProgressMessage {
-  #latest?: Progress;
-  #shown?: { progress: Progress; atMs: number };
+  #latest?: ImportProgress;
+  #shown?: { progress: ImportProgress; atMs: number };
 
-  update(progress: Progress): void {
+  update(progress: ImportProgress): void {
     this.#latest = progress;
   }
 

@@ -2,7 +2,7 @@
  * Attached mode, which joins the TAP device to the pod's second interface.
  *
  * No device of the pod has the guest's MAC address. Switches therefore learn it only from the frames of a running guest,
- * and never from the other pod of a move.
+ * and never from the other pod of a migration.
  */
 import { ATTACHED_INTERFACE } from '../../core/compute-node/pod-network.ts';
 import { replaceTable } from './nftables.ts';

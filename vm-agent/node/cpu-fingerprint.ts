@@ -1,4 +1,6 @@
-/** Tells placement which nodes have the same kind of CPU. The agents compare the exact features before a live move. */
+/**
+ * Tells placement which nodes have the same kind of CPU. The agents compare the exact features before a live migration.
+ */
 import { createHash } from 'node:crypto';
 
 /** `cpuinfo` is the text of /proc/cpuinfo. Its flags are left out, because a kernel update adds some that no guest sees. */

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import type { PowerRequest } from '../../core/compute-node/protocol.ts';
 import { decide } from './decide.ts';
 import { summarize } from './summarize.ts';
-import { INITIAL_STATE, type Observation, type PowerState } from './types.ts';
+import { INITIAL_STATE, type PowerObservation, type PowerState } from './types.ts';
 
-type Change = Partial<Observation>;
+type Change = Partial<PowerObservation>;
 /** At a time in seconds, the observation changes. The outcome is the reported state, the reason and the action. */
 type Step = [seconds: number, change: Change, outcome: string];
 
@@ -31,7 +31,7 @@ const FIRST_BOOT: Step[] = [[0, start(1), 'starting launch'], ...boot(0)];
 function play(steps: Step[]): PowerState {
   let state = INITIAL_STATE;
   const policy = { onGuestShutdown: 'Stop', onCrash: 'Restart' } as const;
-  let observation: Observation = { nowMs: 0, policy, launcher: 'ready', disk: { state: 'ready' } };
+  let observation: PowerObservation = { nowMs: 0, policy, launcher: 'ready', disk: { state: 'ready' } };
   for (const [seconds, change, outcome] of steps) {
     observation = { ...observation, ...change, nowMs: seconds * 1000 };
     const decision = decide(state, observation);

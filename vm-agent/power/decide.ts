@@ -1,7 +1,7 @@
 /** The power state machine. It is pure: the agent saves the returned state, and then performs the action. */
 import type { PowerRequest } from '../../core/compute-node/protocol.ts';
 import { recordExit } from './exit.ts';
-import type { Boot, Decision, Observation, PowerState, Shutdown } from './types.ts';
+import type { Boot, Decision, PowerObservation, PowerState, Shutdown } from './types.ts';
 
 /** A guest that is still booting misses the power button. */
 const PRESS_INTERVAL_MS = 2000;
@@ -14,7 +14,7 @@ const STABLE_MS = 600_000;
 type ShutdownRequest = NonNullable<PowerRequest['restart']>;
 type BootedState = PowerState & { boot: Boot };
 
-export function decide(previous: PowerState, observation: Observation): Decision {
+export function decide(previous: PowerState, observation: PowerObservation): Decision {
   const { qemu, request } = observation;
   let state = previous;
   if (state.boot && qemu?.state === 'exited') state = recordExit(state, state.boot, qemu.cause, observation);
@@ -39,14 +39,18 @@ const updateBoot = (state: BootedState, change: Partial<Boot>): BootedState => (
   boot: { ...state.boot, ...change },
 });
 
-function decideWhileOff(state: PowerState, request: PowerRequest, { disk, launcher, nowMs }: Observation): Decision {
+function decideWhileOff(
+  state: PowerState,
+  request: PowerRequest,
+  { disk, launcher, nowMs }: PowerObservation,
+): Decision {
   const shouldRun = request.state === 'Running' && !state.isHalted && nowMs >= (state.notBeforeMs ?? 0);
   if (!shouldRun || disk.state !== 'ready' || launcher !== 'ready') return { state };
   const boot = { id: state.lastBootId + 1, sequence: state.sequence };
   return { state: { ...state, boot, lastBootId: boot.id, notBeforeMs: undefined }, action: 'launch' };
 }
 
-function decideWhileStarting(state: BootedState, request: PowerRequest, observation: Observation): Decision {
+function decideWhileStarting(state: BootedState, request: PowerRequest, observation: PowerObservation): Decision {
   const { qemu, launcher, nowMs } = observation;
   if (request.state === 'Stopped') return cutPower(state, 'Requested', nowMs);
   if (launcher === 'terminating') return cutPower(state, 'ContainerStopped', nowMs);
@@ -70,7 +74,7 @@ function completeRestart(state: BootedState, request: PowerRequest): BootedState
   return { ...state, restart: { sequence: restart.sequence, result: 'Completed' } };
 }
 
-function decideWhileOn(previous: BootedState, request: PowerRequest, observation: Observation): Decision {
+function decideWhileOn(previous: BootedState, request: PowerRequest, observation: PowerObservation): Decision {
   const { nowMs } = observation;
   let state = completeRestart(previous, request);
   if (nowMs - state.boot.startedAtMs! >= STABLE_MS) state = { ...state, crashCount: 0 };
@@ -83,7 +87,7 @@ function decideWhileOn(previous: BootedState, request: PowerRequest, observation
   return keepRunning(state, observation);
 }
 
-function shutDown(state: BootedState, request: ShutdownRequest, observation: Observation): Decision {
+function shutDown(state: BootedState, request: ShutdownRequest, observation: PowerObservation): Decision {
   const { nowMs } = observation;
   const { sequence, mode, gracePeriodSeconds, fallback } = request;
   if (mode === 'Hard') return cutPower(state, 'Requested', nowMs);
@@ -103,7 +107,7 @@ function cutPower(state: BootedState, reason: NonNullable<Shutdown['forced']>['r
   return { state: updateBoot(state, { shutdown }), action: 'quit' };
 }
 
-function keepRunning(state: BootedState, { qemu, nowMs }: Observation): Decision {
+function keepRunning(state: BootedState, { qemu, nowMs }: PowerObservation): Decision {
   if (qemu?.state === 'broken') return { state, action: 'kill' };
   if (qemu?.state === 'prelaunch') return { state, action: 'resume' };
   // A resumed guest pauses again if the disk is still full. Waiting keeps those attempts out of the status.

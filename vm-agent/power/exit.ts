@@ -1,11 +1,11 @@
 /** What follows the end of a qemu process: policies, crash counting and backoff. */
 import { backoffMs, type Cause } from '../failure.ts';
-import type { Boot, Observation, PowerState } from './types.ts';
+import type { Boot, PowerObservation, PowerState } from './types.ts';
 
 /** Limits the rate of boots and status writes of a guest that resets or powers off immediately. */
 const MIN_BOOT_INTERVAL_MS = 5000;
 
-export function recordExit(previous: PowerState, boot: Boot, cause: Cause, observation: Observation): PowerState {
+export function recordExit(previous: PowerState, boot: Boot, cause: Cause, observation: PowerObservation): PowerState {
   const { nowMs, policy } = observation;
   const state = { ...previous, boot: undefined, lastExit: cause };
   if (boot.shutdown) return { ...state, lastExit: { reason: boot.shutdown.forced?.reason ?? 'Requested' } };

@@ -2,7 +2,7 @@
 import type { PowerRequest, PowerStatus } from '../../core/compute-node/protocol.ts';
 import { diskField } from '../disk/data-disks.ts';
 import { pendingRestart } from './decide.ts';
-import type { Boot, IoError, Observation, PowerState } from './types.ts';
+import type { Boot, IoError, PowerObservation, PowerState } from './types.ts';
 
 export type Summary = Pick<PowerStatus, 'state' | 'reason' | 'message'>;
 
@@ -14,7 +14,7 @@ const pauseMessage = ({ reason, dataDisk }: IoError): string =>
     : `A write to the storage of ${diskField(dataDisk)} failed. The guest resumes when the write succeeds.`;
 
 /** `state` is the result of `decide` for this observation. */
-export function summarize(state: PowerState, observation: Observation): Summary {
+export function summarize(state: PowerState, observation: PowerObservation): Summary {
   const { request } = observation;
   const { boot, lastExit } = state;
   if (request?.state === 'Stopped') {
@@ -26,14 +26,14 @@ export function summarize(state: PowerState, observation: Observation): Summary 
   return state.isHalted ? { state: 'stopped', ...lastExit } : summarizeStart(state, request, observation);
 }
 
-function summarizeGuest(state: PowerState, boot: Boot, { request, launcher, qemu }: Observation): Summary {
+function summarizeGuest(state: PowerState, boot: Boot, { request, launcher, qemu }: PowerObservation): Summary {
   if (launcher === 'terminating') return { state: 'stopping', reason: 'ContainerStopped' };
   if (boot.shutdown?.forced || (request && pendingRestart(state, request))) return { state: 'restarting' };
   if (boot.ioError) return { state: 'paused', reason: boot.ioError.reason, message: pauseMessage(boot.ioError) };
   return { state: qemu?.state === 'prelaunch' ? 'starting' : 'running' };
 }
 
-function summarizeStart(state: PowerState, request: PowerRequest, { disk }: Observation): Summary {
+function summarizeStart(state: PowerState, request: PowerRequest, { disk }: PowerObservation): Summary {
   const { boot, lastExit, crashCount } = state;
   if (disk.state === 'failed') return { state: 'failed', ...disk.cause };
   if (disk.state === 'importing') return { state: 'provisioning', reason: 'ImportingImage', message: disk.message };

@@ -63,7 +63,7 @@ export type DiskObservation =
   | { state: 'importing'; message?: string }
   | { state: 'failed'; cause: Cause };
 
-export interface Observation {
+export interface PowerObservation {
   nowMs: number;
   request?: PowerRequest;
   policy: Pick<VmDefinition, 'onGuestShutdown' | 'onCrash' | 'dataDisks'>;

@@ -14,7 +14,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cause } from '../failure.ts';
 import { readShared, writeAtomically, writeToFifo } from '../files.ts';
-import type { Observation } from '../power/types.ts';
+import type { PowerObservation } from '../power/types.ts';
 import { CONTAINER_STOPPED, exitCause } from './exit-cause.ts';
 
 export type ProcessState = { state: 'queued' } | { state: 'started' } | { state: 'exited'; cause: Cause };
@@ -26,7 +26,7 @@ export class Launcher {
     this.#directory = runDirectory;
   }
 
-  observe(): Observation['launcher'] {
+  observe(): PowerObservation['launcher'] {
     // qemu inherits the FIFO, so `absent` also means that there is no qemu.
     if (!this.#send('')) return 'absent';
     return existsSync(join(this.#directory, 'terminating')) ? 'terminating' : 'ready';

@@ -1,4 +1,4 @@
-/** Tells from the arguments of a qemu process, which an earlier agent may have started, why it cannot move live. */
+/** Tells from the arguments of a qemu process, which an earlier agent may have started, why it cannot migrate live. */
 import type { PowerStatus } from '../../core/compute-node/protocol.ts';
 
 /** The values of an option that may be repeated. */

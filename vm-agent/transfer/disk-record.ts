@@ -1,5 +1,5 @@
 /**
- * The commit record of a move: the names of the files in the disk's directory.
+ * The commit record of a migration: the names of the files in the disk's directory.
  *
  *   <disk>.<id>.yielded    the source's disk, which it may not boot
  *   root.<id>.incoming     what the target has received so far

@@ -1,4 +1,4 @@
-/** The virtual hardware of a running guest, which the target of a live move must repeat exactly. */
+/** The virtual hardware of a running guest, which the target of a live migration must repeat exactly. */
 import type { NodeReport } from '../../core/compute-node/protocol.ts';
 import { firmwareOf, TABLET } from '../qemu/arguments.ts';
 import { valuesOf } from '../qemu/live-blocker.ts';

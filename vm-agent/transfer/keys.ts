@@ -11,9 +11,9 @@ import {
 } from 'node:crypto';
 import { join } from 'node:path';
 import { writeAtomically } from '../files.ts';
-import type { Answer, Attempt } from './types.ts';
+import type { Answer, TransferAttempt } from './types.ts';
 
-type KeySource = Pick<Attempt, 'id' | 'privateKey' | 'peerKey'>;
+type KeySource = Pick<TransferAttempt, 'id' | 'privateKey' | 'peerKey'>;
 
 /** Each is said by only one side, so a signature cannot be reflected. */
 type Statement = 'listening' | 'yielded' | Answer;

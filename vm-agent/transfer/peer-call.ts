@@ -1,9 +1,9 @@
-/** The direct connections to the target's pod. They keep the API server out of a live move's pause. */
+/** The direct connections to the target's pod. They keep the API server out of a live migration's pause. */
 import type { IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
 import { isSigned, sign } from './keys.ts';
 import { YIELD_PATH } from './presence.ts';
-import type { Answer, Attempt } from './types.ts';
+import type { Answer, TransferAttempt } from './types.ts';
 
 // An import would evaluate the module's lazy exports, which load undici.
 const { request } = process.getBuiltinModule('node:http');
@@ -12,7 +12,7 @@ export const SIGNATURE_HEADER = 'holdfast-signature';
 const CALL_TIMEOUT_MS = 3000;
 
 /** Tells the target that the source has yielded. Resolves with undefined unless the target proves its answer. */
-export function callTarget(attempt: Attempt, host: string, port: number): Promise<Answer | undefined> {
+export function callTarget(attempt: TransferAttempt, host: string, port: number): Promise<Answer | undefined> {
   const headers = { [SIGNATURE_HEADER]: sign(attempt, 'yielded') };
   const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
   return new Promise((resolve) => {

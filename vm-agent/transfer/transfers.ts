@@ -26,7 +26,7 @@ interface Side<State, Action> {
 /** Events of qemu and the peer's call start a step sooner. */
 const ACTIVE_POLL_MS = 100;
 const SWITCHING_POLL_MS = 10;
-/** Each is followed at once by the next, so that a live move's pause has no other work in it. */
+/** Each is followed at once by the next, so that a live migration's pause has no other work in it. */
 const MAX_ACTIONS_PER_STEP = 8;
 const RENAMES = ['yield', 'takeBack', 'accept', 'refuse'];
 
@@ -88,7 +88,7 @@ export class Transfers {
     if (this.pollMs === undefined) return;
     const { attempt } = this.#store;
     if (name === 'STOP' || name === 'RESUME') this.#source.stoppedAtMs = name === 'STOP' ? Date.now() : undefined;
-    // Before it exits, qemu waits for its mirrors. Only a Restart move expects the guest to shut down.
+    // Before it exits, qemu waits for its mirrors. Only a Restart migration expects the guest to shut down.
     if (name === 'SHUTDOWN' && attempt?.role === 'Source' && attempt.mode !== 'Restart')
       cutConnections(this.#machine.qmp).catch((error) => this.#logError('cutConnections', error));
     this.#setup.wake();

@@ -40,7 +40,7 @@ export interface TransferResult {
 }
 
 /** Kept in the pod's memory: a new agent continues an attempt, and a new pod cannot. */
-export interface Attempt {
+export interface TransferAttempt {
   id: string;
   mode: TransferMode;
   privateKey: string;

@@ -39,7 +39,7 @@ export class VmChanges {
       });
       if (change.kind === 'deleted') this.#listeners.emit(TOPIC, { kind: 'inventory' });
     });
-    // A move that ends frees a turn, and the resources of its other side.
+    // A migration that ends frees a turn, and the resources of its other side.
     this.#followInventory(computeNodes, ({ status }) => status?.migration?.peer && isUndecided(status.migration));
     this.#followInventory(computeClusters, ({ metadata }) => [metadata.generation, metadata.labels]);
   }

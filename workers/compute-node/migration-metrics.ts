@@ -1,4 +1,7 @@
-/** The metrics of moves between nodes. Only the process that writes the end of a move counts it, so it is counted once. */
+/**
+ * The metrics of migrations between nodes. Only the process that writes the end of a migration counts it, so it is
+ * counted once.
+ */
 import { Counter, Histogram, type Registry } from 'prom-client';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { activeMigration, hasEnded, MIGRATION_IN_DOUBT } from '../../core/compute-node/migration/record.ts';
@@ -54,7 +57,7 @@ export function countEndedMigrations(registry: Registry): VmPorts['onStatusWritt
     buckets: [0.05, 0.1, 0.2, 0.3, 0.5, 1, 2, 5, 30],
     registers,
   });
-  // Moves are rare, and `increase` misses the one that creates a series.
+  // Migrations are rare, and `increase` misses the one that creates a series.
   results.inc({ mode: '', result: 'Failed' }, 0);
   for (const mode of MODES) {
     duration.zero({ mode });

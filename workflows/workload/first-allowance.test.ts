@@ -2,7 +2,7 @@
  * Pods that are missing when a rollout starts are created according to its first allowance, not at the old revision.
  */
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { Observation } from '../../activities/workload/types.ts';
+import type { WorkloadObservation } from '../../activities/workload/types.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import {
   allowance,
@@ -22,7 +22,7 @@ const stableState = () => buildState({ rollout: null, updateRevision: 'r1' });
 const FIRST_ALLOWANCE_TIMEOUT_MS = 3_000;
 
 /** Runs the workflow and returns its rollout starts, waits and pod writes in order. */
-async function runWithMoves(moves: Move[], more: Partial<Observation> = {}): Promise<string[]> {
+async function runWithMoves(moves: Move[], more: Partial<WorkloadObservation> = {}): Promise<string[]> {
   fixture.activities.createPods = () => moveSucceeded;
   await runWorkload([buildObservation({ moves, isQuiet: false, ...more }), buildObservation()], stableState());
   return callNames().filter((name) => ['startRollout', 'wait', 'createPods', 'updatePodsInPlace'].includes(name));

@@ -1,6 +1,6 @@
 /** Tests the activities and signals that the workload workflow skips to keep its history small (docs/adr/0018). */
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import type { Observation } from '../../activities/workload/types.ts';
+import type { WorkloadObservation } from '../../activities/workload/types.ts';
 import type { Blocker } from '../../core/workload/plan/types.ts';
 import {
   ActivityFailure,
@@ -150,7 +150,7 @@ describe('a status that is about to be superseded', () => {
 describe('the status of a wave in version 5', () => {
   const broken = { reason: 'ImagePullBackOff', message: 'lobby-a cannot pull its image' } as unknown as Blocker;
   /** Applies `changes` to a second wave, because the status of the first is debounced. */
-  const runWaves = async (changes: Partial<Observation>) => {
+  const runWaves = async (changes: Partial<WorkloadObservation>) => {
     vi.useFakeTimers({ now: 0 });
     const late = () => {
       vi.setSystemTime(60_000);

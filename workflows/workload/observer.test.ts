@@ -1,6 +1,6 @@
 /** Tests when the workload workflow observes with a local activity and when it long-polls with a regular one. */
 import { describe, expect, it } from 'vitest';
-import type { Observation } from '../../activities/workload/types.ts';
+import type { WorkloadObservation } from '../../activities/workload/types.ts';
 import {
   ActivityFailure,
   allow,
@@ -20,7 +20,9 @@ import {
 } from '../../test/support/fixtures/workload-workflow.ts';
 
 /** Makes the `lookNow` local activity return these responses in order. Returns the list that collects its requests. */
-function fakeLocalObservations(...responses: (Observation | undefined | (() => Observation | undefined))[]) {
+function fakeLocalObservations(
+  ...responses: (WorkloadObservation | undefined | (() => WorkloadObservation | undefined))[]
+) {
   const requests: unknown[] = [];
   fixture.activities.lookNow = async (request: unknown) => {
     requests.push(request);
@@ -31,7 +33,7 @@ function fakeLocalObservations(...responses: (Observation | undefined | (() => O
 }
 
 /** Runs the workflow and counts its long-poll observations. The first one beyond `observations` ends the run. */
-async function countLongPolls(observations: Observation[] = [], state = buildState()): Promise<number> {
+async function countLongPolls(observations: WorkloadObservation[] = [], state = buildState()): Promise<number> {
   let count = 0;
   const counted = observations.map((observation) => () => {
     count += 1;

@@ -9,7 +9,7 @@ import {
   proxyActivities,
   proxyLocalActivities,
 } from '@temporalio/workflow';
-import type { Observation, ObserveRequest, WorkloadActivities } from '../../activities/workload/types.ts';
+import type { ObserveRequest, WorkloadActivities, WorkloadObservation } from '../../activities/workload/types.ts';
 import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
 import { OBSERVE_QUEUE } from '../queues.ts';
 import type { WorkloadContext } from './context.ts';
@@ -25,14 +25,14 @@ const { observe } = proxyActivities<WorkloadActivities>({
 const localActivities = proxyLocalActivities<Pick<WorkloadActivities, 'lookNow'>>(LOCAL_ACTIVITY_OPTIONS);
 
 /** Returns undefined if a message interrupted it. */
-export type Observe = (request: ObserveRequest) => Promise<Observation | undefined>;
+export type Observe = (request: ObserveRequest) => Promise<WorkloadObservation | undefined>;
 
 /** Returns undefined if a message interrupted the observation. */
 export async function observeNext(
   { pending }: WorkloadContext,
   request: ObserveRequest,
   wait: Observe,
-): Promise<Observation | undefined> {
+): Promise<WorkloadObservation | undefined> {
   if (!pending.isWaiting) {
     const observation = await observeLocally(request);
     // A message that arrived in the meantime must be handled before waiting.
@@ -45,7 +45,7 @@ export async function observeNext(
 export async function waitForChanges(
   context: WorkloadContext,
   request: ObserveRequest,
-): Promise<Observation | undefined> {
+): Promise<WorkloadObservation | undefined> {
   const scope = new CancellationScope();
   context.interrupt = () => scope.cancel();
   try {
@@ -60,7 +60,7 @@ export async function waitForChanges(
 }
 
 /** On failure the caller falls back to the regular activity, which has retries. */
-const observeLocally = (request: ObserveRequest): Promise<Observation | undefined> =>
+const observeLocally = (request: ObserveRequest): Promise<WorkloadObservation | undefined> =>
   runLocalFirst(
     () => localActivities.lookNow.executeWithOptions({ summary: 'observe' }, [request]),
     async () => undefined,

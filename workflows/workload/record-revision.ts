@@ -2,7 +2,7 @@
 
 import { proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
 import type { RevisionActivities } from '../../activities/revisions/types.ts';
-import type { Observation, ObserveRequest, WorkloadKey } from '../../activities/workload/types.ts';
+import type { ObserveRequest, WorkloadKey, WorkloadObservation } from '../../activities/workload/types.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
 import { raiseFence } from '../../core/workload/state-updates.ts';
 import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
@@ -21,9 +21,9 @@ const localActivities = proxyLocalActivities<Pick<RevisionActivities, 'recordRev
 export async function recordTemplate(
   key: WorkloadKey,
   state: WorkloadState,
-  { generation, updateRevision: known }: Observation,
+  { generation, updateRevision: known }: WorkloadObservation,
   observeRequest: ObserveRequest,
-): Promise<Observation | undefined> {
+): Promise<WorkloadObservation | undefined> {
   const stable = state.stableRevision === '' ? {} : { stableRevision: state.stableRevision };
   const summary = `record the revision of generation ${generation}`;
   const request = { key, uid: state.uid, ...stable, fence: state.fence, look: observeRequest };

@@ -1,6 +1,6 @@
 /** A template that failed dry-run validation is validated again whenever the cause may be gone. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { Observation } from '../../activities/workload/types.ts';
+import type { WorkloadObservation } from '../../activities/workload/types.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
 import {
@@ -24,7 +24,7 @@ const rejectedState = (changes: Partial<WorkloadState> = {}): WorkloadState => (
   invalid: { revision: 'r1', message: REJECTION, sinceMs: 7 },
   ...changes,
 });
-const firstCreation = (changes: Partial<Observation> = {}) =>
+const firstCreation = (changes: Partial<WorkloadObservation> = {}) =>
   buildObservation({ updateRevision: 'r1', firstCreation: true, ...changes });
 /** Schedules another observation. Without it the workflow would go idle and end the test run. */
 const requeue = { lookAgainAtMs: 1 };

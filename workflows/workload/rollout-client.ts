@@ -2,7 +2,7 @@
 
 import { getExternalWorkflowHandle, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
 import type { RolloutActivities, StartRolloutRequest } from '../../activities/rollout/types.ts';
-import type { Observation, RolloutSpec } from '../../activities/workload/types.ts';
+import type { RolloutSpec, WorkloadObservation } from '../../activities/workload/types.ts';
 import { resumePointOf } from '../../core/rollout/initial-state.ts';
 import { isUndoing } from '../../core/rollout/release-gate.ts';
 import { recordProgress } from '../../core/workload/progress.ts';
@@ -54,7 +54,7 @@ async function signalRollout(
 export async function beginRollout(
   { key, state }: WorkloadContext,
   choice: RolloutChoice,
-  observation: Observation,
+  observation: WorkloadObservation,
   options: RolloutOptions,
 ): Promise<boolean> {
   const { recovered } = observation;
@@ -133,7 +133,7 @@ export async function ensureRolloutRunning({ key, state }: WorkloadContext, spec
 }
 
 /** Sends `revise` if the spec's rollout fields have changed. */
-export async function signalSpecChange(context: WorkloadContext, { spec }: Observation): Promise<void> {
+export async function signalSpecChange(context: WorkloadContext, { spec }: WorkloadObservation): Promise<void> {
   const message = collectSpecChange(context.state, spec);
   if (message !== undefined)
     await signalRollout(context, (id) => getExternalWorkflowHandle(id).signal(revise, message));
@@ -143,7 +143,7 @@ export async function signalSpecChange(context: WorkloadContext, { spec }: Obser
 export async function signalProgress(
   context: WorkloadContext,
   basis: PlanBasis,
-  observation: Observation,
+  observation: WorkloadObservation,
 ): Promise<boolean> {
   const { state } = context;
   const signals = collectRolloutSignals(state, basis, observation, TRANSIENT_BLOCKER_MS);
@@ -159,7 +159,11 @@ export async function signalProgress(
   );
 }
 
-async function signalProgressed(context: WorkloadContext, basis: PlanBasis, observation: Observation): Promise<void> {
+async function signalProgressed(
+  context: WorkloadContext,
+  basis: PlanBasis,
+  observation: WorkloadObservation,
+): Promise<void> {
   const progress = recordProgress(context.state, basis, observation);
   if (progress === undefined) return;
   const message = { number: basis.number, ...progress };

@@ -1,8 +1,8 @@
 /** Mirrors canary pauses to `spec.updateStrategy.paused` for workloads with `holdfast.dev/write-paused`. */
 import { ActivityFailure, proxyActivities } from '@temporalio/workflow';
 import type {
-  Observation,
   WorkloadActivities,
+  WorkloadObservation,
   WritePausedRequest,
   WritePausedResult,
 } from '../../activities/workload/types.ts';
@@ -31,7 +31,7 @@ const { writePaused } = proxyActivities<WorkloadActivities>({
  * Returns true if the status write must wait for another observation. A script that sees the pause in the status must
  * also find it in the spec.
  */
-export async function syncSpecPause(context: WorkloadContext, observation: Observation): Promise<boolean> {
+export async function syncSpecPause(context: WorkloadContext, observation: WorkloadObservation): Promise<boolean> {
   const { key, state } = context;
   const write = planPauseWrite(state, observation.spec);
   if (write === null) clearPauseWriteError(state);

@@ -5,9 +5,9 @@
 import { ActivityFailure, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
 import type {
   ApplyWavesResult,
-  Observation,
   ReportResult,
   WorkloadActivities,
+  WorkloadObservation,
 } from '../../activities/workload/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import { reportDigest } from '../../core/workload/report-digest.ts';
@@ -133,7 +133,7 @@ export class StatusReporter {
 
   /** Writes the status, unless it is unchanged or rate-limited. */
   async report(
-    observation: Observation,
+    observation: WorkloadObservation,
     { isMoving, isUrgent }: ReportOptions,
     send: Send = sendLocalFirst,
   ): Promise<void> {

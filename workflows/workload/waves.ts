@@ -16,10 +16,10 @@ import {
 import type {
   ApplyWavesRequest,
   ApplyWavesResult,
-  Observation,
   ObserveRequest,
   WavesCheckpoint,
   WorkloadActivities,
+  WorkloadObservation,
 } from '../../activities/workload/types.ts';
 import { needsProgressBaseline } from '../../core/workload/progress.ts';
 import type { WorkloadState, WriteState } from '../../core/workload/state.ts';
@@ -69,7 +69,7 @@ async function applyWavesAndObserve(
   context: WorkloadContext,
   status: StatusReporter,
   request: ObserveRequest,
-): Promise<Observation | undefined> {
+): Promise<WorkloadObservation | undefined> {
   const { state } = context;
   const scope = new CancellationScope();
   context.interrupt = () => {

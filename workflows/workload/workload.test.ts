@@ -1,6 +1,6 @@
 /** Tests what the workload workflow does between two observations. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { Observation, ObserveRequest } from '../../activities/workload/types.ts';
+import type { ObserveRequest, WorkloadObservation } from '../../activities/workload/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
 import {
@@ -130,7 +130,7 @@ describe('a workload with holdfast.dev/write-paused', () => {
 describe('consecutive observations', () => {
   it('pass on the fence, so that none is older than the previous one', async () => {
     const requests: ObserveRequest[] = [];
-    const capture = (observation: Observation) => (request: ObserveRequest) => {
+    const capture = (observation: WorkloadObservation) => (request: ObserveRequest) => {
       requests.push(structuredClone(request));
       return observation;
     };

@@ -4,7 +4,7 @@
  * changes the pods. core/workload makes the decisions.
  */
 import { condition, makeContinueAsNewFunc, setCurrentDetails, workflowInfo } from '@temporalio/workflow';
-import type { Observation, ObserveRequest, WorkloadKey } from '../../activities/workload/types.ts';
+import type { ObserveRequest, WorkloadKey, WorkloadObservation } from '../../activities/workload/types.ts';
 import { recordSpecRetry } from '../../core/workload/hook-commands.ts';
 import { PendingWork } from '../../core/workload/pending-work.ts';
 import { hasNewUrgentBlocker } from '../../core/workload/plan/wave.ts';
@@ -61,7 +61,7 @@ export interface WorkloadArgs {
   carried?: CarriedState;
 }
 
-type RecordedObservation = Observation & { updateRevision: string };
+type RecordedObservation = WorkloadObservation & { updateRevision: string };
 
 /** Workflow `<kind>/<namespace>/<name>`. It runs as long as the object exists. */
 export async function workload({ key, carried, isLeftBehind }: WorkloadArgs): Promise<void> {
@@ -124,7 +124,7 @@ class Reconciler {
   }
 
   /** Returns undefined if a message interrupted the observation. */
-  async #observe(basis: PlanBasis): Promise<Observation | undefined> {
+  async #observe(basis: PlanBasis): Promise<WorkloadObservation | undefined> {
     this.#pending.startObservation();
     const observation = await observeNext(this.#context, this.#observeRequest(basis), this.#waves.wait);
     if (observation !== undefined) this.#state.needsConsistentRead = false;
@@ -137,7 +137,7 @@ class Reconciler {
   }
 
   /** Returns the observation whose moves to apply, or undefined if the workload must be observed again first. */
-  async #plan(basis: PlanBasis, observation: Observation): Promise<Observation | undefined> {
+  async #plan(basis: PlanBasis, observation: WorkloadObservation): Promise<WorkloadObservation | undefined> {
     if (observation.deleting) {
       await this.#sleep(MAX_SLEEP_MS);
       return undefined;
@@ -172,7 +172,7 @@ class Reconciler {
   }
 
   /** The template has a ControllerRevision and a current dry-run result. */
-  #hasCheckedRevision(observation: Observation): observation is RecordedObservation {
+  #hasCheckedRevision(observation: WorkloadObservation): observation is RecordedObservation {
     if (observation.updateRevision === null) return false;
     return !needsDryRun(this.#state, observation) && !isRejectionOutdated(this.#state, observation);
   }
@@ -213,7 +213,7 @@ class Reconciler {
   }
 
   /** Signals the rollout and writes the status. */
-  async #report(basis: PlanBasis, observation: Observation, writeStatus: WriteStatus): Promise<void> {
+  async #report(basis: PlanBasis, observation: WorkloadObservation, writeStatus: WriteStatus): Promise<void> {
     recordRestartWarning(this.#state, observation.blockers);
     const isUrgent = hasNewUrgentBlocker(observation.blockers, this.#state.sent.blockers);
     const expectsAllowance = await signalProgress(this.#context, basis, observation);
@@ -224,18 +224,18 @@ class Reconciler {
     await writeStatus({ isMoving: !this.#isIdle(observation), isUrgent });
   }
 
-  #isReconcilePending(expectsAllowance: boolean, { isQuiet, moves }: Observation): boolean {
+  #isReconcilePending(expectsAllowance: boolean, { isQuiet, moves }: WorkloadObservation): boolean {
     const isRequested = this.#pending.needsReconcile && !this.#wasStatusDeferred;
     this.#wasStatusDeferred = isRequested;
     return expectsAllowance || isAwaitingAllowance(this.#state) || (isRequested && isQuiet && moves.length === 0);
   }
 
-  #isIdle({ moves, isQuiet }: Observation): boolean {
+  #isIdle({ moves, isQuiet }: WorkloadObservation): boolean {
     return isQuiet && moves.length === 0 && !this.#pending.needsReconcile;
   }
 
   /** Sleeps if the workload is idle, and backs off after waves that made no progress. */
-  async #waitForNextPass(observation: Observation): Promise<void> {
+  async #waitForNextPass(observation: WorkloadObservation): Promise<void> {
     if (this.#isIdle(observation)) return await this.#sleep(this.#idleTimeoutMs(observation));
     if (this.#waves.hasPendingMoves(observation) || !this.#pending.needsReconcile)
       this.#pending.waitInNextObservation();
@@ -243,7 +243,7 @@ class Reconciler {
     else if (noProgressDelayMs(this.#state) > 0) await this.#sleep(noProgressDelayMs(this.#state));
   }
 
-  #idleTimeoutMs({ lookAgainAtMs, asOfMs, inTransition }: Observation): number | undefined {
+  #idleTimeoutMs({ lookAgainAtMs, asOfMs, inTransition }: WorkloadObservation): number | undefined {
     const retryAtMs = this.#state.pauseWriteError?.retryAtMs;
     const delays = [
       lookAgainAtMs === undefined ? undefined : lookAgainAtMs - asOfMs,
@@ -274,12 +274,12 @@ class Reconciler {
     });
   }
 
-  #isRecreated({ uid }: Observation): boolean {
+  #isRecreated({ uid }: WorkloadObservation): boolean {
     return this.#state.uid !== '' && uid !== this.#state.uid;
   }
 
   /** Cleans up after the object. Starts with empty state if a new object has, or may have, the same name. */
-  async #finish({ gone }: Observation): Promise<void> {
+  async #finish({ gone }: WorkloadObservation): Promise<void> {
     await endRollout(this.#context);
     if (this.#state.uid !== '' || this.#hasOrphanedPods) await releaseOrphanedPods(this.#key, this.#state.uid);
     if (!gone || this.#pending.needsReconcile) await continueAsNew({ key: this.#key });

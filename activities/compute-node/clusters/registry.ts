@@ -1,6 +1,6 @@
 /** Keeps one connection per ComputeCluster, and one to the controller's own cluster. */
 import { RESTORE_ANNOTATION } from '../../../core/compute-node/names.ts';
-import type { Cause, Observation } from '../../../core/compute-node/observation.ts';
+import type { Cause, VmObservation } from '../../../core/compute-node/observation.ts';
 import type { ClusterInventory } from '../../../core/compute-node/placement/types.ts';
 import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeCluster } from '../../../crds/compute/compute-cluster.ts';
@@ -26,7 +26,7 @@ export interface RegistryOptions {
 
 export type ClusterAccess =
   | { kind: 'connected'; connection: ClusterConnection }
-  | Extract<Observation, { kind: 'stale' | 'unreachable' }>;
+  | Extract<VmObservation, { kind: 'stale' | 'unreachable' }>;
 
 /** A cluster that placement considers, without its nodes. */
 export type ClusterEntry = Omit<ClusterInventory, 'uid' | 'isReachable' | 'nodes' | 'storage'> & {

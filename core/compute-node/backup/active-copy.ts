@@ -8,14 +8,14 @@ import type { ActiveCopy } from '../../../crds/compute/compute-node-status.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { isCopy } from '../disks/disk.ts';
 import { activeMigration } from '../migration/record.ts';
-import { type Cause, deliveredSequence, type Instance, type Observation, type Vm } from '../observation.ts';
+import { type Cause, deliveredSequence, type Instance, type Vm, type VmObservation } from '../observation.ts';
 import type { TransferRequest } from '../transfer.ts';
 import { isComplete } from './observation.ts';
 import { toPeer } from './reports.ts';
 import { lacksDisk } from './restored-vm.ts';
 
 /** Returns the new `status.activeCopy`. */
-export function recordActiveCopy(vm: Vm, observation: Observation): ActiveCopy | undefined {
+export function recordActiveCopy(vm: Vm, observation: VmObservation): ActiveCopy | undefined {
   const { activeCopy, placement } = vm.status;
   if (placement === undefined) return undefined;
   if (observation.kind !== 'instance') return activeCopy;

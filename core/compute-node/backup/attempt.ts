@@ -12,7 +12,7 @@ import { type Backup, type BackupPlanOptions, isComplete, isPodOfTransfer, type 
 import { reportOf } from './reports.ts';
 import type { Side } from './side.ts';
 
-export interface Attempt {
+export interface BackupAttempt {
   backup: Backup;
   transfer: BackupTransfer;
   /** The backup's pod. */
@@ -36,7 +36,7 @@ export const newTransfer = ({ vm: { metadata } }: ObservedVm, { newId, nowMs }: 
 
 const failed = (reason: string, message: string): Outcome => ({ kind: 'failed', cause: { reason, message } });
 
-export function advanceAttempt(attempt: Attempt): Outcome {
+export function advanceAttempt(attempt: BackupAttempt): Outcome {
   const { backup, transfer, own, other } = attempt;
   const reports = listReports(attempt);
   if (reports.some(({ state }) => state === 'accepted')) return { kind: 'succeeded' };
@@ -54,24 +54,24 @@ export function advanceAttempt(attempt: Attempt): Outcome {
 }
 
 /** The receiver's is first, because it knows more about a failed write. */
-function listReports({ backup, transfer, own, other }: Attempt): TransferReport[] {
+function listReports({ backup, transfer, own, other }: BackupAttempt): TransferReport[] {
   const sides = isComplete(backup) ? [other?.instance, own] : [own, other?.instance];
   return sides.flatMap((side) => reportOf(side, transfer.id) ?? []);
 }
 
-function enter({ transfer, options }: Attempt, stage: BackupTransfer['stage'], podUid?: string): Outcome {
+function enter({ transfer, options }: BackupAttempt, stage: BackupTransfer['stage'], podUid?: string): Outcome {
   const since = new Date(options.nowMs).toISOString();
   return { kind: 'open', transfer: { ...transfer, stage, since, podUid, reason: undefined, message: undefined } };
 }
 
 /** Fails with `cause` once the timeout has passed since `since`. Without that, it waits for as long as it takes. */
-function wait({ transfer, options }: Attempt, cause: Cause | undefined, since?: string): Outcome {
+function wait({ transfer, options }: BackupAttempt, cause: Cause | undefined, since?: string): Outcome {
   if (cause !== undefined && options.nowMs - Date.parse(since ?? '') > options.timeoutMs)
     return failed(cause.reason, cause.message);
   return { kind: 'open', transfer: { ...transfer, reason: cause?.reason, message: cause?.message } };
 }
 
-function awaitPod(attempt: Attempt): Outcome {
+function awaitPod(attempt: BackupAttempt): Outcome {
   const { backup, transfer, own } = attempt;
   const { stepError } = backup.status;
   if (own.pod === undefined) return wait(attempt, stepError, stepError?.since);
@@ -79,14 +79,14 @@ function awaitPod(attempt: Attempt): Outcome {
   return wait(attempt, { reason: 'PodTerminating', message }, transfer.since);
 }
 
-function awaitAgent(attempt: Attempt): Outcome {
+function awaitAgent(attempt: BackupAttempt): Outcome {
   const { agent } = attempt.own;
   if (agent?.state !== 'stopped') return wait(attempt, explainStart(attempt), attempt.transfer.since);
   if (agent.canTransfer) return enter(attempt, 'Offered');
   return failed('AgentOutdated', "The VM's node has the images of Holdfast 0.2, which cannot copy a disk");
 }
 
-function explainStart({ backup, own: { pod, agent } }: Attempt): Cause {
+function explainStart({ backup, own: { pod, agent } }: BackupAttempt): Cause {
   const subject = `Pod ${backupPodName(backup.metadata.name)}`;
   const scheduled = pod && conditionOf(pod, 'PodScheduled');
   if (scheduled?.status === 'False' && scheduled.message?.includes('unbound immediate PersistentVolumeClaims')) {
@@ -106,13 +106,13 @@ function explainStart({ backup, own: { pod, agent } }: Attempt): Cause {
   return (pod && findContainerProblem(pod)) ?? { reason: 'WaitingForPod', message };
 }
 
-function awaitAdmission(attempt: Attempt, { vm, instance }: ObservedVm): Outcome {
+function awaitAdmission(attempt: BackupAttempt, { vm, instance }: ObservedVm): Outcome {
   if (vm.status?.activeCopy?.id === attempt.transfer.id) return enter(attempt, 'Admitted', instance?.pod?.metadata.uid);
   return wait(attempt, findCopyObstacle(vm, instance, isComplete(attempt.backup) ? 'Target' : 'Source'));
 }
 
 /** While data flows, it is the sending agent that gives up on a receiver that makes no progress. */
-function followCopy(attempt: Attempt, { vm, instance }: ObservedVm): Outcome {
+function followCopy(attempt: BackupAttempt, { vm, instance }: ObservedVm): Outcome {
   const { backup, transfer, own } = attempt;
   const pod = instance?.pod;
   if (

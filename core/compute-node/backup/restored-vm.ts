@@ -5,7 +5,7 @@
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { isTerminating } from '../../pods/predicates.ts';
-import type { Cause, Instance, Observation, Vm } from '../observation.ts';
+import type { Cause, Instance, Vm, VmObservation } from '../observation.ts';
 import { DISK_MISSING, type PowerStatus } from '../protocol.ts';
 import { isComplete } from './observation.ts';
 import { reportOf } from './reports.ts';
@@ -47,7 +47,7 @@ export function findBackupProblem(vm: ComputeNode, backup: ComputeNodeBackup | u
 }
 
 /** Undefined unless the VM waits for its disk. */
-export function summarizeRestore(vm: Vm, observation: Observation): Summary | undefined {
+export function summarizeRestore(vm: Vm, observation: VmObservation): Summary | undefined {
   if (backupToRestore(vm) === undefined) return undefined;
   const { stepError, activeCopy, power } = vm.status;
   if (observation.kind === 'unplaced') return stepError && toSummary(stepError, 'Pending');

@@ -38,7 +38,7 @@ interface Context {
   cluster: ClusterInventory;
   /** Of the other ComputeNodes. */
   findHolder: FindHolder;
-  /** The VM gets a new root disk on any node, as the target of a move does. */
+  /** The VM gets a new root disk on any node, as the target of a migration does. */
   copiesRoot?: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Why a move that has a target is given up. */
+/** Why a migration that has a target is given up. */
 import type { Migration } from '../../../crds/compute/migration.ts';
 import { conditionOf, isTerminating } from '../../pods/predicates.ts';
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
@@ -12,7 +12,7 @@ export interface Clock {
   schedulingTimeoutMs: number;
 }
 
-/** A quota can take a moment to notice that the target of an earlier move is gone. */
+/** A quota can take a moment to notice that the target of an earlier migration is gone. */
 const REFUSAL_GRACE_MS = 20_000;
 
 const DELETED: Cause = { reason: 'Deleted', message: 'The ComputeNode is being deleted' };
@@ -26,7 +26,7 @@ const TARGET_CORDONED: Cause = { reason: 'TargetCordoned', message: 'The target 
 /** One side has given up, and the report with the reason has not arrived. */
 export const AGENT_GAVE_UP: Cause = { reason: 'TransferFailed', message: 'An agent ended the move' };
 
-/** False if the move was only called off, which says nothing about the next one. */
+/** False if the migration was only called off, which says nothing about the next one. */
 export const countsAsFailure = ({ reason }: Pick<Migration, 'reason'>): boolean =>
   ![DELETED, UNCORDONED, REBOOT_FORBIDDEN, POWER_CHANGED, TARGET_CORDONED].some((cause) => cause.reason === reason);
 

@@ -1,6 +1,6 @@
 /**
- * Derives the phase of a move from what both agents report. The agents decide which side has the disk. The controller
- * only learns that, so no timeout here ever lets a guest run.
+ * Derives the phase of a migration from what both agents report. The agents decide which side has the disk. The
+ * controller only learns that, so no timeout here ever lets a guest run.
  */
 import type { Migration, MigrationPhase } from '../../../crds/compute/migration.ts';
 import { isTerminating } from '../../pods/predicates.ts';
@@ -19,7 +19,7 @@ import {
   isSymptom,
 } from './abort.ts';
 import { followCordon } from './cordon.ts';
-import { findLiveBlocker, findMoveBlocker, findObstacle, type Obstacle } from './eligibility.ts';
+import { findLiveBlocker, findMigrationBlocker, findObstacle, type Obstacle } from './eligibility.ts';
 import { explainStuckPeer, isAlive, isReceiver, needsReceiver, reportOf } from './peer.ts';
 import { ABORTED, enterPhase, hasEnded, MIGRATION_IN_DOUBT, msInPhase, TRANSFER_PHASES } from './record.ts';
 
@@ -88,7 +88,7 @@ function advancePending(vm: PlacedVm, instance: Instance, migration: Migration, 
   const mustStayUp = obstacle === undefined && instance.agent?.state === 'running' && migration.strategy === 'Live';
   const end =
     findWithdrawal(vm, instance, migration) ??
-    findMoveBlocker(vm) ??
+    findMigrationBlocker(vm) ??
     (mustStayUp ? findLiveBlocker(vm, instance) : undefined) ??
     (migration.cause === 'Command' ? findEndOfWait(migration, obstacle, nowMs) : undefined);
   if (end !== undefined) return fail(withCause(migration, end), instance, nowMs);
@@ -115,7 +115,7 @@ export const isAccepted = (vm: PlacedVm, source: Instance): boolean =>
 
 function advanceTransfer(vm: PlacedVm, source: Instance, before: Migration, clock: Clock): Migration {
   const { nowMs } = clock;
-  // The VM is being deleted, and its pods went before the move was decided.
+  // The VM is being deleted, and its pods went before the migration was decided.
   if (before.peer === undefined) return fail(before, source, nowMs);
   const report = reportOf(vm, source);
   let migration: Migration = { ...before, progress: report?.progress ?? before.progress };

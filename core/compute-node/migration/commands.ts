@@ -26,7 +26,7 @@ function migrate(vm: ComputeNode, { node, restart }: MigrationCommand, nowMs: nu
   if (!isPlaced(vm) || vm.status.placement.state !== 'Bound') return 'The VM is not on a node yet';
   const { placement, migration, phase, power, conditions } = vm.status;
   const active = activeMigration(vm);
-  // A move that still waits has no target, so a user can redirect it, or allow a reboot.
+  // A migration that still waits has no target, so a user can redirect it, or allow a reboot.
   if (active !== undefined && active.phase !== 'Pending') return `A move is under way, in phase ${active.phase}`;
   if (node === placement.node) return `node: the VM is already on node ${node}`;
   const live = conditions?.find(({ type }) => type === 'LiveMigratable');
@@ -47,7 +47,7 @@ function abort(
   if (migration === undefined) return 'No move is under way';
   const { phase, targetNode } = migration;
   if (phase === 'Accepted') return `It is too late: node ${targetNode} has the VM`;
-  // The reason also keeps a cordon from starting the next move.
+  // The reason also keeps a cordon from starting the next migration.
   const aborted = withCause(migration, { reason: ABORTED, message: `The move was aborted${by ? ` by ${by}` : ''}` });
   if (phase === 'Pending') return fail(aborted, instance ?? {}, nowMs);
   if (phase === 'Refused') return aborted;

@@ -1,8 +1,8 @@
-/** Moves a VM off a cordoned node. Its budget holds up `kubectl drain` meanwhile, so no webhook is needed. */
+/** Migrates a VM off a cordoned node. Its budget holds up `kubectl drain` meanwhile, so no webhook is needed. */
 import type { Migration } from '../../../crds/compute/migration.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
-import { findLiveBlocker, findMoveBlocker, movesOnCordon } from './eligibility.ts';
+import { findLiveBlocker, findMigrationBlocker, migratesOnCordon } from './eligibility.ts';
 import { explainStuckPeer } from './peer.ts';
 import { ABORTED, activeMigration, beginMigration, msInPhase } from './record.ts';
 
@@ -10,16 +10,16 @@ const MAX_FAILURES = 3;
 const RETRY_DELAY_MS = 10_000;
 
 export const mustLeave = (vm: PlacedVm, { isCordoned }: Instance): boolean =>
-  isCordoned === true && movesOnCordon(vm) && !isTerminating(vm) && vm.status.placement.state === 'Bound';
+  isCordoned === true && migratesOnCordon(vm) && !isTerminating(vm) && vm.status.placement.state === 'Bound';
 
-/** Returns `status.migration`, with a new move if one is due. */
+/** Returns `status.migration`, with a new migration if one is due. */
 export function followCordon(vm: PlacedVm, instance: Instance, nowMs: number): Migration | undefined {
   const { migration: last, placement } = vm.status;
   if (!instance.isCordoned) return last && { ...last, failures: undefined };
   const mayRestart = vm.spec.migration?.onCordon === 'LiveOrRestart';
   const fallback = (last?.failures ?? 0) < MAX_FAILURES ? 'LiveOrRestart' : 'Restart';
   const strategy = mayRestart ? fallback : 'Live';
-  // A move can wait for long, and its owner may allow or forbid a reboot meanwhile.
+  // A migration can wait for long, and its owner may allow or forbid a reboot meanwhile.
   if (last?.phase === 'Pending' && last.cause === 'Cordon') return { ...last, strategy };
   if (activeMigration(vm) !== undefined || !mustLeave(vm, instance) || findRefusal(vm, instance)) return last;
   if (last?.failures !== undefined && msInPhase(last, nowMs) < RETRY_DELAY_MS) return last;
@@ -30,7 +30,7 @@ function findRefusal(vm: PlacedVm, instance: Instance): Cause | undefined {
   const { migration: last, power } = vm.status;
   const isOff = power.state === 'Stopped' || instance.agent?.state === 'stopped';
   const mayRestart = vm.spec.migration?.onCordon === 'LiveOrRestart';
-  const blocker = findMoveBlocker(vm) ?? (isOff || mayRestart ? undefined : findLiveBlocker(vm, instance));
+  const blocker = findMigrationBlocker(vm) ?? (isOff || mayRestart ? undefined : findLiveBlocker(vm, instance));
   if (blocker !== undefined || last?.failures === undefined) return blocker;
   const advice = 'Run holdfast vm migrate, or uncordon the node and drain it again';
   if (last.reason === ABORTED) return { reason: ABORTED, message: `The move was aborted. ${advice}` };

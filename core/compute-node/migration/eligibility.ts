@@ -1,12 +1,12 @@
-/** Why a VM cannot move at all, cannot move live, or cannot move yet. */
+/** Why a VM cannot migrate at all, cannot migrate live, or cannot migrate yet. */
 import { restartsSidecars } from '../../pods/kubelet-features.ts';
 import { usesExistingDisk } from '../disks/disk.ts';
 import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { isAlive } from './peer.ts';
 
-export const movesOnCordon = ({ spec }: Vm): boolean => (spec.migration?.onCordon ?? 'Stay') !== 'Stay';
+export const migratesOnCordon = ({ spec }: Vm): boolean => (spec.migration?.onCordon ?? 'Stay') !== 'Stay';
 
-export function findMoveBlocker(vm: Vm): Cause | undefined {
+export function findMigrationBlocker(vm: Vm): Cause | undefined {
   if (vm.spec.root.claimName !== undefined)
     return {
       reason: 'ExistingClaim',

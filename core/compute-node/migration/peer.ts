@@ -1,4 +1,4 @@
-/** The other side of a move, in the form that the code for a VM's own pod and disk takes. */
+/** The other side of a migration, in the form that the code for a VM's own pod and disk takes. */
 import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -65,7 +65,7 @@ export function explainStuckPeer({ status }: ComputeNode, { peer }: Instance): C
   };
 }
 
-/** What the agent of `instance` says about the current move. */
+/** What the agent of `instance` says about the current migration. */
 export function reportOf({ status }: ComputeNode, instance?: Pick<Instance, 'agent'>): TransferReport | undefined {
   const report = instance?.agent?.transfer;
   return report?.id === status?.migration?.targetInstanceId ? report : undefined;

@@ -3,10 +3,10 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Migration, MigrationPhase } from '../../../crds/compute/migration.ts';
 
 export const MIGRATION_IN_DOUBT = 'MigrationInDoubt';
-/** The reason of a move that a user has aborted. */
+/** The reason of a migration that a user has aborted. */
 export const ABORTED = 'Aborted';
 
-/** The phases of a move that succeeds, from the reservation of its target to the last one before the commit. */
+/** The phases of a migration that succeeds, from the reservation of its target to the last one before the commit. */
 export const TRANSFER_PHASES: readonly MigrationPhase[] = ['Preparing', 'Copying', 'Switching', 'Yielded'];
 
 export const hasEnded = ({ phase }: Migration): boolean => phase === 'Completed' || phase === 'Failed';

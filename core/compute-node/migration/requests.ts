@@ -1,4 +1,4 @@
-/** The power request for a pod, which also carries the messages of a move or a backup. */
+/** The power request for a pod, which also carries the messages of a migration or a backup. */
 
 import { copyRequest } from '../backup/active-copy.ts';
 import { toPeer } from '../backup/reports.ts';

@@ -1,4 +1,4 @@
-/** Chooses the steps of a move. None of them waits for the copy. */
+/** Chooses the steps of a migration. None of them waits for the copy. */
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isTerminal, isTerminating } from '../../pods/predicates.ts';
 import { CORDON_TAINT } from '../names.ts';
@@ -20,7 +20,7 @@ export const MIGRATION_STEPS = [
 type MigrationStep = (typeof MIGRATION_STEPS)[number];
 type PodStep = 'createVmPod' | 'deleteVmPod';
 
-/** While the move is undecided, nothing else may change either pod. */
+/** While the migration is undecided, nothing else may change either pod. */
 export function nextTransferStep(vm: PlacedVm, source: Instance, nowMs: number): MigrationStep | PodStep | undefined {
   const target = source.peer;
   if (target === undefined) return undefined;
@@ -69,7 +69,7 @@ export function nextReleaseStep(peer: Instance | undefined): 'releaseVmPeer' | u
 export const needsTarget = (vm: PlacedVm, instance: Instance): boolean =>
   activeMigration(vm)?.phase === 'Pending' && findObstacle(vm, instance) === undefined;
 
-/** True for a pod that replaced an evicted one before the move began, and that the cordon keeps from the disk. */
+/** True for a pod that replaced an evicted one before the migration began, and that the cordon keeps from the disk. */
 export const isHeldByCordon = (vm: PlacedVm, { pod, isCordoned }: Instance): boolean =>
   isCordoned === true &&
   activeMigration(vm) !== undefined &&

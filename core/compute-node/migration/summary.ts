@@ -1,9 +1,9 @@
-/** How a move shows in the phase and the conditions of its VM. */
+/** How a migration shows in the phase and the conditions of its VM. */
 import type { VmPhase } from '../../../crds/compute/compute-node-status.ts';
 import type { MigrationMode } from '../../../crds/compute/migration.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
-import { findLiveBlocker, findMoveBlocker, findObstacle } from './eligibility.ts';
+import { findLiveBlocker, findMigrationBlocker, findObstacle } from './eligibility.ts';
 import { isReceiver, isReplacingReceiver, reportOf } from './peer.ts';
 import { activeMigration, isUndecided, MIGRATION_IN_DOUBT } from './record.ts';
 
@@ -25,7 +25,7 @@ export function summarizeHandover(vm: PlacedVm, instance: Instance): ({ phase: V
 export function liveMigratable(vm: PlacedVm, instance: Instance): Condition {
   const obstacle = findObstacle(vm, instance);
   const outdated = obstacle?.reason === 'AgentOutdated' ? obstacle : undefined;
-  const blocker = findMoveBlocker(vm) ?? findLiveBlocker(vm, instance) ?? outdated;
+  const blocker = findMigrationBlocker(vm) ?? findLiveBlocker(vm, instance) ?? outdated;
   const type = 'LiveMigratable';
   return blocker === undefined
     ? { type, status: 'True', reason: type }

@@ -1,4 +1,4 @@
-/** Chooses how a VM moves, and to which node. */
+/** Chooses how a VM migrates, and to which node. */
 import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
@@ -6,34 +6,38 @@ import type { Migration, MigrationMode } from '../../../crds/compute/migration.t
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
 import { withoutChange } from '../placement/change.ts';
 import { place } from '../placement/place.ts';
-import { MAX_MOVES_PER_NODE } from '../placement/reservations.ts';
-import type { Move, PlacementInput } from '../placement/types.ts';
+import { MAX_MIGRATIONS_PER_NODE } from '../placement/reservations.ts';
+import type { MigrationConstraints, PlacementInput } from '../placement/types.ts';
 import { findLiveBlocker } from './eligibility.ts';
 
-export const TOO_MANY_MOVES: Cause = {
+export const TOO_MANY_MIGRATIONS: Cause = {
   reason: 'TooManyMigrations',
-  message: `Waiting for other moves: a node takes part in at most ${MAX_MOVES_PER_NODE} at a time`,
+  message: `Waiting for other moves: a node takes part in at most ${MAX_MIGRATIONS_PER_NODE} at a time`,
 };
 
-export interface Attempt {
+export interface MigrationOption {
   mode: MigrationMode;
   /** With the machine that the target gets. */
   vm: ComputeNode;
-  move: Move;
+  migration: MigrationConstraints;
 }
 
 /** In order of preference. A reboot applies a pending change of the spec, unless that may be what fails. */
-function listAttempts(vm: PlacedVm, instance: Instance, { strategy, sourceNode, failures }: Migration): Attempt[] {
+function listAttempts(
+  vm: PlacedVm,
+  instance: Instance,
+  { strategy, sourceNode, failures }: Migration,
+): MigrationOption[] {
   const unchanged = withoutChange(vm);
   const machines = (vm.status.refusedChange ?? failures) === undefined ? [vm, unchanged] : [unchanged, vm];
-  const rebooting = (mode: MigrationMode): Attempt[] =>
-    [...new Set(machines)].map((each) => ({ mode, vm: each, move: { sourceNode } }));
+  const rebooting = (mode: MigrationMode): MigrationOption[] =>
+    [...new Set(machines)].map((each) => ({ mode, vm: each, migration: { sourceNode } }));
   if (instance.agent?.state !== 'running') return rebooting('Stopped');
   if (strategy === 'Restart' || (strategy === 'LiveOrRestart' && findLiveBlocker(vm, instance)))
     return rebooting('Restart');
   const { accelerator, cpuFingerprint } = instance.runtime ?? {};
   const sameCpu = { accelerator, cpuFingerprint: unchanged.spec.cpuModel === undefined ? cpuFingerprint : undefined };
-  const live: Attempt = { mode: 'Live', vm: unchanged, move: { sourceNode, sameCpu } };
+  const live: MigrationOption = { mode: 'Live', vm: unchanged, migration: { sourceNode, sameCpu } };
   return strategy === 'Live' ? [live] : [live, ...rebooting('Restart')];
 }
 
@@ -41,16 +45,16 @@ export function placeTarget(
   vm: PlacedVm,
   instance: Instance,
   migration: Migration,
-  readInput: (attempt: Attempt) => PlacementInput,
-): { attempt: Attempt; allocation: Allocation; candidates: Candidate[] } | Cause {
+  readInput: (attempt: MigrationOption) => PlacementInput,
+): { attempt: MigrationOption; allocation: Allocation; candidates: Candidate[] } | Cause {
   let failure = { reason: '', message: '' };
   for (const attempt of listAttempts(vm, instance, migration)) {
     const input = readInput(attempt);
     const result = place(input);
     if ('allocation' in result) return { attempt, ...result };
     // A wait for a turn is no reason to reboot the guest.
-    const unlimited = place({ ...input, move: { ...attempt.move, ignoresLimit: true } });
-    if ('allocation' in unlimited) return TOO_MANY_MOVES;
+    const unlimited = place({ ...input, migration: { ...attempt.migration, ignoresLimit: true } });
+    if ('allocation' in unlimited) return TOO_MANY_MIGRATIONS;
     const { reason, message } = unlimited.candidates[0] ?? unlimited;
     const isUnknownNode = reason === 'NoNodes' && migration.requestedNode !== undefined;
     failure = {

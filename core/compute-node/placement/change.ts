@@ -24,7 +24,9 @@ export function placeChange(input: PlacementInput): Allocation | Cause {
   return { reason: result.reason, message: result.reason === 'NoCapacity' ? `On node ${node}, ${message}` : message };
 }
 
-/** The VM without its pending change, which then does not block a move or a restore, and can still be taken back. */
+/**
+ * The VM without its pending change, which then does not block a migration or a restore, and can still be taken back.
+ */
 export function withoutChange(vm: ComputeNode): ComputeNode {
   const placement = vm.status?.placement;
   if (placement?.machine === undefined || matchesSpec(vm, placement)) return vm;

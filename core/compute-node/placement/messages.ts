@@ -15,7 +15,7 @@ const describeRejections = ({ cpuMillis, memoryMiB }: Amount) => ({
   bridge: 'passed the node check only for spec.network.mode User',
   oldAgents: 'had the images of Holdfast 0.2, which lack a feature that the spec uses',
   otherCpu: 'had another CPU or accelerator than the running guest (spec.cpuModel)',
-  moves: 'had too many moves under way',
+  migrations: 'had too many moves under way',
   rootDisk: 'could not reach the disk of spec.root',
   dataDisk: 'could not reach a claim of spec.dataDisks',
   antiAffinity: 'had a VM of the same spec.placement.antiAffinityGroup',

@@ -7,12 +7,12 @@ import type { NumaNode } from '../protocol.ts';
 import { filterNode } from './filters.ts';
 import { type Amount, type Load, loadOf, sumAmounts } from './load.ts';
 import type { NodeRejection } from './messages.ts';
-import { type ClusterReservations, MAX_MOVES_PER_NODE } from './reservations.ts';
-import type { Move, NodeInventory, PlacementPolicy } from './types.ts';
+import { type ClusterReservations, MAX_MIGRATIONS_PER_NODE } from './reservations.ts';
+import type { MigrationConstraints, NodeInventory, PlacementPolicy } from './types.ts';
 
 export interface FitInput {
   vm: ComputeNode;
-  move?: Move;
+  migration?: MigrationConstraints;
   request: Amount;
   policy: PlacementPolicy;
   reservations: ClusterReservations;
@@ -30,11 +30,11 @@ export interface Fit {
 
 /** Returns at least one fit, or the first check that failed. */
 export function fitNode(input: FitInput, node: NodeInventory): Fit[] | NodeRejection {
-  const { vm, move, request, reservations, disks } = input;
-  if (node.name === move?.sourceNode) return 'source';
+  const { vm, migration, request, reservations, disks } = input;
+  if (node.name === migration?.sourceNode) return 'source';
   const unreachable = disks.found.find(({ reaches }) => !reaches(node));
   if (unreachable !== undefined) return unreachable.field.startsWith('spec.root') ? 'rootDisk' : 'dataDisk';
-  const rejection = filterNode(vm, node) ?? (move && filterTarget(move, node, reservations));
+  const rejection = filterNode(vm, node) ?? (migration && filterTarget(migration, node, reservations));
   if (rejection !== undefined) return rejection;
   if (reservations.groupNodes.has(node.name)) return 'antiAffinity';
   // Overcommit shares CPUs between VMs. The vCPUs of one VM would only wait for each other.
@@ -48,12 +48,18 @@ export function fitNode(input: FitInput, node: NodeInventory): Fit[] | NodeRejec
   return [{ node: node.name, load: loadOf(used, node.allocatable) }];
 }
 
-function filterTarget(move: Move, node: NodeInventory, { moves }: ClusterReservations): NodeRejection | undefined {
+function filterTarget(
+  migration: MigrationConstraints,
+  node: NodeInventory,
+  { migrations }: ClusterReservations,
+): NodeRejection | undefined {
   if (node.hasOldAgents) return 'oldAgents';
-  const { accelerator = node.accelerator, cpuFingerprint = node.cpuFingerprint } = move.sameCpu ?? {};
+  const { accelerator = node.accelerator, cpuFingerprint = node.cpuFingerprint } = migration.sameCpu ?? {};
   if (accelerator !== node.accelerator || cpuFingerprint !== node.cpuFingerprint) return 'otherCpu';
-  const isBusy = [move.sourceNode, node.name].some((name) => (moves.get(name) ?? 0) >= MAX_MOVES_PER_NODE);
-  return isBusy && !move.ignoresLimit ? 'moves' : undefined;
+  const isBusy = [migration.sourceNode, node.name].some(
+    (name) => (migrations.get(name) ?? 0) >= MAX_MIGRATIONS_PER_NODE,
+  );
+  return isBusy && !migration.ignoresLimit ? 'migrations' : undefined;
 }
 
 function fitNumaNodes(

@@ -54,7 +54,7 @@ function prepareFit(
   input: PlacementInput,
   request: Amount,
 ): (cluster: ClusterInventory) => FitInput | ClusterRejection {
-  const { vm, policy, others, move } = input;
+  const { vm, policy, others, migration } = input;
   const reservationsIn = indexReservations(input);
   // Most VMs name no disk, and do not pay for the index.
   let holders: FindHolder | undefined;
@@ -66,8 +66,10 @@ function prepareFit(
     const disks =
       filterForBackup(cluster, input.backupClusterUid) ??
       filterCluster(vm, cluster) ??
-      resolveDisks({ vm, cluster, findHolder, copiesRoot: move !== undefined });
-    return 'reason' in disks ? disks : { vm, policy, move, request, disks, reservations: reservationsIn(cluster.uid) };
+      resolveDisks({ vm, cluster, findHolder, copiesRoot: migration !== undefined });
+    return 'reason' in disks
+      ? disks
+      : { vm, policy, migration, request, disks, reservations: reservationsIn(cluster.uid) };
   };
 }
 

@@ -5,21 +5,21 @@ import { isUndecided } from '../migration/record.ts';
 import type { PlacementInput } from './types.ts';
 
 /** Each copy takes the node's disk and network from its running guests. */
-export const MAX_MOVES_PER_NODE = 2;
+export const MAX_MIGRATIONS_PER_NODE = 2;
 
 export interface ClusterReservations {
   byNode: Map<string, Allocation[]>;
   /** The nodes that have a VM of the same anti-affinity group as the VM being placed. */
   groupNodes: Set<string>;
-  /** The number of moves from or to each node. */
-  moves: Map<string, number>;
+  /** The number of migrations from or to each node. */
+  migrations: Map<string, number>;
 }
 
 /** Returns a lookup by cluster UID. */
 export function indexReservations({ vm, others }: PlacementInput): (clusterUid: string) => ClusterReservations {
   const clusters = new Map<string, ClusterReservations>();
   const reservationsIn = (uid: string): ClusterReservations =>
-    getOrCreate(clusters, uid, () => ({ byNode: new Map(), groupNodes: new Set(), moves: new Map() }));
+    getOrCreate(clusters, uid, () => ({ byNode: new Map(), groupNodes: new Set(), migrations: new Map() }));
   const group = vm.spec.placement?.antiAffinityGroup;
   for (const { metadata, spec, status } of others) {
     const isInGroup =
@@ -31,15 +31,15 @@ export function indexReservations({ vm, others }: PlacementInput): (clusterUid: 
       getOrCreate(byNode, allocation.node, () => []).push(allocation);
       if (isInGroup) groupNodes.add(allocation.node);
     }
-    for (const { clusterUid, node } of listEndsOfMove(status)) {
-      const { moves } = reservationsIn(clusterUid);
-      moves.set(node, (moves.get(node) ?? 0) + 1);
+    for (const { clusterUid, node } of listEndsOfMigration(status)) {
+      const { migrations } = reservationsIn(clusterUid);
+      migrations.set(node, (migrations.get(node) ?? 0) + 1);
     }
   }
   return reservationsIn;
 }
 
-function listEndsOfMove({ placement, proposedPlacement, migration }: ComputeNodeStatus = {}): Allocation[] {
+function listEndsOfMigration({ placement, proposedPlacement, migration }: ComputeNodeStatus = {}): Allocation[] {
   if (migration === undefined || placement === undefined) return [];
   const proposed = migration.phase === 'Pending' ? proposedPlacement : undefined;
   const target = isUndecided(migration) ? migration.peer : proposed;

@@ -71,17 +71,17 @@ export interface PlacementPolicy {
   tieBreak: 'pack' | 'spread';
 }
 
-export interface Move {
+export interface MigrationConstraints {
   sourceNode: string;
-  /** For a live move: what the target must share with the source. */
+  /** For a live migration: what the target must share with the source. */
   sameCpu?: NodeCpu;
-  /** Finds a node as if no other move were under way. */
+  /** Finds a node as if no other migration were under way. */
   ignoresLimit?: boolean;
 }
 
 export interface PlacementInput {
-  /** Set to place the target of a move. */
-  move?: Move;
+  /** Set to place the target of a migration. */
+  migration?: MigrationConstraints;
   /** If it already has a placement, only that cluster is considered, because its claim is there. */
   vm: ComputeNode;
   /** The rebuilt cluster that replaces the one of the placement. */

@@ -97,7 +97,7 @@ function tolerations(vm: ComputeNode): object[] {
   const outages = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
   return [
     ...outages.map((key) => ({ key, operator: 'Exists', effect: 'NoExecute' })),
-    // A move off a cordoned node needs a pod there.
+    // A migration off a cordoned node needs a pod there.
     ...(activeMigration(vm) ? [{ key: CORDON_TAINT, operator: 'Exists', effect: 'NoSchedule' }] : []),
     ...userTolerations(vm),
   ];

@@ -30,10 +30,11 @@ export function listVmActions(vm: ComputeNode): Action[] {
   // A guest can power itself off, or fail, while the request is still `Running`.
   const isDown = status.phase === 'Failed' || status.phase === 'Lost';
   const power = !isOn || status.phase === 'Stopped' ? [START] : isDown ? [START, STOP] : [RESTART, STOP];
-  const move = activeMigration(vm);
-  if (move !== undefined) return move.phase === 'Accepted' ? power : [ABORT_MIGRATION, ...power];
+  const migration = activeMigration(vm);
+  if (migration !== undefined) return migration.phase === 'Accepted' ? power : [ABORT_MIGRATION, ...power];
   const obstacle = status.conditions?.find(({ type, status: value }) => type === 'LiveMigratable' && value === 'False');
-  const canMoveStopped = obstacle?.reason !== 'ExistingClaim' && obstacle?.reason !== 'NoDisk';
-  const canMove = status.phase === 'Stopped' ? canMoveStopped : status.phase === 'Running' && obstacle === undefined;
-  return canMove && status.placement?.state === 'Bound' ? [MIGRATE, ...power] : power;
+  const canMigrateStopped = obstacle?.reason !== 'ExistingClaim' && obstacle?.reason !== 'NoDisk';
+  const canMigrate =
+    status.phase === 'Stopped' ? canMigrateStopped : status.phase === 'Running' && obstacle === undefined;
+  return canMigrate && status.placement?.state === 'Bound' ? [MIGRATE, ...power] : power;
 }

@@ -2,8 +2,8 @@
 import { filterApplied } from '../../../client/commands/applied.ts';
 import { describeVm } from '../../../client/compute-node/fields.ts';
 import {
-  describeCompletedMove,
-  describeMovePhase,
+  describeCompletedMigration,
+  describeMigrationPhase,
   describeRoute,
 } from '../../../client/compute-node/migration-text.ts';
 import { describeCause } from '../../../client/compute-node/status-text.ts';
@@ -65,15 +65,15 @@ function judgeConsole(sources: Sources, { metadata: { namespace }, status = {} }
 
 const USUAL_PHASES = MIGRATION_PHASES.slice(0, MIGRATION_PHASES.indexOf('Completed') + 1);
 
-function toMigrationCard(move: Migration): MigrationCard {
-  const { phase, transitions, progress } = move;
-  const message = hasEnded(move) ? describeCause(move) : describeMovePhase(move);
+function toMigrationCard(migration: Migration): MigrationCard {
+  const { phase, transitions, progress } = migration;
+  const message = hasEnded(migration) ? describeCause(migration) : describeMigrationPhase(migration);
   const remaining = USUAL_PHASES.includes(phase) ? USUAL_PHASES.slice(USUAL_PHASES.indexOf(phase) + 1) : [];
   return {
     badge: badgeOf(phase),
-    route: phase === 'Completed' ? describeCompletedMove(move) : describeRoute(move),
+    route: phase === 'Completed' ? describeCompletedMigration(migration) : describeRoute(migration),
     message: message === phase ? '' : message,
-    percent: hasEnded(move) ? undefined : percentOf(progress),
+    percent: hasEnded(migration) ? undefined : percentOf(progress),
     phases: [...transitions, ...remaining.map((each) => ({ phase: each }))],
   };
 }

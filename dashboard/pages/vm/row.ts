@@ -1,6 +1,6 @@
 /** Sums up a VM in one row. */
 import { describeSize, describeStepError } from '../../../client/compute-node/fields.ts';
-import { describeMovePhase } from '../../../client/compute-node/migration-text.ts';
+import { describeMigrationPhase } from '../../../client/compute-node/migration-text.ts';
 import { describeCause, printable } from '../../../client/compute-node/status-text.ts';
 import { activeMigration } from '../../../core/compute-node/migration/record.ts';
 import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
@@ -55,9 +55,14 @@ function toStatus(vm: ComputeNode, nowMs: number): Status {
   const since = findSince(conditions, 'Ready', 'False');
   const cause = describeCause({ reason: reason === phase ? undefined : reason, message });
   if (tone === 'failed') return { tone, label: phase, message: cause, since };
-  const move = activeMigration(vm);
-  if (move !== undefined)
-    return { tone: 'progressing', label: 'Moving', message: describeMovePhase(move), since: move.transitions[0]?.at };
+  const migration = activeMigration(vm);
+  if (migration !== undefined)
+    return {
+      tone: 'progressing',
+      label: 'Moving',
+      message: describeMigrationPhase(migration),
+      since: migration.transitions[0]?.at,
+    };
   if (stepError !== undefined)
     return { tone: 'waiting', label: phase, message: printable(`Retrying ${describeStepError(stepError)}`), since };
   const alert = conditions?.find(({ type, status }) => status === 'True' && ALERTS.includes(type));

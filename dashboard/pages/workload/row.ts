@@ -7,7 +7,7 @@ import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import { OUTAGE_CONDITION } from '../../../core/workload/outage/status.ts';
 import type { DeploymentCondition } from '../../../crds/deployment.ts';
 import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
-import type { Badge, Progress, Row, Status } from '../../protocol/pages.ts';
+import type { Badge, ProgressCount, Row, Status } from '../../protocol/pages.ts';
 import { findSince, toWords } from '../badges.ts';
 import { findOutcomeWait, type Rollout } from './rollout.ts';
 
@@ -44,7 +44,7 @@ const describePosition = (step: number, count: number): string => (step < count 
 export const listImages = ({ spec }: PodTemplateSpec): string =>
   printable(spec?.containers?.map(({ image }) => image).join(', '));
 
-function toProgress({ workload: { spec, status = {} }, open, outcome }: Rollout): Progress {
+function toProgress({ workload: { spec, status = {} }, open, outcome }: Rollout): ProgressCount {
   const total = spec.replicas ?? 1;
   if (open === undefined || open.isAborted) return { done: status.readyReplicas ?? 0, total, unit: 'ready' };
   return { done: outcome.pods?.updatedReady ?? 0, total, unit: 'updated' };

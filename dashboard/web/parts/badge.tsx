@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { Badge, Progress, Tone } from '../../protocol/pages.ts';
+import type { Badge, ProgressCount, Tone } from '../../protocol/pages.ts';
 import { Icon } from './icon.tsx';
 
 export const StateBadge = ({ badge: { tone, label } }: { badge: Badge }): JSX.Element => (
@@ -9,7 +9,7 @@ export const StateBadge = ({ badge: { tone, label } }: { badge: Badge }): JSX.El
   </span>
 );
 
-export function ProgressBar({ progress, tone }: { progress: Progress; tone: Tone }): JSX.Element {
+export function ProgressBar({ progress, tone }: { progress: ProgressCount; tone: Tone }): JSX.Element {
   const { done, total, unit } = progress;
   const percent = total === 0 ? 0 : Math.min(100, (100 * done) / total);
   return (

@@ -13,7 +13,7 @@ export const VmView = ({ page, isLive }: ViewProps<VmPage>): JSX.Element => (
     {...{ page, isLive }}
     wide={
       <>
-        {page.migration && <Migration move={page.migration} />}
+        {page.migration && <Migration migration={page.migration} />}
         <ConsoleCard page={page} />
       </>
     }
@@ -23,7 +23,11 @@ export const VmView = ({ page, isLive }: ViewProps<VmPage>): JSX.Element => (
   </Frame>
 );
 
-const Migration = ({ move: { badge, route, message, percent, phases } }: { move: MigrationCard }): JSX.Element => (
+const Migration = ({
+  migration: { badge, route, message, percent, phases },
+}: {
+  migration: MigrationCard;
+}): JSX.Element => (
   <Card title="Migration" note={<StateBadge badge={badge} />}>
     <div class="stack">
       <p class="sentence">{route}.</p>

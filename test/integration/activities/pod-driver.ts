@@ -7,7 +7,7 @@ import { runMoves } from '../../../activities/pods/moves.ts';
 import type { MoveRequest, MoveResult } from '../../../activities/pods/types.ts';
 import { recordRevision } from '../../../activities/revisions/record.ts';
 import { observe } from '../../../activities/workload/observe.ts';
-import type { Observation, PlanContext } from '../../../activities/workload/types.ts';
+import type { PlanContext, WorkloadObservation } from '../../../activities/workload/types.ts';
 import type { Allowance, Move } from '../../../core/workload/plan/types.ts';
 import { newWorkloadState } from '../../../core/workload/state.ts';
 import { raiseFence, recordIssuedNames, recordWaveResults } from '../../../core/workload/state-updates.ts';
@@ -47,7 +47,7 @@ export class PodDriver {
    * Observes the workload. If the template changed, first records its revision and allows updates up to the spec's
    * partition.
    */
-  async observe(): Promise<Observation> {
+  async observe(): Promise<WorkloadObservation> {
     const { state } = this;
     for (;;) {
       const observation = await observe(this.#controller.ports, this.#observeRequest(), anAttempt());
@@ -61,8 +61,8 @@ export class PodDriver {
   }
 
   /** Runs waves until the allowance is reached. @throws Error after MAX_WAVES. */
-  async settle(): Promise<Observation> {
-    let observation: Observation | undefined;
+  async settle(): Promise<WorkloadObservation> {
+    let observation: WorkloadObservation | undefined;
     for (let wave = 0; wave < MAX_WAVES; wave += 1) {
       observation = await this.observe();
       const isDone = observation.reached && observation.moves.length === 0 && !observation.inTransition;
@@ -74,7 +74,10 @@ export class PodDriver {
     );
   }
 
-  async move({ moves, asOfMs }: Pick<Observation, 'moves' | 'asOfMs'>, attempt = anAttempt()): Promise<MoveResult> {
+  async move(
+    { moves, asOfMs }: Pick<WorkloadObservation, 'moves' | 'asOfMs'>,
+    attempt = anAttempt(),
+  ): Promise<MoveResult> {
     const { state } = this;
     recordIssuedNames(state, moves);
     const result = await runMoves(this.#controller.ports, this.moveRequest(moves, asOfMs), attempt);
@@ -102,7 +105,7 @@ export class PodDriver {
   }
 
   /** Returns true if the allowance changed, which makes the observation stale. */
-  #updateAllowance({ generation, triggers, firstCreation }: Observation, revision: string): boolean {
+  #updateAllowance({ generation, triggers, firstCreation }: WorkloadObservation, revision: string): boolean {
     const { state } = this;
     Object.assign(state, { handled: { generation, triggers }, updateRevision: revision });
     if (state.stableRevision === '' || firstCreation) state.stableRevision = revision;

@@ -8,7 +8,7 @@ type SourceDecision = Decision<SourceAttempt, SourceAction>;
 
 /** A guest that is still booting misses the power button. */
 const PRESS_INTERVAL_MS = 2000;
-/** Unlike a move, a `Copy` can be given up after its last byte, because the source has kept its disk. */
+/** Unlike a migration, a `Copy` can be given up after its last byte, because the source has kept its disk. */
 const COPY_ANSWER_MS = 120_000;
 
 export const enter = (attempt: SourceAttempt, stage: SourceStage, nowMs: number): SourceAttempt => ({

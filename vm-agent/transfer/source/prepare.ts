@@ -53,14 +53,14 @@ export async function makeOffer(attempt: SourceAttempt, context: Context): Promi
     bytes: { root: 0, ...Object.fromEntries(copied.map((node) => [node['node-name'], node.image['virtual-size']])) },
     // Snapshots in a qcow2 file are not copied.
     allocatedBytes: Math.min(root?.image['actual-size'] ?? 0, root?.image['virtual-size'] ?? 0),
-    move: attempt.mode === 'Copy' ? undefined : describeMove(context),
+    move: attempt.mode === 'Copy' ? undefined : describeMigration(context),
     live: isLive ? await describeGuest(attempt.processId!, context) : undefined,
   };
   const offered = { ...attempt, details: JSON.stringify(offer), drives: drivesOf(offer), diskBytes: offer.bytes.root };
   return enter(offered, 'offered', Date.now());
 }
 
-function describeMove({ power, status }: Context): Offer['move'] {
+function describeMigration({ power, status }: Context): Offer['move'] {
   const { sequence, restart, bootCount, crashCount, isHalted, dataDisks } = power;
   const { configDriveSha256, rootSizeGiB, firmware } = status;
   const message = power.lastExit?.message?.slice(0, MAX_CARRIED_MESSAGE_LENGTH);

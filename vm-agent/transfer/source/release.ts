@@ -23,7 +23,7 @@ export async function release({ machine, power, savePower }: Context): Promise<b
   }
   if (qemu.runState === 'paused' || qemu.runState === 'postmigrate') await qmp.execute('cont');
   if (isGuestDown(qemu.runState) && !boot.shutdown?.forced) {
-    // The move has shut the guest down, so no policy applies, and it boots again.
+    // The migration has shut the guest down, so no policy applies, and it boots again.
     const atMs = Date.now();
     const shutdown = { sequence: power.sequence, deadlineMs: atMs, forced: { atMs, reason: 'Requested' as const } };
     await savePower({ ...power, boot: { ...boot, shutdown } });

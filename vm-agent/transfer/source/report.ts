@@ -25,7 +25,7 @@ export function sourceState(
   order: TransferRequest['order'],
 ): TransferState {
   if (disk === 'yielded') return stage === 'accepted' ? stage : 'yielded';
-  // `rolledBack` lets the controller remove the target, which may have the only disk if a finished move is replayed.
+  // `rolledBack` lets the controller remove the target, which may have the only disk if a finished migration is replayed.
   if (stage === 'rolledBack' && disk !== 'present' && mode !== 'Copy' && order !== 'TakeBack') return 'preparing';
   return mode === 'Copy' && stage === 'finishing' ? 'copying' : STATES[stage];
 }

@@ -1,20 +1,20 @@
 /** The state, the input and the output of the source's state machine. */
 import type { TransferRequest } from '../../../core/compute-node/transfer.ts';
 import type { Cause } from '../../failure.ts';
-import type { Observation } from '../../power/types.ts';
+import type { PowerObservation } from '../../power/types.ts';
 import type { ProcessState } from '../../qemu/launcher.ts';
 import type { Drive, Endpoint } from '../details.ts';
 import type { SourceRecord } from '../disk-record.ts';
-import type { Answer, Attempt } from '../types.ts';
+import type { Answer, TransferAttempt } from '../types.ts';
 
 export type SourceStage =
   | 'new'
   /** Waits for the target to listen. */
   | 'offered'
   | 'mirroring'
-  /** The memory is being sent, in a live move. */
+  /** The memory is being sent, in a live migration. */
   | 'migrating'
-  /** In a `Restart` move. */
+  /** In a `Restart` migration. */
   | 'shuttingDown'
   /** The mirrors are sending their last writes. */
   | 'finishing'
@@ -25,7 +25,7 @@ export type SourceStage =
   | 'accepted'
   | 'rolledBack';
 
-export interface SourceAttempt extends Attempt {
+export interface SourceAttempt extends TransferAttempt {
   role: 'Source';
   stage: SourceStage;
   /** When the stage began. */
@@ -62,7 +62,7 @@ export interface SourceObservation {
   disk: SourceRecord;
   /** `changing` if the guest is starting or stopping, or has been asked to. */
   guest: 'running' | 'off' | 'changing';
-  launcher: Observation['launcher'];
+  launcher: PowerObservation['launcher'];
   process?: ProcessState;
   /** Absent while QMP does not answer. */
   qemu?: SourceQemu;

@@ -1,13 +1,13 @@
 /** The target's state machine. It is pure. */
 import type { TransferRequest, TransferState } from '../../../core/compute-node/transfer.ts';
 import type { Cause } from '../../failure.ts';
-import type { Observation } from '../../power/types.ts';
+import type { PowerObservation } from '../../power/types.ts';
 import type { ProcessState } from '../../qemu/launcher.ts';
 import type { Offer } from '../details.ts';
 import type { TargetRecord } from '../disk-record.ts';
-import type { Attempt, Decision } from '../types.ts';
+import type { Decision, TransferAttempt } from '../types.ts';
 
-export interface TargetAttempt extends Attempt {
+export interface TargetAttempt extends TransferAttempt {
   role: 'Target';
   stage: 'new' | 'launched' | 'listening' | 'refusing';
   offer?: Offer;
@@ -23,11 +23,11 @@ export interface TargetObservation {
   hasOwnDisk: boolean;
   /** Why the storage cannot take more. */
   shortage?: Cause;
-  launcher: Observation['launcher'];
+  launcher: PowerObservation['launcher'];
   process?: ProcessState;
   /** Whether the source has said directly that it has yielded. */
   wasCalled: boolean;
-  /** Whether qemu has loaded the guest's whole state, in a live move. */
+  /** Whether qemu has loaded the guest's whole state, in a live migration. */
   hasGuestArrived: boolean;
 }
 

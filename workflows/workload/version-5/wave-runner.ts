@@ -1,5 +1,5 @@
 /** Runs of workflow version 5 only observe while they wait, and apply one wave in each pass of the loop. */
-import type { Observation } from '../../../activities/workload/types.ts';
+import type { WorkloadObservation } from '../../../activities/workload/types.ts';
 import { isStillAllowed, type PlanBasis } from '../../../core/workload/rollout-notifications.ts';
 import type { WorkloadContext } from '../context.ts';
 import { waitForChanges } from '../observer.ts';
@@ -9,12 +9,12 @@ import { applyWave } from './wave.ts';
 
 export function createVersion5WaveRunner(context: WorkloadContext, status: StatusReporter): WaveRunner {
   /** Drops the moves if the allowance has changed since they were planned. */
-  async function apply(basis: PlanBasis, plan: Observation): Promise<void> {
+  async function apply(basis: PlanBasis, plan: WorkloadObservation): Promise<void> {
     if (isStillAllowed(context.state, basis)) await applyWave({ context, basis, observation: plan });
   }
 
   /** Reports in parallel, so that a long wave does not delay an urgent status. Any other status follows the wave. */
-  async function applyAndReport(basis: PlanBasis, plan: Observation, report: Report): Promise<void> {
+  async function applyAndReport(basis: PlanBasis, plan: WorkloadObservation, report: Report): Promise<void> {
     if (plan.moves.length === 0) return await report((options) => status.report(plan, options));
     let isStatusPending = false;
     const writeDuringWave: WriteStatus = async (options) => {

@@ -5,7 +5,7 @@
 
 import { ActivityCancellationType, ActivityFailure, CancellationScope, proxyActivities } from '@temporalio/workflow';
 import type { MoveRequest, MoveResult, PodActivities } from '../../../activities/pods/types.ts';
-import type { Observation } from '../../../activities/workload/types.ts';
+import type { WorkloadObservation } from '../../../activities/workload/types.ts';
 import { isDisruptiveMove } from '../../../core/workload/plan/disruption.ts';
 import { MOVES_PER_ACTIVITY } from '../../../core/workload/plan/payload-size.ts';
 import type { Move, MoveAction } from '../../../core/workload/plan/types.ts';
@@ -73,13 +73,13 @@ function batchesOf(items: Move[]): Batch[] {
 }
 
 /** For the Timeline: `update in place 3 pods, partition 2`. */
-const summaryOf = ({ activity, items }: Batch, { partition }: Observation): string =>
+const summaryOf = ({ activity, items }: Batch, { partition }: WorkloadObservation): string =>
   `${SUMMARY_VERBS[activity]} ${items.length} pods${partition > 0 ? `, partition ${partition}` : ''}`;
 
 export interface WaveInput {
   context: WorkloadContext;
   basis: PlanBasis;
-  observation: Observation;
+  observation: WorkloadObservation;
 }
 
 export async function applyWave({ context, basis, observation }: WaveInput): Promise<void> {
@@ -116,7 +116,7 @@ function siblingsOf(batch: Batch, batches: Batch[]): Pick<MoveRequest, 'siblings
 async function sendBatch(
   batch: Batch,
   request: MoveRequest,
-  observation: Observation,
+  observation: WorkloadObservation,
   scope: CancellationScope,
 ): Promise<MoveResult> {
   try {
