@@ -1,5 +1,4 @@
 /** Lists the objects of one kind as a table. */
-
 import { listAppliedCommands } from '../client/commands/applied.ts';
 import { listBackups, listDisks, listVms } from '../client/compute-node/read.ts';
 import { listHookRuns, listImageLoaders, type ObjectQuery } from '../client/objects.ts';
@@ -8,6 +7,7 @@ import { listWorkloads } from '../client/workload/adapters.ts';
 import type { WorkloadStatusView, WorkloadView } from '../client/workload/view.ts';
 import { countMeasurements } from '../core/hooks/metric-result.ts';
 import { REPLICA_FAILURE } from '../core/outcome/deployment.ts';
+import { findCondition } from '../core/util/conditions.ts';
 import { HOOK_RUN_TYPE_LABEL } from '../core/well-known-keys.ts';
 import { COMPUTE_DISK, COMPUTE_NODE, COMPUTE_NODE_BACKUP, HOOK_RUN, IMAGE_LOADER, RELEASE } from '../crds/api.ts';
 import type { ComputeDisk } from '../crds/compute/compute-disk.ts';
@@ -96,7 +96,7 @@ export const formatUpdatedReplicas = ({ replicas, updatedReplicas }: WorkloadSta
 /** Summarizes the rollout for the ROLLOUT column. */
 export function formatRolloutColumn({ spec, status }: WorkloadView): string {
   const conditions = status?.conditions ?? [];
-  const stalled = conditions.find(({ type, status: value }) => type === 'Stalled' && value === 'True');
+  const stalled = findCondition(conditions, 'Stalled', 'True');
   if (stalled) return stalled.reason ?? 'Stalled';
   if (conditions.some(({ type }) => type === REPLICA_FAILURE)) return REPLICA_FAILURE;
   if (status?.updateRevision === status?.currentRevision) return status?.moving === true ? 'Moving' : 'Done';

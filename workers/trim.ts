@@ -2,6 +2,8 @@
  * Reduces cached objects to the fields that are read. Every replica caches the whole cluster, in which most pods belong
  * to other controllers. Each function must accept its own result.
  */
+
+import { findCondition } from '../core/util/conditions.ts';
 import { controllerOf } from '../core/util/ownership.ts';
 import { NODE_DELETION_COST_ANNOTATION } from '../core/well-known-keys.ts';
 import { API_GROUP } from '../crds/api.ts';
@@ -49,7 +51,7 @@ export function trimNode({ metadata, spec, status }: Node): Node {
   const { name, uid, resourceVersion, labels } = metadata;
   const cost = metadata.annotations?.[NODE_DELETION_COST_ANNOTATION];
   const annotations = cost === undefined ? undefined : { [NODE_DELETION_COST_ANNOTATION]: cost };
-  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  const ready = findCondition(status?.conditions, 'Ready');
   return {
     metadata: { name, uid, resourceVersion, labels, annotations },
     spec: { taints: spec?.taints },

@@ -8,7 +8,7 @@ import { truncateText } from '../../core/util/truncate.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
+import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { hookRuns, releases } from '../../kubernetes/resource-types.ts';
 import { hookRunType } from '../ports.ts';
 import { cancelStepHookRun } from '../rollout/step-hooks.ts';
@@ -30,8 +30,7 @@ export async function storeStatus(
 ): Promise<Release> {
   if (!isChanged) return release;
   const stored = await client.replaceStatus(releases, { ...release, status }, { signal });
-  for (const { type, reason, message: note } of events)
-    recorder.record({ regarding: referenceTo(release), type, reason, action: 'Release', note });
+  for (const event of events) recordEvent(recorder, release, 'Release', event);
   return stored;
 }
 

@@ -2,6 +2,7 @@
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import type { ResumePoint } from '../../core/rollout/types.ts';
+import { findCondition } from '../../core/util/conditions.ts';
 import { ATTEMPT_LABEL } from '../../core/well-known-keys.ts';
 import type { PlanInput } from '../../core/workload/plan/types.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
@@ -13,7 +14,7 @@ import type { WorkloadObservation } from './types.ts';
 export function recoverRollout({ workload, input }: ObservedState): NonNullable<WorkloadObservation['recovered']> {
   const { status } = workload;
   const isSameRollout = status?.updateRevision === input.updateRevision;
-  const progressing = status?.conditions?.find(({ type }) => type === 'Progressing');
+  const progressing = findCondition(status?.conditions, 'Progressing');
   const podRevisions = new Set(input.pods.filter(isActive).map(revisionOf));
   const pausedBy = isSameRollout ? getPauseReason(status) : undefined;
   return {

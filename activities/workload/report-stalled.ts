@@ -2,8 +2,7 @@
 import { type Finding, stalledStatus } from '../../core/workload/status/stalled.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
-import type { EventRecorder } from '../../kubernetes/event-recorder.ts';
+import { type EventRecorder, recordWarning } from '../../kubernetes/event-recorder.ts';
 import { workloadTypeOf } from './kinds.ts';
 
 export interface StallPorts {
@@ -28,6 +27,5 @@ export async function reportStalled(
 ): Promise<void> {
   const next = { ...workload, status: statusOf(workload, finding, nowMs()) } as GameWorkload;
   await client.replaceStatus(workloadTypeOf(workload.kind), next, { signal });
-  const { reason, message: note } = finding;
-  recorder.record({ regarding: referenceTo(workload), type: 'Warning', reason, action, note });
+  recordWarning(recorder, workload, action, finding);
 }

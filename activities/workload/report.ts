@@ -2,7 +2,6 @@
  * Implements `report`, which writes a workload's status and events. core/workload/status computes the status from state
  * that is at least as new as the fence.
  */
-
 import { isStatusStored } from '../../core/outcome/legacy.ts';
 import { summaryAnnotation } from '../../core/outcome/waiting.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
@@ -16,7 +15,7 @@ import { computeStatus } from '../../core/workload/status/status.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { referenceTo } from '../../kubernetes/event-format.ts';
+import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import type { Attempt } from '../attempt.ts';
 import { deleteUnusedHookRuns } from '../pods/unused-hook-runs.ts';
 import type { RecorderPorts } from '../ports.ts';
@@ -150,14 +149,11 @@ export function recordEvents(
   notes: EventNote[],
   action = EVENT_ACTION,
 ): void {
-  const regarding = referenceTo(workload);
   for (const { type, reason, message } of notes)
-    recorder.record({
-      regarding,
+    recordEvent(recorder, workload, action, {
       type,
       reason,
-      action,
-      note: formatStatusMessage(message),
+      message: formatStatusMessage(message),
       annotations: summaryAnnotation(workload.status ?? {}, message),
     });
 }

@@ -1,11 +1,11 @@
 /** Renders a Release for `holdfast get`. */
-
 import { printable } from '../../client/compute-node/status-text.ts';
 import { type ReleaseOutcome, sumCounts } from '../../client/release/outcome.ts';
 import type { ReleaseOverview } from '../../client/release/overview.ts';
 import { describeSkipped } from '../../core/release/text.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../core/rollout/command-text.ts';
 import { formatAge } from '../../core/util/age.ts';
+import { findCondition } from '../../core/util/conditions.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { MemberCounts } from '../../crds/release/status.ts';
@@ -112,6 +112,6 @@ export const releaseColumns: Columns<Release> = {
     const { updated, members } = sumCounts(status?.stages ?? []);
     return `${updated}/${members}`;
   },
-  REASON: ({ status }) => status?.conditions?.find(({ type }) => type === 'Ready')?.reason ?? '',
+  REASON: ({ status }) => findCondition(status?.conditions, 'Ready')?.reason ?? '',
   AGE: ({ metadata }, nowMs) => formatTimeSince(metadata.creationTimestamp, nowMs),
 };

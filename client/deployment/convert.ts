@@ -1,10 +1,11 @@
 /** Converts a Deployment from the deprecated paused form to the annotation alone. The template stays, so no pod restarts. */
-import { conditionsOf, findCondition } from '../../core/deployment/conditions.ts';
+import { conditionsOf } from '../../core/deployment/conditions.ts';
 import { hasCanaryAnnotation, isPausedForm, isRecreate } from '../../core/deployment/forms.ts';
 import { findNewReplicaSet, isActive } from '../../core/deployment/replica-sets.ts';
 import { RECORD_CONDITION } from '../../core/deployment/rollout-record.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { holdfastCommand } from '../../core/rollout/command-text.ts';
+import { findCondition } from '../../core/util/conditions.ts';
 import { CANARY_ANNOTATION, REPLICA_SET_POLICY, UNPAUSE_POLICY } from '../../crds/api.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';

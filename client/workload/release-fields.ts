@@ -5,9 +5,9 @@
 import { formatErrorLine } from '../../core/errors.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
+import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
 import { CLI_FIELD_MANAGER, isApplier, managedFieldsOf, withoutOwnFields } from './managed-fields.ts';
 
 /** The edit starts a rollout, whose status writes compete with this one. */
@@ -20,18 +20,14 @@ export async function releaseFields(
   { before, after }: { before: KubernetesObject; after: KubernetesObject },
 ): Promise<string[]> {
   const { uid } = after.metadata;
-  for (let attempt = 1; ; attempt++) {
-    try {
-      const current = attempt === 1 ? after : await client.get(type, after.metadata);
-      const managedFields = withoutOwnFields(managedFieldsOf(before), managedFieldsOf(current));
-      if (managedFields === undefined) return [];
-      const { resourceVersion } = current.metadata;
-      await client.patch(type, after.metadata, mergePatch({ uid, resourceVersion }, { metadata: { managedFields } }));
-      return [];
-    } catch (error) {
-      if (!isApiError(error, 'conflict') || attempt === MAX_ATTEMPTS) return describeConflict(before, error);
-    }
-  }
+  return await retryOnConflict<string[]>(async (attempt) => {
+    const current = attempt === 1 ? after : await client.get(type, after.metadata);
+    const managedFields = withoutOwnFields(managedFieldsOf(before), managedFieldsOf(current));
+    if (managedFields === undefined) return [];
+    const { resourceVersion } = current.metadata;
+    await client.patch(type, after.metadata, mergePatch({ uid, resourceVersion }, { metadata: { managedFields } }));
+    return [];
+  }, MAX_ATTEMPTS).catch((error: unknown) => describeConflict(before, error));
 }
 
 function describeConflict(before: KubernetesObject, error: unknown): string[] {

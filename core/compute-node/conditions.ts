@@ -1,5 +1,6 @@
 /** The conditions of a ComputeNode. */
 import type { Condition } from '../../crds/kubernetes.ts';
+import { findCondition } from '../util/conditions.ts';
 import { isNodeLocal } from './disks/disk.ts';
 import { GUEST_NOT_READY } from './guest-readiness.ts';
 import { isPodOutdated, listChangedFields, needsSameAddress } from './machine-change.ts';
@@ -11,7 +12,7 @@ import { hasOutdatedAgent, hasOutdatedQemu } from './pod-updates.ts';
 import { listWarnings } from './warnings.ts';
 
 export function listConditions(vm: Vm, observation: VmObservation, summary: Summary): Condition[] {
-  const stored = (type: string): Condition | undefined => vm.status.conditions?.find((each) => each.type === type);
+  const stored = (type: string): Condition | undefined => findCondition(vm.status.conditions, type);
   const isRuntimeKnown = observation.kind === 'instance' && observation.runtime !== undefined;
   return [
     ready(summary),

@@ -1,5 +1,6 @@
 /** The conditions that exist only while something needs a user's attention. The VM may well be running. */
 import type { Condition } from '../../crds/kubernetes.ts';
+import { findCondition } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
 import { explainSize } from './disks/growth.ts';
 import { findTerminatingClaim } from './disks/protection.ts';
@@ -39,7 +40,7 @@ export const deservesWarningEvent = ({ type, reason = '' }: Condition): boolean 
 
 /** A condition stays as it is while its cause cannot be observed. */
 export function listWarnings(vm: Vm, observation: VmObservation): (Condition | undefined)[] {
-  const stored = (type: string): Condition | undefined => vm.status.conditions?.find((each) => each.type === type);
+  const stored = (type: string): Condition | undefined => findCondition(vm.status.conditions, type);
   const { leftovers } = observation;
   const ofInstance = Object.entries(OF_INSTANCE).map(([type, explain]) => {
     if (!isPlaced(vm)) return undefined;

@@ -1,12 +1,9 @@
 /** Reads and edits a Deployment's conditions. Conditions of other controllers are preserved. */
 import type { Deployment, DeploymentCondition } from '../../crds/deployment.ts';
-import { transitionTime } from '../util/conditions.ts';
+import { findCondition, transitionTime } from '../util/conditions.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 
 export const conditionsOf = ({ status }: Deployment): DeploymentCondition[] => status?.conditions ?? [];
-
-export const findCondition = (conditions: DeploymentCondition[], type: string): DeploymentCondition | undefined =>
-  conditions.find((condition) => condition.type === type);
 
 export type NewCondition = Required<Pick<DeploymentCondition, 'status' | 'reason' | 'message'>>;
 

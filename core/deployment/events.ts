@@ -1,7 +1,8 @@
 /** The events for the start, the deadline and the end of a Deployment's rollout. */
 import type { Deployment, DeploymentCondition } from '../../crds/deployment.ts';
+import { findCondition } from '../util/conditions.ts';
 import type { EventNote } from '../workload/state.ts';
-import { conditionsOf, findCondition } from './conditions.ts';
+import { conditionsOf } from './conditions.ts';
 import { isCompleted, type RolloutRecord } from './rollout-record.ts';
 
 export function describeStart({ from, to }: RolloutRecord): EventNote {

@@ -1,7 +1,8 @@
 /** Computes the counts and conditions that the native controller would write. */
 import type { DeploymentCondition, DeploymentStatus } from '../../crds/deployment.ts';
+import { findCondition } from '../util/conditions.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
-import { conditionsOf, findCondition, type NewCondition, withCondition } from './conditions.ts';
+import { conditionsOf, type NewCondition, withCondition } from './conditions.ts';
 import { isPausedByUser } from './forms.ts';
 import { REVISION_HISTORY_ANNOTATION, revisionOf, sizeOf, sumOf } from './replica-sets.ts';
 import { exists, type Snapshot } from './snapshot.ts';

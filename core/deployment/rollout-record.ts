@@ -5,9 +5,10 @@
 import type { Deployment, DeploymentCondition } from '../../crds/deployment.ts';
 import type { RolloutView } from '../rollout/types.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
+import { findCondition } from '../util/conditions.ts';
 import { isFields, parseObject } from '../util/plain-json.ts';
 import type { Allowance } from '../workload/plan/types.ts';
-import { conditionsOf, findCondition, withCondition } from './conditions.ts';
+import { conditionsOf, withCondition } from './conditions.ts';
 
 export const RECORD_CONDITION = 'RolloutState';
 

@@ -2,9 +2,10 @@
 import type { DeploymentCondition } from '../../crds/deployment.ts';
 import { isPausedByRelease } from '../rollout/release-gate.ts';
 import { ABORT_HINT } from '../rollout/view.ts';
+import { findCondition } from '../util/conditions.ts';
 import type { EventNote } from '../workload/state.ts';
 import { formatStatusMessage } from '../workload/status/message.ts';
-import { conditionsOf, findCondition, withCondition } from './conditions.ts';
+import { conditionsOf, withCondition } from './conditions.ts';
 import { findMissedDeadline } from './events.ts';
 import { isPausedByUser } from './forms.ts';
 import { deadlineMsOf } from './native-status.ts';

@@ -1,5 +1,7 @@
 /** Plans the next message to a Deployment's rollout workflow. It is sent only once the status is up to date. */
-import { conditionsOf, findCondition } from './conditions.ts';
+
+import { findCondition } from '../util/conditions.ts';
+import { conditionsOf } from './conditions.ts';
 import { type RolloutSignal, specKeyOf } from './rollout-spec.ts';
 import { findDeploymentSkipReason } from './skip-steps.ts';
 import type { Snapshot } from './snapshot.ts';

@@ -1,7 +1,8 @@
 /** Decides which parts of a Deployment's status Holdfast writes, and plans that write. */
 import type { DeploymentStatus } from '../../crds/deployment.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
-import { conditionsOf, findCondition, withCondition } from './conditions.ts';
+import { findCondition } from '../util/conditions.ts';
+import { conditionsOf, withCondition } from './conditions.ts';
 import {
   computeNativeStatus,
   countReplicas,

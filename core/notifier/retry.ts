@@ -1,4 +1,5 @@
 /** Decides whether and when a message is sent again. */
+import { backoffMs } from '../util/backoff.ts';
 
 const RETRY_FOR_MS = 3_600_000;
 const FIRST_DELAY_MS = 1_000;
@@ -45,6 +46,6 @@ export function planRetry(
 ): number | undefined {
   const remainingMs = RETRY_FOR_MS - elapsedMs;
   if (isPermanent || remainingMs <= 0 || retryAfterMs > remainingMs) return undefined;
-  const backoffMs = (Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** (number - 1)) * (1 + jitter)) / 2;
-  return Math.ceil(Math.min(retryAfterMs + backoffMs, remainingMs));
+  const delayMs = (backoffMs(number - 1, FIRST_DELAY_MS, MAX_DELAY_MS) * (1 + jitter)) / 2;
+  return Math.ceil(Math.min(retryAfterMs + delayMs, remainingMs));
 }

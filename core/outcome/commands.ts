@@ -3,6 +3,7 @@ import type { Condition } from '../../crds/kubernetes.ts';
 import type { ReleaseStatus } from '../../crds/release/status.ts';
 import type { StatusCommands } from '../../crds/waiting.ts';
 import { ROLLOUT_COMMANDS, type RolloutCommand } from '../rollout/types.ts';
+import { findCondition } from '../util/conditions.ts';
 
 /** Lifecycle hooks can also fail outside a rollout. */
 export const POD_HOOK_FAILURES: readonly string[] = ['GateFailed', 'PostInplaceHookFailed'];
@@ -16,8 +17,7 @@ function offer(applies: Record<RolloutCommand, boolean>, position: Position | un
 
 /** `open` is undefined unless a rollout is open. */
 export function offerRolloutCommands(conditions: Condition[], open: Position | undefined): StatusCommands | undefined {
-  const reasonOf = (wanted: string): string | undefined =>
-    conditions.find(({ type, status }) => type === wanted && status === 'True')?.reason;
+  const reasonOf = (wanted: string): string | undefined => findCondition(conditions, wanted, 'True')?.reason;
   const stall = reasonOf('Stalled');
   const pause = reasonOf('Paused');
   const isActive = open !== undefined && stall !== 'RolloutAborted';
@@ -34,7 +34,7 @@ export function offerRolloutCommands(conditions: Condition[], open: Position | u
 
 export function offerReleaseCommands(status: ReleaseStatus): StatusCommands | undefined {
   const { phase, freeze, currentStage, stages = [] } = status;
-  const reason = status.conditions?.find(({ type }) => type === 'Ready')?.reason;
+  const reason = findCondition(status.conditions, 'Ready')?.reason;
   const step = stages.findIndex(({ name }) => name === currentStage);
   const isActive = step >= 0 && phase !== 'Aborted';
   const applies = {

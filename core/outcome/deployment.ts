@@ -3,9 +3,8 @@
  * no generation, and in opt-in mode the native controller advances `observedGeneration`. So a condition counts only if
  * it is about the ReplicaSet of the current template.
  */
-
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
-import { conditionsOf, findCondition } from '../deployment/conditions.ts';
+import { conditionsOf } from '../deployment/conditions.ts';
 import { isPausedByUser } from '../deployment/forms.ts';
 import { findHeldStable, POLICY_BYPASSED } from '../deployment/held.ts';
 import { isComplete } from '../deployment/native-status.ts';
@@ -15,6 +14,7 @@ import { type RolloutRecord, readRecord } from '../deployment/rollout-record.ts'
 import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
 import { readDeploymentWaiting } from '../deployment/waiting.ts';
 import { isPausedByRelease } from '../rollout/release-gate.ts';
+import { findCondition } from '../util/conditions.ts';
 import { resumeToken } from '../workload/status/resume-hint.ts';
 import { readViewText } from './legacy.ts';
 import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from './outcome.ts';

@@ -7,6 +7,7 @@ import type { Condition } from '../../crds/kubernetes.ts';
 import { FAILURE_WAITING_REASONS } from '../pods/predicates.ts';
 import { ROLLOUT_COMMANDS, type RolloutCommand, type RolloutView } from '../rollout/types.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
+import { findCondition } from '../util/conditions.ts';
 import { findWait, INITIAL_CREATION, type WaitDetails, type WaitingStatus } from './waiting.ts';
 
 const lacksFields = ({ waiting, commands }: WaitingStatus): boolean => waiting === undefined && commands === undefined;
@@ -15,8 +16,7 @@ const lacksFields = ({ waiting, commands }: WaitingStatus): boolean => waiting =
 export function hasCurrentFields(status: WaitingStatus): boolean {
   const { conditions = [], waiting = [] } = status;
   const cause =
-    conditions.find(({ type }) => type === 'Stalled') ??
-    conditions.find((each) => each.type === 'Ready' && each.status !== 'True');
+    findCondition(conditions, 'Stalled') ?? conditions.find((each) => each.type === 'Ready' && each.status !== 'True');
   return !lacksFields(status) && findWait(waiting, cause?.type ?? 'Ready')?.reason === cause?.reason;
 }
 

@@ -1,6 +1,7 @@
 /** Builds and reads `status.waiting`, which holds as fields what the messages of the conditions say in words. */
 import type { Condition } from '../../crds/kubernetes.ts';
 import type { StatusCommands, StatusWait } from '../../crds/waiting.ts';
+import { findCondition } from '../util/conditions.ts';
 import { SUMMARY_ANNOTATION } from '../well-known-keys.ts';
 import { formatStatusMessage } from '../workload/status/message.ts';
 
@@ -32,7 +33,7 @@ export const toSummary = (text = ''): string => formatStatusMessage(text).replac
 export function listWaits(conditions: Condition[] = [], describe: (condition: Condition) => WaitDetails): StatusWait[] {
   const waits = new Map<string, StatusWait>();
   for (const [type, healthy] of Object.entries(HEALTHY_STATUS)) {
-    const condition = conditions.find((each) => each.type === type);
+    const condition = findCondition(conditions, type);
     if (condition === undefined) continue;
     const { reason = condition.reason ?? '', summary = condition.message, verbs, ...details } = describe(condition);
     if (condition.status === healthy && reason !== INITIAL_CREATION) continue;

@@ -1,5 +1,6 @@
 /** Pod predicates and accessors shared by the planners. */
 import type { Condition, ContainerStatus, KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
+import { findCondition } from '../util/conditions.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { INSTANCE_ID_LABEL, READINESS_GATE, REVISION_LABEL } from '../well-known-keys.ts';
 import { IMAGE_FAILURE_REASONS } from './images.ts';
@@ -16,7 +17,7 @@ export const FAILURE_WAITING_REASONS = new Set([
 ]);
 
 export const conditionOf = (pod: Pod, type: string): Condition | undefined =>
-  pod.status?.conditions?.find((condition) => condition.type === type);
+  findCondition(pod.status?.conditions, type);
 
 export const revisionOf = (pod: Pod): string => pod.metadata.labels?.[REVISION_LABEL] ?? '';
 

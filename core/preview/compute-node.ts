@@ -3,6 +3,7 @@ import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { listChangedFields, needsSameAddress } from '../compute-node/machine-change.ts';
 import { applySpec } from '../compute-node/power.ts';
 import { hasReleaseLabel } from '../release/label.ts';
+import { findCondition } from '../util/conditions.ts';
 import { judgeAppliedMember } from './member.ts';
 import type { VmPreview } from './types.ts';
 
@@ -19,7 +20,7 @@ export function previewVm(live: ComputeNode | undefined, applied: ComputeNode, n
   const member = hasReleaseLabel(vm) ? judgeAppliedMember({ live, applied }, [], nowMs) : undefined;
   const isReleased = member?.state === 'Waiting' || member?.state === 'Pending';
   const appliesAt = findMoment(power, after.state === 'Stopped' || live.status?.phase === 'Stopped', isReleased);
-  const required = live.status?.conditions?.find(({ type }) => type === 'RestartRequired')?.reason;
+  const required = findCondition(live.status?.conditions, 'RestartRequired')?.reason;
   const upgrade = appliesAt === 'release' && required !== 'SpecChanged' ? required : undefined;
   const { sizeGiB } = applied.spec.root;
   const nodeName = applied.spec.placement?.nodeName;

@@ -1,5 +1,6 @@
 /** Decides which nodes pull next, which try again and when a job is over. */
 import type { ActivePull } from '../../crds/image-loader.ts';
+import { backoffMs } from '../util/backoff.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { truncateText } from '../util/truncate.ts';
 import type { PullError, PullJob, PullProgress, PullSettings, PullSummary } from './types.ts';
@@ -62,7 +63,7 @@ export function advancePulls(
   for (const pull of progress.active.filter(({ node }) => isNodeReady(node))) {
     const { node, attempt } = pull;
     const result = resultWithinTimeout(job, pull, observation);
-    const startTime = formatRfc3339(nowMs + Math.min(RETRY_DELAY_MS * 2 ** (attempt - 1), MAX_RETRY_DELAY_MS));
+    const startTime = formatRfc3339(nowMs + backoffMs(attempt - 1, RETRY_DELAY_MS, MAX_RETRY_DELAY_MS));
     if (result === 'pulled') next.loaded.push(node);
     else if (result === 'pulling') next.active.push(pull);
     else if (result === 'postponed') next.active.push({ node, attempt, startTime });

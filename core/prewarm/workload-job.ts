@@ -6,6 +6,7 @@ import { sameImage } from '../pods/images.ts';
 import { isActive, revisionOf } from '../pods/predicates.ts';
 import { templateOf } from '../revisions/revisions.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
+import { findCondition } from '../util/conditions.ts';
 import { isSuspended } from '../workload/suspension.ts';
 import { readRecord } from './record.ts';
 import { DEFAULT_SETTINGS, isOptedIn, parsePrewarmSettings } from './settings.ts';
@@ -37,7 +38,7 @@ export const mayPrewarm = (workload: GameWorkload): boolean =>
 
 /** The revision to pull for, according to the status. A paused rollout still pulls, so that it can resume at once. */
 export function findPrewarmTarget({ metadata, status }: GameWorkload): string | undefined {
-  const reason = status?.conditions?.find(({ type }) => type === 'Progressing')?.reason;
+  const reason = findCondition(status?.conditions, 'Progressing')?.reason;
   const isStopped = reason === 'RolloutAborted' || reason === 'InvalidTemplate' || isSuspended(metadata);
   return isStopped || metadata.deletionTimestamp !== undefined ? undefined : status?.updateRevision;
 }

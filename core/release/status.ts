@@ -3,7 +3,7 @@ import type { Condition } from '../../crds/kubernetes.ts';
 import type { MemberCounts, ReleaseStatus } from '../../crds/release/status.ts';
 import { offerReleaseCommands } from '../outcome/commands.ts';
 import { listWaits } from '../outcome/waiting.ts';
-import { stampConditions } from '../util/conditions.ts';
+import { findCondition, stampConditions } from '../util/conditions.ts';
 import type { StatusEvent } from '../workload/status/events.ts';
 import { listUpdating } from './admission.ts';
 import {
@@ -107,7 +107,7 @@ function count(draft: Draft, stage: StageDraft, last: MemberCounts | undefined):
 function listConditions(wait: Wait, previous: Condition[], nowMs: number): Condition[] {
   const phase = PHASE_BY_REASON[wait.reason];
   const cause = { reason: wait.reason, message: describeWait(wait) };
-  const blockedSince = previous.find(({ type }) => type === 'Blocked')?.lastTransitionTime;
+  const blockedSince = findCondition(previous, 'Blocked')?.lastTransitionTime;
   const blockedMs = blockedSince ? nowMs - Date.parse(blockedSince) : 0;
   const isStuck = blockedMs >= (DELAYS_MS[wait.reason] ?? STALLED_AFTER_MS);
   const isStalled = phase === 'Halted' || phase === 'Aborted' || (phase === 'Blocked' && isStuck);

@@ -5,6 +5,7 @@ import type { Condition } from '../../crds/kubernetes.ts';
 import { createdAtMs, isFinished, OUTCOME_UNKNOWN } from '../commands/lifetime.ts';
 import { listChangedFields, needsSameAddress } from '../compute-node/machine-change.ts';
 import { activeMigration } from '../compute-node/migration/record.ts';
+import { findCondition } from '../util/conditions.ts';
 import type { Judgment, Member } from './types.ts';
 
 type Verdict = Pick<Judgment, 'state' | 'cause' | 'deadline'>;
@@ -15,7 +16,7 @@ const BOOT_DEADLINE_MS = 600_000;
 const NEEDS_STOP = 'a new pod may not have its static address: see its condition RestartRequired';
 
 const conditionOf = ({ status }: ComputeNode, type: string): Condition | undefined =>
-  status?.conditions?.find((each) => each.type === type);
+  findCondition(status?.conditions, type);
 const isReady = (vm: ComputeNode): boolean => conditionOf(vm, 'Ready')?.status === 'True';
 const transitionMs = (condition: Condition | undefined): number => Date.parse(condition?.lastTransitionTime ?? '');
 const describePhase = ({ status }: ComputeNode): string => status?.reason ?? status?.phase ?? 'Pending';

@@ -4,6 +4,7 @@
  */
 import { isBackgroundRunName } from '../hooks/names.ts';
 import type { Blocked, DeadlineExceeded, Finished, Progressed, Reached, Supersede } from '../messages.ts';
+import { backoffMs } from '../util/backoff.ts';
 import { advance } from './advance.ts';
 import { endBackgroundHook, recordBackgroundResult } from './background-hook.ts';
 import { abortAtDeadline } from './exit-steps.ts';
@@ -167,7 +168,7 @@ export function applyDelivered(state: RolloutState): RolloutState {
 export function applyUndelivered(state: RolloutState, nowMs: number): RolloutState {
   return change(state, nowMs, (draft) => {
     const failures = (draft.delivery?.failures ?? 0) + 1;
-    draft.delivery = { failures, retryAtMs: nowMs + Math.min(DELIVERY_RETRY_MAX_MS, 1000 * 2 ** (failures - 1)) };
+    draft.delivery = { failures, retryAtMs: nowMs + backoffMs(failures - 1, 1000, DELIVERY_RETRY_MAX_MS) };
     if (failures < MAX_DELIVERY_FAILURES) return;
     const reason = `workflow ${draft.workload} is not running`;
     closeAllEntries(draft, 'superseded', nowMs, { reason });

@@ -1,9 +1,16 @@
 import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
 import { formatRfc3339 } from './timestamps.ts';
 
+/** The condition of this type. If `status` is given, the condition must also have it. */
+export const findCondition = <T extends { type: string; status: string }>(
+  conditions: readonly T[] | undefined,
+  type: string,
+  status?: T['status'],
+): T | undefined => conditions?.find((each) => each.type === type && (status === undefined || each.status === status));
+
 /** The `lastTransitionTime` of a condition: the previous one if its status is unchanged, and otherwise now. */
 export function transitionTime({ type, status }: Condition, previous: Condition[], nowMs: number): string {
-  const unchanged = previous.find((each) => each.type === type && each.status === status);
+  const unchanged = findCondition(previous, type, status);
   return unchanged?.lastTransitionTime ?? formatRfc3339(nowMs);
 }
 

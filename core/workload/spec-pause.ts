@@ -6,6 +6,7 @@
  * pause.
  */
 import type { PauseReason } from '../rollout/types.ts';
+import { backoffMs } from '../util/backoff.ts';
 import type { OwnPause, RolloutLink, WorkloadState } from './state.ts';
 import { formatStatusMessage } from './status/message.ts';
 
@@ -154,7 +155,7 @@ export function recordPauseWriteError(state: WorkloadState, write: PauseWrite, e
   const message = formatStatusMessage(error);
   const before = state.pauseWriteError?.write === keyOf(write) ? state.pauseWriteError : undefined;
   const tries = (before?.tries ?? 0) + 1;
-  const retryAtMs = nowMs + Math.min(FIRST_RETRY_MS * 2 ** (tries - 1), MAX_RETRY_MS);
+  const retryAtMs = nowMs + backoffMs(tries - 1, FIRST_RETRY_MS, MAX_RETRY_MS);
   if (before === undefined) state.events.push({ type: 'Warning', reason: 'PauseNotWritten', message });
   state.pauseWriteError = { write: keyOf(write), message, tries, retryAtMs };
 }

@@ -1,6 +1,6 @@
 /** Updates the workload state from allowances, observations and wave results. */
-
 import type { RolloutView } from '../rollout/types.ts';
+import { backoffMs } from '../util/backoff.ts';
 import { pruneHookCommands } from './hook-commands.ts';
 import { isPodGoneSinceRejection, isRejectedCreate } from './plan/create-limits.ts';
 import type { Allowance, BackOff, Blocker, Counts, IssuedPod, Move, UnresolvedWrite } from './plan/types.ts';
@@ -230,7 +230,7 @@ export function withMovesInFlight(state: WriteState, moves: Move[]): WriteState 
 
 function nextBackoff(before: BackOff | undefined, nowMs: number): BackOff {
   const { count } = before ?? { count: 0 };
-  return { count: count + 1, untilMs: nowMs + Math.min(INITIAL_BACKOFF_MS * 2 ** count, MAX_BACKOFF_MS) };
+  return { count: count + 1, untilMs: nowMs + backoffMs(count, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS) };
 }
 
 /**
@@ -238,9 +238,7 @@ function nextBackoff(before: BackOff | undefined, nowMs: number): BackOff {
  * delay doubles, so that a rejection or a stale cache cannot cause a hot loop.
  */
 export const noProgressDelayMs = ({ noProgressCount }: Pick<WorkloadState, 'noProgressCount'>): number =>
-  noProgressCount < 2
-    ? 0
-    : Math.min(INITIAL_NO_PROGRESS_DELAY_MS * 2 ** (noProgressCount - 2), MAX_NO_PROGRESS_DELAY_MS);
+  noProgressCount < 2 ? 0 : backoffMs(noProgressCount - 2, INITIAL_NO_PROGRESS_DELAY_MS, MAX_NO_PROGRESS_DELAY_MS);
 
 /** A create that was rejected once and has not succeeded since. */
 const isStillRejected = (item: UnresolvedWrite): boolean =>

@@ -1,3 +1,4 @@
+import { findCondition } from '../../core/util/conditions.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
 import { type Badge, TONES, type Tone } from '../protocol/pages.ts';
 
@@ -34,4 +35,4 @@ export const urgencyOf = ({ tone }: Badge): number => TONES.indexOf(tone);
 
 /** When the condition of this type last changed, if it has this status. */
 export const findSince = (conditions: readonly Condition[] = [], type: string, status: string): string | undefined =>
-  conditions.find((each) => each.type === type && each.status === status)?.lastTransitionTime ?? undefined;
+  findCondition(conditions, type, status)?.lastTransitionTime ?? undefined;

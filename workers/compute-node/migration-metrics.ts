@@ -5,6 +5,7 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { activeMigration, hasEnded, MIGRATION_IN_DOUBT } from '../../core/compute-node/migration/record.ts';
+import { findCondition } from '../../core/util/conditions.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { MigrationMode } from '../../crds/compute/migration.ts';
 import { type Sample, sampledGauges } from '../metrics/sampled-gauge.ts';
@@ -32,7 +33,7 @@ export function exposeMigrationGauges(registry: Registry, listVms: () => readonl
     'holdfast_computenode_drain_blocked',
     '1 while a VM has the condition DrainBlocked; otherwise absent.',
     ['namespace', 'name'],
-    () => vmsWhere((vm) => vm.status?.conditions?.find(({ type }) => type === 'DrainBlocked')?.status === 'True'),
+    () => vmsWhere((vm) => findCondition(vm.status?.conditions, 'DrainBlocked')?.status === 'True'),
   );
 }
 

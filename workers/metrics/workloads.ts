@@ -11,6 +11,7 @@ import {
   workloadStoreOf,
 } from '../../activities/workload/kinds.ts';
 import type { WorkloadKey } from '../../activities/workload/types.ts';
+import { findCondition } from '../../core/util/conditions.ts';
 import { READY_REASONS } from '../../core/workload/status/reasons.ts';
 import type { GameStatefulSetStatus } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -58,7 +59,7 @@ export function exposeWaits(registry: Registry, stores: WorkloadStores, nowMs: (
     collect() {
       this.reset();
       for (const { kind, metadata, status } of listCachedWorkloads(stores)) {
-        const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+        const ready = findCondition(status?.conditions, 'Ready');
         if (ready === undefined || ready.status === 'True') continue;
         const reason = READY_REASONS.has(ready.reason ?? '') ? (ready.reason ?? '') : 'Other';
         const { namespace = '', name } = metadata;
@@ -77,7 +78,7 @@ export function exposeDeadlines(registry: Registry, stores: WorkloadStores, nowM
     collect() {
       this.reset();
       for (const { kind, metadata, status } of listCachedWorkloads(stores)) {
-        const progressing = status?.conditions?.find(({ type }) => type === 'Progressing');
+        const progressing = findCondition(status?.conditions, 'Progressing');
         if (progressing?.status !== 'False' || progressing.reason !== 'ProgressDeadlineExceeded') continue;
         const { namespace = '', name } = metadata;
         this.set({ kind, namespace, name }, secondsSince(progressing, nowMs()));

@@ -1,5 +1,6 @@
 /** The metrics of Releases. Every replica reads them from its cache at scrape time. */
 import type { Registry } from 'prom-client';
+import { findCondition } from '../../core/util/conditions.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { StageStatus } from '../../crds/release/status.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
@@ -31,7 +32,7 @@ export function exposeReleaseMetrics(
     '1 for each Release. reason is that of the Ready condition. Absent until a Release has a status.',
     ['phase', 'reason'],
     ({ status = {} }) => {
-      const reason = status.conditions?.find(({ type }) => type === 'Ready')?.reason ?? '';
+      const reason = findCondition(status.conditions, 'Ready')?.reason ?? '';
       return status.phase === undefined ? [] : [[{ phase: status.phase, reason }, 1]];
     },
   );
@@ -40,7 +41,7 @@ export function exposeReleaseMetrics(
     '1 while a Release is Stalled; otherwise absent.',
     ['reason'],
     ({ status }) => {
-      const stalled = status?.conditions?.find(({ type, status: value }) => type === 'Stalled' && value === 'True');
+      const stalled = findCondition(status?.conditions, 'Stalled', 'True');
       return stalled === undefined ? [] : [[{ reason: stalled.reason ?? '' }, 1]];
     },
   );

@@ -2,10 +2,10 @@
  * A projection serializes the fields of an object that workflows depend on. Updates that leave it unchanged are
  * ignored.
  */
-
 import { getResizeProgress, resizeRecordOf } from '../../core/pods/in-place/resize.ts';
 import { patchStageOf } from '../../core/pods/in-place/state.ts';
 import { stepsOf } from '../../core/rollout/steps-hash.ts';
+import { findCondition } from '../../core/util/conditions.ts';
 import {
   HOT_PATCH_STATE_ANNOTATION,
   IN_PLACE_STATE_ANNOTATION,
@@ -107,4 +107,4 @@ export const hookRunProjection = ({ metadata, status }: HookRun): string =>
 
 /** Covers the Ready status only, so that node heartbeats are ignored. */
 export const nodeProjection = ({ metadata, status }: Node): string =>
-  JSON.stringify([metadata.uid, status?.conditions?.find(({ type }) => type === 'Ready')?.status]);
+  JSON.stringify([metadata.uid, findCondition(status?.conditions, 'Ready')?.status]);

@@ -2,8 +2,8 @@
  * The `job` provider: runs a Job in the HookRun's namespace and reports its outcome. Each measurement has a
  * deterministic Job name, so a retry after a crash finds the existing Job instead of creating another.
  */
-
 import { renderJobSpec } from '../../../core/hooks/job-spec.ts';
+import { findCondition } from '../../../core/util/conditions.ts';
 import { shortHash } from '../../../core/util/hash.ts';
 import { API_VERSION, HOOK_RUN } from '../../../crds/api.ts';
 import type { JobProvider } from '../../../crds/provider.ts';
@@ -218,7 +218,7 @@ interface JobOutcome {
 function getOutcome({ status }: Job): JobOutcome | undefined {
   const trueConditions = (status?.conditions ?? []).filter((condition) => condition.status === 'True');
   if (trueConditions.some(({ type }) => type === 'Complete')) return { phase: 'Successful', reason: '' };
-  const failed = trueConditions.find(({ type }) => type === 'Failed');
+  const failed = findCondition(trueConditions, 'Failed');
   return failed && { phase: 'Failed', reason: failed.reason ?? 'it failed' };
 }
 

@@ -2,6 +2,7 @@
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Migration } from '../../../crds/compute/migration.ts';
 import { isTerminating } from '../../pods/predicates.ts';
+import { findCondition } from '../../util/conditions.ts';
 import type { MigrationCommand } from '../commands.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import { type Instance, isPlaced } from '../observation.ts';
@@ -29,7 +30,7 @@ function migrate(vm: ComputeNode, { node, restart }: MigrationCommand, nowMs: nu
   // A migration that still waits has no target, so a user can redirect it, or allow a reboot.
   if (active !== undefined && active.phase !== 'Pending') return `A move is under way, in phase ${active.phase}`;
   if (node === placement.node) return `node: the VM is already on node ${node}`;
-  const live = conditions?.find(({ type }) => type === 'LiveMigratable');
+  const live = findCondition(conditions, 'LiveMigratable');
   if (!restart && phase === 'Running' && power?.state === 'Running' && live?.status === 'False')
     return `The VM cannot move live. ${live.message}${live.reason === 'ExistingClaim' ? '' : '. To move it now, with one reboot, add --restart, or {"restart":true} in a signal'}`;
   const strategy = restart ? 'Restart' : 'Live';

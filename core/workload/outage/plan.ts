@@ -5,6 +5,7 @@ import { isActive, revisionOf } from '../../pods/predicates.ts';
 import { hasReleaseLabel } from '../../release/label.ts';
 import { effectivePartition } from '../../rollout/allowance.ts';
 import { hashSteps, stepsOf, toSteps } from '../../rollout/steps-hash.ts';
+import { findCondition } from '../../util/conditions.ts';
 import { isPercent } from '../../util/int-or-percent.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { getSpecPartition, resolvePartition, resolveReplicas } from '../plan/limits.ts';
@@ -37,7 +38,7 @@ export function planDuringOutage(input: Input, plan: (input: Input) => Plan): Pl
 
 function recoverLimits(workload: GameWorkload): RolloutLimits {
   const { spec, status = {} } = workload;
-  const reasonOf = (type: string) => status.conditions?.find((condition) => condition.type === type)?.reason ?? '';
+  const reasonOf = (type: string) => findCondition(status.conditions, type)?.reason ?? '';
   const pauses = status.pauseConditions ?? [];
   const hasFailed =
     ['RolloutAborted', 'InvalidTemplate'].includes(reasonOf('Progressing')) ||

@@ -4,6 +4,7 @@
  */
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import { findCondition } from '../../util/conditions.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import type { Counts } from '../plan/types.ts';
@@ -15,7 +16,7 @@ export const OUTAGE_FINDING = {
 } as const;
 
 export const findOutageCondition = ({ status }: GameWorkload): Condition | undefined =>
-  status?.conditions?.find(({ type }) => type === OUTAGE_CONDITION);
+  findCondition(status?.conditions, OUTAGE_CONDITION);
 
 export const hasOutageCondition = (workload: GameWorkload): boolean => findOutageCondition(workload) !== undefined;
 

@@ -4,6 +4,7 @@
  */
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import { findCondition } from '../../util/conditions.ts';
 import { toCondition } from './conditions.ts';
 import { withWaiting } from './waiting.ts';
 
@@ -71,7 +72,7 @@ export function buildRevisionRejectedStatus(
 
 /** Only a full status write sets the Available condition. */
 const availableGeneration = ({ conditions = [] }: GameWorkloadStatus): number | undefined =>
-  conditions.find(({ type }) => type === 'Available')?.observedGeneration;
+  findCondition(conditions, 'Available')?.observedGeneration;
 
 /**
  * The generation of the last full status, or 0 if there is none. A RevisionRefused update does not count, because it

@@ -1,5 +1,6 @@
 /** The commands that apply to a VM now. */
 import { activeMigration } from '../../../core/compute-node/migration/record.ts';
+import { findCondition } from '../../../core/util/conditions.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Action } from '../../protocol/pages.ts';
 
@@ -32,7 +33,7 @@ export function listVmActions(vm: ComputeNode): Action[] {
   const power = !isOn || status.phase === 'Stopped' ? [START] : isDown ? [START, STOP] : [RESTART, STOP];
   const migration = activeMigration(vm);
   if (migration !== undefined) return migration.phase === 'Accepted' ? power : [ABORT_MIGRATION, ...power];
-  const obstacle = status.conditions?.find(({ type, status: value }) => type === 'LiveMigratable' && value === 'False');
+  const obstacle = findCondition(status.conditions, 'LiveMigratable', 'False');
   const canMigrateStopped = obstacle?.reason !== 'ExistingClaim' && obstacle?.reason !== 'NoDisk';
   const canMigrate =
     status.phase === 'Stopped' ? canMigrateStopped : status.phase === 'Running' && obstacle === undefined;

@@ -9,6 +9,7 @@ import { INITIAL_CREATION } from '../../../core/outcome/waiting.ts';
 import { isPausedByRelease } from '../../../core/rollout/release-gate.ts';
 import { toSteps } from '../../../core/rollout/steps-hash.ts';
 import type { Step } from '../../../core/rollout/types.ts';
+import { findCondition } from '../../../core/util/conditions.ts';
 import { readWaits } from '../../../core/workload/status/waiting.ts';
 import type { Deployment, ReplicaSet } from '../../../crds/deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
@@ -57,7 +58,7 @@ export function fromGameWorkload(workload: GameWorkload): Rollout {
   const rollout = { workload, waits, outcome: judgeGameWorkload(workload), steps, backgroundHook };
   if (!updateRevision || !currentRevision) return rollout;
   const isRollback = updateRevision === currentRevision && status.release === undefined;
-  const progressing = status.conditions?.find(({ type }) => type === 'Progressing');
+  const progressing = findCondition(status.conditions, 'Progressing');
   // The first pods are created without a rollout, under the same reason.
   const isMoving =
     OPEN_REASONS.includes(progressing?.reason ?? '') && !waits.some(({ reason }) => reason === INITIAL_CREATION);

@@ -4,6 +4,7 @@ import { findMembership } from '../../../client/release/membership.ts';
 import { SCALED_TO_ZERO } from '../../../core/deployment/rollout-status.ts';
 import { REPLICA_FAILURE } from '../../../core/outcome/deployment.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
+import { findCondition } from '../../../core/util/conditions.ts';
 import { OUTAGE_CONDITION } from '../../../core/workload/outage/status.ts';
 import type { DeploymentCondition } from '../../../crds/deployment.ts';
 import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
@@ -56,7 +57,7 @@ function toStatus(rollout: Rollout, nowMs: number): Status {
   const message = printable(outcome.message);
   if (workload.metadata.deletionTimestamp !== undefined)
     return { tone: 'idle', label: 'Deleting', message: 'The workload is being deleted' };
-  const outage = conditions?.find(({ type }) => type === OUTAGE_CONDITION);
+  const outage = findCondition(conditions, OUTAGE_CONDITION);
   if (outage !== undefined)
     return {
       tone: 'waiting',
@@ -94,7 +95,7 @@ function findPodTrouble(
   if (open === undefined || updatedReady >= updated) return undefined;
   // These waits begin once all updated pods are ready.
   const wereReady = open.pause?.reason === 'PausedByCanaryPauseStep' || status.release?.gate === 'Updated';
-  const progressing = status.conditions?.find(({ type }) => type === 'Progressing') as DeploymentCondition | undefined;
+  const progressing = findCondition(status.conditions, 'Progressing') as DeploymentCondition | undefined;
   if (!wereReady && !(kind === 'Deployment' && isLong(progressing?.lastUpdateTime))) return undefined;
   const message = `Only ${updatedReady} of ${updated} updated pods are ready`;
   return { tone: 'waiting', label: 'Pods not ready', message };
