@@ -1,10 +1,11 @@
 /** Renders a workload and its rollout for `holdfast get`. */
-
 import { printable } from '../client/compute-node/status-text.ts';
 import { findMembership } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import type { RevisionCount } from '../client/workload/view.ts';
 import { readViewText } from '../core/outcome/legacy.ts';
+import { HALTED_ROLLOUT_REASONS } from '../core/outcome/outcome.ts';
+import { findWait } from '../core/outcome/waiting.ts';
 import { describePulls } from '../core/prewarm/progress.ts';
 import { isBackgroundEntry } from '../core/rollout/background-hook.ts';
 import { isGateEntry } from '../core/rollout/release-gate.ts';
@@ -12,13 +13,28 @@ import { toSteps } from '../core/rollout/steps-hash.ts';
 import type { RolloutResult, Step, StepLogEntry } from '../core/rollout/types.ts';
 import { formatAge } from '../core/util/age.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../core/well-known-keys.ts';
+import { readWaits } from '../core/workload/status/waiting.ts';
+import type { Condition } from '../crds/kubernetes.ts';
 import type { RolloutReport } from '../workflows/rollout/query.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from './applied-commands.ts';
 import { formatUpdatedReplicas } from './lists.ts';
-import { renderConditions } from './rollout-conditions.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
 import { formatTable, formatTimeSince } from './table.ts';
 import { formatProgressBar, wrapText } from './terminal.ts';
+
+const HEALTHY_STATUS: Readonly<Record<string, string>> = {
+  Ready: 'True',
+  Available: 'True',
+  Progressing: 'True',
+  Paused: 'False',
+  Degraded: 'False',
+};
+
+const ROLLOUT_REASONS: ReadonlySet<string> = new Set([
+  ...HALTED_ROLLOUT_REASONS,
+  'RolloutInProgress',
+  'PausedByRelease',
+]);
 
 /** Lines are at most `width` long, unless one name is longer. The result has no trailing newline. */
 export function renderRollout(overview: RolloutOverview, nowMs: number, width: number): string {
@@ -177,4 +193,32 @@ function renderRevisions(overview: RolloutOverview, width: number): string {
   const bar = formatProgressBar({ desired: workload.spec.replicas ?? 1, updated, updatedReady });
   const rows = revisions.map((count) => [count.name, String(count.pods), String(count.ready), role(count)]);
   return `${bar}\n${formatTable(['REVISION', 'PODS', 'READY', 'ROLE'], rows, { width, overflow: ['ROLE'] })}`;
+}
+
+/** Renders a workload's conditions for `holdfast get`. A message is printed only if it adds something to the page. */
+function renderConditions(overview: RolloutOverview, width: number): string {
+  const conditions = overview.workload.status?.conditions ?? [];
+  const seen = new Set<string>();
+  const rows = conditions.map((condition) => {
+    const { type, status, reason = '', message = '' } = condition;
+    if (HEALTHY_STATUS[type] === status || seen.has(message)) return [type, status, reason, ''];
+    seen.add(message);
+    return [type, status, reason, describeCondition(condition, overview)];
+  });
+  if (rows.length === 0) return '';
+  const hasMessages = rows.some((row) => row[3] !== '');
+  const headings = ['CONDITION', 'STATUS', 'REASON', ...(hasMessages ? ['MESSAGE'] : [])];
+  return formatTable(headings, rows, { width, overflow: ['MESSAGE'] });
+}
+
+function describeCondition(
+  { type, reason = '', message = '' }: Condition,
+  { workload, rollout }: RolloutOverview,
+): string {
+  if (reason === 'DeploymentPaused' || (reason === 'Prewarming' && workload.status?.prewarm !== undefined)) return '';
+  // The page starts with the message of a running rollout, and has a progress bar.
+  const isInHeader = rollout.from === 'run' && ROLLOUT_REASONS.has(reason);
+  // The summary of a rollout in progress lacks the number of updated pods.
+  const wait = reason === 'RolloutInProgress' ? undefined : findWait(readWaits(workload), type);
+  return [isInHeader ? '' : (wait?.summary ?? message.replace(/\.$/, '')), wait?.warning].filter(Boolean).join('. ');
 }

@@ -4,7 +4,6 @@ import { z } from 'zod';
 import { CANARY_ANNOTATION } from './api.ts';
 import { canaryRules, canarySchema } from './canary.ts';
 import { findUnknownFields } from './canary-unknown-fields.ts';
-import { describeInvalidValue } from './canary-values.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import { intOrCappedPercent, intOrPercent } from './primitives.ts';
 import { withRules } from './rule.ts';
@@ -13,6 +12,30 @@ import { toStructural } from './structural.ts';
 const MAX_LENGTH = 32_768;
 /** More would not fit in an event. */
 const MAX_REPORTED_FIELDS = 3;
+const COUNT_OR_PERCENT = 'must be a count or a percentage, such as 2 or 25%';
+const COUNT_OR_CAPPED_PERCENT = 'must be a count or a percentage up to 100%, such as 2 or 25%';
+const HOOK = 'must be an object, such as {templateName: NAME}';
+
+/** For these fields, zod's message would be a regular expression or only the name of a type. */
+const RULES: Readonly<Record<PropertyKey, string>> = {
+  partition: COUNT_OR_CAPPED_PERCENT,
+  maxUnavailable: COUNT_OR_CAPPED_PERCENT,
+  maxSurge: COUNT_OR_PERCENT,
+  duration: 'must be a number of seconds or a duration in s, m or h, such as 300, 5m or 1h30m',
+  pause: 'must be {} to wait for a resume, or have a duration, such as {duration: 5m}',
+  hook: HOOK,
+  backgroundHook: HOOK,
+  rollbackWindow: 'must be an object, such as {revisions: 3}',
+};
+
+const TYPE_RULES: Readonly<Record<string, string>> = {
+  array: 'must be a list: start each item with "- "',
+  object: 'must be an object: write a colon and a space after each key',
+  string: 'must be a string: put it in quotes',
+  boolean: 'must be true or false',
+  number: 'must be a whole number',
+  int: 'must be a whole number',
+};
 
 const settingsShape = z.object({
   ...canarySchema.shape,
@@ -63,3 +86,25 @@ function describeSyntaxErrors(errors: YAMLError[]): string {
 }
 
 const firstLineOf = ({ message }: Error): string => message.replace(/:?\n.*/s, '');
+
+/** Describes an invalid value in the canary annotation, and says what to write instead. `issue` must have its input. */
+function describeInvalidValue(issue: z.core.$ZodIssue): string {
+  if (issue.path.length === 0) return 'it must be a YAML object, such as {steps: [{partition: 80%, pause: {}}]}';
+  return `${z.core.toDotPath(issue.path)}: ${describeRule(issue)}`;
+}
+
+function describeRule(issue: z.core.$ZodIssue): string {
+  const { path, input, message } = issue;
+  const rule = RULES[path.at(-1)!];
+  const isQuotedCount = typeof input === 'string' && /^\d{1,9}$/.test(input);
+  if (isQuotedCount && (rule === COUNT_OR_PERCENT || rule === COUNT_OR_CAPPED_PERCENT))
+    return `write ${input} without quotes for a number of pods, or add % for a percentage`;
+  if (rule !== undefined) return rule;
+  if (issue.code === 'invalid_value') return `must be ${issue.values.join(' or ')}`;
+  if (issue.code !== 'invalid_type') return message;
+  if (input === undefined || input === null) return 'needs a value';
+  const isQuoted =
+    (issue.expected === 'number' && isQuotedCount) ||
+    (issue.expected === 'boolean' && (input === 'true' || input === 'false'));
+  return isQuoted ? `write ${input} without quotes` : (TYPE_RULES[issue.expected] ?? message);
+}

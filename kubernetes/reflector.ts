@@ -7,7 +7,6 @@ import { Backoff, type BackoffOptions } from './backoff.ts';
 import type { KubernetesClient, Selection } from './client.ts';
 import { pause } from './deadline.ts';
 import { ApiError, isApiError } from './errors.ts';
-import { InitialObjects } from './initial-objects.ts';
 import { omitManagedFields } from './managed-fields.ts';
 import { pods, type ResourceType } from './resource-types.ts';
 import { compareResourceVersions } from './resource-versions.ts';
@@ -284,4 +283,31 @@ function toApiError(error: unknown, abortReason: string | undefined): ApiError {
   if (abortReason !== undefined) return new ApiError(abortReason, { reason: 'timeout', sent: true });
   if (isApiError(error)) return error;
   return new ApiError('failed to process a watch event', { reason: 'other', sent: true, cause: error });
+}
+
+/** Buffers the initial events of a watch-list, then replaces the store's contents atomically. */
+class InitialObjects<T extends KubernetesObject> {
+  readonly #store: ObjectStore<T>;
+  readonly #byUid = new Map<string, T>();
+
+  constructor(store: ObjectStore<T>) {
+    this.#store = store;
+  }
+
+  /** Returns true if the event ended the initial list and the store was replaced. */
+  handleEvent(event: WatchEvent<T>): boolean {
+    switch (event.type) {
+      case 'BOOKMARK':
+        if (!event.initialEnd) return false;
+        this.#store.replace(this.#byUid.values(), event.resourceVersion);
+        return true;
+      case 'DELETED':
+        this.#byUid.delete(event.object.metadata.uid ?? '');
+        return false;
+      case 'ADDED':
+      case 'MODIFIED':
+        this.#byUid.set(event.object.metadata.uid ?? '', this.#store.stage(event.object));
+        return false;
+    }
+  }
 }

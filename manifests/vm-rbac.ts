@@ -1,11 +1,16 @@
-/** The permissions for virtual machines. They are granted only if VMs are enabled. */
-import { AGENT_ACCOUNT, SYSTEM_NAMESPACE, VM_PRIORITY_CLASS } from '../core/compute-node/names.ts';
+/** The permissions and admission policies for virtual machines. They are installed only if VMs are enabled. */
+import {
+  AGENT_ACCOUNT,
+  NODE_REPORT_ANNOTATION,
+  POWER_STATUS_ANNOTATION,
+  SYSTEM_NAMESPACE,
+  USED_BY_LABEL,
+  VM_PRIORITY_CLASS,
+} from '../core/compute-node/names.ts';
 import { COMPUTE_CLUSTER, COMPUTE_DISK, COMPUTE_GROUP, COMPUTE_NODE, COMPUTE_NODE_BACKUP } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
-import { object } from './objects.ts';
+import { object, policyObjects } from './objects.ts';
 import { boundRole, type PolicyRule, RBAC_GROUP, rule, WATCH } from './rbac.ts';
-import { vmAgentPolicyObjects } from './vm-agent-policy.ts';
-import { vmClaimPolicyObjects } from './vm-claim-policy.ts';
 
 /** The controller's identity in a member cluster: one that runs VMs but no controller. */
 const MEMBER_ACCOUNT = { name: 'holdfast-member', namespace: SYSTEM_NAMESPACE };
@@ -47,6 +52,24 @@ const VM_PRIORITY = {
   preemptionPolicy: 'Never',
   description: 'Keeps other pods from preempting a VM, which cannot move to another node.',
 };
+const WRITABLE_ANNOTATIONS = [POWER_STATUS_ANNOTATION, NODE_REPORT_ANNOTATION];
+/** Everything else that an update of a pod can change, apart from `managedFields`, which every write changes. */
+const READ_ONLY_FIELDS = [
+  'spec',
+  'metadata.?labels',
+  'metadata.?finalizers',
+  'metadata.?ownerReferences',
+  'metadata.?generateName',
+];
+
+const IS_AGENT = `request.userInfo.username.matches("^system:serviceaccount:[^:]+:${AGENT_ACCOUNT}$")`;
+const IS_OWN_POD =
+  'oldObject.metadata.uid in request.userInfo.?extra[?"authentication.kubernetes.io/pod-uid"].orValue([])';
+const IS_KEY_ALLOWED = `key in ${JSON.stringify(WRITABLE_ANNOTATIONS)} || variables.after[?key] == variables.before[?key]`;
+const IS_REST_UNCHANGED = [
+  ...READ_ONLY_FIELDS.map((field) => `object.${field} == oldObject.${field}`),
+  `[variables.before, variables.after].all(annotations, annotations.all(key, ${IS_KEY_ALLOWED}))`,
+].join(' && ');
 
 /** What every cluster with VMs needs. The agents' policy comes first, so that their ClusterRole is never applied without it. */
 export function vmAgentAccessObjects(): KubernetesObject[] {
@@ -76,3 +99,51 @@ export const vmControllerObjects = (): KubernetesObject[] => [
 
 /** The permissions of the controller and the agents in a member cluster. */
 export const vmAccessObjects = (): KubernetesObject[] => [...vmAgentAccessObjects(), ...memberAccountObjects()];
+
+/**
+ * The admission policy for the agents. RBAC cannot limit a patch to one pod or one annotation. Needs Kubernetes 1.30.
+ */
+function vmAgentPolicyObjects(): KubernetesObject[] {
+  const mayChangeOnly = (what: string, expression: string): object => ({
+    expression,
+    message: `${AGENT_ACCOUNT} may change only ${what}.`,
+    reason: 'Forbidden',
+  });
+  return policyObjects(AGENT_ACCOUNT, {
+    matchConstraints: {
+      resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['UPDATE'] }],
+    },
+    matchConditions: [{ name: 'agents', expression: IS_AGENT }],
+    variables: [
+      { name: 'before', expression: 'oldObject.metadata.?annotations.orValue({})' },
+      { name: 'after', expression: 'object.metadata.?annotations.orValue({})' },
+    ],
+    validations: [
+      mayChangeOnly('the pod that its token is bound to', IS_OWN_POD),
+      mayChangeOnly(`the annotations ${WRITABLE_ANNOTATIONS.join(' and ')}`, IS_REST_UNCHANGED),
+    ],
+  });
+}
+
+/**
+ * Refuses to delete a claim that a VM uses. A finalizer would not do: a deletion cannot be undone, and no new pod can
+ * mount a terminating claim.
+ */
+function vmClaimPolicyObjects(): KubernetesObject[] {
+  return policyObjects('holdfast-vm-claims', {
+    matchConstraints: {
+      objectSelector: { matchExpressions: [{ key: USED_BY_LABEL, operator: 'Exists' }] },
+      resourceRules: [
+        { apiGroups: [''], apiVersions: ['v1'], resources: ['persistentvolumeclaims'], operations: ['DELETE'] },
+      ],
+    },
+    validations: [
+      {
+        // The deletion of a namespace must be able to finish without the controller.
+        expression: 'has(namespaceObject.metadata.deletionTimestamp)',
+        message: `This claim is the disk of a VM. Delete the ComputeNode, or remove the claim from its spec.dataDisks and restart it. If the ComputeNode is gone, remove the claim's label ${USED_BY_LABEL}.`,
+        reason: 'Forbidden',
+      },
+    ],
+  });
+}

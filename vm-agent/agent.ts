@@ -4,7 +4,6 @@ import type { NodeReport, PowerStatus } from '../core/compute-node/protocol.ts';
 import { BackgroundWriter } from './background-writer.ts';
 import { isAgentReplaced } from './inputs.ts';
 import { log } from './log.ts';
-import { PollTimer } from './poll-timer.ts';
 import { Reconciler } from './reconciler.ts';
 import { YIELD_PATH } from './transfer/presence.ts';
 
@@ -64,4 +63,27 @@ export async function runAgent({ directories, accelerator, listen, publishStatus
   // When the pod is deleted, qemu has just exited.
   await step();
   await publisher.flush(FINAL_FLUSH_MS);
+}
+
+/** The pause between two steps of the agent's loop, which an event can cut short. */
+class PollTimer {
+  #isWoken = false;
+  #end?: () => void;
+
+  /** During a step, this skips the next pause. */
+  wake(): void {
+    this.#isWoken = true;
+    this.#end?.();
+  }
+
+  async wait(ms: number): Promise<void> {
+    await new Promise<void>((resolve) => {
+      const timer = setTimeout(resolve, this.#isWoken ? 0 : ms);
+      this.#end = (): void => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+    this.#isWoken = false;
+  }
 }

@@ -6,7 +6,7 @@ import { planDeployment } from '../../core/deployment/planner.ts';
 import type { DeploymentAction, DeploymentInput, DeploymentPlan } from '../../core/deployment/types.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { listenForChange } from './changes.ts';
+import { CONTROLLER_INDEX, UID_INDEX } from '../ports.ts';
 import { areCachesFresh, type DeploymentPorts, readCachedInput } from './ports.ts';
 import type { RolloutClient } from './rollout-client.ts';
 import type { SyncReport, SyncRequest } from './types.ts';
@@ -145,4 +145,36 @@ export class DeploymentSync {
     const delayMs = met ? Math.min(2 * (this.#backoff?.delayMs ?? FIRST_RETRY_MS / 2), MAX_RETRY_MS[met.reason]) : 0;
     this.#backoff = met && { obstacle: met, generation, delayMs, untilMs: this.#ports.nowMs() + delayMs };
   }
+}
+
+interface ChangeListener {
+  /** Returns true at once if there was a change since the listener was added. @throws the signal's reason. */
+  wait(timeoutMs: number, signal: AbortSignal): Promise<boolean>;
+  stop(): void;
+}
+
+/** Waits for a change to a Deployment or to the objects that it controls. */
+function listenForChange(ports: DeploymentPorts, { metadata: { uid = '' } }: Deployment): ChangeListener {
+  const changed = Promise.withResolvers<boolean>();
+  const onChange = (): void => changed.resolve(true);
+  const giveUp = (): void => changed.resolve(false);
+  const stops = [
+    ports.deployments.subscribe(UID_INDEX, uid, onChange),
+    ports.replicaSets.subscribe(CONTROLLER_INDEX, uid, onChange),
+    ports.imageLoaders.subscribe(CONTROLLER_INDEX, uid, onChange),
+  ];
+  return {
+    async wait(timeoutMs, signal) {
+      const timer = setTimeout(giveUp, timeoutMs);
+      signal.addEventListener('abort', giveUp);
+      const hasChanged = await changed.promise;
+      clearTimeout(timer);
+      signal.removeEventListener('abort', giveUp);
+      signal.throwIfAborted();
+      return hasChanged;
+    },
+    stop() {
+      for (const stop of stops) stop();
+    },
+  };
 }

@@ -2,18 +2,21 @@
 import { formatErrorLine } from '../../core/errors.ts';
 import { toCloudEvent } from '../../core/notifier/cloud-event.ts';
 import { formatHeadline } from '../../core/notifier/notification.ts';
-import { planRetry, type SendFailure } from '../../core/notifier/retry.ts';
+import { judgeResponse, planRetry, type SendFailure } from '../../core/notifier/retry.ts';
 import { toSlackMessage } from '../../core/notifier/slack.ts';
 import { formatRfc3339 } from '../../core/util/timestamps.ts';
 import type { DeliveryAttempt, Notifier } from '../../crds/notifier.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { startDeadline } from '../../kubernetes/deadline.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { notifiers } from '../../kubernetes/resource-types.ts';
 import type { HookAgents } from '../hooks/http/agents.ts';
+import { ExchangeError, exchange } from '../hooks/http/exchange.ts';
+import { AddressDenied } from '../hooks/http/guard.ts';
+import { describeTransportError } from '../hooks/http/transport-errors.ts';
 import type { Logger } from '../ports.ts';
-import { type Payload, post } from './post.ts';
-import { resolveReceiver } from './receiver.ts';
+import { DENIED, type Receiver, resolveReceiver } from './receiver.ts';
 import type { SendRequest, SendResult } from './types.ts';
 
 export interface SendPorts {
@@ -79,5 +82,46 @@ async function report(
     await client.patch(notifiers, metadata, mergePatch({ uid: metadata.uid }, { status }), options);
   } catch (error) {
     log.warn({ workflowId, problem: formatErrorLine(error) }, "failed to write a Notifier's status");
+  }
+}
+
+interface PostPorts {
+  agents: Pick<HookAgents, 'route'>;
+  nowMs: () => number;
+}
+
+interface Payload {
+  contentType: string;
+  body: object;
+}
+
+const TIMEOUT_SECONDS = 10;
+
+/**
+ * Sends one HTTP request to a receiver, under the network rules of hooks. Returns undefined on success. The response
+ * body is never read. @throws the abort reason.
+ */
+async function post(
+  { agents, nowMs }: PostPorts,
+  { url, authorization }: Receiver,
+  { contentType, body }: Payload,
+  signal: AbortSignal,
+): Promise<SendFailure | undefined> {
+  const headers = ['content-type', contentType, ...(authorization ? ['authorization', authorization] : [])];
+  const deadline = startDeadline(TIMEOUT_SECONDS * 1000, signal);
+  try {
+    const { status, retryAfter } = await exchange(
+      { method: 'POST', url, headers, body: JSON.stringify(body), isSafe: false, wantsBody: () => false },
+      { route: (target) => agents.route(target), deadline },
+    );
+    return judgeResponse(status, retryAfter, nowMs());
+  } catch (error) {
+    signal.throwIfAborted();
+    if (deadline.ended() === 'expired') return { cause: `no response within ${TIMEOUT_SECONDS} s` };
+    if (error instanceof AddressDenied) return { cause: `the host has an address ${DENIED}` };
+    // Without a body to read, the only ExchangeError is a redirect.
+    return { cause: describeTransportError(error), isPermanent: error instanceof ExchangeError };
+  } finally {
+    deadline.release();
   }
 }

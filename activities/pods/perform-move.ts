@@ -1,17 +1,21 @@
 /** Turns one move into API writes. moves.ts runs the moves of a batch. */
 import { newPod } from '../../core/pods/new-pod.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
+import { isNodeReady, isTerminating } from '../../core/pods/predicates.ts';
+import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
+import { REVISION_LABEL } from '../../core/well-known-keys.ts';
+import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { pods as podType } from '../../kubernetes/resource-types.ts';
+import { nodes, pods as podType } from '../../kubernetes/resource-types.ts';
 import { injectLoader } from '../hot-patch/inject-loader.ts';
 import type { Ports } from '../ports.ts';
 import type { ObservedState } from '../workload/plan-input.ts';
-import { confirmNodeUnreachable } from './lost-nodes.ts';
 import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
 import type { MoveResultCollector } from './move-results.ts';
-import { resolveNameConflict } from './name-conflicts.ts';
 import type { NewPodGates } from './new-pod-gates.ts';
 import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing } from './patches.ts';
 import { resizePod } from './resize.ts';
@@ -170,4 +174,39 @@ async function readPod(item: Move, { ports, namespace }: MoveContext): Promise<P
   } catch (error) {
     return isApiError(error, 'notFound') ? undefined : 'unreadable';
   }
+}
+
+/**
+ * Confirms that a node is unreachable before a force delete. Only the kubelet can confirm that containers have stopped.
+ * Returns true if a consistent read shows that the pod's Node is NotReady or does not exist. Never throws: if the read
+ * fails, the pod is assumed to be running.
+ */
+async function confirmNodeUnreachable(client: KubernetesClient, { spec }: Pod): Promise<boolean> {
+  if (!spec.nodeName) return false;
+  try {
+    return !isNodeReady(await client.get(nodes, { name: spec.nodeName }));
+  } catch (error) {
+    return isApiError(error, 'notFound');
+  }
+}
+
+/**
+ * Handles a create whose name is taken. A GameDeployment can pick another name, but a GameStatefulSet cannot. A
+ * GameDeployment abandons the name. A GameStatefulSet gets a rejection that names the pod's controller, and retries
+ * with backoff. A pod that the workload owns and that the stores will show is not rejected, because the next plan
+ * includes it.
+ */
+function resolveNameConflict(workload: GameWorkload, pod: Pod): WriteOutcome {
+  const isOwn = isControlledBy(pod, workload.metadata.uid);
+  const isLabeled = pod.metadata.labels?.[REVISION_LABEL] !== undefined;
+  if (!isGameStatefulSet(workload) || (isOwn && isLabeled)) return { result: 'taken', pod };
+  const terminating = isTerminating(pod) ? ', is being deleted' : '';
+  const missingLabel = isOwn ? `, but lacks the label ${REVISION_LABEL}` : '';
+  const message = `Pod ${pod.metadata.name} exists${terminating} and ${describeController(pod)}${missingLabel}`;
+  return { result: 'refused', message };
+}
+
+function describeController(pod: Pod): string {
+  const owner = controllerOf(pod);
+  return owner === undefined ? 'has no controller' : `is controlled by ${owner.kind} ${owner.name}`;
 }

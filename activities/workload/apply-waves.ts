@@ -4,7 +4,9 @@
  */
 import { limitMessages } from '../../core/workload/plan/payload-size.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
-import { hasUnsignaledBlocker } from '../../core/workload/rollout-notifications.ts';
+import { hasNewUrgentBlocker } from '../../core/workload/plan/wave.ts';
+import { progressScore } from '../../core/workload/progress.ts';
+import { findRolloutBlocker, hasUnsignaledBlocker } from '../../core/workload/rollout-notifications.ts';
 import type { WriteState } from '../../core/workload/state.ts';
 import {
   noProgressDelayMs,
@@ -21,7 +23,6 @@ import type { CheckpointedAttempt } from '../checkpointed.ts';
 import { runMoves } from '../pods/moves.ts';
 import type { MoveResult } from '../pods/types.ts';
 import type { RecorderPorts } from '../ports.ts';
-import { needsWorkflow } from './needs-workflow.ts';
 import { waitForObservation } from './observe.ts';
 import { PlanPacer } from './plan-pacer.ts';
 import { report } from './report.ts';
@@ -193,4 +194,33 @@ function toWriteState({ context, fence, quorum, events, noProgressCount }: Apply
   const { unresolved, issued, backOff, failures = { count: 0, untilMs: 0 }, createdInFull, hasNeverServed } = context;
   const writes = { unresolved, issued, backOff, failures, createdInFull, hasNeverServed };
   return { ...writes, fence, needsConsistentRead: quorum, events, noProgressCount };
+}
+
+/**
+ * Decides whether the workflow must see an observation before any more of its moves are applied. One pass of the
+ * workflow clears each of these reasons, so the next `applyWaves` can make progress.
+ */
+const needsWorkflow = (request: ApplyWavesRequest, observation: WorkloadObservation): boolean =>
+  isSpecNew(request, observation) ||
+  (observation.reached && !request.toldReached) ||
+  hasNewUrgentBlocker(observation.blockers, request.toldBlocked) ||
+  isRolloutBlockerOver(request, observation) ||
+  isProgressDue(request, observation);
+
+/** Also true for a workload that is gone, terminating or recreated, because it has no update revision. */
+const isSpecNew = ({ handled, status }: ApplyWavesRequest, observation: WorkloadObservation): boolean =>
+  observation.updateRevision !== status.updateRevision ||
+  observation.generation !== handled.generation ||
+  observation.triggers !== handled.triggers;
+
+const isRolloutBlockerOver = ({ rolloutBlocker }: ApplyWavesRequest, observation: WorkloadObservation): boolean =>
+  Boolean(rolloutBlocker) && rolloutBlocker !== findRolloutBlocker(observation)?.reason;
+
+/** With a progress deadline, the workflow also needs a first observation to compare later ones with. */
+function isProgressDue(
+  { progress, needsProgressBaseline }: ApplyWavesRequest,
+  { spec, counts, asOfMs }: WorkloadObservation,
+): boolean {
+  if (needsProgressBaseline === true) return spec.progressDeadlineSeconds !== undefined;
+  return progress !== undefined && progressScore(counts) > progress.stages && asOfMs >= progress.fromMs;
 }

@@ -2,17 +2,19 @@
  * Implements `writePaused`, which mirrors a rollout pause in `spec.updateStrategy.paused` for workloads that opt in
  * (docs/adr/0014). The workflow decides what to write. This module only checks that the write still applies.
  */
+
+import { isFields } from '../../core/util/plain-json.ts';
 import { PAUSED_AT_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { PauseWrite } from '../../core/workload/spec-pause.ts';
 import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { FIELD_MANAGER } from '../../kubernetes/client.ts';
 import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch, type PatchBody } from '../../kubernetes/patches.ts';
 import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
 import type { Attempt } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
-import { getFieldManagers } from './field-owners.ts';
 import { workloadTypeOf } from './kinds.ts';
 import { readWorkload } from './sources.ts';
 import type { WritePausedRequest, WritePausedResult } from './types.ts';
@@ -96,4 +98,21 @@ function describeRejection({ kind }: GameWorkload, { act }: PauseWrite, error: A
   const { plural } = workloadTypeOf(kind);
   const hint = `the annotation holdfast.dev/write-paused works only if the controller may patch ${plural}, which \`holdfast install --write-paused\` allows`;
   return formatStatusMessage(`${field}, because ${hint} (${error.message.slice(0, 200)})`);
+}
+
+/**
+ * Reads field ownership from `managedFields`. The stores strip that field, so pass an object read from the API server.
+ * Returns the manager that last changed the field and any that apply the same value. Empty without `managedFields`.
+ */
+function getFieldManagers({ metadata }: KubernetesObject, path: readonly string[]): string[] {
+  const { managedFields: entries } = metadata as { managedFields?: unknown };
+  if (!Array.isArray(entries)) return [];
+  const owning = entries.filter(isFields).filter(({ fieldsV1 }) => hasField(fieldsV1, path));
+  return owning.map(({ manager }) => String(manager));
+}
+
+function hasField(fields: unknown, [first, ...rest]: readonly string[]): boolean {
+  if (first === undefined) return true;
+  const key = `f:${first}`;
+  return isFields(fields) && key in fields && hasField(fields[key], rest);
 }

@@ -1,14 +1,14 @@
 /** `holdfast plan`: shows what an apply would do to pods and VMs. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { DryRunOptions } from '../../client/plan/dry-run.ts';
-import type { ApplyPlan } from '../../client/plan/types.ts';
+import type { ApplyPlan, ObjectPlan } from '../../client/plan/types.ts';
 import { UserFacingError } from '../../core/errors.ts';
+import type { PodAction } from '../../core/preview/types.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import { type NamespaceFlags, withCluster } from '../cluster.ts';
 import { addClusterOptions, addNamespaceOption } from '../options.ts';
 import { addOutputOption, formatOutput, type OutputFlags, printWarnings, readFormat } from '../output.ts';
 import { listWidth } from '../terminal.ts';
-import { FAIL_CONDITIONS, type FailCondition, findMatches } from './fail-on.ts';
 import { formatPlan, objectName } from './page.ts';
 
 interface PlanFlags extends NamespaceFlags, OutputFlags, Pick<DryRunOptions, 'dryRun'> {
@@ -113,3 +113,24 @@ function findFailure({ objects }: ApplyPlan, conditions: FailCondition[]): UserF
   });
   return lines.length === 0 ? undefined : new UserFacingError(lines.join('; '), { exitCode: FAIL_ON_EXIT_CODE });
 }
+
+const has = ({ workload }: ObjectPlan, ...actions: PodAction[]): boolean =>
+  actions.some((action) => (workload?.totals[action] ?? 0) > 0);
+
+const interruptsVm = ({ vm }: ObjectPlan): boolean =>
+  vm?.power === 'restart' || vm?.power === 'stop' || vm?.machineChange?.appliesAt === 'release';
+
+/** Whoever forbids a restart also forbids a recreation. */
+const CONDITIONS = {
+  recreate: (plan: ObjectPlan): boolean => has(plan, 'recreate', 'surgeDelete'),
+  restart: (plan: ObjectPlan): boolean => has(plan, 'recreate', 'surgeDelete', 'restart') || interruptsVm(plan),
+  'scale-in': ({ workload }: ObjectPlan): boolean => (workload?.totals.scaleIn ?? 0) > (workload?.earlierScaleIn ?? 0),
+  blocked: ({ blockers }: ObjectPlan): boolean => blockers.length > 0,
+};
+
+type FailCondition = keyof typeof CONDITIONS;
+export const FAIL_CONDITIONS = Object.keys(CONDITIONS) as FailCondition[];
+
+/** The open rollout of an unchanged object goes on without the apply, unless the apply ends its wait. */
+export const findMatches = (plans: readonly ObjectPlan[], condition: FailCondition): ObjectPlan[] =>
+  plans.filter((plan) => (plan.change !== 'none' || plan.affectedBy !== undefined) && CONDITIONS[condition](plan));

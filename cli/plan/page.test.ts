@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ObjectPlan } from '../../client/plan/types.ts';
 import { countActions } from '../../core/preview/pod-groups.ts';
 import type { PodGroup, PreviewStep } from '../../core/preview/types.ts';
-import { FAIL_CONDITIONS, findMatches } from './fail-on.ts';
+import { FAIL_CONDITIONS, findMatches } from './command.ts';
 import { formatPlan } from './page.ts';
 
 const anObject = (kind: string, name: string, fields: Partial<ObjectPlan> = {}): ObjectPlan => ({

@@ -6,13 +6,18 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { WriteOptions } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { unknownFieldOf } from '../../kubernetes/warnings.ts';
+import { managedFieldsOf } from '../workload/managed-fields.ts';
 import { type Applier, findApplier, isHelmManaged, refusesConflicts } from './applier.ts';
 import type { ClusterReader } from './cluster-reader.ts';
 import { helmReleaseOf, withHelmMetadata } from './helm-release.ts';
 import { admitLocally } from './local-admission.ts';
 import { listConflicts, mergeAsHelm, mergeAsKubectl, mergeAsServerSide, withLastApplied } from './local-merge.ts';
 import type { Target } from './targets.ts';
-import { withTrackingMetadata } from './tracking-metadata.ts';
+
+const TRACKING_KEY =
+  /^(?:kustomize|helm)\.toolkit\.fluxcd\.io\/|^argocd\.argoproj\.io\/(?:instance|tracking-id|installation-id)$/;
+/** Argo CD tracks by this label before version 3. Charts set it too. */
+const INSTANCE_LABEL = 'app.kubernetes.io/instance';
 
 export interface DryRunOptions {
   dryRun: 'server' | 'client';
@@ -114,4 +119,17 @@ async function send(write: (options: WriteOptions) => Promise<KubernetesObject>)
   // A misspelled field also looks like a missing one, and is the better explanation.
   const applied = await write({ dryRun: true, onWarning: (text) => warnings.add(text) }).finally(refuseUnknown);
   return { applied, warnings: [...warnings] };
+}
+
+/** The labels and annotations that Flux and Argo CD add to each object that they apply. No manifest has them. */
+function withTrackingMetadata(manifest: KubernetesObject, live: KubernetesObject): KubernetesObject {
+  const isArgo = managedFieldsOf(live).some(({ manager }) => manager.startsWith('argocd'));
+  const metadata = { ...manifest.metadata };
+  for (const field of ['labels', 'annotations'] as const) {
+    const tracking = Object.entries(live.metadata[field] ?? {}).filter(
+      ([key]) => TRACKING_KEY.test(key) || (isArgo && key === INSTANCE_LABEL),
+    );
+    if (tracking.length > 0) metadata[field] = { ...Object.fromEntries(tracking), ...metadata[field] };
+  }
+  return { ...manifest, metadata };
 }

@@ -8,22 +8,28 @@ import { revisionLabelValue } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { isTerminating } from '../pods/predicates.ts';
 import { matchesLabelSelector } from '../util/label-selector.ts';
-import { hasController } from '../util/ownership.ts';
+import { hasController, isControlledBy } from '../util/ownership.ts';
 import { WORKLOAD_REVISION_LABEL } from '../well-known-keys.ts';
 import { conditionsOf } from './conditions.ts';
 import { describeStart } from './events.ts';
 import { formOf, isPausedByUser } from './forms.ts';
+import { isHeldAsStable, NOT_HELD } from './held.ts';
 import { findExpiredReplicaSets, planAnnotatedRollback } from './history.ts';
-import { planLabels } from './labels.ts';
+import { differs, planLabels } from './labels.ts';
 import { isComplete } from './native-status.ts';
 import { findAnnotationChanges } from './new-replica-set.ts';
-import { planOptOut } from './opt-out.ts';
-import { isCompleted, withRecord } from './rollout-record.ts';
+import { OUTCOME_LABEL } from './replica-sets.ts';
+import { isCompleted, readRecord, withRecord } from './rollout-record.ts';
+import { OWN_CONDITIONS } from './rollout-status.ts';
 import { planSignal } from './signals.ts';
 import { planSizes } from './sizes.ts';
 import { buildSnapshot, exists, type Snapshot } from './snapshot.ts';
 import { onlyUpdatesCounts, planStatus } from './status.ts';
-import type { DeploymentAction, DeploymentInput, DeploymentPlan } from './types.ts';
+import type { DeploymentAction, DeploymentInput, DeploymentPlan, KeyChanges } from './types.ts';
+
+const LABELS: KeyChanges = { ...NOT_HELD, [OUTCOME_LABEL]: null };
+/** Otherwise `kubectl rollout undo` would opt the Deployment in again. */
+const ANNOTATIONS: KeyChanges = { [CANARY_ANNOTATION]: null };
 
 export function planDeployment(input: DeploymentInput): DeploymentPlan {
   const { deployment, mode, obstacle } = input;
@@ -150,4 +156,18 @@ function planCleanup(snapshot: Snapshot, status: DeploymentStatus): DeploymentAc
   if (problem !== undefined || !(isPausedByUser(deployment) || isComplete(budget.replicas, status))) return undefined;
   const set = findExpiredReplicaSets(oldSets, deployment.spec.revisionHistoryLimit).find((each) => each !== stable);
   return set && { type: 'delete', set };
+}
+
+/** Hands a Deployment that has lost its canary annotation back to the native controller. */
+function planOptOut({ deployment, replicaSets, obstacle }: DeploymentInput): DeploymentAction | undefined {
+  const updates = replicaSets
+    .filter((set) => isControlledBy(set, deployment.metadata.uid))
+    .filter(({ metadata }) => differs(metadata.labels, LABELS) || differs(metadata.annotations, ANNOTATIONS))
+    .sort((left, right) => Number(isHeldAsStable(right)) - Number(isHeldAsStable(left)))
+    .map((set) => ({ set, labels: LABELS, annotations: ANNOTATIONS }));
+  if (updates.length > 0 && obstacle === undefined) return { type: 'update', updates };
+  const conditions = conditionsOf(deployment).filter(({ type }) => !OWN_CONDITIONS.includes(type));
+  if (conditions.length === conditionsOf(deployment).length) return undefined;
+  const status = { ...deployment.status, conditions };
+  return readRecord(deployment) ? { type: 'end-rollout', status } : { type: 'write-status', status, events: [] };
 }

@@ -3,13 +3,18 @@
  * chooses the name and the revision.
  */
 import { API_VERSION } from '../../crds/api.ts';
+import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { ObjectMeta, OwnerReference, Pod } from '../../crds/kubernetes.ts';
-import { INSTANCE_ID_LABEL, REVISION_LABEL } from '../well-known-keys.ts';
+import type { ObjectMeta, OwnerReference, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import { INSTANCE_ID_LABEL, POD_NAME_LABEL, POD_ORDINAL_LABEL, REVISION_LABEL } from '../well-known-keys.ts';
 import { isGameStatefulSet } from '../workload/kinds.ts';
 import type { Revision } from '../workload/plan/types.ts';
+import { ordinalOf } from './ordinals.ts';
 import { withReadinessGate } from './readiness-gate.ts';
-import { identityLabels, withIdentity } from './stateful-identity.ts';
+import { volumesWithClaims } from './volume-claims.ts';
+
+/** The length limit of label values and hostnames. */
+const MAX_LENGTH = 63;
 
 interface PodMeta extends ObjectMeta {
   finalizers?: string[];
@@ -55,4 +60,25 @@ export function ownerReference({ kind, metadata }: GameWorkload): OwnerReference
     controller: true,
     blockOwnerDeletion: true,
   };
+}
+
+/** Shortens the GameStatefulSet part of the name and keeps the ordinal. */
+function truncatePodName(name: string): string {
+  if (name.length <= MAX_LENGTH) return name;
+  const ordinal = name.slice(name.lastIndexOf('-'));
+  return name.slice(0, MAX_LENGTH - ordinal.length).replace(/[^a-z0-9]+$/, '') + ordinal;
+}
+
+const identityLabels = (set: GameStatefulSet, podName: string): Record<string, string> => ({
+  [POD_NAME_LABEL]: truncatePodName(podName),
+  [POD_ORDINAL_LABEL]: String(ordinalOf(set.metadata.name, podName) ?? ''),
+});
+
+/** Gives the pod the DNS name `<hostname>.<serviceName>` and adds the volumes for its claims. */
+function withIdentity(set: GameStatefulSet, podName: string, spec: PodSpec): PodSpec {
+  const volumes = volumesWithClaims(set, podName, spec);
+  const subdomain = set.spec.serviceName === '' ? {} : { subdomain: set.spec.serviceName };
+  // A GameStatefulSet name may contain dots, but a hostname may not.
+  const hostname = truncatePodName(podName.replaceAll('.', '-'));
+  return { ...spec, hostname, ...subdomain, ...(volumes.length > 0 ? { volumes } : {}) };
 }

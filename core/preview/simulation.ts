@@ -14,7 +14,6 @@ import { buildPlanSnapshot } from '../workload/plan/snapshot.ts';
 import type { Allowance, Move, Plan, PlanInput } from '../workload/plan/types.ts';
 import { createDiffLookup } from '../workload/plan/updates.ts';
 import { explainMove, type MovedPod, SCALE_IN_REASON } from './explain-move.ts';
-import { type SimulationProgress, withWiderBudget } from './fast-forward.ts';
 import type { PodEvent } from './pod-groups.ts';
 import {
   createPod,
@@ -177,4 +176,33 @@ function pairCreations(events: PodEvent[]): PodEvent[] {
     return [successors >= 0 ? event : { ...event, action: 'scaleIn', reason: SCALE_IN_REASON }];
   });
   return [...others, ...creations.slice(0, Math.max(0, successors))];
+}
+
+interface SimulationProgress {
+  limits: Plan['resolved'];
+  /** The old pods that the partition lets be updated. */
+  remaining: number;
+  usesSurge: boolean;
+}
+
+/** The last waves keep their real size, because they decide which pods a surge replaces. */
+const EXACT_LAST_WAVES = 2;
+
+/**
+ * Shortens the simulation of a large workload. Updating 10,000 pods one at a time takes 10,000 plans of 10,000 pods
+ * each. A higher `maxUnavailable` changes the pace but not the outcome, except at the end of a surge.
+ */
+function withWiderBudget(workload: GameWorkload, { limits, remaining, usesSurge }: SimulationProgress): GameWorkload {
+  const { maxSurge, replicas } = limits;
+  const wave = limits.maxUnavailable + maxSurge;
+  const skipped = Math.max(0, Math.floor(remaining / wave) - EXACT_LAST_WAVES) * wave;
+  const budget = { maxSurge, maxUnavailable: usesSurge ? limits.maxUnavailable + skipped : replicas };
+  if (!isGameStatefulSet(workload))
+    return { ...workload, spec: { ...workload.spec, updateStrategy: { ...workload.spec.updateStrategy, ...budget } } };
+  const { updateStrategy } = workload.spec;
+  const rollingUpdate = { ...updateStrategy?.rollingUpdate, ...budget };
+  return {
+    ...workload,
+    spec: { ...workload.spec, podManagementPolicy: 'Parallel', updateStrategy: { ...updateStrategy, rollingUpdate } },
+  };
 }

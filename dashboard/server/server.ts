@@ -13,10 +13,11 @@ import { CONSOLE_PROTOCOL, MAX_INPUT_BYTES } from '../protocol/console.ts';
 import { type Access, type Caller, checkHostAndOrigin } from './access.ts';
 import { bridgeConsole, endConsole } from './console.ts';
 import { sendEvents } from './event-stream.ts';
-import { readJsonBody } from './json-body.ts';
 import { COMMON_HEADERS, describeFailure, type Failure, HttpError, refuseUpgrade, sendReply } from './responses.ts';
 import { type StaticFiles, serveStaticFile } from './static-files.ts';
 import { StreamLimit } from './stream-limit.ts';
+
+const MAX_BODY_BYTES = 16 * 1024;
 
 export interface DashboardOptions {
   /** Defaults to all interfaces. */
@@ -185,4 +186,26 @@ function requireMethod({ method = '' }: IncomingMessage, response: ServerRespons
   if (allowed.includes(method)) return;
   response.setHeader('allow', allowed.join(', '));
   throw new HttpError(405, `The method must be ${allowed.join(' or ')}`);
+}
+
+/** Reads the body of a POST request. @throws HttpError unless the body is a small JSON document. */
+async function readJsonBody(request: IncomingMessage): Promise<unknown> {
+  if (!/^application\/json\s*(;|$)/i.test(request.headers['content-type'] ?? ''))
+    throw new HttpError(415, 'The Content-Type header must be application/json');
+  try {
+    return JSON.parse(await readText(request));
+  } catch (error) {
+    // A request that was cut off is the caller's fault too.
+    throw error instanceof HttpError ? error : new HttpError(400, 'The request is not valid JSON');
+  }
+}
+
+async function readText(request: IncomingMessage): Promise<string> {
+  let body = Buffer.alloc(0);
+  // The connection must stay open for the refusal.
+  for await (const chunk of request.iterator({ destroyOnReturn: false })) {
+    body = Buffer.concat([body, chunk as Buffer]);
+    if (body.length > MAX_BODY_BYTES) throw new HttpError(413, `The request is larger than ${MAX_BODY_BYTES} bytes`);
+  }
+  return body.toString();
 }

@@ -1,15 +1,21 @@
 /** Unpacks the verified archive. */
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { createReadStream, existsSync, statfsSync, statSync } from 'node:fs';
+import type { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { VmError } from '../failure.ts';
+import { createGunzip } from 'node:zlib';
+import { hasCode, VmError } from '../failure.ts';
 import { renameDurably } from '../files.ts';
-import { decompress } from './decompress.ts';
 import { type ImportFiles, removeFiles } from './import-files.ts';
 import { type Compression, checkHeader, HEADER_BYTES } from './inspect.ts';
 import type { ReportProgress } from './progress.ts';
 import type { DiskFormat } from './root-disk.ts';
 import { SparseWriter, SYNC_BYTES } from './sparse-writer.ts';
+
+/** A file from `xz -9` needs 65 MiB. The agent and the import's process share the container's limit with xz. */
+const XZ_MEMORY_MIB = 80;
 
 export interface Unpacking {
   files: ImportFiles;
@@ -68,4 +74,43 @@ async function makeRoom({ verified, consumed, unpacking }: ImportFiles, readByte
   if (existsSync(verified)) await renameDurably(verified, consumed);
   // Some file systems cannot punch holes. The disk may still fit, and a write reports it if not.
   await promisify(execFile)('fallocate', ['--punch-hole', '--length', String(readBytes), consumed]).catch(() => {});
+}
+
+/**
+ * Decompresses an untrusted stream with bounded memory. @throws VmError that names `field` if the input is at fault.
+ */
+const decompress = (compression: Compression, input: Readable, field: string): AsyncGenerator<Buffer> =>
+  compression === 'gzip' ? gunzip(input, field) : unxz(input, field);
+
+const damaged = (compression: Compression, field: string): VmError =>
+  new VmError('InvalidImage', `${field}: the ${compression} archive is truncated or damaged`);
+
+async function* gunzip(input: Readable, field: string): AsyncGenerator<Buffer> {
+  const output = createGunzip({ chunkSize: 2 ** 16 });
+  try {
+    yield* input.on('error', (error) => output.destroy(error)).pipe(output);
+  } catch (error) {
+    throw hasCode(error, 'Z_BUF_ERROR', 'Z_DATA_ERROR') ? damaged('gzip', field) : error;
+  }
+}
+
+async function* unxz(input: Readable, field: string): AsyncGenerator<Buffer> {
+  const args = ['--decompress', '--stdout', '--no-warn', '--threads=1', `--memlimit-decompress=${XZ_MEMORY_MIB}MiB`];
+  const xz = spawn('xz', args, { env: { PATH: process.env.PATH } });
+  await once(xz, 'spawn');
+  const ended = Promise.all([once(xz, 'close'), text(xz.stderr)]);
+  // The exit code reports an xz that stopped reading.
+  xz.stdin.on('error', () => {});
+  input.on('error', (error) => xz.stdout.destroy(error)).pipe(xz.stdin);
+  try {
+    yield* xz.stdout;
+    const [[code, signal], errors] = await ended;
+    if (code === 0) return;
+    if (signal || errors.includes('Cannot allocate memory')) throw new Error(`xz failed: ${signal ?? errors.trim()}`);
+    if (!errors.includes('Memory usage limit')) throw damaged('xz', field);
+    const problem = `needs more than ${XZ_MEMORY_MIB} MiB of memory to unpack. Compress it with xz -9 or a lower level`;
+    throw new VmError('InvalidImage', `${field}: the xz archive ${problem}`);
+  } finally {
+    xz.kill('SIGKILL');
+  }
 }

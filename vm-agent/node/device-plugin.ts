@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { DEVICES_RESOURCE } from '../../core/compute-node/names.ts';
 import type { Device } from './devices.ts';
 import { call, serve } from './grpc.ts';
-import { allocateResponse, devicePluginOptions, listAndWatchResponse, registerRequest } from './plugin-messages.ts';
+import { decodeField, encodeMessage, type Field } from './protobuf.ts';
 
 const ENDPOINT = 'holdfast-vm.sock';
 /** The devices are shared, so the count only has to exceed the number of pods on a node. */
@@ -58,4 +58,28 @@ export class DevicePlugin {
     const request = registerRequest(ENDPOINT, DEVICES_RESOURCE);
     await call(kubelet, '/v1beta1.Registration/Register', request, AbortSignal.timeout(REGISTER_TIMEOUT_MS));
   }
+}
+
+// The messages of the device plugin API. The field numbers are those of k8s.io/kubelet, deviceplugin/v1beta1/api.proto.
+
+const registerRequest = (endpoint: string, resourceName: string): Buffer =>
+  encodeMessage([1, 'v1beta1'], [2, endpoint], [3, resourceName]);
+
+/** With every option off, the kubelet calls neither PreStartContainer nor GetPreferredAllocation. */
+const devicePluginOptions = (): Buffer => encodeMessage();
+
+/** The IDs must be the same after a restart, because the kubelet records which pod has which. */
+function listAndWatchResponse(count: number): Buffer {
+  const device = (id: number): Buffer => encodeMessage([1, String(id)], [2, 'Healthy']);
+  return encodeMessage(...Array.from({ length: count }, (_, id): Field => [1, device(id)]));
+}
+
+/** Gives every container in the request the same devices. */
+function allocateResponse(request: Buffer, devices: readonly Device[]): Buffer {
+  const specs = devices.map(({ containerPath, hostPath }) =>
+    encodeMessage([1, containerPath], [2, hostPath], [3, 'rw']),
+  );
+  const containerResponse = encodeMessage(...specs.map((spec): Field => [3, spec]));
+  const containerRequests = decodeField(request, 1);
+  return encodeMessage(...containerRequests.map((): Field => [1, containerResponse]));
 }

@@ -1,6 +1,6 @@
 /** The power state machine. It is pure: the agent saves the returned state, and then performs the action. */
 import type { PowerRequest } from '../../core/compute-node/protocol.ts';
-import { recordExit } from './exit.ts';
+import { backoffMs, type Cause } from '../failure.ts';
 import type { Boot, Decision, PowerObservation, PowerState, Shutdown } from './types.ts';
 
 /** A guest that is still booting misses the power button. */
@@ -10,6 +10,8 @@ const QUIT_TIMEOUT_MS = 5000;
 const RESUME_INTERVAL_MS = 3000;
 /** A guest that has run this long is no longer crashing consecutively. */
 const STABLE_MS = 600_000;
+/** Limits the rate of boots and status writes of a guest that resets or powers off immediately. */
+const MIN_BOOT_INTERVAL_MS = 5000;
 
 type ShutdownRequest = NonNullable<PowerRequest['restart']>;
 type BootedState = PowerState & { boot: Boot };
@@ -118,4 +120,28 @@ function keepRunning(state: BootedState, { qemu, nowMs }: PowerObservation): Dec
     return { state: updateBoot(state, { ioError: { reason, dataDisk, resumedAtMs: nowMs } }), action: 'resume' };
   }
   return { state: qemu?.state === 'running' ? updateBoot(state, { ioError: undefined }) : state };
+}
+
+/** What follows the end of a qemu process: policies, crash counting and backoff. */
+function recordExit(previous: PowerState, boot: Boot, cause: Cause, observation: PowerObservation): PowerState {
+  const { nowMs, policy } = observation;
+  const state = { ...previous, boot: undefined, lastExit: cause };
+  if (boot.shutdown) return { ...state, lastExit: { reason: boot.shutdown.forced?.reason ?? 'Requested' } };
+  if (cause.reason === 'ContainerStopped') return state;
+  if (boot.startedAtMs === undefined) {
+    const startFailures = state.startFailures + 1;
+    const lastExit = cause.reason === 'Crashed' ? { ...cause, reason: 'StartFailed' } : cause;
+    return { ...state, lastExit, startFailures, notBeforeMs: nowMs + backoffMs(startFailures) };
+  }
+  if (cause.reason === 'GuestReboot' || cause.reason === 'GuestShutdown') {
+    const isHalted = cause.reason === 'GuestShutdown' && policy.onGuestShutdown === 'Stop';
+    return { ...state, isHalted, notBeforeMs: Math.min(nowMs, boot.startedAtMs) + MIN_BOOT_INTERVAL_MS };
+  }
+  return {
+    ...state,
+    crashCount: state.crashCount + 1,
+    isHalted: policy.onCrash === 'Stop',
+    // The first crash is followed by a boot at once.
+    notBeforeMs: nowMs + backoffMs(state.crashCount),
+  };
 }

@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
 import { releaseAt } from '../../test/support/fixtures/release-views.ts';
 import { exposeVmMetrics } from '../compute-node/metrics.ts';
-import { createAttemptCounter } from '../notifier/metrics.ts';
+import { createAttemptCounter } from '../notifier/feature.ts';
 import { exposeReleaseMetrics } from '../release/metrics.ts';
 import type { MetricsMode } from './mode.ts';
 import { createMetrics, exposeOutageMode, exposeTemporal, type Metrics } from './registry.ts';

@@ -11,12 +11,13 @@ import { buildNotification, type Subject } from '../../core/notifier/notificatio
 import { messageKey, selectsLabels, wantsOccurrence } from '../../core/notifier/select.ts';
 import type { RecordedEvent, SubjectKind } from '../../core/notifier/types.ts';
 import type { Notifier } from '../../crds/notifier.ts';
+import { Backoff } from '../../kubernetes/backoff.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { pause } from '../../kubernetes/deadline.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { COMMAND_TARGETS, computeNodeBackups, type ResourceType } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
-import { SerialQueue } from './serial-queue.ts';
 
 export interface DispatchPorts {
   client: Pick<KubernetesClient, 'get'>;
@@ -101,6 +102,49 @@ export class NotificationDispatcher {
     } catch (error) {
       if (isApiError(error, 'forbidden', 'invalid') && attempt >= MAX_REFUSALS) return undefined;
       throw error;
+    }
+  }
+}
+
+interface SerialQueueOptions<T> {
+  /** `attempt` starts at 1. */
+  handle(item: T, attempt: number): Promise<void>;
+  /** Called for the first failure of an item. */
+  onError(error: unknown): void;
+  signal: AbortSignal;
+}
+
+/** Handles items in order, and retries each until it succeeds or the signal aborts. */
+class SerialQueue<T> {
+  readonly #options: SerialQueueOptions<T>;
+  #tail: Promise<void> = Promise.resolve();
+  #size = 0;
+
+  constructor(options: SerialQueueOptions<T>) {
+    this.#options = options;
+  }
+
+  get isIdle(): boolean {
+    return this.#size === 0;
+  }
+
+  add(item: T): void {
+    this.#size += 1;
+    this.#tail = this.#tail.then(() => this.#handle(item));
+  }
+
+  async #handle(item: T): Promise<void> {
+    const { handle, onError, signal } = this.#options;
+    const backoff = new Backoff({ firstMs: 500, maxMs: 5_000 });
+    for (let attempt = 1; !signal.aborted; attempt += 1) {
+      try {
+        await handle(item, attempt);
+        this.#size -= 1;
+        return;
+      } catch (error) {
+        if (attempt === 1 && !signal.aborted) onError(error);
+        await pause(backoff.next(), signal);
+      }
     }
   }
 }

@@ -1,20 +1,30 @@
 /** Registers Releases. */
+
+import { AddressPolicy } from '../../activities/hooks/http/addresses.ts';
+import { expandEndpointRules } from '../../activities/hooks/http/endpoints.ts';
+import { ConnectionGuard } from '../../activities/hooks/http/guard.ts';
 import { namespaceIndex } from '../../activities/ports.ts';
 import { createReleaseActivities } from '../../activities/release/activities.ts';
+import { createMemberClusters } from '../../activities/release/clusters/registry.ts';
+import type { MemberClusters } from '../../activities/release/clusters/types.ts';
 import { connect, keyOf, type ReleasePorts } from '../../activities/release/ports.ts';
 import { restoreBareFields } from '../../core/release/bare-fields.ts';
 import type { Release } from '../../crds/release/release.ts';
+import { createKubernetesClient } from '../../kubernetes/client.ts';
 import { pause } from '../../kubernetes/deadline.ts';
+import { ProxySettings } from '../../kubernetes/proxy.ts';
 import { releases } from '../../kubernetes/resource-types.ts';
 import { RELEASE_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { fillOnceInstalled } from '../optional-resource.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
+import { readTemporalOptions } from '../temporal/connection.ts';
+import { readVersion } from '../version.ts';
 import { createReleaseController } from './controller.ts';
-import { setUpMemberClusters } from './member-clusters.ts';
 import { exposeReleaseMetrics } from './metrics.ts';
 
 const KEEP_ALIVE_MS = 30_000;
+const REMOTE_WRITES = { qps: 100, burst: 200 };
 
 export function setUpReleases(context: FeatureContext): Feature {
   const { caches } = context;
@@ -39,4 +49,22 @@ async function keepConnected(ports: ReleasePorts, signal: AbortSignal): Promise<
     await pause(KEEP_ALIVE_MS, signal);
   }
   unsubscribe();
+}
+
+/** Connects Releases to the namespaces of their members, under the network rules of hooks. */
+function setUpMemberClusters({ config, ports, onStop }: FeatureContext): MemberClusters {
+  const { addresses, endpointRules } = config.hooks;
+  const deniedEndpoints = expandEndpointRules(endpointRules, readTemporalOptions(config).address);
+  const { env } = process;
+  const userAgent = `holdfast/${readVersion()}`;
+  const clusters = createMemberClusters({
+    client: ports.client,
+    log: ports.log,
+    guard: new ConnectionGuard(new AddressPolicy(addresses), deniedEndpoints),
+    proxies: new ProxySettings(env),
+    createClient: (kubeconfigText, lookup) =>
+      createKubernetesClient({ kubeconfigText, lookup, env, userAgent, writes: REMOTE_WRITES }),
+  });
+  onStop(() => clusters.stop());
+  return clusters;
 }

@@ -2,12 +2,21 @@
  * The rollout workflow: runs the canary steps from one revision to another. core/rollout makes all decisions, and this
  * loop performs the resulting actions.
  */
-import { CancellationScope, condition, continueAsNew, workflowInfo } from '@temporalio/workflow';
+import {
+  CancellationScope,
+  condition,
+  continueAsNew,
+  setCurrentDetails,
+  upsertSearchAttributes,
+  workflowInfo,
+} from '@temporalio/workflow';
+import { renderRolloutDetails } from '../../core/rollout/details.ts';
 import { applyTick } from '../../core/rollout/events.ts';
 import { createRolloutState, restoreRolloutState } from '../../core/rollout/initial-state.ts';
 import { nextAction, stepWait, type Wait } from '../../core/rollout/next-action.ts';
-import { ROLLOUT_VERSION } from '../../core/rollout/state.ts';
+import { ROLLOUT_VERSION, type RolloutState } from '../../core/rollout/state.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
+import { pausedAttribute, phaseAttribute, stepAttribute, workloadAttribute } from '../search-attributes.ts';
 import { StepTimer } from '../step-timer.ts';
 import {
   cancelHookRun,
@@ -18,13 +27,14 @@ import {
   forwardCommand,
   sendAllow,
 } from './actions.ts';
-import { RolloutDisplay } from './display.ts';
 import { type RolloutContext, registerHandlers, turnCancelIntoAbort } from './handlers.ts';
 import type { RolloutArgs } from './start.ts';
 
 /** Far below the server's limits, so that a full replay takes about a second. */
 const EVENTS_PER_RUN = 2_000;
 const MESSAGES_PER_RUN = 1_000;
+/** The server allows 20,000 bytes. Truncation drops the end of the step log. */
+const DETAILS_MAX_CHARS = 6_500;
 
 /** Workflow `<kind>/<namespace>/<name>/rollout`. Its result contains the step log and can be read without a worker. */
 export async function rollout(args: RolloutArgs): Promise<RolloutResult> {
@@ -100,4 +110,24 @@ function shouldContinueAsNew({ state }: RolloutContext): boolean {
   if (state.callsInFlight > 0) return false;
   const { continueAsNewSuggested, historyLength } = workflowInfo();
   return continueAsNewSuggested || historyLength > EVENTS_PER_RUN || state.messages > MESSAGES_PER_RUN;
+}
+
+/** Updates the Temporal UI. Current details are free, but an upsert of search attributes adds a history event. */
+class RolloutDisplay {
+  #lastAttributes = '';
+
+  show(state: RolloutState): void {
+    setCurrentDetails(renderRolloutDetails(state).slice(0, DETAILS_MAX_CHARS));
+    const { phase, stepIndex, pause } = state.view;
+    const paused = pause !== undefined;
+    const attributes = JSON.stringify([phase, stepIndex, paused]);
+    if (attributes === this.#lastAttributes) return;
+    this.#lastAttributes = attributes;
+    upsertSearchAttributes([
+      { key: workloadAttribute, value: state.workload },
+      { key: phaseAttribute, value: phase },
+      { key: stepAttribute, value: stepIndex },
+      { key: pausedAttribute, value: paused },
+    ]);
+  }
 }

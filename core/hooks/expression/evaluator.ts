@@ -2,7 +2,6 @@
  * Evaluates a syntax tree within a work budget. Reads only own properties of plain data and calls only built-in
  * functions.
  */
-
 import type { Dialect } from '../../../crds/metric.ts';
 import { PatternError } from '../pattern/limits.ts';
 import { compilePattern, matchesPattern, type Pattern } from '../pattern/pattern.ts';
@@ -10,10 +9,9 @@ import { Budget, type OperatorContext } from './budget.ts';
 import { EvaluationError } from './errors.ts';
 import { callFunction, typeName } from './functions.ts';
 import { isIntegerConstant, isIntegerTyped } from './integers.ts';
-import { iterate } from './iterations.ts';
 import { getItem, getProperty, isInRange, slice } from './lists.ts';
 import { applyBinary } from './operators.ts';
-import type { Expression, Value } from './syntax.ts';
+import type { Expression, Iteration, Value } from './syntax.ts';
 import { countBytes } from './utf8.ts';
 
 /** Matcher steps that cost as much as visiting one node. */
@@ -210,5 +208,33 @@ class Evaluation {
     const result = callback();
     this.#elements.pop();
     return result;
+  }
+}
+
+/**
+ * The list functions that take a predicate. `test` and `compute` evaluate the predicate for one element. An error in
+ * either aborts the evaluation.
+ */
+function iterate(
+  name: Iteration,
+  list: readonly Value[],
+  test: (element: Value) => boolean,
+  compute: (element: Value) => Value,
+): Value {
+  switch (name) {
+    case 'all':
+      return list.every(test);
+    case 'any':
+      return list.some(test);
+    case 'none':
+      return !list.some(test);
+    case 'one':
+      return list.filter(test).length === 1;
+    case 'filter':
+      return list.filter(test);
+    case 'map':
+      return list.map(compute);
+    case 'count':
+      return list.filter(test).length;
   }
 }

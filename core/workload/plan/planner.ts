@@ -5,11 +5,11 @@
  * Start at `planWorkload`. The rules that differ between GameDeployment and GameStatefulSet are behind `KindPlanner`.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
 import { completionDeadlineMs, patchStageOf } from '../../pods/in-place/state.ts';
 import { availableAtMs, BROKEN_AFTER_MS, conditionOf } from '../../pods/predicates.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { hasOutageCondition } from '../outage/status.ts';
-import { planAdoptions, planReleases } from './adoption.ts';
 import {
   getOnDeleteBlockers,
   getRejectedWriteBlockers,
@@ -236,3 +236,15 @@ function uidsOf(moves: Move[]): Set<string> {
   for (const move of moves) if ('uid' in move) uids.add(move.uid);
   return uids;
 }
+
+const buildMove = (act: 'adopt' | 'release', { metadata }: Pod, reason: string): Move => {
+  const { name, uid = '', resourceVersion = '' } = metadata;
+  return { act, pod: name, uid, resourceVersion, reason };
+};
+
+/** Adopts matching orphans and releases pods that no longer match the selector. Neither move disrupts the pod. */
+const planAdoptions = ({ orphans = [] }: PlanInput<GameWorkload>): Move[] =>
+  orphans.map((pod) => buildMove('adopt', pod, 'it has no controller and matches the selector'));
+
+const planReleases = ({ unselected = [] }: PlanInput<GameWorkload>): Move[] =>
+  unselected.map((pod) => buildMove('release', pod, 'it no longer matches the selector'));

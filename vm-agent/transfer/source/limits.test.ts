@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { HELPER_ID } from '../helper.ts';
 import { decideSource } from './decide.ts';
 import { findFailure } from './failures.ts';
-import { isWorthReporting, measureProgress } from './progress.ts';
+import { isWorthReporting, measureProgress } from './source.ts';
 import { StallWatch } from './stall-watch.ts';
 import type { SourceAttempt, SourceQemu } from './types.ts';
 
