@@ -5,7 +5,7 @@ import { fail, keepsDisk, withCause } from '../../core/compute-node/migration/ad
 import { asPeer, swapSides, toTargetPlacement } from '../../core/compute-node/migration/peer.ts';
 import { enterPhase, isUndecided } from '../../core/compute-node/migration/record.ts';
 import { listRelays } from '../../core/compute-node/migration/steps.ts';
-import { type MigrationOption, placeTarget, TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
+import { type MigrationAttempt, placeTarget, TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import type { Instance, PlacedVm } from '../../core/compute-node/observation.ts';
 import type { PlacementInput } from '../../core/compute-node/placement/types.ts';
 import { readUserData } from './inputs.ts';
@@ -23,9 +23,9 @@ const PEER_GRACE_SECONDS = 1;
 export async function reserveTarget(ports: VmPorts, stored: PlacedVm, instance: Instance): Promise<void> {
   const { migration, power } = stored.status;
   if (migration === undefined) return;
-  const readInput = ({ vm, migration }: MigrationOption): PlacementInput => ({
+  const readInput = ({ vm, constraints }: MigrationAttempt): PlacementInput => ({
     ...readPlacementInput(ports, vm, migration.requestedNode),
-    migration,
+    migration: constraints,
   });
   const result = placeTarget(stored, instance, migration, readInput);
   if ('reason' in result) {

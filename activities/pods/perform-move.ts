@@ -191,10 +191,9 @@ async function confirmNodeUnreachable(client: KubernetesClient, { spec }: Pod): 
 }
 
 /**
- * Handles a create whose name is taken. A GameDeployment can pick another name, but a GameStatefulSet cannot. A
- * GameDeployment abandons the name. A GameStatefulSet gets a rejection that names the pod's controller, and retries
- * with backoff. A pod that the workload owns and that the stores will show is not rejected, because the next plan
- * includes it.
+ * Handles a create whose name is taken. A GameDeployment abandons the name. A GameStatefulSet cannot, so it gets a
+ * rejection that names the pod's controller, and retries with backoff. A pod that the workload owns and that the stores
+ * will show is not rejected, because the next plan includes it.
  */
 function resolveNameConflict(workload: GameWorkload, pod: Pod): WriteOutcome {
   const isOwn = isControlledBy(pod, workload.metadata.uid);

@@ -120,7 +120,7 @@ const has = ({ workload }: ObjectPlan, ...actions: PodAction[]): boolean =>
 const interruptsVm = ({ vm }: ObjectPlan): boolean =>
   vm?.power === 'restart' || vm?.power === 'stop' || vm?.machineChange?.appliesAt === 'release';
 
-/** Whoever forbids a restart also forbids a recreation. */
+/** The conditions of `--fail-on`. Whoever forbids a restart also forbids a recreation. */
 const CONDITIONS = {
   recreate: (plan: ObjectPlan): boolean => has(plan, 'recreate', 'surgeDelete'),
   restart: (plan: ObjectPlan): boolean => has(plan, 'recreate', 'surgeDelete', 'restart') || interruptsVm(plan),

@@ -121,7 +121,7 @@ async function send(write: (options: WriteOptions) => Promise<KubernetesObject>)
   return { applied, warnings: [...warnings] };
 }
 
-/** The labels and annotations that Flux and Argo CD add to each object that they apply. No manifest has them. */
+/** Keeps the labels and annotations that Flux and Argo CD add to each object that they apply. No manifest has them. */
 function withTrackingMetadata(manifest: KubernetesObject, live: KubernetesObject): KubernetesObject {
   const isArgo = managedFieldsOf(live).some(({ manager }) => manager.startsWith('argocd'));
   const metadata = { ...manifest.metadata };

@@ -5,7 +5,7 @@ import { formatRfc3339 } from './timestamps.ts';
 export const findCondition = <T extends { type: string; status: string }>(
   conditions: readonly T[] | undefined,
   type: string,
-  status?: T['status'],
+  status?: string,
 ): T | undefined => conditions?.find((each) => each.type === type && (status === undefined || each.status === status));
 
 /** The `lastTransitionTime` of a condition: the previous one if its status is unchanged, and otherwise now. */

@@ -78,8 +78,8 @@ async function startNotification({ workflow, connection }: Client, input: Notifi
 }
 
 /**
- * A Notifier's series start at 0, so that `increase` sees its first failure, and are removed with it. In the small mode
- * all Notifiers share their series, which stay.
+ * Counts deliveries. A Notifier's series start at 0, so that `increase` sees its first failure, and are removed with
+ * it. In the small mode all Notifiers share their series, which stay.
  */
 export function createAttemptCounter(
   registry: Registry,

@@ -22,6 +22,9 @@ import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import type { FeaturePorts } from '../feature.ts';
 import { type DispatchPorts, NotificationDispatcher } from './dispatch.ts';
 
+const READY_INTERVAL_MS = 30_000;
+const NOT_READY_INTERVAL_MS = 5_000;
+
 /** Returns the function that stops it. */
 export function startNotifying(ports: StatusPorts & EventWatchPorts): () => void {
   const prober = new ApiServerProber(ports.client);
@@ -108,9 +111,6 @@ function watchEvents(ports: EventWatchPorts, namespace: string, prober: ApiServe
 interface StatusPorts extends Pick<FeaturePorts, 'client' | 'log' | 'nowMs'>, Pick<ReceiverPorts, 'agents'> {
   notifiers: StoreReader<Notifier>;
 }
-
-const READY_INTERVAL_MS = 30_000;
-const NOT_READY_INTERVAL_MS = 5_000;
 
 /**
  * Keeps a Notifier's `Ready` condition current. It polls, because the controller may not watch Secrets. Runs until the

@@ -181,6 +181,8 @@ async function signalFinished(workload: ObjectKey, message: Finished): Promise<v
   }
 }
 
+// The "current details" of a HookRun in the Temporal UI, as Markdown.
+
 /** `metrics` is the last activity result. The pending activity's heartbeat has newer measurements. */
 function describeMeasuring({ namespace, name }: HookRunInput, metrics: readonly MetricProgress[] = []): string {
   return [

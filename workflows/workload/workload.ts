@@ -155,7 +155,7 @@ class Reconciler {
     const hasNewAllowance = await this.#syncRollout(this.#recordSpec(observation));
     if (hasNewAllowance) {
       this.#status.defer();
-      // `applyWaves` plans again itself. With a progress deadline it would return at once (needs-workflow.ts).
+      // `applyWaves` plans again itself. With a progress deadline it would return at once (`needsWorkflow`).
       if (observation.spec.progressDeadlineSeconds === undefined) this.#pending.waitInNextObservation();
       return undefined;
     }

@@ -15,11 +15,11 @@ export const TOO_MANY_MIGRATIONS: Cause = {
   message: `Waiting for other moves: a node takes part in at most ${MAX_MIGRATIONS_PER_NODE} at a time`,
 };
 
-export interface MigrationOption {
+export interface MigrationAttempt {
   mode: MigrationMode;
   /** With the machine that the target gets. */
   vm: ComputeNode;
-  migration: MigrationConstraints;
+  constraints: MigrationConstraints;
 }
 
 /** In order of preference. A reboot applies a pending change of the spec, unless that may be what fails. */
@@ -27,17 +27,17 @@ function listAttempts(
   vm: PlacedVm,
   instance: Instance,
   { strategy, sourceNode, failures }: Migration,
-): MigrationOption[] {
+): MigrationAttempt[] {
   const unchanged = withoutChange(vm);
   const machines = (vm.status.refusedChange ?? failures) === undefined ? [vm, unchanged] : [unchanged, vm];
-  const rebooting = (mode: MigrationMode): MigrationOption[] =>
-    [...new Set(machines)].map((each) => ({ mode, vm: each, migration: { sourceNode } }));
+  const rebooting = (mode: MigrationMode): MigrationAttempt[] =>
+    [...new Set(machines)].map((each) => ({ mode, vm: each, constraints: { sourceNode } }));
   if (instance.agent?.state !== 'running') return rebooting('Stopped');
   if (strategy === 'Restart' || (strategy === 'LiveOrRestart' && findLiveBlocker(vm, instance)))
     return rebooting('Restart');
   const { accelerator, cpuFingerprint } = instance.runtime ?? {};
   const sameCpu = { accelerator, cpuFingerprint: unchanged.spec.cpuModel === undefined ? cpuFingerprint : undefined };
-  const live: MigrationOption = { mode: 'Live', vm: unchanged, migration: { sourceNode, sameCpu } };
+  const live: MigrationAttempt = { mode: 'Live', vm: unchanged, constraints: { sourceNode, sameCpu } };
   return strategy === 'Live' ? [live] : [live, ...rebooting('Restart')];
 }
 
@@ -45,15 +45,15 @@ export function placeTarget(
   vm: PlacedVm,
   instance: Instance,
   migration: Migration,
-  readInput: (attempt: MigrationOption) => PlacementInput,
-): { attempt: MigrationOption; allocation: Allocation; candidates: Candidate[] } | Cause {
+  readInput: (attempt: MigrationAttempt) => PlacementInput,
+): { attempt: MigrationAttempt; allocation: Allocation; candidates: Candidate[] } | Cause {
   let failure = { reason: '', message: '' };
   for (const attempt of listAttempts(vm, instance, migration)) {
     const input = readInput(attempt);
     const result = place(input);
     if ('allocation' in result) return { attempt, ...result };
     // A wait for a turn is no reason to reboot the guest.
-    const unlimited = place({ ...input, migration: { ...attempt.migration, ignoresLimit: true } });
+    const unlimited = place({ ...input, migration: { ...attempt.constraints, ignoresLimit: true } });
     if ('allocation' in unlimited) return TOO_MANY_MIGRATIONS;
     const { reason, message } = unlimited.candidates[0] ?? unlimited;
     const isUnknownNode = reason === 'NoNodes' && migration.requestedNode !== undefined;

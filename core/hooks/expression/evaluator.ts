@@ -212,7 +212,7 @@ class Evaluation {
 }
 
 /**
- * The list functions that take a predicate. `test` and `compute` evaluate the predicate for one element. An error in
+ * Runs a list function that takes a predicate. `test` and `compute` evaluate the predicate for one element. An error in
  * either aborts the evaluation.
  */
 function iterate(
