@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { API_VERSION_NAME } from '../../crds/api.ts';
 import type { KindDefinition } from '../../crds/custom-resource.ts';
 import { type StructuralSchema, toStructural } from '../../crds/structural.ts';
+import { escapeText } from './markdown.ts';
 
 /** Standard Kubernetes types, whose fields the Kubernetes API reference documents. */
 const KUBERNETES_TYPES = [
@@ -79,7 +80,3 @@ function constraints({ minimum = 0, maximum = MAX_INT32, maxItems, default: fall
     fallback !== undefined && typeof fallback !== 'object' && `default \`${fallback}\``,
   ].filter((text) => text !== false);
 }
-
-/** Escapes the characters that Markdown would read as HTML or emphasis. Code spans stay as they are. */
-const escapeText = (text: string): string =>
-  text.replace(/`[^`]*`|[<*$]/g, (match) => (match.length === 1 ? `\\${match}` : match));
