@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { judgeRelease, readReleaseWait } from '../../client/release/outcome.ts';
 import { isStatusStored } from '../../core/outcome/legacy.ts';
 import type { WaitingStatus } from '../../core/outcome/waiting.ts';
+import { planRelease } from '../../core/release/planner.ts';
 import { toFirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import { stalledStatus } from '../../core/workload/status/stalled.ts';
 import { computeStatus } from '../../core/workload/status/status.ts';
@@ -15,7 +16,6 @@ import { listReleaseActions } from './release/actions.ts';
 import { listActions } from './workload/actions.ts';
 import { fromDeployment, fromGameWorkload } from './workload/rollout.ts';
 import { toWorkloadRow } from './workload/row.ts';
-import {planRelease} from '../../core/release/planner.ts';
 
 const MISLEADING = 'Creating the initial pods: CrashLoopBackOff; restart them yourself with `holdfast skip it`.';
 
