@@ -252,7 +252,7 @@ describe('when a watch ends', () => {
 test('keeps a silent watch while the server answers probes, and is stale 5 s after the last answer', async () => {
   const probe = vi.fn(async () => true);
   const { reflector, store, opened, problems } = setUp([sending(initialEventsEnd('9')), sending()], { probe });
-  await advance(600_000);
+  await advance(60_000);
   probe.mockResolvedValue(false);
   await advance(4_999);
   expect([store.isFresh(), opened.length, problems]).toEqual([true, 1, []]);
@@ -260,6 +260,14 @@ test('keeps a silent watch while the server answers probes, and is stale 5 s aft
   expect(store.isFresh()).toBe(false);
   await advance(1_000);
   expect(problems.map(({ message }) => message)).toEqual(['the API server stopped responding']);
+  await reflector.stop();
+});
+
+test('resumes a watch after 100 s of silence, and reports no failure', async () => {
+  const { reflector, store, opened, problems } = setUp([sending(initialEventsEnd('9')), sending(added('a', '10'))]);
+  await advance(103_000);
+  expect(opened.map(({ resourceVersion }) => resourceVersion)).toEqual([undefined, '9']);
+  expect([store.list().length, store.isFresh(), problems]).toEqual([1, true, []]);
   await reflector.stop();
 });
 

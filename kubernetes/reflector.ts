@@ -50,6 +50,11 @@ const VERY_SHORT_WATCH_MS = 1_000;
 const SETTLE_MS = 300;
 /** If a watch-list is idle for this long, the server is assumed not to support it. */
 const WATCH_LIST_IDLE_MS = 15_000;
+/**
+ * A watch of a resource that nobody writes gets no bookmarks, and looks the same as one that a proxy has stopped
+ * forwarding. After this much silence, either is opened again, which is no failure.
+ */
+const REOPEN_SILENT_AFTER_MS = 100_000;
 /** How a server declines a watch-list: 400 or 422 with the feature off, 500 on an old etcd. */
 const NO_WATCH_LIST_STATUSES: ReadonlySet<number | undefined> = new Set([400, 422, 500]);
 
@@ -233,6 +238,8 @@ class ReflectorLoop<T extends KubernetesObject> {
     } else if (health.isConnected && health.isOverdue()) {
       this.#recordOverdue();
       abortWatch(stream, 'the watch has not delivered a known change');
+    } else if (idleMs > REOPEN_SILENT_AFTER_MS) {
+      stream.abort.abort();
     }
   }
 
@@ -247,6 +254,7 @@ class ReflectorLoop<T extends KubernetesObject> {
   }
 
   #handleWatchError(error: unknown): ApiError | undefined {
+    if (this.#stream?.abort.signal.aborted && this.#stream.abortReason === undefined) return undefined;
     const watchError = toApiError(error, this.#stream?.abortReason);
     const hasResponse = watchError.status !== undefined;
     if (isApiError(watchError, 'gone', 'expired')) this.#lastSyncVersion = undefined;
