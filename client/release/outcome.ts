@@ -47,8 +47,11 @@ const ACTIONS: Partial<Record<string, (step: number) => ReleaseAction[]>> = {
 
 /** A Release waits for one thing at a time. */
 export function readReleaseWait(status: ReleaseStatus): { wait?: StatusWait; commands?: StatusCommands } {
-  if (hasCurrentFields(status)) return { wait: status.waiting?.[0], commands: status.commands };
-  return { wait: listWaits(status.conditions, parseReleaseWait)[0], commands: offerReleaseCommands(status) };
+  const commands = offerReleaseCommands(status);
+  // 0.3.0 carries the fields along unchanged, and a later stage can wait for the same reason.
+  if (hasCurrentFields(status) && status.commands?.step === commands?.step)
+    return { wait: status.waiting?.[0], commands };
+  return { wait: listWaits(status.conditions, parseReleaseWait)[0], commands };
 }
 
 export function judgeRelease({ metadata, status = {} }: Release): ReleaseOutcome {

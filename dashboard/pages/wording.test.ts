@@ -143,3 +143,10 @@ test('fields that a downgraded controller has carried along are ignored', () => 
   const status = start().release.status!;
   expect(readReleaseWait({ ...status, waiting, commands })).toEqual(readReleaseWait(status));
 });
+
+test('fields that were carried along from another stage are ignored, although their reason is the same', () => {
+  const status = start({ pause: {} }).finish().release.status!;
+  const waiting = [{ ...status.waiting![0]!, summary: 'Another stage is paused' }];
+  const carried = { ...status, waiting, commands: { ...status.commands!, step: 7 } };
+  expect(readReleaseWait(carried)).toEqual(readReleaseWait(status));
+});
