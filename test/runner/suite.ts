@@ -39,7 +39,9 @@ function vitestPart(project: string, args: readonly string[]): Part {
     const path = join(folder, 'report.json');
     const reporters = ['default', 'json', join(import.meta.dirname, 'duration-reporter.ts')];
     const output = [...reporters.map((reporter) => `--reporter=${reporter}`), `--outputFile.json=${path}`];
-    const exitCode = await run(['vitest', 'run', '--project', `${project}*`, '--passWithNoTests', ...output, ...args]);
+    // A filter or a shard may select no file of this project.
+    const selection = args.length > 0 ? ['--passWithNoTests', ...args] : [];
+    const exitCode = await run(['vitest', 'run', '--project', `${project}*`, ...output, ...selection]);
     const report = existsSync(path) ? readFileSync(path, 'utf8') : undefined;
     rmSync(folder, { recursive: true, force: true });
     return tallyReport(project, report, exitCode);
@@ -82,9 +84,10 @@ async function runParts(words: readonly string[]): Promise<Tally> {
 
   const building = runPart('servers for the tests', () => preparePrograms().then(() => EMPTY));
   const checked = await runInOrder(CHECKS.map((check) => [check.name, checkPart(check)]));
-  const withoutServers = addTallies(checked, await runProjects('unit'));
+  const unit = await runProjects('unit');
   const built = await building;
-  return addTallies(withoutServers, built.failed > 0 ? built : await runProjects(...onServers));
+  const tested = addTallies(unit, built.failed > 0 ? built : await runProjects(...onServers));
+  return addTallies(checked, tested.passed + tested.failed > 0 ? tested : tallyCheck('no test was selected', false));
 }
 
 /** Runs the parts, lists skipped and failed tests, and prints the summary line that CI parses. */
