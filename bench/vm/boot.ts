@@ -94,7 +94,7 @@ async function timeBoot(
 
 /** The guest tells how long it has been ready, so neither polling nor TCP retransmission adds to the result. */
 async function secondsUntilReady({ stack }: Operator, host: string, startedAt: number): Promise<number> {
-  const read = () => runInGuest({ host, enter: [enterNode(stack)] }, 'cat /run/uptime-when-ready /proc/uptime');
+  const read = () => runInGuest({ host, enter: [enterNode(stack)] }, 'cat /run/uptime-when-ready /proc/uptime', 60);
   const uptimes = await waitFor(read, { what: 'a boot', timeoutMs: TIMEOUT_SECONDS * 1000, intervalMs: 500 });
   const [whenReady = 0, now = 0] = uptimes.split('\n').map(Number.parseFloat);
   return (performance.now() - startedAt) / 1000 - (now - whenReady);

@@ -13,7 +13,8 @@ import { json } from 'node:stream/consumers';
 import type { Devstack } from '../stack.ts';
 
 export const GAME_PORTS = { players: 7000, admin: 8080 } as const;
-const RESPONSE_TIMEOUT_MS = 10_000;
+/** Only ends a hang. */
+const RESPONSE_TIMEOUT_MS = 120_000;
 
 /** One TCP connection. It never reconnects, so an answer proves that the connection has stayed open. */
 export class Player {

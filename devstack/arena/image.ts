@@ -26,6 +26,9 @@ export interface GameImageOptions {
   paddingBytes?: number;
 }
 
+/** Returns the path of the cached program. */
+export const buildGameServer = (): Promise<string> => buildModule('arena', GAME_SOURCES, log);
+
 /** Pushes `gameImage(version)`, and returns its reference by digest. Versions share no layer. */
 export async function publishGameServer(
   { env }: { env: { DEVSTACK_REGISTRY?: string } },
@@ -33,7 +36,7 @@ export async function publishGameServer(
   { rules = { version, damage: { sword: 10 * version } }, paddingBytes = 0 }: GameImageOptions = {},
 ): Promise<string> {
   if (!env.DEVSTACK_REGISTRY) throw new Error('DEVSTACK_REGISTRY is not set; start a devstack with real nodes');
-  const server = await buildModule('arena', GAME_SOURCES, log);
+  const server = await buildGameServer();
   const addFiles = async (root: string): Promise<void> => {
     const game = join(root, 'game');
     mkdirSync(game);

@@ -2,7 +2,8 @@
 import { existsSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { DEFAULT_BUSYBOX_IMAGE } from '../../core/pods/busybox.ts';
-import { type ImageDefinition, publishImage } from '../images/build.ts';
+import type { ImageDefinition } from '../images/build.ts';
+import { type CachedImage, publishCachedImages } from '../images/cached.ts';
 import { run } from '../run.ts';
 import { BUSYBOX_IMAGE } from './node-config.ts';
 
@@ -19,9 +20,15 @@ const busyboxImage: ImageDefinition = {
   entrypoint: ['sleep', 'infinity'],
 };
 
+export const CACHED_BUSYBOX: CachedImage = {
+  name: BUSYBOX_IMAGE,
+  definition: busyboxImage,
+  sources: ['devstack/real-nodes/busybox.ts'],
+};
+
 export async function publishBusybox(registry: string, crane: string, signal: AbortSignal): Promise<void> {
-  const sandbox = await publishImage(busyboxImage, `${registry}/${BUSYBOX_IMAGE}`, signal);
+  await publishCachedImages(registry, [CACHED_BUSYBOX], { signal });
   // Docker Hub's image runs as root, which matters to pods with runAsNonRoot.
   const tag = `${registry}/library/${basename(DEFAULT_BUSYBOX_IMAGE)}`;
-  await run(crane, ['mutate', sandbox, '--user=0', `--tag=${tag}`], { signal });
+  await run(crane, ['mutate', `${registry}/${BUSYBOX_IMAGE}`, '--user=0', `--tag=${tag}`], { signal });
 }

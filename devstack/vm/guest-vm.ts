@@ -101,8 +101,8 @@ export class GuestVm {
   }
 
   /** The guest kernel's boot ID. */
-  bootId(): Promise<string> {
-    return this.run('cat /proc/sys/kernel/random/boot_id', 15);
+  bootId(timeoutSeconds?: number): Promise<string> {
+    return this.run('cat /proc/sys/kernel/random/boot_id', timeoutSeconds);
   }
 
   waitForPhase(phase: VmPhase): Promise<ComputeNodeStatus> {
@@ -113,7 +113,7 @@ export class GuestVm {
   waitForBoot(previous?: string): Promise<string> {
     const check = async (): Promise<string | false> => {
       await this.#requirePhase('Running');
-      const bootId = await this.bootId();
+      const bootId = await this.bootId(15);
       return bootId !== previous && bootId;
     };
     return waitFor(check, { what: `a boot of ${this.name}`, ...WAIT });

@@ -77,7 +77,7 @@ export class GuestWriter {
     const script = `
       echo 3 >/proc/sys/vm/drop_caches
       for file in /data/writes/${this.#id}-*; do dd if=$file iflag=direct bs=1M 2>/dev/null; done | tr -s ' \\0' ' '`;
-    const output = await runInGuest(await findEndpoint(), script, 180);
+    const output = await runInGuest(await findEndpoint(), script);
     const found = new Set(output.split('\n').map((line) => line.trim()));
     return { acknowledged: records.length, lost: records.filter((record) => !found.has(record)) };
   }

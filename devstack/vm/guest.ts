@@ -61,15 +61,19 @@ export function curlCommand(endpoint: GuestEndpoint, program: string, flags: rea
   const { host, port = GUEST_PORTS.http, enter = [] } = endpoint;
   return [
     ...enter,
-    ...['curl', '--silent', '--show-error', '--fail-with-body', '--noproxy', '*', '--connect-timeout', '3'],
+    ...['curl', '--silent', '--show-error', '--fail-with-body', '--noproxy', '*'],
     ...flags,
     `http://${host}:${port}/cgi-bin/${program}`,
   ];
 }
 
-/** Runs a shell script in the guest, and returns its trimmed output. @throws Error if it fails or cannot be sent. */
-export async function runInGuest(endpoint: GuestEndpoint, script: string, timeoutSeconds = 60): Promise<string> {
-  const flags = ['--data-binary', '@-', '--max-time', String(timeoutSeconds)];
+/**
+ * Runs a shell script in the guest, and returns its trimmed output. A caller that polls a guest which may be down passes
+ * `timeoutSeconds`, and then also gives up a connection early. @throws Error if the script fails or cannot be sent.
+ */
+export async function runInGuest(endpoint: GuestEndpoint, script: string, timeoutSeconds?: number): Promise<string> {
+  const [connect, total] = timeoutSeconds === undefined ? [60, 600] : [3, timeoutSeconds];
+  const flags = ['--data-binary', '@-', '--connect-timeout', String(connect), '--max-time', String(total)];
   const [command = '', ...args] = curlCommand(endpoint, 'run', flags);
   return (await run(command, args, { input: script })).trim();
 }

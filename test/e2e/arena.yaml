@@ -12,6 +12,7 @@ spec:
         web:
           url: http://{{ args.PodIP }}:8080/save
           method: POST
+          timeoutSeconds: 120
           jsonPath: "{$.saves}"
 ---
 apiVersion: tkex.tencent.com/v1alpha1
@@ -41,3 +42,4 @@ spec:
           readinessProbe:
             tcpSocket: { port: 8080 }
             periodSeconds: 1
+            timeoutSeconds: 60

@@ -8,10 +8,8 @@ import { type Commands, commandsFor, ROOT } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { aDeployment } from '../support/fixtures/deployments.ts';
 import { describeWith } from '../support/prerequisites.ts';
-import { publishChartImages } from './chart-images.ts';
-
-const SYSTEM = '--namespace=holdfast-system';
-const RELEASE = ['holdfast', 'deploy/chart', SYSTEM, '--wait', '--timeout=10m'];
+import { RELEASE, SYSTEM } from './chart.ts';
+import { CHART_IMAGE_VALUES, publishChartImages } from './images.ts';
 
 describeWith(REAL_NODE_PREREQUISITES, 'the chart in replace mode', () => {
   let stack: Devstack;
@@ -25,7 +23,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the chart in replace mode', () => {
 
   test('installs, prewarms a canary, upgrades during its pause, and completes it', async () => {
     const values = {
-      image: { repository: `${stack.env.DEVSTACK_REGISTRY}/holdfast` },
+      ...CHART_IMAGE_VALUES,
       deployments: { mode: 'replace' },
     };
     await cluster.helm(['install', ...RELEASE, '--create-namespace'], values);

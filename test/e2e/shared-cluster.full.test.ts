@@ -8,16 +8,15 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { Player } from '../../devstack/arena/client.ts';
 import { publishGameServer } from '../../devstack/arena/image.ts';
 import { gameWorkload } from '../../devstack/arena/workload.ts';
-import { publishImage } from '../../devstack/images/build.ts';
-import { temporalImage } from '../../devstack/images/temporal.ts';
 import { findPorts } from '../../devstack/ports.ts';
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { type Devstack, startDevstack } from '../../devstack/stack.ts';
 import { type Commands, commandsFor } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
+import { RELEASE, SYSTEM } from './chart.ts';
+import { CHART_IMAGE_VALUES, publishChartImages } from './images.ts';
 
-const SYSTEM = '--namespace=holdfast-system';
 const web = { url: 'http://{{ args.PodIP }}:8080/status', jsonPath: '{$.players}' };
 const NO_PLAYERS = {
   apiVersion: API_VERSION,
@@ -46,22 +45,16 @@ const runs = async (): Promise<HookRun[]> => (await cluster.get('hookruns')).ite
 
 /** Puts a controller and an admission server on each node, Temporal on real-1, and the game server on real-2. */
 async function install(): Promise<void> {
-  const registry = stack.env.DEVSTACK_REGISTRY;
-  await Promise.all([
-    cluster.exec('npm', ['run', 'image', '--', 'holdfast', `--push=${registry}`]),
-    publishImage(temporalImage, `${registry}/temporal:test`),
-    publishGameServer(stack, 1),
-  ]);
+  await Promise.all([publishChartImages(stack), publishGameServer(stack, 1)]);
   await cluster.kubectl('cordon', 'real-2');
-  await cluster.helm(['install', 'holdfast', 'deploy/chart', SYSTEM, '--create-namespace', '--wait', '--timeout=10m'], {
-    image: { repository: `${registry}/holdfast` },
-    trialTemporal: { image: { repository: `${registry}/temporal`, tag: 'test' } },
+  await cluster.helm(['install', ...RELEASE, '--create-namespace'], {
+    ...CHART_IMAGE_VALUES,
     replicas: 1,
     admission: { enabled: true },
   });
   await cluster.kubectl('cordon', 'real-1');
   await cluster.kubectl('uncordon', 'real-2');
-  await cluster.helm(['upgrade', 'holdfast', 'deploy/chart', SYSTEM, '--reuse-values', '--set=replicas=2', '--wait']);
+  await cluster.helm(['upgrade', ...RELEASE, '--reuse-values', '--set=replicas=2']);
   const [server] = await podsOn('real-1', SYSTEM, '--selector=app.kubernetes.io/component=admission');
   await cluster.kubectl('delete', SYSTEM, `pod/${server?.metadata.name}`);
   await cluster.kubectl('rollout', 'status', SYSTEM, 'deployment/holdfast-admission');
@@ -103,7 +96,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a shared cluster', () => {
     expect(await podsOn('real-2', SYSTEM)).toHaveLength(2);
 
     const onExit = vi.fn();
-    const drain = cluster.kubectl('drain', 'real-2', '--delete-emptydir-data', '--timeout=10m');
+    const drain = cluster.kubectl('drain', 'real-2', '--delete-emptydir-data');
     drain.then(onExit, onExit);
     await eventually('Holdfast has left', async () => (await podsOn('real-2', SYSTEM)).length === 0);
     const polls = async () => (await runs())[0]?.status?.metricResults?.[0]?.count ?? 0;
@@ -111,16 +104,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a shared cluster', () => {
     await eventually('the drain has had time for two more attempts', async () => (await polls()) > before + 10);
     await expect(cluster.kubectl('delete', `pod/${pod?.metadata.name}`)).rejects.toThrow('its pre-delete hook');
 
-    await cluster.helm([
-      'upgrade',
-      'holdfast',
-      'deploy/chart',
-      SYSTEM,
-      '--reuse-values',
-      '--set=logLevel=debug',
-      '--wait',
-      '--timeout=10m',
-    ]);
+    await cluster.helm(['upgrade', ...RELEASE, '--reuse-values', '--set=logLevel=debug']);
     expect(await player.send('version')).toBe('1');
 
     const scaleTemporal = (replicas: number) =>

@@ -1,4 +1,4 @@
-/** Creating device files needs root, so test/integration/vm-install covers that on a real node. */
+/** Creating device files needs root, so test/e2e/vm covers that on a real node. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

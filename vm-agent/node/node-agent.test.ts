@@ -1,4 +1,4 @@
-/** The node agent against a fake kubelet. test/integration/vm-install runs it against a real one. */
+/** The node agent against a fake kubelet. test/e2e/vm runs it against a real one. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { createConnection } from 'node:net';

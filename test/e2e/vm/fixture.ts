@@ -40,7 +40,7 @@ async function printDiagnostics({ kubectl, controller }: VmFixture): Promise<voi
   console.log(await kubectl(...logs).catch(String));
 }
 
-export async function bootVm({ stack }: VmFixture, name: string, spec?: object): Promise<GuestVm> {
+export async function bootVm({ stack }: { stack: Devstack }, name: string, spec?: object): Promise<GuestVm> {
   const vm = await GuestVm.create(stack, name, spec);
   await vm.waitForBoot();
   return vm;
@@ -62,7 +62,9 @@ export async function expectDataToSurvive(
   await disrupt();
   await vm.waitForBoot(bootId);
   expect(await vm.run('cat /data/records')).toBe(written);
-  await expect.poll(() => vm.status()).toMatchObject({ bootCount: bootCount + 1 });
+  await eventually('the status counts one boot', () => vm.status(), {
+    until: (status) => status.bootCount === bootCount + 1,
+  });
   return { wasClean: (await vm.run('cat /data/clean-shutdowns || true')).includes(bootId) };
 }
 
@@ -70,7 +72,7 @@ export async function expectServiceToReach({ kubectl, get, stack }: VmFixture, v
   const flags = [`--name=${vm.name}`, `--selector=${NAME_LABEL}=${vm.name}`, `--target-port=${GUEST_PORTS.http}`];
   await kubectl('expose', `pod/${(await vm.status()).podName}`, '--port=80', ...flags);
   const service = { ...clusterEndpoint(stack, (await get('service', vm.name)).spec.clusterIP), port: 80 };
-  const request = () => runInGuest(service, 'cat /proc/sys/kernel/random/boot_id');
+  const request = () => runInGuest(service, 'cat /proc/sys/kernel/random/boot_id', 15);
   expect(await eventually('the Service responds', request)).toBe(await vm.bootId());
 }
 

@@ -21,10 +21,7 @@ export const readBackup = async ({ api }: Devstack, name: string): Promise<Backu
 
 export async function expectBackupToEnd(stack: Devstack, name: string, phase: 'Completed' | 'Failed') {
   const until = (status: BackupStatus) => status.phase === 'Completed' || status.phase === 'Failed';
-  const status = await eventually(`backup ${name} has ended`, () => readBackup(stack, name), {
-    until,
-    intervalMs: 250,
-  });
+  const status = await eventually(`backup ${name} has ended`, () => readBackup(stack, name), { until });
   expect(status.phase, `${status.reason}: ${status.message}`).toBe(phase);
   return status;
 }

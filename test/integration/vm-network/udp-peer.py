@@ -28,15 +28,12 @@ def has_valid_checksum(data):
 
 def send(host, port, size, fragmentation):
     icmp = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_ICMP)
-    udp.settimeout(20)
     udp.setsockopt(socket.IPPROTO_IP, IP_MTU_DISCOVER, MTU_DISCOVERY[fragmentation])
     udp.connect((host, int(port)))
     data = os.urandom(int(size))
     udp.send(data)
     try:
         return {"isEchoed": udp.recv(65535) == data}
-    except TimeoutError:
-        raise
     except OSError as error:
         packet = icmp.recv(65535)
         outer_header, message, quoted_header = packet[:20], packet[20:], packet[28:48]

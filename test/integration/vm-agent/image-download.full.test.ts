@@ -14,6 +14,7 @@ import { download } from '../../../vm-agent/disk/download.ts';
 import { ImageServer } from '../../../vm-agent/disk/image-server.ts';
 import { importDisk } from '../../../vm-agent/disk/import.ts';
 import { importFiles } from '../../../vm-agent/disk/import-files.ts';
+import { HANG_LIMIT_MS } from '../../support/hang-limit.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { HOST_POD_PREREQUISITES, HostPod } from './host-pod.ts';
 import { listen, rawDisk, serve, sha256Of } from './image-servers.ts';
@@ -79,7 +80,10 @@ describe('a failed download', () => {
     ['aborted', (_, response) => response.write('start', () => response.destroy())],
     ['more than 100 bytes', (_, response) => response.write(Buffer.alloc(101))],
   ])('%#: %s', async (message, listener) => {
-    const server = new ImageServer({ url: await serve(listener) }, 1000);
+    const server = new ImageServer(
+      { url: await serve(listener) },
+      message.startsWith('no data') ? 1000 : HANG_LIMIT_MS,
+    );
     const result = download({ server, files: importFiles(state), maxBytes: 100, report: () => {} });
     await expect(result).rejects.toThrow(new RegExp(`^(?!.*secret)spec.image.url.*${message}`));
   });

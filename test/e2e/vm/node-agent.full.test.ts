@@ -4,24 +4,20 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { DEVICES_RESOURCE, NODE_REPORT_ANNOTATION, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { BUSYBOX_IMAGE } from '../../../devstack/real-nodes/node-config.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
-import { publishVmImages, VM_IMAGES } from '../../../devstack/vm/images.ts';
+import { publishVmImages } from '../../../devstack/vm/images.ts';
 import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
 import { DEVICE_DIRECTORY } from '../../../vm-agent/node/settings.ts';
 import { readSharedTopology } from '../../../vm-agent/node/topology.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
+import { VM_VALUES } from '../images.ts';
 
 const NAMESPACE = `--namespace=${SYSTEM_NAMESPACE}`;
 const DAEMON_SET = 'daemonset/holdfast-node-agent';
 
 let stack: Devstack;
 let cluster: Commands;
-
-function imageValues(reference: string): object {
-  const [repository, tag] = reference.split(':');
-  return { repository, tag };
-}
 
 const waitForRollout = () => cluster.kubectl('rollout', 'status', DAEMON_SET, NAMESPACE, '--timeout=10m');
 const agentPod = async () => (await cluster.get('pods', NAMESPACE)).items[0];
@@ -60,9 +56,8 @@ describeWith(VM_PREREQUISITES, 'the node agent', () => {
     stack = await startDevstack({ realNodes: 1, components: [] });
     cluster = commandsFor(stack.env);
     await publishVmImages(stack);
-    const images = { agentImage: imageValues(VM_IMAGES.agent), runtimeImage: imageValues(VM_IMAGES.runtime) };
     await cluster.helm(['install', 'holdfast', 'deploy/chart'], {
-      vm: { member: true, accelerator: 'tcg', ...images },
+      vm: { member: true, ...VM_VALUES },
     });
     await waitForRollout();
   });

@@ -7,8 +7,8 @@ import { run } from '../../../devstack/run.ts';
 import { withScratch } from '../../../devstack/scratch.ts';
 import { buildGuestDisk, GUEST_PORTS } from '../../../devstack/vm/guest.ts';
 import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
-import { bootVm, diskDirectory, useVmFixture } from '../../e2e/vm/fixture.ts';
 import { describeWith } from '../../support/prerequisites.ts';
+import { bootVm, diskDirectory, useVmFixture } from './fixture.ts';
 
 const image = { containerDisk: 'devstack/private-disk:1' };
 

@@ -1,0 +1,79 @@
+/** Real nodes for one suite, on which the controller and Temporal run as the chart's pods. */
+import { afterAll, beforeAll, beforeEach } from 'vitest';
+import { readGameStatus, sendOnce } from '../../devstack/arena/client.ts';
+import { publishGameServer } from '../../devstack/arena/image.ts';
+import { type Devstack, startDevstack } from '../../devstack/stack.ts';
+import { publishVmImages } from '../../devstack/vm/images.ts';
+import { type Commands, commandsFor } from '../support/commands.ts';
+import { podsOf } from './fixture.ts';
+import { CHART_IMAGE_VALUES, publishChartImages, VM_VALUES } from './images.ts';
+
+export const SYSTEM = '--namespace=holdfast-system';
+export const RELEASE = ['holdfast', 'deploy/chart', SYSTEM, '--wait', '--timeout=10m'];
+export const ARENA = 'gamedeployment/arena';
+
+export type ChartFixture = Commands & { stack: Devstack };
+
+/** Call in a `describe` block. Installs the chart with VMs, in a namespace with `restricted` Pod Security. */
+export function useChart(realNodes: number, values: object = {}): ChartFixture {
+  const cluster = {} as ChartFixture;
+  beforeAll(async () => {
+    const stack = await startDevstack({ realNodes, components: [] });
+    Object.assign(cluster, { stack }, commandsFor(stack.env));
+    const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
+    await stack.api('POST', '/api/v1/namespaces', { metadata: { name: 'holdfast-system', labels } });
+    await Promise.all([publishChartImages(stack), publishVmImages(stack)]);
+    await Promise.all([
+      cluster.helm(['install', ...RELEASE], { ...CHART_IMAGE_VALUES, vm: { enabled: true, ...VM_VALUES }, ...values }),
+      publishGameServer(stack, 1),
+      publishGameServer(stack, 2),
+    ]);
+  });
+  afterAll(() => cluster.stack?.stop());
+  beforeEach(({ onTestFailed }) =>
+    onTestFailed(async () => {
+      console.log(await cluster.kubectl('get', 'computenodes,pods,events', '--all-namespaces'));
+      console.log(await cluster.kubectl('logs', SYSTEM, '--selector=app.kubernetes.io/name=holdfast', '--tail=30'));
+    }),
+  );
+  return cluster;
+}
+
+/** Returns the match that each game server keeps in /dev/shm, with the identity of its pod. */
+export async function readMatches(cluster: ChartFixture) {
+  const matches = (await podsOf(cluster, 'arena')).map(async ({ metadata, status }) => {
+    const ip = status!.podIP!;
+    const { version, score, saves } = await readGameStatus(cluster.stack, ip);
+    return { version, score, saves, uid: metadata.uid, ip, restarts: status?.containerStatuses?.[0]?.restartCount };
+  });
+  return Promise.all(matches);
+}
+
+/** Starts three matches, and a canary that pauses after one server. Returns the matches from before the canary. */
+export async function startPausedCanary(cluster: ChartFixture) {
+  await cluster.kubectl('apply', '-f', 'test/e2e/arena.yaml');
+  await cluster.waitFor(ARENA, 'Ready');
+  for (const { ip } of await readMatches(cluster)) await sendOnce(cluster.stack, ip, 'hit sword');
+  const matches = await readMatches(cluster);
+  await cluster.setImage(ARENA, 'example/arena:2');
+  await cluster.waitFor(ARENA, 'Paused');
+  return matches;
+}
+
+/** Runs `temporal workflow <subcommand>` through the trial Temporal's Service. */
+export async function runWorkflowCommand(
+  { get, exec }: ChartFixture,
+  id: string,
+  subcommand: string,
+  ...args: string[]
+) {
+  const { clusterIP } = (await get('service/holdfast-temporal', SYSTEM)).spec;
+  return exec('in-cluster', [
+    'temporal',
+    'workflow',
+    subcommand,
+    `--address=${clusterIP}:7233`,
+    `--workflow-id=${id}`,
+    ...args,
+  ]);
+}

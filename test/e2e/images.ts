@@ -1,0 +1,52 @@
+/** The images that the chart needs on real nodes, and the values that name them. */
+import { buildGameServer } from '../../devstack/arena/image.ts';
+import type { Log } from '../../devstack/build.ts';
+import { buildCachedImage, type CachedImage, publishCachedImages } from '../../devstack/images/cached.ts';
+import { holdfastImage } from '../../devstack/images/holdfast.ts';
+import { temporalImage } from '../../devstack/images/temporal.ts';
+import { missingPrerequisites } from '../../devstack/prerequisites.ts';
+import { CACHED_BUSYBOX } from '../../devstack/real-nodes/busybox.ts';
+import type { Devstack } from '../../devstack/stack.ts';
+import { CACHED_VM_IMAGES, VM_IMAGES } from '../../devstack/vm/images.ts';
+import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
+
+const HOLDFAST: CachedImage = {
+  name: 'devstack/holdfast:1',
+  definition: holdfastImage,
+  sources: [
+    '{activities,cli,client,core,crds,dashboard,deploy,kubernetes,manifests,vm-agent,workers,workflows}/**',
+    '{package,tsconfig}*.json',
+  ],
+};
+const TEMPORAL: CachedImage = {
+  name: 'devstack/temporal:1',
+  definition: temporalImage,
+  sources: ['devstack/{binaries.ts,go.mod}'],
+};
+
+function imageValues(name: string) {
+  const [repository, tag] = name.split(':');
+  return { repository, tag };
+}
+
+export const CHART_IMAGE_VALUES = {
+  image: imageValues(HOLDFAST.name),
+  trialTemporal: { image: imageValues(TEMPORAL.name) },
+};
+
+/** For the chart's `vm` section. */
+export const VM_VALUES = {
+  accelerator: 'tcg',
+  agentImage: imageValues(VM_IMAGES.agent),
+  runtimeImage: imageValues(VM_IMAGES.runtime),
+};
+
+export const publishChartImages = ({ env }: Devstack): Promise<void> =>
+  publishCachedImages(env.DEVSTACK_REGISTRY, [HOLDFAST, TEMPORAL]);
+
+/** Builds the images and the guest into the cache, without a stack. Does nothing on a machine that cannot run them. */
+export async function buildTestImages(log: Log): Promise<void> {
+  if (missingPrerequisites(VM_PREREQUISITES).length > 0) return;
+  const images = [HOLDFAST, TEMPORAL, CACHED_BUSYBOX, ...CACHED_VM_IMAGES];
+  await Promise.all([buildGameServer(), ...images.map((image) => buildCachedImage(image, { log }))]);
+}

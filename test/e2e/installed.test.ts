@@ -1,0 +1,68 @@
+/** The main path of each feature that needs a kubelet, on two real nodes with one Helm installation. */
+import { expect, test } from 'vitest';
+import type { GuestVm } from '../../devstack/vm/guest-vm.ts';
+import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
+import { describeWith } from '../support/prerequisites.ts';
+import { ARENA, readMatches, runWorkflowCommand, SYSTEM, startPausedCanary, useChart } from './chart.ts';
+import { bootVm, expectDataToSurvive, expectNoForbiddenWrites } from './vm/fixture.ts';
+import { createBackup, expectBackupToEnd, expectMigration, NAT } from './vm/transfers.ts';
+
+describeWith(VM_PREREQUISITES, 'Holdfast installed with Helm', () => {
+  // A second replica would unpack the largest image once more. helm.full.test.ts has two.
+  const cluster = useChart(2, { replicas: 1 });
+  let booting: Promise<GuestVm> | undefined;
+  const sharedVm = () => (booting ??= bootVm(cluster, 'shared', NAT));
+
+  test.concurrent('the controller is ready, and runs as non-root on a read-only file system', async () => {
+    const { items } = await cluster.get('pods', SYSTEM, '--selector=app.kubernetes.io/component=controller');
+    expect(items).toMatchObject([{ status: { containerStatuses: [{ ready: true }] } }]);
+    const exec = (...command: string[]) => cluster.kubectl('exec', SYSTEM, 'deployment/holdfast', '--', ...command);
+    expect(await exec('id', '-u')).toBe('1000\n');
+    await expect(exec('touch', '/tmp/file')).rejects.toThrow('Read-only file system');
+  });
+
+  test.concurrent('a canary updates game servers in place, and /dev/shm survives', async () => {
+    const before = await startPausedCanary(cluster);
+    expect(before).toMatchObject(Array(3).fill({ version: 1, saves: 0, score: 10 }));
+    expect((await readMatches(cluster)).map(({ version }) => version).sort()).toEqual([1, 1, 2]);
+    await runWorkflowCommand(cluster, 'gamedeployment/default/arena/rollout', 'signal', '--name=resume');
+    await cluster.waitFor(ARENA, 'Ready');
+    expect(await readMatches(cluster)).toEqual(
+      before.map((match) => ({ ...match, version: 2, saves: 1, restarts: 1 })),
+    );
+  });
+
+  test.concurrent('a VM boots, and keeps its data, pod and address through a stop and a start', async () => {
+    const vm = await bootVm(cluster, 'db');
+    const { metadata, status } = await vm.pod();
+    const shutdown = await expectDataToSurvive(vm, async () => {
+      await vm.patchSpec({ powerState: 'Stopped' });
+      expect(await vm.waitForPhase('Stopped')).toMatchObject({ address: status?.podIP });
+      await expect(vm.qemu()).rejects.toThrow('does not run');
+      await vm.patchSpec({ powerState: 'Running' });
+    });
+    expect(shutdown).toEqual({ wasClean: true });
+    expect(await vm.pod()).toMatchObject({
+      metadata: { uid: metadata.uid },
+      status: { podIP: status?.podIP, containerStatuses: [{ restartCount: 0 }] },
+    });
+  });
+
+  test.concurrent('a backup of a running VM restores the data of that moment', async () => {
+    const vm = await sharedVm();
+    await vm.run('echo before >/data/note && sync');
+    await createBackup(cluster.stack, vm, 'monday');
+    await expectBackupToEnd(cluster.stack, 'monday', 'Completed');
+    await vm.run('echo after >/data/note && sync');
+    const restored = await bootVm(cluster, 'restored', { image: { backup: 'monday' } });
+    expect(await restored.run('cat /data/note')).toBe('before');
+  });
+
+  // The agent gives up a migration that pauses the guest for too long, so this one has the CPUs to itself.
+  test('a VM migrates live, without a reboot or a lost write', async () => {
+    const vm = await sharedVm();
+    await expectMigration(vm, 'Live', () => runWorkflowCommand(cluster, vm.workflowId, 'signal', '--name=migrate'));
+  });
+
+  test("the chart's roles allowed every write", () => expectNoForbiddenWrites(cluster.stack));
+});
