@@ -39,7 +39,7 @@ describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
     const { address, phase, message } = await vm.status();
     if (address === undefined) throw new Error(`no address in phase ${phase}: ${message}`);
     const options = [
-      ...['BatchMode=yes', 'ConnectTimeout=30', 'IdentityAgent=none', 'StrictHostKeyChecking=accept-new'],
+      ...['BatchMode=yes', 'ConnectTimeout=120', 'IdentityAgent=none', 'StrictHostKeyChecking=accept-new'],
       ...[`UserKnownHostsFile=${inStack('known-hosts')}`, `HostKeyAlias=${vm.name}`],
     ].flatMap((option) => ['-o', option]);
     const args = ['ssh', '-F', 'none', '-i', inStack('ssh-key'), ...options, `debian@${address}`, command];
@@ -70,15 +70,6 @@ describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
   async function expectGrownRoot(vm: GuestVm): Promise<void> {
     expect(Number(await ssh(vm, 'df --block-size=1M --output=size / | tail -n 1'))).toBeGreaterThan(2700);
   }
-
-  test('boots with BIOS by default, grows its file system, and shows the output of GRUB once', async () => {
-    const vm = await bootDebian('bios', { root: { sizeGiB: 3 } });
-    expect((await vm.status()).firmware).toBe('BIOS');
-    expect(await ssh(vm, 'ls /sys/firmware')).not.toContain('efi');
-    await expectGrownRoot(vm);
-    expect((await fixture.holdfast('vm', 'console', 'bios', '--log')).match(/GRUB is/g)).toHaveLength(1);
-    await vm.delete();
-  });
 
   test('boots with UEFI, grows its file system, and keeps a variable in a new pod and a new VM', async () => {
     const vm = await bootDebian('uefi', { firmware: 'UEFI', root: { sizeGiB: 3 }, onCrash: 'Stop' });
@@ -114,8 +105,16 @@ describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
     await vm.delete();
   });
 
-  test('takes its host name, SSH key and static address from the drive, and runs the user data', async () => {
-    const vm = await bootDebian('static', { hostname: 'db-1', network: { addressing: 'Static' } });
+  test('boots with BIOS by default, grows its file system, and takes its settings from the drive', async () => {
+    const vm = await bootDebian('static', {
+      hostname: 'db-1',
+      network: { addressing: 'Static' },
+      root: { sizeGiB: 3 },
+    });
+    expect((await vm.status()).firmware).toBe('BIOS');
+    expect(await ssh(vm, 'ls /sys/firmware')).not.toContain('efi');
+    await expectGrownRoot(vm);
+    expect((await fixture.holdfast('vm', 'console', vm.name, '--log')).match(/GRUB is/g)).toHaveLength(1);
     const { uuid, address } = await vm.status();
     expect(await ssh(vm, 'hostname; cat /var/lib/cloud/data/instance-id /var/user-data-runs')).toBe(
       `db-1\n${uuid}\nran`,

@@ -8,6 +8,8 @@
  *       await cluster.controller.restart('SIGKILL');
  *     });
  */
+
+import { afterAll, describe } from 'vitest';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { OperatorFlags, OperatorOptions } from '../../devstack/operator.ts';
 import type { Commands } from '../support/commands.ts';
@@ -23,6 +25,22 @@ export function useRealNodes({ install, controller, ...overrides }: RealNodesOpt
   const prepare = async () => ({ install, controller });
   const options = { realNodes: 1, components: ['temporal'], useClusterNetwork: true, prepare, ...overrides } as const;
   return useOperator(options, 'gamedeployments,pods,hookruns,events');
+}
+
+/** Defines a suite on a shared cluster, and then removes what it leaves. The nodes keep the images that they pulled. */
+export function describeGames(name: string, cluster: RealNodes, defineTests: (cluster: RealNodes) => void): void {
+  describe(name, () => {
+    afterAll(() => clearNamespace(cluster));
+    defineTests(cluster);
+  });
+}
+
+export async function clearNamespace({ kubectl, stack }: RealNodes): Promise<void> {
+  stack.realCluster().registry.throttle(Number.POSITIVE_INFINITY);
+  await kubectl('delete', 'gamedeployments,gamestatefulsets,imageloaders,hookruns', '--all');
+  await kubectl('delete', 'pods,pvc,secrets,limitranges,resourcequotas', '--all', '--now');
+  await kubectl('delete', 'services', '--field-selector=metadata.name!=kubernetes');
+  await kubectl('label', 'namespace/default', 'pod-security.kubernetes.io/enforce-');
 }
 
 /** The pods with the label `app=<app>`, sorted by name. */

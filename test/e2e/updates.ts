@@ -4,6 +4,7 @@ import { isReady } from '../../core/pods/predicates.ts';
 import type { Condition, Pod } from '../../crds/kubernetes.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { eventually } from '../support/eventually.ts';
+import { HANG_LIMIT_MS } from '../support/hang-limit.ts';
 import { podsOf, type RealNodes } from './fixture.ts';
 
 export const gameContainerOf = (pod: Pod) => containerStatusOf(pod, 'game')?.containerID;
@@ -39,8 +40,13 @@ export const waitForEvent = ({ get }: RealNodes, name: string, reason: string) =
 export async function hasStayedReady({ cluster }: RealNodes, before: Pod): Promise<boolean> {
   const { namespace, name, resourceVersion } = before.metadata;
   const latest = (await cluster.get(pods, before.metadata)).metadata.resourceVersion;
-  const options = { namespace, fieldSelector: `metadata.name=${name}`, resourceVersion, timeoutSeconds: 30 };
-  for await (const event of cluster.watch(pods, { ...options, signal: AbortSignal.timeout(30_000) })) {
+  const options = {
+    namespace,
+    fieldSelector: `metadata.name=${name}`,
+    resourceVersion,
+    timeoutSeconds: HANG_LIMIT_MS / 1000,
+  };
+  for await (const event of cluster.watch(pods, { ...options, signal: AbortSignal.timeout(HANG_LIMIT_MS) })) {
     if (event.type !== 'MODIFIED') continue;
     if (!isReady(event.object)) return false;
     if (event.object.metadata.resourceVersion === latest) return true;

@@ -1,4 +1,4 @@
-/** Connection faults and limits, against a fake API server. test/e2e/exec-hooks.full.test.ts uses a real kubelet. */
+/** Connection faults and limits, against a fake API server. test/e2e/exec-hooks.suite.ts uses a real kubelet. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';

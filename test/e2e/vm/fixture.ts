@@ -1,17 +1,19 @@
 /** Real nodes with the operator for one suite, and the checks that the VM tests share. */
 import { randomUUID } from 'node:crypto';
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { aroundAll, beforeEach, expect } from 'vitest';
-import { DISK_ROOT, NAME_LABEL } from '../../../core/compute-node/names.ts';
+import { afterAll, aroundAll, beforeEach, describe, expect, test } from 'vitest';
+import { DISK_ROOT, NAME_LABEL, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { AGENT_PORT } from '../../../core/compute-node/pod-network.ts';
 import type { Operator, OperatorOptions } from '../../../devstack/operator.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { GUEST_PORTS, runInGuest } from '../../../devstack/vm/guest.ts';
 import { clusterEndpoint, GuestVm } from '../../../devstack/vm/guest-vm.ts';
-import { withVmOperator } from '../../../devstack/vm/operator.ts';
+import { VM_IMAGES } from '../../../devstack/vm/images.ts';
+import { vmInstallFlags, withVmOperator } from '../../../devstack/vm/operator.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
+import { clearNamespace } from '../fixture.ts';
 
 export const NODE = 'real-1';
 
@@ -31,6 +33,23 @@ export function useVmFixture(options: Pick<OperatorOptions, 'kubernetes' | 'real
   );
   beforeEach(({ onTestFailed }) => onTestFailed(() => printDiagnostics(fixture)));
   return fixture;
+}
+
+/** Defines a suite on a shared cluster, and then removes what it leaves. Each suite also checks the roles' permissions. */
+export function describeVms(name: string, fixture: VmFixture, defineTests: (fixture: VmFixture) => void): void {
+  describe(name, () => {
+    afterAll(async () => {
+      await fixture.kubectl('delete', 'computenodes,computenodebackups', '--all');
+      await clearNamespace(fixture);
+      const retainedDisks = globSync(join(fixture.stack.dir, 'nodes/*', DISK_ROOT, '*'));
+      for (const path of retainedDisks) rmSync(path, { recursive: true });
+      // A suite may have installed other images.
+      await fixture.holdfast('install', ...vmInstallFlags(VM_IMAGES));
+      await fixture.kubectl('rollout', 'status', 'daemonset', `--namespace=${SYSTEM_NAMESPACE}`);
+    });
+    defineTests(fixture);
+    test('no write of the controller or an agent was forbidden', () => expectNoForbiddenWrites(fixture.stack));
+  });
 }
 
 async function printDiagnostics({ kubectl, controller }: VmFixture): Promise<void> {

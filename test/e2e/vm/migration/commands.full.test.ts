@@ -41,7 +41,7 @@ describeWith(VM_PREREQUISITES, 'a live move', () => {
     await move.expectOnly(directory);
     const disk = await findDisk(fixture, directory);
     const next = await GuestVm.create(fixture.stack, 'next', { image: undefined, root: { disk } });
-    onTestFinished(() => next.delete(), 180_000);
+    onTestFinished(() => next.delete());
     await next.waitForBoot();
     expect((await move.writer.verify(() => next.endpoint())).lost).toEqual([]);
   });

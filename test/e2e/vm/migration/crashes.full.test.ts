@@ -1,11 +1,17 @@
-/** A process or a pod ends at each point of a live move. Select cases with -t. */
+/** A process or a pod ends at each point of a live move, and faults strike a move with a reboot. Select cases with -t. */
+
+import { describe } from 'vitest';
 import { VM_PREREQUISITES } from '../../../../devstack/vm/operator.ts';
 import { describeWith } from '../../../support/prerequisites.ts';
 import { useVmFixture } from '../fixture.ts';
 import * as crashes from './crashes.ts';
 import { testFault } from './matrix.ts';
+import { testFaultsWithReboot } from './restart.suite.ts';
 
-describeWith(VM_PREREQUISITES, 'a live move', () => {
+describeWith(VM_PREREQUISITES, 'a move', () => {
   const fixture = useVmFixture({ realNodes: 2 });
-  for (const fault of Object.values(crashes)) testFault(fixture, fault);
+  describe('that is live', () => {
+    for (const fault of Object.values(crashes)) testFault(fixture, fault);
+  });
+  describe('with a reboot', () => testFaultsWithReboot(fixture));
 });

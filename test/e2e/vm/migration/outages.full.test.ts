@@ -1,7 +1,10 @@
 /** Something that a live move needs is unavailable, at each of its points. Select cases with -t. */
+
+import { describe } from 'vitest';
 import { VM_PREREQUISITES } from '../../../../devstack/vm/operator.ts';
 import { describeWith } from '../../../support/prerequisites.ts';
 import { useVmFixture } from '../fixture.ts';
+import { testInDoubt } from './in-doubt.suite.ts';
 import { testFault } from './matrix.ts';
 import { CONTROLLER_KILLED, NETWORK_CUT, serverHangs, TARGET_FULL, TARGET_HANGS } from './outages.ts';
 
@@ -9,4 +12,5 @@ describeWith(VM_PREREQUISITES, 'a live move', () => {
   const fixture = useVmFixture({ realNodes: 2 });
   const servers = [CONTROLLER_KILLED, serverHangs('temporal'), serverHangs('kube-apiserver')];
   for (const fault of [NETWORK_CUT, TARGET_HANGS, TARGET_FULL, ...servers]) testFault(fixture, fault);
+  describe('in doubt', () => testInDoubt(fixture));
 });

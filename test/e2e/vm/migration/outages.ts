@@ -79,7 +79,7 @@ export const TARGET_FULL: Fault = {
     onTestFinished(async () => {
       if ((await machine.shell('ls "$1"', DISK_ROOT)) !== '') await vm.delete();
       await machine.shell('umount --lazy "$1"', DISK_ROOT);
-    }, 180_000);
+    });
   },
   async inject(move, hold, point) {
     const { target } = move;

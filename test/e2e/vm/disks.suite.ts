@@ -1,14 +1,10 @@
 /** The disks of real guests through resizes, deletions and restores. The tests of each suite depend on their order. */
 import { describe, expect, test } from 'vitest';
 import { GuestVm } from '../../../devstack/vm/guest-vm.ts';
-import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
-import { describeWith } from '../../support/prerequisites.ts';
 import { expectResize, expectRestore, expectReuse, waitForCondition } from './disk-scenarios.ts';
-import { bootVm, expectDataToSurvive, expectNoForbiddenWrites, useVmFixture } from './fixture.ts';
+import { bootVm, expectDataToSurvive, type VmFixture } from './fixture.ts';
 
-describeWith(VM_PREREQUISITES, 'disks on a real node', () => {
-  const fixture = useVmFixture();
-
+export function testDisks(fixture: VmFixture): void {
   const createClaim = (name: string) =>
     fixture.apply({
       apiVersion: 'v1',
@@ -65,6 +61,4 @@ describeWith(VM_PREREQUISITES, 'disks on a real node', () => {
     await Promise.all([first.delete(), second.delete()]);
     expect(await fixture.kubectl('delete', 'pvc', 'logs', 'empty')).toMatch(/"logs" deleted.*"empty" deleted/s);
   });
-
-  test('no write of the controller or an agent was forbidden', () => expectNoForbiddenWrites(fixture.stack));
-});
+}

@@ -4,15 +4,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { GuestVm } from '../../../devstack/vm/guest-vm.ts';
-import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
 import { ROOT } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
-import { describeWith } from '../../support/prerequisites.ts';
 import { VncViewer } from '../../support/vnc-viewer.ts';
-import { bootVm, useVmFixture } from './fixture.ts';
+import { bootVm, type VmFixture } from './fixture.ts';
 
-describeWith(VM_PREREQUISITES, 'the screen of a VM', () => {
-  const fixture = useVmFixture();
+export function testVnc(fixture: VmFixture): void {
   const command = () => ['vm', 'vnc', 'desktop', '--kubeconfig', join(fixture.stack.dir, 'viewer.kubeconfig')];
   let vm: GuestVm;
 
@@ -73,4 +70,4 @@ describeWith(VM_PREREQUISITES, 'the screen of a VM', () => {
     await vm.waitForPhase('Stopped');
     await expect(fixture.holdfast(...command())).rejects.toThrow('computenode/desktop has no screen: it is Stopped');
   });
-});
+}

@@ -5,10 +5,9 @@ import { conditionOf } from '../../../core/pods/predicates.ts';
 import { GUEST_PORTS } from '../../../devstack/vm/guest.ts';
 import type { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { VM_IMAGES } from '../../../devstack/vm/images.ts';
-import { VM_PREREQUISITES, vmInstallFlags } from '../../../devstack/vm/operator.ts';
+import { vmInstallFlags } from '../../../devstack/vm/operator.ts';
 import { eventually } from '../../support/eventually.ts';
-import { describeWith } from '../../support/prerequisites.ts';
-import { bootVm, useVmFixture, waitForAgent } from './fixture.ts';
+import { bootVm, type VmFixture, waitForAgent } from './fixture.ts';
 
 const PORT = 8080;
 const RUNNING = { phase: 'Running', openstackStatus: 'ACTIVE' };
@@ -21,9 +20,7 @@ const NOT_READY = {
   endpoints: 'false',
 };
 
-describeWith(VM_PREREQUISITES, 'the readiness probe', () => {
-  const fixture = useVmFixture();
-
+export function testReadinessProbe(fixture: VmFixture): void {
   async function observe(vm: GuestVm): Promise<object> {
     const { phase, openstackStatus, conditions } = await vm.status();
     const endpoints = await fixture.kubectl(
@@ -82,4 +79,4 @@ describeWith(VM_PREREQUISITES, 'the readiness probe', () => {
     await expectState(NOT_READY);
     await vm.delete();
   });
-});
+}

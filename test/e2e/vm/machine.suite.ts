@@ -6,17 +6,13 @@ import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { BUSYBOX_IMAGE } from '../../../devstack/real-nodes/node-config.ts';
 import { buildGuestDisk, GUEST_PORTS } from '../../../devstack/vm/guest.ts';
 import { GuestVm } from '../../../devstack/vm/guest-vm.ts';
-import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
-import { describeWith } from '../../support/prerequisites.ts';
 import {
   bootVm,
   diskDirectory,
   expectDataToSurvive,
-  expectNoForbiddenWrites,
   expectServiceToReach,
   NODE,
   qcow2FilesIn,
-  useVmFixture,
   type VmFixture,
 } from './fixture.ts';
 
@@ -38,8 +34,7 @@ async function serveFolder({ apply, kubectl, waitFor }: VmFixture, folder: strin
   await waitFor('pod/images', 'Ready');
 }
 
-describeWith(VM_PREREQUISITES, 'the virtual hardware', () => {
-  const fixture = useVmFixture();
+export function testHardware(fixture: VmFixture): void {
   const served = (file = '') => join(fixture.stack.dir, 'images', file);
   const imageAt = (file: string) => ({
     url: `http://images:8080/${file}`,
@@ -64,9 +59,11 @@ describeWith(VM_PREREQUISITES, 'the virtual hardware', () => {
 
   test('a disk from a URL on a claim has the requested size, outlives its pod, and is deleted with the VM', async () => {
     const root = { storage: 'PersistentVolumeClaim', sizeGiB: 1 };
+    const countDisks = () => qcow2FilesIn(join(fixture.stack.dir, 'nodes', NODE, 'volumes')).length;
+    const before = countDisks();
     const vm = await bootVm(fixture, 'claim', { image: imageAt('guest.qcow2'), root });
     expect(await vm.run('blockdev --getsize64 /dev/vda')).toBe(String(2 ** 30));
-    expect(qcow2FilesIn(join(fixture.stack.dir, 'nodes', NODE, 'volumes'))).toHaveLength(1);
+    expect(countDisks()).toBe(before + 1);
     await expectDataToSurvive(vm, () => deletePod(vm));
     await vm.delete();
     await expect.poll(() => fixture.kubectl('get', 'pvc', '--output=name')).toBe('');
@@ -93,7 +90,7 @@ describeWith(VM_PREREQUISITES, 'the virtual hardware', () => {
       resources: { vcpus: 2, memoryMiB: 128 },
     });
     // The page cache makes the guest use all of its memory.
-    await vm.run('cat /dev/vda >/dev/null', 150);
+    await vm.run('cat /dev/vda >/dev/null');
     const { status } = await vm.pod();
     expect(status).toMatchObject({ qosClass: 'Guaranteed', containerStatuses: [{ restartCount: 0 }] });
     expect(status?.initContainerStatuses?.map(({ restartCount }) => restartCount)).toEqual([0, 0]);
@@ -124,16 +121,6 @@ describeWith(VM_PREREQUISITES, 'the virtual hardware', () => {
     await vm.delete();
   });
 
-  test('deletionPolicy: Retain keeps the disk with its data', async () => {
-    const vm = await bootVm(fixture, 'retained', { deletionPolicy: 'Retain' });
-    const directory = await diskDirectory(fixture.stack, vm);
-    await vm.run('echo written before deletion >/data/note');
-    await vm.delete();
-    expect(qcow2FilesIn(directory).map((disk) => readFileSync(disk).includes('written before deletion'))).toEqual([
-      true,
-    ]);
-  });
-
   test('a Service reaches a guest in User mode', async () => {
     const vm = await bootVm(fixture, 'user', { network: { mode: 'User', ports: [{ port: GUEST_PORTS.http }] } });
     await expectServiceToReach(fixture, vm);
@@ -151,6 +138,4 @@ describeWith(VM_PREREQUISITES, 'the virtual hardware', () => {
     expect(vcpus.map((status) => Number(/^Cpus_allowed_list:\t(.*)$/m.exec(status)?.[1]))).toEqual(pinnedCPUs);
     await vm.delete();
   });
-
-  test('no write of the controller or an agent was forbidden', () => expectNoForbiddenWrites(fixture.stack));
-});
+}

@@ -3,19 +3,15 @@ import { expect, onTestFinished, test } from 'vitest';
 import { NAME_LABEL } from '../../../core/compute-node/names.ts';
 import { GUEST_PORTS, runInGuest } from '../../../devstack/vm/guest.ts';
 import { clusterEndpoint, GuestVm } from '../../../devstack/vm/guest-vm.ts';
-import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
 import { EchoConnection, LAN } from '../../integration/vm-network/lan.ts';
-import { TEST_POD_PREREQUISITES } from '../../integration/vm-network/test-pod.ts';
 import { eventually } from '../../support/eventually.ts';
-import { describeWith } from '../../support/prerequisites.ts';
-import { bootVm, expectServiceToReach, useVmFixture } from './fixture.ts';
+import { bootVm, expectServiceToReach, type VmFixture } from './fixture.ts';
 import { defineAttachment, setUpLan } from './network-lan.ts';
 
 const NODES = 2;
 const BOOT_ID = 'cat /proc/sys/kernel/random/boot_id';
 
-describeWith([...VM_PREREQUISITES, ...TEST_POD_PREREQUISITES], 'network modes', () => {
-  const fixture = useVmFixture({ realNodes: NODES });
+export function testNetworkModes(fixture: VmFixture): void {
   const createAttached = (name: string, attachment: string): Promise<GuestVm> =>
     GuestVm.create(fixture.stack, name, { network: { mode: 'Attached', attachment } });
   const waitForReason = (vm: GuestVm, wanted: string): Promise<{ message?: string }> =>
@@ -58,8 +54,9 @@ describeWith([...VM_PREREQUISITES, ...TEST_POD_PREREQUISITES], 'network modes', 
   test('an attached guest keeps one TCP connection through two live moves and a refused one', async () => {
     await setUpLan(fixture, NODES);
     const vm = await createAttached('attached', 'lan');
-    const bootId = () => runInGuest(clusterEndpoint(fixture.stack, LAN.guest), BOOT_ID, 15);
-    const firstBoot = await eventually('the guest answers on the network', bootId);
+    const bootId = (timeoutSeconds?: number) =>
+      runInGuest(clusterEndpoint(fixture.stack, LAN.guest), BOOT_ID, timeoutSeconds);
+    const firstBoot = await eventually('the guest answers on the network', () => bootId(15));
     expect(await vm.waitForPhase('Running')).not.toHaveProperty('address');
     const connection = new EchoConnection(fixture.stack.realCluster().network.enter);
     onTestFinished(() => connection.close());
@@ -84,4 +81,4 @@ describeWith([...VM_PREREQUISITES, ...TEST_POD_PREREQUISITES], 'network modes', 
     await vm.delete();
     expect((await fixture.get('pods', `--selector=${NAME_LABEL}=${vm.name}`)).items).toEqual([]);
   });
-});
+}

@@ -4,15 +4,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { defaultKubernetesVersion, type KubernetesVersion } from '../../../devstack/binaries.ts';
 import type { ContainerProcess } from '../../../devstack/real-nodes/processes.ts';
 import { GUEST_PORTS } from '../../../devstack/vm/guest.ts';
 import type { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { VM_IMAGES } from '../../../devstack/vm/images.ts';
-import { VM_PREREQUISITES, vmInstallFlags } from '../../../devstack/vm/operator.ts';
+import { vmInstallFlags } from '../../../devstack/vm/operator.ts';
 import { eventually } from '../../support/eventually.ts';
-import { describeWith } from '../../support/prerequisites.ts';
-import { bootVm, expectDataToSurvive, useVmFixture, waitForAgent } from './fixture.ts';
+import { bootVm, expectDataToSurvive, type VmFixture, waitForAgent } from './fixture.ts';
 
 const UPGRADED = { agent: 'devstack/vm-agent:2', runtime: 'devstack/vm-runtime:2' };
 /** A variable of the new images, which shows in their processes. */
@@ -20,8 +18,7 @@ const MARKER = 'IMAGE_VERSION=2';
 
 const isUpgraded = ({ pid }: ContainerProcess) => readFileSync(`/proc/${pid}/environ`, 'utf8').includes(MARKER);
 
-function defineUpgradeTests(kubernetes: KubernetesVersion): void {
-  const fixture = useVmFixture({ kubernetes });
+export function testImageUpgrade(fixture: VmFixture): void {
   let vm: GuestVm;
 
   /** Opens one TCP connection to the guest's echo port. The result sends a line on it and returns the reply. */
@@ -90,7 +87,3 @@ function defineUpgradeTests(kubernetes: KubernetesVersion): void {
     expect(isUpgraded(await vm.qemu())).toBe(false);
   });
 }
-
-// Before 1.32 the kubelet does not restart the agent, which is a native sidecar, for a new image.
-for (const kubernetes of new Set([defaultKubernetesVersion(), '1.31'] as const))
-  describeWith(VM_PREREQUISITES, `an upgrade of the VM images on ${kubernetes}`, () => defineUpgradeTests(kubernetes));

@@ -6,15 +6,11 @@ import { buildBinaries } from '../../../devstack/build.ts';
 import { run } from '../../../devstack/run.ts';
 import { withScratch } from '../../../devstack/scratch.ts';
 import { buildGuestDisk, GUEST_PORTS } from '../../../devstack/vm/guest.ts';
-import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
-import { describeWith } from '../../support/prerequisites.ts';
-import { bootVm, diskDirectory, useVmFixture } from './fixture.ts';
+import { bootVm, diskDirectory, type VmFixture } from './fixture.ts';
 
 const image = { containerDisk: 'devstack/private-disk:1' };
 
-describeWith(VM_PREREQUISITES, 'a containerDisk that only user 107 can read', () => {
-  const fixture = useVmFixture();
-
+export function testPodSecurity(fixture: VmFixture): void {
   beforeAll(() =>
     withScratch(async (cwd) => {
       cpSync(await buildGuestDisk(), join(cwd, 'disk/disk.img'));
@@ -42,4 +38,4 @@ describeWith(VM_PREREQUISITES, 'a containerDisk that only user 107 can read', ()
     });
     expect(await vm.run('echo written >/data/file && sync && cat /data/file')).toBe('written');
   });
-});
+}

@@ -6,10 +6,8 @@ import { Player, readGameStatus } from '../../devstack/arena/client.ts';
 import { publishGameServer } from '../../devstack/arena/image.ts';
 import { gameWorkload } from '../../devstack/arena/workload.ts';
 import { BUSYBOX_IMAGE } from '../../devstack/real-nodes/node-config.ts';
-import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { eventually } from '../support/eventually.ts';
-import { describeWith } from '../support/prerequisites.ts';
-import { podsOf, useRealNodes } from './fixture.ts';
+import { podsOf, type RealNodes } from './fixture.ts';
 import { gameContainerOf, hasStayedReady, rollOut, waitForEvent, waitForReason } from './updates.ts';
 
 const SMALL = { requests: { cpu: '20m', memory: '32Mi' }, limits: { cpu: '200m', memory: '64Mi' } };
@@ -23,8 +21,7 @@ const sized = (name: string, resources: object, { version = 1, fallback = 'Recre
   });
 const resourcesOf = (pod?: Pod, container = 'game') => containerStatusOf(pod!, container)?.resources;
 
-describeWith(REAL_NODE_PREREQUISITES, 'in place', () => {
-  const cluster = useRealNodes();
+export function testResizeAndSidecars(cluster: RealNodes): void {
   const deploy = async (workload: object) => (await rollOut(cluster, workload))[0]!;
 
   beforeAll(async () => {
@@ -79,4 +76,4 @@ describeWith(REAL_NODE_PREREQUISITES, 'in place', () => {
     const [after] = await eventually('the resize is undone', () => podsOf(cluster, 'full'), { until });
     expect([after!.spec, gameContainerOf(after!)]).toEqual([before.spec, gameContainerOf(before)]);
   });
-});
+}

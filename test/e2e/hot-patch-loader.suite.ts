@@ -3,12 +3,10 @@ import { beforeAll, expect, test } from 'vitest';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { gameWorkload } from '../../devstack/arena/workload.ts';
 import { BUSYBOX_IMAGE } from '../../devstack/real-nodes/node-config.ts';
-import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { run } from '../../devstack/run.ts';
 import { withScratch } from '../../devstack/scratch.ts';
 import { eventually } from '../support/eventually.ts';
-import { describeWith } from '../support/prerequisites.ts';
-import { podsOf, useRealNodes } from './fixture.ts';
+import { podsOf, type RealNodes } from './fixture.ts';
 import { gameContainerOf, rollOut, waitForReason } from './updates.ts';
 
 /** Scripts that create the files of versions 1 and up. */
@@ -30,8 +28,7 @@ function workload(name: string, version: number, script: string, reload: object 
   });
 }
 
-describeWith(REAL_NODE_PREREQUISITES, 'the hot patch loader', () => {
-  const cluster = useRealNodes();
+export function testLoader(cluster: RealNodes): void {
   const deploy = async (...args: Parameters<typeof workload>) => (await rollOut(cluster, workload(...args)))[0]!;
   const shell = (pod: Pod, script: string) =>
     eventually('the command succeeds', () => cluster.kubectl('exec', pod.metadata.name, '--', 'sh', '-c', script));
@@ -99,4 +96,4 @@ describeWith(REAL_NODE_PREREQUISITES, 'the hot patch loader', () => {
     const [before] = await eventually('the server has crashed', () => podsOf(cluster, 'crashing'), { until });
     expect((await deploy('crashing', 2, server)).metadata.uid).toBe(before!.metadata.uid);
   });
-});
+}

@@ -4,9 +4,7 @@ import { Player, readGameStatus } from '../../devstack/arena/client.ts';
 import { publishGameServer } from '../../devstack/arena/image.ts';
 import { gameWorkload } from '../../devstack/arena/workload.ts';
 import { BUSYBOX_IMAGE } from '../../devstack/real-nodes/node-config.ts';
-import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
-import { describeWith } from '../support/prerequisites.ts';
-import { useRealNodes } from './fixture.ts';
+import type { RealNodes } from './fixture.ts';
 import { gameContainerOf, hasStayedReady, rollOut, waitForEvent, waitForReason } from './updates.ts';
 
 const INVALID_RULES = 8;
@@ -19,8 +17,7 @@ const hotWorkload = (name: string, version: number, type = 'HotPatchUpdate') =>
     spec: { updateStrategy: { type, maxUnavailable: 1 } },
   });
 
-describeWith(REAL_NODE_PREREQUISITES, 'on kubelet 1.31', () => {
-  const cluster = useRealNodes({ kubernetes: '1.31' });
+export function testOldKubelet(cluster: RealNodes): void {
   const deploy = async (workload: object) => (await rollOut(cluster, workload))[0]!;
 
   beforeAll(async () => {
@@ -61,4 +58,4 @@ describeWith(REAL_NODE_PREREQUISITES, 'on kubelet 1.31', () => {
     expect(await cluster.kubectl('exec', metadata.name, '-c', 'logs', '--', 'env')).toContain('VERSION=2');
     expect((await waitForEvent(cluster, 'side', 'InPlaceNotPossible')).message).toContain('has kubelet v1.31');
   });
-});
+}

@@ -1,18 +1,12 @@
 /** The `exec` hook provider on real kubelets, with a controller that authenticates as its ServiceAccount. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { API_VERSION } from '../../crds/api.ts';
 import type { HookRunStatus } from '../../crds/hook-run.ts';
 import type { ExecProvider } from '../../crds/provider.ts';
-import { NEWEST_KUBERNETES, OLDEST_KUBERNETES } from '../../devstack/binaries.ts';
-import { writeControllerKubeconfig } from '../../devstack/operator.ts';
 import { BUSYBOX_IMAGE } from '../../devstack/real-nodes/node-config.ts';
-import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
-import { Installation } from '../integration/workers/installation.ts';
-import { type Commands, commandsFor } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
-import type { ControllerProcess } from '../support/faults/process.ts';
-import { describeWith, MICROMAMBA } from '../support/prerequisites.ts';
+import type { RealNodes } from './fixture.ts';
 
 const SECRET = 'hunter2-hunter2';
 const POD_SPEC = {
@@ -48,15 +42,8 @@ const LOBBY = resource('GameDeployment', 'lobby', {
   preDeleteUpdateStrategy: { hook: { templateName: 'no-players' } },
 });
 
-let installation: Installation;
-let controller: ControllerProcess | undefined;
-let cluster: Commands;
-
-async function restartController(env: Record<string, string> = {}): Promise<void> {
-  await controller?.kill();
-  const KUBECONFIG = await writeControllerKubeconfig(installation.stack);
-  controller = await installation.controller({ KUBECONFIG, ...env });
-}
+/** Of the suite that is running. */
+let cluster: RealNodes;
 
 function startRun(name: string, exec: ExecProvider, values: Record<string, string> = {}): Promise<string> {
   const args = Object.entries({ PodName: 'target', ...values }).map(([key, value]) => ({ name: key, value }));
@@ -95,7 +82,9 @@ function testEnabling(): void {
   });
 
   test('only holdfast install --exec-hooks grants pods/exec', async () => {
-    await restartController({ HOLDFAST_EXEC_HOOKS: 'true' });
+    const { controller } = cluster;
+    controller.spec.env = { ...controller.spec.env, HOLDFAST_EXEC_HOOKS: 'true' };
+    await controller.restart();
     expect(await runHook('forbidden', { command: ['true'] })).toMatchObject(errorWith('holdfast install --exec-hooks'));
     await cluster.holdfast('install', '--exec-hooks');
     expect(await runHook('allowed', { command: ['true'] })).toMatchObject({ phase: 'Successful' });
@@ -144,7 +133,7 @@ function testCommands(): void {
   });
 
   test('waits for a command that is silent for longer than the ping interval', async () => {
-    const result = await runHook('silent', { command: ['sh', '-c', 'sleep 22; echo done'], timeoutSeconds: 90 });
+    const result = await runHook('silent', { command: ['sh', '-c', 'sleep 22; echo done'], timeoutSeconds: 600 });
     expect(result).toMatchObject({ phase: 'Successful', value: 'done' });
   });
 
@@ -158,28 +147,19 @@ function testCommands(): void {
   test('does not succeed if the node goes down during the command', async () => {
     await startRun('interrupted', { command: ['sleep', '503'], timeoutSeconds: 45 });
     await waitForText('sleep 503', 'exec', 'target', '--', 'ps');
-    await installation.stack.rebootNode('real-1');
+    await cluster.stack.rebootNode('real-1');
     expect((await resultOf('interrupted')).phase).toMatch(/^(Error|Failed)$/);
   });
 }
 
-for (const kubernetes of [OLDEST_KUBERNETES, NEWEST_KUBERNETES]) {
-  describeWith([...REAL_NODE_PREREQUISITES, MICROMAMBA], `kubelet ${kubernetes}`, () => {
-    beforeAll(async () => {
-      installation = await Installation.open({ kubernetes, realNodes: 1, nodes: 0 });
-      cluster = commandsFor(installation.stack.env);
-      await cluster.holdfast('install');
-      await restartController();
-      await cluster.kubectl('create', 'secret', 'generic', 'game', `--from-literal=TOKEN=${SECRET}`);
-      for (const object of [TARGET, NO_PLAYERS, LOBBY]) await cluster.apply(object);
-      for (const object of ['pod/target', 'gamedeployment/lobby']) await cluster.waitFor(object, 'Ready');
-    });
-    afterAll(async () => {
-      await controller?.kill();
-      await installation?.close();
-    });
-
-    testEnabling();
-    testCommands();
+export function testExecHooks(nodes: RealNodes): void {
+  beforeAll(async () => {
+    cluster = nodes;
+    await cluster.kubectl('create', 'secret', 'generic', 'game', `--from-literal=TOKEN=${SECRET}`);
+    for (const object of [TARGET, NO_PLAYERS, LOBBY]) await cluster.apply(object);
+    for (const object of ['pod/target', 'gamedeployment/lobby']) await cluster.waitFor(object, 'Ready');
   });
+
+  testEnabling();
+  testCommands();
 }

@@ -5,13 +5,10 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { Player, readGameStatus } from '../../devstack/arena/client.ts';
 import { GAME_REPOSITORY, gameImage, publishGameServer } from '../../devstack/arena/image.ts';
 import { gameWorkload } from '../../devstack/arena/workload.ts';
-import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { eventually } from '../support/eventually.ts';
-import { describeWith } from '../support/prerequisites.ts';
-import { podsOf, signalContainer, useRealNodes } from './fixture.ts';
+import { podsOf, type RealNodes, signalContainer } from './fixture.ts';
 
-describeWith(REAL_NODE_PREREQUISITES, 'the example game server', () => {
-  const cluster = useRealNodes();
+export function testGameServer(cluster: RealNodes): void {
   let pod: Pod;
   let player: Player;
 
@@ -69,4 +66,4 @@ describeWith(REAL_NODE_PREREQUISITES, 'the example game server', () => {
     await eventually('the connection closes', () => !player.isOpen);
     await expect(player.send('version')).rejects.toThrow('closed');
   });
-});
+}

@@ -4,41 +4,21 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { BACKUP_LABEL, backupPodName } from '../../../core/compute-node/backup/names.ts';
 import { POWER_STATUS_ANNOTATION, VM_CONTAINER } from '../../../core/compute-node/names.ts';
-import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
-import type { BackupPhase, BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { findContainerProcess } from '../../../devstack/real-nodes/processes.ts';
 import { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { GuestWriter } from '../../../devstack/vm/guest-writer.ts';
-import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
 import { eventually } from '../../support/eventually.ts';
-import { describeWith } from '../../support/prerequisites.ts';
-import { bootVm, expectNoForbiddenWrites, NODE, useVmFixture } from './fixture.ts';
+import { bootVm, NODE, type VmFixture } from './fixture.ts';
+import { createBackup, expectBackupToEnd, readBackup } from './transfers.ts';
 
 const CHECKSUM = 'sha256sum /data/random';
 
-describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
-  const fixture = useVmFixture();
+export function testBackups(fixture: VmFixture): void {
   let vm: GuestVm;
   let checksum: string;
 
-  const createBackup = (name: string, spec: object = {}) =>
-    fixture.apply({
-      apiVersion: COMPUTE_API_VERSION,
-      kind: 'ComputeNodeBackup',
-      metadata: { name },
-      spec: { computeNode: vm.name, ...spec },
-    });
-
-  const statusOf = async (name: string): Promise<BackupStatus> => (await fixture.get('computenodebackup', name)).status;
-
-  async function waitForEnd(name: string, phase: BackupPhase): Promise<BackupStatus> {
-    const until = (status: BackupStatus) => status.phase === 'Completed' || status.phase === 'Failed';
-    const status = await eventually(`backup ${name} has ended`, () => statusOf(name), { until });
-    expect(status.phase, `${status.reason}: ${status.message}`).toBe(phase);
-    return status;
-  }
-
+  const statusOf = (name: string) => readBackup(fixture.stack, name);
   const waitForObjects = (name: string, kinds: string[]) =>
     expect
       .poll(async () => (await fixture.get('pods,pvc', `--selector=${BACKUP_LABEL}=${name}`)).items)
@@ -46,10 +26,7 @@ describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
 
   test('a VM from the backup of a running guest has every write that was acknowledged before', async () => {
     vm = await bootVm(fixture, 'db');
-    checksum = await vm.run(
-      `dd if=/dev/urandom of=/data/random bs=1M count=48 conv=fsync 2>/dev/null && ${CHECKSUM}`,
-      120,
-    );
+    checksum = await vm.run(`dd if=/dev/urandom of=/data/random bs=1M count=48 conv=fsync 2>/dev/null && ${CHECKSUM}`);
     const bootId = await vm.bootId();
     const restored = await GuestVm.create(fixture.stack, 'copy', {
       image: { backup: 'running' },
@@ -60,8 +37,8 @@ describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
     await using writer = await GuestWriter.start(() => vm.endpoint());
     await writer.waitForWrites(20);
     const before = writer.acknowledged;
-    await createBackup('running');
-    const { source, ...status } = await waitForEnd('running', 'Completed');
+    await createBackup(fixture.stack, vm, 'running');
+    const { source, ...status } = await expectBackupToEnd(fixture.stack, 'running', 'Completed');
     expect(status).toMatchObject({ sizeGiB: 1, firmware: 'BIOS', cluster: 'local' });
     await writer.waitForWrites();
     await writer.stop();
@@ -69,7 +46,7 @@ describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
 
     await restored.waitForBoot();
     expect(await writer.verify(() => restored.endpoint(), before)).toEqual({ acknowledged: before, lost: [] });
-    expect(await restored.run(CHECKSUM, 120)).toBe(checksum);
+    expect(await restored.run(CHECKSUM)).toBe(checksum);
     expect(await restored.run('cat /sys/block/vda/size')).toContain(String(2 ** 31 / 512));
     const { uuid, mac, bootCount } = await restored.status();
     expect([uuid === source?.uuid, mac === source?.mac, bootCount]).toEqual([false, false, 1]);
@@ -79,7 +56,7 @@ describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
 
   test('a receiver that hangs does not stall the guest', async () => {
     await using writer = await GuestWriter.start(() => vm.endpoint());
-    await createBackup('hung');
+    await createBackup(fixture.stack, vm, 'hung');
     const readPod = async () =>
       (await fixture.stack.api('GET', `/api/v1/namespaces/default/pods/${backupPodName('hung')}`)).body as Pod;
     const until = ({ metadata }: Pod) =>
@@ -92,7 +69,7 @@ describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
     process.kill(pid, 'SIGSTOP');
     await writer.waitForWrites(20);
     expect((await statusOf('hung')).phase).toBe('Copying');
-    expect((await waitForEnd('hung', 'Failed')).reason).toBe('CopyStalled');
+    expect((await expectBackupToEnd(fixture.stack, 'hung', 'Failed')).reason).toBe('CopyStalled');
     await writer.waitForWrites();
     expect((await writer.verify()).lost).toEqual([]);
     await waitForObjects('hung', []);
@@ -110,8 +87,8 @@ describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
       spec: { ...spec, storageClassName: 'small', local: { path }, claimRef: undefined },
     });
     await using writer = await GuestWriter.start(() => vm.endpoint());
-    await createBackup('full', { storageClassName: 'small' });
-    expect((await waitForEnd('full', 'Failed')).reason).toBe('TargetFull');
+    await createBackup(fixture.stack, vm, 'full', { storageClassName: 'small' });
+    expect((await expectBackupToEnd(fixture.stack, 'full', 'Failed')).reason).toBe('TargetFull');
     await writer.waitForWrites();
     expect((await writer.verify()).lost).toEqual([]);
     await waitForObjects('full', []);
@@ -122,8 +99,8 @@ describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
     const bootId = await vm.bootId();
     await vm.patchSpec({ powerState: 'Stopped' });
     await vm.waitForPhase('Stopped');
-    await createBackup('stopped');
-    await waitForEnd('stopped', 'Completed');
+    await createBackup(fixture.stack, vm, 'stopped');
+    await expectBackupToEnd(fixture.stack, 'stopped', 'Completed');
     await vm.delete();
 
     const roots = [{ storage: 'NodeLocal' }, { storage: 'PersistentVolumeClaim', sizeGiB: 1 }];
@@ -137,12 +114,10 @@ describeWith(VM_PREREQUISITES, 'backups on a real node', () => {
     await expect.poll(() => statusOf('stopped')).toMatchObject({ phase: 'Terminating', reason: 'InUse' });
     for (const each of vms) {
       await each.waitForBoot();
-      expect(await each.run(CHECKSUM, 120)).toBe(checksum);
+      expect(await each.run(CHECKSUM)).toBe(checksum);
       expect(await each.run('cat /data/clean-shutdowns')).toContain(bootId);
     }
     await fixture.kubectl('delete', 'computenodebackups', '--all');
     for (const name of ['stopped', 'running']) await waitForObjects(name, []);
   });
-
-  test('no write of the controller or an agent was forbidden', () => expectNoForbiddenWrites(fixture.stack));
-});
+}

@@ -1,7 +1,5 @@
-/** Faults during a move with a reboot. Select cases with -t. */
-import { VM_PREREQUISITES } from '../../../../devstack/vm/operator.ts';
-import { describeWith } from '../../../support/prerequisites.ts';
-import { useVmFixture } from '../fixture.ts';
+/** Faults during a move with a reboot. */
+import type { VmFixture } from '../fixture.ts';
 import { ABORT } from './commands.ts';
 import { SOURCE_AGENT_KILLED, SOURCE_QEMU_KILLED, TARGET_POD_DELETED, TARGET_QEMU_KILLED } from './crashes.ts';
 import { type Fault, MOVES_AND_BOOTS, STAYS, STAYS_AND_BOOTS, testFault } from './matrix.ts';
@@ -17,7 +15,6 @@ const FAULTS: Fault[] = [
   { ...TARGET_FULL, outcomes: { Copying: [STAYS] } },
 ];
 
-describeWith(VM_PREREQUISITES, 'a move with a reboot', () => {
-  const fixture = useVmFixture({ realNodes: 2 });
+export function testFaultsWithReboot(fixture: VmFixture): void {
   for (const fault of FAULTS) testFault(fixture, fault, { restart: true });
-});
+}

@@ -4,21 +4,18 @@ import { sendOnce } from '../../devstack/arena/client.ts';
 import { readEndpoints } from '../../devstack/arena/endpoints.ts';
 import { gameImage, publishGameServer } from '../../devstack/arena/image.ts';
 import { gameService, gameWorkload } from '../../devstack/arena/workload.ts';
-import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { sampleDuring } from '../../devstack/wait.ts';
 import { eventually } from '../support/eventually.ts';
-import { describeWith } from '../support/prerequisites.ts';
-import { podsOf, useRealNodes } from './fixture.ts';
+import { podsOf, type RealNodes } from './fixture.ts';
 
 const REPLICAS = 3;
 const REQUEST_INTERVAL_MS = 50;
 const WITH_GRACE = { updateStrategy: { type: 'InplaceUpdate', inPlaceUpdateStrategy: { gracePeriodSeconds: 5 } } };
 
-describeWith(REAL_NODE_PREREQUISITES, 'clients during an in-place rollout', () => {
-  const cluster = useRealNodes({ realNodes: 2 });
-
+export function testReadyEndpoints(cluster: RealNodes): void {
   beforeAll(async () => {
-    for (const version of [1, 2, 3, 4]) await publishGameServer(cluster.stack, version);
+    // The new versions must not be on the nodes yet, so no other suite uses them.
+    for (const version of [1, 12, 13, 14]) await publishGameServer(cluster.stack, version);
     // The first container to restart on each node is down for seconds, so a pod that is ready too early is noticed.
     cluster.stack.realCluster().registry.throttle(2 ** 20);
   });
@@ -51,8 +48,8 @@ describeWith(REAL_NODE_PREREQUISITES, 'clients during an in-place rollout', () =
   }
 
   test.each([
-    { kind: 'GameDeployment', name: 'rooms', version: 2, spec: WITH_GRACE },
-    { kind: 'GameStatefulSet', name: 'world', version: 3, spec: { ...WITH_GRACE, serviceName: 'world' } },
+    { kind: 'GameDeployment', name: 'rooms', version: 12, spec: WITH_GRACE },
+    { kind: 'GameStatefulSet', name: 'world', version: 13, spec: { ...WITH_GRACE, serviceName: 'world' } },
   ])('$kind: with a grace period, no request fails', async ({ kind, name, version, spec }) => {
     const { direct, throughService } = await rollOut(kind, name, version, spec);
     expect(new Set(direct.flat())).toEqual(new Set(['1', `${version}`]));
@@ -64,7 +61,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'clients during an in-place rollout', () =
   });
 
   test('without the readiness gate, the same client has failed requests', async () => {
-    const { direct } = await rollOut('GameDeployment', 'ungated', 4, { disableReadinessGate: true });
+    const { direct } = await rollOut('GameDeployment', 'ungated', 14, { disableReadinessGate: true });
     expect(direct.flat()).toContainEqual(expect.stringContaining('ECONNREFUSED'));
   });
-});
+}

@@ -3,16 +3,13 @@
 import { rmSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { DISK_ROOT, OUT_OF_SERVICE_TAINT } from '../../../../core/compute-node/names.ts';
-import { VM_PREREQUISITES, waitForNodeAgent } from '../../../../devstack/vm/operator.ts';
-import { describeWith } from '../../../support/prerequisites.ts';
-import { useVmFixture } from '../fixture.ts';
+import { waitForNodeAgent } from '../../../../devstack/vm/operator.ts';
+import type { VmFixture } from '../fixture.ts';
 import { Hold, type Point } from './holds.ts';
 import { MOVES_AND_BOOTS, STAYS, sharedVm } from './matrix.ts';
 import { Move } from './move.ts';
 
-describeWith(VM_PREREQUISITES, 'a move in doubt', () => {
-  const fixture = useVmFixture({ realNodes: 2 });
-
+export function testInDoubt(fixture: VmFixture): void {
   async function loseTarget(point: Point): Promise<{ move: Move; hold: Hold; powerOn: () => Promise<void> }> {
     const cluster = fixture.stack.realCluster();
     await waitForNodeAgent(fixture.stack, 2);
@@ -21,7 +18,7 @@ describeWith(VM_PREREQUISITES, 'a move in doubt', () => {
     await cluster.powerOff(move.target.node);
     let boot: Promise<void> | undefined;
     const powerOn = () => (boot ??= cluster.powerOn(move.target.node));
-    onTestFinished(powerOn, 120_000);
+    onTestFinished(powerOn);
     await hold.release();
     await expectDoubt(move);
     return { move, hold, powerOn };
@@ -103,4 +100,4 @@ describeWith(VM_PREREQUISITES, 'a move in doubt', () => {
     expect(watch.nodes).toEqual([source.node, target.node, source.node]);
     expect((await writer.verify(() => vm.endpoint(), hold.writesAtYield)).lost).toEqual([]);
   });
-});
+}

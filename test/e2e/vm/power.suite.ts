@@ -1,20 +1,19 @@
-/** The power requests and policies that lifecycle.test.ts leaves out. Each test leaves the VM running. */
+/** The power requests and policies that lifecycle.suite.ts leaves out. Each test leaves the VM running. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { childEnvironment } from '../../../devstack/child-environment.ts';
 import type { GuestVm } from '../../../devstack/vm/guest-vm.ts';
-import { VM_PREREQUISITES } from '../../../devstack/vm/operator.ts';
 import { ROOT } from '../../support/commands.ts';
-import { describeWith } from '../../support/prerequisites.ts';
-import { bootVm, expectDataToSurvive, NODE, useVmFixture, waitForAgent } from './fixture.ts';
+import { bootVm, expectDataToSurvive, NODE, type VmFixture, waitForAgent } from './fixture.ts';
 
-describeWith(VM_PREREQUISITES, 'the power state of a VM', () => {
-  const fixture = useVmFixture();
+export function testPower(fixture: VmFixture): void {
   let vm: GuestVm;
 
-  /** The guest may go down before it responds. */
-  const runLastCommand = (command: string) => vm.run(command, 5).catch(() => {});
+  /** In the background, because a guest that goes down leaves the request open. It may still cut the response short. */
+  async function runLastCommand(command: string): Promise<void> {
+    await vm.run(`(usleep 200000; ${command}) </dev/null >/dev/null 2>&1 &`, 60).catch(() => {});
+  }
 
   beforeAll(async () => {
     vm = await bootVm(fixture, 'db');
@@ -78,11 +77,11 @@ describeWith(VM_PREREQUISITES, 'the power state of a VM', () => {
     await expectDataToSurvive(vm, async () => {
       await fixture.holdfast('vm', 'stop', 'db');
       const { bootCount } = await vm.waitForPhase('Stopped');
-      await expectDataToSurvive(other, () => fixture.stack.rebootNode(NODE));
+      expect(await expectDataToSurvive(other, () => fixture.stack.rebootNode(NODE))).toEqual({ wasClean: false });
       await waitForAgent(fixture, vm, 503);
       expect(await vm.waitForPhase('Stopped')).toMatchObject({ bootCount });
       await expect(vm.qemu()).rejects.toThrow('does not run');
       await fixture.holdfast('vm', 'start', 'db');
     });
   });
-});
+}

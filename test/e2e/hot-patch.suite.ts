@@ -4,10 +4,8 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { Player, readGameStatus } from '../../devstack/arena/client.ts';
 import { publishGameServer } from '../../devstack/arena/image.ts';
 import { type GameWorkloadOptions, gameWorkload } from '../../devstack/arena/workload.ts';
-import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { eventually } from '../support/eventually.ts';
-import { describeWith } from '../support/prerequisites.ts';
-import { podsOf, signalContainer, useRealNodes } from './fixture.ts';
+import { podsOf, type RealNodes, signalContainer } from './fixture.ts';
 import { gameContainerOf, hasStayedReady, rollOut, waitForEvent, waitForReason } from './updates.ts';
 
 const [INVALID_RULES, MISSING_RULES] = [8, 9];
@@ -36,8 +34,7 @@ const hotWorkload = (
     ...rest,
   });
 
-describeWith(REAL_NODE_PREREQUISITES, 'hot patch', () => {
-  const cluster = useRealNodes();
+export function testHotPatches(cluster: RealNodes): void {
   const deploy = (...args: Parameters<typeof hotWorkload>) => rollOut(cluster, hotWorkload(...args));
   const connect = (pod?: Pod) => Player.connect(cluster.stack, pod!.status!.podIP!);
   const statusOf = (pod?: Pod) =>
@@ -164,4 +161,4 @@ describeWith(REAL_NODE_PREREQUISITES, 'hot patch', () => {
     const read = async () => readGameStatus(cluster.stack, (await podsOf(cluster, 'reboot'))[0]!.status!.podIP!);
     expect(await eventually('the server is back', read)).toMatchObject({ build: '1', version: 2, loads: 1 });
   });
-});
+}

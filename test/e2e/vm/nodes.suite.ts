@@ -6,15 +6,13 @@ import { NODE_REPORT_ANNOTATION, SYSTEM_NAMESPACE } from '../../../core/compute-
 import { podRequests } from '../../../core/compute-node/placement/requests.ts';
 import { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { VM_IMAGES } from '../../../devstack/vm/images.ts';
-import { VM_PREREQUISITES, vmInstallFlags } from '../../../devstack/vm/operator.ts';
+import { vmInstallFlags } from '../../../devstack/vm/operator.ts';
 import { ROOT } from '../../support/commands.ts';
-import { describeWith } from '../../support/prerequisites.ts';
-import { diskDirectory, expectDataToSurvive, NODE, useVmFixture } from './fixture.ts';
+import { diskDirectory, expectDataToSurvive, NODE, type VmFixture } from './fixture.ts';
 
 const NAMESPACE = `--namespace=${SYSTEM_NAMESPACE}`;
 
-describeWith(VM_PREREQUISITES, 'VMs on a real node', () => {
-  const fixture = useVmFixture();
+export function testNodeChecks(fixture: VmFixture): void {
   let vm: GuestVm;
 
   const messageOf = (guest: GuestVm) => expect.poll(async () => (await guest.status()).message);
@@ -101,4 +99,4 @@ describeWith(VM_PREREQUISITES, 'VMs on a real node', () => {
     expect(metadata.annotations[NODE_REPORT_ANNOTATION]).not.toContain('bridgeError');
     await new GuestVm(fixture.stack, 'waiting').waitForBoot();
   });
-});
+}

@@ -3,15 +3,13 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { GuestVm } from '../../../../devstack/vm/guest-vm.ts';
-import { VM_PREREQUISITES } from '../../../../devstack/vm/operator.ts';
-import { describeWith } from '../../../support/prerequisites.ts';
-import { expectNoForbiddenWrites, useVmFixture } from '../fixture.ts';
+import { expectServiceToReach, type VmFixture } from '../fixture.ts';
+import { NAT } from '../transfers.ts';
 import { Hold } from './holds.ts';
 import { MOVES, MOVES_AND_BOOTS } from './matrix.ts';
 import { Move, NODES } from './move.ts';
 import { RUN_DIRECTORIES, type Side } from './side.ts';
 
-const NAT = { network: { mode: 'Nat' } };
 const PHASES = ['Preparing', 'Copying', 'Switching', 'Yielded', 'Accepted', 'Completed'];
 
 /** The agent's private key and the key of the streams, in the encodings that a leak could have. */
@@ -24,12 +22,10 @@ function readKeys(side: Side): string[] {
   );
 }
 
-describeWith(VM_PREREQUISITES, 'a move between real nodes', () => {
-  const fixture = useVmFixture({ realNodes: 2 });
-
+export function testMigrations(fixture: VmFixture): void {
   async function createVm(name: string, spec: object = {}): Promise<GuestVm> {
     const vm = await GuestVm.create(fixture.stack, name, spec);
-    onTestFinished(() => vm.delete(), 180_000);
+    onTestFinished(() => vm.delete());
     return vm;
   }
 
@@ -50,6 +46,14 @@ describeWith(VM_PREREQUISITES, 'a move between real nodes', () => {
     await fixture.holdfast('vm', 'migrate', vm.name);
     await back.expectOutcome(MOVES);
     expect((await there.writer.verify(() => vm.endpoint())).lost).toEqual([]);
+  });
+
+  test('lets kubectl drain finish without a reboot or a lost write, and a Service reaches the guest', async () => {
+    const vm = await createVm('drained', { ...NAT, migration: { onCordon: 'Live' } });
+    const move = await Move.prepare(fixture, vm);
+    await move.drain();
+    expect(await move.expectOutcome(MOVES)).toMatchObject({ cause: 'Cordon', mode: 'Live' });
+    await expectServiceToReach(fixture, vm);
   });
 
   test('puts no key in the API, a log or the workflow history', async () => {
@@ -129,6 +133,4 @@ describeWith(VM_PREREQUISITES, 'a move between real nodes', () => {
     await fixture.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec: volume });
     await fixture.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name }, spec: claim });
   }
-
-  test('no write of the controller or an agent was forbidden', () => expectNoForbiddenWrites(fixture.stack));
-});
+}

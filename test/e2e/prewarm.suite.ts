@@ -4,11 +4,9 @@ import { RESTRICTED_SECURITY_CONTEXT } from '../../core/pods/busybox.ts';
 import { Player } from '../../devstack/arena/client.ts';
 import { GAME_REPOSITORY, gameImage, publishGameServer } from '../../devstack/arena/image.ts';
 import { gameWorkload } from '../../devstack/arena/workload.ts';
-import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { imageLoader, OPT_IN, untilEvents, untilPullPods, untilReason } from '../integration/prewarm/observe.ts';
 import { eventually } from '../support/eventually.ts';
-import { describeWith } from '../support/prerequisites.ts';
-import { podsOf, useRealNodes } from './fixture.ts';
+import { podsOf, type RealNodes } from './fixture.ts';
 
 const ARENA = 'gamedeployment/arena';
 const NODES = ['real-1', 'real-2'];
@@ -23,8 +21,7 @@ const spread = {
   labelSelector: { matchLabels: { app: 'arena' } },
 };
 
-describeWith(REAL_NODE_PREREQUISITES, 'prewarming', () => {
-  const cluster = useRealNodes({ realNodes: 2 });
+export function testPrewarm(cluster: RealNodes): void {
   const throttle = (bytesPerSecond: number) =>
     cluster.stack.realCluster().registry.throttle(bytesPerSecond, GAME_REPOSITORY);
   const pullsOf = (version: number) => cluster.stack.realCluster().registry.pullsOf(gameImage(version)).toSorted();
@@ -131,4 +128,4 @@ describeWith(REAL_NODE_PREREQUISITES, 'prewarming', () => {
     );
     expect(await podStates('rules')).toEqual(before);
   });
-});
+}
