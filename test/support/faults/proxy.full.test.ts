@@ -175,16 +175,13 @@ describe('a held write', () => {
 
 describe('forwarding', () => {
   test('delays only matching requests', async () => {
-    proxy.delay(2_000, ({ resource }) => resource === 'configmaps');
+    proxy.delay(300, ({ resource }) => resource === 'configmaps');
     const startedAt = performance.now();
-    const completed: string[] = [];
-    const get = async (path: string) => {
-      await call('GET', path);
-      completed.push(path);
-    };
-    await Promise.all([get(CONFIG_MAPS), get(PODS)]);
-    expect(completed).toEqual([PODS, CONFIG_MAPS]);
-    expect(performance.now() - startedAt).toBeGreaterThan(1_990);
+    await call('GET', CONFIG_MAPS);
+    // A slow machine cannot break a lower bound.
+    expect(performance.now() - startedAt).toBeGreaterThan(290);
+    proxy.delay(86_400_000, ({ resource }) => resource === 'configmaps');
+    expect((await call('GET', PODS)).status).toBe(200);
   });
 
   test('other resources, reads and dry runs are not counted', async () => {
