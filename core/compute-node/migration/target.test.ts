@@ -53,7 +53,7 @@ function choose(
     vm,
     instance,
     migration,
-    (attempt) => ({ ...attempt, others, policy, clusters: [cluster] }) as never,
+    (attempt) => ({ vm: attempt.vm, migration: attempt.constraints, others, policy, clusters: [cluster] }) as never,
   );
   if ('reason' in result) return `${result.reason}: ${result.message}`;
   return `${result.attempt.mode} to ${result.allocation.node} with ${result.allocation.machine?.memoryMiB} MiB`;
