@@ -3,6 +3,7 @@
  * Used for development, tests and the demo.
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type ApiCall, connectApi } from './api.ts';
@@ -115,7 +116,7 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     await cluster?.stop();
     watchdog.close();
     await api.close();
-    if (!keepDir) rmSync(dir, { recursive: true, force: true });
+    if (!keepDir) await rm(dir, { recursive: true, force: true });
   };
   const start = async () => {
     await cluster?.startNetwork();

@@ -97,7 +97,8 @@ describe('the status while the revision is rejected', () => {
 
   it('advances observedGeneration for kstatus, drops the updated counts and keeps the rest', async () => {
     put(2, { ...status, ...counts, currentStepIndex: 1, conditions: availableConditions(1) });
-    const { conditions, ...rest } = (await recordRejected()) ?? {};
+    const { conditions, waiting, commands, ...rest } = (await recordRejected()) ?? {};
+    expect([waiting?.[0]?.reason, commands?.step]).toEqual([conditions?.at(-1)?.reason, 1]);
     expect(rest).toEqual({ ...status, observedGeneration: 2, replicas: 2, currentStepIndex: 1 });
     expect(conditions?.map(({ observedGeneration }) => observedGeneration)).toEqual([1, 2, 2]);
   });

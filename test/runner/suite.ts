@@ -8,6 +8,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { formatElapsed } from '../../devstack/build.ts';
+import { buildTestImages } from '../e2e/images.ts';
 import { preparePrograms } from './programs.ts';
 import { addTallies, EMPTY, formatTally, type Tally, tallyCheck, tallyReport } from './tally.ts';
 
@@ -82,7 +83,11 @@ async function runParts(words: readonly string[]): Promise<Tally> {
   if (wanted === 'integration') return await runProjects(...onServers);
   if (wanted !== undefined) return tallyCheck(`unknown part "${wanted}"`, false);
 
-  const building = runPart('servers for the tests', () => preparePrograms().then(() => EMPTY));
+  const building = runPart('servers for the tests', async () => {
+    await preparePrograms();
+    if (onServers.includes('e2e')) await buildTestImages(console.error);
+    return EMPTY;
+  });
   const checked = await runInOrder(CHECKS.map((check) => [check.name, checkPart(check)]));
   const unit = await runProjects('unit');
   const built = await building;

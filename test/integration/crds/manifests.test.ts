@@ -6,7 +6,8 @@ import { parseAllDocuments } from 'yaml';
 import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
 import { toStructural } from '../../../crds/structural.ts';
 import { UNOBSERVED_STATUS } from '../../../crds/workload-status.ts';
-import { type CustomResourceServer, startCustomResourceServer } from './custom-resource-server.ts';
+import { IS_FULL } from '../../support/tier.ts';
+import { type CustomResourceServer, getCollectionPath, startCustomResourceServer } from './custom-resource-server.ts';
 import type { Manifest } from './objects.ts';
 import { unusedFields } from './unused-fields.ts';
 
@@ -37,26 +38,25 @@ beforeAll(async () => {
 });
 afterAll(() => server?.stop());
 
-async function read({ kind, metadata }: Manifest): Promise<WithStatus> {
-  const { stdout } = await server.kubectl(['get', kind, metadata.name, '-o', 'json']);
-  return JSON.parse(stdout) as WithStatus;
-}
+const pathOf = (object: Manifest) => `${getCollectionPath(object)}/${object.metadata.name}`;
+const read = async (object: Manifest) => (await server.api('GET', pathOf(object))).body as WithStatus;
 
 describe.each(manifests)('$name: $object.kind $object.metadata.name', ({ path, object }) => {
   test('applies without a warning and keeps every spec field', async () => {
-    await server.kubectl(['delete', '--ignore-not-found', object.kind, object.metadata.name]);
+    await server.api('DELETE', pathOf(object));
     const applied = await server.kubectl(['apply', '-f', path]);
     expect(applied).toMatchObject({ code: 0, stderr: '' });
     expect((await read(object)).spec).toEqual(object.spec);
   });
 
-  test('server-side apply gives no warning and is idempotent', async () => {
-    const args = ['apply', '--server-side', '--force-conflicts', '-f', path];
-    expect(await server.kubectl(args)).toMatchObject({ code: 0, stderr: '' });
-    const before = await read(object);
-    expect(await server.kubectl(args)).toMatchObject({ code: 0, stderr: '' });
-    expect((await read(object)).metadata).toEqual(before.metadata);
-  });
+  if (IS_FULL)
+    test('server-side apply gives no warning and is idempotent', async () => {
+      const args = ['apply', '--server-side', '--force-conflicts', '-f', path];
+      expect(await server.kubectl(args)).toMatchObject({ code: 0, stderr: '' });
+      const before = await read(object);
+      expect(await server.kubectl(args)).toMatchObject({ code: 0, stderr: '' });
+      expect((await read(object)).metadata).toEqual(before.metadata);
+    });
 
   test('keeps every status field', async () => {
     const { status, body } = await server.writeStatus(object);

@@ -46,7 +46,7 @@ export function makeComputeNode(): Manifest {
 
 export function makeComputeCluster(): Manifest {
   const spec = { availabilityZone: 'zone-a' };
-  return { apiVersion: COMPUTE_API_VERSION, kind: 'ComputeCluster', metadata: { name: 'east' }, spec };
+  return { apiVersion: COMPUTE_API_VERSION, kind: 'ComputeCluster', metadata: { name: 'minimal' }, spec };
 }
 
 function metric() {

@@ -8,6 +8,7 @@ import { RULES } from '../../../manifests/rbac.ts';
 import { readConfig } from '../../../workers/config.ts';
 import { readVersion } from '../../../workers/version.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
+import { startTestCluster } from '../../support/test-cluster.ts';
 import { IS_FULL } from '../../support/tier.ts';
 import { gameDeployment } from '../workers/installation.ts';
 import { IMAGE, renderChart } from './render-chart.ts';
@@ -19,7 +20,10 @@ const HOOK_KINDS = ['deployments.v1.apps=Deployment', 'configmaps.v1=ConfigMap',
 let stack: Devstack;
 let cluster: Commands;
 beforeAll(async () => {
-  stack = await startDevstack({ components: IS_FULL ? ['kube-apiserver', 'prometheus'] : ['prometheus'] });
+  // Only the full tier installs the chart, which needs an empty cluster.
+  stack = await (IS_FULL
+    ? startDevstack({ components: ['kube-apiserver', 'prometheus'] })
+    : startTestCluster(['prometheus']));
   cluster = commandsFor(stack.env);
 });
 afterAll(() => stack?.stop());

@@ -146,7 +146,11 @@ export class RolloutFixture {
   /** Replays the run against the current code. Saves the history if EXPORT_HISTORIES is set. */
   async replay(testRollout: TestRollout, name = testRollout.name): Promise<void> {
     const history = await testRollout.handle.fetchHistory();
-    await Worker.runReplayHistory({ workflowBundle: this.#bundle }, history, testRollout.id);
+    await Worker.runReplayHistory(
+      { workflowBundle: this.#bundle, sinks: { signals: { ignored: { fn: () => {} } } } },
+      history,
+      testRollout.id,
+    );
     if (process.env.EXPORT_HISTORIES === undefined || !SAVED_HISTORIES.has(name)) return;
     const json = await this.cli('workflow', 'show', '--workflow-id', testRollout.id, '--output', 'json');
     saveHistory(`rollout-${name}`, json);
