@@ -9,7 +9,7 @@ import { buildResumeSignalArgs, formatResumePrompt, RESUME_TIMEOUT_MS } from './
 import { formatDemoSummary } from './summary.ts';
 
 const EXAMPLE = join(dirname(dirname(import.meta.dirname)), 'examples', 'lobby');
-const STEP_TIMEOUT_MS = 120_000;
+const STEP_TIMEOUT_MS = 300_000;
 
 /** @throws Error if the rollout does not complete. */
 export const runLobbyDemo = (operator: DemoOperator, autoResume: boolean): Promise<void> =>

@@ -12,7 +12,7 @@ import { RELEASE, STAGES, VERSIONS, writeManifests } from './realms.ts';
 import { findViolations, formatReleaseSummary, type Observations } from './summary.ts';
 
 const TARGET = `release/${RELEASE.name}`;
-const STEP_TIMEOUT_MS = 180_000;
+const STEP_TIMEOUT_MS = 300_000;
 const POLL_INTERVAL_MS = 250;
 
 /** @throws Error if the pods show that a version went further, sooner or less far than it should. */

@@ -11,9 +11,17 @@ export const commands: WorkloadScenarios = {
     const updateStrategy = { type: 'RollingUpdate' as const, maxUnavailable: 1 };
     await ns.apply(gameDeployment('lobby', { replicas: 3, updateStrategy }));
     await ns.untilReady('lobby');
-    // Slow pod starts give the command time to arrive before the last pod is replaced.
-    const podAnnotations = { 'holdfast.dev/kwok-start-delay': '8s' };
-    await ns.apply(gameDeployment('lobby', { replicas: 3, updateStrategy, podAnnotations, image: 'game:2' }));
+    // New pods stay unready until the test opens their gate, so the command arrives in the middle of the rollout.
+    const type = 'example.com/open';
+    const spec = { readinessGates: [{ conditionType: type }], containers: [{ name: 'game', image: 'game:2' }] };
+    const opened = `--patch=${JSON.stringify({ status: { conditions: [{ type, status: 'True' }] } })}`;
+    const openGatesUntil = (count: number) =>
+      ns.eventually(`${count} new pods are ready`, async () => {
+        for (const pod of (await ns.pods()).filter((each) => each.spec.containers[0]?.image === 'game:2'))
+          await ns.kubectl('patch', 'pod', pod.metadata.name, '--subresource=status', opened);
+        return (await ns.workload('lobby')).status?.updatedReadyReplicas === count;
+      });
+    await ns.patch('lobby', { spec: { template: { spec } } });
     await ns.eventually('the first pod is replaced', async () =>
       (await ns.pods()).some(({ spec }) => spec.containers[0]?.image === 'game:2'),
     );
@@ -21,10 +29,12 @@ export const commands: WorkloadScenarios = {
     expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining('Paused') });
     const message = await ns.untilReason('lobby', 'Paused', 'PausedByUser');
     expect(message).toMatch(/Paused by ana .*players complain/);
+    await openGatesUntil(1);
     await ns.untilReason('lobby', 'Ready', 'PausedByUser');
     const paused = await ns.until('pods are ready again', 'lobby', ({ status }) => status?.readyReplicas === 3);
-    expect(paused.status?.updatedReplicas).toBeLessThan(3);
+    expect(paused.status?.updatedReplicas).toBe(1);
     await ns.signal(ns.rolloutId('lobby'), 'resume', { by: 'ana' });
+    await openGatesUntil(3);
     await ns.untilPods({ 'game:2': 3 });
     const { outcome, steps } = await ns.rolloutResult('lobby');
     expect(outcome).toBe('Completed');

@@ -131,7 +131,7 @@ export const ordinals: WorkloadScenarios = {
     await stopNode(api, CORDONED_NODES.GameStatefulSet);
     await ns.kubectl('delete', 'pod', 'lobby-0', '--wait=false');
     await ns.eventually('the Ready condition names the stuck pod and its node', async () =>
-      /lobby-0 has been stuck terminating.*node-4 is not Ready/.test(
+      new RegExp(`lobby-0 has been stuck terminating.*${CORDONED_NODES.GameStatefulSet} is not Ready`).test(
         conditionOf(await ns.statefulSets.workload('lobby'), 'Ready')?.message ?? '',
       ),
     );
