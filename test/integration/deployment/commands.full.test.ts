@@ -155,7 +155,10 @@ describe('commands for Deployments', () => {
     await app.hasCondition('Stalled', 'RolloutAborted');
     await cluster.apply(manifest(name, 'web:3', spec, {}));
     await cluster.holdfast('status', target);
-    await prints(['history', target], /OUTCOME\n1 .* Completed\n2 .* Aborted\n3 .* stable, update +Completed\n$/);
+    await prints(
+      ['history', target],
+      /OUTCOME\n1 .* Completed\n2 .* Aborted\n3 .* stable, update +Completed\n\nCOMMAND/,
+    );
     expect(await run('rollback', target, '--to-revision=2', '--dry-run')).toContain(
       'holdfast: warning: the last rollout to revision 2 did not complete: its outcome is Aborted',
     );
