@@ -1,4 +1,4 @@
-/** Checks the health checks and actions for Argo CD. live.full.test.ts runs them on the objects of a real cluster. */
+/** Checks the health checks and actions for Argo CD. live.shared.full.test.ts runs them on the objects of a real cluster. */
 import { describe, expect, it } from 'vitest';
 import { offerReleaseCommands, offerRolloutCommands } from '../../../core/outcome/commands.ts';
 import { readWaits } from '../../../core/workload/status/waiting.ts';
