@@ -123,5 +123,10 @@ export function expectNoForbiddenWrites({ auditLogPath }: Devstack): void {
     .map((line) => JSON.parse(line));
   const writes = events.filter(({ user }) => /^system:serviceaccount:.*:holdfast/.test(user.username));
   expect(writes.map(({ user }) => user.username)).toContain('system:serviceaccount:holdfast-system:holdfast');
-  expect(writes.filter(({ responseStatus }) => responseStatus?.code === 403)).toEqual([]);
+  const forbidden = writes.filter(({ responseStatus, verb, objectRef, annotations }) => {
+    // A LimitRange also refuses a new pod with 403, and one test causes that.
+    const isNewPod = verb === 'create' && objectRef.resource === 'pods' && !objectRef.subresource;
+    return responseStatus?.code === 403 && !(isNewPod && annotations['authorization.k8s.io/decision'] === 'allow');
+  });
+  expect(forbidden).toEqual([]);
 }
