@@ -21,7 +21,7 @@ export interface ReflectorOptions<T extends KubernetesObject> extends Selection 
   type: ResourceType<T>;
   store: ObjectStore<T>;
   prober: ApiServerProber;
-  /** Called for every list or watch error, except that the server lacks watch-lists. The reflector retries on its own. */
+  /** Called when a list or watch fails, but not for a declined watch-list. The reflector retries on its own. */
   onWatchError?: (watchError: ApiError) => void;
   backoff?: BackoffOptions;
   /** Server-side watch timeout. Defaults to a random 5 to 10 minutes. */
@@ -254,6 +254,7 @@ class ReflectorLoop<T extends KubernetesObject> {
   }
 
   #handleWatchError(error: unknown): ApiError | undefined {
+    // An abort without a reason comes from `stop`, or reopens a silent watch.
     if (this.#stream?.abort.signal.aborted && this.#stream.abortReason === undefined) return undefined;
     const watchError = toApiError(error, this.#stream?.abortReason);
     const hasResponse = watchError.status !== undefined;

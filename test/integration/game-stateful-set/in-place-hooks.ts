@@ -2,7 +2,6 @@
 
 import { expect } from 'vitest';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import { variants } from '../../support/tier.ts';
 import type { WorkloadScenarios } from '../game-deployment/fixture.ts';
 import { type GameNamespace, restartsOf, uidsOf } from '../game-deployment/game-namespace.ts';
 import {
@@ -29,7 +28,7 @@ const STATEFUL_SET_KIND: HookTestKind = {
 };
 
 export const inPlaceHooks: WorkloadScenarios = {
-  ...Object.fromEntries(variants(Object.entries(buildInPlaceHookScenarios(STATEFUL_SET_KIND)))),
+  ...buildInPlaceHookScenarios(STATEFUL_SET_KIND),
 
   'OrderedReady runs both hooks of the highest ordinal first, on their own': async (fixture) => {
     const ns = await STATEFUL_SET_KIND.createNamespace(fixture, 'in-place-order');
