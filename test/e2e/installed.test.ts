@@ -1,15 +1,22 @@
 /** The main path of each feature that needs a kubelet, on two real nodes with one Helm installation. */
 import { expect, test } from 'vitest';
+import { isTerminal } from '../../core/hooks/phases.ts';
+import { API_VERSION } from '../../crds/api.ts';
+import { Player } from '../../devstack/arena/client.ts';
+import { gameImage } from '../../devstack/arena/image.ts';
+import { gameWorkload } from '../../devstack/arena/workload.ts';
 import type { GuestVm } from '../../devstack/vm/guest-vm.ts';
 import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
+import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { ARENA, readMatches, runWorkflowCommand, SYSTEM, startPausedCanary, useChart } from './chart.ts';
+import { podsOf } from './fixture.ts';
 import { bootVm, expectDataToSurvive, expectNoForbiddenWrites } from './vm/fixture.ts';
 import { createBackup, expectBackupToEnd, expectMigration, NAT } from './vm/transfers.ts';
 
 describeWith(VM_PREREQUISITES, 'Holdfast installed with Helm', () => {
   // A second replica would unpack the largest image once more. helm.full.test.ts has two.
-  const cluster = useChart(2, { replicas: 1 });
+  const cluster = useChart(2, { replicas: 1, execHooks: { enabled: true } });
   let booting: Promise<GuestVm> | undefined;
   const sharedVm = () => (booting ??= bootVm(cluster, 'shared', NAT));
 
@@ -30,6 +37,35 @@ describeWith(VM_PREREQUISITES, 'Holdfast installed with Helm', () => {
     expect(await readMatches(cluster)).toEqual(
       before.map((match) => ({ ...match, version: 2, saves: 1, restarts: 1 })),
     );
+  });
+
+  test.concurrent('a hot patch changes the rules under a connected player, and an exec hook finds the old program', async () => {
+    const hotPatch = JSON.stringify({ container: 'game', paths: ['/game/rules'], signal: 'SIGHUP' });
+    const spec = { updateStrategy: { type: 'HotPatchUpdate', maxUnavailable: 1 } };
+    await cluster.apply(gameWorkload('hot', { podAnnotations: { 'holdfast.dev/hot-patch': hotPatch }, spec }));
+    await cluster.waitFor('gamedeployment/hot', 'Ready');
+    const [pod] = await podsOf(cluster, 'hot');
+    const player = await Player.connect(cluster.stack, pod!.status!.podIP!);
+    expect(await player.send('version')).toBe('1');
+    await cluster.setImage('gamedeployment/hot', gameImage(2));
+    await cluster.waitFor('gamedeployment/hot', 'Ready');
+    await eventually('the server has the new rules', async () => (await player.send('version')) === '2');
+
+    const exec = { container: 'game', command: ['/game/server', 'build'], timeoutSeconds: 600 };
+    await cluster.apply({
+      apiVersion: API_VERSION,
+      kind: 'HookRun',
+      metadata: { name: 'build' },
+      spec: {
+        args: [{ name: 'PodName', value: pod!.metadata.name }],
+        metrics: [{ name: 'build', provider: { exec } }],
+      },
+    });
+    const read = async () => (await cluster.get('hookrun/build')).status ?? {};
+    expect(await eventually('the hook ends', read, { until: ({ phase }) => isTerminal(phase) })).toMatchObject({
+      phase: 'Successful',
+      metricResults: [{ measurements: [{ value: '1' }] }],
+    });
   });
 
   test.concurrent('a VM boots, and keeps its data, pod and address through a stop and a start', async () => {
