@@ -16,6 +16,8 @@ export const PHASE_BY_REASON = {
   InvalidSpec: 'Blocked',
   TooManyMembers: 'Blocked',
   EmptyStage: 'Blocked',
+  /** No available pod of the stage runs the version, or one of its images. */
+  VersionNotRunning: 'Blocked',
   UnmatchedMember: 'Blocked',
   UnmanagedMember: 'Blocked',
   VersionMismatch: 'Blocked',
@@ -31,6 +33,7 @@ export const PHASE_BY_REASON = {
   SecretMissing: 'Blocked',
   HookFailed: 'Halted',
   MembersFailed: 'Halted',
+  MemberReverted: 'Halted',
   ReleaseAborted: 'Aborted',
   ReleaseCompleted: 'Completed',
 } as const satisfies Record<string, ReleasePhase>;

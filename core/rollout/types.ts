@@ -68,6 +68,8 @@ export interface CommandInput {
   pod?: string;
   /** For a Release: rejects the command at any other version. */
   version?: string;
+  /** For a Release: rejects the command unless its current stage has this name. */
+  stage?: string;
   /** Rejects the command if it could pass a failure that its sender has not seen. */
   unlessFailed?: true;
 }

@@ -7,6 +7,10 @@ export const MAX_LOG_ENTRIES = 100;
 export const MAX_PAST_VERSIONS = 10;
 /** Members, clusters, stages, hooks and windows can be skipped. */
 export const MAX_SKIPPED = 2 * MAX_MEMBERS;
+/** The records of deleted members are kept until a version completes. */
+export const MAX_MEMBER_RECORDS = 2 * MAX_MEMBERS;
+export const MAX_EARLIER_REVISIONS = 4;
+export const MAX_STAGE_IMAGES = 4 * MAX_MEMBERS;
 
 /** The name of the Release's own cluster. */
 export const LOCAL_CLUSTER = 'local';

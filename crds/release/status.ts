@@ -3,7 +3,17 @@ import { z } from 'zod';
 import { conditionSchema } from '../condition.ts';
 import { count, listByKey, objectName, timestamp } from '../primitives.ts';
 import { waitingFields } from '../waiting.ts';
-import { MAX_CLUSTERS, MAX_LOG_ENTRIES, MAX_MEMBERS, MAX_PAST_VERSIONS, MAX_SKIPPED, MAX_STAGES } from './constants.ts';
+import {
+  MAX_CLUSTERS,
+  MAX_EARLIER_REVISIONS,
+  MAX_LOG_ENTRIES,
+  MAX_MEMBER_RECORDS,
+  MAX_MEMBERS,
+  MAX_PAST_VERSIONS,
+  MAX_SKIPPED,
+  MAX_STAGE_IMAGES,
+  MAX_STAGES,
+} from './constants.ts';
 
 export const RELEASE_PHASES = ['Progressing', 'Paused', 'Blocked', 'Halted', 'Aborted', 'Completed'] as const;
 
@@ -11,6 +21,8 @@ const text = z.string().max(4096);
 const word = z.string().max(64);
 /** `gamedeployment/lobby`, or `eu/gamedeployment/lobby` in another cluster. */
 const memberId = z.string().max(340);
+
+const imageHashes = z.array(word).max(MAX_STAGE_IMAGES);
 
 const countFields = {
   members: count.describe('Number of members, as last seen while a cluster is unreachable.'),
@@ -41,7 +53,29 @@ const stageStatusSchema = z.object({
   hookFailure: text.optional().describe('Why the hook failed.'),
   pauseStartTime: timestamp.optional().describe('Time at which the pause began.'),
   pauseEndTime: timestamp.optional().describe('Time at which a timed pause ends.'),
+  images: imageHashes.optional().describe('Hashes of the images that its members have had in this version.'),
+  untestedImages: imageHashes.optional().describe('Those of them that no pod ran through the hook and the pause.'),
+  interrupted: z.boolean().optional().describe('Pods were missing while the hook ran, so its success does not count.'),
+  unchecked: z.boolean().optional().describe('It needed no hook and no pause, because no member had a new revision.'),
   completionTime: timestamp.optional().describe('Time at which the stage passed.'),
+});
+
+const memberRecordSchema = z.object({
+  member: memberId.describe('The member.'),
+  revision: word.optional().describe('Its revision in this version. Absent until it has the version.'),
+  change: z
+    .enum(['Forward', 'Back', 'Created'])
+    .optional()
+    .describe('`Back` is a return to `released` or `previous`. Absent if this version does not change the member.'),
+  released: word.optional().describe('Its revision in the last version that completed.'),
+  previous: word.optional().describe('The revision that this last version replaced, unless it was a rollback.'),
+  earlier: z.array(word).max(MAX_EARLIER_REVISIONS).optional().describe('Other revisions that it has had since.'),
+});
+
+const resumeSchema = z.object({
+  member: memberId.describe('The member.'),
+  revision: objectName.optional().describe('The revision of its rollout.'),
+  step: count.optional().describe('The step at which it is paused.'),
 });
 
 const slotSchema = z.object({
@@ -87,6 +121,7 @@ const logEntrySchema = z.object({
 const pastVersionSchema = z.object({
   version: word.describe('The version.'),
   outcome: z.enum(['Completed', 'Aborted', 'Superseded']).describe('How its release ended.'),
+  rollback: z.boolean().optional().describe('It was a rollback.'),
   startTime: timestamp.describe('Time at which it began.'),
   endTime: timestamp.describe('Time at which it ended.'),
 });
@@ -104,6 +139,15 @@ export const releaseStatusSchema = z.object({
   startTime: timestamp.optional().describe('Time at which the release of this version began.'),
   completionTime: timestamp.optional().describe('Time at which the last stage passed.'),
   stages: z.array(stageStatusSchema).max(MAX_STAGES).optional().describe('One entry for each stage, in order.'),
+  rollback: z
+    .boolean()
+    .optional()
+    .describe('This version only returns members to revisions that were released before.'),
+  revisions: z
+    .array(memberRecordSchema)
+    .max(MAX_MEMBER_RECORDS)
+    .optional()
+    .describe("The revisions of each member. A workload's revision is given by the hash at the end of its name."),
   unavailableClusters: z
     .array(
       z.object({
@@ -130,6 +174,11 @@ export const releaseStatusSchema = z.object({
     .max(MAX_MEMBERS)
     .optional()
     .describe('Failed members that `retry` has yet to restart.'),
+  resuming: z
+    .array(resumeSchema)
+    .max(MAX_MEMBERS)
+    .optional()
+    .describe('Pauses of members that `resume` has yet to end.'),
   skipped: z.array(memberId).max(MAX_SKIPPED).optional().describe('What `skip` has passed in this version.'),
   freeze: stopSchema.optional().describe('Set by `pause` until `resume`. It outlasts the version.'),
   abort: stopSchema
@@ -153,6 +202,7 @@ export const releaseStatusSchema = z.object({
 export type ReleaseStatus = z.infer<typeof releaseStatusSchema>;
 export type ReleasePhase = (typeof RELEASE_PHASES)[number];
 export type StageStatus = z.infer<typeof stageStatusSchema>;
+export type MemberRecord = z.infer<typeof memberRecordSchema>;
 export type Slot = z.infer<typeof slotSchema>;
 export type ReleaseLogEntry = z.infer<typeof logEntrySchema>;
 export type MemberCounts = Pick<StageStatus, keyof typeof countFields>;

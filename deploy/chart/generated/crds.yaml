@@ -7875,11 +7875,73 @@ spec:
                         type: string
                         maxLength: 64
                         format: date-time
+                      images:
+                        description: Hashes of the images that its members have had in this version.
+                        maxItems: 4000
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 64
+                      untestedImages:
+                        description: Those of them that no pod ran through the hook and the pause.
+                        maxItems: 4000
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 64
+                      interrupted:
+                        description: Pods were missing while the hook ran, so its success does not count.
+                        type: boolean
+                      unchecked:
+                        description: It needed no hook and no pause, because no member had a new revision.
+                        type: boolean
                       completionTime:
                         description: Time at which the stage passed.
                         type: string
                         maxLength: 64
                         format: date-time
+                rollback:
+                  description: This version only returns members to revisions that were released before.
+                  type: boolean
+                revisions:
+                  description: The revisions of each member. A workload's revision is given by the hash at the end of its name.
+                  maxItems: 2000
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - member
+                    properties:
+                      member:
+                        type: string
+                        maxLength: 340
+                        description: The member.
+                      revision:
+                        description: Its revision in this version. Absent until it has the version.
+                        type: string
+                        maxLength: 64
+                      change:
+                        description: "`Back` is a return to `released` or `previous`. Absent if this version does not change the member."
+                        type: string
+                        enum:
+                          - Forward
+                          - Back
+                          - Created
+                      released:
+                        description: Its revision in the last version that completed.
+                        type: string
+                        maxLength: 64
+                      previous:
+                        description: The revision that this last version replaced, unless it was a rollback.
+                        type: string
+                        maxLength: 64
+                      earlier:
+                        description: Other revisions that it has had since.
+                        maxItems: 4
+                        type: array
+                        items:
+                          type: string
+                          maxLength: 64
                 unavailableClusters:
                   description: Clusters whose members cannot be read. Each blocks the stages that name it.
                   maxItems: 33
@@ -7978,6 +8040,30 @@ spec:
                         description: UID of the last Command that it had got before.
                         type: string
                         maxLength: 64
+                resuming:
+                  description: Pauses of members that `resume` has yet to end.
+                  maxItems: 1000
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - member
+                    properties:
+                      member:
+                        type: string
+                        maxLength: 340
+                        description: The member.
+                      revision:
+                        description: The revision of its rollout.
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                      step:
+                        description: The step at which it is paused.
+                        type: integer
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
                 skipped:
                   description: What `skip` has passed in this version.
                   maxItems: 2000
@@ -8128,6 +8214,9 @@ spec:
                           - Aborted
                           - Superseded
                         description: How its release ended.
+                      rollback:
+                        description: It was a rollback.
+                        type: boolean
                       startTime:
                         type: string
                         maxLength: 64
