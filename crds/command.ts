@@ -33,6 +33,14 @@ const specShape = z.object({
   revision: objectName
     .optional()
     .describe('Rejects the command unless a rollout to this revision is open, or the Release has this version.'),
+  version: objectName
+    .optional()
+    .describe('Rejects the command unless the Release has this version. With it, `resume` never passes a failure.'),
+  stage: objectName
+    .optional()
+    .describe(
+      'Rejects the command unless the Release is at the stage of this name. With it, `resume` never passes a failure.',
+    ),
   unlessFailed: z
     .boolean()
     .optional()
@@ -75,6 +83,14 @@ const onlyForWorkloads = (field: keyof CommandSpec): Rule<CommandSpec> => ({
   isValid: (spec) => spec[field] === undefined || !isVm(spec),
 });
 
+const onlyForReleases = (field: keyof CommandSpec): Rule<CommandSpec> => ({
+  cel: `!has(self.${field}) || self.target.kind == 'Release'`,
+  message: `The field ${field} applies only to a Release.`,
+  reason: 'FieldValueInvalid',
+  fieldPath: `.${field}`,
+  isValid: (spec) => spec[field] === undefined || spec.target.kind === 'Release',
+});
+
 const onlyForVerbs = (field: keyof CommandSpec, verbs: readonly CommandSpec['verb'][]): Rule<CommandSpec> => ({
   cel: `!has(self.${field}) || self.verb in ${JSON.stringify(verbs)}`,
   message: `The field ${field} applies only to a ComputeNode, with the verb ${verbs.join(' or ')}.`,
@@ -94,6 +110,14 @@ const specSchema = withRules(specShape, [
     isValid: (spec) => isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb),
   },
   ...(['step', 'revision', 'unlessFailed', 'pod'] as const).map(onlyForWorkloads),
+  ...(['version', 'stage'] as const).map(onlyForReleases),
+  {
+    cel: '!has(self.version) || !has(self.revision) || self.version == self.revision',
+    message: 'The fields version and revision must be equal if both are set.',
+    reason: 'FieldValueInvalid',
+    fieldPath: '.revision',
+    isValid: ({ version, revision }) => version === undefined || revision === undefined || version === revision,
+  },
   {
     cel: "!has(self.pod) || self.target.kind != 'Release'",
     message: 'The field pod does not apply to a Release.',

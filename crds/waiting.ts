@@ -27,6 +27,7 @@ const commandsSchema = z.object({
     .optional()
     .describe("The open rollout's revision or the Release's version, for a Command's `spec.revision`."),
   step: count.optional().describe("The index of the current step or stage, for a Command's `spec.step`."),
+  stage: word.optional().describe("The name of a Release's current stage, for a Command's `spec.stage`."),
 });
 
 /** To be spread into a kind's status schema. */

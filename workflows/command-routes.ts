@@ -71,7 +71,11 @@ export const COMMAND_ROUTES: Readonly<Record<CommandSpec['target']['kind'], Comm
   Deployment: workloadRoute('Deployment', (channel) => channel.deleteFailedLoader()),
   Release: {
     workflowId: releaseId,
-    toInput: (command) => ({ ...toCommandInput(command), version: command.spec.revision }),
+    toInput: (command) => ({
+      ...toCommandInput(command),
+      version: command.spec.version ?? command.spec.revision,
+      stage: command.spec.stage,
+    }),
     deliver: async (channel, key) => toApplied(await channel.send(releaseId(key))),
     describeMissing: ({ namespace, name }) =>
       `release/${name} has no workflow: check that it exists in namespace ${namespace}`,

@@ -77,7 +77,7 @@ const isDeadline = (value: unknown) =>
 export function parseCommandInput(value: unknown): CommandInput | string {
   if (value === undefined || value === null) return {};
   if (!isFields(value)) return 'The message must be an object such as {"step":1,"by":"ana","reason":"looks good"}';
-  const { by, commandUid, reason, step, pod, version, unlessFailed } = value;
+  const { by, commandUid, reason, step, pod, revision, version, stage, unlessFailed } = value;
   if (step !== undefined && !Number.isInteger(step))
     return `The step must be a whole number, not ${JSON.stringify(step)}`;
   if (pod !== undefined && typeof pod !== 'string') return `The pod must be a name, not ${JSON.stringify(pod)}`;
@@ -85,7 +85,9 @@ export function parseCommandInput(value: unknown): CommandInput | string {
     ...textField('by', by),
     ...textField('commandUid', commandUid),
     ...textField('reason', reason),
+    ...textField('revision', revision),
     ...textField('version', version),
+    ...textField('stage', stage),
     ...(unlessFailed ? { unlessFailed: true as const } : {}),
     ...(pod === undefined ? {} : { pod: pod.slice(0, MAX_POD_NAME_LENGTH) }),
   };
@@ -93,7 +95,7 @@ export function parseCommandInput(value: unknown): CommandInput | string {
 }
 
 const textField = (
-  name: 'by' | 'commandUid' | 'reason' | 'version',
+  name: 'by' | 'commandUid' | 'reason' | 'revision' | 'version' | 'stage',
   value: unknown,
 ): Pick<CommandInput, typeof name> =>
   value === undefined || value === null ? {} : { [name]: String(value).slice(0, MAX_TEXT_LENGTH) };

@@ -2,13 +2,12 @@
 import type { Condition } from '../../crds/kubernetes.ts';
 import type { ReleaseStatus } from '../../crds/release/status.ts';
 import type { StatusCommands } from '../../crds/waiting.ts';
+import type { Position } from '../rollout/command-text.ts';
 import { ROLLOUT_COMMANDS, type RolloutCommand } from '../rollout/types.ts';
 import { findCondition } from '../util/conditions.ts';
 
 /** Lifecycle hooks can also fail outside a rollout. */
 export const POD_HOOK_FAILURES: readonly string[] = ['GateFailed', 'PostInplaceHookFailed'];
-
-type Position = Omit<StatusCommands, 'verbs'>;
 
 function offer(applies: Record<RolloutCommand, boolean>, position: Position | undefined): StatusCommands | undefined {
   const verbs = ROLLOUT_COMMANDS.filter((verb) => applies[verb]);
@@ -46,7 +45,7 @@ export function offerReleaseCommands(status: ReleaseStatus): StatusCommands | un
     abort: isActive,
     promote: isActive && status.promoted !== true,
   };
-  return offer(applies, { revision: status.version, step: step < 0 ? undefined : step });
+  return offer(applies, { revision: status.version, ...(step >= 0 && { step, stage: currentStage }) });
 }
 
 const SUGGESTED_VERBS: Partial<Record<string, RolloutCommand[]>> = {

@@ -1,4 +1,5 @@
 /** Formats `holdfast` and `temporal` commands that users can paste from status messages. */
+import type { StatusCommands } from '../../crds/waiting.ts';
 
 interface Named {
   kind: string;
@@ -34,6 +35,27 @@ export const holdfastCommand = (command: string, { kind, metadata }: Named, ...f
   [`holdfast ${command} ${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace ?? 'default'}`, ...flags].join(
     ' ',
   );
+
+/** What the sender of a command has seen. For a Release, `revision` is its version. */
+export type Position = Omit<StatusCommands, 'verbs'>;
+
+/**
+ * A command that is rejected once the object has left `position`, which is usually its `status.commands`:
+ * `holdfast resume release/shards -n games --version 2 --stage test`, or `… --revision lobby-7d9f --step 1`.
+ */
+export function boundCommand(
+  command: string,
+  object: Named,
+  position: Position | undefined,
+  ...flags: string[]
+): string {
+  const { revision, step, stage } = position ?? {};
+  const binding = [
+    revision && `${object.kind === 'Release' ? '--version' : '--revision'} ${revision}`,
+    stage ? `--stage ${stage}` : step !== undefined && `--step ${step}`,
+  ];
+  return holdfastCommand(command, object, ...flags, ...binding.flatMap((flag) => flag || []));
+}
 
 export interface SignalOptions {
   step?: number;

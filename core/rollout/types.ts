@@ -66,6 +66,8 @@ export interface CommandInput {
   reason?: string;
   step?: number;
   pod?: string;
+  /** Rejects the command unless the rollout is to this revision. With it, `resume` never passes a failure. */
+  revision?: string;
   /** For a Release: rejects the command at any other version. */
   version?: string;
   /** For a Release: rejects the command unless its current stage has this name. */

@@ -86,6 +86,18 @@ spec:
                   message: The field pod does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .pod
+                - rule: "!has(self.version) || self.target.kind == 'Release'"
+                  message: The field version applies only to a Release.
+                  reason: FieldValueInvalid
+                  fieldPath: .version
+                - rule: "!has(self.stage) || self.target.kind == 'Release'"
+                  message: The field stage applies only to a Release.
+                  reason: FieldValueInvalid
+                  fieldPath: .stage
+                - rule: "!has(self.version) || !has(self.revision) || self.version == self.revision"
+                  message: The fields version and revision must be equal if both are set.
+                  reason: FieldValueInvalid
+                  fieldPath: .revision
                 - rule: "!has(self.pod) || self.target.kind != 'Release'"
                   message: The field pod does not apply to a Release.
                   reason: FieldValueInvalid
@@ -171,6 +183,16 @@ spec:
                   format: int32
                 revision:
                   description: Rejects the command unless a rollout to this revision is open, or the Release has this version.
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                version:
+                  description: Rejects the command unless the Release has this version. With it, `resume` never passes a failure.
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                stage:
+                  description: Rejects the command unless the Release is at the stage of this name. With it, `resume` never passes a failure.
                   type: string
                   minLength: 1
                   maxLength: 253

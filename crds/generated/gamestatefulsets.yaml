@@ -992,6 +992,10 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                    stage:
+                      description: The name of a Release's current stage, for a Command's `spec.stage`.
+                      type: string
+                      maxLength: 64
                 pauseConditions:
                   description: Reason and start time of the rollout's current pause. Absent if no rollout is paused.
                   maxItems: 16

@@ -448,6 +448,10 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                    stage:
+                      description: The name of a Release's current stage, for a Command's `spec.stage`.
+                      type: string
+                      maxLength: 64
                 currentStage:
                   description: Name of the first stage that has not passed.
                   type: string

@@ -920,6 +920,10 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                    stage:
+                      description: The name of a Release's current stage, for a Command's `spec.stage`.
+                      type: string
+                      maxLength: 64
                 pauseConditions:
                   description: Reason and start time of the rollout's current pause. Absent if no rollout is paused.
                   maxItems: 16
@@ -2102,6 +2106,10 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                    stage:
+                      description: The name of a Release's current stage, for a Command's `spec.stage`.
+                      type: string
+                      maxLength: 64
                 pauseConditions:
                   description: Reason and start time of the rollout's current pause. Absent if no rollout is paused.
                   maxItems: 16
@@ -7097,6 +7105,18 @@ spec:
                   message: The field pod does not apply to a ComputeNode.
                   reason: FieldValueInvalid
                   fieldPath: .pod
+                - rule: "!has(self.version) || self.target.kind == 'Release'"
+                  message: The field version applies only to a Release.
+                  reason: FieldValueInvalid
+                  fieldPath: .version
+                - rule: "!has(self.stage) || self.target.kind == 'Release'"
+                  message: The field stage applies only to a Release.
+                  reason: FieldValueInvalid
+                  fieldPath: .stage
+                - rule: "!has(self.version) || !has(self.revision) || self.version == self.revision"
+                  message: The fields version and revision must be equal if both are set.
+                  reason: FieldValueInvalid
+                  fieldPath: .revision
                 - rule: "!has(self.pod) || self.target.kind != 'Release'"
                   message: The field pod does not apply to a Release.
                   reason: FieldValueInvalid
@@ -7182,6 +7202,16 @@ spec:
                   format: int32
                 revision:
                   description: Rejects the command unless a rollout to this revision is open, or the Release has this version.
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                version:
+                  description: Rejects the command unless the Release has this version. With it, `resume` never passes a failure.
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                stage:
+                  description: Rejects the command unless the Release is at the stage of this name. With it, `resume` never passes a failure.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -7735,6 +7765,10 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                    stage:
+                      description: The name of a Release's current stage, for a Command's `spec.stage`.
+                      type: string
+                      maxLength: 64
                 currentStage:
                   description: Name of the first stage that has not passed.
                   type: string
