@@ -195,6 +195,8 @@ rules:
       - abandon
       - abort
       - retry
+      - resume
+      - promote
   - apiGroups:
       - apps
     resources:
@@ -208,6 +210,8 @@ rules:
       - abandon
       - abort
       - retry
+      - resume
+      - promote
   - apiGroups:
       - apps
     resources:

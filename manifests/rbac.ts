@@ -34,8 +34,8 @@ export const WORKLOADS: readonly string[] = [GAME_DEPLOYMENT.plural, GAME_STATEF
 
 /** What a Release needs in each namespace that has members. */
 export const RELEASE_MEMBER_RULES: PolicyRule[] = [
-  rule(API_GROUP, [...WORKLOADS], [...WATCH, ...MEMBER_VERBS, 'abort', 'retry']),
-  rule('apps', ['deployments'], [...WATCH, ...MEMBER_VERBS, 'abort', 'retry']),
+  rule(API_GROUP, [...WORKLOADS], [...WATCH, ...MEMBER_VERBS, 'abort', 'retry', 'resume', 'promote']),
+  rule('apps', ['deployments'], [...WATCH, ...MEMBER_VERBS, 'abort', 'retry', 'resume', 'promote']),
   rule('apps', ['replicasets'], WATCH),
   rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...WATCH, 'restart']),
   rule(HOLDFAST_GROUP, [COMMAND.plural], [...WATCH, 'create']),

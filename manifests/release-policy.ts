@@ -8,11 +8,16 @@ import { RELEASE_MEMBER_RULES } from './rbac.ts';
 /** The cost limits of CEL allow two authorization checks in an expression, and 28 in a policy. */
 const SECRETS_PER_POLICY = 16;
 
-/** `list` stands for the three verbs that read. */
+/**
+ * `list` stands for the three verbs that read. A Release sends `resume` only on a user's command and `promote` only in a
+ * rollback, and the roles of authors that were written for 0.3.0 have neither.
+ */
+const UNCHECKED_VERBS: readonly string[] = ['get', 'watch', 'resume', 'promote'];
+
 function memberPolicy(): KubernetesObject[] {
   const permissions = RELEASE_MEMBER_RULES.flatMap(({ apiGroups: [group = ''], resources, verbs }) =>
     resources.flatMap((resource) =>
-      verbs.filter((verb) => verb !== 'get' && verb !== 'watch').map((verb) => ({ group, resource, verb })),
+      verbs.filter((verb) => !UNCHECKED_VERBS.includes(verb)).map((verb) => ({ group, resource, verb })),
     ),
   );
   const coversLocal = `!has(stage.clusters) || "${LOCAL_CLUSTER}" in stage.clusters`;

@@ -9,6 +9,7 @@ import type { ComputeNode, ComputeNodeSpec } from '../../crds/compute/compute-no
 import type { Pod } from '../../crds/kubernetes.ts';
 import { conditionOf } from '../pods/predicates.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
+import { shortHash } from '../util/hash.ts';
 import { ALLOCATION_ANNOTATION, DEFINITION_ANNOTATION } from './names.ts';
 import { type Instance, type PlacedVm, readAnnotation } from './observation.ts';
 import { guestMemoryOfRelease02 } from './overhead.ts';
@@ -44,6 +45,14 @@ export function listChangedFields({ spec }: ComputeNode, { machine }: Allocation
   return wanted.flatMap(([field, value], index) =>
     canonicalJson(value) === canonicalJson(accepted[index]) ? [] : field,
   );
+}
+
+/** Identifies the machine of the spec, and the one that the VM has. */
+export function hashMachines({ spec, status }: ComputeNode): { template: string; stable: string } {
+  const hash = (machine: MachineSpec): string =>
+    shortHash(canonicalJson(describeMachine({ networkMode: spec.network.mode, ...machine })));
+  const wanted = { ...spec, ...spec.resources };
+  return { template: hash(wanted), stable: hash(status?.placement?.machine ?? wanted) };
 }
 
 export const matchesSpec = (vm: ComputeNode, allocation: Allocation): boolean =>

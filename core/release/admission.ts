@@ -3,13 +3,30 @@ import type { Slot } from '../../crds/release/status.ts';
 import { resolveIntOrPercent } from '../util/int-or-percent.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 import { findOtherVersions } from './blockers.ts';
-import { type Draft, hasVersion, type StageDraft, skipKey, timeOf, type Wait } from './draft.ts';
+import {
+  type Draft,
+  hasVersion,
+  type Order,
+  type StageDraft,
+  skipKey,
+  skipsChecks,
+  timeOf,
+  type Wait,
+} from './draft.ts';
+import { isAtPauseStep, resumeMembers } from './member-steps.ts';
+import { isRecorded } from './revisions.ts';
 import { commandFor, listMembers } from './text.ts';
 import type { Member } from './types.ts';
 import { findWindow, type WindowState } from './windows.ts';
 
 export const isAdmissible = (draft: Draft, member: Member): boolean =>
-  member.state === 'Waiting' && hasVersion(draft, member);
+  member.state === 'Waiting' && isRecorded(draft, member);
+
+export const admissionOf = (member: Member, notAfterMs?: number): Order => ({
+  member,
+  verb: member.kind === 'ComputeNode' ? 'restart' : 'admit',
+  notAfterMs,
+});
 
 /**
  * A slot is stored before its Command is created, and kept until the member is seen to be done. Counting only the members
@@ -45,22 +62,24 @@ export function admitMembers(draft: Draft, stage: StageDraft): Wait | undefined 
   return waitForUpdates(draft, stage);
 }
 
-function findStageWindow({ status, skipped, nowMs }: Draft, { spec }: StageDraft): WindowState | undefined {
-  const isAnyTime = spec.windows === undefined || status.promoted || skipped.has(skipKey('windows', spec.name));
-  return isAnyTime ? undefined : findWindow(spec.windows ?? [], nowMs);
+function findStageWindow(draft: Draft, { spec }: StageDraft): WindowState | undefined {
+  const isAnyTime =
+    spec.windows === undefined || skipsChecks(draft) || draft.skipped.has(skipKey('windows', spec.name));
+  return isAnyTime ? undefined : findWindow(spec.windows ?? [], draft.nowMs);
 }
 
 /** Its rollout has begun, and has yet to report a gate. It keeps its turn, or the fix of a failed member would be overtaken. */
 const isStarting = (draft: Draft, member: Member): boolean =>
   member.state === 'Pending' && member.revision !== undefined && hasVersion(draft, member);
 
-function fillSlots(draft: Draft, stage: StageDraft, waiting: Member[], notAfterMs: number | undefined): void {
+export function fillSlots(draft: Draft, stage: StageDraft, waiting: Member[], notAfterMs?: number): void {
+  const candidates = new Set(waiting);
   const updating = new Set(listUpdating(draft, stage));
   const limit = resolveIntOrPercent(stage.spec.maxConcurrent ?? 1, stage.members.length, 'up') ?? 1;
   const next = stage.members
-    .filter((member) => !updating.has(member) && (isAdmissible(draft, member) || isStarting(draft, member)))
+    .filter((member) => !updating.has(member) && (candidates.has(member) || isStarting(draft, member)))
     .slice(0, Math.max(0, limit - updating.size))
-    .filter((member) => isAdmissible(draft, member));
+    .filter((member) => candidates.has(member));
   const slots = next.map(({ id, cluster, uid, generation, revision }) => ({
     member: id,
     cluster,
@@ -71,7 +90,7 @@ function fillSlots(draft: Draft, stage: StageDraft, waiting: Member[], notAfterM
   draft.status.admitted = [...(draft.status.admitted ?? []), ...slots];
   if (next.length > 0) stage.status.startTime ??= timeOf(draft);
   for (const member of [...waiting.filter((each) => updating.has(each)), ...next])
-    draft.orders.push({ member, verb: member.kind === 'ComputeNode' ? 'restart' : 'admit', notAfterMs });
+    draft.orders.push(admissionOf(member, notAfterMs));
 }
 
 function waitForWindow(draft: Draft, stage: StageDraft, opensAtMs: number): Wait {
@@ -89,10 +108,9 @@ function waitForWindow(draft: Draft, stage: StageDraft, opensAtMs: number): Wait
 export function waitForUpdates(draft: Draft, stage: StageDraft): Wait | undefined {
   const updating = listUpdating(draft, stage);
   if (updating.length === 0) return undefined;
-  if (updating.every(({ state, cause }) => state === 'Updating' && cause !== undefined)) {
-    const message = `Stage ${stage.spec.name} waits for a user to go on with ${listMembers(updating)}`;
-    return { reason: 'PausedByMember', message };
-  }
+  const isResuming = resumeMembers(draft, stage).length > 0;
+  if (!isResuming && updating.every(({ state, cause }) => state === 'Updating' && cause !== undefined))
+    return waitForPausedMembers(draft, stage, updating);
   // Those that need a user come first, so that they are named.
   const named = updating.toSorted(
     (left, right) => Number(right.cause !== undefined) - Number(left.cause !== undefined),
@@ -101,6 +119,16 @@ export function waitForUpdates(draft: Draft, stage: StageDraft): Wait | undefine
   // Without a controller in its cluster, a member keeps its slot for good.
   const skips = updating.every(({ state }) => state === 'Pending') ? updating.map(({ id }) => id) : undefined;
   return { reason: 'UpdatingMembers', message, skips };
+}
+
+function waitForPausedMembers(draft: Draft, { spec: { name } }: StageDraft, paused: Member[]): Wait {
+  const wait: Wait = {
+    reason: 'PausedByMember',
+    message: `Stage ${name} waits for a user to go on with ${listMembers(paused)}`,
+  };
+  if (!paused.some((member) => isAtPauseStep(member) && isRecorded(draft, member))) return wait;
+  const hint = `end their pause steps with ${commandFor(draft, 'resume')}, or those of the whole stage with ${commandFor(draft, 'skip')}`;
+  return { ...wait, hint, verbs: ['resume', 'skip'], skips: [skipKey('pauses', name)] };
 }
 
 /** A forgotten member should be noticed before the window, and not after all the others. */

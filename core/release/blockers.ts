@@ -5,6 +5,7 @@ import { findMissingValue } from './bare-fields.ts';
 import { clustersOf, type Draft, hasVersion, type StageDraft, skipKey, type Wait } from './draft.ts';
 import { isLeftAborted } from './failures.ts';
 import type { ReleaseReason } from './reasons.ts';
+import { isEdited } from './revisions.ts';
 import { findHookProblem } from './stage-hook.ts';
 import { commandFor, describeVersion, listMembers } from './text.ts';
 import type { ClusterView, Member } from './types.ts';
@@ -89,8 +90,21 @@ export function findSetupMistake(draft: Draft): Wait | undefined {
     findClusterWait(draft, misconfigured) ??
     open.map((stage) => findEmptyStage(draft, stage) ?? findUnusableHook(draft, stage)).find(Boolean) ??
     findUnmatched(draft) ??
-    findUnmanaged(draft, open)
+    findUnmanaged(draft, open) ??
+    findLateEdits(draft)
   );
+}
+
+function findLateEdits(draft: Draft): Wait | undefined {
+  const edited = draft.stages.flatMap(({ members }) => members).filter((member) => isEdited(draft, member));
+  if (edited.length === 0) return undefined;
+  return {
+    reason: 'NewVersionNeeded',
+    message: `Version ${draft.release.spec.version} is under way, and its earlier stages have not tested the edits of ${listMembers(edited, () => undefined)}`,
+    hint: `undo them, set a new spec.version, or begin again at the first stage with ${commandFor(draft, 'retry')}`,
+    verbs: ['retry'],
+    skips: edited.map(({ id }) => id),
+  };
 }
 
 function findEmptyStage(draft: Draft, { index, spec, clusters, allMembers }: StageDraft): Wait | undefined {
@@ -135,8 +149,8 @@ function findLeftAborted(draft: Draft, { members }: StageDraft): Wait | undefine
   const aborted = members.filter((member) => isLeftAborted(draft, member));
   if (aborted.length === 0) return undefined;
   const message = `The template that an earlier version aborted is still that of ${listMembers(aborted, () => undefined)}`;
-  const hint = `change it, run it again with ${commandFor(draft, 'retry')}, or leave it out with ${commandFor(draft, 'skip')}`;
-  return { ...memberWait(draft, 'MemberAborted', message, aborted), hint, verbs: ['retry', 'skip'] };
+  const hint = `change it, or leave it out with ${commandFor(draft, 'skip')}`;
+  return { ...memberWait(draft, 'MemberAborted', message, aborted), hint };
 }
 
 /** Returns why a stage in which no member is updating is not done. Failures within `maxFailed` do not count. */

@@ -91,3 +91,35 @@ test('the log has the sender and the reason', () => {
     message: 'Ended the pause of stage a (looks good)',
   });
 });
+
+test('a resume that names its version and stage is refused elsewhere, and never passes a failure', () => {
+  const stages = [stageOf('a', { hook: { templateName: 'check' }, pause: {} })];
+  const release = new ReleaseScenario(stages, ['a-1']).settle().finish().finishHook('Successful');
+  expect(release.message).toContain('`holdfast resume release/shards -n games --version 2 --stage a`');
+  expect(release.send('resume', { version: '2', stage: 'b' })).toContain('at stage a, not at stage b');
+  release.commit('3').finish().finishHook('Failed');
+  expect(release.send('resume', { version: '2', stage: 'a' })).toContain('of version 3, not 2');
+  expect(release.send('resume', { version: '3', stage: 'a' })).toContain('resume does not pass a failure');
+  expect(release.send('resume', { step: 0 })).toContain('Skipped the hook');
+  expect(release.events).toContain('DeprecatedResume');
+});
+
+test("resume ends the members' current pause steps, and skip those of the whole stage", () => {
+  const release = new ReleaseScenario([stageOf('a', { maxConcurrent: 2 }), stageOf('b')], ['a-1', 'a-2', 'a-3', 'b-1']);
+  const pauseAt = (step: number) =>
+    release.set(release.named('Updating'), { step, cause: 'PausedByCanaryPauseStep' }).settle();
+  release.settle();
+  pauseAt(1).send('resume');
+  expect(release.members[1]?.lastCommand?.spec).toMatchObject({
+    verb: 'resume',
+    revision: 'r2',
+    step: 1,
+    unlessFailed: true,
+  });
+  expect(pauseAt(3).position).toBe('a PausedByMember');
+  release.send('skip');
+  release.finish();
+  expect(pauseAt(1).sent.at(-1)).toBe('resume a-3');
+  release.finish();
+  expect(pauseAt(1).position).toBe('b PausedByMember');
+});

@@ -1,8 +1,10 @@
 /** Applies the user commands to a Release: pause, resume, skip, retry, abort and promote. */
 import { MAX_SKIPPED } from '../../crds/release/constants.ts';
 import type { CommandInput, RolloutCommand } from '../rollout/types.ts';
+import { listLeftBehind } from './completion.ts';
 import {
   addLogEntry,
+  announce,
   createDraft,
   type Draft,
   describeWait,
@@ -14,10 +16,11 @@ import {
   type Wait,
 } from './draft.ts';
 import { listRetriable, startAbort, startRetries } from './failures.ts';
+import { startResumes } from './member-steps.ts';
 import { planDraft, type ReleasePlan } from './planner.ts';
 import { PHASE_BY_REASON } from './reasons.ts';
-import { listLeftBehind } from './stages.ts';
-import { describeSkipped } from './text.ts';
+import { acceptEdits, isEdited, isUndoingUnfinished, unmarkReleased } from './revisions.ts';
+import { describeSkipped, listMembers } from './text.ts';
 
 export interface ReleaseCommand {
   /** Unique for each signal or update. */
@@ -68,11 +71,16 @@ function findRejection({ draft, wait, stage, input }: Situation, verb: RolloutCo
     return `The release is of version ${version}, not ${input.version}`;
   if (input.step !== undefined && input.step !== stage?.index)
     return `The release is ${stage ? `at stage ${stage.index} (${stage.spec.name})` : 'complete'}, not at stage ${input.step}`;
+  if (input.stage !== undefined && input.stage !== stage?.spec.name)
+    return `The release is ${stage ? `at stage ${stage.spec.name}` : 'complete'}, not at stage ${input.stage}`;
   if (input.unlessFailed && PHASE_BY_REASON[wait.reason] === 'Halted')
     return `The release has halted in the meantime. ${describeWait(wait)}`;
   const endsFreeze = verb === 'resume' && draft.status.freeze !== undefined;
-  if (draft.status.abort && verb !== 'retry' && verb !== 'pause' && !endsFreeze)
-    return 'The release is aborted: send retry to run its stage again, or set a new spec.version';
+  const isBound = input.version !== undefined || input.stage !== undefined;
+  if (verb === 'resume' && isBound && !endsFreeze && PHASE_BY_REASON[wait.reason] === 'Halted')
+    return `The release has halted, and resume does not pass a failure. ${describeWait(wait)}`;
+  if (wait.reason === 'ReleaseAborted' && verb !== 'retry' && verb !== 'pause' && !endsFreeze)
+    return `The release is aborted: ${wait.hint}`;
   return undefined;
 }
 
@@ -81,7 +89,7 @@ const NOTHING_TO_DO: Record<RolloutCommand, string> = {
   resume: 'Nothing to resume',
   skip: 'Nothing to skip',
   retry: 'Nothing to retry now',
-  abort: 'Nothing to abort: to undo a stage that has passed, revert its members',
+  abort: 'Nothing to abort: to undo a stage that has passed, revert the commit or use holdfast rollback',
   promote: 'Nothing to promote',
 };
 
@@ -97,37 +105,42 @@ function pause({ draft, input }: Situation): string | undefined {
 }
 
 function resume(situation: Situation): string | undefined {
-  const { draft, wait } = situation;
-  if (draft.status.freeze === undefined)
-    return ['PausedByStage', 'HookFailed', 'MembersFailed'].includes(wait.reason) ? skip(situation) : undefined;
-  delete draft.status.freeze;
-  return 'Resumed';
+  const { draft, wait, stage } = situation;
+  if (draft.status.freeze !== undefined) {
+    delete draft.status.freeze;
+    return 'Resumed';
+  }
+  if (stage !== undefined && wait.reason === 'PausedByMember') {
+    const paused = startResumes(draft, stage);
+    return paused.length > 0 ? `Ended the pause steps of ${listMembers(paused, () => undefined)}` : undefined;
+  }
+  if (wait.reason === 'PausedByStage') return skip(situation);
+  if (wait.reason !== 'HookFailed' && wait.reason !== 'MembersFailed') return undefined;
+  announce(draft, 'Warning', 'DeprecatedResume', 'resume has passed a failure. That is deprecated: use skip');
+  return skip(situation);
 }
 
 function skip({ draft, wait, stage }: Situation): string | undefined {
-  if (stage === undefined) return undefined;
-  const { status, spec } = stage;
-  if (wait.reason === 'PausedByStage') {
-    status.phase = 'Confirming';
-    status.pauseEndTime = timeOf(draft);
-    return `Ended the pause of stage ${spec.name}`;
+  if (stage !== undefined && wait.reason === 'PausedByStage') {
+    Object.assign(stage.status, { phase: 'Confirming', pauseEndTime: timeOf(draft) });
+    return `Ended the pause of stage ${stage.spec.name}`;
   }
-  if (wait.reason === 'RunningHook' || wait.reason === 'HookFailed') {
-    status.phase = 'Pause';
-    delete status.hookFailure;
-    return `Skipped the hook of stage ${spec.name}`;
+  if (stage !== undefined && (wait.reason === 'RunningHook' || wait.reason === 'HookFailed')) {
+    Object.assign(stage.status, { phase: 'Pause', hookFailure: undefined, interrupted: undefined });
+    return `Skipped the hook of stage ${stage.spec.name}`;
   }
-  if (wait.skips === undefined) return undefined;
+  if (!wait.skips?.length) return undefined;
   draft.status.skipped = [...draft.skipped, ...wait.skips].slice(-MAX_SKIPPED);
   const [first = '', ...others] = wait.skips;
   return `Skipped ${describeSkipped(first)}${others.length > 0 ? ` and ${others.length} more` : ''} in this version`;
 }
 
 function retry({ draft, wait, stage }: Situation): string | undefined {
+  if (wait.reason === 'MemberReverted') return undefined;
   if (stage === undefined) return retryLeftBehind(draft);
+  if (wait.reason === 'NewVersionNeeded') return takeUpEdits(draft, 'members');
   if (wait.reason === 'HookFailed') {
-    delete stage.status.hookRun;
-    delete stage.status.hookFailure;
+    Object.assign(stage.status, { hookRun: undefined, hookFailure: undefined, interrupted: undefined });
     return `Running the hook of stage ${stage.spec.name} again`;
   }
   const failed = listRetriable(draft, stage.members);
@@ -146,7 +159,15 @@ function retry({ draft, wait, stage }: Situation): string | undefined {
       listRetriable(draft, members).filter((each) => each.isAborted || failed.includes(each)),
     ),
   );
-  return `Running stage ${stage.spec.name} again`;
+  return takeUpEdits(draft, 'members') ?? `Running stage ${stage.spec.name} again`;
+}
+
+/** Returns undefined if no member was edited. */
+function takeUpEdits(draft: Draft, which: 'members' | 'allMembers'): string | undefined {
+  const edits = draft.stages.map((stage) => stage[which].filter((member) => isEdited(draft, member)));
+  for (const stage of draft.stages) acceptEdits(draft, stage, edits[stage.index] ?? []);
+  if (edits.flat().length === 0) return undefined;
+  return `Beginning again at the first stage, with the edits of ${listMembers(edits.flat(), () => undefined)}`;
 }
 
 function retryLeftBehind(draft: Draft): string | undefined {
@@ -158,13 +179,19 @@ function retryLeftBehind(draft: Draft): string | undefined {
     stages.flatMap((stage) => listRetriable(draft, listLeftBehind(draft, stage))),
   );
   for (const field of ['completionTime', 'skipped', 'promoted'] as const) delete draft.status[field];
-  return `Running ${stages.length === 1 ? 'stage' : 'the stages'} ${stages.map(({ spec }) => spec.name).join(', ')} again`;
+  unmarkReleased(draft);
+  return (
+    takeUpEdits(draft, 'allMembers') ??
+    `Running ${stages.length === 1 ? 'stage' : 'the stages'} ${stages.map(({ spec }) => spec.name).join(', ')} again`
+  );
 }
 
 function abort({ draft, stage, input }: Situation): string | undefined {
   if (stage === undefined) return undefined;
   startAbort(draft, `Requested ${describeSender(input)}`);
-  return 'Open rollouts return to their stable revisions';
+  return isUndoingUnfinished(draft)
+    ? 'The rollback no longer waits for maxConcurrent or a freeze'
+    : 'Open rollouts return to their stable revisions';
 }
 
 function promote({ draft, stage }: Situation): string | undefined {

@@ -2,10 +2,15 @@
 import type { CommandSpec } from '../../crds/command.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
-import { LOCAL_CLUSTER, MAX_LOG_ENTRIES, MAX_PAST_VERSIONS } from '../../crds/release/constants.ts';
+import {
+  LOCAL_CLUSTER,
+  MAX_EARLIER_REVISIONS,
+  MAX_LOG_ENTRIES,
+  MAX_PAST_VERSIONS,
+} from '../../crds/release/constants.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { Stage } from '../../crds/release/stage.ts';
-import type { ReleaseLogEntry, ReleaseStatus, StageStatus } from '../../crds/release/status.ts';
+import type { MemberRecord, ReleaseLogEntry, ReleaseStatus, StageStatus } from '../../crds/release/status.ts';
 import type { RolloutCommand } from '../rollout/types.ts';
 import { matchesLabelSelector } from '../util/label-selector.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
@@ -42,7 +47,7 @@ export interface Order {
   verb: CommandSpec['verb'];
   notAfterMs?: number;
   /** No stage waits for it. */
-  isLate?: true;
+  isLate?: boolean;
 }
 
 /** What the release waits for. */
@@ -68,6 +73,8 @@ export interface Draft extends ReleaseInput {
   status: ReleaseStatus;
   stages: StageDraft[];
   unmatched: Member[];
+  /** Becomes `status.revisions`. By member ID. */
+  records: Map<string, MemberRecord>;
   skipped: ReadonlySet<string>;
   events: StatusEvent[];
   orders: Order[];
@@ -77,12 +84,16 @@ export interface Draft extends ReleaseInput {
 const MAX_LOG_MESSAGE_BYTES = 300;
 
 /** The keys of `status.skipped`, besides the IDs of members. */
-export const skipKey = (what: 'cluster' | 'stage' | 'hook' | 'windows', name: string): string => `${what}:${name}`;
+export const skipKey = (what: 'cluster' | 'stage' | 'hook' | 'windows' | 'pods' | 'pauses', name: string): string =>
+  `${what}:${name}`;
 
 export const clustersOf = (stage: Stage): string[] => stage.clusters ?? [LOCAL_CLUSTER];
 
 export const findCurrentStage = ({ stages }: Draft): StageDraft | undefined =>
   stages.find(({ status }) => status.phase !== 'Passed');
+
+/** Whether the stages' hooks, pauses and windows are off. */
+export const skipsChecks = ({ status }: Draft): boolean => status.promoted === true || status.rollback === true;
 
 export const hasVersion = ({ release }: Draft, { version }: Member): boolean => version === release.spec.version;
 
@@ -115,7 +126,8 @@ export function createDraft(input: ReleaseInput): Draft {
   });
   status.stages = stages.map((stage) => stage.status);
   const unmatched = (byStage.get(-1) ?? []).filter(isKept);
-  const draft: Draft = { ...input, status, stages, unmatched, skipped, events: [], orders: [] };
+  const records = new Map(status.revisions?.map((record) => [record.member, record]));
+  const draft: Draft = { ...input, status, stages, unmatched, records, skipped, events: [], orders: [] };
   if (isNewVersion) announceVersion(draft);
   return draft;
 }
@@ -146,17 +158,22 @@ const newStageStatus = (name: string): StageStatus => ({
 /** Members that the old version admitted still count against `maxConcurrent`, and a freeze is not about one version. */
 function startVersion(input: ReleaseInput, old: ReleaseStatus): ReleaseStatus {
   const { conditions, admitted, freeze, hookRuns, lastCommand, log, history = [] } = old;
-  const { version, startTime = timeOf(input), completionTime, abort } = old;
+  const { version, startTime = timeOf(input), completionTime, abort, rollback } = old;
   const outcome = completionTime ? 'Completed' : abort ? 'Aborted' : 'Superseded';
   const endTime = completionTime ?? abort?.time ?? timeOf(input);
-  const ended = version === undefined ? [] : [{ version, outcome, startTime, endTime } as const];
+  const ended = version === undefined ? [] : [{ version, outcome, rollback, startTime, endTime } as const];
   const stages = old.stages?.map(({ name, phase, startTime: began, superseded }) => ({
     ...newStageStatus(name),
     // An abort has undone the stage already.
     superseded: phase === 'Passed' ? undefined : began && !abort?.delivered ? version : superseded,
   }));
+  const revisions = old.revisions?.map(({ member, revision, released, previous, earlier = [] }) => {
+    const others = [...(completionTime ? [] : earlier), revision ?? []].flat().filter((each) => each !== released);
+    return { member, released, previous, earlier: [...new Set(others)].slice(-MAX_EARLIER_REVISIONS) };
+  });
   return {
     stages,
+    revisions,
     ...{ conditions, admitted, freeze, hookRuns, lastCommand, log },
     version: input.release.spec.version,
     startTime: timeOf(input),
@@ -169,6 +186,7 @@ export function reopenStage({ status }: StageDraft): void {
   status.phase = 'Updating';
   for (const field of ['hookRun', 'hookFailure', 'pauseStartTime', 'pauseEndTime', 'completionTime'] as const)
     delete status[field];
+  for (const field of ['untestedImages', 'interrupted', 'unchecked'] as const) delete status[field];
 }
 
 export function addLogEntry(draft: Draft, entry: Omit<ReleaseLogEntry, 'time' | 'version' | 'stage'>): void {

@@ -10,7 +10,8 @@ import {
   type Wait,
 } from './draft.ts';
 import { finishedAtMs } from './member-commands.ts';
-import { commandFor, listMembers } from './text.ts';
+import { isReverted, isUndoingUnfinished } from './revisions.ts';
+import { commandFor, hintAtOtherVersion, listMembers } from './text.ts';
 import type { Member } from './types.ts';
 
 /** How long a member's status gets to show that `retry` has worked. */
@@ -30,8 +31,15 @@ export const listFailed = (draft: Draft, members: Member[]): Member[] =>
 /** A halt because of members is not stored, so it ends when they recover. */
 export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
   const { name, maxFailed = 0 } = stage.spec;
-  const hint = `try again with ${commandFor(draft, 'retry')}, go on regardless with ${commandFor(draft, 'skip')}, or undo the stage with ${commandFor(draft, 'abort')}`;
-  const verbs: Wait['verbs'] = ['retry', 'skip', 'abort'];
+  const [retry, skip] = [
+    `try again with ${commandFor(draft, 'retry')}`,
+    `go on regardless with ${commandFor(draft, 'skip')}`,
+  ];
+  const canUndo = !isUndoingUnfinished(draft);
+  const hint = canUndo
+    ? `${retry}, ${skip}, or undo the stage with ${commandFor(draft, 'abort')}`
+    : `${retry}, or ${skip}`;
+  const verbs: Wait['verbs'] = canUndo ? ['retry', 'skip', 'abort'] : ['retry', 'skip'];
   const { hookFailure } = stage.status;
   if (hookFailure !== undefined)
     return { reason: 'HookFailed', message: `The hook of stage ${name} failed: ${hookFailure}`, hint, verbs, stage };
@@ -40,7 +48,7 @@ export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
   if (failed.length > limit) {
     const count = failed.length === 1 ? 'A member' : `${failed.length} members`;
     const message = `${count} of stage ${name} failed, and maxFailed is ${maxFailed}: ${listMembers(failed)}`;
-    const vmHint = `fix or restart them yourself, or go on regardless with ${commandFor(draft, 'skip')}`;
+    const vmHint = `fix or restart them yourself, or ${skip}`;
     const areVms = failed.every(({ kind }) => kind === 'ComputeNode');
     return {
       reason: 'MembersFailed',
@@ -73,10 +81,12 @@ export function abortMembers(draft: Draft): Wait {
   const stages = draft.stages.filter((each) => each === stage || each.status.superseded !== undefined);
   const members = stages.flatMap((each) => each.members).filter((member) => hasVersion(draft, member));
   const waiting = abort.delivered ? [] : members;
+  // Its stable revision is the one that it is to leave.
+  const isLeaving = (member: Member): boolean => isReverted(draft, member) && member.template !== member.stable;
   const open = [
     ...waiting.filter(({ gate }) => gate === 'Waiting'),
     ...draft.stages.flatMap((each) => each.allMembers).filter(({ gate }) => gate === 'Admitted' || gate === 'Updated'),
-  ].filter(({ isAborted }) => !isAborted);
+  ].filter((member) => !(member.isAborted || isLeaving(member)));
   draft.orders.push(...open.map((member) => ({ member, verb: 'abort' as const })));
   const unread = (stage?.clusters ?? []).filter(({ state }) => state !== 'ready').map(({ name }) => `cluster ${name}`);
   const left = [...open, ...waiting.filter(({ state }) => state === 'Pending')];
@@ -86,8 +96,7 @@ export function abortMembers(draft: Draft): Wait {
     reason: 'ReleaseAborted',
     message: `Version ${draft.release.spec.version} was aborted in stage ${stage?.spec.name}. ${abort.message}`,
     detail: abort.delivered ? undefined : `Not yet aborted: ${rest}`,
-    hint: `set a new spec.version, or try again with ${commandFor(draft, 'retry')}`,
-    verbs: ['retry'],
+    hint: hintAtOtherVersion(draft),
   };
 }
 

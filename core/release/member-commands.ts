@@ -30,9 +30,12 @@ export const finishedAtMs = (command: Command): number =>
 const revisionOf = ({ member, verb }: Order): string | undefined =>
   verb === 'retry' || verb === 'restart' ? undefined : member.revision;
 
+const stepOf = ({ member, verb }: Order): number | undefined => (verb === 'resume' ? member.step : undefined);
+
 function findSent(order: Order): Command | undefined {
   const { lastCommand } = order.member;
-  const isSame = lastCommand?.spec.verb === order.verb && lastCommand.spec.revision === revisionOf(order);
+  const { verb, revision, step } = lastCommand?.spec ?? {};
+  const isSame = verb === order.verb && revision === revisionOf(order) && step === stepOf(order);
   // The order of a retry ends with its Command, so an earlier one belongs to another retry.
   return isSame && order.verb !== 'retry' ? lastCommand : undefined;
 }
@@ -55,6 +58,7 @@ function buildCommand(order: Order, { release, reason, nowMs }: Sender): MemberC
   const { member, verb, notAfterMs = Number.POSITIVE_INFINITY } = order;
   const revision = revisionOf(order);
   const identity = [release, member.uid, verb, revision, member.lastCommand?.metadata.uid].join();
+  const guards = verb === 'resume' ? { step: stepOf(order), unlessFailed: true } : {};
   const prefix = member.name.slice(0, 200).replace(/[.-]+$/, '');
   const notAfter = formatRfc3339(Math.min(nowMs + NOT_AFTER_MS, notAfterMs));
   return {
@@ -62,7 +66,7 @@ function buildCommand(order: Order, { release, reason, nowMs }: Sender): MemberC
     cluster: member.cluster,
     name: `${prefix}-${verb}-${shortHash(identity)}`,
     release,
-    spec: { target: { kind: member.kind, name: member.name }, verb, revision, reason, notAfter },
+    spec: { target: { kind: member.kind, name: member.name }, verb, revision, ...guards, reason, notAfter },
   };
 }
 

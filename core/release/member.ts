@@ -6,14 +6,17 @@ import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
 import { hasCanaryAnnotation, isPausedByUser } from '../deployment/forms.ts';
 import { findHeldStable } from '../deployment/held.ts';
+import { buildReplicaSet } from '../deployment/new-replica-set.ts';
 import { findNewReplicaSet, isActive, outcomeOf } from '../deployment/replica-sets.ts';
 import { readRecord } from '../deployment/rollout-record.ts';
 import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
 import { judgeDeployment } from '../outcome/deployment.ts';
 import { judgeGameWorkload } from '../outcome/game-workload.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../outcome/outcome.ts';
+import { toSteps } from '../rollout/steps-hash.ts';
+import { fieldsOf } from '../util/plain-json.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
-import type { Judgment, Member, MemberObjects } from './types.ts';
+import type { Judgment, Member, MemberObject, MemberObjects } from './types.ts';
 import { judgeVm } from './vm-member.ts';
 
 export function toMember(cluster: string, objects: MemberObjects): Member {
@@ -21,7 +24,20 @@ export function toMember(cluster: string, objects: MemberObjects): Member {
   const { name, uid = '', generation = 0, labels = {}, annotations } = object.metadata;
   const id = `${cluster === LOCAL_CLUSTER ? '' : `${cluster}/`}${object.kind.toLowerCase()}/${name}`;
   const version = annotations?.[MEMBER_VERSION_ANNOTATION];
-  return { id, cluster, kind: object.kind, name, uid, generation, labels, version, lastCommand, ...judge(objects) };
+  const createdAtMs = Date.parse(object.metadata.creationTimestamp ?? '');
+  const identity = { id, cluster, kind: object.kind, name, uid, generation, createdAtMs };
+  return { ...identity, labels, version, images: listImages(object), lastCommand, ...judge(objects) };
+}
+
+/** The part of a revision's name that `status.revisions` stores. */
+export const hashOfRevision = (name: string): string => name.slice(name.lastIndexOf('-') + 1).slice(-63);
+
+/** A game workload's template is stored without validation. */
+function listImages(object: MemberObject): string[] {
+  if (object.kind === 'ComputeNode') return [];
+  const { containers, initContainers } = fieldsOf(fieldsOf(object.spec.template).spec);
+  const images = [containers, initContainers].flat().map((container) => fieldsOf(container).image);
+  return images.filter((image) => typeof image === 'string');
 }
 
 function judge({ object, replicaSets, lastCommand }: MemberObjects): Judgment {
@@ -35,17 +51,22 @@ interface Rollout {
   isPausedInSpec: boolean;
   gate: ReleaseGate | undefined;
   revision: string | undefined;
+  /** The names of the template's revision and of the stable one. */
+  names: [template: string | undefined, stable: string | undefined];
+  step: number | undefined;
 }
 
 function judgeGameMember(workload: GameWorkload): Judgment {
   const { spec, status = {} } = workload;
-  const { release, updateRevision, currentRevision } = status;
+  const { release, updateRevision, currentRevision, currentStepIndex = 0 } = status;
   return judgeRollout(workload, {
     outcome: judgeGameWorkload(workload),
     isOpen: release !== undefined || updateRevision !== currentRevision,
     isPausedInSpec: spec.updateStrategy?.paused === true,
     gate: release?.gate,
     revision: updateRevision,
+    names: [updateRevision, currentRevision],
+    step: currentStepIndex < toSteps(spec).length ? currentStepIndex : undefined,
   });
 }
 
@@ -53,16 +74,21 @@ function judgePlainDeployment(deployment: Deployment, sets: ReplicaSet[]): Judgm
   const outcome = judgeDeployment(deployment, sets);
   const record = readRecord(deployment);
   const cause = findWhyUnmanaged(deployment, sets, outcome);
-  if (cause !== undefined) return { state: 'Unmanaged', cause, isAvailable: false, isAborted: false };
+  if (cause !== undefined) return { state: 'Unmanaged', cause, isServing: false, isAvailable: false, isAborted: false };
   const newSet = findNewReplicaSet(deployment, sets);
-  const isStable = newSet !== undefined && (findHeldStable(sets) ?? sets.find(isActive) ?? newSet) === newSet;
-  const release = record?.last?.view.release;
+  const stableSet = findHeldStable(sets) ?? sets.find(isActive) ?? newSet;
+  const isStable = newSet !== undefined && stableSet === newSet;
+  // The native controller chooses the name of a first ReplicaSet.
+  const target = stableSet || record ? (newSet ?? buildReplicaSet(deployment, sets)) : undefined;
+  const { release, stepIndex = 0, stepCount = 0 } = record?.last?.view ?? {};
   const judgment = judgeRollout(deployment, {
     outcome,
     isOpen: record !== undefined || !isStable,
     isPausedInSpec: isPausedByUser(deployment),
     gate: release?.gate,
     revision: record?.to,
+    names: [target?.metadata.name, record?.from ?? stableSet?.metadata.name],
+    step: stepIndex < stepCount ? stepIndex : undefined,
   });
   // Its steps wait for pods, which may never come.
   return outcome.reason === SCALED_TO_ZERO.reason ? { ...judgment, state: 'Current', cause: undefined } : judgment;
@@ -76,17 +102,19 @@ function findWhyUnmanaged(deployment: Deployment, sets: ReplicaSet[], { state }:
 }
 
 function judgeRollout(workload: GameWorkload | Deployment, rollout: Rollout): Judgment {
-  const { outcome, gate, revision } = rollout;
+  const { outcome, gate, revision, step } = rollout;
   const { conditions = [], availableReplicas = 0 } = workload.status ?? {};
   const isTrue = (wanted: string): boolean =>
     conditions.some(({ type, status }) => type === wanted && status === 'True');
   const isDown = workload.spec.replicas !== 0 && availableReplicas === 0;
+  const isServing = workload.spec.replicas !== 0 && !isDown;
   // The condition alone would accept a single pod that crashes, if `maxUnavailable` is 1.
   const isAvailable = workload.spec.replicas === 0 || (isTrue('Available') && !isDown);
   if (outcome.reason === NOT_OBSERVED.reason)
-    return { state: 'Pending', isAvailable, isAborted: false, hadFailed: isTrue('Stalled') };
+    return { state: 'Pending', isServing, isAvailable, isAborted: false, hadFailed: isTrue('Stalled') };
   const isAborted = outcome.reason === 'RolloutAborted';
-  return { ...findState(rollout), gate, revision, isAvailable, isAborted, isDown };
+  const [template, stable] = rollout.names.map((name) => (name ? hashOfRevision(name) : undefined));
+  return { ...findState(rollout), gate, revision, template, stable, step, isServing, isAvailable, isAborted, isDown };
 }
 
 function findState({ outcome, isOpen, isPausedInSpec, gate }: Rollout): Pick<Judgment, 'state' | 'cause'> {

@@ -73,7 +73,8 @@ describe('stages', () => {
 
   test('a version that changes no member completes without hooks and pauses', () => {
     const release = new ReleaseScenario([stageOf('a', { hook, pause: {} }), stageOf('b')], ['a-1', 'b-1']);
-    expect(release.set('a-1', CURRENT).set('b-1', { state: 'Pending' }).settle().position).toBe('a UpdatingMembers');
+    release.set(['a-1', 'b-1'], { ...CURRENT, template: 'r1' });
+    expect(release.set('b-1', { state: 'Pending' }).settle().position).toBe('a UpdatingMembers');
     expect([release.set('b-1', CURRENT).settle().position, release.hookRuns]).toEqual(['- ReleaseCompleted', []]);
   });
 

@@ -9,8 +9,11 @@ import type { StatusEvent } from '../workload/status/events.ts';
 import { freeSlots } from './admission.ts';
 import { memberWait } from './blockers.ts';
 import { commandReasonOf, createDraft, type Draft, type Order, type ReleaseInput, timeOf, type Wait } from './draft.ts';
+import { admitRevertedMembers } from './going-back.ts';
 import { findCommandFailure, planCommands } from './member-commands.ts';
+import { forgetEndedPauses, promoteRollback } from './member-steps.ts';
 import { PHASE_BY_REASON } from './reasons.ts';
+import { recordRevisions } from './revisions.ts';
 import { findUnwantedHookRuns } from './stage-hook.ts';
 import { advanceRelease } from './stages.ts';
 import { finishStatus } from './status.ts';
@@ -41,10 +44,15 @@ export function planRelease(input: ReleaseInput): ReleasePlan {
 
 export function planDraft(draft: Draft): ReleasePlan {
   const { release, status, nowMs } = draft;
+  recordRevisions(draft);
   freeSlots(draft);
+  forgetEndedPauses(draft);
   trackOutages(draft);
   for (const stage of draft.stages) delete stage.status.nextWindowTime;
-  const wait = withCommandFailure(draft, advanceRelease(draft));
+  const position = advanceRelease(draft);
+  admitRevertedMembers(draft);
+  promoteRollback(draft);
+  const wait = withCommandFailure(draft, position);
   const sender = { release: release.metadata.name, reason: commandReasonOf(draft), nowMs };
   const isBackingOff = nowMs < Date.parse(status.commandFailure?.retryTime ?? '');
   const avoided = isBackingOff ? findFailedOrder(draft)?.member.cluster : undefined;

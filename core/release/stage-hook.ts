@@ -9,13 +9,13 @@ import { describeHookFailure } from '../rollout/hook-step.ts';
 import { shortHash } from '../util/hash.ts';
 import { ATTEMPT_LABEL } from '../well-known-keys.ts';
 import { formatStatusMessage } from '../workload/status/message.ts';
-import { type Draft, type StageDraft, skipKey, timeOf, type Wait } from './draft.ts';
+import { type Draft, reopenStage, type StageDraft, skipKey, skipsChecks, timeOf, type Wait } from './draft.ts';
 
 /** Enough for every stage of the last version. */
 const KEPT_HOOK_RUNS = 40;
 
-export const hookOf = ({ status, skipped }: Draft, { spec }: StageDraft): HookStep | undefined =>
-  status.promoted || skipped.has(skipKey('hook', spec.name)) ? undefined : (spec.hook ?? undefined);
+export const hookOf = (draft: Draft, { spec }: StageDraft): HookStep | undefined =>
+  skipsChecks(draft) || draft.skipped.has(skipKey('hook', spec.name)) ? undefined : (spec.hook ?? undefined);
 
 /** Returns why the stage's HookRun could not be created, if the stage still needs one. */
 export function findHookProblem(draft: Draft, stage: StageDraft): string | undefined {
@@ -55,6 +55,7 @@ export function recordHookResult(draft: Draft, stage: StageDraft): void {
   if (phase === 'Successful' || hookOf(draft, stage) === undefined) {
     status.phase = 'Pause';
     delete status.hookFailure;
+    if (status.interrupted) reopenStage(stage);
     return;
   }
   const failure = describeHookFailure(status.hookRun, phase, message);

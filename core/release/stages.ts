@@ -4,27 +4,32 @@ import { formatRfc3339 } from '../util/timestamps.ts';
 import { admitMembers, isAdmissible, waitForUpdates } from './admission.ts';
 import { pauseOf } from './bare-fields.ts';
 import { findClusterWait, findInvalidSpec, findSetupMistake, findUnsettledMembers } from './blockers.ts';
+import { describeCompletion } from './completion.ts';
 import {
   announce,
   type Draft,
   findCurrentStage,
   hasVersion,
-  reopenStage,
   type StageDraft,
-  skipKey,
+  skipsChecks,
   timeOf,
   type Wait,
 } from './draft.ts';
+import { checkEvidence, listUntestedImages, waitForEvidence } from './evidence.ts';
 import { abortMembers, findFailure, retryMembers, startAbort } from './failures.ts';
+import { findRevertedMembers, hurryRollback } from './going-back.ts';
+import { forgetOldRecords, hasChange, markReleased, repeatStage } from './revisions.ts';
 import { hookOf, recordHookResult, runHook } from './stage-hook.ts';
 import { commandFor, listMembers } from './text.ts';
 import type { Member } from './types.ts';
 
 export function advanceRelease(draft: Draft): Wait {
+  const hurried = hurryRollback(draft);
+  if (hurried !== undefined) return hurried;
   if (draft.status.abort) return abortMembers(draft);
   const invalid = findInvalidSpec(draft);
   if (invalid !== undefined) return invalid;
-  if (draft.status.completionTime === undefined) reopenEditedStages(draft);
+  if (draft.status.completionTime === undefined) reopenStages(draft);
   else for (const { status } of draft.stages) status.phase = 'Passed';
   for (let stage = findCurrentStage(draft); stage !== undefined; stage = findCurrentStage(draft)) {
     const wait = advanceStage(draft, stage);
@@ -33,18 +38,19 @@ export function advanceRelease(draft: Draft): Wait {
     return wait;
   }
   confirmLateMembers(draft);
+  if (draft.status.completionTime === undefined) forgetOldRecords(draft);
   draft.status.completionTime ??= timeOf(draft);
+  markReleased(draft);
   return describeCompletion(draft);
 }
 
-/** The hook and the pause have not seen an edit that a member got afterwards. */
-function reopenEditedStages(draft: Draft): void {
+/** A member can also wait after its stage's updates without an edit, as when it was moved to that stage. */
+function reopenStages(draft: Draft): void {
   for (const stage of draft.stages) {
-    const edited = stage.members.filter((member) => isAdmissible(draft, member));
-    if (edited.length === 0 || stage.status.phase === 'Pending' || stage.status.phase === 'Updating') continue;
-    reopenStage(stage);
-    announce(draft, 'Normal', 'StageStarted', `Stage ${stage.spec.name} begins again for ${listMembers(edited)}`);
+    const waiting = stage.members.filter((member) => isAdmissible(draft, member));
+    repeatStage(draft, stage, waiting);
   }
+  checkEvidence(draft);
 }
 
 /** Returns undefined if the stage has moved to its next part. */
@@ -58,11 +64,12 @@ function advanceStage(draft: Draft, stage: StageDraft): Wait | undefined {
   const retries = clusterWait === undefined ? retryMembers(draft) : undefined;
   const failures = draft.status.retrying?.length ? [] : open.flatMap((each) => findFailure(draft, each) ?? []);
   const fatal = failures.find((each) => each.stage?.spec.onFailure === 'abort');
-  if (fatal !== undefined) {
+  // An abort would either hurry a rollback that is failing, or bring back the version that it leaves.
+  if (fatal !== undefined && !draft.status.rollback) {
     startAbort(draft, fatal.message);
     return abortMembers(draft);
   }
-  const failure = retries ?? failures[0];
+  const failure = retries ?? failures[0] ?? findRevertedMembers(draft);
   // Without all members, neither the lack of a failure nor the limit of `maxFailed` is certain.
   if (clusterWait?.isUndecided) return clusterWait;
   return failure ?? findFreeze(draft) ?? clusterWait ?? findSetupMistake(draft) ?? advancePart(draft, stage);
@@ -82,6 +89,7 @@ function findFreeze(draft: Draft): Wait | undefined {
 
 function advancePart(draft: Draft, stage: StageDraft): Wait | undefined {
   const { status, spec } = stage;
+  if (draft.status.rollback && (status.phase === 'Hook' || status.phase === 'Pause')) status.unchecked = true;
   switch (status.phase) {
     case 'Pending':
       status.phase = 'Updating';
@@ -109,6 +117,7 @@ function leaveUpdates(draft: Draft, stage: StageDraft): Wait | undefined {
   );
   const mayChangeNothing =
     draft.stages.every(({ status }) => status.startTime === undefined) &&
+    !hasChange(draft, 'Forward') &&
     members.every(isUnchanged) &&
     (clusterWait === undefined || clusterWait.isUndecided);
   if (mayChangeNothing) {
@@ -116,14 +125,19 @@ function leaveUpdates(draft: Draft, stage: StageDraft): Wait | undefined {
     const message = `Waiting for members to report their status: ${listMembers(pending)}`;
     if (pending.length > 0) return { reason: 'UpdatingMembers', message, skips: pending.map(({ id }) => id) };
     if (clusterWait !== undefined) return clusterWait;
-  } else stage.status.startTime ??= timeOf(draft);
-  stage.status.phase = mayChangeNothing ? 'Confirming' : 'Hook';
+    Object.assign(stage.status, { phase: 'Confirming', unchecked: true });
+    return undefined;
+  }
+  const missing = waitForEvidence(draft, stage);
+  if (missing !== undefined) return missing;
+  stage.status.startTime ??= timeOf(draft);
+  stage.status.phase = 'Hook';
   return undefined;
 }
 
 function runPause(draft: Draft, { spec, status }: StageDraft): Wait | undefined {
   const written = pauseOf(spec);
-  const pause = written && !draft.status.promoted ? toStep({ pause: written }).pause : undefined;
+  const pause = written && !skipsChecks(draft) ? toStep({ pause: written }).pause : undefined;
   if (pause !== undefined) {
     // Rounded up, so that the pause is never shorter than its duration.
     status.pauseStartTime ??= formatRfc3339(Math.ceil(draft.nowMs / 1000) * 1000);
@@ -156,13 +170,15 @@ function runPause(draft: Draft, { spec, status }: StageDraft): Wait | undefined 
   return undefined;
 }
 
-function confirmStage(draft: Draft, { spec, status, members }: StageDraft): Wait | undefined {
+function confirmStage(draft: Draft, stage: StageDraft): Wait | undefined {
+  const { spec, status, members } = stage;
   const updated = members.filter(({ state }) => state === 'Updated');
   draft.orders.push(...updated.map((member) => ({ member, verb: 'confirm' as const })));
   if (updated.length > 0)
     return { reason: 'ConfirmingMembers', message: `Confirming the members of stage ${spec.name}` };
   announce(draft, 'Normal', 'StagePassed', `Stage ${spec.name} has passed`);
   status.phase = 'Passed';
+  status.untestedImages = listUntestedImages(draft, stage);
   status.completionTime = timeOf(draft);
   delete status.superseded;
   return undefined;
@@ -175,38 +191,4 @@ function confirmLateMembers(draft: Draft): void {
     for (const member of allMembers)
       if (member.state === 'Updated' && hasVersion(draft, member))
         draft.orders.push({ member, verb: 'confirm', isLate: true });
-}
-
-/** The members that `retry` would take up after the release has completed. */
-export const listLeftBehind = (draft: Draft, { allMembers }: StageDraft): Member[] =>
-  allMembers.filter(
-    (member) => isAdmissible(draft, member) || (member.state === 'Failed' && member.gate && hasVersion(draft, member)),
-  );
-
-/** A member that waits although nobody has skipped it must not look released, to `holdfast status` or to Flux. */
-function describeCompletion(draft: Draft): Wait {
-  const { release, status, stages } = draft;
-  const passed = `Version ${release.spec.version} has passed all stages`;
-  const hint = `set a new spec.version, or update them with ${commandFor(draft, 'retry')}`;
-  // Nobody has edited a VM that waits because Holdfast was upgraded.
-  const isEdited = (member: Member): boolean => isAdmissible(draft, member) && member.cause === undefined;
-  const edited = stages.flatMap(({ members }) => members).filter(isEdited);
-  if (edited.length > 0)
-    return {
-      reason: 'NewVersionNeeded',
-      message: `${passed}, but edits since then wait: ${listMembers(edited)}`,
-      hint,
-      verbs: ['retry'],
-    };
-  const left = stages.flatMap((stage) => listLeftBehind(draft, stage));
-  const clusters = draft.clusters.filter(
-    ({ name, state }) => state === 'failed' && draft.skipped.has(skipKey('cluster', name)),
-  );
-  const names = [...clusters.map(({ name }) => `cluster ${name}`), ...(left.length > 0 ? [listMembers(left)] : [])];
-  return {
-    reason: 'ReleaseCompleted',
-    message: names.length === 0 ? passed : `${passed}, without ${names.join(', ')}`,
-    detail: status.freeze && `${status.freeze.message}, which holds the next version`,
-    hint: left.length > 0 ? hint : undefined,
-  };
 }

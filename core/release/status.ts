@@ -1,5 +1,6 @@
 /** Completes a Release's status with its counts and conditions, and announces what has changed. */
 import type { Condition } from '../../crds/kubernetes.ts';
+import { MAX_MEMBER_RECORDS } from '../../crds/release/constants.ts';
 import type { MemberCounts, ReleaseStatus } from '../../crds/release/status.ts';
 import { offerReleaseCommands } from '../outcome/commands.ts';
 import { listWaits } from '../outcome/waiting.ts';
@@ -19,6 +20,7 @@ import {
 } from './draft.ts';
 import { listFailed } from './failures.ts';
 import { PHASE_BY_REASON, type ReleaseReason } from './reasons.ts';
+import { isReverted } from './revisions.ts';
 import type { Member } from './types.ts';
 
 /** A tool applies a Release and its members one by one, and kstatus would take a moment's gap for a failure. */
@@ -42,6 +44,7 @@ export function finishStatus(draft: Draft, wait: Wait): ReleaseStatus {
   const { status, release, nowMs } = draft;
   const previous = release.status ?? {};
   for (const stage of draft.stages) countMembers(draft, stage);
+  status.revisions = [...draft.records.values()].slice(-MAX_MEMBER_RECORDS);
   status.observedGeneration = release.metadata.generation;
   status.phase = PHASE_BY_REASON[wait.reason];
   status.currentStage = findCurrentStage(draft)?.spec.name;
@@ -88,7 +91,9 @@ function countMembers(draft: Draft, stage: StageDraft): void {
 function count(draft: Draft, stage: StageDraft, last: MemberCounts | undefined): MemberCounts {
   const { allMembers } = stage;
   const atVersion = allMembers.filter((member) => hasVersion(draft, member));
-  const done = atVersion.filter(({ state }) => state === 'Updated' || state === 'Current');
+  const done = atVersion.filter(
+    (member) => ['Updated', 'Current'].includes(member.state) && !isReverted(draft, member),
+  );
   const pending = atVersion.filter(({ state }) => state === 'Pending');
   const recount = (before: number, certain: Member[], unsure: Member[]): number =>
     Math.max(certain.length, Math.min(before, certain.length + unsure.length));
@@ -128,7 +133,8 @@ function announceWait(draft: Draft, wait: Wait, previous: Condition[]): void {
   const eventType = isStalled ? 'Warning' : EVENT_TYPES[wait.reason];
   const before = previous.find(({ type }) => type === (isStalled ? 'Stalled' : 'Ready'));
   const isNew = before?.reason !== wait.reason || release.status?.currentStage !== status.currentStage;
-  const isRepeated = wait.reason === 'ReleaseCompleted' && before?.reason === 'NewVersionNeeded';
+  const isRepeated =
+    wait.reason === 'ReleaseCompleted' && before !== undefined && release.status?.completionTime !== undefined;
   if (eventType !== undefined && isNew && !isRepeated) announce(draft, eventType, wait.reason, wait.message, wait.hint);
 }
 

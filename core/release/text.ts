@@ -2,7 +2,7 @@
 import { holdfastCommand } from '../rollout/command-text.ts';
 import type { RolloutCommand } from '../rollout/types.ts';
 import { truncateList, truncateText } from '../util/truncate.ts';
-import type { Draft } from './draft.ts';
+import { type Draft, findCurrentStage } from './draft.ts';
 import type { Member } from './types.ts';
 
 const MAX_NAMED = 3;
@@ -21,9 +21,28 @@ export function listMembers(
 export const describeVersion = ({ version }: Member): string =>
   version === undefined ? 'none' : JSON.stringify(truncateText(version, 64));
 
-export const commandFor = ({ release }: Draft, command: RolloutCommand): string =>
-  `\`${holdfastCommand(command, release)}\``;
+/** It names the version and the stage, so that it does nothing once it is out of date. */
+export function commandFor(draft: Draft, command: RolloutCommand): string {
+  const { release } = draft;
+  const stage = findCurrentStage(draft)?.spec.name;
+  const flags = [`--version ${release.spec.version}`, ...(stage === undefined ? [] : [`--stage ${stage}`])];
+  return `\`${holdfastCommand(command, release, ...flags)}\``;
+}
+
+/** The ways on from a version that someone has rejected. None of them ships it. */
+export function hintAtOtherVersion({ release, status }: Draft): string {
+  const canGoBack = !status.rollback && status.history?.some(({ outcome }) => outcome === 'Completed');
+  const rollback = holdfastCommand('rollback', release, `--version ${release.spec.version}`);
+  return `set a new spec.version${canGoBack ? `, or take this one back everywhere with \`${rollback}\`` : ''}`;
+}
+
+const SKIPPED_PARTS: Partial<Record<string, string>> = {
+  windows: 'the windows of stage',
+  hook: 'the hook of stage',
+  pods: 'the check for pods in stage',
+  pauses: "the members' pauses in stage",
+};
 
 /** Anything but a member is stored as `<what>:<name>`. */
 export const describeSkipped = (key: string): string =>
-  key.replace(/^(windows|hook):/, 'the $1 of stage ').replace(':', ' ');
+  key.replace(/^(\w+):/, (_, what: string) => `${SKIPPED_PARTS[what] ?? what} `);

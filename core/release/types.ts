@@ -48,6 +48,9 @@ export interface Member extends Judgment {
   name: string;
   uid: string;
   generation: number;
+  createdAtMs: number;
+  /** Those of its pod template. */
+  images: string[];
   labels: Record<string, string>;
   version: string | undefined;
   lastCommand?: Command;
@@ -59,6 +62,14 @@ export interface Judgment {
   gate?: ReleaseGate;
   /** What an admission is bound to. */
   revision?: string;
+  /** The hashes of its template's revision and of its stable one. Absent while its status is about an earlier spec. */
+  template?: string;
+  stable?: string;
+  /** The index of its canary step. Absent after the last one. */
+  step?: number;
+  /** It has an available pod, or is a VM that is ready. */
+  isServing: boolean;
+  /** It has the pods that it needs, which may be none. */
   isAvailable: boolean;
   isAborted: boolean;
   /** For a `Pending` member: its last status showed a failure. */

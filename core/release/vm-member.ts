@@ -3,7 +3,7 @@ import type { Command } from '../../crds/command.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
 import { createdAtMs, isFinished, OUTCOME_UNKNOWN } from '../commands/lifetime.ts';
-import { listChangedFields, needsSameAddress } from '../compute-node/machine-change.ts';
+import { hashMachines, listChangedFields, needsSameAddress } from '../compute-node/machine-change.ts';
 import { activeMigration } from '../compute-node/migration/record.ts';
 import { findCondition } from '../util/conditions.ts';
 import type { Judgment, Member } from './types.ts';
@@ -26,7 +26,13 @@ const isOff = ({ status }: ComputeNode): boolean => status?.power?.state === 'St
 
 export function judgeVm(vm: ComputeNode, lastCommand: Command | undefined): Judgment {
   const { generation } = vm.metadata;
-  const base = { revision: String(generation), isAvailable: isOff(vm) || isReady(vm), isAborted: false };
+  const base = {
+    revision: String(generation),
+    ...hashMachines(vm),
+    isServing: !isOff(vm) && isReady(vm),
+    isAvailable: isOff(vm) || isReady(vm),
+    isAborted: false,
+  };
   const restart = lastCommand && judgeRestart(vm, lastCommand);
   if (restart?.state === 'Updating' || vm.status?.observedGeneration === generation)
     return { ...base, ...(restart ?? judgeChange(vm)) };

@@ -18,6 +18,8 @@ rules:
       - abandon
       - abort
       - retry
+      - resume
+      - promote
   - apiGroups:
       - apps
     resources:
@@ -31,6 +33,8 @@ rules:
       - abandon
       - abort
       - retry
+      - resume
+      - promote
   - apiGroups:
       - apps
     resources:

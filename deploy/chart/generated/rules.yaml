@@ -180,6 +180,8 @@ controller:
       - abandon
       - abort
       - retry
+      - resume
+      - promote
   - apiGroups:
       - apps
     resources:
@@ -193,6 +195,8 @@ controller:
       - abandon
       - abort
       - retry
+      - resume
+      - promote
   - apiGroups:
       - apps
     resources:

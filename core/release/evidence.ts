@@ -1,0 +1,88 @@
+/** A stage passes only if available pods ran the version through its hook and its pause. */
+import { shortHash } from '../util/hash.ts';
+import { truncateText } from '../util/truncate.ts';
+import { announce, type Draft, reopenStage, type StageDraft, skipKey, type Wait } from './draft.ts';
+import { changeOf, hashImages, isRecorded, repeatStage } from './revisions.ts';
+import { commandFor, listMembers } from './text.ts';
+import type { Member } from './types.ts';
+
+const isWitness = ({ isServing, state }: Member): boolean => isServing && state !== 'Failed';
+
+const needsEvidence = ({ status, skipped }: Draft, { spec, members }: StageDraft): boolean =>
+  !status.rollback && members.length > 0 && !skipped.has(skipKey('pods', spec.name));
+
+/** The members from stage `index` on to which the version gives a new revision. */
+const listChanging = (draft: Draft, index: number): Member[] =>
+  draft.stages
+    .slice(index)
+    .flatMap(({ members }) => members)
+    .filter(
+      (member) => changeOf(draft, member) === 'Forward' && isRecorded(draft, member) && member.state !== 'Failed',
+    );
+
+/** Says what the stage's pods do not show. Call it once its members are updated. */
+export function findMissingEvidence(draft: Draft, stage: StageDraft): string | undefined {
+  if (!needsEvidence(draft, stage)) return undefined;
+  const subject = `No available pod of stage ${stage.spec.name} runs`;
+  const changed = stage.members.filter((member) => changeOf(draft, member) === 'Forward');
+  const relevant = changed.length > 0 ? changed : stage.members;
+  if (!relevant.some(isWitness))
+    return `${subject} version ${draft.status.version}: none in ${listMembers(relevant, () => undefined)}`;
+  // The template of a member that has just been edited no longer tells what its pods run.
+  const known = new Set(stage.status.images);
+  if (!hashImages(stage.members.filter(isWitness)).every((image) => known.has(image))) return undefined;
+  const untested = new Set(listUntestedImages(draft, stage));
+  if (untested.size === 0) return undefined;
+  const changing = listChanging(draft, stage.index);
+  const image = changing.flatMap(({ images }) => images).find((each) => untested.has(shortHash(each)));
+  if (image === undefined) return undefined;
+  const users = changing.filter(({ images }) => images.includes(image));
+  return `${subject} ${truncateText(image, 200)}, which is an image of ${listMembers(users, () => undefined)}`;
+}
+
+/**
+ * One idle shard among many does not hold up its stage, because the others run its image. But a lobby that runs says
+ * nothing about a world server that is scaled to zero, was deleted, or got another image.
+ */
+export function listUntestedImages(draft: Draft, stage: StageDraft): string[] {
+  if (!needsEvidence(draft, stage)) return [];
+  const vouching = stage.allMembers.filter((member) => isWitness(member) || draft.skipped.has(member.id));
+  const before = draft.stages
+    .slice(0, stage.index)
+    .flatMap(({ status: { images = [], untestedImages = [] } }) =>
+      images.filter((image) => !untestedImages.includes(image)),
+    );
+  const tested = new Set([...hashImages(vouching), ...before]);
+  return (stage.status.images ?? []).filter((image) => !tested.has(image));
+}
+
+export function waitForEvidence(draft: Draft, stage: StageDraft): Wait | undefined {
+  const message = findMissingEvidence(draft, stage);
+  if (message === undefined) return undefined;
+  const hint = `let a member of the stage run it, or go on regardless with ${commandFor(draft, 'skip')}`;
+  return { reason: 'VersionNotRunning', message, hint, verbs: ['skip'], skips: [skipKey('pods', stage.spec.name)] };
+}
+
+/** Starts the stages again whose hooks and pauses do not cover what is about to be admitted. */
+export function checkEvidence(draft: Draft): void {
+  for (const stage of draft.stages) {
+    const { phase, unchecked, untestedImages = [] } = stage.status;
+    const isUntested = (member: Member): boolean =>
+      member.state === 'Waiting' && hashImages([member]).some((image) => untestedImages.includes(image));
+    if (unchecked) repeatStage(draft, stage, listChanging(draft, 0));
+    else if (untestedImages.length > 0)
+      repeatStage(draft, stage, listChanging(draft, stage.index + 1).filter(isUntested));
+    else if (phase === 'Hook' || phase === 'Pause' || phase === 'Confirming') watchChecks(draft, stage);
+  }
+}
+
+/** A hook runs to its end, because it may be what crashes the pods, and must then get to fail. */
+function watchChecks(draft: Draft, stage: StageDraft): void {
+  const { status, clusters } = stage;
+  if (status.interrupted || status.hookFailure || clusters.some(({ state }) => state !== 'ready')) return;
+  const missing = findMissingEvidence(draft, stage);
+  if (missing === undefined) return;
+  announce(draft, 'Warning', 'ChecksInterrupted', `${missing}. The stage's hook and pause will begin again`);
+  if (status.phase === 'Hook' && status.hookRun !== undefined) status.interrupted = true;
+  else reopenStage(stage);
+}

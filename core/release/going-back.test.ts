@@ -1,0 +1,89 @@
+import { describe, expect, test } from 'vitest';
+import { ReleaseScenario, stageOf } from '../../test/support/fixtures/release.ts';
+
+const NAMES = ['a-1', 'b-1', 'b-2'];
+const STAGES = [stageOf('a', { pause: {}, onFailure: 'abort' }), stageOf('b', { pause: {} })];
+
+/** Version 1 has completed, and `passed` stages have passed version 2. */
+function releaseAfter(passed: number) {
+  const release = new ReleaseScenario(STAGES, NAMES).editSpec({ version: '1' });
+  release.set(NAMES, { version: '1', template: 'r1', state: 'Current', gate: undefined }).settle().commit('2');
+  for (let stage = 0; stage < passed; stage += 1) release.finishAll().send('resume');
+  return release;
+}
+
+describe('one member under the same version', () => {
+  test.each([0, 1, 2])('halts the release after %i stages, and returns', (passed) => {
+    const release = releaseAfter(passed);
+    release.sent.length = 0;
+    release.editMember('a-1', '2', 'r1').settle().finishAll();
+    expect([release.status.phase, release.sent]).toEqual(['Halted', ['admit a-1', 'confirm a-1']]);
+    expect(release.message).toMatch(/taken back from a-1.*holdfast rollback release\/shards -n games --version 2/);
+    for (const verb of ['resume', 'retry'] as const) expect(release.send(verb)).toContain('rejected');
+    release.send('skip');
+    expect(release.status.phase).not.toBe('Halted');
+  });
+
+  test('stops admissions without a failure if its annotation went back too', () => {
+    const release = releaseAfter(1).editMember('a-1', '1', 'r1').finish();
+    expect([release.position, release.named('Waiting')]).toEqual(['b VersionMismatch', ['a-1', 'b-2']]);
+  });
+
+  test('is not admitted to the revision of a version that never passed', () => {
+    const release = releaseAfter(0).commit('3').editMember('b-1', '3', 'r2').settle();
+    expect([release.position, release.named('Updating')]).toEqual(['a MemberReverted', ['a-1']]);
+  });
+});
+
+describe('a rollback', () => {
+  test.each([
+    [1, '1'],
+    [2, '1'],
+    [2, '3'],
+  ])('after %i stages, as version %s, keeps only the order, maxConcurrent and a freeze', (passed, version) => {
+    const release = releaseAfter(passed).finishAll();
+    const checks = { hook: { templateName: 'check' }, windows: [{ start: '04:00', minutes: 1 }] };
+    release.send('pause');
+    release.editSpec({ stages: STAGES.map((stage) => ({ ...stage, ...checks })) }).commit(version, 'r1');
+    expect([release.status.rollback, release.named('Waiting')]).toEqual([true, NAMES]);
+    release.send('resume');
+    for (const name of NAMES) {
+      expect(release.named('Updating')).toEqual([name]);
+      release.finish();
+    }
+    expect([release.position, release.hookRuns]).toEqual(['- ReleaseCompleted', []]);
+    expect(release.commit('2').status.rollback).toBeUndefined();
+  });
+
+  test("skips the members' own steps, but not a pause of their owner", () => {
+    const release = releaseAfter(2).commit('1', 'r1').set('a-1', { step: 0, cause: 'PausedByUser' }).settle();
+    expect(release.sent.at(-1)).toBe('admit a-1');
+    expect(release.set('a-1', { cause: undefined }).settle().sent.at(-1)).toBe('promote a-1');
+  });
+
+  test('runs its checks after all if a new revision arrives late', () => {
+    const release = releaseAfter(2).editSpec({ version: '1' }).editMember('a-1', '1', 'r1').settle().finish();
+    expect(release.position).toBe('b VersionMismatch');
+    expect(release.editMember('b-1', '1', 'r9').settle().position).toBe('a PausedByStage');
+  });
+
+  test('halts when it fails, whatever onFailure says', () => {
+    const release = releaseAfter(1).commit('1', 'r1').set('a-1', { state: 'Failed' }).settle();
+    expect([release.position, release.named('Waiting')]).toEqual(['a MembersFailed', ['b-1', 'b-2']]);
+  });
+
+  test('of an unfinished version returns all members at once on abort', () => {
+    const release = releaseAfter(1).finishAll();
+    release.send('pause');
+    release.commit('1', 'r1').send('abort');
+    expect(release.named('Updating')).toEqual(NAMES);
+    release.finish().send('resume');
+    expect(release.position).toBe('- ReleaseCompleted');
+  });
+
+  test('of a completed version is stopped by abort', () => {
+    const release = releaseAfter(2).commit('1', 'r1');
+    release.send('abort');
+    expect([release.position, release.named('Failed')]).toEqual(['a ReleaseAborted', ['a-1']]);
+  });
+});

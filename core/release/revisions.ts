@@ -1,0 +1,181 @@
+/**
+ * Keeps `status.revisions`: which revision of each member belongs to the version, and which ones it had before. Only a
+ * recorded revision is admitted. See docs/adr/0040-release-evidence.md.
+ */
+import { MAX_EARLIER_REVISIONS, MAX_STAGE_IMAGES } from '../../crds/release/constants.ts';
+import type { MemberRecord, ReleaseStatus } from '../../crds/release/status.ts';
+import { shortHash } from '../util/hash.ts';
+import { announce, type Draft, hasVersion, reopenStage, type StageDraft } from './draft.ts';
+import { listMembers } from './text.ts';
+import type { Member } from './types.ts';
+
+/** Its template is the one that the version has for it. */
+export const isRecorded = (draft: Draft, member: Member): boolean =>
+  hasVersion(draft, member) &&
+  member.template !== undefined &&
+  draft.records.get(member.id)?.revision === member.template;
+
+export const changeOf = ({ records }: Draft, { id }: Member): MemberRecord['change'] => records.get(id)?.change;
+
+export const hasChange = ({ records }: Draft, wanted: MemberRecord['change']): boolean =>
+  [...records.values()].some(({ change }) => change === wanted);
+
+/** The version changed it, and it has an earlier template again, whatever its annotation says. */
+export function isReverted({ records }: Draft, { id, template }: Member): boolean {
+  const { revision, change, released, previous, earlier = [] } = records.get(id) ?? {};
+  if (change === undefined || template === undefined || template === revision) return false;
+  return [released, previous, ...earlier].includes(template);
+}
+
+/** It got another new template under the same version. */
+export const isEdited = (draft: Draft, member: Member): boolean =>
+  hasVersion(draft, member) &&
+  member.template !== undefined &&
+  !isRecorded(draft, member) &&
+  !isReverted(draft, member);
+
+/** The version is a rollback to the last one that completed, and not from it. */
+export const isUndoingUnfinished = ({ status, records }: Draft): boolean =>
+  status.rollback === true &&
+  [...records.values()].every(({ change, revision, released }) => change !== 'Back' || revision === released);
+
+/** The members that run the version although their stage has not begun, because they are new or a user let them. */
+export function listAhead(draft: Draft): Member[] {
+  if (!hasChange(draft, 'Forward')) return [];
+  const isAhead = (member: Member): boolean => {
+    const { change = 'Back', revision = '', earlier = [] } = draft.records.get(member.id) ?? {};
+    const isRunning = member.stable === revision || (member.template === revision && member.gate === 'Passed');
+    return change !== 'Back' && isRunning && !earlier.includes(revision);
+  };
+  const ahead = draft.stages.filter(({ index, status }) => index > 0 && status.phase === 'Pending');
+  return ahead.flatMap(({ allMembers }) => allMembers.filter(isAhead));
+}
+
+export const hashImages = (members: Member[]): string[] =>
+  [...new Set(members.flatMap(({ images }) => images))].map(shortHash);
+
+/** Call first in each plan. */
+export function recordRevisions(draft: Draft): void {
+  for (const stage of draft.stages) {
+    for (const member of stage.allMembers) recordMember(draft, member);
+    const edited = stage.members.filter((member) => isEdited(draft, member) && mayJoinVersion(draft, stage, member));
+    acceptEdits(draft, stage, edited);
+    const images = hashImages(stage.allMembers.filter((member) => isRecorded(draft, member)));
+    stage.status.images = [...new Set([...(stage.status.images ?? []), ...images])].slice(0, MAX_STAGE_IMAGES);
+  }
+  if (draft.status.completionTime === undefined) decideRollback(draft);
+}
+
+function recordMember(draft: Draft, member: Member): void {
+  const { id, template, stable, state } = member;
+  if (template === undefined) return;
+  const record = draft.records.get(id) ?? { member: id, released: isNew(draft, member) ? undefined : stable };
+  draft.records.set(id, record);
+  if (!hasVersion(draft, member)) return;
+  if (record.revision === undefined) Object.assign(record, { revision: template, change: classify(record, member) });
+  // An upgrade of Holdfast makes a VM wait without an edit.
+  else if (record.revision === template && state === 'Waiting') record.change ??= classify(record, member);
+}
+
+const findLastCompleted = ({ history = [] }: ReleaseStatus): string | undefined =>
+  history.findLast(({ outcome }) => outcome === 'Completed')?.endTime;
+
+/** No version has completed with it, and it has no revision of an earlier one. */
+function isNew(draft: Draft, member: Member): boolean {
+  const { status } = draft;
+  const isOfPastVersion =
+    !hasVersion(draft, member) && status.history?.some(({ version }) => version === member.version);
+  const sinceMs = Date.parse(status.completionTime ?? findLastCompleted(status) ?? status.startTime ?? '');
+  return member.stable === member.template && !isOfPastVersion && member.createdAtMs >= sinceMs;
+}
+
+function classify({ released, previous }: MemberRecord, member: Member): MemberRecord['change'] {
+  const { template, stable, gate, kind, state } = member;
+  if (kind === 'ComputeNode' && state === 'Waiting' && template === stable) return 'Forward';
+  if (template === released) return template === stable && gate === undefined ? undefined : 'Back';
+  if (template === previous) return 'Back';
+  return released === undefined && template === stable ? 'Created' : 'Forward';
+}
+
+/**
+ * The first stage tests its own edits. That of a later stage joins the version only while the first stage can still
+ * test it. Any other edit waits for a user.
+ */
+function mayJoinVersion({ status, stages }: Draft, { index }: StageDraft, member: Member): boolean {
+  if (status.completionTime !== undefined || status.abort !== undefined) return false;
+  if (index === 0 || stages.every((each) => each.status.startTime === undefined)) return true;
+  const known = stages.slice(0, index + 1).flatMap((each) => each.status.images ?? []);
+  return stages[0]?.status.phase === 'Updating' && hashImages([member]).every((image) => known.includes(image));
+}
+
+/** Makes the members' templates a part of the version. No hook or pause up to their stage has seen them. */
+export function acceptEdits(draft: Draft, { index }: StageDraft, edited: Member[]): void {
+  if (edited.length === 0) return;
+  for (const member of edited) {
+    const record = draft.records.get(member.id)!;
+    const earlier = [...new Set([...(record.earlier ?? []), record.revision!])].slice(-MAX_EARLIER_REVISIONS);
+    Object.assign(record, { revision: member.template, change: classify(record, member), earlier });
+  }
+  for (const stage of draft.stages.slice(0, index + 1)) repeatStage(draft, stage, edited);
+}
+
+/** Does nothing unless the stage has reached its hook. */
+export function repeatStage(draft: Draft, stage: StageDraft, causes: Member[]): void {
+  if (causes.length === 0 || stage.status.phase === 'Pending' || stage.status.phase === 'Updating') return;
+  reopenStage(stage);
+  announce(draft, 'Normal', 'StageStarted', `Stage ${stage.spec.name} begins again for ${listMembers(causes)}`);
+}
+
+/**
+ * Members arrive one by one, so a version with a new name is not known to be a rollback until all have it. If a new
+ * revision arrives after all, the stages that passed unchecked begin again.
+ */
+function decideRollback(draft: Draft): void {
+  const { status, stages, records } = draft;
+  if (hasChange(draft, 'Forward')) {
+    delete status.rollback;
+    return;
+  }
+  if (status.rollback || !hasChange(draft, 'Back')) return;
+  const wasCompleted = status.history?.some(
+    ({ version, outcome }) => version === status.version && outcome === 'Completed',
+  );
+  const isKnown = ({ clusters, members }: StageDraft): boolean =>
+    clusters.every(({ state }) => state !== 'connecting') && members.every(({ id }) => records.get(id)?.revision);
+  if (!(wasCompleted || stages.every(isKnown))) return;
+  status.rollback = true;
+  announce(
+    draft,
+    'Normal',
+    'RollbackStarted',
+    `Version ${status.version} is a rollback, without hooks, pauses and windows`,
+  );
+}
+
+/** Call when the last stage has passed. */
+export function forgetOldRecords(draft: Draft): void {
+  const { records, clusters } = draft;
+  if (hasChange(draft, 'Forward')) for (const record of records.values()) delete record.previous;
+  if (clusters.some(({ state }) => state !== 'ready')) return;
+  const present = new Set(clusters.flatMap(({ members }) => members).map(({ id }) => id));
+  for (const id of records.keys()) if (!present.has(id)) records.delete(id);
+}
+
+/** Call in each plan of a completed version. A revision counts as released only while it is the member's stable one. */
+export function markReleased({ stages, records, status }: Draft): void {
+  for (const { id, stable } of stages.flatMap(({ allMembers }) => allMembers)) {
+    const record = records.get(id);
+    if (record === undefined || stable === undefined || stable === record.released) continue;
+    // A rollback must not make the version that it has left the target of the next one.
+    const previous = stable === record.revision && !status.rollback ? record.released : undefined;
+    if (stable === record.revision || stable === record.previous) Object.assign(record, { released: stable, previous });
+  }
+}
+
+/** Call when a completed version runs again. */
+export function unmarkReleased(draft: Draft): void {
+  if (draft.status.rollback) return;
+  for (const record of draft.records.values())
+    if (record.change !== undefined && record.previous !== undefined && record.released === record.revision)
+      Object.assign(record, { released: record.previous, previous: undefined });
+}
