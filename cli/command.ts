@@ -58,6 +58,9 @@ export async function runCommand(argv: readonly string[]): Promise<void> {
   // `holdfast get … | head` closes the pipe before all output is written.
   process.stdout.on('error', () => process.exit());
   const program = buildProgram();
+  // Otherwise the program takes `--version` wherever it stands, prints its own version and exits with code 0.
+  const command = program.commands.find((each) => each.name() === argv[2]);
+  if (command?.options.some(({ long }) => long === '--version')) program.enablePositionalOptions();
   try {
     // An unfinished command line must not be parsed, or its flags would take effect.
     if (argv[2] === COMPLETE_COMMAND) await printCandidates(program, argv.slice(3));

@@ -1,12 +1,14 @@
 /** `holdfast pause`, `resume`, `skip`, `retry`, `abort` and `promote`. A rejected command exits with code 1. */
 import type { Command } from 'commander';
+import { completeBinding, readTarget, resumesPastFailure } from '../client/commands/binding.ts';
 import type { WithCluster } from '../client/connections.ts';
 import { isPodMissing, sendRolloutCommand } from '../client/rollout/commands.ts';
 import { describeNoPodHooks } from '../core/commands/route.ts';
 import { UserFacingError } from '../core/errors.ts';
 import { ROLLOUT_TARGETS, type RolloutKind } from '../core/rollout/target.ts';
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../core/rollout/types.ts';
-import { getContextNamespace, type NamespaceFlags, withCluster } from './cluster.ts';
+import { type BindingFlags, readBinding } from './binding-flags.ts';
+import { getContextNamespace, hasKubeconfig, type NamespaceFlags, withCluster } from './cluster.ts';
 import { addPathOptions, type PathFlags, sendCommand } from './command-path.ts';
 import {
   addClusterOptions,
@@ -18,15 +20,14 @@ import {
 import { parseWorkloadOrRelease } from './targets.ts';
 import { getLocalUserName } from './user-name.ts';
 
-interface CommandFlags extends NamespaceFlags, PathFlags {
-  step?: string;
+interface CommandFlags extends NamespaceFlags, PathFlags, BindingFlags {
   pod?: string;
   reason?: string;
 }
 
 const DESCRIPTIONS: Record<RolloutCommand, string> = {
   pause: 'Pauses a rollout at its current step.',
-  resume: 'Resumes a paused rollout.',
+  resume: 'Resumes a paused rollout. With --revision, --version or --stage, it never passes a failure.',
   skip: 'Skips the hook or pause of the current rollout step, or failed lifecycle hooks of pods.',
   retry:
     'Retries a failed step or background hook, failed lifecycle hooks of pods or failed image pulls, or restarts an aborted rollout.',
@@ -35,11 +36,12 @@ const DESCRIPTIONS: Record<RolloutCommand, string> = {
 };
 const RELEASE_HELP: Record<RolloutCommand, string> = {
   pause: 'admits and confirms no member until `resume`, even with a new version. Admitted rollouts go on.',
-  resume: "ends `pause`, or else the stage's pause, or else continues after a halt.",
+  resume: "ends `pause`, or else the stage's pause, or the pause steps at which its members wait.",
   skip: 'passes what it now waits for: a hook, a pause, a window, or the members or clusters that it names.\nThose stay out of this version.',
   retry:
     'runs a failed hook again, restarts failed members, or undoes an abort.\nOnce it has completed: updates the members that still wait with its version.',
-  abort: 'returns the members of the current stage to their stable revisions. Earlier stages stay updated.',
+  abort:
+    'returns the members of the current stage to their stable revisions. Earlier stages stay updated.\nIn the rollback of an unfinished version: returns all members at once.',
   promote: 'turns off the remaining hooks, pauses and windows. The order and maxConcurrent still apply.',
 };
 /** Help text of `--pod`, for the commands that accept it. */
@@ -50,7 +52,7 @@ const POD_OPTIONS: Partial<Record<RolloutCommand, string>> = {
 };
 const EXAMPLES: Record<RolloutCommand, readonly string[]> = {
   pause: ['--reason "tournament tonight"'],
-  resume: ['--step 1 --reason "looks good"'],
+  resume: ['--revision lobby-7d9f8 --step 1 --reason "looks good"'],
   skip: ['--step 2 --reason "the check is broken"', '--pod lobby-x7k2p --reason "no players connected"'],
   retry: ['', '--pod lobby-x7k2p'],
   abort: ['--reason "players are disconnected"', '--pod lobby-x7k2p'],
@@ -65,12 +67,15 @@ const formatHelpFooter = (commandName: RolloutCommand): string =>
   [
     `\nFor a Release: ${RELEASE_HELP[commandName]}\n\nExamples:`,
     ...EXAMPLES[commandName].map((rest) => `  holdfast ${commandName} gamedeployment/lobby -n games ${rest}`.trimEnd()),
-    `  holdfast ${commandName} release/shards -n games`,
+    `  holdfast ${commandName} release/shards -n games --version 1.42 --stage test`,
   ].join('\n');
 
 function addRolloutCommand(program: Command, commandName: RolloutCommand): void {
   const command = addWorkloadOrReleaseArguments(program.command(commandName))
     .description(DESCRIPTIONS[commandName])
+    .option('--version <version>', 'reject the command unless the Release has this version')
+    .option('--stage <name>', 'reject the command unless the Release is at this stage')
+    .option('--revision <name>', 'reject the command unless a rollout to this revision is open')
     .option(
       '--step <n>',
       'reject the command unless the rollout is at this step, or the Release at this stage, counted from 0',
@@ -86,18 +91,17 @@ function addRolloutCommand(program: Command, commandName: RolloutCommand): void 
 
 async function send(commandName: RolloutCommand, args: string[], flags: CommandFlags): Promise<void> {
   const target = parseWorkloadOrRelease(args);
-  const input = {
-    ...readStep(flags),
-    ...(flags.reason && { reason: flags.reason }),
-    ...readPod(flags),
-  };
+  const binding = readBinding(target.kind, flags);
+  const { pod } = readPod(flags);
   const namespace = flags.namespace ?? (await getContextNamespace(flags));
   const { kind, name } = target;
   const useCluster: WithCluster = (use) => withCluster({ ...flags, namespace }, use);
-  const { pod } = input;
   if (pod !== undefined) requirePodHooks(kind);
   // Check before sending, because the command may cause the pod to be deleted.
   const isMissing = pod !== undefined && (await isPodMissing(useCluster, { namespace, name: pod }));
+  const needsObject = (commandName === 'resume' || binding.stage !== undefined) && (await hasKubeconfig(flags));
+  const object = needsObject ? await useCluster((client) => readTarget(client, { ...target, namespace })) : undefined;
+  const input = { ...completeBinding(commandName, binding, object), reason: flags.reason || undefined, pod };
   const update = { by: flags.by ?? getLocalUserName(), ...input };
   const response = await sendCommand(
     flags,
@@ -109,21 +113,23 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
     },
   );
   process.stdout.write(`${response}\n`);
+  if (resumesPastFailure(commandName, binding, object))
+    warn('passing a failure with resume is deprecated: use `holdfast skip`');
+  if (input.stage !== undefined && input.step === undefined)
+    warn(`release/${name} cannot be read, so --stage was checked only if Holdfast is 0.4.0 or newer: add --step`);
   // The hook of a deleted pod may still be waiting for a command, so a missing pod is not an error. Warn in case of a
   // typo.
-  if (isMissing) process.stderr.write(`holdfast: there is no pod ${pod} in namespace ${namespace}\n`);
+  if (isMissing) warn(`there is no pod ${pod} in namespace ${namespace}`);
+}
+
+function warn(message: string): void {
+  process.stderr.write(`holdfast: ${message}\n`);
 }
 
 function requirePodHooks(kind: RolloutKind | 'Release'): void {
   if (kind === 'Release')
     throw new UserFacingError('--pod does not apply to a Release: name the member that owns the pod', { exitCode: 2 });
   if (!ROLLOUT_TARGETS[kind].hasPodHooks) throw new UserFacingError(`--${describeNoPodHooks(kind)}`, { exitCode: 2 });
-}
-
-function readStep({ step }: CommandFlags): Pick<CommandInput, 'step'> {
-  if (step === undefined) return {};
-  if (!/^\d+$/.test(step)) throw new UserFacingError(`--step is "${step}": must be a whole number`, { exitCode: 2 });
-  return { step: Number(step) };
 }
 
 /** An unset shell variable must not turn a command for one pod into one for the whole rollout. */

@@ -53,7 +53,12 @@ const retryPrewarm: RetryPulls = async (channel, key) => (await channel.send<num
 const workloadRoute = (kind: RolloutKind, retryPulls: RetryPulls): CommandRoute => ({
   workflowId: workloadId,
   rolloutId,
-  toInput: (command) => ({ ...toCommandInput(command), pod: command.spec.pod }),
+  toInput: (command) => ({
+    ...toCommandInput(command),
+    pod: command.spec.pod,
+    // The controller checks `spec.revision`. With that field alone, `resume` passes a failed hook, as it did in 0.3.0.
+    revision: command.spec.unlessFailed ? command.spec.revision : undefined,
+  }),
   async deliver(channel, key, verb, input) {
     const recipients: Recipients = {
       rollout: () => channel.send(rolloutId(key)),

@@ -16,7 +16,7 @@ import type {
 import type { CommandInput } from '../core/rollout/types.ts';
 
 const MAX_TEXT_LENGTH = 200;
-const MAX_POD_NAME_LENGTH = 253;
+const MAX_NAME_LENGTH = 253;
 
 type Fields = Record<string, unknown>;
 
@@ -85,11 +85,11 @@ export function parseCommandInput(value: unknown): CommandInput | string {
     ...textField('by', by),
     ...textField('commandUid', commandUid),
     ...textField('reason', reason),
-    ...textField('revision', revision),
+    ...textField('revision', revision, MAX_NAME_LENGTH),
     ...textField('version', version),
     ...textField('stage', stage),
     ...(unlessFailed ? { unlessFailed: true as const } : {}),
-    ...(pod === undefined ? {} : { pod: pod.slice(0, MAX_POD_NAME_LENGTH) }),
+    ...(pod === undefined ? {} : { pod: pod.slice(0, MAX_NAME_LENGTH) }),
   };
   return step === undefined ? input : { ...input, step: Number(step) };
 }
@@ -97,5 +97,6 @@ export function parseCommandInput(value: unknown): CommandInput | string {
 const textField = (
   name: 'by' | 'commandUid' | 'reason' | 'revision' | 'version' | 'stage',
   value: unknown,
+  maxLength = MAX_TEXT_LENGTH,
 ): Pick<CommandInput, typeof name> =>
-  value === undefined || value === null ? {} : { [name]: String(value).slice(0, MAX_TEXT_LENGTH) };
+  value === undefined || value === null ? {} : { [name]: String(value).slice(0, maxLength) };

@@ -41,7 +41,7 @@ export async function findOtherCluster(
 }
 
 /** Undefined unless the workflow is running. */
-async function readMemo(temporal: Client, workflowId: string, field: string): Promise<string | undefined> {
+export async function readMemo(temporal: Client, workflowId: string, field: string): Promise<string | undefined> {
   const { status, memo } = await temporal.workflow.getHandle(workflowId).describe();
   const value = memo?.[field];
   return status.name === 'RUNNING' && typeof value === 'string' ? value : undefined;

@@ -17,3 +17,10 @@ export async function readRelease(client: KubernetesClient, { namespace, name }:
 
 export const listReleases = (client: KubernetesClient, query: ObjectQuery): Promise<Release[]> =>
   listObjects(client, releases, query);
+
+/** Returns the stage's index. @throws UserFacingError if there is no such stage. */
+export function requireStage({ metadata, spec }: Release, stage: string): number {
+  const names = spec.stages.map(({ name }) => name);
+  if (names.includes(stage)) return names.indexOf(stage);
+  throw new UserFacingError(`release/${metadata.name} has no stage ${stage}: its stages are ${names.join(', ')}`);
+}

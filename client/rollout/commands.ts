@@ -1,11 +1,14 @@
 /** Sends the commands of rollouts and Releases to Temporal. They are updates instead of signals, to get a response. */
 
+import type { Client } from '@temporalio/client';
 import { UserFacingError } from '../../core/errors.ts';
 import type { ReleaseKey } from '../../core/release/types.ts';
+import { describeWrongRevision } from '../../core/rollout/command-rejections.ts';
 import type { CommandInput, RolloutCommand } from '../../core/rollout/types.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { type ObjectRef, pods } from '../../kubernetes/resource-types.ts';
 import { type Channel, COMMAND_ROUTES } from '../../workflows/command-routes.ts';
+import { readMemo } from '../commands/other-cluster.ts';
 import { type Connections, requireTemporal, type WithCluster } from '../connections.ts';
 import { sendUpdate } from '../send-update.ts';
 import { deleteFailedLoader } from '../workload/deployment.ts';
@@ -21,6 +24,8 @@ export function sendRolloutCommand(
   return withTemporal(async (connection) => {
     const temporal = requireTemporal(connection);
     const route = COMMAND_ROUTES[key.kind];
+    if (route.rolloutId && input.revision !== undefined)
+      await requireRevision(temporal, route.rolloutId(key), input.revision);
     const channel: Channel = {
       send: (workflowId) => sendUpdate(temporal, command, input, workflowId),
       deleteFailedLoader: () => withCluster((client) => deleteFailedLoader(client, key)),
@@ -35,6 +40,15 @@ export function sendRolloutCommand(
         : route.describeMissing(key, namespace),
     );
   });
+}
+
+/** Only the rollout workflow checks `revision`, and only since 0.4.0. Pod hooks and image pulls have other workflows. */
+async function requireRevision(temporal: Client, rolloutId: string, revision: string): Promise<void> {
+  const open = await readMemo(temporal, rolloutId, 'toRevision').catch((error: unknown) => {
+    if (error instanceof Error && error.name === 'WorkflowNotFoundError') return undefined;
+    throw error;
+  });
+  if (open !== revision) throw new UserFacingError(describeWrongRevision(revision, open));
 }
 
 /** Returns false if the lookup fails, for example because the user may not read pods. */

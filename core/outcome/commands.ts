@@ -14,6 +14,10 @@ function offer(applies: Record<RolloutCommand, boolean>, position: Position | un
   return verbs.length === 0 ? undefined : { verbs, ...position };
 }
 
+/** A step hook or the background hook has failed. */
+export const isPausedByFailedHook = (conditions: Condition[] | undefined): boolean =>
+  findCondition(conditions, 'Paused', 'True')?.reason === 'PausedByStepBasedHook';
+
 /** `open` is undefined unless a rollout is open. */
 export function offerRolloutCommands(conditions: Condition[], open: Position | undefined): StatusCommands | undefined {
   const reasonOf = (wanted: string): string | undefined => findCondition(conditions, wanted, 'True')?.reason;

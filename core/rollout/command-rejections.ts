@@ -14,12 +14,15 @@ export function findRejection(
   nowMs: number,
 ): string | undefined {
   if (state.closed) return `The rollout has ended (${phaseOf(state)}): change the template to start another`;
+  if (message.revision !== undefined && message.revision !== state.toRevision)
+    return describeWrongRevision(message.revision, state.toRevision);
   if (message.step !== undefined && message.step !== state.stepIndex) return wrongStep(state, message.step);
   if (message.pod !== undefined) return findPodRejection(state, command);
   if (state.aborted && command !== 'retry')
-    return 'The rollout is aborted: send retry to start it again at step 0, or change the template';
-  if (message.unlessFailed && hasFailedHook(state))
-    return `A hook has failed in the meantime. ${describeRollout(state)}`;
+    return 'The rollout is aborted: change the template, or send retry if the template was not at fault';
+  // A `resume` that ends a `pause` command leaves the failure as it is.
+  const isGuarded = command === 'resume' && message.revision !== undefined ? !state.hold : message.unlessFailed;
+  if (isGuarded && hasFailedHook(state)) return `A hook has failed in the meantime. ${describeRollout(state)}`;
   return REJECTION_CHECKS[command](state, nowMs, message);
 }
 
@@ -82,6 +85,9 @@ export const hasFailedLifecycleHook = ({ blocked }: RolloutState): boolean =>
 
 const hasFailedHook = (state: RolloutState): boolean =>
   state.hook?.status === 'failed' || state.background?.failure !== undefined || hasFailedLifecycleHook(state);
+
+export const describeWrongRevision = (wanted: string, open: string | undefined): string =>
+  open === undefined ? `No rollout to ${wanted} is open` : `The rollout is to revision ${open}, not ${wanted}`;
 
 function wrongStep(state: RolloutState, step: number): string {
   const at = currentStep(state) ? `at step ${state.stepIndex}` : `past its last step (${state.stepIndex})`;

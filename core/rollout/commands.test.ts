@@ -91,12 +91,12 @@ const TABLE: [string, () => RolloutScenario, Record<RolloutCommand, string>][] =
     'when aborted',
     aborted,
     {
-      pause: 'rejected: The rollout is aborted: send retry to start it again',
-      resume: 'rejected: The rollout is aborted: send retry to start it again',
-      skip: 'rejected: The rollout is aborted: send retry to start it again',
+      pause: 'rejected: The rollout is aborted: change the template, or send retry',
+      resume: 'rejected: The rollout is aborted: change the template, or send retry',
+      skip: 'rejected: The rollout is aborted: change the template, or send retry',
       retry: '0 partition',
-      abort: 'rejected: The rollout is aborted: send retry to start it again',
-      promote: 'rejected: The rollout is aborted: send retry to start it again',
+      abort: 'rejected: The rollout is aborted: change the template, or send retry',
+      promote: 'rejected: The rollout is aborted: change the template, or send retry',
     },
   ],
   [

@@ -3,6 +3,7 @@
  * in the Command's status before it gets the update. A later attempt asks that run first, even if it has closed.
  */
 import { UserFacingError } from '../../core/errors.ts';
+import { describeWrongRevision } from '../../core/rollout/command-rejections.ts';
 import type { Command, CommandStatus, Delivery } from '../../crds/command.ts';
 import type { OpenRun, Runs } from './runs.ts';
 
@@ -74,6 +75,4 @@ export class Sender {
 }
 
 const wrongRevision = (revision: string, open: OpenRun | undefined): UserFacingError =>
-  new UserFacingError(
-    open ? `The rollout is to revision ${open.memo.toRevision}, not ${revision}` : `No rollout to ${revision} is open`,
-  );
+  new UserFacingError(describeWrongRevision(revision, open?.memo.toRevision));

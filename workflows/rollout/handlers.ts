@@ -55,12 +55,12 @@ export interface RolloutContext {
 }
 
 const DESCRIPTIONS: Record<RolloutCommand, string> = {
-  pause: 'Pauses the rollout; {by?, reason?, step?}',
-  resume: 'Ends the current pause; {by?, reason?, step?}, rejected if step is not the current step',
-  skip: 'Skips the hook or pause of the current step, or failed lifecycle hooks; {by?, reason?, step?, pod?}',
-  retry: 'Runs failed hooks again, or restarts an aborted rollout; {by?, reason?, step?, pod?}',
-  abort: 'Returns all pods to the stable revision; {by?, reason?, step?}',
-  promote: 'Skips all remaining steps; {by?, reason?, step?}',
+  pause: 'Pauses the rollout; {by?, reason?, revision?, step?}',
+  resume: 'Ends the current pause; {by?, reason?, revision?, step?}; with revision, it never passes a failed hook',
+  skip: 'Skips the hook or pause of the current step, or failed lifecycle hooks; {by?, reason?, revision?, step?, pod?}',
+  retry: 'Runs failed hooks again, or restarts an aborted rollout; {by?, reason?, revision?, step?, pod?}',
+  abort: 'Returns all pods to the stable revision; {by?, reason?, revision?, step?}',
+  promote: 'Skips all remaining steps; {by?, reason?, revision?, step?}',
 };
 
 /** Only Releases send these, as Commands that are bound to a revision. So they are not signals. */

@@ -94,7 +94,7 @@ describe.each(
     expect(await sendUpdate(rollout, 'abort')).toMatch(/^Aborted: pods are returning to [^.]+$/);
     for (const command of ROLLOUT_COMMANDS.filter((each) => each !== 'retry')) {
       const rejection =
-        'rejected: The rollout is aborted: send retry to start it again at step 0, or change the template';
+        'rejected: The rollout is aborted: change the template, or send retry if the template was not at fault';
       expect(await sendUpdate(rollout, command)).toBe(rejection);
     }
     expect(await sendUpdate(rollout, 'retry')).toMatch(/^Started again at step 0\. /);

@@ -75,7 +75,7 @@ export const commands: WorkloadScenarios = {
     await ns.untilPods({ 'game:1': 4 });
     const rejected = await ns.update(ns.rolloutId('lobby'), 'resume');
     expect(rejected.stdout + rejected.stderr).toContain(
-      'send retry to start it again at step 0, or change the template',
+      'change the template, or send retry if the template was not at fault',
     );
     await ns.signal(ns.rolloutId('lobby'), 'retry', { by: 'ana' });
     await ns.untilPods({ 'game:1': 2, 'game:2': 2 });

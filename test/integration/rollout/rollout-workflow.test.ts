@@ -117,7 +117,7 @@ describe('temporal workflow cancel', () => {
     });
     expect(allows.at(-1)?.allowance).toEqual({ revision: 'cancel-old', partition: 0, paused: false });
     await expect(rollout.executeUpdate('resume')).rejects.toMatchObject({
-      cause: { message: expect.stringContaining('send retry to start it again') },
+      cause: { message: expect.stringContaining('change the template, or send retry') },
     });
     await rollout.executeUpdate('retry');
     await rollout.waitForStep(1);
