@@ -7,6 +7,7 @@ import { listWorkloads } from '../client/workload/adapters.ts';
 import type { WorkloadStatusView, WorkloadView } from '../client/workload/view.ts';
 import { countMeasurements } from '../core/hooks/metric-result.ts';
 import { REPLICA_FAILURE } from '../core/outcome/deployment.ts';
+import { hasOpenRollout } from '../core/rollout/release-gate.ts';
 import { findCondition } from '../core/util/conditions.ts';
 import { HOOK_RUN_TYPE_LABEL } from '../core/well-known-keys.ts';
 import { COMPUTE_DISK, COMPUTE_NODE, COMPUTE_NODE_BACKUP, HOOK_RUN, IMAGE_LOADER, RELEASE } from '../crds/api.ts';
@@ -99,7 +100,7 @@ export function formatRolloutColumn({ spec, status }: WorkloadView): string {
   const stalled = findCondition(conditions, 'Stalled', 'True');
   if (stalled) return stalled.reason ?? 'Stalled';
   if (conditions.some(({ type }) => type === REPLICA_FAILURE)) return REPLICA_FAILURE;
-  if (status?.updateRevision === status?.currentRevision) return status?.moving === true ? 'Moving' : 'Done';
+  if (!hasOpenRollout(status)) return status?.moving === true ? 'Moving' : 'Done';
   if (status?.prewarm?.phase === 'Pulling') return `Prewarming ${status.prewarm.succeeded}/${status.prewarm.desired}`;
   if (conditions.some(({ reason }) => reason === 'PausedByRelease')) return 'PausedByRelease';
   const { length } = spec.updateStrategy?.canary?.steps ?? [];

@@ -8,7 +8,7 @@ import { HALTED_ROLLOUT_REASONS } from '../core/outcome/outcome.ts';
 import { findWait } from '../core/outcome/waiting.ts';
 import { describePulls } from '../core/prewarm/progress.ts';
 import { isBackgroundEntry } from '../core/rollout/background-hook.ts';
-import { isGateEntry } from '../core/rollout/release-gate.ts';
+import { hasOpenRollout, isGateEntry } from '../core/rollout/release-gate.ts';
 import { toSteps } from '../core/rollout/steps-hash.ts';
 import type { RolloutResult, Step, StepLogEntry } from '../core/rollout/types.ts';
 import { formatAge } from '../core/util/age.ts';
@@ -70,6 +70,8 @@ function renderMembership({ workload, rollout }: RolloutOverview): string[] {
   return [`Member of release/${name} ${versionNote}${gate === undefined ? '' : `; gate: ${gate}`}`];
 }
 
+const formatCourse = (from: string, to: string): string => (from === to ? `to ${to}` : `${from} → ${to}`);
+
 function renderRolloutHeader({ workload, rollout }: RolloutOverview, nowMs: number): string[] {
   const { currentRevision = '?', updateRevision = '?', conditions = [] } = workload.status ?? {};
   switch (rollout.from) {
@@ -78,14 +80,18 @@ function renderRolloutHeader({ workload, rollout }: RolloutOverview, nowMs: numb
     case 'result':
       return renderResultHeader(rollout.result);
     case 'status': {
-      const summary =
-        currentRevision === updateRevision ? `At ${currentRevision}` : `Rollout ${currentRevision} → ${updateRevision}`;
+      const summary = hasOpenRollout(workload.status)
+        ? `Rollout ${formatCourse(currentRevision, updateRevision)}`
+        : `At ${currentRevision}`;
       return [`${summary}, according to the workload status`, `Temporal: ${rollout.why}`];
     }
     case 'run': {
       const { view, fromRevision, toRevision, blocked } = rollout.report;
       const phase = describePhase(rollout.report, rollout.startedAt, nowMs);
-      const lines = [`Rollout ${view.number}: ${fromRevision} → ${toRevision}, ${phase}`, readViewText(view).summary];
+      const lines = [
+        `Rollout ${view.number}: ${formatCourse(fromRevision, toRevision)}, ${phase}`,
+        readViewText(view).summary,
+      ];
       if (view.backgroundHook?.status === 'running')
         lines.push(`Background hook: HookRun ${view.backgroundHook.hookRun} is running`);
       if (view.skipReason) lines.push(`The steps are skipped because of ${view.skipReason}`);
@@ -116,7 +122,7 @@ function renderResultHeader({
   endedAt,
 }: RolloutResult): string[] {
   const took = formatAge(Date.parse(startedAt), Date.parse(endedAt));
-  return [`Rollout ${number}: ${fromRevision} → ${toRevision}`, `${outcome} at ${endedAt} after ${took}`];
+  return [`Rollout ${number}: ${formatCourse(fromRevision, toRevision)}`, `${outcome} at ${endedAt} after ${took}`];
 }
 
 /** Renders the steps of a running rollout, or the step log of a finished one. */
@@ -128,7 +134,7 @@ function renderSteps(overview: RolloutOverview, nowMs: number, width: number): s
   if (steps.length === 0 || rollout.from === 'nothing') return '';
   const reached = isRunning ? rollout.report.view.stepIndex : (workload.status?.currentStepIndex ?? steps.length);
   // No step begins before the admission.
-  const index = findMembership(workload, rollout)?.gate === 'Waiting' ? -1 : reached;
+  const index = findMembership(workload, rollout)?.gate === 'Waiting' && reached < steps.length ? -1 : reached;
   const log = isRunning ? rollout.report.log : [];
   const stored = workload.status?.pauseConditions?.[0];
   const pause = isRunning ? rollout.report.view.pause : stored && { startedAtMs: Date.parse(stored.startTime ?? '') };

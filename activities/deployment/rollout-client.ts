@@ -106,6 +106,7 @@ export class RolloutClient {
       spec,
       skipReason,
       followsAbort: record.followsAbort,
+      hasPodsToReturn: record.hasPodsToReturn,
       resumeAt: record.startsAborted && { stepIndex: 0, paused: false, aborted: true },
     });
     // A run that is taken over responds with its allowance.
@@ -151,10 +152,7 @@ export class RolloutClient {
   #start(
     { metadata: { uid = '' } }: Deployment,
     { from: fromRevision, to: toRevision, rolledBack }: RolloutRecord,
-    rest: Pick<
-      StartRolloutRequest,
-      'number' | 'firstNumber' | 'takesFirstAllowance' | 'spec' | 'skipReason' | 'followsAbort' | 'resumeAt'
-    >,
+    rest: Omit<StartRolloutRequest, 'key' | 'uid' | 'fromRevision' | 'toRevision' | 'rolledBack'>,
   ): Promise<StartedRollout> {
     return startRollout(
       this.#ports.runs,

@@ -87,6 +87,7 @@ export interface StartRolloutRequest {
   >;
   skipReason?: SkipReason;
   followsAbort?: true;
+  hasPodsToReturn?: true;
   /** The step and pause state from which to continue a terminated workflow run. */
   resumeAt?: ResumePoint;
   /** The caller takes the first allowance of a new run from the result, if possible, and not from a signal. */

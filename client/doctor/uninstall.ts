@@ -2,6 +2,7 @@
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { hasCanaryAnnotation, isPausedForm } from '../../core/deployment/forms.ts';
 import { readRecord } from '../../core/deployment/rollout-record.ts';
+import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -42,14 +43,14 @@ export const checkBeforeUninstall = (context: DoctorContext): Promise<CheckResul
 const argsOf = ({ kind = '', metadata: { name, namespace } }: KubernetesObject): string =>
   `${kind.toLowerCase()}/${name}${namespace === undefined ? '' : ` -n ${namespace}`}`;
 
-const hasOpenRollout = ({ status }: GameWorkload): boolean =>
-  status?.currentRevision !== status?.updateRevision ||
+const isRollingOut = ({ status }: GameWorkload): boolean =>
+  hasOpenRollout(status) ||
   status?.conditions?.some(({ type, reason }) => type === 'Ready' && reason === 'RolloutInProgress') === true;
 
 async function findOpenRollouts({ client }: DoctorContext): Promise<Finding[]> {
   const games = [...(await listAll(client, gameDeployments)), ...(await listAll(client, gameStatefulSets))];
   const plain = (await listAll(client, deployments)).filter((deployment) => readRecord(deployment) !== undefined);
-  const findings = [...games.filter(hasOpenRollout), ...plain].map((workload) => {
+  const findings = [...games.filter(isRollingOut), ...plain].map((workload) => {
     const target = argsOf(workload);
     // `promote` does not end the wait for a Release.
     const verb = workload.status?.conditions?.some(({ reason }) => reason === 'PausedByRelease') ? 'skip' : 'promote';

@@ -45,6 +45,6 @@ export const getReleaseCommand = (name: string, { metadata: { namespace } }: Wor
 export function describeAdmission(workload: WorkloadView, mayBeStable: boolean): string[] {
   const name = findMembership(workload)?.name;
   if (name === undefined) return [];
-  const subject = mayBeStable ? 'Unless it returns to the stable revision, the rollout' : 'The rollout';
+  const subject = mayBeStable ? 'Unless it only finishes an abort or changes no pod, the rollout' : 'The rollout';
   return [`${subject} waits until release/${name} admits it: see \`${getReleaseCommand(name, workload)}\`.`];
 }

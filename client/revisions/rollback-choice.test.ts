@@ -151,11 +151,15 @@ describe('rollback description', () => {
   });
 });
 
-test('a member waits for its Release, unless it returns to the stable revision', () => {
+test('a member waits for its Release, unless no pod has left the stable revision', () => {
   const effects = (history: History): string => {
     history.workload.metadata.labels = { 'holdfast.dev/release': 'shards' };
     return describeRollback(history, chooseRollbackTarget(history, undefined)).join('\n');
   };
   expect(effects(aHistory())).toContain('The rollout waits until release/shards admits it');
-  expect(effects(aMidRolloutHistory())).not.toContain('release/shards');
+  const history = aMidRolloutHistory();
+  for (const entry of history.entries) entry.pods = 1;
+  expect(effects(history)).toContain('The rollout waits until release/shards admits it');
+  for (const entry of history.entries) entry.pods = Number(entry === history.stable);
+  expect(effects(history)).not.toContain('release/shards');
 });

@@ -4,6 +4,7 @@ import { UserFacingError } from '../../core/errors.ts';
 import { findContainer } from '../../core/pods/containers.ts';
 import { diffRevisions, resizeOf } from '../../core/pods/in-place/diff.ts';
 import { equalTemplates } from '../../core/revisions/normalize-template.ts';
+import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { stepsOf } from '../../core/rollout/steps-hash.ts';
 import { SUSPEND_ANNOTATION } from '../../core/well-known-keys.ts';
 import { isSuspended } from '../../core/workload/suspension.ts';
@@ -73,8 +74,13 @@ export function warnAboutTarget(history: History, entry: HistoryEntry): string[]
 
 /** True if pods still run a revision other than the stable one, or the status still reports a rollout. */
 const isInProgress = ({ workload: { status = {} }, entries, stable }: History): boolean =>
-  status.currentRevision !== status.updateRevision ||
-  entries.some(({ name, pods }) => pods > 0 && name !== stable?.name);
+  hasOpenRollout(status) || entries.some(({ name, pods }) => pods > 0 && name !== stable?.name);
+
+function waitsIfMember({ workload, entries, stable }: History, entry: HistoryEntry): boolean {
+  if (entry.name !== stable?.name) return true;
+  const isAborted = workload.status?.conditions?.some(({ reason }) => reason === 'RolloutAborted');
+  return !isAborted && entries.some(({ name, pods }) => pods > 0 && name !== entry.name);
+}
 
 /** Describes the effects of the rollback on pods, one per line. */
 export function describeRollback(history: History, entry: HistoryEntry): string[] {
@@ -90,7 +96,7 @@ export function describeRollback(history: History, entry: HistoryEntry): string[
   return [
     summary,
     describeChange(history, entry),
-    ...(entry.name === stable?.name ? [] : describeAdmission(workload, false)),
+    ...(waitsIfMember(history, entry) ? describeAdmission(workload, false) : []),
     ...(updateStrategy?.paused === true ? [`No pod is updated while ${pausedPathOf(workload)} is true.`] : []),
     ...(isSuspended(history.workload.metadata)
       ? [`No pod is changed while the workload has the annotation ${SUSPEND_ANNOTATION}.`]

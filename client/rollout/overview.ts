@@ -1,6 +1,7 @@
 /** Reads a workload, its pods and its rollout. Falls back to the workload status if Temporal is unavailable. */
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import { formatErrorLine } from '../../core/errors.ts';
+import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
 import { ROLLOUT_SUMMARY_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -102,8 +103,9 @@ async function readWithoutRun(
   client: KubernetesClient,
   workload: WorkloadView,
 ): Promise<RolloutLookup> {
-  const { updateRevision, currentRevision = updateRevision } = workload.status ?? {};
-  if (!updateRevision || updateRevision === currentRevision) return await readLastSummary(client, workload);
+  const { updateRevision, currentRevision } = workload.status ?? {};
+  if (!updateRevision || !currentRevision || !hasOpenRollout(workload.status))
+    return await readLastSummary(client, workload);
   const why = `namespace ${temporal.options.namespace} has no run of this rollout yet, or serves another cluster`;
   return { from: 'status', why };
 }
@@ -113,8 +115,7 @@ async function readWithoutTemporal(
   workload: WorkloadView,
   why: string,
 ): Promise<RolloutLookup> {
-  const { updateRevision, currentRevision } = workload.status ?? {};
-  if (updateRevision !== currentRevision) return { from: 'status', why };
+  if (hasOpenRollout(workload.status)) return { from: 'status', why };
   const summary = await readLastSummary(client, workload);
   return summary.from === 'nothing' ? { from: 'status', why } : summary;
 }

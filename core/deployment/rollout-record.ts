@@ -32,6 +32,8 @@ export interface RolloutRecord {
   startsAborted?: true;
   /** For a member of a Release: the previous rollout was aborted, and its pods may still be returning. */
   followsAbort?: true;
+  /** For a member that returns to its stable revision: another ReplicaSet had pods when the return began. */
+  hasPodsToReturn?: true;
   /** Absent until the workflow has started. */
   last?: Permit;
   /** The sequence number for which `reached` was sent. */

@@ -40,7 +40,9 @@ function chooseReplicaSet(snapshot: Snapshot, record: RolloutRecord | undefined)
     return held === newSet || sets.some(isActive) ? undefined : held;
   }
   const stable = sets.find(({ metadata }) => metadata.name === record?.from);
-  const isHeldBack = isAborted(record) || Number.parseInt(String(record?.last?.allowance.partition), 10) !== 0;
+  const isWaiting = record?.last?.view.release?.gate === 'Waiting' && snapshot.budget.isRolling;
+  const isHeldBack =
+    isAborted(record) || isWaiting || Number.parseInt(String(record?.last?.allowance.partition), 10) !== 0;
   if (stable !== undefined && (isActive(stable) || isHeldBack || !sets.some(isActive))) return stable;
   return sets.toSorted((a, b) => sizeOf(a) - sizeOf(b) || lowestRevisionFirst(a, b)).at(-1);
 }

@@ -29,11 +29,28 @@ function needsScaling({ deployment, form, sets, budget, isHeld, partition, targe
 function scaleOnly(snapshot: Snapshot): Sizes {
   const { deployment, form, sets, budget, target, stable, partition, goals, prewarmHold } = snapshot;
   const active = sets.filter(isActive);
+  if (snapshot.isUnadmitted && exists(stable ?? target)) return scaleUnadmitted(snapshot, stable ?? target);
   const isStableEmpty = form !== 'paused' && stable !== undefined && !isActive(stable);
   if (partition > 0 && active.length > (isStableEmpty ? 0 : 1))
     return withCurrentSizes(active, scaleToward(sets, new Map([...goals].filter(([set]) => exists(set))), budget));
   const preferred = partition > 0 || prewarmHold !== undefined ? stable : [target].find(exists);
   return spareAbandoned(snapshot, scale({ sets, preferred, budget, statusReplicas: deployment.status?.replicas ?? 0 }));
+}
+
+/** Adds pods at the stable revision, and removes those of other revisions first. It replaces none. */
+export function scaleUnadmitted({ form, sets, budget }: Snapshot, stable: ReplicaSet): Sizes {
+  const active = sets.filter(isActive);
+  // Recreate never runs two revisions at once. In the paused form, the native controller scales a single ReplicaSet.
+  if (active.length === 1 && (!budget.isRolling || form === 'paused')) return new Map([[active[0]!, budget.replicas]]);
+  let surplus = sumOf(sets, sizeOf) - budget.replicas;
+  if (surplus < 0) return withCurrentSizes(active, new Map([[stable, sizeOf(stable) - surplus]]));
+  const sizes: Sizes = new Map();
+  for (const set of active.toSorted((left, right) => Number(left === stable) - Number(right === stable))) {
+    const removed = Math.min(surplus, sizeOf(set));
+    sizes.set(set, sizeOf(set) - removed);
+    surplus -= removed;
+  }
+  return sizes;
 }
 
 /** Proportional scaling would start pods of an aborted or abandoned canary. The stable ReplicaSet gets them instead. */

@@ -52,6 +52,8 @@ export interface Snapshot extends Revisions {
   goals: Sizes;
   /** No pod is replaced. Scaling continues. */
   isHeld: boolean;
+  /** Held until its Release admits it. */
+  isUnadmitted: boolean;
   isReached: boolean;
   /** A canary without pods proves nothing, so the rollout does not advance until the Deployment is scaled up. */
   awaitsReplicas: boolean;
@@ -103,6 +105,7 @@ export function buildSnapshot(input: DeploymentInput): Snapshot {
     partition,
     goals,
     isHeld,
+    isUnadmitted,
     isReached,
     awaitsReplicas,
     imageLoader,
@@ -114,7 +117,7 @@ export function buildSnapshot(input: DeploymentInput): Snapshot {
 function awaitsAdmission(record: RolloutRecord | undefined, { safeguards }: DeploymentRolloutSpec): boolean {
   if (record?.last !== undefined) return record.last.view.release?.gate === 'Waiting';
   const isMember = record !== undefined && safeguards?.release !== undefined;
-  return isMember && needsAdmission({ fromRevision: record.from, toRevision: record.to });
+  return isMember && needsAdmission({ ...record, fromRevision: record.from, toRevision: record.to });
 }
 
 function hasChecksLeft(record: RolloutRecord | undefined, { steps, safeguards }: DeploymentRolloutSpec): boolean {

@@ -25,16 +25,25 @@ export function openRollout(all: ReplicaSets, previous: RolloutRecord | undefine
   const to = newSet.metadata.name;
   if (previous?.to === to || (previous === undefined && isCurrent(all))) return undefined;
   const held = usesLabels ? findHeldStable(sets) : undefined;
-  // A first revision that never served is nothing to keep or to return to.
+  // A first revision that never served is nothing to keep or to return to. A member's next one waits all the same.
   const isFirst = previous ? previous.from === previous.to && !previous.rolledBack : usesLabels && held === undefined;
-  const hasNeverServed = isFirst && sumOf(sets, availableOf) === 0;
+  const hasNeverServed = isFirst && !all.isMember && sumOf(sets, availableOf) === 0;
   const idle = all.isMember ? oldSets.toSorted(lowestRevisionFirst).at(-1) : undefined;
   const stable = findStable(all, previous) ?? held ?? findOldestActive(oldSets) ?? idle;
   const from = stable === undefined || hasNeverServed ? to : stable.metadata.name;
   const record = { from, to, rolledBack: (previous?.from ?? held?.metadata.name) === to, spec: '' };
   const wasAborted = usesLabels && previous === undefined && from !== to && isHeldAs(newSet, 'aborted');
   if (wasAborted) return { ...record, startsAborted: true };
-  return all.isMember && isUndoing(previous?.last?.view) ? { ...record, followsAbort: true } : record;
+  return all.isMember ? withGateFacts(record, previous, oldSets.filter(isActive)) : record;
+}
+
+function withGateFacts(
+  record: RolloutRecord,
+  previous: RolloutRecord | undefined,
+  others: ReplicaSet[],
+): RolloutRecord {
+  if (isUndoing(previous?.last?.view)) return { ...record, followsAbort: true };
+  return record.from === record.to && others.length > 0 ? { ...record, hasPodsToReturn: true } : record;
 }
 
 function isCurrent({ sets, newSet, oldSets, usesLabels }: ReplicaSets): boolean {

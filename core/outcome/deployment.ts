@@ -80,7 +80,7 @@ function findFailure(
   const stalled = findCondition(conditions, 'Stalled');
   if (stalled !== undefined && (record?.to === target || START_PROBLEMS.has(stalled.reason ?? ''))) {
     // A new record is stored before the conditions of the previous rollout are removed.
-    const isAboutRun = stalled.reason === 'RolloutAborted' || stalled.reason === 'HookFailed';
+    const isAboutRun = ['RolloutAborted', 'HookFailed', 'ProgressDeadlineExceeded'].includes(stalled.reason ?? '');
     if (!isAboutRun || record?.last !== undefined) return stalled;
   }
   const progressing = findCondition(conditions, 'Progressing');

@@ -8,6 +8,7 @@ import { resolvePartition } from '../deployment/partition.ts';
 import { isActive, outcomeOf, sizeOf, sumOf } from '../deployment/replica-sets.ts';
 import { splitReplicas } from '../deployment/rolling.ts';
 import { isAborted, isCompleted, type Permit, readRecord } from '../deployment/rollout-record.ts';
+import { scaleUnadmitted } from '../deployment/sizes.ts';
 import { findDeploymentSkipReason } from '../deployment/skip-steps.ts';
 import { buildSnapshot, type Snapshot } from '../deployment/snapshot.ts';
 import { hasReleaseLabel } from '../release/label.ts';
@@ -86,12 +87,12 @@ function outlineRollout(state: DeploymentState, snapshot: Snapshot, isPaused: bo
   const { steps } = rolloutSpec;
   const before = typeof state.settings.live === 'object' ? (state.settings.live.steps ?? []).map(toStep) : [];
   const view = record?.last?.view;
-  const isForward = rollout?.state === 'starts' || rollout?.state === 'continues';
+  const isStillReturning = view?.release?.isReturning === true && !isAborted(record);
   const isMember = hasCanaryAnnotation(deployment) && hasReleaseLabel(deployment);
   const applies: [WaitReason, boolean][] = [
     ['Paused', isPaused && rollout !== undefined && rollout.state !== 'staysAborted'],
     ['Prewarm', rollout?.state === 'starts' && prewarmHold !== undefined],
-    ['Release', isForward && isMember && (view === undefined || view.release?.gate === 'Waiting')],
+    ['Release', rollout !== undefined && isMember && (snapshot.isUnadmitted || isStillReturning)],
   ];
   return {
     rollout,
@@ -120,7 +121,12 @@ function reach(sets: ReplicaSet[], snapshot: Snapshot, allowance: Allowance): Re
 }
 
 /** Scaling goes on while a rollout waits. */
-function scaleStable(sets: ReplicaSet[], { stable, budget }: Snapshot): ReplicaSet[] {
+function scaleStable(sets: ReplicaSet[], snapshot: Snapshot): ReplicaSet[] {
+  const { stable, target, budget, isUnadmitted } = snapshot;
+  if (isUnadmitted) {
+    const sizes = scaleUnadmitted(snapshot, stable ?? target);
+    return sets.map((set) => withSize(set, sizes.get(set) ?? sizeOf(set)));
+  }
   const missing = budget.replicas - sumOf(sets, sizeOf);
   return sets.map((set) =>
     set.metadata.name === stable?.metadata.name ? withSize(set, Math.max(0, sizeOf(set) + missing)) : set,

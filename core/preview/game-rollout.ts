@@ -41,7 +41,11 @@ export function outlineGameRollout(
   const { workload, updateRevision, pods } = observed;
   const state = readWorkflowState(live, observed);
   const perRevision = Object.fromEntries([...Map.groupBy(pods, revisionOf)].map(([name, all]) => [name, all.length]));
-  const firstCreation = isFirstCreation({ ...observed, hasNeverServed: state.hasNeverServed });
+  const firstCreation = isFirstCreation({
+    ...observed,
+    workload: { ...workload, status: live?.status } as GameWorkload,
+    hasNeverServed: state.hasNeverServed,
+  });
   const observation = { updateRevision, firstCreation, counts: { perRevision } };
   const isSkipped = canSkipRollout(state, observation);
   if (isSkipped) markRevisionStable(state, observation);
@@ -82,11 +86,17 @@ function describeRollout(
   return { state: 'starts', ...revisions, supersedes: open, ...(skipReason ? { skipReason } : { backgroundHook }) };
 }
 
+function awaitsAdmission(live: GameWorkload | undefined, input: Input, rollout: RolloutPreview | undefined): boolean {
+  if (rollout === undefined || rollout.state === 'staysAborted') return false;
+  if (rollout.state === 'starts') return true;
+  if (rollout.supersedes === undefined) return live?.status?.release?.gate === 'Waiting';
+  return !isAborted(live) && input.pods.some((pod) => revisionOf(pod) !== rollout.toRevision);
+}
+
 function listWaits(live: GameWorkload | undefined, input: Input, rollout: RolloutPreview | undefined): WaitReason[] {
   const { workload, updateRevision } = input;
   const { spec, metadata } = workload;
   const isForward = rollout?.state === 'starts' || rollout?.state === 'continues';
-  const isUnadmitted = rollout?.state === 'starts' || live?.status?.release?.gate === 'Waiting';
   // With this annotation, the pause is that of a canary step, which Holdfast has written to the spec.
   const isPausedByUser = spec.updateStrategy?.paused === true && !metadata.annotations?.[PAUSED_AT_ANNOTATION];
   const allowance = { revision: updateRevision, partition: 0, paused: false };
@@ -94,7 +104,7 @@ function listWaits(live: GameWorkload | undefined, input: Input, rollout: Rollou
     ['Suspended', isSuspended(metadata)],
     ['Paused', rollout !== undefined && isPausedByUser],
     ['Prewarm', isForward && assessPrewarm({ ...input, allowance }).isHolding],
-    ['Release', isForward && isUnadmitted && hasReleaseLabel(workload)],
+    ['Release', hasReleaseLabel(workload) && awaitsAdmission(live, input, rollout)],
   ];
   return applies.flatMap(([reason, isTrue]) => (isTrue ? [reason] : []));
 }

@@ -36,8 +36,11 @@ export function listPhases(outline: RolloutOutline): Phase[] {
   return [...suspension, { allowance: getWaitingAllowance(outline, first), step: { waitsFor: waits } }, ...phases];
 }
 
-function getWaitingAllowance({ waits, followsAbort, stableRevision }: RolloutOutline, first: Allowance): Allowance {
-  if (waits.includes('Release'))
+function getWaitingAllowance(
+  { rollout, waits, followsAbort, stableRevision }: RolloutOutline,
+  first: Allowance,
+): Allowance {
+  if (waits.includes('Release') && rollout?.state !== 'rollsBack')
     return followsAbort
       ? { revision: stableRevision, partition: 0, paused: waits.includes('Paused') }
       : { ...first, partition: ALL_OLD, paused: true };

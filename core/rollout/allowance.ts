@@ -1,6 +1,6 @@
 /** Computes the allowance for the current step. The planner resolves it to pod counts. */
 import type { Allowance } from '../workload/plan/types.ts';
-import { isAwaitingAdmission, isPaused, type RolloutState } from './state.ts';
+import { isAwaitingAdmission, isMemberReturn, isPaused, type RolloutState } from './state.ts';
 import { hasSpecPartition } from './target.ts';
 import type { Step } from './types.ts';
 
@@ -22,7 +22,9 @@ export function effectivePartition(steps: Step[], index: number): Allowance['par
 export function allowanceOf(state: RolloutState): Allowance {
   if (state.aborted) return { revision: state.fromRevision, partition: 0, paused: false };
   if (state.release?.isReturning) return { revision: state.fromRevision, partition: 0, paused: isPaused(state) };
-  if (isAwaitingAdmission(state)) return { revision: state.toRevision, partition: ALL_OLD, paused: true };
+  // In a return, a partition would make a scale-in keep the pods of the abandoned revision.
+  if (isAwaitingAdmission(state))
+    return { revision: state.toRevision, partition: isMemberReturn(state) ? 0 : ALL_OLD, paused: true };
   const isUnlimited = state.rolledBack || (!hasSpecPartition(state) && state.steps.length === 0);
   const partition = isUnlimited ? 0 : effectivePartition(state.steps, state.stepIndex);
   return { revision: state.toRevision, partition, paused: isPaused(state) };

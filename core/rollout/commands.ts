@@ -8,7 +8,7 @@ import { findRejection, hasFailedLifecycleHook } from './command-rejections.ts';
 import { abortRollout, leaveSteps } from './exit-steps.ts';
 import { dropHook, hookEntry, isHookWaitingForPods, requestHookRun } from './hook-step.ts';
 import { closeGateForRetry, isAtGate, moveGate } from './release-gate.ts';
-import { copyState, currentStep, type RolloutState, skipsSteps } from './state.ts';
+import { copyState, currentStep, isMemberReturn, type RolloutState, skipsSteps } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
 import type { CommandInput, RolloutCommand } from './types.ts';
 import { describeRollout } from './view.ts';
@@ -146,8 +146,14 @@ function restart(draft: RolloutState, message: CommandInput, nowMs: number): str
   return draft.skipReason ? 'Started again' : 'Started again at step 0';
 }
 
+/** A member's return already heads where an abort would, so it only stops waiting. */
 function abort(draft: RolloutState, message: CommandInput, nowMs: number): undefined {
-  abortRollout(draft, message, nowMs);
+  if (isMemberReturn(draft)) {
+    if (draft.hold) releaseHold(draft, draft.hold, message, nowMs);
+    moveGate(draft, 'Passed', 'skipped', message, nowMs);
+  } else {
+    abortRollout(draft, message, nowMs);
+  }
 }
 
 function promote(draft: RolloutState, message: CommandInput, nowMs: number): string {

@@ -61,13 +61,37 @@ describe('before admission', () => {
     expect([rollout.allowance?.revision, gateOf(rollout)]).toEqual(['lobby-new', 'Admitted']);
   });
 
-  test('a return to the stable revision does not wait', () => {
-    const rollout = waiting([], { toRevision: 'lobby-old', rolledBack: true }).reach(0);
-    expect(rollout.result?.outcome).toBe('Completed');
-  });
-
   test('a rollout that skips its steps waits too', () => {
     expect(waiting([{ partition: 1 }], { skipReason: 'rollbackWindow' }).allowance).toEqual(HELD);
+  });
+});
+
+describe('a return to the stable revision', () => {
+  const returning = (start: Partial<RolloutStart> = {}) =>
+    waiting([{ pause: {} }], { toRevision: 'lobby-old', rolledBack: true, hasPodsToReturn: true, ...start });
+
+  test('waits, also in a new run, and then needs neither steps nor a confirmation', () => {
+    const rollout = returning({ resumeAt: resumePointOf(returning().state.view), hasPodsToReturn: undefined });
+    expect([rollout.reach(0).allowance, gateOf(rollout)]).toEqual([{ ...RETURN, paused: true }, 'Waiting']);
+    rollout.sendFromRelease('admit');
+    expect([rollout.allowance, gateOf(rollout)]).toEqual([RETURN, 'Admitted']);
+    expect(rollout.reach(0).result?.outcome).toBe('Completed');
+  });
+
+  test.each([{ hasPodsToReturn: undefined }, { followsAbort: true as const }])('does not wait with %o', (start) => {
+    expect(returning(start).reach(0).result?.outcome).toBe('Completed');
+  });
+
+  test.for([['skip'], ['abort'], ['pause', 'abort', 'abort']] as const)('completes after %s', (commands) => {
+    const rollout = returning();
+    for (const command of commands) rollout.send(command);
+    expect(rollout.reach(0).result?.outcome).toBe('Completed');
+  });
+
+  test('stays aborted in workflow version 8', () => {
+    const rollout = returning({ rulesVersion: 8, hasPodsToReturn: undefined });
+    rollout.send('abort');
+    expect(rollout.reach(0).state.view.phase).toBe('Aborted');
   });
 });
 

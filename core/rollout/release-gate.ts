@@ -7,7 +7,14 @@ import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
-import { currentStep, isAwaitingAdmission, isoSeconds, type RolloutStart, type RolloutState } from './state.ts';
+import {
+  currentStep,
+  isAwaitingAdmission,
+  isMemberReturn,
+  isoSeconds,
+  type RolloutStart,
+  type RolloutState,
+} from './state.ts';
 import { closeEntry, ensureEntry } from './step-log.ts';
 import type { CommandInput, ReleaseView, RolloutText, RolloutView, StepLogEntry } from './types.ts';
 
@@ -16,23 +23,30 @@ const CONFIRMATION_ENTRY = 'confirmation by the release';
 
 export const isGateEntry = ({ what }: StepLogEntry): boolean => what === ADMISSION_ENTRY || what === CONFIRMATION_ENTRY;
 
-/** A return to the stable revision never waits. Nor does a first revision, which has nothing to keep. */
-export const needsAdmission = (rollout: { fromRevision: string; toRevision: string }): boolean =>
-  rollout.fromRevision !== rollout.toRevision;
+type Course = Pick<RolloutStart, 'fromRevision' | 'toRevision' | 'hasPodsToReturn' | 'followsAbort'>;
+
+/** A first revision has nothing to keep. A return to the stable revision waits if it changes pods that no abort is returning. */
+export const needsAdmission = ({ fromRevision, toRevision, hasPodsToReturn, followsAbort }: Course): boolean =>
+  fromRevision !== toRevision || (hasPodsToReturn === true && followsAbort !== true);
+
+/** The revisions alone do not show a member's return to its stable revision, which can wait for days. */
+export const hasOpenRollout = (
+  status: Pick<GameWorkloadStatus, 'currentRevision' | 'updateRevision' | 'release'> = {},
+): boolean => status.updateRevision !== status.currentRevision || status.release !== undefined;
 
 /** Whether the successor of a rollout with this view has to finish an abort. */
 export const isUndoing = (view: RolloutView | null | undefined): boolean =>
   view?.phase === 'Aborted' || view?.release?.isReturning === true;
 
 /** A run that replaces a terminated one takes over its gate. */
-export function openGate(state: RolloutState, { resumeAt, followsAbort }: RolloutStart, nowMs: number): void {
+export function openGate(state: RolloutState, start: RolloutStart, nowMs: number): void {
   const name = state.safeguards?.release;
   if (name === undefined) return;
-  const { gate = 'Waiting', deletedAtMs, isReturning = followsAbort } = resumeAt?.release ?? {};
-  const restored = gate === 'Updated' ? 'Admitted' : gate;
+  const first = needsAdmission(start) ? 'Waiting' : 'Passed';
+  const { gate = first, deletedAtMs, isReturning = start.followsAbort } = start.resumeAt?.release ?? {};
   state.release = {
     name,
-    gate: needsAdmission(state) ? restored : 'Passed',
+    gate: gate === 'Updated' ? 'Admitted' : gate,
     sinceMs: nowMs,
     ...(deletedAtMs === undefined ? {} : { deletedAtMs }),
   };
@@ -78,7 +92,11 @@ export function closeGateForRetry(state: RolloutState, nowMs: number): void {
 
 /** Unlike the first wait, this one does not pause the allowance, because new pods must get the new revision. */
 export const isAwaitingConfirmation = (state: RolloutState): boolean =>
-  state.release?.gate === 'Admitted' && !state.aborted && !currentStep(state) && state.reached?.partition === 0;
+  state.release?.gate === 'Admitted' &&
+  !isMemberReturn(state) &&
+  !state.aborted &&
+  !currentStep(state) &&
+  state.reached?.partition === 0;
 
 export const isAtGate = (state: RolloutState): boolean =>
   !state.closed && (isAwaitingAdmission(state) || isAwaitingConfirmation(state));
@@ -103,7 +121,7 @@ export const toReleaseStatus = ({ name, gate, deletedAtMs }: ReleaseView): GameW
 export function describeGateWait(state: RolloutState): RolloutText {
   const { name, deletedAtMs } = state.release!;
   const wait = isAwaitingAdmission(state)
-    ? `Waiting for release/${name} to admit ${state.toRevision}`
+    ? `Waiting for release/${name} to admit ${isMemberReturn(state) ? 'the return to ' : ''}${state.toRevision}`
     : `All pods are at ${state.toRevision}, waiting for release/${name} to confirm it`;
   const loss =
     deletedAtMs === undefined

@@ -87,6 +87,8 @@ export interface RolloutStart {
   skipReason?: SkipReason;
   /** A member's rollout supersedes an aborted one, whose pods must not stay while it waits for admission. */
   followsAbort?: true;
+  /** A member returns to its stable revision, and has pods of another one. */
+  hasPodsToReturn?: true;
   /** Defaults to `default`. */
   temporalNamespace?: string;
   /** Set if this run replaces a terminated one. */
@@ -182,6 +184,15 @@ export const isPaused = (state: RolloutState): boolean => isHeld(state) || state
 
 export const isAwaitingAdmission = (state: RolloutState): boolean =>
   state.release?.gate === 'Waiting' && state.aborted === undefined;
+
+/** A member's return to its stable revision. It has nothing that an abort could undo, and so needs no confirmation. */
+export const isMemberReturn = ({
+  rulesVersion,
+  release,
+  rolledBack,
+  fromRevision,
+  toRevision,
+}: RolloutState): boolean => rulesVersion >= 9 && release !== undefined && rolledBack && fromRevision === toRevision;
 
 /** True if the rollout must not advance through its steps. */
 export const isHalted = (state: RolloutState): boolean =>

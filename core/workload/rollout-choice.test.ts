@@ -30,11 +30,19 @@ describe('isFirstCreation, without pods', () => {
     ['is false for a member that has always had zero replicas', member, 0, { hasNeverServed: true }, false],
     ['is false for a member whose last pod is replaced', member, 1, {}, false],
     ['is true for a new member', member, 1, { stableRevision: 'r2' }, true],
-    ['is true for a member whose first template did not start', member, 1, { hasNeverServed: true }, true],
+    ['is false for a member that gets its first replica with the edit', member, 1, { hasNeverServed: true }, false],
   ])('%s', (_title, labels, replicas, changes, want) => {
     const workload = aWorkload({ replicas });
     workload.metadata.labels = labels;
     expect(isFirstCreation({ ...buildObservation(), workload, pods: [], ...changes })).toBe(want);
+  });
+
+  it('is true for a member whose first template was rejected', () => {
+    const workload = aWorkload({ replicas: 1 });
+    workload.metadata.labels = member;
+    const conditions = [{ type: 'Progressing', status: 'False' as const, reason: 'InvalidTemplate' }];
+    workload.status = { currentRevision: 'r1', updateRevision: 'r1', conditions };
+    expect(isFirstCreation({ ...buildObservation(), workload, pods: [], hasNeverServed: true })).toBe(true);
   });
 });
 

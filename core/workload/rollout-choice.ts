@@ -2,6 +2,7 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isReady, isTerminal } from '../pods/predicates.ts';
 import { hasReleaseLabel } from '../release/label.ts';
+import { findCondition } from '../util/conditions.ts';
 import type { PlanInput } from './plan/types.ts';
 import type { WorkloadState } from './state.ts';
 
@@ -25,17 +26,21 @@ type Creation = Pick<
 
 /**
  * True if there is nothing to roll out to: no pod is running or terminating, or the template changed before any pod of
- * the initial creation became ready. A member of a Release keeps its stable revision even without pods, or the next pod
- * would get the new one before its stage.
+ * the initial creation became ready. A member of a Release keeps its stable revision in both cases, or its pods would
+ * get the new one before its stage.
  */
 export function isFirstCreation(creation: Creation): boolean {
   const { workload, pods, hasNeverServed, updateRevision, stableRevision } = creation;
   const isEdited = updateRevision !== stableRevision;
-  const isHeld = isEdited && hasReleaseLabel(workload);
-  if (workload.spec.replicas === 0) return !isHeld;
-  if (!isHeld && pods.every(isTerminal)) return true;
+  if (isEdited && hasReleaseLabel(workload)) return hasNeverServed === true && isStableRejected(workload);
+  if (workload.spec.replicas === 0 || pods.every(isTerminal)) return true;
   return hasNeverServed === true && isEdited && !pods.some(isReady);
 }
+
+/** No pod can be created from such a first template, so the workload's creation is still ahead. */
+const isStableRejected = ({ status = {} }: GameWorkload): boolean =>
+  status.updateRevision === status.currentRevision &&
+  findCondition(status.conditions, 'Progressing')?.reason === 'InvalidTemplate';
 
 /** True if the update revision becomes the stable revision without a rollout. */
 export function canSkipRollout(state: WorkloadState, observation: RevisionObservation): boolean {

@@ -8,6 +8,7 @@ import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { getCachedState, type ObservedState, planWithBlockers } from '../../activities/workload/plan-input.ts';
 import { isStatusStored } from '../../core/outcome/legacy.ts';
 import { countExcessRevisions } from '../../core/revisions/history-limit.ts';
+import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { findUnusedHookRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { toFirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
@@ -55,12 +56,7 @@ function mayBeStale(ports: Ports, workload: GameWorkload, isWaiting: (plan: Plan
 /** A workload is stale unless it is settled, has nothing to write or clean up, and has an accurate status. */
 function isStale(ports: Ports, workload: GameWorkload, isWaiting: (plan: Plan) => boolean): boolean {
   const { status } = workload;
-  if (
-    hasUnobservedGeneration(workload) ||
-    status?.moving === true ||
-    status?.updateRevision !== status?.currentRevision
-  )
-    return true;
+  if (hasUnobservedGeneration(workload) || status?.moving === true || hasOpenRollout(status)) return true;
   const snapshot = readCachedSnapshot(ports, workload);
   if (snapshot === undefined || !snapshot.isRecorded) return true;
   const plan = planWithBlockers(snapshot);

@@ -13,7 +13,7 @@ export interface RolloutArgs {
 }
 
 export function rolloutArgs({ key, uid, spec, ...request }: StartRolloutRequest): RolloutArgs {
-  const { number, fromRevision, toRevision, rolledBack, skipReason, followsAbort, resumeAt } = request;
+  const { number, fromRevision, toRevision, rolledBack, skipReason, followsAbort, hasPodsToReturn, resumeAt } = request;
   const { steps, stepsHash, pausedByUser, resumeToken, progressDeadlineSeconds, safeguards } = spec;
   return {
     key,
@@ -33,6 +33,7 @@ export function rolloutArgs({ key, uid, spec, ...request }: StartRolloutRequest)
       safeguards,
       skipReason,
       followsAbort,
+      hasPodsToReturn,
       resumeAt,
     },
   };

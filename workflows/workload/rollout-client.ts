@@ -2,7 +2,7 @@
 
 import { getExternalWorkflowHandle, proxyActivities, proxyLocalActivities } from '@temporalio/workflow';
 import type { RolloutActivities, StartRolloutRequest } from '../../activities/rollout/types.ts';
-import type { RolloutSpec, WorkloadObservation } from '../../activities/workload/types.ts';
+import type { WorkloadObservation } from '../../activities/workload/types.ts';
 import { resumePointOf } from '../../core/rollout/initial-state.ts';
 import { isUndoing } from '../../core/rollout/release-gate.ts';
 import { recordProgress } from '../../core/workload/progress.ts';
@@ -58,7 +58,8 @@ export async function beginRollout(
   options: RolloutOptions,
 ): Promise<boolean> {
   const { recovered } = observation;
-  const resumeAt = recovered === undefined || choice.rolledBack ? {} : { resumeAt: recovered };
+  // A return has no step to recover, but that of a member has a gate.
+  const resumeAt = recovered === undefined || (choice.rolledBack && !recovered.release) ? {} : { resumeAt: recovered };
   // The previous rollout may have completed since the observation.
   const skipReason = observation.stableRevision === choice.fromRevision ? observation.skipReason : undefined;
   const request: StartRolloutRequest = {
@@ -69,6 +70,7 @@ export async function beginRollout(
     spec: observation.spec,
     ...(skipReason === undefined ? {} : { skipReason }),
     ...(observation.spec.safeguards?.release && isUndoing(state.rollout?.view) && { followsAbort: true }),
+    ...findPodsToReturn(choice, observation),
     ...resumeAt,
     ...options,
   };
@@ -83,6 +85,16 @@ export async function beginRollout(
   // If the number differs, the first allowance was ignored. The `revise` signal makes the rollout send it again.
   if (isLinked && isNew === true) recordSpecSent(state, observation.spec);
   return first !== undefined && recordAllowance(state, { uid: state.uid, number, ...first }, Date.now());
+}
+
+/** Includes pods whose creation has not been observed yet. */
+function findPodsToReturn(
+  { rolledBack, toRevision }: RolloutChoice,
+  { spec, counts, issued }: WorkloadObservation,
+): Pick<StartRolloutRequest, 'hasPodsToReturn'> {
+  if (!rolledBack || spec.safeguards?.release === undefined) return {};
+  const revisions = [...Object.keys(counts.perRevision), ...issued.map(({ revision }) => revision)];
+  return revisions.some((revision) => revision !== toRevision) ? { hasPodsToReturn: true } : {};
 }
 
 /**
@@ -119,14 +131,18 @@ const linkTo = ({ fromRevision, toRevision, rolledBack }: RolloutChoice, number:
 });
 
 /** Restarts a terminated rollout workflow, paused at its last known step. */
-export async function ensureRolloutRunning({ key, state }: WorkloadContext, spec: RolloutSpec): Promise<void> {
+export async function ensureRolloutRunning(
+  { key, state }: WorkloadContext,
+  observation: WorkloadObservation,
+): Promise<void> {
   const link = state.rollout;
   if (link === null || !link.isOpen) return;
   const { number, fromRevision, toRevision, rolledBack, view } = link;
+  const { spec } = observation;
   const resumeAt = resumePointOf(view);
   const summary = 'check that the rollout is running';
   const request = { key, uid: state.uid, number, fromRevision, toRevision, rolledBack, spec, resumeAt };
-  const started = await startOrReplace(state, request, summary);
+  const started = await startOrReplace(state, { ...request, ...findPodsToReturn(link, observation) }, summary);
   if (state.rollout !== link || (!started.restarted && started.number === number)) return;
   state.rollout = linkTo(link, started.number);
   resetSentSignals(state);

@@ -204,7 +204,7 @@ class Reconciler {
       const choice = chooseRollout(state, observation);
       if (choice !== null)
         hasNewAllowance = await beginRollout(this.#context, choice, observation, this.#waves.rolloutOptions);
-      else if (this.#pending.isResync) await ensureRolloutRunning(this.#context, observation.spec);
+      else if (this.#pending.isResync) await ensureRolloutRunning(this.#context, observation);
       this.#pending.finishResync();
     }
     await signalSpecChange(this.#context, observation);

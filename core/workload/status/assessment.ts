@@ -6,6 +6,8 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PauseReason } from '../../../crds/workload-status.ts';
 import { readViewText } from '../../outcome/legacy.ts';
 import type { WaitDetails } from '../../outcome/waiting.ts';
+import { revisionOf } from '../../pods/predicates.ts';
+import { hasReleaseLabel } from '../../release/label.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
 import { isPausedByRelease } from '../../rollout/release-gate.ts';
 import type { RolloutText, RolloutView } from '../../rollout/types.ts';
@@ -67,13 +69,26 @@ const CLOSED_PHASES = new Set<RolloutView['phase']>(['Completed', 'RolledBack', 
 export const isOpenView = (view: RolloutView | null): view is RolloutView =>
   view !== null && !CLOSED_PHASES.has(view.phase);
 
+/** Whether the workload needs a rollout, even if none has reported yet. */
+export const isRolloutDue = ({ planInput, plan: { counts, resolved } }: StatusInput): boolean =>
+  planInput.updateRevision !== planInput.stableRevision ||
+  (hasReleaseLabel(planInput.workload) && resolved.replicas > 0 && counts.updated < counts.replicas);
+
+/** A member that stalled on such a failure would halt the very release that replaces the pod. */
+function isAboutAbandonedUpdate({ reason, pod: name }: Blocker, input: PlanInput<GameWorkload>): boolean {
+  if (!['PostInplaceHookFailed', 'HotPatchFailed'].includes(reason) || !hasReleaseLabel(input.workload)) return false;
+  const pod = input.pods.find(({ metadata }) => metadata.name === name);
+  return pod !== undefined && ![input.updateRevision, input.stableRevision].includes(revisionOf(pod));
+}
+
 export function assessWorkload(input: StatusInput): WorkloadAssessment {
   const { planInput, plan, view, invalid, since = {} } = input;
-  const { workload, updateRevision, stableRevision } = planInput;
-  const isOpen = isOpenView(view) || updateRevision !== stableRevision;
+  const { workload, updateRevision } = planInput;
+  const isOpen = isOpenView(view) || isRolloutDue(input);
   // HotPatchRestarted is reported only as an event.
   const blockers = plan.blockers
     .filter(({ reason }) => reason !== 'HotPatchRestarted')
+    .map((blocker): Blocker => (isAboutAbandonedUpdate(blocker, planInput) ? { ...blocker, isNotice: true } : blocker))
     .map((blocker) => withFirstSeenTime(blocker, since, planInput.nowMs));
   return {
     workload,

@@ -14,7 +14,7 @@ import { formatRfc3339 } from '../../util/timestamps.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { findOutageCondition } from '../outage/status.ts';
 import { isCreatedInFull } from '../plan/create-batch.ts';
-import { assessWorkload, isOpenView, type StatusInput } from './assessment.ts';
+import { assessWorkload, isOpenView, isRolloutDue, type StatusInput } from './assessment.ts';
 import { computeConditions, computeWaitDetails } from './conditions.ts';
 import { hookConditions } from './hook-conditions.ts';
 import { withWaiting } from './waiting.ts';
@@ -90,9 +90,11 @@ function strategyOf({ planInput, plan: { resolved } }: StatusInput): GameWorkloa
  * Whether a rollout is due but its workflow has not reported yet. If the workflow's state was lost, the stored status
  * is the only record of the rollout's progress, so it must not be overwritten.
  */
-function isAwaitingRolloutView({ planInput, view }: StatusInput): boolean {
-  const isDue = planInput.updateRevision !== planInput.stableRevision;
-  return isDue && !isOpenView(view) && planInput.workload.status?.updateRevision === planInput.updateRevision;
+function isAwaitingRolloutView(input: StatusInput): boolean {
+  const { planInput, view } = input;
+  return (
+    isRolloutDue(input) && !isOpenView(view) && planInput.workload.status?.updateRevision === planInput.updateRevision
+  );
 }
 
 function preserveRolloutConditions(conditions: Condition[], previous: Condition[]): Condition[] {

@@ -5,6 +5,7 @@ import type { StatusWait } from '../../../crds/waiting.ts';
 import { offerRolloutCommands, suggestRolloutVerbs } from '../../outcome/commands.ts';
 import { hasCurrentFields, parseWorkloadWait } from '../../outcome/legacy.ts';
 import { findWait, listWaits, type WaitDetails } from '../../outcome/waiting.ts';
+import { hasOpenRollout } from '../../rollout/release-gate.ts';
 
 interface Workload {
   spec: Pick<GameWorkload['spec'], 'updateStrategy'>;
@@ -21,13 +22,13 @@ export function readWaits(workload: Workload): StatusWait[] {
 /** Completes the next status of `workload`. A condition that it takes over from the stored one keeps its details. */
 export function withWaiting(workload: Workload, next: GameWorkloadStatus, describe?: Describe): GameWorkloadStatus {
   const { waiting: _waiting, commands: _commands, ...status } = next;
-  const { conditions = [], currentRevision, updateRevision: revision, currentStepIndex: step } = status;
+  const { conditions = [], updateRevision: revision, currentStepIndex: step } = status;
   const waiting = listWorkloadWaits({ spec: workload.spec, status }, (condition) =>
     workload.status?.conditions?.includes(condition)
       ? findWait(readWaits(workload), condition.type)
       : describe?.(condition),
   );
-  const commands = offerRolloutCommands(conditions, revision === currentRevision ? undefined : { revision, step });
+  const commands = offerRolloutCommands(conditions, hasOpenRollout(status) ? { revision, step } : undefined);
   return { ...status, ...(waiting.length > 0 && { waiting }), ...(commands && { commands }) };
 }
 

@@ -57,12 +57,12 @@ export function fromGameWorkload(workload: GameWorkload): Rollout {
   const waits = readWaits(workload);
   const rollout = { workload, waits, outcome: judgeGameWorkload(workload), steps, backgroundHook };
   if (!updateRevision || !currentRevision) return rollout;
-  const isRollback = updateRevision === currentRevision && status.release === undefined;
+  const isRollback = updateRevision === currentRevision;
   const progressing = findCondition(status.conditions, 'Progressing');
   // The first pods are created without a rollout, under the same reason.
   const isMoving =
     OPEN_REASONS.includes(progressing?.reason ?? '') && !waits.some(({ reason }) => reason === INITIAL_CREATION);
-  if (isRollback && !isMoving) return rollout;
+  if (isRollback && !isMoving && status.release === undefined) return rollout;
   const stopped = status.pauseConditions?.[0];
   const seconds = stopped?.reason === 'PausedByCanaryPauseStep' ? steps[step ?? 0]?.pause?.durationSeconds : undefined;
   const endsAtMs = Date.parse(stopped?.startTime ?? '') + 1000 * (seconds ?? Number.NaN);

@@ -208,19 +208,6 @@ function testWaysOut(servers: Servers, members: Members): void {
     });
   });
 
-  test('a revert to the stable revision waits for nothing', async () => {
-    const { shards } = await startWaiting(servers, 'revert', members);
-    await forAll(shards, async (shard) => {
-      await shard.edit(1);
-      await shard.waitUntilDone();
-      await shard.editAndWait(2);
-      await admit(shard);
-      await shard.edit(1);
-      await shard.waitUntilDone();
-      expect(await shard.waitForPods(2)).toBe('1 1');
-    });
-  });
-
   test('a member without pods waits too, and scales out at the stable revision', async () => {
     const { home, shards } = await startWaiting(servers, 'zero', members, { replicas: 0 });
     await forAll(shards, async (shard) => {
@@ -266,11 +253,66 @@ function testWaysOut(servers: Servers, members: Members): void {
   });
 }
 
+function testReturns(servers: Servers, members: Members): void {
+  test('a revert waits for nothing before the admission or after an abort', async () => {
+    const { shards } = await startWaiting(servers, 'revert', members);
+    await forAll(shards, async (shard) => {
+      await shard.edit(1);
+      await shard.waitUntilDone();
+      await shard.updateUnconfirmed(2);
+      await shard.send('abort');
+      await shard.waitForCondition('Stalled', 'RolloutAborted');
+      await shard.edit(1);
+      await shard.waitUntilDone();
+      expect(await shard.waitForPods(2)).toBe('1 1');
+    });
+  });
+
+  test.each(['skip', 'abort'] as const)('a revert after a second edit waits until %s', async (verb) => {
+    const { shards } = await startWaiting(servers, `revert-${verb}`, members);
+    await forAll(shards, async (shard) => {
+      await admit(shard);
+      await shard.editAndWait(3);
+      await shard.editAndWait(1);
+      await shard.scale(3);
+      expect(await shard.waitForPods(3), shard.name).toBe('1 2 2');
+      await shard.send(verb);
+      await shard.waitUntilDone();
+      expect(await shard.waitForPods(3), shard.name).toBe('1 1 1');
+    });
+  });
+
+  test('a revert keeps waiting when its workflows are terminated, and in outage mode', async () => {
+    const { home, shards } = await startWaiting(servers, 'revert-faults', members);
+    await forAll(shards, async (shard) => {
+      await admit(shard);
+      await shard.editAndWait(1);
+      await home.terminate(shard.rolloutId);
+      if (shard.kind !== 'Deployment') await home.terminate(shard.workloadId);
+    });
+    const temporal = servers.stack.process('temporal');
+    onTestFinished(() => temporal.resume());
+    temporal.freeze();
+    await forAll(shards, async (shard) => {
+      await shard.scale(3);
+      expect(await shard.waitForPods(3), shard.name).toBe('1 2 2');
+    });
+    temporal.resume();
+    await forAll(shards, async (shard) => {
+      await shard.waitForGate('Waiting');
+      expect(await shard.waitForPods(3), shard.name).toBe('1 2 2');
+      await shard.send('admit');
+      await shard.waitUntilDone();
+    });
+  });
+}
+
 describe('game workloads, and Deployments in opt-in mode', () => {
   const servers = useMode('opt-in');
   testWaits(servers, VARIANTS);
   testQuietWaits(servers, EACH_KIND);
   testWaysOut(servers, EACH_KIND);
+  testReturns(servers, EACH_KIND);
 
   test('in outage mode, new pods get the stable revision before admission and the new one after it', async () => {
     const waiting = await startWaiting(servers, 'outage-waiting', VARIANTS);
@@ -298,4 +340,5 @@ describe('Deployments in replace mode', () => {
   testWaits(servers, DEPLOYMENTS);
   testQuietWaits(servers, { web: { kind: 'Deployment' } });
   testWaysOut(servers, { web: { kind: 'Deployment' } });
+  testReturns(servers, { web: { kind: 'Deployment' } });
 });

@@ -88,6 +88,13 @@ export class Shard {
     await this.waitForGate('Waiting');
   }
 
+  /** Takes the member through its rollout to this version, up to the wait for its confirmation. */
+  async updateUnconfirmed(version: number): Promise<void> {
+    await this.editAndWait(version);
+    await this.send('admit');
+    await this.waitForGate('Updated');
+  }
+
   scale(replicas: number): Promise<void> {
     return this.patch({ spec: { replicas } });
   }

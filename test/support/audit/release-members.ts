@@ -19,6 +19,13 @@ export class MemberReplay {
   isUpdating = false;
   /** When `isUpdating` last ended. */
   updatedAtMs = 0;
+  /** The template has gone back to an image that the member ran before its latest one. */
+  isGoingBack = false;
+  /** The last new template came with a new version. */
+  hasNewVersion = true;
+  /** An `admit` was sent for the current template. */
+  isAdmitted = false;
+  #isAborted = false;
   /** The image that all pods had at that time. */
   #settledImage: string;
   readonly #startedImages = new Set<string>();
@@ -44,7 +51,11 @@ export class MemberReplay {
   }
 
   get isUpdated(): boolean {
-    return this.#replicas === 0 || (!this.isUpdating && this.#settledImage === this.image);
+    return this.#replicas === 0 || (!this.isUpdating && this.#isSettledAtTemplate);
+  }
+
+  get #isSettledAtTemplate(): boolean {
+    return this.#settledImage === this.image && this.#pods.every(({ object }) => imageOf(object) === this.image);
   }
 
   get cannotPull(): boolean {
@@ -63,8 +74,18 @@ export class MemberReplay {
 
   /** A new template ends the update to the previous one. */
   applySpec(object: MemberWorkload): void {
-    if (templateImageOf(object) !== this.image) this.isUpdating = false;
+    const { image, version } = this;
     this.object = object;
+    if (image === this.image) return;
+    this.isUpdating = false;
+    this.isAdmitted = false;
+    this.isGoingBack = [...this.#startedImages].slice(0, -1).includes(this.image);
+    this.hasNewVersion = version !== this.version;
+  }
+
+  applyCommand(verb: string): void {
+    if (verb === 'admit') this.isAdmitted = true;
+    if (verb === 'admit' || verb === 'abort') this.#isAborted = verb === 'abort';
   }
 
   /** Returns the image whose update the write begins, if it begins one. */
@@ -86,7 +107,10 @@ export class MemberReplay {
   #findStartedImage({ before, after }: PodChange, { event }: CommittedWrite): string | undefined {
     const image = imageOf(after);
     if (!this.#startedImages.has(image)) return image;
-    if (this.isUpdating || this.#settledImage === this.image) return undefined;
+    if (this.isUpdating || (this.isGoingBack && this.#isAborted)) return undefined;
+    if (this.#isSettledAtTemplate && imageOf(before?.object ?? after) === this.image) return undefined;
+    // While a return waits, missing pods get the stable image.
+    if (this.isGoingBack && before === undefined && this.#pods.length <= this.#replicas) return undefined;
     const getsImage = image === this.image && (before === undefined || imageOf(before.object) !== image);
     if (before === undefined || getsImage) return getsImage ? image : undefined;
     const isDrained = gateClosedFor(after) !== undefined && gateClosedFor(before.object) === undefined;

@@ -13,14 +13,15 @@ const DRAINED = [{ type: 'InPlaceUpdateReady', status: 'False', reason: 'StartIn
 /** Three members with one pod each, edited from version 1 to 2. Each write takes a second. */
 class Log {
   readonly #events: AuditEvent[] = [];
+  readonly #stages: Stage[];
 
   constructor(first: Partial<Stage> = {}, second: Partial<Stage> = {}) {
     for (const name of ['a', 'b', 'c'] as const) this.edit(name, '1').pod('create', name, 'game:1').edit(name, '2');
-    const stages = [
+    this.#stages = [
       { name: 'first', selector: { matchLabels: { ring: 'first' } }, ...first },
       { name: 'second', ...second },
     ];
-    this.write('create', 'releases', { name: 'shards' }, { spec: { version: '2', stages } });
+    this.write('create', 'releases', { name: 'shards' }, { spec: { version: '2', stages: this.#stages } });
   }
 
   write(verb: string, path: string, metadata: object, fields: object, userAgent = 'holdfast/test'): this {
@@ -68,6 +69,17 @@ class Log {
     return this.write('create', 'commands', {}, { spec: { target: { kind: 'Release' }, verb: 'resume', step } });
   }
 
+  revert(): this {
+    for (const name of ['a', 'b', 'c'] as const) this.edit(name, '1');
+    return this.write('patch', 'releases', { name: 'shards' }, { spec: { version: '1', stages: this.#stages } });
+  }
+
+  /** The pod returns to the first image after this Command, and is not ready yet. */
+  goBack(name: Name, verb?: string): this {
+    if (verb) this.write('create', 'commands', {}, { spec: { target: { kind: 'GameDeployment', name }, verb } });
+    return this.pod('patch', name, 'game:1', { conditions: [] });
+  }
+
   get starts(): string {
     const starts = findUpdateStarts(this.#events, 'games');
     return starts.map(({ member, violations }) => [member, ...violations].join(':')).join(' ');
@@ -106,6 +118,14 @@ test.each<[string, Log, string]>([
   ['a pause that is over', firstStage({ pause: { duration: 1 } }).begin('c'), 'a b c'],
   ['a pause that is not over', firstStage({ pause: { duration: 5 } }).begin('c'), 'a b c:pause'],
   ['a stage that was undone', firstStage({}).pod('patch', 'a', 'game:1').begin('c'), 'a b c:stage'],
+  [
+    'a return without admission',
+    new Log().pod('patch', 'a', 'game:2', { conditions: [] }).revert().goBack('a'),
+    'a a:admission',
+  ],
+  ['two returns at once', firstStage({}).revert().goBack('a', 'admit').goBack('b', 'admit'), 'a b a b:maxConcurrent'],
+  ['a return before its stage', firstStage({}).update('c').revert().goBack('c', 'admit'), 'a b c c:stage'],
+  ['returns by abort', firstStage({}).revert().goBack('a', 'abort').goBack('b', 'abort'), 'a b'],
 ])('judges %s', (_, log, expected) => {
   expect(log.starts).toBe(expected);
 });

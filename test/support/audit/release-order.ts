@@ -1,6 +1,7 @@
 /**
  * Checks in the audit log that no member of a Release began its update before its stage, outside a window or above
  * `maxConcurrent`. It shares no code with the controller, and reads neither the Release's status nor a member's.
+ * Going back needs an admission and a slot, unless it is an abort, but no hook, pause or window.
  * It covers one Release in one namespace, with `matchLabels` selectors, and knows no `skip` or `promote`.
  */
 import type { Command } from '../../../crds/command.ts';
@@ -11,7 +12,7 @@ import type { ReleaseWindow, Stage } from '../../../crds/release/stage.ts';
 import { type AuditEvent, type CommittedWrite, orderWrites } from './audit-log.ts';
 import { MemberReplay, type MemberWorkload } from './release-members.ts';
 
-export type OrderRule = 'version' | 'stage' | 'hook' | 'pause' | 'window' | 'maxConcurrent';
+export type OrderRule = 'version' | 'stage' | 'hook' | 'pause' | 'window' | 'maxConcurrent' | 'admission';
 
 /** The first pod write of one member's update. */
 export interface UpdateStart {
@@ -61,6 +62,7 @@ class OrderChecker {
   }
 
   #applyCommand({ spec: { target, verb, step } }: Command): void {
+    if (target.kind !== 'Release') this.#members.get(target.name)?.applyCommand(verb);
     if (target.kind === 'Release' && verb === 'resume') this.#resumed.add(`${this.#release?.spec.version}/${step}`);
   }
 
@@ -83,8 +85,11 @@ class OrderChecker {
     const stage = stages[index];
     if (stage === undefined || member.version !== version || member.image !== image)
       return { ...start, violations: ['version'] };
-    const violations = stages.slice(0, index).flatMap((each, at) => this.#checkPassed(each, at, atMs));
-    if (stage.windows?.some((window) => isOpen(window, atMs)) === false) violations.push('window');
+    const forward = stages.slice(0, index).flatMap((each, at) => this.#checkPassed(each, at, atMs));
+    if (stage.windows?.some((window) => isOpen(window, atMs)) === false) forward.push('window');
+    // A member that is reverted by itself halts the release, and returns whatever its stage.
+    const violations = forward.filter((rule) => !member.isGoingBack || (rule === 'stage' && member.hasNewVersion));
+    if (member.isGoingBack && !member.isAdmitted) violations.push('admission');
     const slots = resolve(stage.maxConcurrent ?? 1, peers.length, Math.ceil);
     if (concurrent > slots + countToleratedFailures(stage, peers)) violations.push('maxConcurrent');
     return { ...start, violations };

@@ -1,5 +1,6 @@
 /** Chooses the GameDeployment pods to delete on scale-in. */
 
+import { hasReleaseLabel } from '../../../release/label.ts';
 import { isDown, isStuck, type PodView } from '../pod-view.ts';
 import { sortForScaleIn } from '../scale-in-order.ts';
 import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
@@ -33,10 +34,12 @@ const countSurplus = ({ limits, surge, isPaused }: DeploymentSnapshot, { old, up
  * broken old pods go before them. One serving canary is kept if there is a partition.
  */
 function countPausedSurgeDeletes(
-  { isPaused, limits }: DeploymentSnapshot,
+  { isPaused, limits, target, stable, input }: DeploymentSnapshot,
   { old, updated }: Candidates,
   surplus: number,
 ): number {
+  // While a member's return waits for its Release, any surge is that of the abandoned rollout.
+  if (target === stable && hasReleaseLabel(input.workload)) return 0;
   const canary = Number(limits.partition > 0 && updated.some(({ isServing }) => isServing));
   const broken = Math.min(old.filter(isDown).length, Math.max(0, old.length - limits.partition));
   return isPaused ? Math.max(0, Math.min(surplus - broken, limits.maxSurge, updated.length - canary)) : 0;
