@@ -15,6 +15,10 @@ test.each(['abort', 'retry', 'skip'])(
 test.each([
   ['skip deploy/web --pod web-a', '--pod does not apply to a Deployment, whose pods have no lifecycle hooks'],
   ['skip release/shards --pod web-a', '--pod does not apply to a Release: name the member that owns the pod'],
+  ['resume release/shards --stage=', '--stage is "": must name a stage'],
+  ['resume release/shards --revision a-b', '--revision does not apply to a Release: use --version'],
+  ['status gd/lobby --stage test', '--version and --stage apply only to a Release: use --revision'],
+  ['status gd/lobby --revision 3', expect.stringContaining('must be the full name of a revision')],
   ['status release', 'Missing name: use release/<name>'],
   ['history release/shards --revision 2', expect.stringMatching(/^--revision does not apply to a Release/)],
   ['history release/shards --diff', expect.stringMatching(/^--diff does not apply to a Release/)],

@@ -68,7 +68,7 @@ r1         3      3       stable
 r2         2      2       update
 
 To resume:
-  holdfast resume gamedeployment/lobby -n games --step 1`;
+  holdfast resume gamedeployment/lobby -n games --revision r2 --step 1`;
 
 test('shows the steps, pods, wait reason and resume commands of a paused rollout', () => {
   const rollout = { from: 'run', report, startedAt: '2030-01-01T00:05:00Z' } as const;
@@ -81,18 +81,18 @@ test('adds a non-default Temporal namespace to the suggested commands', () => {
   expect(pageIn('default')).toBe(PAUSED);
   expect(pageIn('staging')).toContain(`To resume:
   holdfast resume gamedeployment/lobby -n games --temporal-namespace staging \\
-    --step 1`);
+    --revision r2 --step 1`);
 });
 
 const pageOf = (view: RolloutReport['view']) =>
   renderRollout(overview({ from: 'run', report: { ...report, view }, startedAt: '2030-01-01T00:05:00Z' }), NOW);
 
-test('suggests retry, abort and resume after a failed hook', () => {
+test('suggests retry, skip and abort after a failed hook', () => {
   const page = pageOf({ ...report.view, pause: { reason: 'PausedByStepBasedHook', startedAtMs: NOW } });
   expect(page).toContain(`To run the hook again:
-  holdfast retry gamedeployment/lobby -n games --step 1
+  holdfast retry gamedeployment/lobby -n games --revision r2 --step 1
 To continue without it:
-  holdfast resume gamedeployment/lobby -n games --step 1
+  holdfast skip gamedeployment/lobby -n games --revision r2 --step 1
 To roll all pods back:
   holdfast abort gamedeployment/lobby -n games`);
 });
@@ -108,11 +108,11 @@ test('suggests only a spec edit if the spec pauses the rollout', () => {
   );
 });
 
-test('suggests retry for an aborted rollout', () => {
+test('suggests a new template for an aborted rollout, and only then retry', () => {
   const { pause: _, ...view } = report.view;
   expect(pageOf({ ...view, phase: 'Aborted' })).toMatch(/^✘ +1 +pause +aborted/m);
   expect(pageOf({ ...view, phase: 'Aborted' })).toMatch(
-    /\nTo start again at step 0:\n {2}holdfast retry gamedeployment\/lobby -n games$/,
+    /fix or revert the template.\nIf it was not at fault, .*\n {2}holdfast retry .* --revision r2 --step 1$/,
   );
 });
 

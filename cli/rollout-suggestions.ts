@@ -3,7 +3,7 @@
 import { findMembership, getReleaseCommand } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import { pausedPathOf } from '../client/workload/adapters.ts';
-import { holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
+import { boundCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
 import { RESUME_ANNOTATION } from '../core/well-known-keys.ts';
 import { resumeToken } from '../core/workload/status/resume-hint.ts';
 import { wrapCommand, wrapText } from './terminal.ts';
@@ -15,11 +15,19 @@ export function renderSuggestions(state: RolloutState, width: number): string {
   const { rollout, workload, temporalNamespace } = state;
   if (rollout.from === 'result' || rollout.from === 'nothing') return '';
   const suggest = (title: string, command: string): string => `${title}\n${wrapCommand(command, width)}`;
-  const holdfast = (name: string, ...flags: string[]): string =>
-    holdfastCommand(name, workload, ...temporalNamespaceFlags(temporalNamespace), ...flags);
   const { isAborted, pauseReason, step } = readPosition(state);
+  const holdfast = (name: string): string =>
+    boundCommand(
+      name,
+      workload,
+      { revision: getRolloutTarget(state), step },
+      ...temporalNamespaceFlags(temporalNamespace),
+    );
   const skipsSteps = rollout.from === 'run' && rollout.report.view.skipReason !== undefined;
-  if (isAborted) return suggest(skipsSteps ? 'To start again:' : 'To start again at step 0:', holdfast('retry'));
+  if (isAborted) {
+    const title = `If it was not at fault, to start again${skipsSteps ? '' : ' at step 0'}:`;
+    return `To go on, fix or revert the template.\n${suggest(title, holdfast('retry'))}`;
+  }
   const membership = findMembership(workload, rollout);
   if (membership?.waiting) {
     const skip = suggest('To go on without the Release:', holdfast('skip'));
@@ -33,11 +41,11 @@ export function renderSuggestions(state: RolloutState, width: number): string {
     return wrapText(`To resume, set ${pausedPathOf(workload)} to false.`, width);
   // The annotation needs neither Temporal nor Commands, which a cluster may lack.
   const canCommand = rollout.from === 'run' || (state.commands ?? []).length > 0;
-  const resume = canCommand ? holdfast('resume', `--step ${step}`) : annotateCommand(state, step);
-  if (pauseReason !== 'PausedByStepBasedHook') return suggest('To resume:', resume);
+  const pass = (name: string): string => (canCommand ? holdfast(name) : annotateCommand(state, step));
+  if (pauseReason !== 'PausedByStepBasedHook') return suggest('To resume:', pass('resume'));
   return [
-    suggest('To run the hook again:', holdfast('retry', `--step ${step}`)),
-    suggest('To continue without it:', resume),
+    suggest('To run the hook again:', holdfast('retry')),
+    suggest('To continue without it:', pass('skip')),
     suggest('To roll all pods back:', holdfast('abort')),
   ].join('\n');
 }

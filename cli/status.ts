@@ -1,13 +1,14 @@
 /** `holdfast status`: follows a rollout or a release, and reports its outcome as an exit code. */
 import type { Command } from 'commander';
 import { printable } from '../client/compute-node/status-text.ts';
-import { waitForRelease } from '../client/release/follow.ts';
+import { type ReleaseGoal, waitForRelease } from '../client/release/follow.ts';
 import type { ReleaseOutcome } from '../client/release/outcome.ts';
 import { waitForRollout } from '../client/rollout/follow.ts';
 import { formatWorkloadName, type WorkloadKey } from '../client/workload/view.ts';
 import { UserFacingError } from '../core/errors.ts';
 import { parseDurationMs } from '../core/hooks/duration.ts';
 import type { RolloutOutcome } from '../core/outcome/outcome.ts';
+import { type BindingFlags, readBinding } from './binding-flags.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import {
   addClusterOptions,
@@ -24,7 +25,7 @@ import { parseWorkloadOrRelease } from './targets.ts';
 import { optionalTemporalConnector } from './temporal.ts';
 import { formatProgressBar, terminalWidth, wrapText } from './terminal.ts';
 
-interface StatusFlags extends NamespaceFlags, TemporalFlags {
+interface StatusFlags extends NamespaceFlags, TemporalFlags, BindingFlags {
   timeout: string;
 }
 
@@ -47,13 +48,17 @@ Exit codes:
 Examples:
   kubectl apply -f lobby.yaml && holdfast status gd/lobby --timeout 10m
   holdfast resume deploy/web && holdfast status deploy/web
-  kubectl apply -f shards/ && holdfast status release/shards`;
+  kubectl apply -f shards/ && holdfast status release/shards --version 1.42
+  holdfast status release/shards --version 1.42 --stage test`;
 
 export function addStatusCommand(program: Command): void {
   const command = addWorkloadOrReleaseArguments(program.command('status'))
     .description(
       'Follows the rollout of the current template, or the release of the current version, until it completes, pauses or fails.',
     )
+    .option('--version <version>', 'wait for this version of a Release, even if the Release has yet to get it')
+    .option('--stage <name>', 'wait only until this stage of a Release has passed')
+    .option('--revision <name>', 'wait for the rollout to this revision, even if it has yet to start')
     .option('--timeout <duration>', 'how long to wait, such as 90s or 10m; 0 waits without limit', '0')
     .addHelpText('after', HELP);
   addTemporalOptions(addClusterOptions(addNamespaceOption(command))).action(
@@ -63,12 +68,13 @@ export function addStatusCommand(program: Command): void {
 
 async function status(args: string[], flags: StatusFlags): Promise<void> {
   const { kind, name } = parseWorkloadOrRelease(args);
+  const { version, stage, revision } = readBinding(kind, flags);
   const timeoutMs = readTimeoutMs(flags.timeout);
   // A closed pipe ends the command early, which must not look like a completed rollout.
   process.exitCode = 1;
   const ending = await (kind === 'Release'
-    ? followRelease(name, flags, timeoutMs)
-    : followWorkload({ kind, name }, flags, timeoutMs));
+    ? followRelease(name, flags, { timeoutMs, version, stage })
+    : followWorkload({ kind, name }, flags, { timeoutMs, revision }));
   process.exitCode = ENDINGS[ending.outcome.state].exitCode;
   process.stdout.write(`${renderEnding(ending, terminalWidth())}\n`);
 }
@@ -84,12 +90,12 @@ interface Ending {
 async function followWorkload(
   target: Omit<WorkloadKey, 'namespace'>,
   flags: StatusFlags,
-  timeoutMs: number,
+  goal: { timeoutMs: number; revision?: string },
 ): Promise<Ending> {
   const print = createProgressPrinter();
   const onProgress = ({ pods, message }: RolloutOutcome): void => print(pods && formatProgressBar(pods), message);
   const { workload, outcome, rollout } = await withCluster(flags, (client, namespace) =>
-    waitForRollout(client, optionalTemporalConnector(flags), { ...target, namespace }, { timeoutMs, onProgress }),
+    waitForRollout(client, optionalTemporalConnector(flags), { ...target, namespace }, { ...goal, onProgress }),
   );
   const temporalNamespace = temporalNamespaceOf(flags);
   // The workflow is not asked about a wait for a Release, so that the Release has some seconds to end it.
@@ -102,15 +108,22 @@ async function followWorkload(
   };
 }
 
-async function followRelease(name: string, flags: StatusFlags, timeoutMs: number): Promise<Ending> {
+async function followRelease(
+  name: string,
+  flags: StatusFlags,
+  goal: ReleaseGoal & { timeoutMs: number },
+): Promise<Ending> {
   const print = createProgressPrinter();
   const onProgress = ({ counts, message }: ReleaseOutcome): void => print(counts && formatMemberBar(counts), message);
   const result = await withCluster(flags, (client, namespace) =>
-    waitForRelease(client, { namespace, name }, { timeoutMs, onProgress }),
+    waitForRelease(client, { namespace, name }, { ...goal, onProgress }),
   );
   const { outcome } = result;
   return {
-    subject: `The Release ${name}`,
+    subject:
+      goal.stage && outcome.state === 'completed'
+        ? `Stage ${goal.stage} of the Release ${name}`
+        : `The Release ${name}`,
     outcome,
     bar: outcome.counts && formatMemberBar(outcome.counts),
     // The message of a completed release names the members that it has left behind.

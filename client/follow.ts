@@ -23,7 +23,7 @@ export interface Followed<R extends Reading> {
   /** Stands in for a read during an outage of the API server. */
   whenUnreadable(last: R, problem: string): R;
   onProgress?(reading: R): void;
-  /** How long a pause or a failure must last before it counts. By default it counts at once. */
+  /** How long an outcome must last before it counts. By default it counts at once. */
   settleMs?(reading: R): number;
   /** Asks a second source, whose answer overrules `settleMs`. `earlier` is its last result for the same reason. */
   confirm?(reading: R, earlier: R | undefined): Promise<{ reading: R; isConfirmed?: boolean }>;
@@ -57,7 +57,7 @@ export async function follow<R extends Reading>(
       followed.onProgress?.(last);
     } else {
       const settleMs = followed.settleMs?.(last) ?? 0;
-      if (state === 'completed' || settleMs === 0) return last;
+      if (settleMs === 0) return last;
       if (suspect === undefined || suspect.reason !== reason) suspect = { reason, sinceMs: clock.monotonicMs() };
       const answer = await followed.confirm?.(last, suspect.reading);
       last = answer?.reading ?? last;

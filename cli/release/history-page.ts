@@ -7,10 +7,10 @@ import { formatTable, formatTimeSince } from '../table.ts';
 /** Newest last, like the revisions of a workload. */
 export function renderReleaseHistory({ versions, log }: ReleaseHistory, nowMs: number, width: number): string {
   if (versions.length === 0) return 'No version has started yet.';
-  const versionRows = versions.map(({ version, outcome, startTime, endTime, current }) => [
+  const versionRows = versions.map(({ version, outcome, rollback, startTime, endTime, current }) => [
     ...[version, outcome, formatTimeSince(startTime, nowMs)],
     startTime && endTime ? formatAge(Date.parse(startTime), Date.parse(endTime)) : '',
-    current ? 'current' : '',
+    [current && 'current', rollback && 'rollback'].filter(Boolean).join(', '),
   ]);
   const logRows = log.map(({ time, version, stage, reason, by, verified, message }) =>
     [formatTimeSince(time, nowMs), version, stage, reason, by, verified, message].map((cell) => printable(cell)),

@@ -35,7 +35,7 @@ test('shows the stages, the next window, the admitted members, unavailable clust
     asia                  ClusterUnreachable   connection refused
 
     To update this stage outside its windows:
-      holdfast skip release/shards -n games --step 1"
+      holdfast skip release/shards -n games --version 1.42 --stage europe"
   `);
 });
 

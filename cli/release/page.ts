@@ -1,9 +1,9 @@
 /** Renders a Release for `holdfast get`. */
 import { printable } from '../../client/compute-node/status-text.ts';
-import { type ReleaseOutcome, sumCounts } from '../../client/release/outcome.ts';
+import { describeRollback, type ReleaseOutcome, sumCounts } from '../../client/release/outcome.ts';
 import type { ReleaseOverview } from '../../client/release/overview.ts';
 import { describeSkipped } from '../../core/release/text.ts';
-import { holdfastCommand, temporalNamespaceFlags } from '../../core/rollout/command-text.ts';
+import { boundCommand, temporalNamespaceFlags } from '../../core/rollout/command-text.ts';
 import { formatAge } from '../../core/util/age.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import { truncateList } from '../../core/util/truncate.ts';
@@ -45,11 +45,12 @@ export function renderRelease(overview: ReleaseOverview, { nowMs, width, tempora
 
 function renderHeader({ metadata: { namespace, name }, spec, status = {} }: Release, nowMs: number): string {
   const { version, phase, startTime, completionTime } = status;
-  const title = `Release ${namespace}/${name}: version ${spec.version}`;
+  const title = `Release ${namespace}/${name}: version ${spec.version}${status.rollback && version === spec.version ? ' (rollback)' : ''}`;
   if (version === undefined || phase === undefined) return title;
   if (version !== spec.version) return `${title}; the status is still that of ${version}`;
   if (startTime === undefined) return `${title}, ${phase}`;
-  if (completionTime === undefined) return `${title}, ${phase}, started ${formatTimeSince(startTime, nowMs)} ago`;
+  if (completionTime === undefined || phase !== 'Completed')
+    return `${title}, ${phase}, started ${formatTimeSince(startTime, nowMs)} ago`;
   const took = formatAge(Date.parse(startTime), Date.parse(completionTime));
   return `${title}, ${phase} ${formatTimeSince(completionTime, nowMs)} ago after ${took}`;
 }
@@ -62,6 +63,7 @@ export const formatMemberBar = ({ members, updated, updating }: MemberCounts): s
 
 function describeDetails({ release: { status = {} }, outcome }: ReleaseOverview): string[] {
   const { admitted = [], retrying = [], skipped = [], freeze, promoted } = status;
+  const rollback = describeRollback(status);
   const list = (label: string, names: string[]): string =>
     names.length === 0 ? '' : `${label}: ${truncateList(names, SHOWN_MEMBERS)}`;
   return [
@@ -74,6 +76,7 @@ function describeDetails({ release: { status = {} }, outcome }: ReleaseOverview)
       retrying.map(({ member }) => member),
     ),
     list('Skipped', skipped.map(describeSkipped)),
+    rollback ? `Rollback: ${rollback}.` : '',
     promoted ? 'Promoted: the remaining hooks, pauses and windows of this version are off.' : '',
     // The message of a failure does not mention a freeze.
     freeze && !outcome.message.includes(freeze.message) ? `Frozen until \`resume\`: ${freeze.message}` : '',
@@ -96,10 +99,13 @@ export function renderActions(
   temporalNamespace: string | undefined,
   width: number,
 ): string {
-  const lines = outcome.actions.flatMap(({ verb, step, purpose }) => {
-    const flags = [...temporalNamespaceFlags(temporalNamespace), ...(step === undefined ? [] : [`--step ${step}`])];
-    return [`To ${purpose}:`, wrapCommand(holdfastCommand(verb, release, ...flags), width)];
-  });
+  const flags = temporalNamespaceFlags(temporalNamespace);
+  const lines = outcome.actions.flatMap(({ verb, version: revision, stage, purpose }) => [
+    `To ${purpose}:`,
+    wrapCommand(boundCommand(verb, release, { revision, stage }, ...flags), width),
+  ]);
+  if (outcome.reason === 'ReleaseAborted' && lines.length > 0)
+    lines.unshift('To go on, release a fix or a revert as a new version.');
   return lines.join('\n');
 }
 

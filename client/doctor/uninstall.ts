@@ -2,6 +2,8 @@
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { hasCanaryAnnotation, isPausedForm } from '../../core/deployment/forms.ts';
 import { readRecord } from '../../core/deployment/rollout-record.ts';
+import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
+import { boundCommand } from '../../core/rollout/command-text.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -52,12 +54,16 @@ async function findOpenRollouts({ client }: DoctorContext): Promise<Finding[]> {
   const plain = (await listAll(client, deployments)).filter((deployment) => readRecord(deployment) !== undefined);
   const findings = [...games.filter(isRollingOut), ...plain].map((workload) => {
     const target = argsOf(workload);
+    const has = (wanted: string): boolean =>
+      workload.status?.conditions?.some(({ reason }) => reason === wanted) === true;
+    const position =
+      workload.kind === 'Deployment'
+        ? readDeploymentWaiting(workload).commands
+        : { revision: workload.status?.updateRevision, step: workload.status?.currentStepIndex };
     // `promote` does not end the wait for a Release.
-    const verb = workload.status?.conditions?.some(({ reason }) => reason === 'PausedByRelease') ? 'skip' : 'promote';
-    return problem(
-      `${target} has an open rollout`,
-      `Let it finish, or run \`holdfast ${verb} ${target}\` or \`holdfast rollback ${target}\`.`,
-    );
+    const command = boundCommand(has('PausedByRelease') ? 'skip' : 'promote', workload, position);
+    const finish = has('RolloutAborted') ? 'Run' : `Let it finish, or run \`${command}\` or`;
+    return problem(`${target} has an open rollout`, `${finish} \`holdfast rollback ${target}\`.`);
   });
   return orOk(findings, 'No rollout is open');
 }
@@ -65,13 +71,13 @@ async function findOpenRollouts({ client }: DoctorContext): Promise<Finding[]> {
 async function findOpenReleases({ client }: DoctorContext): Promise<Finding[]> {
   const findings = (await listAll(client, releases))
     .filter(({ spec, status }) => status?.phase !== 'Completed' || status.version !== spec.version)
-    .map(argsOf)
-    .map((target) =>
-      problem(
-        `${target} has not completed`,
-        `Let it finish, or run \`holdfast promote ${target}\` or \`kubectl delete ${target}\`.`,
-      ),
-    );
+    .map((release) => {
+      const target = argsOf(release);
+      const { spec, status = {} } = release;
+      const promote = boundCommand('promote', release, { revision: spec.version, stage: status.currentStage });
+      const finish = status.abort ? 'Release a new version, or run' : `Let it finish, or run \`${promote}\` or`;
+      return problem(`${target} has not completed`, `${finish} \`kubectl delete ${target}\`.`);
+    });
   return orOk(findings, 'No Release is open');
 }
 

@@ -7,6 +7,7 @@ export interface VersionEntry {
   version: string;
   /** `Completed`, `Aborted` or `Superseded`, or the phase of the current version. */
   outcome: string;
+  rollback?: boolean;
   startTime?: string;
   endTime?: string;
   current: boolean;
@@ -24,12 +25,12 @@ export interface ReleaseHistory {
 }
 
 export function toReleaseHistory({ status = {} }: Release, commands: readonly AppliedCommand[]): ReleaseHistory {
-  const { version, phase = 'Progressing', startTime, history = [], log = [] } = status;
+  const { version, phase = 'Progressing', rollback, startTime, history = [], log = [] } = status;
   const endTime = status.completionTime ?? status.abort?.time;
   return {
     versions: [
       ...history.map((past) => ({ ...past, current: false })),
-      ...(version === undefined ? [] : [{ version, outcome: phase, startTime, endTime, current: true }]),
+      ...(version === undefined ? [] : [{ version, outcome: phase, rollback, startTime, endTime, current: true }]),
     ],
     log: log.map((entry) => (entry.by === undefined ? entry : { ...entry, verified: verify(entry, log, commands) })),
   };

@@ -12,7 +12,9 @@ import type { StatusCommands, StatusWait } from '../../crds/waiting.ts';
 
 export interface ReleaseAction {
   verb: RolloutCommand;
-  /** The index of the stage. With it, a repeated command cannot act on the next stage. */
+  /** With these, a late or repeated command cannot act on another version or stage. `step` is the stage's index. */
+  version?: string;
+  stage?: string;
   step?: number;
   /** Follows "To". */
   purpose: string;
@@ -25,25 +27,50 @@ export interface ReleaseOutcome extends Pick<RolloutOutcome, 'state' | 'reason' 
   actions: ReleaseAction[];
 }
 
-const ABORT: ReleaseAction = { verb: 'abort', purpose: "roll the stage's members back" };
+type Purposes = Partial<Record<RolloutCommand, string>>;
+
+const ABORT = "roll the stage's members back";
 
 /** A blocked release has none: its remedy depends on the details, so its message keeps the hint. */
-const ACTIONS: Partial<Record<string, (step: number) => ReleaseAction[]>> = {
-  PausedByUser: () => [{ verb: 'resume', purpose: 'resume' }],
-  PausedByStage: (step) => [{ verb: 'resume', step, purpose: 'end the pause' }, ABORT],
-  WaitingForWindow: (step) => [{ verb: 'skip', step, purpose: 'update this stage outside its windows' }],
-  HookFailed: (step) => [
-    { verb: 'retry', step, purpose: 'run the hook again' },
-    { verb: 'skip', step, purpose: 'continue without it' },
-    ABORT,
-  ],
-  MembersFailed: (step) => [
-    { verb: 'retry', step, purpose: 'restart the failed members' },
-    { verb: 'skip', step, purpose: 'continue without them' },
-    ABORT,
-  ],
-  ReleaseAborted: () => [{ verb: 'retry', purpose: 'try again without a new spec.version' }],
-} satisfies Partial<Record<ReleaseReason, (step: number) => ReleaseAction[]>>;
+const PURPOSES: Partial<Record<string, Purposes>> = {
+  PausedByUser: { resume: 'resume' },
+  PausedByStage: { resume: 'end the pause', abort: ABORT },
+  PausedByMember: {
+    resume: "end the members' current pauses",
+    skip: "pass the members' pauses for the rest of the stage",
+  },
+  WaitingForWindow: { skip: 'update this stage outside its windows' },
+  HookFailed: { retry: 'run the hook again', skip: 'continue without it', abort: ABORT },
+  MembersFailed: { retry: 'restart the failed members', skip: 'continue without them', abort: ABORT },
+  ReleaseAborted: { retry: 'run this version again, only if it was not at fault' },
+} satisfies Partial<Record<ReleaseReason, Purposes>>;
+
+/** `abort` heads for the last completed version. So it hastens the rollback of an unfinished one, instead of undoing it. */
+export const isAbortFaster = ({ rollback, revisions = [] }: ReleaseStatus): boolean =>
+  rollback === true && revisions.every(({ change, revision, released }) => change !== 'Back' || revision === released);
+
+export function describeRollback(status: ReleaseStatus): string | undefined {
+  if (!status.rollback || status.completionTime !== undefined) return undefined;
+  const abort = isAbortFaster(status)
+    ? 'returns all members at once'
+    : "takes the stage's members to the last completed version again";
+  return `Hooks, pauses and windows are skipped. The order, maxConcurrent and a freeze apply. An abort ${abort}`;
+}
+
+function listActions(status: ReleaseStatus, reason: string): ReleaseAction[] {
+  const { wait, commands } = readReleaseWait(status);
+  const { revision: version, stage, step } = commands ?? {};
+  const usual = Object.entries(PURPOSES[reason] ?? {}) as [RolloutCommand, string][];
+  // If some do not help, as with VMs that have failed, the hint in the message explains what does.
+  if (!usual.every(([verb]) => wait?.verbs?.includes(verb))) return [];
+  return usual.map(([verb, purpose]) => ({
+    verb,
+    version,
+    stage,
+    step,
+    purpose: verb === 'abort' && isAbortFaster(status) ? 'return all members at once' : purpose,
+  }));
+}
 
 /** A Release waits for one thing at a time. */
 export function readReleaseWait(status: ReleaseStatus): { wait?: StatusWait; commands?: StatusCommands } {
@@ -61,10 +88,8 @@ export function judgeRelease({ metadata, status = {} }: Release): ReleaseOutcome
   const { stages = [] } = status;
   const { reason = '', message = '' } = ready;
   const step = stages.findIndex(({ name }) => name === status.currentStage);
-  const { summary = '', verbs = [] } = readReleaseWait(status).wait ?? {};
-  const usual = ACTIONS[reason]?.(step) ?? [];
-  // If some do not help, as with VMs that have failed, the hint in the message explains what does.
-  const actions = usual.every(({ verb }) => verbs.includes(verb)) ? usual : [];
+  const { summary = '' } = readReleaseWait(status).wait ?? {};
+  const actions = listActions(status, reason);
   const text = actions.length === 0 ? message.replace(/\.$/, '') : summary;
   const details = { reason, message: text, counts: sumCounts(stages), actions };
   if (ready.status === 'True') return { state: 'completed', ...details };

@@ -23,7 +23,11 @@ const running = (view: RolloutView, toRevision = 'r2'): RolloutLookup => ({
 });
 
 /** `timeline` maps seconds to what is read from then on. Returns the outcome and when it was reported. */
-async function follow(timeline: Record<number, RolloutObservation | Error>, rollout: RolloutLookup = NO_TEMPORAL) {
+async function follow(
+  timeline: Record<number, RolloutObservation | Error>,
+  rollout: RolloutLookup = NO_TEMPORAL,
+  revision?: string,
+) {
   let nowMs = 0;
   const { outcome } = await followRollout(
     {
@@ -32,6 +36,11 @@ async function follow(timeline: Record<number, RolloutObservation | Error>, roll
         if (next instanceof Error) throw next;
         return next;
       },
+      listRevisions: async () =>
+        [
+          { name: 'r0', outcome: 'Completed' },
+          { name: 'r1', outcome: 'Superseded' },
+        ] as never,
       readRollout: async () => rollout,
       onProgress: () => undefined,
       async sleep(ms) {
@@ -40,6 +49,7 @@ async function follow(timeline: Record<number, RolloutObservation | Error>, roll
       monotonicMs: () => nowMs,
     },
     60_000,
+    revision,
   );
   return `${outcome.state} ${outcome.reason} after ${nowMs / 1000} s`;
 }
@@ -79,4 +89,14 @@ test('waits through an API server outage, but not for a deleted workload', async
   const outage = new ApiError('connection refused', { reason: 'network', sent: false });
   expect(await follow({ 0: MOVING, 1: outage, 30: DONE })).toBe('completed AllPodsAvailable after 30 s');
   await expect(follow({ 0: MOVING, 1: new Error('There is no lobby') })).rejects.toThrow('There is no lobby');
+});
+
+test.each([
+  ['is current', 'r2', 'completed AllPodsAvailable after 0 s'],
+  ['is yet to come', 'r3', 'completed AllPodsAvailable after 9 s'],
+  ['a revert brings back', 'r0', 'completed AllPodsAvailable after 9 s'],
+  ['was superseded', 'r1', 'failed Superseded after 0 s'],
+])('follows a named revision that %s', async (_, revision, want) => {
+  const later = { ...DONE, workload: { ...DONE.workload, status: { updateRevision: revision } } };
+  expect(await follow({ 0: DONE, 9: later }, NO_TEMPORAL, revision)).toBe(want);
 });

@@ -6,7 +6,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import type { WithTemporal } from '../connections.ts';
 import { type Clock, type Followed, follow, SYSTEM_CLOCK, unreadableOutcome } from '../follow.ts';
 import { readWorkload } from '../workload/adapters.ts';
-import type { WorkloadKey, WorkloadView } from '../workload/view.ts';
+import type { HistoryEntry, WorkloadKey, WorkloadView } from '../workload/view.ts';
 import { type RolloutLookup, readRollout } from './overview.ts';
 
 export interface RolloutObservation {
@@ -16,6 +16,7 @@ export interface RolloutObservation {
 
 export interface FollowPorts extends Clock {
   observe(): Promise<RolloutObservation>;
+  listRevisions(): Promise<HistoryEntry[]>;
   readRollout(workload: WorkloadView): Promise<RolloutLookup>;
   onProgress(outcome: RolloutOutcome): void;
 }
@@ -34,13 +35,14 @@ export function waitForRollout(
   client: KubernetesClient,
   withTemporal: WithTemporal,
   key: WorkloadKey,
-  { timeoutMs, onProgress }: { timeoutMs: number; onProgress: FollowPorts['onProgress'] },
+  { timeoutMs, revision, onProgress }: { timeoutMs: number; revision?: string; onProgress: FollowPorts['onProgress'] },
 ): Promise<FollowResult> {
   const ports: FollowPorts = {
     async observe() {
       const { workload, judgeRollout } = await readWorkload(client, key);
       return { workload, outcome: judgeRollout() };
     },
+    listRevisions: async () => await (await readWorkload(client, key)).listRevisions(),
     readRollout: (workload) =>
       withTemporal(async (temporal) =>
         typeof temporal === 'string'
@@ -50,21 +52,32 @@ export function waitForRollout(
     onProgress,
     ...SYSTEM_CLOCK,
   };
-  return followRollout(ports, timeoutMs);
+  return followRollout(ports, timeoutMs, revision);
 }
 
-export function followRollout(ports: FollowPorts, timeoutMs: number): Promise<FollowResult> {
+/** `revision` defaults to that of the current template. */
+export function followRollout(ports: FollowPorts, timeoutMs: number, revision?: string): Promise<FollowResult> {
   let firstTemplate: string | undefined;
+  let other: { revision?: string; outcome: RolloutOutcome } | undefined;
   const followed: Followed<FollowResult> = {
     async read() {
       const { workload, outcome } = await ports.observe();
+      if (revision !== undefined && firstTemplate === undefined) {
+        if (outcome.reason === NOT_OBSERVED.reason) return { workload, outcome };
+        const current = workload.status?.updateRevision;
+        if (current !== revision) {
+          if (!other || other.revision !== current)
+            other = { revision: current, outcome: judgeAbsent(revision, await ports.listRevisions()) };
+          return { workload, outcome: other.outcome };
+        }
+      }
       const template = canonicalJson(workload.spec.template);
       firstTemplate ??= template;
       return { workload, outcome: template === firstTemplate ? outcome : SUPERSEDED };
     },
     whenUnreadable: ({ workload }, problem) => ({ workload, outcome: unreadableOutcome(problem) }),
     onProgress: ({ outcome }) => ports.onProgress(outcome),
-    settleMs: ({ outcome }) => (outcome.isFromSpec ? 0 : SETTLE_MS),
+    settleMs: ({ outcome }) => (outcome.state === 'completed' || outcome.isFromSpec ? 0 : SETTLE_MS),
     async confirm(reading, earlier) {
       const { workload, outcome } = reading;
       if (!HALTED_ROLLOUT_REASONS.has(outcome.reason)) return { reading };
@@ -78,6 +91,12 @@ export function followRollout(ports: FollowPorts, timeoutMs: number): Promise<Fo
     },
   };
   return follow(followed, timeoutMs, ports);
+}
+
+/** A revert brings back a revision that has completed, so only one whose rollout was cut short counts as superseded. */
+function judgeAbsent(revision: string, history: HistoryEntry[]): RolloutOutcome {
+  const { outcome = 'Completed' } = history.find(({ name }) => name === revision) ?? {};
+  return outcome === 'Completed' ? { ...NOT_OBSERVED, message: `Waiting for the template of ${revision}` } : SUPERSEDED;
 }
 
 const SUPERSEDED: RolloutOutcome = {

@@ -4,7 +4,7 @@ import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { ImageLoader, ImageLoaderSpec } from '../../crds/image-loader.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { parsePrewarmSettings } from '../prewarm/settings.ts';
-import { holdfastCommand } from '../rollout/command-text.ts';
+import { boundCommand } from '../rollout/command-text.ts';
 import { controllerReferenceTo } from '../util/ownership.ts';
 import { isActive } from './replica-sets.ts';
 import type { Problem } from './types.ts';
@@ -49,6 +49,8 @@ export function findPrewarmHold(deployment: Deployment, loader: ImageLoader | un
   const settings = parsePrewarmSettings(deployment);
   if (reason !== 'PrewarmFailed' || (typeof settings === 'object' && settings.onFailure === 'continue'))
     return undefined;
-  const remedy = `change the template, or fix the cause and run \`${holdfastCommand('retry', deployment)}\``;
+  // The loader is named after the new ReplicaSet.
+  const retry = boundCommand('retry', deployment, { revision: loader?.metadata.name });
+  const remedy = `change the template, or fix the cause and run \`${retry}\``;
   return { reason, message: `${message}; ${remedy}` };
 }

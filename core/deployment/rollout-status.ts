@@ -1,7 +1,6 @@
 /** The conditions that Holdfast adds to a Deployment in both modes: `Paused`, `Stalled` and the rollout record. */
 import type { DeploymentCondition } from '../../crds/deployment.ts';
 import { isPausedByRelease } from '../rollout/release-gate.ts';
-import { ABORT_HINT } from '../rollout/view.ts';
 import { findCondition } from '../util/conditions.ts';
 import type { EventNote } from '../workload/state.ts';
 import { formatStatusMessage } from '../workload/status/message.ts';
@@ -23,7 +22,10 @@ export const SCALED_TO_ZERO: Problem = {
 };
 
 const NO_STABLE_SET = 'Aborted, but there is no earlier ReplicaSet to return to';
-export const NOTHING_TO_RETURN_TO = { summary: NO_STABLE_SET, message: `${NO_STABLE_SET}; ${ABORT_HINT}` };
+export const NOTHING_TO_RETURN_TO = {
+  summary: NO_STABLE_SET,
+  message: `${NO_STABLE_SET}; change the template to continue`,
+};
 
 interface RolloutStatus {
   conditions: DeploymentCondition[];

@@ -26,14 +26,25 @@ export function offerRolloutCommands(conditions: Condition[], open: Position | u
   const isActive = open !== undefined && stall !== 'RolloutAborted';
   const applies = {
     pause: isActive && pause !== 'PausedByUser',
-    resume: isActive && pause !== undefined && pause !== 'PausedByRelease',
+    resume: isActive && pause !== undefined && pause !== 'PausedByRelease' && !isPausedByFailedHook(conditions),
     skip: isActive || POD_HOOK_FAILURES.includes(stall ?? ''),
     retry: stall !== undefined,
     abort: isActive,
     promote: isActive && pause !== 'PausedByRelease',
   };
-  return offer(applies, open);
+  // With a step, `retry` would not reach failed image pulls.
+  return offer(applies, open && stall === 'PrewarmFailed' ? { revision: open.revision } : open);
 }
+
+/** `retry` also reopens a completed release, for members that it has left behind. */
+export const RETRIABLE_RELEASE_REASONS: readonly string[] = [
+  'HookFailed',
+  'MembersFailed',
+  'MemberAborted',
+  'NewVersionNeeded',
+  'ReleaseAborted',
+  'ReleaseCompleted',
+];
 
 export function offerReleaseCommands(status: ReleaseStatus): StatusCommands | undefined {
   const { phase, freeze, currentStage, stages = [] } = status;
@@ -42,12 +53,11 @@ export function offerReleaseCommands(status: ReleaseStatus): StatusCommands | un
   const isActive = step >= 0 && phase !== 'Aborted';
   const applies = {
     pause: freeze === undefined,
-    resume: freeze !== undefined || reason === 'PausedByStage' || phase === 'Halted',
-    skip: isActive && reason !== 'PausedByUser',
-    // It also reopens a completed release, for members that were edited without a new version.
-    retry: phase === 'Halted' || phase === 'Aborted' || phase === 'Completed',
+    resume: freeze !== undefined || reason === 'PausedByStage' || reason === 'PausedByMember',
+    skip: (isActive && reason !== 'PausedByUser') || reason === 'MemberReverted',
+    retry: RETRIABLE_RELEASE_REASONS.includes(reason ?? ''),
     abort: isActive,
-    promote: isActive && status.promoted !== true,
+    promote: isActive && !status.promoted && !status.rollback,
   };
   return offer(applies, { revision: status.version, ...(step >= 0 && { step, stage: currentStage }) });
 }
@@ -60,7 +70,6 @@ const SUGGESTED_VERBS: Partial<Record<string, RolloutCommand[]>> = {
   PausedByStepBasedHook: ['retry', 'skip', 'abort'],
   HookFailed: ['retry', 'skip', 'abort'],
   PrewarmFailed: ['retry'],
-  RolloutAborted: ['retry'],
 };
 
 interface RolloutFacts {

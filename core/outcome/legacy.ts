@@ -42,7 +42,7 @@ export function parseSummary(message: string): string {
 /** A rollout that is open across an upgrade sends no new view until it changes. */
 export function readViewText({ message, summary, cause }: RolloutView): { summary: string; cause: string } {
   if (summary !== undefined) return { summary, cause: cause ?? summary };
-  return { summary: parseSummary(message), cause: message.replace(RESUME_HINT, '') };
+  return { summary: parseSummary(message), cause: message.replace(COMMAND_HINT, '').replace(RESUME_HINT, '') };
 }
 
 export const parseWorkloadWait = ({ message = '' }: Condition): WaitDetails => ({

@@ -1,7 +1,7 @@
 /** What a prewarm means for the planner and the status: whether updates wait, and why. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { PrewarmStatus } from '../../crds/workload-status.ts';
-import { holdfastCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
+import { boundCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
 import type { Blocker, PlanInput } from '../workload/plan/types.ts';
 import { describePullFailure, describePulls, isPausedByFailure, summarizePulls } from './progress.ts';
 import { FAILURE_ANNOTATION } from './settings.ts';
@@ -39,13 +39,13 @@ export function assessPrewarm(input: PlanInput<GameWorkload>): PrewarmHold {
 }
 
 function buildBlockers(
-  { workload, temporalNamespace }: PlanInput<GameWorkload>,
+  { workload, updateRevision: revision, temporalNamespace }: PlanInput<GameWorkload>,
   { job, progress, problem }: WorkloadPrewarm,
   summary: PullSummary,
 ): Blocker[] {
   if (problem !== undefined) return [{ reason: 'PrewarmFailed', message: problem }];
   if (isPausedByFailure(job, progress)) {
-    const retry = holdfastCommand('retry', workload, ...temporalNamespaceFlags(temporalNamespace));
+    const retry = boundCommand('retry', workload, { revision }, ...temporalNamespaceFlags(temporalNamespace));
     const message = `${describePullFailure(progress)}; ${describePulls(summary)}; change the template, or fix the cause and run \`${retry}\``;
     return [{ reason: 'PrewarmFailed', message }];
   }

@@ -78,7 +78,9 @@ describe('a failure', () => {
     expect(rollout.state.view).toMatchObject({
       stepIndex,
       pause: { reason: 'PausedByStepBasedHook' },
-      message: expect.stringContaining('background hook errors failed: background-1 is Failed: value 3; retry'),
+      message: expect.stringContaining(
+        'background hook errors failed: background-1 is Failed: value 3; run the hook again',
+      ),
     });
   });
 

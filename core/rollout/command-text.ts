@@ -58,17 +58,46 @@ export function boundCommand(
 }
 
 export interface SignalOptions {
+  revision?: string;
   step?: number;
   /** Defaults to `default`. */
   temporalNamespace?: string;
 }
 
-/** `temporal workflow signal -w gamedeployment/games/lobby/rollout --name resume --input '{"step":1}'` */
+/** `temporal workflow signal -w gamedeployment/games/lobby/rollout --name resume --input '{"revision":"lobby-7d9f","step":1}'` */
 export function temporalSignalCommand(
   workflowId: string,
   command: string,
-  { step, temporalNamespace }: SignalOptions,
+  { revision, step, temporalNamespace }: SignalOptions,
 ): string {
-  const input = step === undefined ? [] : [`--input '{"step":${step}}'`];
+  const input = (revision ?? step) === undefined ? [] : [`--input '${JSON.stringify({ revision, step })}'`];
   return temporalCommand('signal', workflowId, temporalNamespace, `--name ${command}`, ...input);
 }
+
+/** The part of a rollout's state that its commands name. `workload` is a workflow ID. */
+interface RolloutPosition {
+  workload: string;
+  toRevision: string;
+  stepIndex: number;
+  temporalNamespace?: string;
+}
+
+/** A `holdfast` command for the rollout's current step, in backticks. */
+export function rolloutCommand(
+  { workload, toRevision: revision, stepIndex: step, temporalNamespace }: RolloutPosition,
+  command: string,
+): string {
+  const [kind = '', namespace, name = ''] = workload.split('/');
+  const flags = temporalNamespaceFlags(temporalNamespace);
+  return `\`${boundCommand(command, { kind, metadata: { namespace, name } }, { revision, step }, ...flags)}\``;
+}
+
+/** The same as a signal. */
+export const rolloutSignal = (
+  { workload, toRevision: revision, stepIndex: step, temporalNamespace }: RolloutPosition,
+  command: string,
+): string => `\`${temporalSignalCommand(`${workload}/rollout`, command, { revision, step, temporalNamespace })}\``;
+
+/** `retry` ships what was just aborted, so it is never the first suggestion. */
+export const formatAbortHint = (retry: string): string =>
+  `change the template, or start again with ${retry} if the template was not at fault`;

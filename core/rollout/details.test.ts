@@ -11,9 +11,9 @@ describe('current details', () => {
     expect(renderRolloutDetails(rollout.state)).toMatchInlineSnapshot(`
       "**gamedeployment/default/lobby** rollout 3: lobby-old → lobby-new
 
-      **Paused**: Step 1 is paused since 2026-01-01T00:00:00Z until someone resumes it; resume with holdfast resume, with temporal workflow signal -w gamedeployment/default/lobby/rollout --name resume --input '{"step":1}', or with the annotation holdfast.dev/resume: lobby-new/1.
+      **Paused**: Step 1 is paused since 2026-01-01T00:00:00Z until someone resumes it; resume with \`holdfast resume gamedeployment/lobby -n default --revision lobby-new --step 1\`, with \`temporal workflow signal -w gamedeployment/default/lobby/rollout --name resume --input '{"revision":"lobby-new","step":1}'\`, or with the annotation holdfast.dev/resume: lobby-new/1.
 
-      To resume: \`temporal workflow signal -w gamedeployment/default/lobby/rollout --name resume --input '{"step":1}'\`
+      To resume: \`temporal workflow signal -w gamedeployment/default/lobby/rollout --name resume --input '{"revision":"lobby-new","step":1}'\`
 
       | step | action | |
       |---|---|---|
@@ -31,7 +31,8 @@ describe('current details', () => {
 
   test('offer retry and skip after a failed hook', () => {
     const rollout = new RolloutScenario([{ hook: { templateName: 'check' } }]).finishHook('Failed');
-    const command = (name: string) => `-w gamedeployment/default/lobby/rollout --name ${name} --input '{"step":0}'`;
+    const command = (name: string) =>
+      `-w gamedeployment/default/lobby/rollout --name ${name} --input '{"revision":"lobby-new","step":0}'`;
     for (const name of ['retry', 'skip']) expect(renderRolloutDetails(rollout.state)).toContain(command(name));
   });
 

@@ -1,8 +1,9 @@
 /** Renders the rollout's "current details" in the Temporal UI as Markdown. */
+import { rolloutSignal } from './command-text.ts';
 import { isAtGate } from './release-gate.ts';
 import { currentStep, isoSeconds, type RolloutState } from './state.ts';
 import type { Step, StepLogEntry } from './types.ts';
-import { describeRollout, phaseOf, resumeCommand } from './view.ts';
+import { describeRollout, phaseOf } from './view.ts';
 
 const MAX_LOG_ROWS = 40;
 
@@ -25,12 +26,11 @@ function blockedLines({ blocked, view }: RolloutState): string[] {
   return view.blocked ? [...lines, `${escapeCell(view.blocked.message)} (${view.blocked.reason}).`] : lines;
 }
 
-/** Each command names the step, so that it is rejected if the rollout has moved on since the user read the page. */
+/** Each command names the revision and the step, so that it is rejected once the rollout has moved on. */
 function commandLines(state: RolloutState): string[] {
   if (state.closed) return [];
-  const command = resumeCommand(state);
-  const commandFor = (name: string) => `\`${command.replace('--name resume', `--name ${name}`)}\``;
-  if (state.aborted) return [`To start again: ${commandFor('retry')}`];
+  const commandFor = (name: string): string => rolloutSignal(state, name);
+  if (state.aborted) return [`If the template was not at fault, to start again: ${commandFor('retry')}`];
   if (state.view.pause?.reason === 'PausedByStepBasedHook')
     return [`To run the hook again: ${commandFor('retry')}`, `To skip it: ${commandFor('skip')}`];
   if (state.hold || state.pause) return [`To resume: ${commandFor('resume')}`];

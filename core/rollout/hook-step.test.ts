@@ -22,7 +22,7 @@ describe('a hook step', () => {
 
   test('drops the final period of the HookRun message in the pause message', () => {
     const rollout = new RolloutScenario(STEPS).finishHook('Failed', 'Value 3.');
-    expect(rollout.state.view.message).toContain('because run-0-1 is Failed: Value 3; retry');
+    expect(rollout.state.view.message).toContain('because run-0-1 is Failed: Value 3; run');
   });
 
   test.each(['Failed', 'Error', 'Gone'])('%s aborts with the reason if onFailure is abort', (phase) => {

@@ -31,7 +31,7 @@ describe('a rollout that replaces a terminated workflow run', () => {
     const { pause, message } = rollout.state.view;
     expect([pause?.reason, rollout.allowance?.paused]).toEqual(['PausedByLostRun', true]);
     expect(message).toMatch(
-      /^Held at .* because its workflow run was lost; resuming repeats step 0; .* holdfast resume/,
+      /^Held at .* because its workflow run was lost; resuming repeats step 0; .*holdfast resume/,
     );
     expect(rollout.currentWait?.summary).toBe('step 0: held because its workflow run was lost');
     expect(rollout.state.log.at(-1)).toMatchObject({ what: 'hold after the run was lost', by: 'holdfast' });
@@ -67,9 +67,7 @@ describe('a rollout that replaces a terminated workflow run', () => {
       expect([rollout.position, rollout.created]).toEqual(['4 hook paused', []]);
       const { pause, hookRun, message } = rollout.state.view;
       expect([pause?.reason, hookRun]).toEqual(['PausedByStepBasedHook', 'run-4-2']);
-      expect(message).toMatch(
-        /^Step 4 .* because HookRun run-4-2 did not succeed before .*; retry runs the hook again/,
-      );
+      expect(message).toMatch(/^Step 4 .* because HookRun run-4-2 did not succeed before .*; run the hook again/);
     });
 
     test('retry uses a new attempt number', () => {

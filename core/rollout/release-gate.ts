@@ -7,6 +7,7 @@ import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
+import { rolloutCommand } from './command-text.ts';
 import {
   currentStep,
   isAwaitingAdmission,
@@ -129,7 +130,7 @@ export function describeGateWait(state: RolloutState): RolloutText {
       : `. That Release was deleted at ${isoSeconds(deletedAtMs)}, so this wait has no end unless it was created again`;
   return {
     summary: `${wait}${loss}`,
-    hint: `to go on without it, use holdfast skip or remove the label ${RELEASE_LABEL}`,
+    hint: `to go on without it, use ${rolloutCommand(state, 'skip')} or remove the label ${RELEASE_LABEL}`,
   };
 }
 

@@ -11,7 +11,9 @@ describe('a rollout in a Temporal namespace other than default', () => {
 
   test('includes the namespace in its view and its message', () => {
     expect(state.view.temporalNamespace).toBe('staging');
-    expect(state.view.message).toContain(`temporal workflow signal ${COMMAND} resume --input '{"step":1}'`);
+    expect(state.view.message).toContain(
+      `temporal workflow signal ${COMMAND} resume --input '{"revision":"lobby-new","step":1}'`,
+    );
   });
 
   test('includes the namespace in every command of its details', () => {
@@ -34,8 +36,8 @@ test('the summary of a pause suggests no commands, also in the view of an earlie
   held.send('pause', { by: 'ada' });
   const failed = new RolloutScenario([{ hook: { templateName: 'check' } }]).finishHook('Failed');
   for (const { state } of [held, new RolloutScenario(STEPS).reach(3), failed]) {
-    expect(state.view.message).toMatch(/resume/);
+    expect(state.view.message).toMatch(/holdfast/);
     expect(readViewText({ ...state.view, summary: undefined, cause: undefined })).toEqual(readViewText(state.view));
-    expect(state.view.summary).not.toMatch(/resume with|resume continues/);
+    expect(state.view.summary).not.toMatch(/holdfast/);
   }
 });

@@ -1,5 +1,5 @@
 /** Builds the rollout's phase, pause and message for the workload's status. */
-import { nonDefaultNamespace, temporalSignalCommand } from './command-text.ts';
+import { formatAbortHint, nonDefaultNamespace, rolloutCommand, rolloutSignal } from './command-text.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { abortsAtDeadline } from './progress-deadline.ts';
 import { describeGateWait, isAtGate, releaseViewOf } from './release-gate.ts';
@@ -65,9 +65,6 @@ export function phaseOf(state: RolloutState): RolloutPhase {
   return pauseOf(state) ? 'Paused' : 'Progressing';
 }
 
-export const resumeCommand = ({ workload, temporalNamespace, stepIndex: step }: RolloutState): string =>
-  temporalSignalCommand(`${workload}/rollout`, 'resume', { step, temporalNamespace });
-
 /** In order of precedence: a failed background hook, a `pause` command, a Release, a step's pause, `paused` in the spec. */
 function pauseOf(state: RolloutState): RolloutView['pause'] {
   if (state.closed || state.aborted) return undefined;
@@ -96,8 +93,8 @@ const toMessage = ({ summary, cause = summary, hint }: RolloutText): string =>
 
 function textOf(state: RolloutState): RolloutText {
   if (state.closed) return { summary: describeClosed(state) };
-  if (state.aborted) return { summary: describeAborted(state), hint: ABORT_HINT };
-  if (state.background?.failure) return describeHookPause(stepLabel(state), state.background.failure);
+  if (state.aborted) return { summary: describeAborted(state), hint: formatAbortHint(rolloutCommand(state, 'retry')) };
+  if (state.background?.failure) return describeHookPause(state, stepLabel(state), state.background.failure);
   if (state.hold) return { summary: describeHold(state), hint: resumeHint(state) };
   if (isAtGate(state)) return describeGateWait(state);
   if (state.pause) return describePause(state, state.pause);
@@ -114,8 +111,6 @@ function describeClosed({ closed, toRevision }: RolloutState): string {
   if (closed?.outcome === 'Completed') return `All pods are at ${toRevision}`;
   return `The rollout to ${toRevision} has ended: ${closed?.outcome}`;
 }
-
-export const ABORT_HINT = 'retry or change the template to continue';
 
 function describeAborted(state: RolloutState): string {
   const back = state.reached
@@ -135,9 +130,13 @@ function describeHold(state: RolloutState): string {
   return `${who} while at step ${state.stepIndex}`;
 }
 
-const describeHookPause = (subject: string, { atMs, message }: { atMs: number; message: string }): RolloutText => ({
+const describeHookPause = (
+  state: RolloutState,
+  subject: string,
+  { atMs, message }: { atMs: number; message: string },
+): RolloutText => ({
   ...describePausedSince(subject, atMs, `because ${withoutPeriod(message)}`),
-  hint: 'retry runs the hook again, skip or resume continues without it, abort rolls back',
+  hint: `run the hook again with ${rolloutCommand(state, 'retry')}, skip it with ${rolloutCommand(state, 'skip')}, or roll back with ${rolloutCommand(state, 'abort')}`,
 });
 
 const describePausedSince = (subject: string, atMs: number, rest: string): RolloutText => ({
@@ -148,7 +147,7 @@ const describePausedSince = (subject: string, atMs: number, rest: string): Rollo
 function describePause(state: RolloutState, pause: NonNullable<RolloutState['pause']>): RolloutText {
   if (pause.reason === 'PausedByStepBasedHook') {
     const message = state.hook?.message ?? 'its hook did not succeed';
-    return describeHookPause(`Step ${state.stepIndex}`, { atMs: pause.startedAtMs, message });
+    return describeHookPause(state, `Step ${state.stepIndex}`, { atMs: pause.startedAtMs, message });
   }
   const step = `Step ${state.stepIndex}`;
   if (pause.endsAtMs !== undefined) return { summary: `${step} is paused until ${isoSeconds(pause.endsAtMs)}` };
@@ -156,7 +155,7 @@ function describePause(state: RolloutState, pause: NonNullable<RolloutState['pau
 }
 
 function resumeHint(state: RolloutState): string {
-  return `resume with holdfast resume, with ${resumeCommand(state)}, or with the annotation holdfast.dev/resume: ${resumeToken(state)}`;
+  return `resume with ${rolloutCommand(state, 'resume')}, with ${rolloutSignal(state, 'resume')}, or with the annotation holdfast.dev/resume: ${resumeToken(state)}`;
 }
 
 function describeWait(state: RolloutState): string {

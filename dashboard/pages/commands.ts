@@ -59,11 +59,12 @@ export async function sendCommand(client: KubernetesClient, body: unknown): Prom
       `The ${key.kind} has changed since the button was shown, so nothing was sent. Now: ${now}`,
     );
   }
-  const { verb, step, revision, unlessFailed } = action;
+  const { verb, step, stage, revision, unlessFailed } = action;
+  const version = key.kind === 'Release' ? revision : undefined;
   // Withdraws a Command that no controller takes, so that it cannot act long after the click.
   const { message = '' } = await submitCommand(
     client,
-    { namespace, target, verb, step, revision, unlessFailed, reason },
+    { namespace, target, verb, step, stage, revision, version, unlessFailed, reason },
     async () => true,
   );
   return { message: parseSummary(message) };

@@ -106,7 +106,7 @@ test("a Deployment's wait comes from the fields of its record", async () => {
     .settle();
   const { outcome, waits, workload } = await fromDeployment(deployment, sets);
   expect(outcome.message).toBe('Stopped');
-  expect(waits[0]).toEqual({ reason: 'RolloutAborted', conditions: ['Stalled'], summary: 'Stopped', verbs: ['retry'] });
+  expect(waits[0]).toEqual({ reason: 'RolloutAborted', conditions: ['Stalled'], summary: 'Stopped' });
   expect(workload.status?.commands).toMatchObject({ verbs: ['retry'], revision: sets[1]?.metadata.name });
 });
 

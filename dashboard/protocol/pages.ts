@@ -78,6 +78,7 @@ export interface Action {
   verb: CommandSpec['verb'];
   label: string;
   step?: number;
+  stage?: string;
   revision?: string;
   /** Set if the command would pass a failure, and none is shown. */
   unlessFailed?: true;

@@ -1,4 +1,6 @@
 /** The Deployment demo: a canary of examples/deployment, next to the native controller. */
+
+import { readRecord } from '../../core/deployment/rollout-record.ts';
 import { deployments } from '../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../workflows/ids.ts';
 import { waitFor } from '../wait.ts';
@@ -20,8 +22,9 @@ export async function runDeploymentDemo(operator: DemoOperator, isUnattended: bo
   const isScaled = async (): Promise<boolean> => (await cluster.get(deployments, KEY)).status?.availableReplicas === 20;
   await waitFor(isScaled, { what: 'the scale-out' });
   await runHoldfast(stack, ['get', TARGET]);
-  if (isUnattended) await runCommand('temporal', ...buildResumeSignalArgs(KEY, 'demo'));
-  else console.log(`\n${formatResumePrompt(stack, dashboard, KEY, process.env)}`);
+  const paused = { ...KEY, binding: { revision: readRecord(await cluster.get(deployments, KEY))?.to, step: 1 } };
+  if (isUnattended) await runCommand('temporal', ...buildResumeSignalArgs(paused, 'demo'));
+  else console.log(`\n${formatResumePrompt(stack, dashboard, paused, process.env)}`);
   const { outcome } = await temporal.workflow.getHandle(rolloutId(KEY)).result();
   await runHoldfast(stack, ['get', TARGET]);
   if (outcome !== 'Completed') throw new Error(`the rollout ended as ${outcome}`);

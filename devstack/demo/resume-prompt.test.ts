@@ -22,7 +22,7 @@ const stack = {
     TEMPORAL_UI: 'http://127.0.0.1:8233',
   },
 } as unknown as Devstack;
-const workload = { namespace: 'default', name: 'lobby' };
+const workload = { namespace: 'default', name: 'lobby', binding: { revision: 'lobby-b', step: 1 } };
 
 const dashboard = { urlOf: (path: string): string => `http://127.0.0.1:8080${path}#token` };
 
@@ -41,7 +41,7 @@ const splitCommand = (command: string) =>
 
 test.each([
   [workload, '/ns/default/gamedeployment/lobby'],
-  [{ kind: 'release', namespace: 'games', name: 'realms' }, '/ns/games/release/realms'],
+  [{ kind: 'release', namespace: 'games', name: 'realms', binding: {} }, '/ns/games/release/realms'],
 ])('the prompt links to the page of %o', (target, path) => {
   const lines = formatResumePrompt(stack, dashboard, target, { HOME: home }).split('\n');
   expect(lines[1]).toBe(`  http://127.0.0.1:8080${path}#token`);
@@ -52,8 +52,9 @@ test('the commands include the user, the Temporal address and the namespace', ()
   const args = splitCommand(temporalCommand);
   expect(args.slice(0, 3)).toEqual(['/cache/bin/temporal', 'workflow', 'signal']);
   const message = args[args.indexOf('--input') + 1] ?? '';
-  expect(JSON.parse(message)).toEqual({ by: userInfo().username, step: 1 });
+  expect(JSON.parse(message)).toEqual({ by: userInfo().username, revision: 'lobby-b', step: 1 });
   expect(args.slice(-4)).toEqual(['--address', '127.0.0.1:7233', '--namespace', 'default']);
+  expect(holdfastCommand).toContain('resume gamedeployment/lobby --revision lobby-b --step 1 ');
   expect(holdfastCommand).toMatch(/ --temporal-address 127.0.0.1:7233 --temporal-namespace default$/);
 });
 

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { getLocalUserName } from '../../cli/user-name.ts';
+import type { Binding } from '../../client/commands/binding.ts';
 import { releaseId, rolloutId } from '../../workflows/ids.ts';
 import type { Dashboard } from '../dashboard.ts';
 import { quoteShellArg } from '../environment.ts';
@@ -12,15 +13,18 @@ import type { DemoEnvironment } from './environment.ts';
 /** Leaves the user time to explore before resuming. */
 export const RESUME_TIMEOUT_MS = 12 * 3_600_000;
 
-/** A workload or a Release, paused at step or stage 1. `kind` defaults to `gamedeployment`. */
-type Target = DemoEnvironment['workload'] & { kind?: string };
+/** A workload or a Release, with the position of its pause. `kind` defaults to `gamedeployment`. */
+type Target = DemoEnvironment['workload'] & { kind?: string; binding: Binding };
 
 const getWorkflowId = (target: Target): string =>
   target.kind === 'release' ? releaseId(target) : rolloutId({ kind: 'gamedeployment', ...target });
 
+export const toFlags = (binding: Binding): string[] =>
+  Object.entries(binding).flatMap(([name, value]) => [`--${name}`, String(value)]);
+
 /** Arguments of the `temporal` CLI that send the resume signal. `by` appears in the rollout summary. */
 export function buildResumeSignalArgs(target: Target, by: string): string[] {
-  const message = JSON.stringify({ by, step: 1 });
+  const message = JSON.stringify({ by, ...target.binding });
   return ['workflow', 'signal', '-w', getWorkflowId(target), '--name', 'resume', '--input', message];
 }
 
@@ -39,7 +43,7 @@ export function formatResumePrompt(
     ...['--address', address, '--namespace', namespace],
   ];
   const holdfastCommand = [
-    ...['npm', 'run', '-s', 'holdfast', '--', 'resume', `${kind}/${name}`],
+    ...['npm', 'run', '-s', 'holdfast', '--', 'resume', `${kind}/${name}`, ...toFlags(target.binding)],
     ...['--kubeconfig', kubeconfig, '--temporal-address', address, '--temporal-namespace', namespace],
   ];
   return [

@@ -3,6 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { RolloutOverview } from '../../client/rollout/overview.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
+import { gameDeployments } from '../../kubernetes/resource-types.ts';
 import { type DemoEnvironment, type DemoOperator, withDemoEnvironment } from './environment.ts';
 import { type WatchOptions, watchRollout } from './live-view.ts';
 import { buildResumeSignalArgs, formatResumePrompt, RESUME_TIMEOUT_MS } from './resume-prompt.ts';
@@ -42,7 +43,9 @@ async function changeImage(demo: DemoEnvironment): Promise<void> {
 }
 
 async function resumeRollout(demo: DemoEnvironment, autoResume: boolean): Promise<void> {
-  const { stack, dashboard, workload } = demo;
+  const { stack, dashboard, cluster } = demo;
+  const { status } = await cluster.get(gameDeployments, demo.workload);
+  const workload = { ...demo.workload, binding: { revision: status?.updateRevision, step: 1 } };
   if (autoResume) {
     await demo.runCommand('temporal', ...buildResumeSignalArgs(workload, 'demo'));
     return;

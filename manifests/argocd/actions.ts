@@ -1,7 +1,8 @@
 /** Argo CD's resource actions, in Lua. Each creates a Command, so none edits an object that Git owns. */
+import { RETRIABLE_RELEASE_REASONS } from '../../core/outcome/commands.ts';
 import { COMMAND, HOLDFAST_API_VERSION } from '../../crds/api.ts';
 import type { CommandSpec } from '../../crds/command.ts';
-import { lua, OBJECT_HELPERS, toLuaString } from './lua.ts';
+import { lua, OBJECT_HELPERS, toLuaSet, toLuaString } from './lua.ts';
 
 type Verb = CommandSpec['verb'];
 
@@ -13,7 +14,7 @@ interface ActionSet {
    * cannot parse, or of a release before 0.4.0. It must agree with core/outcome/commands.ts.
    */
   enabledIf: Partial<Record<Verb, string>>;
-  /** Lua statements that bind `resume` and `skip` to the position that Argo CD sees, without `commands`. */
+  /** Lua statements that bind the Command to the position that Argo CD sees. */
   pin?: string;
 }
 
@@ -24,12 +25,17 @@ export interface ResourceActions {
   definitions: { name: string; 'action.lua': string }[];
 }
 
-/** Keeps a repeated click from passing the next step too. The status of a Deployment has neither field. */
+/** The status of a Deployment has none of these fields, so its `resume` is only kept from passing a failure. */
 const PIN_TO_STEP = lua`
-  if status.currentRevision ~= status.updateRevision then
-    command.spec.step = status.currentStepIndex
+  if status.commands then
+    command.spec.step = status.commands.step
+    command.spec.revision = status.commands.revision
+  elseif status.currentRevision ~= status.updateRevision then
+    -- With a step, retry would not reach failed image pulls.
+    command.spec.step = command.spec.verb ~= "retry" and status.currentStepIndex or nil
     command.spec.revision = status.updateRevision
   end
+  command.spec.unlessFailed = command.spec.verb == "resume" or nil
 `;
 
 const rolloutActions = (isOpen: string): ActionSet => ({
@@ -40,7 +46,7 @@ const rolloutActions = (isOpen: string): ActionSet => ({
   `,
   enabledIf: {
     pause: 'isActive and pause ~= "PausedByUser"',
-    resume: 'isActive and pause and pause ~= "PausedByRelease"',
+    resume: 'isActive and pause and pause ~= "PausedByRelease" and pause ~= "PausedByStepBasedHook"',
     // Lifecycle hooks can also fail outside a rollout.
     skip: 'isActive or stall == "GateFailed" or stall == "PostInplaceHookFailed"',
     retry: 'stall',
@@ -66,19 +72,23 @@ export const DEPLOYMENT_ACTIONS: ActionSet = {
 
 export const RELEASE_ACTIONS: ActionSet = {
   prelude: lua`
+  local retriable = ${toLuaSet(RETRIABLE_RELEASE_REASONS)}
   local reason = (conditions.Ready or {}).reason
   local isActive = status.currentStage and status.phase ~= "Aborted"
   `,
   enabledIf: {
     pause: 'not status.freeze',
-    resume: 'status.freeze or reason == "PausedByStage" or status.phase == "Halted"',
-    skip: 'isActive and reason ~= "PausedByUser"',
-    // It also reopens a completed release, for members that were edited without a new version.
-    retry: 'status.phase == "Halted" or status.phase == "Aborted" or status.phase == "Completed"',
+    resume: 'status.freeze or reason == "PausedByStage" or reason == "PausedByMember"',
+    skip: 'isActive and reason ~= "PausedByUser" or reason == "MemberReverted"',
+    retry: 'retriable[reason or ""]',
     abort: 'isActive',
-    promote: 'isActive and not status.promoted',
+    promote: 'isActive and not status.promoted and not status.rollback',
   },
+  // Release 0.3.0 checks only `revision`, `step` and `unlessFailed`.
   pin: lua`
+  command.spec.version = status.version
+  command.spec.stage = status.currentStage
+  command.spec.unlessFailed = command.spec.verb == "resume" and not status.freeze or nil
   command.spec.revision = status.version
   for index, stage in ipairs(status.stages or {}) do
     if stage.name == status.currentStage then
@@ -110,16 +120,6 @@ const APPLIES = lua`
   end
 `;
 
-const pinToPosition = (fallback: string): string => lua`
-  local status = obj.status or {}
-  if status.commands then
-    command.spec.step = status.commands.step
-    command.spec.revision = status.commands.revision
-  else
-    ${fallback.replaceAll('\n', '\n  ')}
-  end
-`;
-
 /** `user` is the Kubernetes user that Argo CD's API server acts as. */
 export function buildActions({ prelude, enabledIf, pin = '' }: ActionSet, user: string): ResourceActions {
   const entries = Object.entries(enabledIf).map(
@@ -146,6 +146,7 @@ const createCommand = (verb: string, user: string, pin: string): string => lua`
     spec = { target = { kind = obj.kind, name = name }, verb = "${verb}" },
   }
   command.spec.user = ${toLuaString(user)}
-  ${verb === 'resume' || verb === 'skip' ? pinToPosition(pin) : ''}
+  local status = obj.status or {}
+  ${pin}
   return { { operation = "create", resource = command } }
 `;

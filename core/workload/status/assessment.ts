@@ -8,7 +8,7 @@ import { readViewText } from '../../outcome/legacy.ts';
 import type { WaitDetails } from '../../outcome/waiting.ts';
 import { revisionOf } from '../../pods/predicates.ts';
 import { hasReleaseLabel } from '../../release/label.ts';
-import { holdfastCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
+import { boundCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
 import { isPausedByRelease } from '../../rollout/release-gate.ts';
 import type { RolloutText, RolloutView } from '../../rollout/types.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
@@ -101,7 +101,7 @@ export function assessWorkload(input: StatusInput): WorkloadAssessment {
     suspended: describeSuspension(workload, blockers),
     isAborted: view?.phase === 'Aborted',
     pause: appendPauseError(describePause(input), input.pauseTrouble) ?? describePrewarmPause(blockers),
-    deadline: isOpenView(view) ? describeExceededDeadline(workload, view) : null,
+    deadline: isOpenView(view) ? describeExceededDeadline(planInput, view) : null,
     blockers: blockers.map((blocker) => ({ ...blocker, ...describeBlocker(blocker) })),
     isHeldByPartition: isOpen && plan.reached && partitionKeepsOldPods(input) && !hasStepsLeft(view),
   };
@@ -127,10 +127,13 @@ function describeSuspension({ metadata }: GameWorkload, blockers: Blocker[]): Fi
 }
 
 /** An exceeded progress deadline does not stop the rollout. The user decides whether to keep waiting. */
-function describeExceededDeadline(workload: GameWorkload, { blocked, temporalNamespace }: RolloutView): Finding | null {
+function describeExceededDeadline(
+  { workload, updateRevision: revision }: PlanInput<GameWorkload>,
+  { blocked, stepIndex: step, temporalNamespace }: RolloutView,
+): Finding | null {
   if (blocked === undefined) return null;
   const cause = blocked.message.replace(/[.\s]+$/, '');
-  const abort = holdfastCommand('abort', workload, ...temporalNamespaceFlags(temporalNamespace));
+  const abort = boundCommand('abort', workload, { revision, step }, ...temporalNamespaceFlags(temporalNamespace));
   const rollbackHint = `roll back with \`${abort}\``;
   const message = `${cause}; the rollout keeps trying: change the template, or ${rollbackHint}`;
   return { ...blocked, ...describeBlocker({ ...blocked, message }) };
@@ -177,7 +180,11 @@ function describeRolloutPause(
   const text = { summary, cause: cause.replace(/[.\s]+$/, '') };
   if (reason === 'PausedByUser' || reason === 'PausedByLostRun') return { ...text, hint: `resume with ${resumeHint}` };
   if (reason === 'PausedByStepBasedHook') {
-    const retry = formatCommandHint(workload, 'retry', { step: stepIndex, temporalNamespace });
+    const retry = formatCommandHint(workload, 'retry', {
+      revision: updateRevision,
+      step: stepIndex,
+      temporalNamespace,
+    });
     return { ...text, hint: `run the hook again with ${retry}, or skip it with ${resumeHint}` };
   }
   const subject = `Step ${stepIndex} of ${stepCount} is paused`;

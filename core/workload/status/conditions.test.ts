@@ -70,7 +70,7 @@ describe('the start time in a condition message', () => {
       (input) => makeConditions(input).find(({ type }) => type === 'Stalled')?.message,
     );
     const hint =
-      'the rollout keeps trying: change the template, or roll back with `holdfast abort gamedeployment/lobby -n games`';
+      'the rollout keeps trying: change the template, or roll back with `holdfast abort gamedeployment/lobby -n games --revision lobby-new --step 0`';
     const since = '(since 2026-11-30T05:59:00Z).';
     expect(messages).toEqual([`No ${since}`, `It waits; ${hint} ${since}`]);
   });

@@ -7,6 +7,7 @@
 
 import type { Condition, ConditionStatus } from '../../../crds/kubernetes.ts';
 import { INITIAL_CREATION, type WaitDetails } from '../../outcome/waiting.ts';
+import { formatAbortHint } from '../../rollout/command-text.ts';
 import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
 import { transitionTime } from '../../util/conditions.ts';
 import type { Blocker } from '../plan/types.ts';
@@ -151,11 +152,15 @@ const findCreationFailure = ({ blockers }: WorkloadAssessment): Finding | null =
 function describeAbort({ isAborted, workload, updateRevision, view }: WorkloadAssessment): Finding | null {
   if (!isAborted) return null;
   const cause = view?.abortedBecause === undefined ? '' : ` because ${view.abortedBecause}`;
-  const retry = formatCommandHint(workload, 'retry', { temporalNamespace: view?.temporalNamespace });
+  const retry = formatCommandHint(workload, 'retry', {
+    revision: updateRevision,
+    step: view?.stepIndex,
+    temporalNamespace: view?.temporalNamespace,
+  });
   const summary = `The rollout to ${updateRevision} was aborted${cause} and pods return to the stable revision`;
   return {
     reason: 'RolloutAborted',
-    message: `${summary}; change the template, or start again with ${retry}`,
+    message: `${summary}; ${formatAbortHint(retry)}`,
     wait: { summary },
   };
 }

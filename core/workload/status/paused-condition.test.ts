@@ -9,8 +9,8 @@ describe('the Paused condition', () => {
     const message = messageOf(makeInput(ROLLOUT_DUE, { view: paused('PausedByCanaryPauseStep') }));
     expect(message).toBe(
       'Step 1 of 6 is paused since 2026-11-30T05:59:00Z and waits for a user; resume with ' +
-        '`temporal workflow signal -w gamedeployment/games/lobby/rollout --name resume --input \'{"step":1}\'`, ' +
-        '`holdfast resume gamedeployment/lobby -n games` or the annotation holdfast.dev/resume: lobby-new/1.',
+        '`temporal workflow signal -w gamedeployment/games/lobby/rollout --name resume --input \'{"revision":"lobby-new","step":1}\'`, ' +
+        '`holdfast resume gamedeployment/lobby -n games --revision lobby-new --step 1` or the annotation holdfast.dev/resume: lobby-new/1.',
     );
   });
 
@@ -20,7 +20,9 @@ describe('the Paused condition', () => {
     expect(message).toContain(
       '`temporal workflow signal -w gamedeployment/games/lobby/rollout --namespace staging --name',
     );
-    expect(message).toContain('`holdfast resume gamedeployment/lobby -n games --temporal-namespace staging`');
+    expect(message).toContain(
+      '`holdfast resume gamedeployment/lobby -n games --temporal-namespace staging --revision lobby-new --step 1`',
+    );
   });
 
   it('suggests paused: false if the spec has paused: true', () => {
@@ -47,7 +49,7 @@ describe('the Paused condition', () => {
     const view = { ...paused('PausedByStepBasedHook'), message: 'Step 1 is paused because 32 is not above 40.' };
     const message = messageOf(makeInput(ROLLOUT_DUE, { view }));
     expect(message).toMatch(
-      /^Step 1 is paused because 32 is not above 40; run the hook again with `.* --name retry --input '\{"step":1\}'` or `holdfast retry gamedeployment\/lobby -n games`, or skip it with/,
+      /^Step 1 is paused because 32 is not above 40; run the hook again with `.* --name retry --input '\{"revision":"lobby-new","step":1\}'` or `holdfast retry gamedeployment\/lobby -n games --revision lobby-new --step 1`, or skip it with/,
     );
     const inStaging = messageOf(makeInput(ROLLOUT_DUE, { view: { ...view, temporalNamespace: 'staging' } }));
     expect(inStaging).toMatch(/run the hook again with `[^`]*\/rollout --namespace staging --name retry /);

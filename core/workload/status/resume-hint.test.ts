@@ -20,12 +20,12 @@ const progressing = (view: Parameters<typeof makeView>[0]) =>
   )?.message;
 
 test('the retry hint of an aborted rollout includes its Temporal namespace', () => {
-  expect(progressing({ phase: 'Aborted' })).toContain('/rollout --namespace staging --name retry`');
+  expect(progressing({ phase: 'Aborted' })).toContain('/rollout --namespace staging --name retry --input');
 });
 
 test('the abort hint for an exceeded deadline includes the Temporal namespace', () => {
   const blocked = { reason: 'ProgressDeadlineExceeded', message: 'Step 0 is late', sinceMs: NOW_MS } as const;
   expect(progressing({ blocked })).toContain(
-    '`holdfast abort gamedeployment/lobby -n games --temporal-namespace staging`',
+    '`holdfast abort gamedeployment/lobby -n games --temporal-namespace staging --revision lobby-new --step 0`',
   );
 });

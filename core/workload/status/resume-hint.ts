@@ -1,7 +1,7 @@
 /** Formats commands that a user can copy from a status message to resume or retry a rollout. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import {
-  holdfastCommand,
+  boundCommand,
   type SignalOptions,
   temporalNamespaceFlags,
   temporalSignalCommand,
@@ -29,23 +29,24 @@ export const signalCommand = (workload: WorkloadRef, command: string, options: S
 /** The equivalent `temporal` and `holdfast` command lines, in backticks. */
 const formatCommandLines = (workload: WorkloadRef, command: string, options: SignalOptions): string[] => [
   `\`${signalCommand(workload, command, options)}\``,
-  `\`${holdfastCommand(command, workload, ...temporalNamespaceFlags(options.temporalNamespace))}\``,
+  `\`${boundCommand(command, workload, options, ...temporalNamespaceFlags(options.temporalNamespace))}\``,
 ];
 
 /** Offers both command lines as alternatives. */
-export const formatCommandHint = (workload: WorkloadRef, command: string, options: SignalOptions = {}): string =>
+export const formatCommandHint = (workload: WorkloadRef, command: string, options: SignalOptions): string =>
   joinWithOr(formatCommandLines(workload, command, options));
 
-type RolloutPosition = Pick<RolloutView, 'stepIndex' | 'temporalNamespace'>;
+type RolloutPosition = Pick<RolloutView, 'stepIndex' | 'pause' | 'temporalNamespace'>;
 
 /** Lists every way to end the current pause. Includes `paused: false` only if the spec has `paused: true`. */
 export function formatResumeOptions(
   workload: GameWorkload,
   revision: string,
-  { stepIndex: step, temporalNamespace }: RolloutPosition,
+  { stepIndex: step, pause, temporalNamespace }: RolloutPosition,
 ): string {
+  const command = pause?.reason === 'PausedByStepBasedHook' ? 'skip' : 'resume';
   const options = [
-    ...formatCommandLines(workload, 'resume', { step, temporalNamespace }),
+    ...formatCommandLines(workload, command, { revision, step, temporalNamespace }),
     `the annotation ${RESUME_ANNOTATION}: ${resumeToken(revision, step)}`,
   ];
   if (workload.spec.updateStrategy?.paused === true) options.push('spec.updateStrategy.paused: false');

@@ -1,71 +1,74 @@
 /** The commands that apply to a Release now. Each is bound to its version, and to its stage where it has one. */
-import {
-  judgeRelease,
-  type ReleaseAction,
-  type ReleaseOutcome,
-  readReleaseWait,
-} from '../../../client/release/outcome.ts';
+import { isAbortFaster, judgeRelease, type ReleaseOutcome, readReleaseWait } from '../../../client/release/outcome.ts';
 import type { Release } from '../../../crds/release/release.ts';
 import type { StatusWait } from '../../../crds/waiting.ts';
 import type { Action } from '../../protocol/pages.ts';
+
+/** `holdfast get` lists no commands for these: a hook needs nobody, and the other messages have their own hints. */
+const SKIP_PURPOSES: Partial<Record<string, string>> = {
+  RunningHook: "continue without the hook's result",
+  VersionNotRunning: 'go on although this stage has not tested the version',
+  MemberReverted: 'go on with this version although it was taken back there',
+};
+
+const RETRY_CONSEQUENCES: Partial<Record<string, string>> = {
+  ReleaseAborted: 'The aborted stage is updated again.',
+  MemberAborted: 'The members get the template again that an earlier version aborted.',
+  NewVersionNeeded: 'The stages run again under the same version, with the edited members.',
+};
 
 export function listReleaseActions(release: Release): Action[] {
   const { spec, status = {} } = release;
   const outcome = judgeRelease(release);
   if (outcome.counts === undefined) return [];
   const { wait, commands } = readReleaseWait(status);
-  const { verbs = [], step } = commands ?? {};
-  const actions = wait === undefined ? [] : listRemedies(outcome, wait, step).flatMap((each) => toAction(each, wait));
+  const { verbs = [], step, stage } = commands ?? {};
+  const actions = wait === undefined ? [] : listRemedies(outcome, wait);
   // `resume` ends a freeze before anything else, also while a failure hides it.
   if (verbs.includes('pause')) actions.push({ verb: 'pause', label: 'Freeze' });
-  else if (outcome.reason !== 'PausedByUser') actions.push({ verb: 'resume', label: 'Unfreeze', step });
-  actions.push(...listEndings(release, step).filter(({ verb }) => verbs.includes(verb)));
+  else if (outcome.reason !== 'PausedByUser') actions.push({ verb: 'resume', label: 'Unfreeze' });
+  actions.push(...listEndings(release).filter(({ verb }) => verbs.includes(verb)));
   const isHalted = status.phase === 'Halted';
   return actions.map((action) => ({
     ...action,
     revision: spec.version,
+    // A freeze is wanted all the more if the next stage has just begun.
+    ...(action.verb !== 'pause' && { step, stage }),
     unlessFailed: isHalted ? undefined : action.unlessFailed,
   }));
 }
 
-function listRemedies(
-  { actions }: ReleaseOutcome,
-  { reason, verbs }: StatusWait,
-  step: number | undefined,
-): ReleaseAction[] {
-  if (actions.length > 0 || !verbs?.includes('skip')) return actions;
-  // `holdfast get` suggests no command for these: a hook needs nobody, and a blocker's message has its own hint.
-  const purpose =
-    reason === 'RunningHook' ? "continue without the hook's result" : 'go on without that, for this version';
-  return [{ verb: 'skip', step, purpose }];
+function listRemedies({ actions }: ReleaseOutcome, { reason, summary, verbs = [] }: StatusWait): Action[] {
+  return (reason === 'ReleaseAborted' ? ['retry'] : verbs).flatMap((verb): Action | [] => {
+    if (verb === 'skip') {
+      const purpose = actions.find((each) => each.verb === verb)?.purpose ?? SKIP_PURPOSES[reason];
+      const consequence = `${summary}. The release will ${purpose ?? 'go on without that, for this version'}.`;
+      return { verb, label: 'Skip', consequence, unlessFailed: true };
+    }
+    if (verb === 'retry') {
+      const consequence = RETRY_CONSEQUENCES[reason];
+      return { verb, label: 'Retry', emphasis: consequence ? undefined : 'primary', consequence };
+    }
+    if (verb !== 'resume') return [];
+    if (reason === 'PausedByUser') return { verb, label: 'Unfreeze', emphasis: 'primary' };
+    return { verb, label: 'Resume', emphasis: 'primary', unlessFailed: true };
+  });
 }
 
-function toAction({ verb, step, purpose }: ReleaseAction, { reason, summary }: StatusWait): Action | [] {
-  if (verb === 'abort') return [];
-  if (verb === 'skip') {
-    const consequence = `${summary}. The release will ${purpose}.`;
-    return { verb, step, label: 'Skip', consequence, unlessFailed: true };
-  }
-  if (reason === 'PausedByUser') return { verb, step, label: 'Unfreeze', emphasis: 'primary' };
-  if (verb === 'resume') return { verb, step, label: 'Resume', emphasis: 'primary', unlessFailed: true };
-  const consequence = reason === 'ReleaseAborted' ? 'The aborted stage is updated again.' : undefined;
-  return { verb, step, label: 'Retry', emphasis: 'primary', consequence };
-}
-
-function listEndings({ spec, status = {} }: Release, step: number | undefined): Action[] {
+function listEndings({ spec, status = {} }: Release): Action[] {
   const promote: Action = {
     verb: 'promote',
     label: 'Promote',
-    step,
     unlessFailed: true,
     consequence: `${status.phase === 'Halted' ? 'The release has halted because of a failure. ' : ''}Version ${spec.version} goes to all stages without the remaining hooks, pauses and windows. Their order and maxConcurrent still apply.`,
   };
   const abort: Action = {
     verb: 'abort',
     label: 'Abort',
-    step,
     emphasis: 'danger',
-    consequence: `The members of stage ${status.currentStage} return to their stable revisions. Earlier stages stay updated.`,
+    consequence: isAbortFaster(status)
+      ? 'All members return to the last completed version at once, regardless of maxConcurrent and a freeze.'
+      : `The members of stage ${status.currentStage} return to their stable revisions. Earlier stages stay updated.`,
   };
   return [promote, abort];
 }

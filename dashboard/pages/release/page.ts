@@ -2,6 +2,7 @@
 import { selectApplied } from '../../../client/commands/applied.ts';
 import { printable } from '../../../client/compute-node/status-text.ts';
 import { type LogEntry, toReleaseHistory } from '../../../client/release/history.ts';
+import { describeRollback } from '../../../client/release/outcome.ts';
 import { clustersOf } from '../../../core/release/draft.ts';
 import { describeSkipped } from '../../../core/release/text.ts';
 import { truncateList } from '../../../core/util/truncate.ts';
@@ -61,6 +62,7 @@ export async function buildReleasePage(
     ...offerActions(sources, key, listReleaseActions(found.object)),
     facts: toFacts({
       Version: spec.version,
+      Rollback: describeRollback(status),
       Frozen: status.freeze?.message,
       Promoted: status.promoted ? 'The remaining hooks, pauses and windows are off' : undefined,
       Skipped: status.skipped && truncateList(status.skipped.map(describeSkipped), SHOWN_SKIPS),
@@ -75,8 +77,8 @@ export async function buildReleasePage(
       listings.flatMap((listing) => itemsOf(listing)),
     ),
     hooks: mapSection(runs, (all) => toHookCards(all, found.object, titleOf)),
-    versions: versions.toReversed().map(({ version, outcome, startTime, endTime }) => ({
-      ...{ version: printable(version), outcome: badgeOf(outcome) },
+    versions: versions.toReversed().map(({ version, outcome, rollback, startTime, endTime }) => ({
+      ...{ version: `${printable(version)}${rollback ? ' (rollback)' : ''}`, outcome: badgeOf(outcome) },
       ...{ startedAt: startTime, endedAt: endTime },
     })),
   };

@@ -3,7 +3,7 @@ import { printable } from '../../../client/compute-node/status-text.ts';
 import { judgeRelease, type ReleaseOutcome } from '../../../client/release/outcome.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import type { Release } from '../../../crds/release/release.ts';
-import type { StageStatus } from '../../../crds/release/status.ts';
+import type { ReleaseStatus, StageStatus } from '../../../crds/release/status.ts';
 import type { Badge, Row } from '../../protocol/pages.ts';
 import { findSince, toWords } from '../badges.ts';
 
@@ -31,7 +31,7 @@ export function toReleaseRow(release: Release): Row {
   return {
     ...{ kind: 'Release', namespace: metadata.namespace ?? '', name: metadata.name },
     status: {
-      ...judge(outcome, status.phase),
+      ...judge(outcome, status),
       message: printable(outcome.message),
       since: outcome.state === 'completed' ? undefined : (waitSince[0] ?? stage?.startTime ?? status.startTime),
       until: ends[outcome.reason],
@@ -42,12 +42,14 @@ export function toReleaseRow(release: Release): Row {
   };
 }
 
-function judge({ state, reason }: ReleaseOutcome, phase: string | undefined): Badge {
+function judge({ state, reason }: ReleaseOutcome, { phase, rollback }: ReleaseStatus): Badge {
   if (state === 'completed') return { tone: 'healthy', label: 'Completed' };
   if (state === 'failed') return { tone: 'failed', label: reason === 'ReleaseAborted' ? 'Aborted' : toWords(reason) };
   if (state === 'paused') return { tone: 'waiting', label: 'Paused' };
   return (
     WAITS[reason] ??
-    (phase === 'Blocked' ? { tone: 'waiting', label: 'Blocked' } : { tone: 'progressing', label: 'Updating' })
+    (phase === 'Blocked'
+      ? { tone: 'waiting', label: 'Blocked' }
+      : { tone: 'progressing', label: rollback ? 'Rolling back' : 'Updating' })
   );
 }

@@ -6,7 +6,7 @@ import type { Action } from '../../protocol/pages.ts';
 import { findOutcomeWait, type OpenRollout, type Rollout } from './rollout.ts';
 
 const PAUSE: Action = { verb: 'pause', label: 'Pause' };
-const RESUME: Action = { verb: 'resume', label: 'Resume', emphasis: 'primary' };
+const RESUME: Action = { verb: 'resume', label: 'Resume', emphasis: 'primary', unlessFailed: true };
 
 export function listActions(rollout: Rollout): Action[] {
   const { open, outcome } = rollout;
@@ -19,7 +19,7 @@ function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {
   const { revision, step } = open;
   if (open.isAborted) {
     const consequence = `The aborted rollout to ${revision} starts again from its first step.`;
-    return [{ verb: 'retry', label: 'Retry', revision, emphasis: 'primary', consequence }];
+    return [{ verb: 'retry', label: 'Retry', revision, step, consequence }];
   }
   const hasFailed = hasFailedStepHook(open) || POD_HOOK_FAILURES.includes(rollout.outcome.reason);
   const actions = [
@@ -68,7 +68,7 @@ function listStepActions({ workload }: Rollout, { pause, hookRun }: OpenRollout)
     case 'PausedByRelease':
       return [skip('Skip the Release', "The rollout continues without the Release's order, windows and checks.")];
     case 'PausedByCanaryPauseStep':
-      if (pause.until === undefined) return [{ ...RESUME, unlessFailed: true }];
+      if (pause.until === undefined) return [RESUME];
       return [{ verb: 'resume', label: 'Resume now', unlessFailed: true }, PAUSE];
     case 'PausedByUser':
       // No command overrides `paused` in the spec.

@@ -37,7 +37,7 @@ test.each([
     'failed Hook failed',
     ['retry 1', 'skip 1?', 'promote 1?', 'abort 1?'],
   ],
-  ['aborted', rolloutOf(makeView({ phase: 'Aborted' })), 'failed Aborted', ['retry ?']],
+  ['aborted', rolloutOf(makeView({ phase: 'Aborted' })), 'failed Aborted', ['retry 0?']],
   ['waiting for a Release', rolloutOf(queued), 'queued Queued', ['skip 0?', 'abort 0?']],
   ['scaling in past a failed hook', rolloutOf(null, gateFailed), 'failed Hook failed', ['retry ', 'skip ?']],
 ])('a workload that is %s has its state and its buttons', (_, rollout, state, buttons) => {

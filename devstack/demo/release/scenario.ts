@@ -1,11 +1,13 @@
 /** The release demo: a bad version is undone in the first stage of examples/realms, then a good one passes all three. */
+
+import type { Binding } from '../../../client/commands/binding.ts';
 import type { ReleaseReason } from '../../../core/release/reasons.ts';
 import { gameDeployments, pods, releases } from '../../../kubernetes/resource-types.ts';
 import { waitFor } from '../../wait.ts';
 import { watchChanges } from '../../watch.ts';
 import { startAdminServer } from '../admin-server.ts';
 import { createCommandRunner, type DemoOperator, runHoldfast } from '../environment.ts';
-import { formatResumePrompt, RESUME_TIMEOUT_MS } from '../resume-prompt.ts';
+import { formatResumePrompt, RESUME_TIMEOUT_MS, toFlags } from '../resume-prompt.ts';
 import { readLogins } from './logins.ts';
 import { formatReadyPods, PodLog, type PodRecord } from './pod-log.ts';
 import { RELEASE, STAGES, VERSIONS, writeManifests } from './realms.ts';
@@ -82,23 +84,25 @@ class ReleaseDemo {
     await this.#apply(VERSIONS.good);
     await this.#waitUntilAt('PausedByStage');
     await runHoldfast(stack, ['get', TARGET]);
-    const pausedAtMs = isUnattended ? await this.#resume() : await this.#waitForUser();
+    const { status } = await this.#operator.cluster.get(releases, RELEASE);
+    const binding = { version: VERSIONS.good, stage: status?.currentStage };
+    const pausedAtMs = isUnattended ? await this.#resume(binding) : await this.#waitForUser(binding);
     await this.#waitUntilAt('ReleaseCompleted');
     await this.#waitUntilRealmsRun(VERSIONS.good);
     await runHoldfast(stack, ['get', TARGET]);
     return pausedAtMs;
   }
 
-  async #resume(): Promise<number> {
+  async #resume(binding: Binding): Promise<number> {
     const pausedAtMs = performance.now();
-    await runHoldfast(this.#operator.stack, ['resume', TARGET]);
+    await runHoldfast(this.#operator.stack, ['resume', TARGET, ...toFlags(binding)]);
     return pausedAtMs;
   }
 
-  async #waitForUser(): Promise<number> {
+  async #waitForUser(binding: Binding): Promise<number> {
     let pausedAtMs = performance.now();
     const { stack, dashboard } = this.#operator;
-    console.log(`\n${formatResumePrompt(stack, dashboard, { kind: 'release', ...RELEASE }, process.env)}\n`);
+    console.log(`\n${formatResumePrompt(stack, dashboard, { kind: 'release', ...RELEASE, binding }, process.env)}\n`);
     const hasPauseEnded = async (): Promise<boolean> => {
       const askedAtMs = performance.now();
       await this.#showProgress();

@@ -1,6 +1,7 @@
 /** Checks the health checks and actions for Argo CD. live.shared.full.test.ts runs them on the objects of a real cluster. */
 import { describe, expect, it } from 'vitest';
 import { offerReleaseCommands, offerRolloutCommands } from '../../../core/outcome/commands.ts';
+import { ROLLOUT_COMMANDS } from '../../../core/rollout/types.ts';
 import { readWaits } from '../../../core/workload/status/waiting.ts';
 import { commandDefinition } from '../../../crds/command.ts';
 import { KIND_DEFINITIONS } from '../../../crds/definition.ts';
@@ -151,7 +152,16 @@ describe('actions', () => {
     ["a stage's pause", releaseAt('PausedByStage'), ['abort', 'pause', 'promote', 'resume', 'skip']],
     ['a closed window', releaseAt('WaitingForWindow'), ['abort', 'pause', 'promote', 'skip']],
     ['a freeze', releaseAt('PausedByUser', { freeze: { time: '', message: '' } }), ['abort', 'promote', 'resume']],
-    ['a halted Release', releaseAt('HookFailed'), ['abort', 'pause', 'promote', 'resume', 'retry', 'skip']],
+    ['a halted Release', releaseAt('HookFailed'), ['abort', 'pause', 'promote', 'retry', 'skip']],
+    ["members' pauses", releaseAt('PausedByMember'), ['abort', 'pause', 'promote', 'resume', 'skip']],
+    ['a reverted member', releaseAt('MemberReverted'), ['abort', 'pause', 'promote', 'skip']],
+    ['an edited member', releaseAt('NewVersionNeeded'), ['abort', 'pause', 'promote', 'retry', 'skip']],
+    ['a rollback', releaseAt('UpdatingMembers', { rollback: true }), ['abort', 'pause', 'skip']],
+    [
+      'a failed step hook',
+      build('GameDeployment', { ...OPEN, ...having('Paused:PausedByStepBasedHook', 'Stalled:HookFailed') }),
+      ['abort', 'pause', 'promote', 'retry', 'skip'],
+    ],
     ['an aborted Release', releaseAt('ReleaseAborted'), ['pause', 'retry']],
     ['a completed Release', releaseAt('ReleaseCompleted'), ['pause', 'retry']],
     ['a running VM', build('ComputeNode', { phase: 'Running' }), ['restart', 'stop']],
@@ -170,8 +180,8 @@ describe('actions', () => {
     expect(commands?.verbs.toSorted() ?? []).toEqual(verbs);
   });
 
-  it.each(['GameDeployment', 'Release'])('of a %s follow status.commands', async (kind) => {
-    const object = build(kind, { commands: { verbs: ['resume'], revision: 'r7', step: 3 } });
+  it('follow status.commands', async () => {
+    const object = build('GameDeployment', { commands: { verbs: ['resume'], revision: 'r7', step: 3 } });
     expect(await listEnabledActions(object)).toEqual(['holdfast-resume']);
     const [created] = await runAction(object, 'holdfast-resume');
     expect(created?.resource.spec).toMatchObject({ step: 3, revision: 'r7' });
@@ -199,12 +209,12 @@ describe('actions', () => {
   it('bind resume to the current step, and keep any user name as text', async () => {
     const user = 'a"b\\1\n  ]] -- ü😀';
     const [created] = await runAction(paused, 'holdfast-resume', user);
-    expect(created?.resource.spec).toMatchObject({ step: 0, revision: 'lobby-2', user });
+    expect(created?.resource.spec).toMatchObject({ step: 0, revision: 'lobby-2', unlessFailed: true, user });
   });
 
-  it('bind resume of a Release to its version and stage', async () => {
-    const [created] = await runAction(releaseAt('PausedByStage'), 'holdfast-resume');
-    expect(created?.resource.spec).toMatchObject({ step: 1, revision: '1.42' });
+  it.each(ROLLOUT_COMMANDS)('bind %s of a Release to its version and stage', async (verb) => {
+    const [created] = await runAction(releaseAt('PausedByStage'), `holdfast-${verb}`);
+    expect(created?.resource.spec).toMatchObject({ step: 1, revision: '1.42', version: '1.42', stage: 'europe' });
   });
 });
 

@@ -82,7 +82,9 @@ test('a Release that does not exist is named, on both paths', async () => {
 
 test.each(MEMBERS)('%s says that it waits for its Release', async (member) => {
   await applyMembers('2');
-  const suggestions = new RegExp(`holdfast get release/shards -n default .* holdfast skip ${member} -n default$`);
+  const suggestions = new RegExp(
+    `holdfast get release/shards -n default .* holdfast skip ${member} -n default .*--revision `,
+  );
   const status = await holdfast(`status ${member}`);
   expect(status).toMatch(/^3: .*is paused \(PausedByRelease\)/);
   expect(status).toMatch(suggestions);
@@ -97,10 +99,12 @@ test.each(MEMBERS)('%s says that it waits for its Release', async (member) => {
 test("status stops at a stage's pause, and its suggestion needs no Temporal", async () => {
   await applyRelease('2');
   expect(await holdfast('status release/shards')).toMatch(
-    /^3: .* is paused \(PausedByStage\).* holdfast resume release\/shards -n default --step 0/,
+    /^3: .* is paused \(PausedByStage\).* holdfast resume release\/shards -n default --version \S+ --stage /,
   );
   expect(await holdfast('get release/shards')).toMatch(/▶ 0 first Pause 1\/1 0 0 .*· 1 rest Pending 0\/1/);
-  expect(await holdfast('get gd/lobby')).toMatch(/gate: Updated .* holdfast skip gamedeployment\/lobby -n default$/);
+  expect(await holdfast('get gd/lobby')).toMatch(
+    /gate: Updated .* holdfast skip gamedeployment\/lobby -n default .*--revision /,
+  );
   expect(await healthOf('release/shards')).toBe('Suspended InProgress');
   expect(await healthOf('gd/lobby')).toBe('Suspended InProgress');
   expect(await holdfast('resume release/shards --step 1')).toMatch(/^1: /);
@@ -116,14 +120,16 @@ test('status waits out a window and a timed pause, and get tells when they end',
   expect(await holdfast('status release/shards --timeout 5s')).toMatch(/^5: /);
   await waitForReason('WaitingForWindow');
   expect(await holdfast('get release/shards')).toMatch(
-    /The next window of stage rest opens at \S+ \(in [56]h\) .*--step 1$/,
+    /The next window of stage rest opens at \S+ \(in [56]h\) .*--stage rest$/,
   );
   expect(await holdfast('get releases')).toMatch(/ shards 2 Paused rest 1\/2 WaitingForWindow /);
   expect(await holdfast('skip release/shards --step 1 --by bo --reason urgent')).toMatch(/^0: /);
   await eventually('the watch shows the pause', () => /paused until\s+\S+\s+\(in\s+\d\dm\)/.test(watch.text));
   expect(await watch.end()).toBe('');
   expect(await holdfast('status release/shards --timeout 5s')).toMatch(/^5: /);
-  expect(await holdfast('get deploy/web')).toMatch(/gate: Updated .* holdfast skip deployment\/web -n default$/);
+  expect(await holdfast('get deploy/web')).toMatch(
+    /gate: Updated .* holdfast skip deployment\/web -n default .*--revision /,
+  );
   expect(await holdfast('resume release/shards')).toMatch(/^0: /);
   expect(await holdfast('status release/shards')).toMatch(/^0: .* 2\/2 members updated The Release shards is complete/);
   expect(await holdfast('get release/shards')).toMatch(/version 2, Completed/);

@@ -34,7 +34,7 @@ export const pauses: WorkloadScenarios = {
     const ns = await fixture.namespace('pause-command');
     const message = await createPausedCanary(ns);
     const command = /`temporal (workflow signal [^`]+)`/.exec(message)?.[1] ?? '';
-    expect(command).toContain(`--name resume --input '{"step":1}'`);
+    expect(command).toMatch(/--name resume --input '\{"revision":"lobby-\w+","step":1\}'/);
     const args = command.match(/'[^']*'|\S+/g)?.map((arg) => arg.replaceAll("'", '')) ?? [];
     expect((await fixture.temporal(args)).code).toBe(0);
     expect((await untilCompleted(ns)).steps).toContainEqual(expect.objectContaining({ step: 1, outcome: 'resumed' }));

@@ -33,7 +33,7 @@ describe('a canary', () => {
   test('is resumed from the temporal CLI, retries its hook and completes', async () => {
     const rollout = await start('canary', CANARY);
     const { view } = await rollout.waitForStep(1);
-    expect(view.message).toContain(`temporal workflow signal -w ${rollout.id} --name resume --input '{"step":1}'`);
+    expect(view.message).toContain(`temporal workflow signal -w ${rollout.id} --name resume --input '{"revision":`);
     const signal = ['workflow', 'signal', '-w', rollout.id, '--name', 'resume'];
     await fixture.cli(...signal, '--input', '{"step":1}', '--identity', 'ana');
     const running = await eventually(
