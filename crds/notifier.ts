@@ -7,7 +7,7 @@ import { listByKey, objectName, timestamp } from './primitives.ts';
 import { objectSelectorSchema } from './selector.ts';
 import { UNOBSERVED_STATUS } from './workload-status.ts';
 
-const eventSchema = z.enum(['Paused', 'Failed', 'Aborted', 'Completed']);
+const eventSchema = z.enum(['Paused', 'Failed', 'Aborted', 'Completed', 'Started', 'StagePassed']);
 
 const specSchema = z.object({
   format: z
@@ -16,12 +16,22 @@ const specSchema = z.object({
   secretName: objectName.describe(
     'A Secret in the same namespace. Its key `url` has the URL, and the optional key `authorization` the value of that header.',
   ),
+  clusterName: z
+    .string()
+    .max(63)
+    .regex(/^[A-Za-z0-9][-A-Za-z0-9_.]*$/)
+    .optional()
+    .describe(
+      'The name of this cluster in each message. Defaults to `cluster-` and the first 8 characters of the UID of the namespace `kube-system`.',
+    ),
   events: z
     .array(eventSchema)
     .min(1)
-    .max(4)
+    .max(eventSchema.options.length)
     .optional()
-    .describe('Which of `Paused`, `Failed`, `Aborted` and `Completed` to send. Defaults to all.'),
+    .describe(
+      'What to send. Defaults to `Paused`, `Failed`, `Aborted` and `Completed`. A Release also has `Started` and `StagePassed`.',
+    ),
   selector: objectSelectorSchema
     .optional()
     .describe('Selects workloads, Releases, VMs and backups by their own labels. Defaults to the whole namespace.'),

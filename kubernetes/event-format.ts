@@ -22,7 +22,7 @@ export interface EventNote {
   action: string;
   /** The event message. Truncated to 1 KiB. */
   note: string;
-  /** What programs need to know of the message. A series keeps those of its first event. */
+  /** What programs need to know of the message. */
   annotations?: Record<string, string>;
 }
 
@@ -58,9 +58,9 @@ export function referenceTo(object: KubernetesObject & { apiVersion: string; kin
 }
 
 /** Events with the same key belong to one series. */
-export function getEventKey({ regarding, type, reason, action, note }: EventNote): string {
+export function getEventKey({ regarding, type, reason, action, note, annotations }: EventNote): string {
   const { kind, namespace, name, uid } = regarding;
-  return JSON.stringify([kind, namespace, name, uid, type, reason, action, note]);
+  return JSON.stringify([kind, namespace, name, uid, type, reason, action, note, annotations]);
 }
 
 /** `suffix` makes the name unique. A retried create must use the same suffix. */

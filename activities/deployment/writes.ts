@@ -5,7 +5,7 @@
 import { findNewReplicaSet, ROLLBACK_ANNOTATION } from '../../core/deployment/replica-sets.ts';
 import type { DeploymentAction, DeploymentInput, KeyChanges, ReplicaSetUpdate } from '../../core/deployment/types.ts';
 import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
-import { summaryAnnotation } from '../../core/outcome/waiting.ts';
+import { annotateRolloutEvent } from '../../core/notifier/event-facts.ts';
 import { isTerminal, isTerminating } from '../../core/pods/predicates.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerReferenceTo, hasController, isControlledBy } from '../../core/util/ownership.ts';
@@ -217,7 +217,7 @@ export class DeploymentWriter {
   }
 
   #recordTransition(deployment: Deployment, event: EventNote): void {
-    const annotations = summaryAnnotation(
+    const annotations = annotateRolloutEvent(
       { ...deployment.status, ...readDeploymentWaiting(deployment) },
       event.message,
     );

@@ -10,7 +10,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { startDeadline } from '../../kubernetes/deadline.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
-import { notifiers } from '../../kubernetes/resource-types.ts';
+import { namespaces, notifiers } from '../../kubernetes/resource-types.ts';
 import type { HookAgents } from '../hooks/http/agents.ts';
 import { ExchangeError, exchange } from '../hooks/http/exchange.ts';
 import { AddressDenied } from '../hooks/http/guard.ts';
@@ -39,10 +39,11 @@ export async function sendNotification(
   const notifier = await findObject(ports.client, notifiers, request.notifier, { signal });
   if (notifier?.metadata.uid !== request.notifier.uid) return { result: 'NotifierDeleted' };
   const receiver = await resolveReceiver(ports, notifier, signal);
+  const cluster = notifier.spec.clusterName ?? (await readDefaultClusterName(ports, signal));
   const failure: SendFailure | undefined =
     'reason' in receiver
       ? { cause: receiver.message }
-      : await post(ports, receiver, buildPayload(notifier, request), signal);
+      : await post(ports, receiver, buildPayload(notifier, cluster, request), signal);
   if (failure === undefined) {
     await report(ports, notifier, request, 'Delivered');
     return { result: 'Delivered' };
@@ -53,12 +54,18 @@ export async function sendNotification(
   return retryInMs === undefined ? { result: 'Failed', cause } : { result: 'Retrying', cause, retryInMs };
 }
 
-function buildPayload({ metadata, spec }: Notifier, { id, notification }: SendRequest): Payload {
+/** Kubernetes has no name for a cluster. The UID of kube-system is the usual substitute. */
+async function readDefaultClusterName({ client }: SendPorts, signal: AbortSignal): Promise<string> {
+  const { metadata } = await client.get(namespaces, { name: 'kube-system' }, { signal });
+  return `cluster-${metadata.uid?.slice(0, 8)}`;
+}
+
+function buildPayload({ metadata, spec }: Notifier, cluster: string, { id, notification }: SendRequest): Payload {
   return spec.format === 'Slack'
-    ? { contentType: 'application/json; charset=utf-8', body: toSlackMessage(notification) }
+    ? { contentType: 'application/json; charset=utf-8', body: toSlackMessage(notification, cluster) }
     : {
         contentType: 'application/cloudevents+json; charset=utf-8',
-        body: toCloudEvent(notification, id, metadata.name),
+        body: toCloudEvent(notification, cluster, id, metadata.name),
       };
 }
 

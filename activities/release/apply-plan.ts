@@ -1,6 +1,7 @@
 /** Performs a Release's plan. */
 import pLimit from 'p-limit';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import { annotateReleaseEvent } from '../../core/notifier/event-facts.ts';
 import { toCreateFailure } from '../../core/release/member-commands.ts';
 import type { ReleasePlan } from '../../core/release/planner.ts';
 import type { MemberCommand } from '../../core/release/types.ts';
@@ -30,7 +31,8 @@ export async function storeStatus(
 ): Promise<Release> {
   if (!isChanged) return release;
   const stored = await client.replaceStatus(releases, { ...release, status }, { signal });
-  for (const event of events) recordEvent(recorder, release, 'Release', event);
+  for (const event of events)
+    recordEvent(recorder, release, 'Release', { ...event, annotations: annotateReleaseEvent(status, event) });
   return stored;
 }
 

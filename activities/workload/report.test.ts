@@ -6,7 +6,7 @@ import { buildEventObject, type EventNote } from '../../kubernetes/event-format.
 import { makeInput, paused, ROLLOUT_DUE } from '../../test/support/fixtures/status.ts';
 import { recordEvents } from './report.ts';
 
-it('gives the event of a pause its summary, for Notifiers', () => {
+it('gives the event of a pause its summary and position, for Notifiers', () => {
   const input = makeInput(ROLLOUT_DUE, { view: paused('PausedByCanaryPauseStep') });
   const status = computeStatus(input);
   const notes: EventNote[] = [];
@@ -21,5 +21,9 @@ it('gives the event of a pause its summary, for Notifiers', () => {
     at: new Date(0),
     lastTimestamp: '',
   });
-  expect(event.metadata.annotations).toEqual({ 'holdfast.dev/summary': 'Step 1 of 6 is paused and waits for a user' });
+  expect(event.metadata.annotations).toEqual({
+    'holdfast.dev/revision': status.updateRevision,
+    'holdfast.dev/step': '1',
+    'holdfast.dev/summary': 'Step 1 of 6 is paused and waits for a user',
+  });
 });

@@ -2,8 +2,9 @@
  * Implements `report`, which writes a workload's status and events. core/workload/status computes the status from state
  * that is at least as new as the fence.
  */
+
+import { annotateRolloutEvent } from '../../core/notifier/event-facts.ts';
 import { isStatusStored } from '../../core/outcome/legacy.ts';
-import { summaryAnnotation } from '../../core/outcome/waiting.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
 import type { EventNote } from '../../core/workload/state.ts';
@@ -154,6 +155,6 @@ export function recordEvents(
       type,
       reason,
       message: formatStatusMessage(message),
-      annotations: summaryAnnotation(workload.status ?? {}, message),
+      annotations: annotateRolloutEvent(workload.status ?? {}, message),
     });
 }

@@ -10,13 +10,14 @@ import { ABORTED } from '../compute-node/migration/record.ts';
 import { parseMigrationReason } from '../outcome/legacy.ts';
 import { PHASE_BY_REASON } from '../release/reasons.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
-import { MIGRATION_REASON_ANNOTATION, SUMMARY_ANNOTATION } from '../well-known-keys.ts';
+import { MIGRATION_REASON_ANNOTATION } from '../well-known-keys.ts';
+import { type EventFacts, readEventFacts } from './event-facts.ts';
 import type { RecordedEvent, SubjectKind } from './types.ts';
 
 export interface Rule {
   event: NotifierEvent;
   /** The `holdfast` command that deals with it. Without one, a failure suggests a look at the object. */
-  verb?: 'resume' | 'retry' | 'skip';
+  verb?: 'resume' | 'retry' | 'rollback';
   /** Holdfast retries this on its own, so a repetition of the event is the same failure. */
   isRecurring?: true;
   /** The same event is a mere notice unless the object is `Stalled` for this reason. */
@@ -24,15 +25,13 @@ export interface Rule {
 }
 
 /** An event that may become a message. */
-export interface Occurrence extends Rule {
+export interface Occurrence extends Rule, EventFacts {
   /** Differs for each occurrence, and is the same for every leader. */
   key: string;
   atMs: number;
   subject: { kind: SubjectKind; namespace: string; name: string; uid: string };
   reason: string;
   message: string;
-  /** The message without the list of ways to continue, if the event has that. */
-  summary?: string;
 }
 
 type Rules = Readonly<Record<string, Rule>>;
@@ -49,8 +48,9 @@ const ROLLOUT_RULES: Rules = {
   PausedByLostRun: RESUMABLE,
   PrewarmFailed: RETRYABLE,
   ProgressDeadlineExceeded: FAILED,
-  ReleaseDeleted: { event: 'Failed', verb: 'skip' },
-  RolloutAborted: { event: 'Aborted', verb: 'retry' },
+  // Not `skip`: the Release may have been aborted before it was deleted.
+  ReleaseDeleted: FAILED,
+  RolloutAborted: { event: 'Aborted' },
   RolloutCompleted: COMPLETED,
 };
 
@@ -91,11 +91,15 @@ const RELEASE_RULES: Rules = {
   ...Object.fromEntries(BLOCKED_REASONS.map(([reason]) => [reason, FAILED])),
   PausedByUser: RESUMABLE,
   PausedByStage: RESUMABLE,
-  PausedByMember: { event: 'Paused' },
+  PausedByMember: RESUMABLE,
   WaitingForWindow: { event: 'Paused' },
   HookFailed: RETRYABLE,
   MembersFailed: RETRYABLE,
-  ReleaseAborted: { event: 'Aborted', verb: 'retry' },
+  MemberReverted: { event: 'Failed', verb: 'rollback' },
+  ReleaseAborted: { event: 'Aborted', verb: 'rollback' },
+  ReleaseStarted: { event: 'Started' },
+  RollbackStarted: { event: 'Started' },
+  StagePassed: { event: 'StagePassed' },
   ReleaseCompleted: COMPLETED,
 };
 
@@ -143,7 +147,19 @@ export function classify(event: RecordedEvent): Occurrence | undefined {
   const atMs = parseTimestampMs(series?.lastObservedTime ?? event.eventTime);
   const isName = name.length <= MAX_DNS_NAME && DNS_NAME.test(name);
   if (uid === undefined || Number.isNaN(atMs) || !isName || !WORD.test(reason)) return undefined;
-  const key = `${metadata.uid}/${rule.isRecurring ? 1 : (series?.count ?? 1)}`;
-  const summary = metadata.annotations?.[SUMMARY_ANNOTATION];
-  return { ...rule, key, atMs, subject: { kind: kind as SubjectKind, namespace, name, uid }, reason, message, summary };
+  const facts = readEventFacts(metadata.annotations);
+  // A rollback has two events for its start. The second is news only if the first did not know of the rollback.
+  const key =
+    rule.event === 'Started' && facts.rollback
+      ? `${uid}/${facts.revision}/${facts.startTime}`
+      : `${metadata.uid}/${rule.isRecurring ? 1 : (series?.count ?? 1)}`;
+  return {
+    ...rule,
+    ...facts,
+    key,
+    atMs,
+    subject: { kind: kind as SubjectKind, namespace, name, uid },
+    reason,
+    message,
+  };
 }

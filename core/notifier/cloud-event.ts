@@ -11,7 +11,12 @@ const TOPICS: Readonly<Record<SubjectKind, string>> = {
   ComputeNodeBackup: 'backup',
 };
 
-export function toCloudEvent({ event, time, ...data }: Notification, id: string, notifierName: string): object {
+export function toCloudEvent(
+  { event, time, ...data }: Notification,
+  cluster: string,
+  id: string,
+  notifierName: string,
+): object {
   const { kind, namespace, name } = data.object;
   return {
     specversion: '1.0',
@@ -21,6 +26,6 @@ export function toCloudEvent({ event, time, ...data }: Notification, id: string,
     subject: `${kind.toLowerCase()}/${name}`,
     time,
     datacontenttype: 'application/json',
-    data,
+    data: { cluster, ...data },
   };
 }

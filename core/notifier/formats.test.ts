@@ -15,10 +15,10 @@ const textsOf = (message: object): Text[] =>
 
 describe('Slack', () => {
   test('shows the object, the cause, the next command and the step', () => {
-    const message = toSlackMessage(NOTIFICATION);
-    expect(message).toMatchObject({ text: 'GameDeployment games/lobby failed (PausedByStepBasedHook)' });
+    const message = toSlackMessage(NOTIFICATION, 'eu');
+    expect(message).toMatchObject({ text: '[eu] GameDeployment games/lobby failed (PausedByStepBasedHook)' });
     expect(textsOf(message).map(({ text }) => text)).toEqual([
-      'GameDeployment games/lobby failed',
+      '[eu] GameDeployment games/lobby failed',
       'PausedByStepBasedHook: Step 1 is paused because the hook failed',
       'Next: holdfast retry gamedeployment/lobby -n games',
       'Step 1',
@@ -27,7 +27,7 @@ describe('Slack', () => {
 
   test('keeps mentions, links and formatting as text', () => {
     const text = '<!channel> @here <https://example.com|click> *bold* `code` :fire: &lt;';
-    const message = toSlackMessage({ ...NOTIFICATION, message: text, version: '_1_', release: 'shards' });
+    const message = toSlackMessage({ ...NOTIFICATION, message: text, version: '_1_', release: 'shards' }, 'eu');
     expect(JSON.stringify(message)).not.toMatch(/[<>]/);
     expect((message as SlackMessage).text).not.toContain('@here');
     for (const each of textsOf(message)) expect(each).toMatchObject({ type: 'plain_text', emoji: false });
@@ -37,14 +37,14 @@ describe('Slack', () => {
   });
 
   test('stays within the size of a block after escaping, without half an entity', () => {
-    const { text = '' } = textsOf(toSlackMessage({ ...NOTIFICATION, message: '&'.repeat(1024) }))[1] ?? {};
+    const { text = '' } = textsOf(toSlackMessage({ ...NOTIFICATION, message: '&'.repeat(1024) }, 'eu'))[1] ?? {};
     expect(text.length).toBeLessThanOrEqual(3_000);
     expect(text).toMatch(/: (&amp;)+…$/);
   });
 });
 
 test('a CloudEvent parses and is valid', () => {
-  const body = JSON.stringify(toCloudEvent(NOTIFICATION, 'abc', 'ops'));
+  const body = JSON.stringify(toCloudEvent(NOTIFICATION, 'eu', 'abc', 'ops'));
   const event = HTTP.toEvent({ headers: { 'content-type': 'application/cloudevents+json' }, body }) as CloudEvent;
   const { event: _, time, ...data } = NOTIFICATION;
   expect(event.validate()).toBe(true);
@@ -54,6 +54,6 @@ test('a CloudEvent parses and is valid', () => {
     type: 'dev.holdfast.rollout.failed',
     subject: 'gamedeployment/lobby',
     time,
-    data,
+    data: { ...data, cluster: 'eu' },
   });
 });

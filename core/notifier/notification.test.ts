@@ -1,54 +1,86 @@
 import { expect, test } from 'vitest';
+import type { ReleaseStatus } from '../../crds/release/status.ts';
 import { occurrence, recordedEvent, subject } from '../../test/support/fixtures/notifiers.ts';
 import { classify } from './classify.ts';
+import { annotateReleaseEvent } from './event-facts.ts';
 import { buildNotification, formatHeadline } from './notification.ts';
 
 const MEMBER = { 'holdfast.dev/release': 'shards' };
-const IN_ROLLOUT = { currentRevision: 'lobby-1', updateRevision: 'lobby-2' };
 const showing = (type: string, reason: string, message = 'Something happened.') => [
   { type, status: 'True' as const, reason, message },
 ];
 
-test('has the object, the step, the cause without its hints, and the next command', () => {
-  const message =
-    'Step 1 is paused since 2026-03-03T04:01:00Z until someone resumes it; resume with `holdfast resume`.';
-  const status = {
-    ...IN_ROLLOUT,
-    currentStepIndex: 1,
-    conditions: showing('Paused', 'PausedByCanaryPauseStep', message),
-  };
-  expect(buildNotification(occurrence('PausedByCanaryPauseStep', { message }), subject({}, status))).toEqual({
+const annotated = (reason: string, kind: string, annotations: Record<string, string>) => {
+  const event = recordedEvent(reason, { message: 'Aborted: other words' }, kind);
+  return classify({ ...event, metadata: { ...event.metadata, uid: reason, annotations } })!;
+};
+const ofRollout = (reason: string, revision = 'lobby-2') =>
+  annotated(reason, 'GameDeployment', { 'holdfast.dev/revision': revision, 'holdfast.dev/step': '1' });
+const ofRelease = (reason: string, status: ReleaseStatus = {}) =>
+  annotated(
+    reason,
+    'Release',
+    annotateReleaseEvent(
+      { version: '2', ...status },
+      { type: 'Normal', reason, message: 'Cause; hint', summary: 'Cause', stage: 'test' },
+    ),
+  );
+
+test('names the position of the event, although the object has moved on', () => {
+  expect(buildNotification(ofRollout('PausedByCanaryPauseStep'), subject())).toEqual({
     event: 'Paused',
     time: '2026-03-03T04:01:00.000Z',
     object: { kind: 'GameDeployment', namespace: 'games', name: 'lobby', uid: 'uid-of-lobby' },
     reason: 'PausedByCanaryPauseStep',
-    message: 'Step 1 is paused until someone resumes it',
+    message: 'Aborted: other words',
+    revision: 'lobby-2',
     step: 1,
-    command: 'holdfast resume gamedeployment/lobby -n games',
+    command: 'holdfast resume gamedeployment/lobby -n games --revision lobby-2 --step 1',
+  });
+  expect(buildNotification(ofRelease('PausedByStage'), subject(MEMBER))).toMatchObject({
+    message: 'Cause',
+    stage: 'test',
+    version: '2',
+    release: undefined,
+    command: 'holdfast resume release/lobby -n games --version 2 --stage test',
   });
 });
 
 test.each([
-  ['the rollout has moved on', IN_ROLLOUT],
-  [
-    'the reason is now that of a later step',
-    { ...IN_ROLLOUT, conditions: showing('Degraded', 'GateFailed', 'Later.') },
-  ],
-  ['there is no rollout', { conditions: showing('Degraded', 'GateFailed') }],
-])('has no step if %s', (_, status) => {
-  const notification = buildNotification(occurrence('GateFailed'), subject({}, { ...status, currentStepIndex: 3 }));
-  expect(notification).toMatchObject({ event: 'Failed' });
-  expect(notification?.step).toBeUndefined();
+  ['an aborted rollout', ofRollout('RolloutAborted'), ''],
+  ['a hook that fails during an abort', ofRollout('GateFailed'), 'RolloutAborted'],
+  ['a member of a deleted Release', ofRollout('ReleaseDeleted'), ''],
+  ['a failure that is read after the abort', ofRelease('HookFailed'), 'ReleaseAborted'],
+  ['a pause that is read after a revert', ofRelease('PausedByStage'), 'MemberReverted'],
+  ['an aborted rollback', ofRelease('ReleaseAborted', { rollback: true }), ''],
+  ['an event without a position', occurrence('GateFailed'), ''],
+  ['a malformed revision', ofRollout('GateFailed', 'two words'), ''],
+])('suggests only `get` for %s', (_, event, reason) => {
+  const object = subject({}, { conditions: showing('Stalled', reason) });
+  expect(buildNotification(event, object)?.command).toMatch(/^holdfast get /);
 });
 
-test('names the stage and the version of a Release, which its own label does not make a member', () => {
-  const status = { currentStage: 'europe', version: '1.42', conditions: showing('Ready', 'PausedByStage') };
-  expect(buildNotification(occurrence('PausedByStage', {}, 'Release'), subject(MEMBER, status))).toMatchObject({
-    stage: 'europe',
-    version: '1.42',
-    release: undefined,
-    command: 'holdfast resume release/lobby -n games',
-  });
+test.each(['ReleaseAborted', 'MemberReverted'])('%s suggests the rollback of that version', (reason) => {
+  expect(buildNotification(ofRelease(reason), subject())?.command).toBe(
+    'holdfast rollback release/lobby -n games --version 2',
+  );
+});
+
+test.each([
+  ['Release', 'ReleaseAborted', 'set a new spec.version, or try again with `holdfast retry release/lobby`'],
+  ['GameDeployment', 'RolloutAborted', 'change the template, or start again with `holdfast retry gd/lobby`'],
+])('an event of 0.3.0 about a %s loses its hint', (kind, reason, hint) => {
+  const event = occurrence(reason, { message: `Aborted; ${hint}.` }, kind);
+  expect(buildNotification(event, subject())?.message).toBe('Aborted');
+});
+
+test('a rollback starts once, and a version that returns after its rollback is none', () => {
+  const past = (version: string, rollback?: true) =>
+    ({ version, rollback, outcome: 'Completed', startTime: '', endTime: '' }) as const;
+  const start = ofRelease('ReleaseStarted', { history: [past('2'), past('3')] });
+  expect(formatHeadline(buildNotification(start, subject())!)).toBe('The rollback of Release games/lobby started');
+  expect(ofRelease('RollbackStarted', { rollback: true }).key).toBe(start.key);
+  expect(ofRelease('ReleaseStarted', { history: [past('2'), past('1', true)] }).rollback).toBeUndefined();
 });
 
 test.each([
@@ -80,10 +112,6 @@ test('the headline of a move does not say that the VM has completed', () => {
 });
 
 test('goes by the annotations of an event, whatever its words', () => {
-  const annotated = (reason: string, kind: string, annotations: Record<string, string>) => {
-    const event = recordedEvent(reason, { message: 'Aborted: other words' }, kind);
-    return classify({ ...event, metadata: { ...event.metadata, annotations } })!;
-  };
   const pause = annotated('PausedByUser', 'GameDeployment', { 'holdfast.dev/summary': 'Paused by ada' });
   expect(buildNotification(pause, subject())?.message).toBe('Paused by ada');
   expect(annotated('MigrationFailed', 'ComputeNode', { 'holdfast.dev/migration-reason': 'CopyStalled' }).event).toBe(

@@ -1,9 +1,7 @@
 /** Builds the message for an occurrence from the event and the object that it is about. */
-import type { Deployment } from '../../crds/deployment.ts';
 import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
-import { readRecord } from '../deployment/rollout-record.ts';
-import { parseSummary } from '../outcome/legacy.ts';
-import { holdfastCommand } from '../rollout/command-text.ts';
+import { parseReleaseWait, parseSummary } from '../outcome/legacy.ts';
+import { boundCommand, holdfastCommand } from '../rollout/command-text.ts';
 import { truncateText } from '../util/truncate.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
 import type { Occurrence } from './classify.ts';
@@ -11,14 +9,7 @@ import type { Notification, SubjectKind } from './types.ts';
 
 /** An object of any `SubjectKind`. */
 export interface Subject extends KubernetesObject {
-  status?: {
-    conditions?: Condition[];
-    currentStepIndex?: number;
-    currentRevision?: string;
-    updateRevision?: string;
-    currentStage?: string;
-    version?: string;
-  };
+  status?: { conditions?: Condition[] };
 }
 
 const MAX_MESSAGE_LENGTH = 1024;
@@ -26,7 +17,7 @@ const ROLLOUT_KINDS: readonly SubjectKind[] = ['GameDeployment', 'GameStatefulSe
 
 /** Returns undefined if nothing is to be sent. `object` is the current object of the subject's name. */
 export function buildNotification(occurrence: Occurrence, object: Subject): Notification | undefined {
-  const { event, subject, reason, message, summary = parseSummary(message), needsStall } = occurrence;
+  const { event, subject, reason, needsStall } = occurrence;
   const conditions = object.status?.conditions?.filter((condition) => condition.reason === reason) ?? [];
   // What a VM reports is not about its Release, which only restarts it.
   const release = ROLLOUT_KINDS.includes(subject.kind) ? object.metadata.labels?.[RELEASE_LABEL] : undefined;
@@ -38,38 +29,55 @@ export function buildNotification(occurrence: Occurrence, object: Subject): Noti
     time: new Date(occurrence.atMs).toISOString(),
     object: subject,
     reason,
-    message: truncateText(ROLLOUT_KINDS.includes(subject.kind) ? summary : message, MAX_MESSAGE_LENGTH),
-    ...findPosition(occurrence, object, conditions),
+    message: truncateText(summarize(occurrence), MAX_MESSAGE_LENGTH),
+    ...findPosition(occurrence),
     release: release || undefined,
-    command: suggestCommand(occurrence),
+    command: suggestCommand(occurrence, object),
   };
 }
 
-/** `conditions` are those with the event's reason. An object that has moved on no longer shows where it happened. */
-function findPosition(
-  { subject, event, message }: Occurrence,
-  object: Subject,
-  conditions: Condition[],
-): Partial<Notification> {
-  const { currentStepIndex, currentRevision, updateRevision, currentStage, version } = object.status ?? {};
-  if (subject.kind === 'Release') return conditions.length > 0 ? { stage: currentStage, version } : {};
-  if (event === 'Completed' || !conditions.some((condition) => condition.message === message)) return {};
-  if (subject.kind !== 'Deployment') return currentRevision === updateRevision ? {} : { step: currentStepIndex };
-  const view = readRecord(object as Deployment)?.last?.view;
-  return { step: view?.stepCount ? view.stepIndex : undefined };
+/** Leaves out the hints of the event, so that `suggestCommand` alone decides what a message suggests. */
+function summarize({ subject: { kind }, message, summary }: Occurrence): string {
+  if (summary !== undefined) return summary;
+  if (kind === 'Release') return parseReleaseWait({ type: 'Ready', status: 'False', message }).summary ?? message;
+  return ROLLOUT_KINDS.includes(kind) ? parseSummary(message) : message;
 }
 
-function suggestCommand({ event, verb, subject: { kind, namespace, name } }: Occurrence): string | undefined {
-  if (event === 'Completed') return undefined;
+function findPosition({ subject, event, revision, step, stage, rollback }: Occurrence): Partial<Notification> {
+  if (subject.kind !== 'Release') return { revision, step };
+  return { version: revision, stage: event === 'Started' ? undefined : stage, rollback };
+}
+
+const WITHDRAWN_REASONS: readonly string[] = ['RolloutAborted', 'ReleaseAborted', 'MemberReverted'];
+
+/** Falls back to `get` if a command cannot be bound to what the message reports, or would ship what was withdrawn. */
+function suggestCommand(occurrence: Occurrence, { status }: Subject): string | undefined {
+  const { event, verb, revision, rollback } = occurrence;
+  const { kind, namespace, name } = occurrence.subject;
+  if (event === 'Completed' || event === 'Started' || event === 'StagePassed') return undefined;
   if (kind === 'ComputeNode' || kind === 'ComputeNodeBackup')
     return `kubectl describe ${kind.toLowerCase()}/${name} -n ${namespace}`;
-  return holdfastCommand(verb ?? 'get', { kind, metadata: { namespace, name } });
+  const target = { kind, metadata: { namespace, name } };
+  const get = holdfastCommand('get', target);
+  if (verb === undefined || revision === undefined) return get;
+  if (verb === 'rollback') return rollback ? get : boundCommand(verb, target, { revision });
+  // A pod's hook can fail during an abort, and `retry` would then start the rollout again.
+  const isWithdrawn = status?.conditions?.some(({ reason = '' }) => WITHDRAWN_REASONS.includes(reason));
+  return isWithdrawn ? get : boundCommand(verb, target, occurrence);
 }
 
-const OUTCOMES = { Paused: 'is paused', Failed: 'failed', Aborted: 'was aborted', Completed: 'completed' } as const;
+const OUTCOMES: Readonly<Record<Notification['event'], string>> = {
+  Started: 'started',
+  StagePassed: 'passed a stage',
+  Paused: 'is paused',
+  Failed: 'failed',
+  Aborted: 'was aborted',
+  Completed: 'completed',
+};
 
 /** `GameDeployment games/lobby is paused`. Contains no text that a user is free to choose. */
-export function formatHeadline({ event, reason, object: { kind, namespace, name } }: Notification): string {
-  const isMove = reason === 'Migrated' || reason === 'MigrationFailed';
-  return `${isMove && kind === 'ComputeNode' ? 'The move of ' : ''}${kind} ${namespace}/${name} ${OUTCOMES[event]}`;
+export function formatHeadline({ event, reason, rollback, object: { kind, namespace, name } }: Notification): string {
+  const isMove = kind === 'ComputeNode' && (reason === 'Migrated' || reason === 'MigrationFailed');
+  const prefix = isMove ? 'The move of ' : rollback ? 'The rollback of ' : '';
+  return `${prefix}${kind} ${namespace}/${name} ${OUTCOMES[event]}`;
 }

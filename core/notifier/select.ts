@@ -1,5 +1,5 @@
 /** Decides whether a Notifier sends a message, and which messages count as the same one. */
-import type { Notifier } from '../../crds/notifier.ts';
+import type { Notifier, NotifierEvent } from '../../crds/notifier.ts';
 import { matchesLabelSelector } from '../util/label-selector.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import type { Occurrence } from './classify.ts';
@@ -7,6 +7,8 @@ import type { Notification } from './types.ts';
 
 /** Slack takes about one message a second, and a Release can abort hundreds of members at once. */
 export const MEMBER_WINDOW_MINUTES = 5;
+
+const DEFAULT_EVENTS: readonly NotifierEvent[] = ['Paused', 'Failed', 'Aborted', 'Completed'];
 
 /** `isBacklog` is true for an event that existed before this leader began to watch. */
 export function wantsOccurrence(
@@ -16,7 +18,7 @@ export function wantsOccurrence(
 ): boolean {
   if (subject.namespace !== metadata.namespace || atMs < parseTimestampMs(metadata.creationTimestamp)) return false;
   if (isBacklog && atMs < parseTimestampMs(status?.handledUntil)) return false;
-  return spec.events?.includes(event) ?? true;
+  return (spec.events ?? DEFAULT_EVENTS).includes(event);
 }
 
 export const selectsLabels = ({ spec }: Notifier, labels: Record<string, string> | undefined): boolean =>

@@ -7,9 +7,9 @@ import type { Notification } from './types.ts';
 /** Slack rejects a message that has a longer text object. */
 const MAX_TEXT_LENGTH = 3_000;
 
-export function toSlackMessage(notification: Notification): object {
+export function toSlackMessage(notification: Notification, cluster: string): object {
   const { reason, message, step, stage, version, release, command } = notification;
-  const headline = formatHeadline(notification);
+  const headline = `[${cluster}] ${formatHeadline(notification)}`;
   const details = [
     version !== undefined && `Version ${version}`,
     stage !== undefined && `Stage ${stage}`,

@@ -30,11 +30,15 @@ export interface Notification {
   reason: string;
   /** Untrusted text. */
   message: string;
+  /** The revision that a rollout leads to. */
+  revision?: string;
   /** The canary step, counted from 0. */
   step?: number;
   stage?: string;
   /** The version of a Release. */
   version?: string;
+  /** That version is a rollback. */
+  rollback?: true;
   /** The Release that the object is a member of. */
   release?: string;
   /** What a user would run next. */

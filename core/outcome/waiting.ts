@@ -2,7 +2,6 @@
 import type { Condition } from '../../crds/kubernetes.ts';
 import type { StatusCommands, StatusWait } from '../../crds/waiting.ts';
 import { findCondition } from '../util/conditions.ts';
-import { SUMMARY_ANNOTATION } from '../well-known-keys.ts';
 import { formatStatusMessage } from '../workload/status/message.ts';
 
 export interface WaitingStatus {
@@ -53,13 +52,3 @@ export function listWaits(conditions: Condition[] = [], describe: (condition: Co
 
 export const findWait = (waits: StatusWait[], conditionType: string): StatusWait | undefined =>
   waits.find(({ conditions }) => conditions.includes(conditionType));
-
-/** For an event that repeats a condition's message. A Notifier may read it after the status has moved on. */
-export function summaryAnnotation(
-  { conditions = [], waiting = [] }: WaitingStatus,
-  message: string,
-): Record<string, string> | undefined {
-  const condition = conditions.find((each) => each.message === message);
-  const wait = condition && findWait(waiting, condition.type);
-  return wait && { [SUMMARY_ANNOTATION]: wait.summary };
-}

@@ -204,7 +204,8 @@ export function announce(
   message: string,
   hint?: string,
 ): void {
-  draft.events.push({ type, reason, message: withHint(message, hint) });
+  const stage = findCurrentStage(draft)?.spec.name;
+  draft.events.push({ type, reason, message: withHint(message, hint), summary: message, stage });
   addLogEntry(draft, { reason, message });
 }
 

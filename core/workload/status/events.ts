@@ -6,6 +6,9 @@ export interface StatusEvent {
   type: 'Normal' | 'Warning';
   reason: string;
   message: string;
+  /** For a Release: the message without its hint, and the stage that it is about. */
+  summary?: string;
+  stage?: string;
 }
 
 const FAILED_PROGRESS = new Set(['ProgressDeadlineExceeded', 'RolloutAborted', 'InvalidTemplate', 'PodCreateFailed']);

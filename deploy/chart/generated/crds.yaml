@@ -8339,10 +8339,15 @@ spec:
                   minLength: 1
                   maxLength: 253
                   description: A Secret in the same namespace. Its key `url` has the URL, and the optional key `authorization` the value of that header.
+                clusterName:
+                  description: The name of this cluster in each message. Defaults to `cluster-` and the first 8 characters of the UID of the namespace `kube-system`.
+                  type: string
+                  maxLength: 63
+                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*$
                 events:
-                  description: Which of `Paused`, `Failed`, `Aborted` and `Completed` to send. Defaults to all.
+                  description: What to send. Defaults to `Paused`, `Failed`, `Aborted` and `Completed`. A Release also has `Started` and `StagePassed`.
                   minItems: 1
-                  maxItems: 4
+                  maxItems: 6
                   type: array
                   items:
                     type: string
@@ -8351,6 +8356,8 @@ spec:
                       - Failed
                       - Aborted
                       - Completed
+                      - Started
+                      - StagePassed
                 selector:
                   description: Selects workloads, Releases, VMs and backups by their own labels. Defaults to the whole namespace.
                   type: object

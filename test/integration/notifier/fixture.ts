@@ -42,7 +42,7 @@ export function notifierIn(cluster: KubernetesClient, namespace: string) {
   };
 }
 
-export type ReceivedEvent = CloudEvent<Omit<Notification, 'event' | 'time'>>;
+export type ReceivedEvent = CloudEvent<Omit<Notification, 'event' | 'time'> & { cluster: string }>;
 
 /** Waits for `count` requests, and returns all that have arrived. @throws if one is no valid CloudEvent. */
 export async function receiveEvents({ requests }: WebhookReceiver, count: number): Promise<ReceivedEvent[]> {

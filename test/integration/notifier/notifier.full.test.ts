@@ -109,7 +109,11 @@ test('a failed hook is one message, with its step', async () => {
   await receiveEvents(receiver, 1);
   await command('skip');
   expect((await receiveEvents(receiver, 2)).map(({ data }) => data)).toMatchObject([
-    { reason: 'PausedByStepBasedHook', step: 1, command: 'holdfast retry gamedeployment/lobby -n hook' },
+    {
+      reason: 'PausedByStepBasedHook',
+      step: 1,
+      command: expect.stringMatching(/^holdfast retry gamedeployment.lobby -n hook --revision lobby-\w+ --step 1$/),
+    },
     { reason: 'RolloutCompleted' },
   ]);
 });

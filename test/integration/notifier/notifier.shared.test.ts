@@ -16,7 +16,8 @@ test('a Notifier sends the pause of a canary, again after a 500, and then its co
   expect(accepted).toEqual(refused);
   expect(accepted?.data).toMatchObject({
     step: 0,
-    command: `holdfast resume deployment/notified -n ${operator.namespace}`,
+    command: `holdfast resume deployment/notified -n ${operator.namespace} --revision ${accepted?.data?.revision} --step 0`,
+    cluster: `cluster-${(await operator.get('namespace/kube-system')).metadata.uid.slice(0, 8)}`,
   });
   expect(receiver.requests[1]?.headers.authorization).toBe(WEBHOOK_TOKEN);
 

@@ -41,7 +41,11 @@ test('a Release sends its abort, pause and completion once, and its members only
   expect(await receive(1)).toMatchObject([
     {
       type: 'dev.holdfast.release.paused',
-      data: { stage: 'test', version: '3', command: `holdfast resume release/shards -n ${operator.namespace}` },
+      data: {
+        stage: 'test',
+        version: '3',
+        command: `holdfast resume release/shards -n ${operator.namespace} --version 3 --stage test`,
+      },
     },
   ]);
   await operator.holdfast('resume', 'release/shards');
