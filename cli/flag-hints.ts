@@ -11,6 +11,12 @@ export function withFlagHint(error: unknown): unknown {
     case 'AlreadyRollingBack':
     case 'NoCompletedRevision':
       return reword(`${message}: use --to-revision to choose another revision`);
+    case 'MembersInOtherCluster':
+      return reword(`${message}: add --cluster-context <cluster>=<context> or --exclude <cluster> for each`);
+    case 'ManagedByGitOps':
+      return reword(`${message}: revert the commit, or suspend the sync and add --gitops-suspended`);
+    case 'RollbackRefused':
+      return reword(`${message}\nTo go on without a member or a cluster, name it in --exclude.`);
     case 'NoVmWorkflow':
       return reword(
         `${message}: check --temporal-namespace, and that a controller runs with --vms (chart value vm.enabled)`,

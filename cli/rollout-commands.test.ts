@@ -22,7 +22,8 @@ test.each([
   ['status release', 'Missing name: use release/<name>'],
   ['history release/shards --revision 2', expect.stringMatching(/^--revision does not apply to a Release/)],
   ['history release/shards --diff', expect.stringMatching(/^--diff does not apply to a Release/)],
-  ['rollback release/shards', expect.stringMatching(/^A Release has no pod template/)],
+  ['rollback release/shards --to-revision 1', '--to-revision does not apply to a Release'],
+  ['rollback gd/lobby --exclude eu', expect.stringMatching(/only to a Release$/)],
   ['restart release/shards', expect.stringMatching(/^A Release has no pod template/)],
   ['set image release/shards game=game:2', expect.stringMatching(/^A Release has no pod template/)],
   [

@@ -75,10 +75,7 @@ export function parseWorkloadOrRelease(args: readonly string[]): { kind: Workloa
 export function parseWorkloadTarget(args: readonly string[]): { kind: WorkloadKind; name: string } {
   const { kind, name } = parseTarget(args);
   if (kind === RELEASE.kind) {
-    throw new UserFacingError(
-      'A Release has no pod template: name one of its members. To undo its current stage, use `holdfast abort`; to undo earlier stages, release the earlier templates as a new version',
-      { exitCode: 2 },
-    );
+    throw new UserFacingError('A Release has no pod template: name one of its members', { exitCode: 2 });
   }
   if (!isWorkloadKind(kind)) throw hasNoRollouts(kind, 'a gamestatefulset or a deployment');
   return { kind, name: requireName(kind, name) };

@@ -1,6 +1,13 @@
 import { UserFacingError } from '../core/errors.ts';
 
-export type OperationErrorReason = 'AlreadyRollingBack' | 'NoCompletedRevision' | 'NoVmWorkflow' | 'VmInOtherCluster';
+export type OperationErrorReason =
+  | 'AlreadyRollingBack'
+  | 'NoCompletedRevision'
+  | 'NoVmWorkflow'
+  | 'VmInOtherCluster'
+  | 'MembersInOtherCluster'
+  | 'ManagedByGitOps'
+  | 'RollbackRefused';
 
 /** A failure whose remedy depends on the user interface. The message states the problem, and the caller adds the remedy. */
 export class OperationError extends UserFacingError {

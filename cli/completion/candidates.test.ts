@@ -14,7 +14,7 @@ test.each([
   ['set ', ['image']],
   ['status --t', ['--timeout', '--temporal-address', '--temporal-namespace']],
   ['status ', ['gamedeployment/', 'gamestatefulset/', 'deployment/', 'release/']],
-  ['rollback ', ['gamedeployment/', 'gamestatefulset/', 'deployment/']],
+  ['restart ', ['gamedeployment/', 'gamestatefulset/', 'deployment/']],
   ['resume release/', ['release/release-in-default']],
   ['status gs', ['gsts/']],
   ['convert ', ['deployment/']],

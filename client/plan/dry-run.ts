@@ -14,7 +14,7 @@ import { admitLocally } from './local-admission.ts';
 import { listConflicts, mergeAsHelm, mergeAsKubectl, mergeAsServerSide, withLastApplied } from './local-merge.ts';
 import type { Target } from './targets.ts';
 
-const TRACKING_KEY =
+export const TRACKING_KEY =
   /^(?:kustomize|helm)\.toolkit\.fluxcd\.io\/|^argocd\.argoproj\.io\/(?:instance|tracking-id|installation-id)$/;
 /** Argo CD tracks by this label before version 3. Charts set it too. */
 const INSTANCE_LABEL = 'app.kubernetes.io/instance';

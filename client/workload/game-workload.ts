@@ -8,7 +8,7 @@ import type { RolloutResult } from '../../core/rollout/types.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import { REVISION_LABEL, ROLLOUT_SUMMARY_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { ControllerRevision } from '../../crds/kubernetes.ts';
+import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { controllerRevisions, pods as podType, type ResourceType } from '../../kubernetes/resource-types.ts';
 import type { WorkloadAdapter } from './adapter.ts';
@@ -30,12 +30,16 @@ export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): Wor
   };
 }
 
-/** Counts the active pods of each revision. The result is sorted by revision name. */
 async function countPods(client: KubernetesClient, { metadata }: GameWorkload): Promise<RevisionCount[]> {
   const { namespace, uid } = metadata;
   const { items } = await client.list(podType, { namespace, labelSelector: REVISION_LABEL });
+  return countByRevision(items.filter((each) => isControlledBy(each, uid)));
+}
+
+/** Counts the active pods of each revision. The result is sorted by revision name. */
+export function countByRevision(pods: Pod[]): RevisionCount[] {
   const counts = new Map<string, RevisionCount>();
-  for (const pod of items.filter((each) => isControlledBy(each, uid) && isActive(each))) {
+  for (const pod of pods.filter(isActive)) {
     const name = pod.metadata.labels?.[REVISION_LABEL] ?? '';
     const count = counts.get(name) ?? { name, pods: 0, ready: 0 };
     const ready = isReady(pod) ? count.ready + 1 : count.ready;

@@ -1,0 +1,67 @@
+/** Reads the members of a Release in one cluster with their revisions. The number of requests does not grow with them. */
+import { toMember } from '../../core/release/member.ts';
+import type { Member, MemberObject, ReleaseKey } from '../../core/release/types.ts';
+import { controllerOf } from '../../core/util/ownership.ts';
+import { RELEASE_LABEL, REVISION_LABEL } from '../../core/well-known-keys.ts';
+import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import {
+  computeNodes,
+  controllerRevisions,
+  deployments,
+  gameDeployments,
+  gameStatefulSets,
+  pods,
+  type ResourceType,
+  replicaSets,
+} from '../../kubernetes/resource-types.ts';
+import { toHistoryEntry } from '../workload/deployment.ts';
+import { ownedSets } from '../workload/deployment-sets.ts';
+import { countByRevision, toHistoryEntries } from '../workload/game-workload.ts';
+import type { HistoryEntry } from '../workload/view.ts';
+
+export interface MemberHistory {
+  client: KubernetesClient;
+  object: MemberObject;
+  member: Member;
+  /** Empty for a VM. */
+  entries: HistoryEntry[];
+}
+
+/** `namespace` is that of the members. */
+export async function readMemberHistories(
+  client: KubernetesClient,
+  cluster: string,
+  { namespace, name }: ReleaseKey,
+): Promise<MemberHistory[]> {
+  const list = async <T extends KubernetesObject>(type: ResourceType<T>, labelSelector?: string): Promise<T[]> => {
+    try {
+      return (await client.list(type, { namespace, labelSelector })).items;
+    } catch (error) {
+      // The CRDs of VMs are optional.
+      if (isApiError(error, 'notFound')) return [];
+      throw error;
+    }
+  };
+  const byOwner = <T extends KubernetesObject>(objects: T[]): Map<string | undefined, T[]> =>
+    Map.groupBy(objects, (object) => controllerOf(object)?.uid);
+  const label = `${RELEASE_LABEL}=${name}`;
+  const games = [...(await list(gameDeployments, label)), ...(await list(gameStatefulSets, label))];
+  const plain = await list(deployments, label);
+  const objects: MemberObject[] = [...games, ...plain, ...(await list(computeNodes, label))];
+  const revisions = byOwner(games.length > 0 ? await list(controllerRevisions) : []);
+  const gamePods = byOwner(games.length > 0 ? await list(pods, REVISION_LABEL) : []);
+  const allSets = plain.length > 0 ? await list(replicaSets) : [];
+  return objects
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .map((object) => {
+      const { uid } = object.metadata;
+      const sets = object.kind === 'Deployment' ? ownedSets(object, allSets) : [];
+      const entries =
+        object.kind === 'Deployment'
+          ? sets.map(toHistoryEntry)
+          : toHistoryEntries(revisions.get(uid) ?? [], countByRevision(gamePods.get(uid) ?? []));
+      return { client, object, member: toMember(cluster, { object, replicaSets: sets }), entries };
+    });
+}
