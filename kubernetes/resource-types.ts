@@ -107,6 +107,9 @@ export const admissionPolicyBindings: ResourceType = {
   kind: 'ValidatingAdmissionPolicyBinding',
 };
 export const jobs: ResourceType = { group: 'batch', version: 'v1', plural: 'jobs', kind: 'Job', namespaced: true };
+export const cronJobs: ResourceType = { ...jobs, plural: 'cronjobs', kind: 'CronJob' };
+export const statefulSets: ResourceType = { ...jobs, group: 'apps', plural: 'statefulsets', kind: 'StatefulSet' };
+export const daemonSets: ResourceType = { ...jobs, group: 'apps', plural: 'daemonsets', kind: 'DaemonSet' };
 export const events: ResourceType = core('events', 'Event', true);
 export const customResourceDefinitions: ResourceType = {
   group: 'apiextensions.k8s.io',

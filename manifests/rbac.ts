@@ -41,6 +41,13 @@ export const RELEASE_MEMBER_RULES: PolicyRule[] = [
   rule(HOLDFAST_GROUP, [COMMAND.plural], [...WATCH, 'create']),
 ];
 
+/** Lets a Release name more of what it leaves out. It works without these, so its author need not have them. */
+export const RELEASE_SURVEY_RULES: PolicyRule[] = [
+  rule('apps', ['statefulsets', 'daemonsets'], ['list', 'watch']),
+  rule('batch', ['cronjobs', 'jobs'], ['list', 'watch']),
+  rule(HOLDFAST_GROUP, [RELEASE.plural], ['list', 'watch']),
+];
+
 /**
  * No rule allows writing a workload or HookTemplate spec, which users own. See write-paused.ts for the opt-in
  * exception.
@@ -79,6 +86,7 @@ export const RULES: PolicyRule[] = [
   rule(HOLDFAST_GROUP, [`${RELEASE.plural}/status`], ['update']),
   rule(HOLDFAST_GROUP, [`${RELEASE.plural}/finalizers`], ['update']),
   ...RELEASE_MEMBER_RULES,
+  ...RELEASE_SURVEY_RULES,
   {
     ...rule(admissionPolicies.group, [admissionPolicies.plural, admissionPolicyBindings.plural], ['get']),
     resourceNames: [COMMAND_POLICY],

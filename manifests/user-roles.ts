@@ -19,7 +19,15 @@ import {
 import { MEMBER_VERBS } from '../crds/command.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { object } from './objects.ts';
-import { type PolicyRule, RBAC_GROUP, RELEASE_MEMBER_RULES, rule, WATCH, WORKLOADS } from './rbac.ts';
+import {
+  type PolicyRule,
+  RBAC_GROUP,
+  RELEASE_MEMBER_RULES,
+  RELEASE_SURVEY_RULES,
+  rule,
+  WATCH,
+  WORKLOADS,
+} from './rbac.ts';
 
 const WRITE = ['create', 'update', 'patch', 'delete', 'deletecollection'];
 const HOOKS = [HOOK_TEMPLATE.plural, HOOK_RUN.plural];
@@ -62,4 +70,5 @@ export const userRoleObjects = (): KubernetesObject[] => [
 ];
 
 /** For the account of a Release in another cluster. It is unbound, so it is installed even without the user roles. */
-export const releaseMemberRole = (): KubernetesObject => clusterRole(RELEASE_MEMBER_ROLE, RELEASE_MEMBER_RULES, []);
+export const releaseMemberRole = (): KubernetesObject =>
+  clusterRole(RELEASE_MEMBER_ROLE, [...RELEASE_MEMBER_RULES, ...RELEASE_SURVEY_RULES], []);

@@ -1,9 +1,12 @@
 /** What a feature gets from the manager, and what it registers. docs/architecture.md shows how to add one. */
+
 import type { Client } from '@temporalio/client';
 import type { WorkerOptions } from '@temporalio/worker';
 import type { Logger } from 'pino';
 import type { CheckpointedActivities } from '../activities/checkpointed.ts';
 import type { RecorderPorts } from '../activities/ports.ts';
+import type { MemberObject } from '../core/release/types.ts';
+import type { StoreReader } from '../kubernetes/store-reader.ts';
 import type { Caches } from './caches.ts';
 import type { ControllerConfig } from './config.ts';
 import type { Controller } from './dispatch/controller.ts';
@@ -28,6 +31,8 @@ export interface FeatureContext {
   ports: FeaturePorts;
   /** For the feature's own caches. The manager stops them. */
   caches: Caches;
+  /** A feature adds its own store of a kind that can be a member of a Release. */
+  workloadStores: StoreReader<MemberObject>[];
   temporalHealth: Pick<TemporalHealthCheck, 'problem' | 'unavailableForMs' | 'wasReachableAfter'>;
   /** True while any feature is in outage mode. */
   isInOutageMode(): boolean;

@@ -25,6 +25,7 @@ export interface ManagerOptions extends Pick<FeatureContext, 'config' | 'ports' 
 export class Manager {
   readonly #options: ManagerOptions;
   readonly #features: Feature[] = [];
+  readonly #workloadStores: FeatureContext['workloadStores'] = [];
 
   constructor(options: ManagerOptions) {
     this.#options = options;
@@ -56,7 +57,8 @@ export class Manager {
     shutdown.add(() => caches.stop());
     const onStop = (step: () => unknown): void => shutdown.add(step);
     const isInOutageMode = (): boolean => this.isInOutageMode();
-    const feature = await setUp({ config, ports, temporalHealth, caches, signal, onStop, isInOutageMode });
+    const shared = { config, ports, temporalHealth, workloadStores: this.#workloadStores };
+    const feature = await setUp({ ...shared, caches, signal, onStop, isInOutageMode });
     signal.throwIfAborted();
     if (feature === undefined) return;
     this.#features.push(feature);

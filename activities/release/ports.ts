@@ -6,7 +6,7 @@ import { applyDeadline } from '../../core/release/vm-member.ts';
 import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
 import type { Release, ReleaseCluster } from '../../crds/release/release.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
-import { CONTROLLER_INDEX, type RecorderPorts } from '../ports.ts';
+import { CONTROLLER_INDEX, namespaceIndex, type RecorderPorts } from '../ports.ts';
 import type { MemberCluster, MemberClusters } from './clusters/types.ts';
 
 export interface ReleasePorts extends Pick<RecorderPorts, 'client' | 'recorder' | 'nowMs' | 'log'> {
@@ -16,6 +16,19 @@ export interface ReleasePorts extends Pick<RecorderPorts, 'client' | 'recorder' 
 }
 
 export const keyOf = ({ metadata: { namespace = '', name } }: Release): ReleaseKey => ({ namespace, name });
+
+const MEMBER_NAMESPACE_INDEX = 'memberNamespace';
+
+export const releaseIndexes = {
+  ...namespaceIndex,
+  [MEMBER_NAMESPACE_INDEX]: ({ metadata: { namespace = '' }, spec: { clusters = [] } }: Release): string[] => [
+    ...new Set([namespace, ...clusters.map((cluster) => cluster.namespace ?? namespace)]),
+  ],
+};
+
+/** The names of the Releases that can have members in a namespace of this name, in any cluster. */
+export const listReleasesFor = ({ releases }: Pick<ReleasePorts, 'releases'>, namespace: string): string[] =>
+  releases.byIndex(MEMBER_NAMESPACE_INDEX, namespace).map(({ metadata }) => metadata.name);
 
 /** By name, with the local cluster first. */
 export function connect(
@@ -39,7 +52,16 @@ export function readInput(ports: ReleasePorts, release: Release): ReleaseInput {
   const clusters = [...connect(ports, namespace, release.spec.clusters)].map(([clusterName, cluster]): ClusterView => {
     const { state, address } = cluster;
     const members = state.state === 'ready' ? readMembers(clusterName, cluster, name) : [];
-    return { ...state, name: clusterName, address, members: members.map((member) => applyDeadline(member, nowMs)) };
+    const memberNamespace = release.spec.clusters?.find((each) => each.name === clusterName)?.namespace ?? namespace;
+    const canSurvey = state.state === 'ready' && ports.releases.isSynced;
+    const survey = canSurvey ? cluster.survey([name, ...listReleasesFor(ports, memberNamespace)]) : undefined;
+    return {
+      ...state,
+      name: clusterName,
+      address,
+      survey,
+      members: members.map((member) => applyDeadline(member, nowMs)),
+    };
   });
   return {
     release,

@@ -36,6 +36,7 @@ export function renderRelease(overview: ReleaseOverview, { nowMs, width, tempora
     [outcome.counts && formatMemberBar(outcome.counts), renderStages(release, nowMs, width)].filter(Boolean).join('\n'),
     wrap(...describeDetails(overview)),
     renderUnavailableClusters(release, width),
+    renderLeftOut(release, width),
     renderAppliedCommands(commands.slice(-SHOWN_COMMANDS), nowMs, width),
     renderActions(overview, temporalNamespace, width),
   ]
@@ -91,6 +92,16 @@ function renderUnavailableClusters({ status }: Release, width: number): string {
   ]);
   if (rows.length === 0) return '';
   return formatTable(['UNAVAILABLE CLUSTER', 'REASON', 'MESSAGE'], rows, { width, overflow: ['MESSAGE'] });
+}
+
+function renderLeftOut({ status = {} }: Release, width: number): string {
+  const { leftOut = [], leftOutCount = 0 } = status;
+  const rows = leftOut
+    .slice(0, SHOWN_MEMBERS)
+    .map(({ object, reason, message }) => [object, reason, message].map((text) => printable(text)));
+  if (rows.length === 0) return '';
+  const table = formatTable(['LEFT OUT', 'REASON', 'MESSAGE'], rows, { width, overflow: ['MESSAGE'] });
+  return leftOutCount > rows.length ? `${table}\nand ${leftOutCount - rows.length} more: see -o json` : table;
 }
 
 /** Ready-to-paste commands. Empty if the release needs none. */

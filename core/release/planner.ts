@@ -2,6 +2,7 @@
  * The Release planner: a pure function from a Release and its members to its next status and the Commands to send. The
  * status must be stored first. All state is in it, so any process can continue after any write.
  */
+
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { ReleaseStatus } from '../../crds/release/status.ts';
 import { isStatusStored } from '../outcome/legacy.ts';
@@ -10,6 +11,7 @@ import { freeSlots } from './admission.ts';
 import { memberWait } from './blockers.ts';
 import { commandReasonOf, createDraft, type Draft, type Order, type ReleaseInput, timeOf, type Wait } from './draft.ts';
 import { admitRevertedMembers } from './going-back.ts';
+import { reportLeftOut } from './left-out.ts';
 import { findCommandFailure, planCommands } from './member-commands.ts';
 import { forgetEndedPauses, promoteRollback } from './member-steps.ts';
 import { PHASE_BY_REASON } from './reasons.ts';
@@ -57,7 +59,7 @@ export function planDraft(draft: Draft): ReleasePlan {
   const isBackingOff = nowMs < Date.parse(status.commandFailure?.retryTime ?? '');
   const avoided = isBackingOff ? findFailedOrder(draft)?.member.cluster : undefined;
   const orders = draft.orders.filter(({ member }) => member.cluster !== avoided);
-  const next = finishStatus(draft, wait);
+  const next = finishStatus(draft, reportLeftOut(draft, wait));
   return {
     status: next,
     isChanged: !isStatusStored(release.status, next),

@@ -1,10 +1,12 @@
 /** What a Release knows about its members and their clusters. */
+
 import type { Command, CommandSpec } from '../../crds/command.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
 import type { ReleaseReason } from './reasons.ts';
+import type { Stray } from './strays.ts';
 
 export interface ReleaseKey {
   namespace: string;
@@ -92,7 +94,23 @@ export interface ClusterProblem {
 export type ClusterState = { state: 'ready' } | { state: 'connecting' } | ({ state: 'failed' } & ClusterProblem);
 
 /** Only a ready cluster has members. */
-export type ClusterView = ClusterState & { name: string; address?: string; members: Member[] };
+export type ClusterView = ClusterState & {
+  name: string;
+  address?: string;
+  members: Member[];
+  survey?: NamespaceSurvey;
+};
+
+/** The workloads of a namespace, whether or not they are members. IDs are `<kind>/<name>`. */
+export interface NamespaceSurvey {
+  /** Those of any Release. */
+  strays: SurveyedStray[];
+  /** The Releases that are known to reach the namespace. Undefined if its own cannot be read. */
+  releases: string[] | undefined;
+  find(id: string): { hasLabel: boolean; editedAtMs: number } | undefined;
+}
+
+export type SurveyedStray = Stray & { id: string; editedAtMs: number };
 
 /** A Command to create, without what only its cluster knows. */
 export interface MemberCommand {

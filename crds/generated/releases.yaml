@@ -682,6 +682,35 @@ spec:
                         type: string
                         maxLength: 4096
                         description: Why it cannot be used.
+                leftOut:
+                  description: What looks meant for this Release but is not held by it, or was left on another version.
+                  maxItems: 50
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - object
+                      - reason
+                      - message
+                    properties:
+                      object:
+                        type: string
+                        maxLength: 340
+                        description: A workload, as `[<cluster>/]<kind>/<name>`, or `cluster:<name>`.
+                      reason:
+                        type: string
+                        maxLength: 64
+                        description: Why it is left out, as one word.
+                      message:
+                        type: string
+                        maxLength: 4096
+                        description: Why it is left out.
+                leftOutCount:
+                  description: Number of such objects, including those that do not fit in `leftOut`.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
                 admitted:
                   description: Members that count against `maxConcurrent`. Each is stored before it is admitted.
                   maxItems: 1000

@@ -4,6 +4,7 @@ export const MAX_STAGES = 32;
 export const MAX_CLUSTERS = 32;
 export const MAX_MEMBERS = 1_000;
 export const MAX_LOG_ENTRIES = 100;
+export const MAX_LEFT_OUT = 50;
 export const MAX_PAST_VERSIONS = 10;
 /** Members, clusters, stages, hooks and windows can be skipped. */
 export const MAX_SKIPPED = 2 * MAX_MEMBERS;

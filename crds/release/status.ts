@@ -6,6 +6,7 @@ import { waitingFields } from '../waiting.ts';
 import {
   MAX_CLUSTERS,
   MAX_EARLIER_REVISIONS,
+  MAX_LEFT_OUT,
   MAX_LOG_ENTRIES,
   MAX_MEMBER_RECORDS,
   MAX_MEMBERS,
@@ -103,6 +104,12 @@ const outageSchema = z.object({
   upSince: timestamp.optional().describe('Time since which it has had one again.'),
 });
 
+const leftOutSchema = z.object({
+  object: memberId.describe('A workload, as `[<cluster>/]<kind>/<name>`, or `cluster:<name>`.'),
+  reason: word.describe('Why it is left out, as one word.'),
+  message: text.describe('Why it is left out.'),
+});
+
 const stopSchema = z.object({
   time: timestamp.describe('Time at which it began.'),
   message: text.describe('Who or what caused it.'),
@@ -159,6 +166,12 @@ export const releaseStatusSchema = z.object({
     .max(MAX_CLUSTERS + 1)
     .optional()
     .describe('Clusters whose members cannot be read. Each blocks the stages that name it.'),
+  leftOut: z
+    .array(leftOutSchema)
+    .max(MAX_LEFT_OUT)
+    .optional()
+    .describe('What looks meant for this Release but is not held by it, or was left on another version.'),
+  leftOutCount: count.optional().describe('Number of such objects, including those that do not fit in `leftOut`.'),
   admitted: z
     .array(slotSchema)
     .max(MAX_MEMBERS)
@@ -203,6 +216,7 @@ export type ReleaseStatus = z.infer<typeof releaseStatusSchema>;
 export type ReleasePhase = (typeof RELEASE_PHASES)[number];
 export type StageStatus = z.infer<typeof stageStatusSchema>;
 export type MemberRecord = z.infer<typeof memberRecordSchema>;
+export type LeftOut = z.infer<typeof leftOutSchema>;
 export type Slot = z.infer<typeof slotSchema>;
 export type ReleaseLogEntry = z.infer<typeof logEntrySchema>;
 export type MemberCounts = Pick<StageStatus, keyof typeof countFields>;

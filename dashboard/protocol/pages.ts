@@ -234,6 +234,9 @@ export interface ReleasePage extends ObjectPage {
   type: 'release';
   clusters: string[];
   stages: StageRow[];
+  leftOut: { object: string; reason: string; message: string }[];
+  /** Can exceed the length of `leftOut`. */
+  leftOutCount: number;
   hooks: Section<HookCard[]>;
   versions: { version: string; outcome: Badge; startedAt?: string; endedAt?: string }[];
 }

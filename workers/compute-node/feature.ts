@@ -49,6 +49,7 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
     onConnection: ({ cache }) => changes.follow(cache),
   });
   onStop(() => clusters.stop());
+  context.workloadStores.push(vms);
   await caches.whenSynced('ComputeNode');
   const sources = { computeNodes: vms, backups, clusters };
   const ports: VmPorts = {

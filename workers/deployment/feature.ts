@@ -48,6 +48,7 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
     isUnguarded: (form) =>
       mode === 'opt-in' && (form === 'annotation' || form === 'paused') && policies[form].isMissing,
   };
+  context.workloadStores.push(ports.deployments);
   await caches.whenSynced('Deployment');
   if (mode === 'opt-in') await Promise.all(Object.values(policies).map((policy) => policy.start(context.signal)));
   exposeBlocked(shared.metrics.registry, ports);

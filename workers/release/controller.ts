@@ -65,6 +65,8 @@ function findWork(ports: ReleasePorts, release: Release): 'urgent' | 'report' | 
   try {
     const plan = planRelease(readInput(ports, release));
     if (hasActions(plan) || plan.events.length > 0) return 'urgent';
+    // Until this is stored, `holdfast status` and GitOps tools take the release for done.
+    if (release.status?.phase === 'Completed' && plan.status.phase !== 'Completed') return 'urgent';
     return plan.isChanged ? 'report' : undefined;
   } catch (error) {
     ports.log.warn({ ...keyOf(release), problem: formatErrorLine(error) }, 'failed to check a Release');

@@ -3,11 +3,10 @@
 import { AddressPolicy } from '../../activities/hooks/http/addresses.ts';
 import { expandEndpointRules } from '../../activities/hooks/http/endpoints.ts';
 import { ConnectionGuard } from '../../activities/hooks/http/guard.ts';
-import { namespaceIndex } from '../../activities/ports.ts';
 import { createReleaseActivities } from '../../activities/release/activities.ts';
 import { createMemberClusters } from '../../activities/release/clusters/registry.ts';
 import type { MemberClusters } from '../../activities/release/clusters/types.ts';
-import { connect, keyOf, type ReleasePorts } from '../../activities/release/ports.ts';
+import { connect, keyOf, type ReleasePorts, releaseIndexes } from '../../activities/release/ports.ts';
 import { restoreBareFields } from '../../core/release/bare-fields.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { createKubernetesClient } from '../../kubernetes/client.ts';
@@ -22,19 +21,22 @@ import { readTemporalOptions } from '../temporal/connection.ts';
 import { readVersion } from '../version.ts';
 import { createReleaseController } from './controller.ts';
 import { exposeReleaseMetrics } from './metrics.ts';
+import { warnAboutStrays } from './stray-warnings.ts';
 
 const KEEP_ALIVE_MS = 30_000;
 const REMOTE_WRITES = { qps: 100, burst: 200 };
 
 export function setUpReleases(context: FeatureContext): Feature {
   const { caches } = context;
-  const store = caches.createStore<Release>({ indexes: namespaceIndex, trim: restoreBareFields });
+  const store = caches.createStore<Release>({ indexes: releaseIndexes, trim: restoreBareFields });
   const memberClusters = setUpMemberClusters(context);
   const ports = { ...withRejectedStatusEvents(context.ports), releases: store, memberClusters };
   exposeReleaseMetrics(ports.metrics.registry, ports.metrics.mode, store);
   const watchReleases = fillOnceInstalled(context, releases, store);
+  const workloads = [ports.stores.gameDeployments, ports.stores.gameStatefulSets, ...context.workloadStores];
   return {
     loops: [watchReleases, (signal) => keepConnected(ports, signal)],
+    leaderTasks: [() => warnAboutStrays(ports, workloads)],
     workers: () => [{ taskQueue: RELEASE_QUEUE, activities: createReleaseActivities(ports) }],
     controllers: () => [createReleaseController(ports)],
   };

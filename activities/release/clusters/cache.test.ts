@@ -45,6 +45,13 @@ it('lists the members of one Release that are not being deleted', () => {
   expect(list().map(({ object }) => object.metadata.name)).toEqual(['lobby']);
 });
 
+it('reports no change for an unrelated workload', () => {
+  const { addMember, addSet, onChange } = setUp();
+  addMember('redis', { labels: {} });
+  addSet('redis-1', 'redis', 1);
+  expect(onChange).not.toHaveBeenCalled();
+});
+
 it('orders ReplicaSets by revision, and joins again only the member whose ReplicaSets change', () => {
   const { addMember, addSet, list, onChange } = setUp();
   addMember('lobby');

@@ -1,7 +1,9 @@
 /** The members of all Releases in one namespace, with their ReplicaSets and Commands. */
+
 import { createdAtMs, oldestFirst } from '../../../core/commands/lifetime.ts';
 import { lowestRevisionFirst } from '../../../core/deployment/replica-sets.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import { hasReleaseLabel } from '../../../core/release/label.ts';
 import type { MemberObject, MemberObjects } from '../../../core/release/types.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
 import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
@@ -16,6 +18,7 @@ import {
   type ResourceType,
 } from '../../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
+import { createWorkloadStore, indexByRelease, RELEASE_INDEX } from './survey.ts';
 
 const MEMBER_TYPES: readonly ResourceType<MemberObject>[] = [
   gameDeployments,
@@ -28,6 +31,7 @@ const releaseOf = ({ metadata }: KubernetesObject): string => metadata.labels?.[
 const targetKey = (release: string, kind: string, name: string): string => `${release}/${kind}/${name}`;
 
 export class MemberCache {
+  /** All of the namespace, because no selector finds a label that is in the wrong place. */
   readonly members: ReadonlyMap<ResourceType<MemberObject>, ObjectStore<MemberObject>>;
   /** All of the namespace, because a ReplicaSet does not get the labels of its Deployment. */
   readonly replicaSets: ObjectStore<ReplicaSet>;
@@ -37,24 +41,28 @@ export class MemberCache {
   #oldest: MemberObject | undefined;
 
   constructor(onChange: () => void) {
-    const indexes = { release: (object: MemberObject): string[] => [releaseOf(object)] };
-    this.members = new Map(MEMBER_TYPES.map((type) => [type, new ObjectStore({ indexes })]));
+    this.members = new Map(MEMBER_TYPES.map((type) => [type, createWorkloadStore()]));
     this.replicaSets = new ObjectStore({ indexes: { owner: (set) => [controllerOf(set)?.uid ?? []].flat() } });
     this.commands = new ObjectStore({
       trim: trimCommand,
-      indexes: { target: (each) => [targetKey(releaseOf(each), each.spec.target.kind, each.spec.target.name)] },
+      indexes: {
+        [RELEASE_INDEX]: indexByRelease,
+        target: (each) => [targetKey(releaseOf(each), each.spec.target.kind, each.spec.target.name)],
+      },
     });
     const invalidate = (namespace: string | undefined, ref: { kind: string; name: string } | undefined): void => {
       const type = MEMBER_TYPES.find(({ kind }) => kind === ref?.kind);
       const member = type && ref && this.members.get(type)?.get({ namespace, name: ref.name });
-      if (member === undefined) return;
+      if (member === undefined || !hasReleaseLabel(member)) return;
       this.#joined.delete(member);
       onChange();
     };
     for (const store of this.members.values()) {
-      store.onChange(({ kind }) => {
-        if (kind !== 'modified') this.#oldest = undefined;
-        onChange();
+      store.onChange((change) => {
+        const isMember = hasReleaseLabel(change.object);
+        const wasMember = change.kind === 'modified' && hasReleaseLabel(change.previous);
+        if (isMember !== wasMember) this.#oldest = undefined;
+        if (isMember || wasMember) onChange();
       });
     }
     this.commands.onChange(({ object }) => invalidate(object.metadata.namespace, object.spec.target));
@@ -70,13 +78,13 @@ export class MemberCache {
   get oldestMemberUid(): string | undefined {
     const age = ({ metadata }: MemberObject): string => `${metadata.creationTimestamp} ${metadata.uid}`;
     this.#oldest ??= [...this.members.values()]
-      .flatMap((store) => store.list())
+      .flatMap((store) => store.indexKeys(RELEASE_INDEX).flatMap((release) => store.byIndex(RELEASE_INDEX, release)))
       .reduce<MemberObject | undefined>((old, each) => (old && age(old) < age(each) ? old : each), undefined);
     return this.#oldest?.metadata.uid;
   }
 
   list(type: ResourceType<MemberObject>, release: string): MemberObjects[] {
-    const objects = this.members.get(type)?.byIndex('release', release) ?? [];
+    const objects = this.members.get(type)?.byIndex(RELEASE_INDEX, release) ?? [];
     return objects.filter((object) => !isTerminating(object)).map((object) => this.#join(object));
   }
 

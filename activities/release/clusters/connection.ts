@@ -1,18 +1,30 @@
 /** Watches one namespace that has members, tells whether its caches can be trusted, and creates Commands in it. */
+
 import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
-import type { ClusterState, MemberCommand, MemberObjects } from '../../../core/release/types.ts';
+import type { ClusterState, MemberCommand, MemberObjects, NamespaceSurvey } from '../../../core/release/types.ts';
 import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
 import { COMMAND, HOLDFAST_API_VERSION } from '../../../crds/api.ts';
 import type { Command } from '../../../crds/command.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { pause, untilAborted } from '../../../kubernetes/deadline.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
-import { commands, deployments, type ResourceType, replicaSets } from '../../../kubernetes/resource-types.ts';
+import {
+  commands,
+  cronJobs,
+  daemonSets,
+  deployments,
+  jobs,
+  type ResourceType,
+  releases,
+  replicaSets,
+  statefulSets,
+} from '../../../kubernetes/resource-types.ts';
 import { reviewSelf } from '../../../kubernetes/self-review.ts';
 import { StaleTimer, type Watch, WatchGroup } from '../../../kubernetes/watch-group.ts';
 import type { Logger } from '../../ports.ts';
 import { MemberCache } from './cache.ts';
 import { describeSendError, findRefusal, UNREACHABLE } from './problems.ts';
+import { createWorkloadStore, RELEASE_INDEX, surveyNamespace } from './survey.ts';
 import type { MemberCluster } from './types.ts';
 
 export interface ConnectionOptions {
@@ -31,11 +43,16 @@ const CHECK_INTERVAL_MS = 250;
 const CONNECTING_CHECK_INTERVAL_MS = 50;
 const CACHE_TIMEOUT_MS = 10_000;
 const REQUIRED_TYPES: readonly ResourceType[] = [deployments, replicaSets, commands];
+/** A role from before 0.4.0 refuses the optional watches for good. */
+const OPTIONAL_BACKOFF = { firstMs: 1_000, maxMs: 60_000 };
 
 export class NamespaceConnection implements MemberCluster {
   readonly #options: ConnectionOptions;
   readonly #cache: MemberCache;
   readonly #watches: Watch[];
+  /** These only serve to find strays, so the cluster is usable without them. */
+  readonly #otherKinds: Watch[];
+  readonly #remoteReleases: Watch | undefined;
   readonly #stopped = new AbortController();
   readonly #running: Promise<void>;
   readonly #staleTimer = new StaleTimer();
@@ -47,10 +64,18 @@ export class NamespaceConnection implements MemberCluster {
     const { client, namespace } = options;
     const labeled = { namespace, labelSelector: RELEASE_LABEL };
     const group = new WatchGroup(client);
-    for (const [type, store] of this.#cache.members) group.add(type, store, labeled);
+    for (const [type, store] of this.#cache.members) group.add(type, store, { namespace });
     group.add(replicaSets, this.#cache.replicaSets, { namespace });
     group.add(commands, this.#cache.commands, labeled);
     this.#watches = group.list();
+    const addOptional = (type: ResourceType, labelSelector?: string): Watch =>
+      group.add(type, createWorkloadStore(), { namespace, labelSelector, backoff: OPTIONAL_BACKOFF });
+    // Jobs can be many and short-lived.
+    this.#otherKinds = [
+      ...[statefulSets, daemonSets, cronJobs].map((type) => addOptional(type)),
+      addOptional(jobs, RELEASE_LABEL),
+    ];
+    this.#remoteReleases = options.server === undefined ? undefined : addOptional(releases);
     this.#running = this.#run().then(() => group.stop());
   }
 
@@ -76,6 +101,20 @@ export class NamespaceConnection implements MemberCluster {
     const absent = this.#watches.filter(isAbsent).map(({ type }) => type);
     const types = [...this.#cache.members.keys()].filter((type) => !absent.includes(type));
     return types.flatMap((type) => this.#cache.list(type, release));
+  }
+
+  survey(knownReleases: string[]): NamespaceSurvey | undefined {
+    if (this.#optionalWatches.some(({ store, error }) => !store.isSynced && error === undefined)) return undefined;
+    const remote = this.#remoteReleases;
+    const names = [
+      ...knownReleases,
+      ...(remote?.store.list().map(({ metadata }) => metadata.name) ?? []),
+      // Its Commands are the only trace of a Release in a third cluster.
+      ...this.#cache.commands.indexKeys(RELEASE_INDEX),
+    ];
+    const members = [...this.#cache.members].map(([type, store]) => ({ type, store }));
+    const sources = [...members, ...this.#otherKinds.filter(isReadable)];
+    return surveyNamespace(this.#options.namespace, sources, remote && !isReadable(remote) ? undefined : names);
   }
 
   async send(command: MemberCommand, signal: AbortSignal): Promise<void> {
@@ -116,6 +155,10 @@ export class NamespaceConnection implements MemberCluster {
     }
   }
 
+  get #optionalWatches(): Watch[] {
+    return this.#otherKinds.concat(this.#remoteReleases ?? []);
+  }
+
   #listStale(): Watch[] {
     return this.#watches.filter((watch) => !watch.store.isFresh() && !isAbsent(watch));
   }
@@ -135,7 +178,8 @@ export class NamespaceConnection implements MemberCluster {
   }
 
   #recordFreshness(): void {
-    for (const watch of this.#watches) if (watch.store.isFresh()) watch.error = undefined;
+    for (const watch of [...this.#watches, ...this.#optionalWatches])
+      if (watch.store.isFresh()) watch.error = undefined;
     this.#staleTimer.recordCheck(this.#listStale().length === 0);
   }
 
@@ -151,3 +195,5 @@ export class NamespaceConnection implements MemberCluster {
 /** A kind whose CRD is not installed has no members. Its reflector keeps trying. */
 const isAbsent = (watch: Watch): boolean =>
   !REQUIRED_TYPES.includes(watch.type) && isApiError(watch.error, 'notFound') && !watch.store.isFresh();
+
+const isReadable = ({ store, error }: Watch): boolean => store.isSynced && !isApiError(error, 'forbidden', 'notFound');

@@ -1,7 +1,13 @@
 /** A namespace in another cluster. Its connection follows the kubeconfig in a Secret. */
 import type { LookupFunction } from 'node:net';
 import { formatErrorLine, UserFacingError } from '../../../core/errors.ts';
-import type { ClusterProblem, ClusterState, MemberCommand, MemberObjects } from '../../../core/release/types.ts';
+import type {
+  ClusterProblem,
+  ClusterState,
+  MemberCommand,
+  MemberObjects,
+  NamespaceSurvey,
+} from '../../../core/release/types.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { InvalidKubeconfigError } from '../../../kubernetes/inline-kubeconfig.ts';
@@ -65,6 +71,10 @@ export class RemoteCluster implements MemberCluster {
 
   members(release: string): MemberObjects[] {
     return this.#follower.connection?.members(release) ?? [];
+  }
+
+  survey(knownReleases: string[]): NamespaceSurvey | undefined {
+    return this.#follower.connection?.survey(knownReleases);
   }
 
   async send(command: MemberCommand, signal: AbortSignal): Promise<void> {

@@ -1,5 +1,5 @@
 /** Access to the namespaces that have the members of Releases, in this cluster and in others. */
-import type { ClusterState, MemberCommand, MemberObjects } from '../../../core/release/types.ts';
+import type { ClusterState, MemberCommand, MemberObjects, NamespaceSurvey } from '../../../core/release/types.ts';
 import type { Unsubscribe } from '../../../kubernetes/listeners.ts';
 
 export interface ClusterRef {
@@ -18,6 +18,8 @@ export interface MemberCluster {
    * `send` go on working for a minute in the state `SecretMissing`, for a Release that is deleted with its Secret.
    */
   members(release: string): MemberObjects[];
+  /** Reads the caches. Undefined until each optional kind has been listed or has failed. */
+  survey(knownReleases: string[]): NamespaceSurvey | undefined;
   /**
    * Creates the Command with the release label, as the user of the connection, and returns once the cache has it. One
    * that exists already counts as created.

@@ -76,6 +76,8 @@ export async function buildReleasePage(
       { tone, label },
       listings.flatMap((listing) => itemsOf(listing)),
     ),
+    leftOut: (status.leftOut ?? []).map((entry) => ({ ...entry, message: printable(entry.message) })),
+    leftOutCount: status.leftOutCount ?? 0,
     hooks: mapSection(runs, (all) => toHookCards(all, found.object, titleOf)),
     versions: versions.toReversed().map(({ version, outcome, rollback, startTime, endTime }) => ({
       ...{ version: `${printable(version)}${rollback ? ' (rollback)' : ''}`, outcome: badgeOf(outcome) },

@@ -10,9 +10,26 @@ import { Grid } from './grid.tsx';
 
 export const ReleaseView = ({ page, isLive }: ViewProps<ReleasePage>): JSX.Element => (
   <Frame {...{ page, isLive }} wide={<Grid page={page} />} side={<Versions versions={page.versions} />}>
+    {page.leftOut.length > 0 && <LeftOut {...page} />}
     <Hooks hooks={page.hooks} />
     <ActivityCard activity={page.activity} />
   </Frame>
+);
+
+const LeftOut = ({ leftOut, leftOutCount }: Pick<ReleasePage, 'leftOut' | 'leftOutCount'>): JSX.Element => (
+  <Card title="Left out">
+    <ul class="timeline">
+      {leftOut.map(({ object, reason, message }) => (
+        <li key={object}>
+          <span>
+            <strong>{object}</strong>: {message}
+          </span>
+          <span class="secondary">{reason}</span>
+        </li>
+      ))}
+    </ul>
+    {leftOutCount > leftOut.length && <Hint>And {leftOutCount - leftOut.length} more.</Hint>}
+  </Card>
 );
 
 const Versions = ({ versions }: Pick<ReleasePage, 'versions'>): JSX.Element => (

@@ -61,3 +61,26 @@ rules:
       - list
       - watch
       - create
+  - apiGroups:
+      - apps
+    resources:
+      - statefulsets
+      - daemonsets
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - batch
+    resources:
+      - cronjobs
+      - jobs
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - releases
+    verbs:
+      - list
+      - watch

@@ -224,6 +224,29 @@ controller:
       - watch
       - create
   - apiGroups:
+      - apps
+    resources:
+      - statefulsets
+      - daemonsets
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - batch
+    resources:
+      - cronjobs
+      - jobs
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - holdfast.dev
+    resources:
+      - releases
+    verbs:
+      - list
+      - watch
+  - apiGroups:
       - admissionregistration.k8s.io
     resources:
       - validatingadmissionpolicies

@@ -1,0 +1,53 @@
+/** Records a Warning on each stray itself, so that it is reported even where no Release can name it. */
+import { listReleasesFor, type ReleasePorts } from '../../activities/release/ports.ts';
+import { APPLY_GRACE_MS } from '../../core/release/left-out.ts';
+import { findStray, type Stray, toUnknownRelease } from '../../core/release/strays.ts';
+import type { MemberObject } from '../../core/release/types.ts';
+import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
+import type { Unsubscribe } from '../../kubernetes/listeners.ts';
+import type { StoreReader } from '../../kubernetes/store-reader.ts';
+
+type Ports = Pick<ReleasePorts, 'recorder' | 'releases'>;
+
+/** Warns when a mistake appears, and once about those that appeared while this replica did not lead. */
+export function warnAboutStrays(ports: Ports, stores: readonly StoreReader<MemberObject>[]): Unsubscribe {
+  const warn = (object: MemberObject, { message }: Stray): void =>
+    recordWarning(ports.recorder, object, 'Release', { reason: 'LeftOutOfRelease', message: `${message}.` });
+  const check = (object: MemberObject, previous?: MemberObject): void => {
+    const stray = findStray(object);
+    const known = stray && previous && findStray(previous);
+    if (stray && (stray.message !== known?.message || stray.version !== known.version)) warn(object, stray);
+  };
+  const stops = stores.map((store) => {
+    for (const object of store.list()) check(object);
+    return store.onChange((change) => {
+      if (change.kind !== 'deleted') check(change.object, change.kind === 'modified' ? change.previous : undefined);
+    });
+  });
+  /** In how many scans in a row each UID was found. At the first, its Release may be about to be applied. */
+  let scans = new Map<string | undefined, number>();
+  const timer = setInterval(() => {
+    const found = listInWrongNamespace(ports, stores);
+    scans = new Map(found.map(({ metadata: { uid } }) => [uid, (scans.get(uid) ?? 0) + 1]));
+    for (const object of found)
+      if (scans.get(object.metadata.uid) === 2) warn(object, toUnknownRelease(releaseOf(object)));
+  }, APPLY_GRACE_MS);
+  return () => {
+    clearInterval(timer);
+    for (const stop of stops) stop();
+  };
+}
+
+const releaseOf = ({ metadata }: MemberObject): string => metadata.labels?.[RELEASE_LABEL] ?? '';
+
+/**
+ * Their Release exists only in other namespaces. It does not name them, because one tenant could then read another's
+ * workloads, or write to another's status. A name that the cluster does not have at all is taken for a remote Release.
+ */
+function listInWrongNamespace(ports: Ports, stores: readonly StoreReader<MemberObject>[]): MemberObject[] {
+  const names = new Set(ports.releases.list().map(({ metadata }) => metadata.name));
+  return stores
+    .flatMap((store) => store.list().filter((object) => names.has(releaseOf(object))))
+    .filter((object) => !listReleasesFor(ports, object.metadata.namespace ?? '').includes(releaseOf(object)));
+}
