@@ -59,3 +59,18 @@ test('names each unknown field once', () => {
   const message = read('steps: [{setWeight: 20}, {Pause: {}}, {setWeight: 50}]') as string;
   expect(message.match(/\S+(?= is not a known field)/g)).toEqual(['steps[0].setWeight', 'steps[1].Pause']);
 });
+
+test.for([
+  ['[{name: t, value: abc,s3cr3t}]', 'backgroundHook.args[0] has an unknown field, or a value that needs quotes'],
+  ['[{name: t, value:s3cr3t}]', 'backgroundHook.args[0] has an unknown field'],
+  ['\n  - name: t\n    value: abc\ns3cr3t: x', 'it has an unknown field'],
+  ['[{name: t, value: *s3cr3t}]', 'it must be YAML without aliases'],
+  ['[{name: t, value: "\\Us3cr3t12"}]', 'at line 3, column 28'],
+  ['[{name: t, value: !s3cr3t!x y}]', 'it must be YAML'],
+  ['\n  - name: t\n    value: |s3cr3t', 'it must be YAML'],
+  ['[{name: t, value: [s3cr3t]}]', 'args[0].value: must be a string'],
+])('does not quote the malformed hook arguments %j', ([args, hint]) => {
+  const message = read(`backgroundHook:\n  templateName: h\n  args: ${args}`);
+  expect(message).toContain(hint);
+  expect(message).not.toContain('s3cr3t');
+});

@@ -66,11 +66,11 @@ function parseSettings(text: string): CanarySettings | string {
     const document = parseDocument(text, { logLevel: 'silent' });
     if (document.errors.length > 0) return describeSyntaxErrors(document.errors);
     value = document.toJS({ maxAliasCount: 0 }) ?? {};
-  } catch (error) {
-    return `it must be YAML without aliases (${firstLineOf(error as Error)})`;
+  } catch {
+    return 'it must be YAML without aliases: put a value that starts with * in quotes';
   }
   // Unknown fields come first, because a misspelled field also looks like a missing one.
-  const unknown = findUnknownFields(value, SETTINGS_STRUCTURE);
+  const unknown = findUnknownFields(value, SETTINGS_STRUCTURE, { hasArguments: /args|value/i.test(text) });
   if (unknown.length > 0) return unknown.slice(0, MAX_REPORTED_FIELDS).join('; ');
   const parsed = settingsSchema.safeParse(value, { reportInput: true });
   if (!parsed.success) return describeInvalidValue(parsed.error.issues[0]!);
@@ -79,13 +79,14 @@ function parseSettings(text: string): CanarySettings | string {
   return empty < 0 ? parsed.data : `steps[${empty}]: A step needs at least one of partition, pause and hook.`;
 }
 
+/** The parser's own messages quote the text, which may be a hook's argument. */
 function describeSyntaxErrors(errors: YAMLError[]): string {
   const tab = errors.find(({ code }) => code === 'TAB_AS_INDENT');
   if (tab !== undefined) return `line ${tab.linePos?.[0].line} is indented with a tab: use spaces`;
-  return `it must be YAML (${firstLineOf(errors[0]!)})`;
+  const { code, linePos: [start] = [] } = errors[0]!;
+  const place = start === undefined ? '' : ` at line ${start.line}, column ${start.col}`;
+  return `it must be YAML (${code.toLowerCase().replaceAll('_', ' ')}${place})`;
 }
-
-const firstLineOf = ({ message }: Error): string => message.replace(/:?\n.*/s, '');
 
 /** Describes an invalid value in the canary annotation, and says what to write instead. `issue` must have its input. */
 function describeInvalidValue(issue: z.core.$ZodIssue): string {

@@ -13,15 +13,28 @@ interface UnknownField {
   value: unknown;
 }
 
-/** Returns one message for each name, because the same mistake is usually in every step. */
-export function findUnknownFields(value: unknown, root: StructuralSchema): string[] {
+/**
+ * Returns one message for each name, because the same mistake is usually in every step. A missing quote or a wrong indent
+ * can turn a part of a secret argument into a field at any level. So with `hasArguments`, only recognized names are shown.
+ */
+export function findUnknownFields(
+  value: unknown,
+  root: StructuralSchema,
+  { hasArguments }: { hasArguments: boolean },
+): string[] {
   const messages = new Map<string, string>();
   for (const field of listUnknown(value, root, [])) {
     if (messages.has(field.name)) continue;
     const path = z.core.toDotPath([...field.parent, field.name.slice(0, MAX_SHOWN_LENGTH)]);
-    messages.set(field.name, `${path} is not a known field: ${advise(field, root)}`);
+    const advice = advise(field, root);
+    const subject =
+      advice === undefined && hasArguments
+        ? `${z.core.toDotPath(field.parent) || 'it'} has an unknown field, or a value that needs quotes`
+        : `${path} is not a known field`;
+    const known = Object.keys(field.parentSchema.properties ?? {});
+    messages.set(field.name, `${subject}: ${advice ?? `the fields here are ${known.join(', ')}`}`);
   }
-  return [...messages.values()];
+  return [...new Set(messages.values())];
 }
 
 /** Skips values of the wrong type, which the schema reports. */
@@ -37,14 +50,14 @@ function listUnknown(given: unknown, schema: StructuralSchema, parent: PropertyK
   );
 }
 
-function advise({ parentSchema, name, value }: UnknownField, root: StructuralSchema): string {
+function advise({ parentSchema, name, value }: UnknownField, root: StructuralSchema): string | undefined {
   const known = Object.keys(parentSchema.properties ?? {});
   const foreign = adviseOnForeignField(name, value);
   if (foreign !== undefined) return foreign;
   const similar = findSimilar(name, known);
   if (similar !== undefined) return `write ${similar} instead`;
   const place = findPlace(name, parentSchema) ?? findPlace(name, root);
-  if (place === undefined) return `the fields here are ${known.join(', ')}`;
+  if (place === undefined) return undefined;
   return place.length === 0 ? 'it belongs at the top level' : `it belongs under ${place.join('.')}`;
 }
 

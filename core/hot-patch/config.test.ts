@@ -52,3 +52,7 @@ it.each([{ hostPID: true }, { shareProcessNamespace: false }])('needs a URL with
   expect(validateHotPatch(template({}, spec))).toContain('use url');
   expect(validateHotPatch(template({ signal: undefined, url: 'http://[::1]:80/r?a=b' }, spec))).toBeUndefined();
 });
+
+it('does not quote text that is not JSON', () => {
+  expect(validateHotPatch(template('{"url": s3cr3t}'))).not.toContain('s3cr3t');
+});

@@ -49,7 +49,8 @@ function tryParse({ metadata, spec }: PodTemplateSpec): HotPatchConfig | string 
   try {
     return parseConfig(JSON.parse(text), spec);
   } catch (error) {
-    if (error instanceof SyntaxError) return `it is not JSON (${error.message})`;
+    // The parser's message quotes the text, whose url may hold a token.
+    if (error instanceof SyntaxError) return `it is not JSON${/ at position \d+/.exec(error.message)?.[0] ?? ''}`;
     if (error instanceof InvalidConfig) return error.message;
     throw error;
   }

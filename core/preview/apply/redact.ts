@@ -16,24 +16,11 @@ function listValues(node: unknown): string[] {
 
 const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
-const INVALID_CANARY = /(holdfast\.dev\/canary\\?"\] is invalid: )(.*)/s;
-
-/** The values in a malformed canary annotation are unknown, and its error may quote one as a field, tag or alias. */
-function hideCanaryText(problem: string): string {
-  const syntax = /^it must be YAML(?: without aliases)?/.exec(problem)?.[0];
-  if (syntax !== undefined) return `${syntax}${/ at line \d+, column \d+/.exec(problem)?.[0] ?? ''}`;
-  const path = /^.*?\bargs\b(?! is not a known)(?:\[\d+\])?/s.exec(problem)?.[0];
-  const rule = 'each argument has only a name and a value, which are strings. Put the value in quotes';
-  return path === undefined ? problem : `${path}: ${rule}`;
-}
-
 export function redact(message: string, sources: readonly unknown[]): string {
   const values = listValues(sources).flatMap((value) => [value, JSON.stringify(value).slice(1, -1)]);
   const long = [...new Set(values)].filter(({ length }) => length >= MIN_LENGTH).sort((a, b) => b.length - a.length);
   // A server-side apply quotes a value of the wrong type in Go syntax.
-  const plain = message
-    .replace(/, got &.*/s, '')
-    .replace(INVALID_CANARY, (_, field: string, problem: string) => `${field}${hideCanaryText(problem)}`);
+  const plain = message.replace(/, got &.*/s, '');
   return long.reduce(
     (text, value) =>
       text.includes(value) ? text.replace(new RegExp(`(?<!\\w)${escapeRegExp(value)}(?!\\w)`, 'g'), HIDDEN) : text,
