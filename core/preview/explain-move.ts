@@ -22,6 +22,11 @@ export interface MovedPod {
 
 export const SCALE_IN_REASON = 'there are more pods than spec.replicas';
 
+const SURGE_DELETE: PodChange = {
+  action: 'surgeDelete',
+  reason: 'maxSurge adds pods for the update, and as many go afterwards',
+};
+
 /** Undefined for a move that only prepares or ends another. */
 export function explainMove(move: Move, moved: MovedPod): PodChange | undefined {
   const change = classify(move, moved);
@@ -65,6 +70,7 @@ function describeImages(diff: RevisionDiff): string {
 }
 
 function explainRecreation({ snapshot, diff }: MovedPod): PodChange {
+  if (!isRecreated(snapshot, diff)) return SURGE_DELETE;
   const action = 'recreate';
   if (diff.kind === 'restart') return { action, reason: 'the restartedAt annotation asks for new pods' };
   if (diff.kind !== 'other' || !isInPlaceStrategy(snapshot))
@@ -96,5 +102,5 @@ function explainDeletion(reason: string, moved: MovedPod): PodChange {
   if (isReplaced) return explainRecreation(moved);
   if (isBrokenSupersededPod(view, snapshot)) return { action: 'recreate', reason };
   if (snapshot.limits.maxSurge === 0) return { action: 'scaleIn', reason: SCALE_IN_REASON };
-  return { action: 'surgeDelete', reason: 'maxSurge adds pods for the update, and as many go afterwards' };
+  return SURGE_DELETE;
 }

@@ -81,7 +81,7 @@ test.for<[string, Edit, object]>([
   [
     'a surge in place',
     { spec: { updateStrategy: { type: 'InplaceUpdate', maxSurge: 1, maxUnavailable: 0 } } },
-    { restart: 4, surgeDelete: 1, create: 1 },
+    { restart: 3, surgeDelete: 1, create: 1 },
   ],
   [
     'a surge of ordinals',
@@ -142,6 +142,35 @@ test.for<[string, Edit]>([
     { pods: [{ action: 'create', count: 2 }], waitsFor: [reason] },
     { pods: [{ action: 'recreate', count: 6, pods: { length: 4 } }] },
   ]);
+});
+
+test.for([1, 2, 5, 9])('an update in place with maxSurge %i disrupts each pod once, after its hook', (maxSurge) => {
+  for (const maxUnavailable of [0, 1, 7]) {
+    const spec = {
+      updateStrategy: { type: 'InplaceUpdate', maxSurge, maxUnavailable, canary: { steps: [{ partition: 4 }] } },
+      preInplaceUpdateStrategy: { hook: { templateName: 'drain' } },
+    };
+    const groups = preview({ pods: 7, spec }).steps.flatMap(({ pods }) => pods);
+    const disrupted = groups.filter(({ action }) => action !== 'create');
+    expect(disrupted.flatMap(({ count, hookBefore }) => Array(count).fill(hookBefore))).toEqual(Array(7).fill('drain'));
+  }
+});
+
+test('the return of a member waits for its Release, unless it finishes an abort', () => {
+  const metadata = { labels: { 'holdfast.dev/release': 'shards' } };
+  const [stable, edited] = [
+    aWorkload({ template: templateOf('game:0') }),
+    aWorkload({ template: templateOf('game:1') }),
+  ];
+  const controllerRevisions = [newControllerRevision(stable, 1, 'r0'), newControllerRevision(edited, 2, 'r1')];
+  const stepsAfter = (reason: string) => {
+    const conditions = [{ type: 'Progressing', status: 'False' as const, reason }];
+    const live = { ...edited, status: { currentRevision: 'r0', updateRevision: 'r1', conditions } };
+    return preview({ metadata, edit: { template: stable.spec.template }, state: { live, controllerRevisions } }).steps;
+  };
+  const back = { pods: [{ action: 'recreate', count: 4 }] };
+  expect(stepsAfter('ProgressDeadlineExceeded')).toMatchObject([{ pods: [], waitsFor: ['Release'] }, back]);
+  expect(stepsAfter('RolloutAborted')).toMatchObject([back]);
 });
 
 test('changes nothing while suspended', () => {

@@ -14,6 +14,8 @@ export interface PartialPlan {
 export interface PodSelection {
   chosen: PodView[];
   now: PodView[];
+  /** The pods of an update that will be surplus at the end of its surge, so a restart in place would be in vain. */
+  surplus?: ReadonlySet<PodView>;
 }
 
 /** Returns the difference between a revision and the target revision. */

@@ -11,9 +11,10 @@ import {
   collectDecisions,
   evaluatePodHook,
   type GuardedOperation,
+  type MarkPurpose,
   type PodDecision,
 } from './hooks/lifecycle-hooks.ts';
-import { getPreUpdateHookType } from './hooks/pod-hooks.ts';
+import { getLifecycleHook, getPreUpdateHookType } from './hooks/pod-hooks.ts';
 import { isBlockedByPostUpdateHook } from './hooks/post-update.ts';
 import { isHotPatch, isPatchedByLoader, planHotPatch } from './hot-patch.ts';
 import type { DiffLookup, PartialPlan, PodSelection } from './kind-planner.ts';
@@ -123,6 +124,16 @@ function isWaitingForHook(snapshot: PlanSnapshot, view: PodView, diff: RevisionD
   return state !== 'exempt' && state !== 'passed';
 }
 
+/** Without a pre-delete hook, the pre-update hook drains the pod, as it would have for the restart. */
+function deleteInsteadOfRestart(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): PodDecision | undefined {
+  if (!isInPlaceStrategy(snapshot) || diff.kind !== 'images' || isHotPatch(snapshot, view, diff)) return undefined;
+  const { input, target: revision } = snapshot;
+  const purpose: MarkPurpose = getLifecycleHook(input.workload, 'predelete')
+    ? { kind: 'update', revision }
+    : getInPlaceOperation(snapshot).purpose;
+  return planPodDeletion(snapshot, view, purpose, `${view.revision} becomes ${revision}`);
+}
+
 function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): PodDecision {
   const { target: revision } = snapshot;
   // test/model/post-update-blocks.ts recognizes a recreation by the wording of this reason.
@@ -214,12 +225,16 @@ export function planUpdates(
   if (snapshot.isOnDelete) return NO_UPDATES;
   const diffOf = createDiffLookup(snapshot);
   const isKnown = snapshot.revisions.has(snapshot.target);
-  const candidates = isKnown ? chooseCandidates(diffOf) : { chosen: [], now: [] };
+  const candidates: PodSelection = isKnown ? chooseCandidates(diffOf) : { chosen: [], now: [] };
   const chosen = new Set(candidates.chosen.map(({ uid }) => uid));
   if (areUpdatesHalted(snapshot)) return { moves: [], blockers: [], chosen, idle: chosen };
   const decisions = candidates.now
     .filter((view) => !isInGracePeriodFor(view, snapshot.target))
-    .map((view) => updatePod(snapshot, view, diffOf(view)));
+    .map((view) => {
+      const diff = diffOf(view);
+      const deletion = candidates.surplus?.has(view) ? deleteInsteadOfRestart(snapshot, view, diff) : undefined;
+      return deletion ?? updatePod(snapshot, view, diff);
+    });
   const { moves, blockers } = collectDecisions(decisions);
   return {
     moves,

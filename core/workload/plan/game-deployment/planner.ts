@@ -19,7 +19,7 @@ const DEPLOYMENT_PLANNER: KindPlanner<GameDeployment, DeploymentSnapshot> = {
   choosePodsToDelete: (snapshot) => selectAll(choosePodsToDelete(snapshot)),
   describeDeletion,
   chooseTerminalPods: ({ terminal }) => terminal,
-  choosePodsToUpdate: (...args) => selectAll(choosePodsToUpdate(...args)),
+  choosePodsToUpdate,
   getPodsBeyondPartition: (snapshot) => snapshot.old.slice(0, countBeyondPartition(snapshot)),
   planCreates,
   getCreateRetryTimesMs: ({ input }) => [input.backOff.untilMs],

@@ -128,7 +128,8 @@ function getRefillableSlots(snapshot: StatefulSetSnapshot): readonly Slot[] {
 /** Chooses one pod at a time under OrderedReady. Never deletes a serving pod that could not be recreated right away. */
 export function choosePodsToUpdate(snapshot: StatefulSetSnapshot, diffOf: DiffLookup): PodSelection {
   const chosen = getChosenPods(snapshot, diffOf);
-  const choice = snapshot.isOrdered ? chooseOneAtATime(snapshot, chosen) : { chosen, now: chosen };
+  const surplus = new Set(snapshot.surgeSlots.flatMap(({ view }) => view ?? []));
+  const choice = snapshot.isOrdered ? chooseOneAtATime(snapshot, chosen) : { chosen, now: chosen, surplus };
   const refillable = getRefillableSlots(snapshot);
   if (choice.now.length === 0 || refillable.length === snapshot.slots.length) return choice;
   const recreatable = new Set(refillable.map(({ view }) => view));
