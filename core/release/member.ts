@@ -13,6 +13,7 @@ import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
 import { judgeDeployment } from '../outcome/deployment.ts';
 import { judgeGameWorkload } from '../outcome/game-workload.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../outcome/outcome.ts';
+import { hasOpenRollout } from '../rollout/release-gate.ts';
 import { toSteps } from '../rollout/steps-hash.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
@@ -61,7 +62,8 @@ function judgeGameMember(workload: GameWorkload): Judgment {
   const { release, updateRevision, currentRevision, currentStepIndex = 0 } = status;
   return judgeRollout(workload, {
     outcome: judgeGameWorkload(workload),
-    isOpen: release !== undefined || updateRevision !== currentRevision,
+    // Only the pods show a return whose rollout has not reported yet.
+    isOpen: hasOpenRollout(status) || (spec.replicas !== 0 && (status.updatedReplicas ?? 0) < (status.replicas ?? 0)),
     isPausedInSpec: spec.updateStrategy?.paused === true,
     gate: release?.gate,
     revision: updateRevision,

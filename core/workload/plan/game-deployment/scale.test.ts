@@ -8,7 +8,7 @@ import {
   filterMoves,
   plan,
 } from '../../../../test/support/fixtures/plans.ts';
-import { aPod, NOW, pods } from '../../../../test/support/fixtures/pods.ts';
+import { aPod, aWorkload, NOW, pods } from '../../../../test/support/fixtures/pods.ts';
 
 describe('GameDeployment scaling', () => {
   const at = (partition: number | string, paused = false) => ({ revision: 'r2', partition, paused });
@@ -20,6 +20,14 @@ describe('GameDeployment scaling', () => {
     const given = [...pods(3, 'r1'), ...pods(2, 'r2')];
     const result = plan({ spec: { replicas: 5 }, allowance: at(1, true), pods: given });
     expect([result.reached, result.moves]).toEqual([false, []]);
+  });
+
+  it('removes the abandoned surge, and no stable pod, while the return of a member waits', () => {
+    const given = [...pods(3, 'r1'), ...pods(1, 'r2')];
+    const workload = aWorkload({ replicas: 3, updateStrategy: { maxSurge: 1 } });
+    workload.metadata.labels = { 'holdfast.dev/release': 'shards' };
+    const result = plan({ workload, updateRevision: 'r1', allowance: { ...at(0, true), revision: 'r1' }, pods: given });
+    expect(deletedRevisions(result, given)).toEqual(['r2']);
   });
 
   it('scales in one old pod with seven pods, five replicas and maxSurge 1', () => {
