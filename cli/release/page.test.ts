@@ -69,3 +69,13 @@ test('lists only the first of many admitted members', () => {
   }));
   expect(render(releaseAt('UpdatingMembers', { admitted }))).toMatch(/deployment\/s9\s+and\s+90\s+more/);
 });
+
+test.each([
+  ['a', 'returns all members at once'],
+  ['b', "takes the stage's members to the last completed version again"],
+])('in a rollback to a, with %s released, says that an abort %s', (released, effect) => {
+  const revisions = [{ member: 'gamedeployment/lobby', change: 'Back' as const, revision: 'a', released }];
+  const page = render(releaseAt('UpdatingMembers', { rollback: true, revisions })).replace(/\s+/g, ' ');
+  expect(page).toContain('version 1.42 (rollback)');
+  expect(page).toContain(`An abort ${effect}`);
+});

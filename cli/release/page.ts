@@ -115,8 +115,6 @@ export function renderActions(
     `To ${purpose}:`,
     wrapCommand(boundCommand(verb, release, { revision, stage }, ...flags), width),
   ]);
-  if (outcome.reason === 'ReleaseAborted' && lines.length > 0)
-    lines.unshift('To go on, release a fix or a revert as a new version.');
   return lines.join('\n');
 }
 

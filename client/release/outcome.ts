@@ -31,7 +31,7 @@ type Purposes = Partial<Record<RolloutCommand, string>>;
 
 const ABORT = "roll the stage's members back";
 
-/** A blocked release has none: its remedy depends on the details, so its message keeps the hint. */
+/** With any other reason the remedy is an edit, or depends on the details, so the message keeps its hint. */
 const PURPOSES: Partial<Record<string, Purposes>> = {
   PausedByUser: { resume: 'resume' },
   PausedByStage: { resume: 'end the pause', abort: ABORT },
@@ -42,7 +42,6 @@ const PURPOSES: Partial<Record<string, Purposes>> = {
   WaitingForWindow: { skip: 'update this stage outside its windows' },
   HookFailed: { retry: 'run the hook again', skip: 'continue without it', abort: ABORT },
   MembersFailed: { retry: 'restart the failed members', skip: 'continue without them', abort: ABORT },
-  ReleaseAborted: { retry: 'run this version again, only if it was not at fault' },
 } satisfies Partial<Record<ReleaseReason, Purposes>>;
 
 /** `abort` heads for the last completed version. So it hastens the rollback of an unfinished one, instead of undoing it. */

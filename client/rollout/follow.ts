@@ -29,6 +29,8 @@ export interface FollowResult extends RolloutObservation {
 
 /** Longer than the 5 s that the controller may leave between two status writes after a command. */
 const SETTLE_MS = 6_000;
+/** Reading the revisions also lists the pods. */
+const HISTORY_INTERVAL_MS = 5_000;
 
 /** Runs `followRollout` on a cluster. Temporal is needed only to confirm a pause or a failure. */
 export function waitForRollout(
@@ -58,17 +60,16 @@ export function waitForRollout(
 /** `revision` defaults to that of the current template. */
 export function followRollout(ports: FollowPorts, timeoutMs: number, revision?: string): Promise<FollowResult> {
   let firstTemplate: string | undefined;
-  let other: { revision?: string; outcome: RolloutOutcome } | undefined;
+  let absent: { atMs: number; outcome: RolloutOutcome } | undefined;
   const followed: Followed<FollowResult> = {
     async read() {
       const { workload, outcome } = await ports.observe();
       if (revision !== undefined && firstTemplate === undefined) {
         if (outcome.reason === NOT_OBSERVED.reason) return { workload, outcome };
-        const current = workload.status?.updateRevision;
-        if (current !== revision) {
-          if (!other || other.revision !== current)
-            other = { revision: current, outcome: judgeAbsent(revision, await ports.listRevisions()) };
-          return { workload, outcome: other.outcome };
+        if (workload.status?.updateRevision !== revision) {
+          if (absent === undefined || ports.monotonicMs() >= absent.atMs + HISTORY_INTERVAL_MS)
+            absent = { atMs: ports.monotonicMs(), outcome: judgeAbsent(revision, await ports.listRevisions()) };
+          return { workload, outcome: absent.outcome };
         }
       }
       const template = canonicalJson(workload.spec.template);

@@ -54,7 +54,8 @@ export function offerReleaseCommands(status: ReleaseStatus): StatusCommands | un
   const applies = {
     pause: freeze === undefined,
     resume: freeze !== undefined || reason === 'PausedByStage' || reason === 'PausedByMember',
-    skip: (isActive && reason !== 'PausedByUser') || reason === 'MemberReverted',
+    // These two also occur after the last stage.
+    skip: (isActive && reason !== 'PausedByUser') || reason === 'MemberReverted' || reason === 'VersionMismatch',
     retry: RETRIABLE_RELEASE_REASONS.includes(reason ?? ''),
     abort: isActive,
     promote: isActive && !status.promoted && !status.rollback,

@@ -299,3 +299,20 @@ describe('commands for failed lifecycle hooks', () => {
     expect(rollout.send('retry')).toContain('Forwarded to the workload: retry');
   });
 });
+
+describe('a command that names a revision', () => {
+  test.each(ROLLOUT_COMMANDS)('%s is rejected by the rollout to another one', (command) => {
+    expect(paused().send(command, { revision: 'lobby-x' })).toBe(
+      'rejected: The rollout is to revision lobby-new, not lobby-x',
+    );
+  });
+
+  test('resume ends a pause command, but only skip passes the failed hook behind it', () => {
+    const seen = { revision: 'lobby-new', step: 0 };
+    const rollout = new RolloutScenario([{ hook }]);
+    rollout.send('pause');
+    expect(rollout.finishHook('Failed').send('resume', { ...seen, unlessFailed: true })).toMatch(/^Resumed at step 0/);
+    expect(rollout.advanceTime(2).send('resume', seen)).toMatch(/^rejected: A hook has failed/);
+    expect(rollout.send('skip', seen)).toMatch(/^Skipped the hook/);
+  });
+});

@@ -79,7 +79,7 @@ export const RELEASE_ACTIONS: ActionSet = {
   enabledIf: {
     pause: 'not status.freeze',
     resume: 'status.freeze or reason == "PausedByStage" or reason == "PausedByMember"',
-    skip: 'isActive and reason ~= "PausedByUser" or reason == "MemberReverted"',
+    skip: 'isActive and reason ~= "PausedByUser" or reason == "MemberReverted" or reason == "VersionMismatch"',
     retry: 'retriable[reason or ""]',
     abort: 'isActive',
     promote: 'isActive and not status.promoted and not status.rollback',

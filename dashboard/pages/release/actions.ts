@@ -11,6 +11,9 @@ const SKIP_PURPOSES: Partial<Record<string, string>> = {
   MemberReverted: 'go on with this version although it was taken back there',
 };
 
+/** The status does not suggest these, because they ship a version that someone has stopped. Their buttons ask first. */
+const OVERRIDES: Partial<Record<string, string[]>> = { ReleaseAborted: ['retry'], MemberReverted: ['skip'] };
+
 const RETRY_CONSEQUENCES: Partial<Record<string, string>> = {
   ReleaseAborted: 'The aborted stage is updated again.',
   MemberAborted: 'The members get the template again that an earlier version aborted.',
@@ -39,7 +42,7 @@ export function listReleaseActions(release: Release): Action[] {
 }
 
 function listRemedies({ actions }: ReleaseOutcome, { reason, summary, verbs = [] }: StatusWait): Action[] {
-  return (reason === 'ReleaseAborted' ? ['retry'] : verbs).flatMap((verb): Action | [] => {
+  return (OVERRIDES[reason] ?? verbs).flatMap((verb): Action | [] => {
     if (verb === 'skip') {
       const purpose = actions.find((each) => each.verb === verb)?.purpose ?? SKIP_PURPOSES[reason];
       const consequence = `${summary}. The release will ${purpose ?? 'go on without that, for this version'}.`;

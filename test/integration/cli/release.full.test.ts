@@ -141,7 +141,7 @@ test('status follows a new version through an abort and a retry', async () => {
   await applyRelease('3');
   expect(await holdfast('status release/shards')).toMatch(/^3: /);
   expect(await holdfast('abort release/shards --reason lag')).toMatch(/^0: /);
-  expect(await holdfast('status release/shards')).toMatch(/^4: .*\(ReleaseAborted\).* holdfast retry release\/shards/);
+  expect(await holdfast('status release/shards')).toMatch(/^4: .*\(ReleaseAborted\).* set a new spec.version/);
   expect(await holdfast('get release/shards')).toContain('✘ 0 first Aborted');
   expect(await healthOf('release/shards')).toBe('Degraded Failed');
   expect(await (await fetch(`${controller.url}/metrics`)).text()).toContain(

@@ -52,6 +52,13 @@ test.each(releasesWith('release'))('an aborted and a continued Release of $versi
     const names = ['aborted', 'continued'];
     const runIds = await runIdsOf(temporal, names.map(idOf));
 
+    // That controller and its CRD know neither `version` nor `stage`.
+    for (const via of ['--via=kubernetes', '--via=temporal']) {
+      await expect(holdfast('resume', 'release/continued', via, '--version=1')).rejects.toThrow('version 2, not 1');
+      await expect(holdfast('resume', 'release/continued', via, '--stage=live')).rejects.toThrow('not at stage');
+      await expect(holdfast('skip', 'deploy/continued-live', via, '--revision=a-b')).rejects.toThrow('not a-b');
+    }
+
     await installation.upgrade(OPT_IN_FLAGS);
 
     await applyVersion(installation, 'aborted', '2', 'PausedByStage');
