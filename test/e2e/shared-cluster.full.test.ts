@@ -150,7 +150,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'a shared cluster', () => {
     };
     await expect(developer.exec('kubectl', ['create', '-f-'], forged)).rejects.toThrow('spec.user');
     expect(await developer.holdfast('resume', 'gd/owned', '--step=0')).toContain('Resumed step 0');
-    for (const command of ['pause', 'resume']) await developer.holdfast(command, 'gd/owned');
+    for (const command of ['pause', 'resume']) await developer.holdfast(command, 'gd/owned', '--step=1');
     expect(await developer.holdfast('abort', 'gd/owned')).toContain('Abort');
     expect(await viewer.holdfast('get', 'gd/owned')).toContain('system:serviceaccount:default:developer');
   });
