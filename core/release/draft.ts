@@ -162,8 +162,10 @@ function startVersion(input: ReleaseInput, old: ReleaseStatus): ReleaseStatus {
   const outcome = completionTime ? 'Completed' : abort ? 'Aborted' : 'Superseded';
   const endTime = completionTime ?? abort?.time ?? timeOf(input);
   const ended = version === undefined ? [] : [{ version, outcome, rollback, startTime, endTime } as const];
-  const stages = old.stages?.map(({ name, phase, startTime: began, superseded }) => ({
+  const stages = old.stages?.map(({ name, phase, startTime: began, superseded, images }) => ({
     ...newStageStatus(name),
+    // A new name for the version must not take a rejected image past the stage that rejected it.
+    images: completionTime ? undefined : images,
     // An abort has undone the stage already.
     superseded: phase === 'Passed' ? undefined : began && !abort?.delivered ? version : superseded,
   }));

@@ -24,6 +24,20 @@ describe('one member under the same version', () => {
     expect(release.status.phase).not.toBe('Halted');
   });
 
+  test('waits during a freeze', () => {
+    const release = releaseAfter(2);
+    release.send('pause');
+    expect(release.editMember('a-1', '2', 'r1').settle().named('Waiting')).toEqual(['a-1']);
+    release.send('resume', { version: '2' });
+    expect([release.position, release.named('Updating')]).toEqual(['- MemberReverted', ['a-1']]);
+  });
+
+  test('keeps its image from later stages under a new name of the version too', () => {
+    const release = releaseAfter(0).finish().editMember('a-1', '2', 'r1').settle().finish();
+    release.set(NAMES, { version: '3' }).editSpec({ version: '3' }).settle();
+    expect(release.message).toContain('runs game:r2, which is an image of b-1, b-2');
+  });
+
   test('stops admissions without a failure if its annotation went back too', () => {
     const release = releaseAfter(1).editMember('a-1', '1', 'r1').finish();
     expect([release.position, release.named('Waiting')]).toEqual(['b VersionMismatch', ['a-1', 'b-2']]);

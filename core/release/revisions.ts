@@ -61,7 +61,7 @@ export function recordRevisions(draft: Draft): void {
     const edited = stage.members.filter((member) => isEdited(draft, member) && mayJoinVersion(draft, stage, member));
     acceptEdits(draft, stage, edited);
     const images = hashImages(stage.allMembers.filter((member) => isRecorded(draft, member)));
-    stage.status.images = [...new Set([...(stage.status.images ?? []), ...images])].slice(0, MAX_STAGE_IMAGES);
+    stage.status.images = [...new Set([...(stage.status.images ?? []), ...images])].slice(-MAX_STAGE_IMAGES);
   }
   if (draft.status.completionTime === undefined) decideRollback(draft);
 }

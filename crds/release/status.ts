@@ -54,7 +54,9 @@ const stageStatusSchema = z.object({
   hookFailure: text.optional().describe('Why the hook failed.'),
   pauseStartTime: timestamp.optional().describe('Time at which the pause began.'),
   pauseEndTime: timestamp.optional().describe('Time at which a timed pause ends.'),
-  images: imageHashes.optional().describe('Hashes of the images that its members have had in this version.'),
+  images: imageHashes
+    .optional()
+    .describe('Hashes of the images that its members have had since a version last completed.'),
   untestedImages: imageHashes.optional().describe('Those of them that no pod ran through the hook and the pause.'),
   interrupted: z.boolean().optional().describe('Pods were missing while the hook ran, so its success does not count.'),
   unchecked: z.boolean().optional().describe('It needed no hook and no pause, because no member had a new revision.'),

@@ -7910,7 +7910,7 @@ spec:
                         maxLength: 64
                         format: date-time
                       images:
-                        description: Hashes of the images that its members have had in this version.
+                        description: Hashes of the images that its members have had since a version last completed.
                         maxItems: 4000
                         type: array
                         items:
