@@ -1,7 +1,7 @@
 /** `holdfast plan`: shows what an apply would do to pods and VMs. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { DryRunOptions } from '../../client/plan/dry-run.ts';
-import type { ApplyPlan, ObjectPlan } from '../../client/plan/types.ts';
+import type { ApplyPlan, Deletion, ObjectPlan } from '../../client/plan/types.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import type { PodAction } from '../../core/preview/types.ts';
 import { truncateList } from '../../core/util/truncate.ts';
@@ -9,10 +9,14 @@ import { type NamespaceFlags, withCluster } from '../cluster.ts';
 import { addClusterOptions, addNamespaceOption } from '../options.ts';
 import { addOutputOption, formatOutput, type OutputFlags, printWarnings, readFormat } from '../output.ts';
 import { listWidth } from '../terminal.ts';
-import { formatPlan, objectName } from './page.ts';
+import { formatPlan } from './page.ts';
+import { objectName } from './text.ts';
 
 interface PlanFlags extends NamespaceFlags, OutputFlags, Pick<DryRunOptions, 'dryRun'> {
-  filename: string[];
+  filename?: string[];
+  kustomize?: string;
+  prune?: boolean;
+  details?: true;
   recursive?: true;
   forceConflicts?: true;
   failOn?: FailCondition[];
@@ -28,14 +32,19 @@ get ready and every pause is resumed.
 Conditions of --fail-on:
   recreate   an update or its surge deletes a pod
   restart    the same, or a container restarts, or a VM restarts or stops
-  scale-in   a scale-in deletes a pod
+  scale-in   a scale-in deletes a pod, or a workload with pods or a VM is deleted
+  delete     Helm, Flux or Argo CD deletes an object that the input lacks
   blocked    a rollout or release could not finish, as without its HookTemplate
+
+--prune is the default with -k, with --fail-on delete, and for the output of
+helm template on standard input.
 
 Exit codes: 0 planned, 1 an object would be refused or could not be planned,
 2 invalid arguments, 4 a condition of --fail-on holds.
 
 Examples:
   holdfast plan -f lobby.yaml
+  holdfast plan -k overlays/eu --details
   holdfast plan -R -f manifests/ --dry-run=client -o json
   helm template shop . | holdfast plan -f - --fail-on recreate,blocked`;
 
@@ -50,12 +59,21 @@ export function addPlanCommand(program: Command): void {
   const command = program
     .command('plan')
     .description('Shows which pods and VMs an apply would restart, recreate or leave alone, and why.')
-    .requiredOption(
+    .option(
       '-f, --filename <path>',
       'a manifest file or folder, or - for standard input; may be repeated',
       (path: string, earlier: string[] = []) => [...earlier, path],
     )
     .option('-R, --recursive', 'also read the subfolders of a folder')
+    .addOption(
+      new Option('-k, --kustomize <folder>', 'build a kustomization, with kustomize or kubectl').conflicts([
+        'filename',
+        'recursive',
+      ]),
+    )
+    .option('--prune', 'the input is complete, so Helm, Flux or Argo CD deletes what it lacks')
+    .option('--no-prune', 'the input is only a part of the manifests')
+    .option('--details', 'show each object, instead of a summary by stage')
     .addOption(
       new Option('--dry-run <mode>', 'client needs only read access, but misses what admission changes or refuses')
         .choices(['server', 'client'])
@@ -73,15 +91,23 @@ export function addPlanCommand(program: Command): void {
 
 async function plan(flags: PlanFlags): Promise<void> {
   const format = readFormat(flags);
+  const { filename = [], kustomize, failOn = [] } = flags;
+  if (filename.length === 0 && kustomize === undefined)
+    throw new UserFacingError('Name the manifests with -f, --filename or -k, --kustomize', { exitCode: 2 });
   // Imported lazily, so that other commands do not load the planner.
-  const [{ readDocuments }, { planApply }] = await Promise.all([
+  const [{ buildKustomization, readDocuments }, { planApply }] = await Promise.all([
     import('./files.ts'),
     import('../../client/plan/plan.ts'),
   ]);
-  const documents = await readDocuments(flags.filename, flags.recursive === true);
+  const documents =
+    kustomize === undefined ? await readDocuments(filename, flags.recursive === true) : buildKustomization(kustomize);
+  // A file may be one of the many that `helm template --output-dir` writes.
+  const isChart = filename.includes('-') && documents.every(({ isFromChart }) => isFromChart);
+  const looksComplete = isChart || kustomize !== undefined || failOn.includes('delete');
   const result = await withCluster(flags, (client, namespace) =>
     planApply(client, {
       documents,
+      isComplete: flags.prune ?? (looksComplete || undefined),
       namespace,
       isExplicit: flags.namespace !== undefined,
       dryRun: flags.dryRun,
@@ -92,24 +118,24 @@ async function plan(flags: PlanFlags): Promise<void> {
   const unchecked = flags.failOn === undefined ? [] : result.skipped.filter(({ hasPods }) => hasPods);
   if (unchecked.length > 0)
     printWarnings([`--fail-on does not check the pods of ${truncateList(unchecked, MAX_NAMED_OBJECTS, objectName)}`]);
-  const failure = findFailure(result, flags.failOn ?? []);
+  const failure = findFailure(result, failOn);
   // Set before the output, because a reader that closes the pipe early ends the process.
   process.exitCode = failure?.exitCode;
-  process.stdout.write(formatOutput({ text: formatPlan(result, listWidth()), data: result }, format));
+  process.stdout.write(formatOutput({ text: formatPlan(result, listWidth(), flags.details), data: result }, format));
   if (failure !== undefined) throw failure;
 }
 
-function findFailure({ objects }: ApplyPlan, conditions: FailCondition[]): UserFacingError | undefined {
-  const errors = objects.filter(({ error }) => error !== undefined);
+function findFailure(result: ApplyPlan, conditions: FailCondition[]): UserFacingError | undefined {
+  const errors = result.objects.filter(({ error }) => error !== undefined);
   if (errors.length > 0)
     return new UserFacingError(
       errors.map((each) => `${each.source}: ${objectName(each)}: ${each.error}`).join('\nholdfast: '),
     );
   const lines = conditions.flatMap((condition) => {
-    const matches = findMatches(objects, condition);
+    const matches = findMatches(result, condition);
     return matches.length === 0
       ? []
-      : `--fail-on ${condition}: ${truncateList(matches, MAX_NAMED_OBJECTS, objectName)}`;
+      : `--fail-on ${condition}: ${truncateList([...new Set(matches.map(objectName))], MAX_NAMED_OBJECTS)}`;
   });
   return lines.length === 0 ? undefined : new UserFacingError(lines.join('; '), { exitCode: FAIL_ON_EXIT_CODE });
 }
@@ -120,17 +146,33 @@ const has = ({ workload }: ObjectPlan, ...actions: PodAction[]): boolean =>
 const interruptsVm = ({ vm }: ObjectPlan): boolean =>
   vm?.power === 'restart' || vm?.power === 'stop' || vm?.machineChange?.appliesAt === 'release';
 
+const isVm = ({ kind }: Deletion): boolean => kind === 'ComputeNode';
+
+type Match = Pick<ObjectPlan, 'kind' | 'name'>;
+
 /** The conditions of `--fail-on`. Whoever forbids a restart also forbids a recreation. */
 const CONDITIONS = {
-  recreate: (plan: ObjectPlan): boolean => has(plan, 'recreate', 'surgeDelete'),
-  restart: (plan: ObjectPlan): boolean => has(plan, 'recreate', 'surgeDelete', 'restart') || interruptsVm(plan),
-  'scale-in': ({ workload }: ObjectPlan): boolean => (workload?.totals.scaleIn ?? 0) > (workload?.earlierScaleIn ?? 0),
-  blocked: ({ blockers }: ObjectPlan): boolean => blockers.length > 0,
+  recreate: ({ objects }: ApplyPlan): Match[] => objects.filter((plan) => has(plan, 'recreate', 'surgeDelete')),
+  restart: ({ objects, deletions }: ApplyPlan): Match[] => [
+    ...objects.filter((plan) => has(plan, 'recreate', 'surgeDelete', 'restart') || interruptsVm(plan)),
+    ...deletions.filter(isVm),
+  ],
+  'scale-in': ({ objects, deletions }: ApplyPlan): Match[] => [
+    ...objects.filter(({ workload }) => (workload?.totals.scaleIn ?? 0) > (workload?.earlierScaleIn ?? 0)),
+    ...deletions.filter((each) => (each.pods ?? 0) > 0 || isVm(each)),
+  ],
+  delete: ({ deletions }: ApplyPlan): Match[] => deletions,
+  blocked: ({ objects, blockers }: ApplyPlan): Match[] => [
+    ...objects.filter((plan) => plan.blockers.length > 0),
+    ...blockers,
+  ],
 };
 
 type FailCondition = keyof typeof CONDITIONS;
 export const FAIL_CONDITIONS = Object.keys(CONDITIONS) as FailCondition[];
 
 /** The open rollout of an unchanged object goes on without the apply, unless the apply ends its wait. */
-export const findMatches = (plans: readonly ObjectPlan[], condition: FailCondition): ObjectPlan[] =>
-  plans.filter((plan) => (plan.change !== 'none' || plan.affectedBy !== undefined) && CONDITIONS[condition](plan));
+export function findMatches(result: ApplyPlan, condition: FailCondition): Match[] {
+  const objects = result.objects.filter(({ change, affectedBy }) => change !== 'none' || affectedBy !== undefined);
+  return CONDITIONS[condition]({ ...result, objects });
+}

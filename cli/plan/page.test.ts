@@ -5,6 +5,8 @@ import type { PodGroup, PreviewStep } from '../../core/preview/types.ts';
 import { FAIL_CONDITIONS, findMatches } from './command.ts';
 import { formatPlan } from './page.ts';
 
+const EMPTY = { objects: [], skipped: [], deletions: [], blockers: [], notes: [] };
+
 const anObject = (kind: string, name: string, fields: Partial<ObjectPlan> = {}): ObjectPlan => ({
   ...{ kind, name, namespace: 'default', source: 'f.yaml', change: 'update', appliedAs: 'kubectl apply' },
   ...{ fields: [], blockers: [], warnings: [], ...fields },
@@ -24,7 +26,7 @@ test('prints the reason once, then the steps, and sums up several objects', () =
   ];
   const fields = [{ path: 'spec.template.spec.containers[game].env', change: 'removed' } as const];
   const objects = [aWorkload(steps, { fields }), anObject('HookTemplate', 'no-players', { change: 'none' })];
-  expect(formatPlan({ objects, skipped: [{ kind: 'Service', name: 'lobby' }] }, 100)).toBe(
+  expect(formatPlan({ ...EMPTY, objects, skipped: [{ kind: 'Service', name: 'lobby' }] }, 100)).toBe(
     `gamedeployment/lobby: recreates 6 pods, because env differs
   edit     containers[game].env removed
   step 0   recreates 1 pod (a)
@@ -54,5 +56,45 @@ test.for<[string, ObjectPlan[], string[]]>([
   ['an unchanged member', [WAITING], []],
   ['an unchanged member of a changed Release', [{ ...WAITING, affectedBy: ['release/eu'] }], ['restart']],
 ])('--fail-on matches %s', ([, plans, conditions]) => {
-  expect(FAIL_CONDITIONS.filter((condition) => findMatches(plans, condition).length > 0)).toEqual(conditions);
+  expect(
+    FAIL_CONDITIONS.filter((condition) => findMatches({ ...EMPTY, objects: plans }, condition).length > 0),
+  ).toEqual(conditions);
+});
+
+test.for([
+  [{ kind: 'GameDeployment', pods: 2 }, ['scale-in', 'delete']],
+  [{ kind: 'GameDeployment', pods: 0 }, ['delete']],
+  [{ kind: 'ComputeNode' }, ['restart', 'scale-in', 'delete']],
+] as const)('--fail-on matches the deletion of %j', ([fields, conditions]) => {
+  const result = { ...EMPTY, deletions: [{ namespace: 'default', name: 'b', by: 'Helm release c', ...fields }] };
+  expect(FAIL_CONDITIONS.filter((condition) => findMatches(result, condition).length > 0)).toEqual(conditions);
+});
+
+test('sums up 300 shards by stage, and names those that differ', () => {
+  const shards = Array.from({ length: 300 }, (_, index) =>
+    aWorkload(
+      [{ pods: [{ action: index === 170 ? 'recreate' : 'restart', reason: 'env differs', count: 2, pods: [] }] }],
+      {
+        name: `s${index}`,
+        member: { release: 'eu', stage: index < 2 ? 'test' : 'live' },
+        fields: [
+          { path: 'spec.template.spec.containers[game].image', change: 'changed', from: 'game:1', to: 'game:2' },
+        ],
+        blockers: index > 200 ? [`New pods need configmap/s${index}.`] : [],
+      },
+    ),
+  );
+  const stages = ['test', 'live'].map((name) => {
+    const members = shards.filter(({ member }) => member?.stage === name).map((each) => `gamedeployment/${each.name}`);
+    return { name, members, waiting: members, otherClusters: [], maxConcurrent: 20, pause: {} };
+  });
+  const result = {
+    ...EMPTY,
+    objects: [...shards, anObject('Release', 'eu', { release: { version: '2', starts: true, stages } })],
+  };
+  expect(formatPlan(result, 100)).toMatchInlineSnapshot();
+  expect(formatPlan(result, 100, true).match(/^gamedeployment/gm)).toHaveLength(300);
+  const withoutRelease = formatPlan({ ...EMPTY, objects: shards }, 100);
+  expect(withoutRelease).toContain('stage live of release/eu: gamedeployment/s2, gamedeployment/s3 and 296 more');
+  expect(withoutRelease.split('\n').length).toBeLessThan(24);
 });

@@ -1,4 +1,5 @@
 /** Phrases that the parts of a plan share. */
+import type { FieldChange } from '../../core/preview/types.ts';
 import type { Step } from '../../core/rollout/types.ts';
 
 /** A label and its text. An empty label continues the row above. */
@@ -33,3 +34,10 @@ export function describeChecks(step: { hook?: string } & Pick<Step, 'pause' | 'o
 
 export const describeAdmission = ({ release, stage }: { release: string; stage?: string }): string =>
   `${stage === undefined ? '' : `stage ${stage} of `}release/${release}`;
+
+export const objectName = ({ kind, name }: { kind: string; name: string }): string => `${kind.toLowerCase()}/${name}`;
+
+export function describeField({ path, change, from, to }: FieldChange): string {
+  const name = path.replace(/^spec\.template\.spec\.(?=containers|initContainers)/, '');
+  return from !== undefined && to !== undefined ? `${name}: ${from} -> ${to}` : `${name} ${change}`;
+}

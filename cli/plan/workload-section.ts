@@ -26,8 +26,8 @@ const PHRASES: Record<PodAction, (pods: string) => string> = {
   create: (pods) => `creates ${pods}`,
 };
 
-export const describeTotals = (totals: Record<PodAction, number>): string[] =>
-  POD_ACTIONS.flatMap((action) => (totals[action] === 0 ? [] : PHRASES[action](count(totals[action], 'pod'))));
+export const describeTotals = (totals: Partial<Record<PodAction, number>>): string[] =>
+  POD_ACTIONS.flatMap((action) => (totals[action] ? PHRASES[action](count(totals[action], 'pod')) : []));
 
 export function describeWorkload(plan: ObjectPlan, workload: Workload): Section {
   const { steps, totals, rollout, outdated, earlierScaleIn } = workload;

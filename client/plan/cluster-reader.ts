@@ -11,37 +11,85 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { ControllerRevision, KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
-import type { KubernetesClient, Selection } from '../../kubernetes/client.ts';
+import type { KubernetesClient, ListOptions, Selection } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
 import {
   apiVersionOf,
-  computeNodes,
   controllerRevisions,
   deployments,
   gameDeployments,
   gameStatefulSets,
   hookTemplates,
   nodes,
+  type ObjectRef,
   pods,
   type ResourceType,
   releases,
 } from '../../kubernetes/resource-types.ts';
 import { listOwnedSets } from '../workload/deployment-sets.ts';
+import { managedFieldsOf } from '../workload/managed-fields.ts';
 import { type HelmReleaseKey, readHelmManifests } from './helm-release.ts';
+import { MEMBER_TYPES } from './kinds.ts';
 import type { ManifestDocument } from './targets.ts';
 
-const MEMBER_TYPES: readonly ResourceType[] = [gameDeployments, gameStatefulSets, deployments, computeNodes];
+export const FORBIDDEN = 'forbidden';
 
 function withoutManagedFields<T extends KubernetesObject>(object: T): T {
   return { ...object, metadata: { ...object.metadata, managedFields: undefined } };
 }
 
+function withoutFieldSets<T extends KubernetesObject>(object: T): T {
+  const managedFields = managedFieldsOf(object).map(({ manager, operation }) => ({ manager, operation }));
+  return { ...object, metadata: { ...object.metadata, managedFields } };
+}
+
 export class ClusterReader {
   readonly client: KubernetesClient;
+  /** What the plan could not check. */
+  readonly notes = new Set<string>();
+  readonly #forbidden = new Set<string>();
   readonly #reads = new Map<string, Promise<unknown>>();
 
   constructor(client: KubernetesClient) {
     this.client = client;
+  }
+
+  listNotes(): string[] {
+    const kinds = [...this.#forbidden].sort().join(', ');
+    const note = `You may not read ${kinds}, so the plan cannot check them.`;
+    return [...this.notes, ...(kinds === '' ? [] : [note])];
+  }
+
+  /** For an object without which the plan can go on. */
+  async find(
+    type: ResourceType,
+    { namespace, name }: ObjectRef,
+  ): Promise<KubernetesObject | undefined | typeof FORBIDDEN> {
+    // The API server answers a name that is no path segment with an error other than NotFound.
+    if (/^\.{0,2}$|[/%]/.test(name) || (type.namespaced && !namespace)) return undefined;
+    return await this.#once(`find/${type.group}/${type.plural}/${namespace}/${name}`, () =>
+      this.#ifPermitted(type, findObject(this.client, type, { namespace, name })),
+    );
+  }
+
+  /** Leaves out the kinds that the user may not list. Keeps the names of the field managers. */
+  async listPermitted(types: readonly ResourceType[], namespace: string): Promise<KubernetesObject[]> {
+    const list = (type: ResourceType): Promise<KubernetesObject[] | typeof FORBIDDEN> =>
+      this.#once(`all/${type.plural}/${namespace}`, () =>
+        this.#ifPermitted(type, this.#list(type, { namespace, mapItem: withoutFieldSets })),
+      );
+    return (await Promise.all(types.map(list))).flatMap((items) => (items === FORBIDDEN ? [] : items));
+  }
+
+  async #ifPermitted<T>(type: ResourceType, read: Promise<T>): Promise<T | typeof FORBIDDEN> {
+    try {
+      return await read;
+    } catch (error) {
+      if (!isApiError(error, 'forbidden')) throw error;
+      this.#forbidden.add(type.plural);
+      return FORBIDDEN;
+    }
   }
 
   hookTemplates(namespace: string): Promise<HookTemplate[]> {
@@ -113,9 +161,9 @@ export class ClusterReader {
   }
 
   /** A kind whose CRD is not installed has no objects. */
-  async #list<T extends KubernetesObject>(type: ResourceType<T>, selection: Selection): Promise<T[]> {
+  async #list<T extends KubernetesObject>(type: ResourceType<T>, options: ListOptions<T>): Promise<T[]> {
     try {
-      return (await this.client.list(type, { ...selection, mapItem: withoutManagedFields })).items;
+      return (await this.client.list(type, { mapItem: withoutManagedFields, ...options })).items;
     } catch (error) {
       if (isApiError(error, 'notFound')) return [];
       throw error;

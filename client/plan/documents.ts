@@ -42,9 +42,11 @@ const QUIET_MESSAGES: Partial<Record<YAMLError['code'], string>> = {
 export function parseManifests(file: string, bytes: Uint8Array): ManifestDocument[] {
   const text = decode(file, bytes);
   const values = parseJsonStream(text) ?? parseYaml(file, text);
-  return values.flatMap((value, index) =>
+  const documents = values.flatMap((value, index) =>
     value === null ? [] : toDocuments(value, values.length === 1 ? file : `${file}, document ${index + 1}`),
   );
+  const isFromChart = /^---\n# Source: \S+\/templates\//m.test(text);
+  return isFromChart ? documents.map((document) => ({ ...document, isFromChart })) : documents;
 }
 
 function decode(file: string, bytes: Uint8Array): string {
@@ -123,8 +125,10 @@ function identifySkipped(text: string): Fields | undefined {
   const [kind, ...more] = valuesOf('kind');
   const [apiVersion] = valuesOf('apiVersion');
   if (!kind || !apiVersion || more.length > 0 || kind.endsWith('List') || isPlannedKind(kind)) return undefined;
-  const name = /^metadata:.*\n(?=( +))(?: .*\n)*?\1name: +["']?([\w.-]+)/m.exec(text)?.[2];
-  return { apiVersion, kind, metadata: { name } };
+  const [name, namespace] = ['name', 'namespace'].map(
+    (key) => new RegExp(`^metadata:.*\\n(?=( +))(?: .*\\n)*?\\1${key}: +["']?([\\w.-]+)`, 'm').exec(text)?.[2],
+  );
+  return { apiVersion, kind, metadata: { name, namespace } };
 }
 
 /** The items of a typed list, such as a DeploymentList, need no kind of their own. */

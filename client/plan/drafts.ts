@@ -3,10 +3,14 @@ import pLimit from 'p-limit';
 import { UserFacingError } from '../../core/errors.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import type { Edit } from './previews.ts';
 import type { ObjectPlan } from './types.ts';
 
 const CONCURRENT_OBJECTS = 8;
+
+export interface Edit<T = KubernetesObject> {
+  live: T | undefined;
+  applied: T;
+}
 
 export interface Draft extends Partial<Edit> {
   /** Absent for a stored object that is not in the input. */
@@ -16,12 +20,19 @@ export interface Draft extends Partial<Edit> {
 
 export const keyOf = ({ kind, metadata }: KubernetesObject): string => `${kind}/${metadata.namespace}/${metadata.name}`;
 
+export const refOf = ({ kind = '', metadata }: KubernetesObject): string => `${kind.toLowerCase()}/${metadata.name}`;
+
 export function newPlan({ kind = '', metadata }: KubernetesObject, source: string): ObjectPlan {
   const { namespace = '', name } = metadata;
   return { kind, namespace, name, source, change: 'none', fields: [], blockers: [], warnings: [] };
 }
 
 export const isChanged = ({ change }: ObjectPlan): boolean => change === 'create' || change === 'update';
+
+export const isAffected = (plan: ObjectPlan): boolean => isChanged(plan) || plan.affectedBy !== undefined;
+
+export const mapLimited = <T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> =>
+  pLimit(CONCURRENT_OBJECTS).map(items, work);
 
 /** Skips the objects that have failed, and records new failures. */
 export async function forEach<T extends Draft>(drafts: T[], work: (draft: T) => Promise<void>): Promise<void> {

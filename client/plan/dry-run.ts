@@ -6,18 +6,23 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { WriteOptions } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { unknownFieldOf } from '../../kubernetes/warnings.ts';
-import { managedFieldsOf } from '../workload/managed-fields.ts';
 import { type Applier, findApplier, isHelmManaged, refusesConflicts } from './applier.ts';
 import type { ClusterReader } from './cluster-reader.ts';
 import { helmReleaseOf, withHelmMetadata } from './helm-release.ts';
 import { admitLocally } from './local-admission.ts';
-import { listConflicts, mergeAsHelm, mergeAsKubectl, mergeAsServerSide, withLastApplied } from './local-merge.ts';
+import {
+  listConflicts,
+  mergeAsFlux,
+  mergeAsHelm,
+  mergeAsKubectl,
+  mergeAsServerSide,
+  withLastApplied,
+} from './local-merge.ts';
+import { INSTANCE_LABEL, isArgoManaged } from './owners.ts';
 import type { Target } from './targets.ts';
 
 export const TRACKING_KEY =
   /^(?:kustomize|helm)\.toolkit\.fluxcd\.io\/|^argocd\.argoproj\.io\/(?:instance|tracking-id|installation-id)$/;
-/** Argo CD tracks by this label before version 3. Charts set it too. */
-const INSTANCE_LABEL = 'app.kubernetes.io/instance';
 
 export interface DryRunOptions {
   dryRun: 'server' | 'client';
@@ -52,10 +57,12 @@ async function update(request: Request, live: KubernetesObject, applier: Applier
   const isHelm = isHelmManaged(live) && applier.method !== 'kubectl';
   const tracked = withTrackingMetadata(target.manifest, live);
   const manifest = isHelm ? withHelmMetadata(tracked, helmReleaseOf(live)) : tracked;
-  if (applier.method === 'serverSide')
+  const takeover = applier.method === 'serverSide' ? mergeAsFlux(manifest, live, applier.manager) : undefined;
+  if (applier.method === 'serverSide' && takeover === undefined)
     return await applyServerSide(request, { manifest, live, manager: applier.manager });
   const { object, warnings } =
-    applier.method === 'helm' ? await mergeAsHelm(reader, manifest, live) : mergeAsKubectl(manifest, live);
+    takeover ??
+    (applier.method === 'helm' ? await mergeAsHelm(reader, manifest, live) : mergeAsKubectl(manifest, live));
   if (dryRun === 'client') return { applied: admitMerged(object, live), warnings };
   const patch = { kind: 'merge', body: createMergePatch(fieldsOf(live), object) } as const;
   const result = await send((options) => reader.client.patch(target.type, live.metadata, patch, options));
@@ -123,7 +130,7 @@ async function send(write: (options: WriteOptions) => Promise<KubernetesObject>)
 
 /** Keeps the labels and annotations that Flux and Argo CD add to each object that they apply. No manifest has them. */
 function withTrackingMetadata(manifest: KubernetesObject, live: KubernetesObject): KubernetesObject {
-  const isArgo = managedFieldsOf(live).some(({ manager }) => manager.startsWith('argocd'));
+  const isArgo = isArgoManaged(live);
   const metadata = { ...manifest.metadata };
   for (const field of ['labels', 'annotations'] as const) {
     const tracking = Object.entries(live.metadata[field] ?? {}).filter(

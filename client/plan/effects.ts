@@ -19,9 +19,8 @@ import type { HookStep } from '../../crds/hook-step.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { type Draft, forEach, isChanged, keyOf, newPlan } from './drafts.ts';
+import { type Draft, type Edit, forEach, isAffected, isChanged, keyOf, newPlan } from './drafts.ts';
 import {
-  type Edit,
   findRelease,
   isWaiting,
   judgeMember,
@@ -41,14 +40,15 @@ export async function addEffects(given: Draft[], context: PreviewContext): Promi
   const known = new Set(given.flatMap(({ manifest }) => (manifest ? keyOf(manifest) : [])));
   const toDrafts = (objects: KubernetesObject[]): Draft[] =>
     objects.flatMap((live) => {
-      if (known.has(keyOf(live)) || live.metadata.deletionTimestamp !== undefined) return [];
+      if (known.has(keyOf(live)) || context.deleted.has(keyOf(live)) || live.metadata.deletionTimestamp !== undefined)
+        return [];
       known.add(keyOf(live));
       return { live, applied: live, plan: newPlan(live, 'the cluster') };
     });
   const users = toDrafts(await findHookUsers(given, context));
   await forEach([...given, ...users], (draft) => addPreview(draft, context));
   const releases = [...given, ...users].filter(({ plan }) => plan.kind === 'Release');
-  const moving = releases.filter(({ plan }) => isChanged(plan) || plan.affectedBy !== undefined);
+  const moving = releases.filter(({ plan }) => isAffected(plan));
   const stored: KubernetesObject[] = [];
   await forEach(moving, async ({ applied }) => {
     for (const live of await context.reader.members(applied as Release))
@@ -83,7 +83,11 @@ function takeFindings<T extends Findings>(plan: ObjectPlan, preview: T): Omit<T,
   return details;
 }
 
-const withoutInput = (context: PreviewContext): PreviewContext => ({ ...context, inputs: new Map() });
+const withoutInput = (context: PreviewContext): PreviewContext => ({
+  ...context,
+  inputs: new Map(),
+  deleted: new Map(),
+});
 
 function hooksOf(object: KubernetesObject): HookStep[] {
   if (object.kind === 'Release') return (object as Release).spec.stages.flatMap(({ hook }) => hook ?? []);
@@ -166,5 +170,6 @@ async function addAdmission(plan: ObjectPlan, { live, applied }: Edit, context: 
     return;
   }
   plan.admission = { release, stage };
+  plan.member = plan.admission;
   if (blocker !== undefined) plan.blockers.push(blocker);
 }

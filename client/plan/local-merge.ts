@@ -1,5 +1,5 @@
 /** Merges a manifest into the live object as its applier would, before the API server's defaults and admission. */
-import { findConflicts, withoutDroppedFields } from '../../core/preview/apply/field-ownership.ts';
+import { findConflicts, uniteSets, withoutDroppedFields } from '../../core/preview/apply/field-ownership.ts';
 import {
   CUSTOM_RESOURCE_RULES,
   createMergePatch,
@@ -13,6 +13,7 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { isApplier, type ManagedFieldsEntry, managedFieldsOf } from '../workload/managed-fields.ts';
 import type { ClusterReader } from './cluster-reader.ts';
 import { findInHelmRelease, helmReleaseOf } from './helm-release.ts';
+import { hasFluxOption } from './owners.ts';
 
 export interface Merged {
   object: Fields;
@@ -70,15 +71,36 @@ const isApplyOf =
 
 function mergeAsOwner(manifest: KubernetesObject, live: KubernetesObject, isOwner: EntryFilter): Fields {
   const entries = managedFieldsOf(live);
-  const owned = entries.find(isOwner);
-  const others = entries.filter((entry) => entry !== owned).map(({ fieldsV1 }) => fieldsOf(fieldsV1));
-  const kept = owned === undefined ? live : withoutDroppedFields(live, manifest, fieldsOf(owned.fieldsV1), others);
+  const setOf = ({ fieldsV1 }: ManagedFieldsEntry): Fields => fieldsOf(fieldsV1);
+  const owned = entries.filter(isOwner).map(setOf);
+  const others = entries.filter((entry) => !isOwner(entry)).map(setOf);
+  const kept = owned.length === 0 ? live : withoutDroppedFields(live, manifest, uniteSets(owned), others);
   const rules = isDeployment(live) ? DEPLOYMENT_RULES : SERVER_SIDE_RULES;
   return mergeThreeWay({ previous: {}, manifest: fieldsOf(manifest), live: fieldsOf(kept) }, rules);
 }
 
 export const mergeAsServerSide = (manifest: KubernetesObject, live: KubernetesObject, manager: string): Fields =>
   mergeAsOwner(manifest, live, isApplyOf(manager));
+
+/**
+ * Before it applies, Flux takes over the fields that kubectl has set, and so removes them. A dry run of the apply alone
+ * does not show that. Undefined if there is nothing to take over.
+ */
+export function mergeAsFlux(manifest: KubernetesObject, live: KubernetesObject, manager: string): Merged | undefined {
+  if (manager !== 'kustomize-controller' || [manifest, live].some((each) => hasFluxOption(each, 'ssa', 'merge')))
+    return undefined;
+  const isTaken: EntryFilter = (entry) => !entry.subresource && /^(?:kubectl|before-first-apply)/.test(entry.manager);
+  const taken = new Set(
+    managedFieldsOf(live)
+      .filter(isTaken)
+      .map((entry) => entry.manager),
+  );
+  if (taken.size === 0) return undefined;
+  return {
+    object: mergeAsOwner(manifest, live, (entry) => isTaken(entry) || isApplyOf(manager)(entry)),
+    warnings: [`Flux undoes the edits of ${[...taken].join(', ')} that the manifest lacks.`],
+  };
+}
 
 export const listConflicts = (manifest: KubernetesObject, live: KubernetesObject, manager: string): string[] =>
   managedFieldsOf(live)

@@ -11,15 +11,19 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { describeApplier } from './applier.ts';
 import { ClusterReader } from './cluster-reader.ts';
-import { type Draft, forEach, newPlan } from './drafts.ts';
+import { findDeletions, toDeletion } from './deletions.ts';
+import { type Draft, forEach, keyOf, newPlan } from './drafts.ts';
 import { type DryRunOptions, dryRunApply, MissingNamespaceError } from './dry-run.ts';
 import { addEffects } from './effects.ts';
+import { addMissingNeeds, findRemovedNeeds } from './needs.ts';
 import type { ManifestDocument } from './targets.ts';
 import { type NamespaceChoice, selectTargets, type Target } from './targets.ts';
 import type { ApplyPlan, ObjectPlan } from './types.ts';
 
 export interface PlanRequest extends DryRunOptions, NamespaceChoice {
   documents: readonly ManifestDocument[];
+  /** Whether the input has all manifests of its chart or kustomization. Absent if that is unknown. */
+  isComplete?: boolean;
   nowMs: number;
 }
 
@@ -32,15 +36,22 @@ interface InputDraft extends Draft {
  * @throws UserFacingError if a document has no usable identity, and ApiError if the cluster cannot be reached.
  */
 export async function planApply(client: KubernetesClient, request: PlanRequest): Promise<ApplyPlan> {
-  const { targets, skipped } = selectTargets(request.documents, request);
+  const { targets, skipped, others } = selectTargets(request.documents, request);
   const reader = new ClusterReader(client);
   const drafts = targets.map(newDraft);
   const newNamespaces = new Set(skipped.filter(({ kind }) => kind === 'Namespace').map(({ name }) => name));
   await forEach(drafts, (draft) => addDryRun(draft, reader, request, newNamespaces));
   const applied = drafts.flatMap((draft) => draft.applied ?? []);
   const inputs = Map.groupBy(applied, ({ metadata }) => metadata.namespace);
-  const context = { reader, inputs, skipped, isClientDryRun: request.dryRun === 'client', nowMs: request.nowMs };
-  return { objects: (await addEffects(drafts, context)).map(withoutSecrets), skipped };
+  const deletions = await findDeletions({ reader, drafts, others, isComplete: request.isComplete });
+  const deleted = new Map(deletions.map(({ object }) => [keyOf(object), object]));
+  const isClientDryRun = request.dryRun === 'client';
+  const context = { reader, inputs, skipped, others, deleted, isClientDryRun, nowMs: request.nowMs };
+  const all = await addEffects(drafts, context);
+  await addMissingNeeds(all, context);
+  const blockers = await findRemovedNeeds(all, context);
+  const objects = all.map(withoutSecrets);
+  return { objects, skipped, deletions: deletions.map(toDeletion), blockers, notes: reader.listNotes() };
 }
 
 function newDraft(target: Target): InputDraft {

@@ -21,20 +21,21 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
+import type { ResourceType } from '../../kubernetes/resource-types.ts';
 import { checkTemplate, dryRunDeploymentPod, dryRunPod } from './check-template.ts';
 import type { ClusterReader } from './cluster-reader.ts';
+import { type Edit, keyOf } from './drafts.ts';
 import type { SkippedObject } from './targets.ts';
-
-export interface Edit<T = KubernetesObject> {
-  live: T | undefined;
-  applied: T;
-}
 
 export interface PreviewContext {
   reader: ClusterReader;
   /** The objects of the input as they would be stored, by namespace. */
   inputs: ReadonlyMap<string | undefined, KubernetesObject[]>;
   skipped: readonly SkippedObject[];
+  /** The manifests of `skipped`. */
+  others: readonly KubernetesObject[];
+  /** The objects that the apply deletes, by `keyOf`. */
+  deleted: ReadonlyMap<string, KubernetesObject>;
   isClientDryRun: boolean;
   nowMs: number;
 }
@@ -45,8 +46,26 @@ const NODES_UNKNOWN =
 const inputsOf = ({ inputs }: PreviewContext, { metadata }: KubernetesObject): KubernetesObject[] =>
   inputs.get(metadata.namespace) ?? [];
 
+export const remaining = <T extends KubernetesObject>({ deleted }: PreviewContext, stored: T[]): T[] =>
+  stored.filter((each) => !deleted.has(keyOf(each)));
+
+/** The stored objects of `types` that stay, and the objects of the input, whatever their kind. */
+export async function listAfterApply(
+  context: PreviewContext,
+  types: readonly ResourceType[],
+  namespace: string,
+): Promise<KubernetesObject[]> {
+  const stored = remaining(context, await context.reader.listPermitted(types, namespace));
+  const all = [
+    ...stored.filter(({ metadata }) => metadata.deletionTimestamp === undefined),
+    ...(context.inputs.get(namespace) ?? []),
+    ...context.others.filter(({ metadata }) => metadata.namespace === namespace),
+  ];
+  return [...new Map(all.map((each) => [keyOf(each), each])).values()];
+}
+
 export async function readHookTemplates(context: PreviewContext, owner: KubernetesObject): Promise<HookTemplates> {
-  const stored = await context.reader.hookTemplates(owner.metadata.namespace ?? '');
+  const stored = remaining(context, await context.reader.hookTemplates(owner.metadata.namespace ?? ''));
   const given = inputsOf(context, owner).filter(({ kind }) => kind === 'HookTemplate') as HookTemplate[];
   return Object.fromEntries([...stored, ...given].map((template) => [template.metadata.name, template]));
 }
@@ -110,7 +129,7 @@ export async function findRelease(context: PreviewContext, member: KubernetesObj
   const name = member.metadata.labels?.[RELEASE_LABEL];
   const isNamed = ({ kind, metadata }: KubernetesObject): boolean => kind === 'Release' && metadata.name === name;
   const given = inputsOf(context, member).find(isNamed) as Release | undefined;
-  return given ?? (await context.reader.releases(member.metadata.namespace ?? '')).find(isNamed);
+  return given ?? remaining(context, await context.reader.releases(member.metadata.namespace ?? '')).find(isNamed);
 }
 
 export async function judgeMember({ reader, nowMs }: PreviewContext, edit: Edit): Promise<Member> {
@@ -137,7 +156,7 @@ export async function previewStages(
   ]);
   const storedById = new Map(stored.map((object) => [idOf(object), object]));
   const members: MemberState[] = [];
-  for (const object of [...stored.filter((each) => !replaced.has(idOf(each))), ...given]) {
+  for (const object of [...remaining(context, stored).filter((each) => !replaced.has(idOf(each))), ...given]) {
     if (object.metadata.labels?.[RELEASE_LABEL] !== applied.metadata.name) continue;
     const member = await judgeMember(context, { live: storedById.get(idOf(object)), applied: object });
     const waits = replaced.has(idOf(object)) ? waiting.has(object) : isWaiting(member);

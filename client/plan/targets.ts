@@ -30,6 +30,8 @@ export interface ManifestDocument {
   /** The file, and the document and list item if it has several. */
   source: string;
   object: Fields & { apiVersion: string; kind: string };
+  /** Its file is the output of `helm template`. */
+  isFromChart?: true;
 }
 
 export interface Target {
@@ -56,17 +58,19 @@ export interface NamespaceChoice {
 export function selectTargets(
   documents: readonly ManifestDocument[],
   choice: NamespaceChoice,
-): { targets: Target[]; skipped: SkippedObject[] } {
+): { targets: Target[]; skipped: SkippedObject[]; others: KubernetesObject[] } {
   const targets = new Map<string, Target>();
   const skipped: SkippedObject[] = [];
+  const others: KubernetesObject[] = [];
   for (const document of documents) {
     const { source, object } = document;
     const type = findType(document);
     if (type === undefined) {
-      const { name } = fieldsOf(object.metadata);
+      const other = toObject(document, choice.namespace);
+      others.push(other);
       skipped.push({
         kind: object.kind,
-        name: typeof name === 'string' ? name : '',
+        name: other.metadata.name,
         ...(hasPods(document) && { hasPods: true }),
       });
       continue;
@@ -77,7 +81,17 @@ export function selectTargets(
     const warnings = earlier ? [`${earlier.source} has this object too. The plan is for the one in ${source}.`] : [];
     targets.set(key, { source, type, manifest, warnings });
   }
-  return { targets: [...targets.values()], skipped };
+  return { targets: [...targets.values()], skipped, others };
+}
+
+/** For a document that is not planned, and that nothing has validated. */
+export function toObject({ object }: ManifestDocument, defaultNamespace: string): KubernetesObject {
+  const { name, namespace, labels, annotations } = fieldsOf(object.metadata);
+  const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
+  const mapOf = (map: unknown): Record<string, string> =>
+    Object.fromEntries(Object.entries(fieldsOf(map)).map(([key, value]) => [key, textOf(value)]));
+  const identity = { name: textOf(name), namespace: textOf(namespace) || defaultNamespace };
+  return { ...object, metadata: { ...identity, labels: mapOf(labels), annotations: mapOf(annotations) } };
 }
 
 export const isPlannedKind = (kind: string): boolean =>

@@ -21,11 +21,31 @@ export interface ObjectPlan extends Findings {
   release?: Details<ReleasePreview>;
   /** Present if the object waits until a Release admits it. */
   admission?: { release: string; stage?: string };
+  /** Present for every member, whether or not it waits. */
+  member?: { release: string; stage?: string };
   /** The Releases and HookTemplates whose change sets the object going, such as `release/eu`. */
   affectedBy?: string[];
+}
+
+type Identity = Pick<ObjectPlan, 'kind' | 'namespace' | 'name'>;
+
+export interface Deletion extends Identity {
+  /** Such as `Helm release shop`. */
+  by: string;
+  /** The pods that are deleted with it. */
+  pods?: number;
+}
+
+/** A blocker that is about an object without a plan, such as a ConfigMap. */
+export interface OtherBlocker extends Identity {
+  message: string;
 }
 
 export interface ApplyPlan {
   objects: ObjectPlan[];
   skipped: SkippedObject[];
+  deletions: Deletion[];
+  blockers: OtherBlocker[];
+  /** What the plan could not check. */
+  notes: string[];
 }

@@ -14,6 +14,11 @@ function isItem(key: string, item: unknown): boolean {
 const childOf = (value: unknown, key: string): unknown =>
   key.startsWith('f:') ? fieldsOf(value)[key.slice(2)] : itemsOf(value).find((item) => isItem(key, item));
 
+export function uniteSets(sets: Fields[]): Fields {
+  const keys = [...new Set(sets.flatMap((set) => Object.keys(set)))];
+  return Object.fromEntries(keys.map((key) => [key, uniteSets(sets.map((set) => fieldsOf(set[key])))]));
+}
+
 /** Removes what only `owned` has and the manifest does not set again. Undefined if nothing is left. */
 export function withoutDroppedFields(live: unknown, manifest: unknown, owned: Fields, others: Fields[]): unknown {
   // An object or list without children in the set is atomic, so the manifest replaces all of it.
