@@ -34,7 +34,8 @@ Conditions of --fail-on:
   restart    the same, or a container restarts, or a VM restarts or stops
   scale-in   a scale-in deletes a pod, or a workload with pods or a VM is deleted
   delete     Helm, Flux or Argo CD deletes an object that the input lacks
-  blocked    a rollout or release could not finish, as without its HookTemplate
+  blocked    a rollout or release could not finish, as without its ConfigMap,
+             or a workload looks meant for a Release that does not hold it
 
 --prune is the default with -k, with --fail-on delete, and for the output of
 helm template on standard input.

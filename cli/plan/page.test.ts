@@ -92,7 +92,24 @@ test('sums up 300 shards by stage, and names those that differ', () => {
     ...EMPTY,
     objects: [...shards, anObject('Release', 'eu', { release: { version: '2', starts: true, stages } })],
   };
-  expect(formatPlan(result, 100)).toMatchInlineSnapshot();
+  expect(formatPlan(result, 100)).toMatchInlineSnapshot(`
+    "release/eu: starts version 2
+      members     containers[game].image: game:1 -> game:2
+      stage test  admits gamedeployment/s0, gamedeployment/s1, 20 at a time
+                  restarts 4 pods in place
+                  waits for resume
+      stage live  admits gamedeployment/s2, gamedeployment/s3 and 296 more, 20 at a time
+                  recreates 2 pods (gamedeployment/s170), because env differs
+                  restarts 594 pods in place (gamedeployment/s2, gamedeployment/s3 and 295 more)
+                  waits for resume
+      blocked     New pods need configmap/s201. (gamedeployment/s201)
+      blocked     New pods need configmap/s202. (gamedeployment/s202)
+      blocked     New pods need configmap/s203. (gamedeployment/s203)
+      blocked     and 96 other blockers
+
+    In all, the apply changes 301 of 301 objects, recreates 2 pods, restarts 598 pods in place.
+    --details shows each object."
+  `);
   expect(formatPlan(result, 100, true).match(/^gamedeployment/gm)).toHaveLength(300);
   const withoutRelease = formatPlan({ ...EMPTY, objects: shards }, 100);
   expect(withoutRelease).toContain('stage live of release/eu: gamedeployment/s2, gamedeployment/s3 and 296 more');

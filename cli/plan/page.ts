@@ -218,21 +218,24 @@ function describeRelease(
   release: NonNullable<ObjectPlan['release']>,
   members: ObjectPlan[],
 ): Section {
-  const { version, starts, supersedes, stages } = release;
-  const start = `starts version ${version}${supersedes === undefined ? '' : `, which supersedes the open version ${supersedes}`}`;
+  const { version, starts, supersedes, rollback, stages } = release;
+  const start = `${rollback ? 'rolls back to' : 'starts'} version ${version}${supersedes === undefined ? '' : `, which supersedes the open version ${supersedes}`}`;
   const isIdle = change === 'none' && members.length === 0 && stages.every(({ waiting }) => waiting.length === 0);
   if (isIdle) return { headline: CHANGES.none, rows: [] };
   return {
     headline: starts ? `${change === 'create' ? 'new, ' : ''}${start}` : `${CHANGES[change]}, at version ${version}`,
-    rows: stages.flatMap((stage) =>
-      underLabel(
-        `stage ${stage.name}`,
-        describeStage(
-          stage,
-          members.filter(({ member }) => member?.stage === stage.name),
+    rows: [
+      ...underLabel('skips', rollback ? ["hooks, pauses, windows and the members' steps"] : []),
+      ...stages.flatMap((stage) =>
+        underLabel(
+          `stage ${stage.name}`,
+          describeStage(
+            stage,
+            members.filter(({ member }) => member?.stage === stage.name),
+          ),
         ),
       ),
-    ),
+    ],
   };
 }
 

@@ -61,6 +61,11 @@ export class ClusterReader {
     return [...this.notes, ...(kinds === '' ? [] : [note])];
   }
 
+  /** False once a read of that kind was refused. */
+  mayRead({ plural }: ResourceType): boolean {
+    return !this.#forbidden.has(plural);
+  }
+
   /** For an object without which the plan can go on. */
   async find(
     type: ResourceType,

@@ -1,4 +1,5 @@
 /** Finds the objects that Helm, Flux or Argo CD would delete because the input lacks them. */
+import { UserFacingError } from '../../core/errors.ts';
 import { type Fields, fieldsOf, itemsOf } from '../../core/util/plain-json.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -40,20 +41,26 @@ export async function findDeletions(request: DeletionRequest): Promise<Deleted[]
     const inventory = await readInventory(reader, owner);
     const owned = inventory ?? (await listByMetadata(reader, owner, namespaces));
     const lacking = owned.filter((each) => !keys.has(keyOf(each)));
-    const stored = inventory ? (await mapLimited(lacking, (each) => readEntry(reader, owner, each))).flat() : lacking;
+    // An object that moves here from another owner does not make the input that owner's.
+    const isCovered = isComplete && (owner === owners[0] || lacking.length <= owned.length / 2);
+    const stored =
+      inventory && isCovered ? (await mapLimited(lacking, (each) => readEntry(reader, owner, each))).flat() : lacking;
     const objects = stored.filter((each) => !(isKept(owner, each) || each.metadata.deletionTimestamp));
-    if (isComplete || objects.length === 0) return objects.map((object) => ({ object, owner }));
+    if (isCovered || objects.length === 0) return objects.map((object) => ({ object, owner }));
+    const advice = isComplete
+      ? 'That is most of it, so the plan assumes that they stay. Plan its manifests separately.'
+      : 'If the input is complete, pass --prune to plan their deletion.';
     reader.notes.add(
-      `The input lacks ${truncateList(objects, MAX_NAMED_OBJECTS, refOf)} of ${describeOwner(owner)}. If the input is complete, pass --prune to plan their deletion.`,
+      `The input lacks ${truncateList(objects, MAX_NAMED_OBJECTS, refOf)} of ${describeOwner(owner)}. ${advice}`,
     );
     return [];
   });
   return all.flat();
 }
 
-const distinct = (owners: (Owner | undefined)[]): Owner[] => [
-  ...new Map(owners.flatMap((owner) => (owner ? [[ownerKey(owner), owner] as const] : []))).values(),
-];
+/** The most frequent first. */
+const distinct = (owners: (Owner | undefined)[]): Owner[] =>
+  [...Map.groupBy(owners, ownerKey).values()].sort((a, b) => b.length - a.length).flatMap(([first]) => first ?? []);
 
 async function listOwners(request: DeletionRequest, given: KubernetesObject[]): Promise<Owner[]> {
   const { reader, drafts, others, isComplete } = request;
@@ -68,7 +75,7 @@ async function listOwners(request: DeletionRequest, given: KubernetesObject[]): 
   const labeled = await mapLimited(given, async ({ metadata: { labels, namespace = '' } }) => {
     const owner: Owner = { tool: 'Helm', name: labels?.[INSTANCE_LABEL] ?? '', namespace };
     const isName = /^[a-z0-9](?:[-.a-z0-9]{0,51}[a-z0-9])?$/.test(owner.name);
-    return isName && (await reader.helmManifests(owner)).length > 0 ? owner : undefined;
+    return isName && (await readInventory(reader, owner)) ? owner : undefined;
   });
   return distinct([...owners, ...labeled]);
 }
@@ -86,7 +93,11 @@ async function noteOtherOwners(reader: ClusterReader, namespaces: string[]): Pro
 async function readInventory(reader: ClusterReader, owner: Owner): Promise<KubernetesObject[] | undefined> {
   if (owner.tool === 'Argo CD') return undefined;
   if (owner.tool === 'Helm') {
-    const documents = await reader.helmManifests(owner);
+    // Helm accepts YAML that the plan cannot parse.
+    const documents = await reader.helmManifests(owner).catch((error: unknown) => {
+      if (error instanceof UserFacingError) return [];
+      throw error;
+    });
     return documents.length === 0 ? undefined : documents.map((each) => toObject(each, owner.namespace));
   }
   const { spec, status } = fieldsOf(await reader.find(kustomizations, owner));

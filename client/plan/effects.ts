@@ -30,13 +30,18 @@ import {
   previewWorkload,
   readHookTemplates,
 } from './previews.ts';
-import type { ObjectPlan } from './types.ts';
+import { addForecast, addMembership, forecastReleases } from './releases.ts';
+import { findStrays } from './strays.ts';
+import type { ObjectPlan, OtherBlocker } from './types.ts';
 
 const WORKLOAD_KINDS = ['GameDeployment', 'GameStatefulSet', 'Deployment'];
 const USERS_UNKNOWN = 'Workloads and Releases cannot be listed, so the plan misses those that wait for it.';
 
 /** Returns the drafts of the input, followed by those of the stored objects that the apply sets going. */
-export async function addEffects(given: Draft[], context: PreviewContext): Promise<Draft[]> {
+export async function addEffects(
+  given: Draft[],
+  context: PreviewContext,
+): Promise<{ drafts: Draft[]; blockers: OtherBlocker[] }> {
   const known = new Set(given.flatMap(({ manifest }) => (manifest ? keyOf(manifest) : [])));
   const toDrafts = (objects: KubernetesObject[]): Draft[] =>
     objects.flatMap((live) => {
@@ -62,18 +67,43 @@ export async function addEffects(given: Draft[], context: PreviewContext): Promi
       namespace === plan.namespace && name === plan.admission?.release;
     if (moving.some(admits)) addCause(plan, `release/${plan.admission?.release}`);
   }
-  const waiting = new Set(given.flatMap((draft) => (draft.plan.admission && draft.applied) ?? []));
-  await forEach(releases, async ({ plan, live, applied }) => {
-    plan.release = takeFindings(plan, await previewStages(context, { live, applied } as Edit<Release>, waiting));
-  });
+  const blockers = await addReleases(all, context);
   const failed = new Set(members.filter(({ plan }) => plan.error !== undefined));
-  return all.filter(
+  const drafts = all.filter(
     (draft) => draft.manifest !== undefined || draft.plan.affectedBy !== undefined || failed.has(draft),
   );
+  return { drafts, blockers };
+}
+
+/** Needs the previews of the members. Returns the blockers that belong to no plan. */
+async function addReleases(drafts: Draft[], context: PreviewContext): Promise<OtherBlocker[]> {
+  const touched = await forecastReleases(drafts, context);
+  const rollbacks = touched.filter(({ forecast }) => forecast?.isRollback);
+  // Only the previews of all members show that the version is a rollback, in which their steps do not run.
+  await forEach(
+    rollbacks.flatMap(({ members }) => members),
+    async (draft) => {
+      const { workload } = draft.plan;
+      if (!workload?.steps.some(({ index }) => index !== undefined)) return;
+      draft.plan.blockers = [];
+      await addPreview(draft, { ...context, isRollback: true });
+      draft.plan.warnings = [...new Set(draft.plan.warnings)];
+    },
+  );
+  const waiting = new Set(drafts.flatMap((draft) => (draft.plan.admission && draft.applied) ?? []));
+  await forEach(drafts, async (draft) => {
+    await addMembership(draft, context);
+    if (draft.plan.kind !== 'Release') return;
+    const edit = { live: draft.live, applied: draft.applied } as Edit<Release>;
+    const isRollback = rollbacks.some(({ release }) => keyOf(release) === keyOf(edit.applied));
+    draft.plan.release = takeFindings(draft.plan, await previewStages({ ...context, isRollback }, edit, waiting));
+  });
+  const releases = touched.map(({ release }) => release);
+  return [...touched.flatMap((each) => addForecast(each, context)), ...(await findStrays(releases, context))];
 }
 
 function addCause(plan: ObjectPlan, cause: string): void {
-  plan.affectedBy = [...(plan.affectedBy ?? []), cause];
+  plan.affectedBy = [...new Set([...(plan.affectedBy ?? []), cause])];
 }
 
 function takeFindings<T extends Findings>(plan: ObjectPlan, preview: T): Omit<T, keyof Findings> {
@@ -170,6 +200,5 @@ async function addAdmission(plan: ObjectPlan, { live, applied }: Edit, context: 
     return;
   }
   plan.admission = { release, stage };
-  plan.member = plan.admission;
   if (blocker !== undefined) plan.blockers.push(blocker);
 }

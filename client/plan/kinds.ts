@@ -4,6 +4,8 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import {
   apiVersionOf,
   computeNodes,
+  cronJobs,
+  daemonSets,
   deployments,
   gameDeployments,
   gameStatefulSets,
@@ -13,6 +15,7 @@ import {
   releases,
   secrets,
   serviceAccounts,
+  statefulSets,
 } from '../../kubernetes/resource-types.ts';
 
 type TypeMeta = Pick<KubernetesObject, 'apiVersion' | 'kind'>;
@@ -29,12 +32,7 @@ export function guessType({ apiVersion = '', kind = '' }: TypeMeta, namespaced =
 
 export const MEMBER_TYPES: readonly ResourceType[] = [gameDeployments, gameStatefulSets, deployments, computeNodes];
 
-export const WORKLOAD_TYPES: readonly ResourceType[] = [
-  ...MEMBER_TYPES,
-  guessType({ apiVersion: 'apps/v1', kind: 'StatefulSet' }),
-  guessType({ apiVersion: 'apps/v1', kind: 'DaemonSet' }),
-  guessType({ apiVersion: 'batch/v1', kind: 'CronJob' }),
-];
+export const WORKLOAD_TYPES: readonly ResourceType[] = [...MEMBER_TYPES, statefulSets, daemonSets, cronJobs];
 
 export const NEEDED_TYPES: Record<Need['kind'], ResourceType> = {
   ConfigMap: guessType({ apiVersion: 'v1', kind: 'ConfigMap' }),

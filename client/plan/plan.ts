@@ -47,9 +47,9 @@ export async function planApply(client: KubernetesClient, request: PlanRequest):
   const deleted = new Map(deletions.map(({ object }) => [keyOf(object), object]));
   const isClientDryRun = request.dryRun === 'client';
   const context = { reader, inputs, skipped, others, deleted, isClientDryRun, nowMs: request.nowMs };
-  const all = await addEffects(drafts, context);
+  const { drafts: all, blockers } = await addEffects(drafts, context);
   await addMissingNeeds(all, context);
-  const blockers = await findRemovedNeeds(all, context);
+  blockers.push(...(await findRemovedNeeds(all, context)));
   const objects = all.map(withoutSecrets);
   return { objects, skipped, deletions: deletions.map(toDeletion), blockers, notes: reader.listNotes() };
 }

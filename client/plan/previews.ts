@@ -37,6 +37,8 @@ export interface PreviewContext {
   /** The objects that the apply deletes, by `keyOf`. */
   deleted: ReadonlyMap<string, KubernetesObject>;
   isClientDryRun: boolean;
+  /** Set for the objects of a Release that rolls back. It takes its members past their canary steps. */
+  isRollback?: boolean;
   nowMs: number;
 }
 
@@ -95,10 +97,20 @@ async function previewGame(context: PreviewContext, edit: Edit<GameWorkload>): P
     isTemplateNew && !isClientDryRun ? dryRunPod(reader.client, applied, context.skipped) : NO_FINDINGS,
   ]);
   const nodes = listed ?? Object.fromEntries(dependents.pods.map(({ spec }) => [spec.nodeName ?? '', { ready: true }]));
-  const preview = previewGameWorkload({ ...edit, ...dependents, nodes, hookTemplates, nowMs });
+  const preview = previewGameWorkload({
+    live,
+    applied: context.isRollback ? withoutCanary(applied) : applied,
+    ...dependents,
+    nodes,
+    hookTemplates,
+    nowMs,
+  });
   const isGuess = listed === undefined && preview.untouched < dependents.pods.length;
   return withFindings({ ...preview, warnings: [...preview.warnings, ...(isGuess ? [NODES_UNKNOWN] : [])] }, findings);
 }
+
+const withoutCanary = ({ spec, ...workload }: GameWorkload): GameWorkload =>
+  ({ ...workload, spec: { ...spec, updateStrategy: { ...spec.updateStrategy, canary: undefined } } }) as GameWorkload;
 
 async function previewPlainDeployment(context: PreviewContext, edit: Edit<Deployment>): Promise<WorkloadPreview> {
   const { reader, isClientDryRun, nowMs } = context;
@@ -106,6 +118,8 @@ async function previewPlainDeployment(context: PreviewContext, edit: Edit<Deploy
   const settings = { live: live && readCanarySettings(live), applied: readCanarySettings(edit.applied) };
   const problem = findSettingsError({ deployment: edit.applied, settings: settings.applied });
   if (problem !== undefined) throw new UserFacingError(problem);
+  if (context.isRollback && typeof settings.applied === 'object')
+    settings.applied = { ...settings.applied, steps: [], backgroundHook: undefined };
   const replicaSets = live === undefined ? [] : await reader.replicaSets(live);
   const hookTemplates = settings.applied === undefined ? {} : await readHookTemplates(context, edit.applied);
   const applied = isClientDryRun ? withStoredDefaults(edit.applied, replicaSets) : edit.applied;
@@ -162,5 +176,5 @@ export async function previewStages(
     const waits = replaced.has(idOf(object)) ? waiting.has(object) : isWaiting(member);
     members.push({ object, isWaiting: waits, blockers: describeUnmanaged(member) });
   }
-  return previewRelease({ live, applied, members, hookTemplates });
+  return previewRelease({ live, applied, members, hookTemplates, isRollback: context.isRollback });
 }

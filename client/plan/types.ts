@@ -36,7 +36,7 @@ export interface Deletion extends Identity {
   pods?: number;
 }
 
-/** A blocker that is about an object without a plan, such as a ConfigMap. */
+/** A blocker that counts although the apply may not change its object, or has no plan for it. */
 export interface OtherBlocker extends Identity {
   message: string;
 }

@@ -5,9 +5,10 @@ import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
 import { listChangedFields } from '../compute-node/machine-change.ts';
 import { applySpec } from '../compute-node/power.ts';
 import { hasCanaryAnnotation } from '../deployment/forms.ts';
-import { toMember } from '../release/member.ts';
+import { hashOfRevision, toMember } from '../release/member.ts';
 import type { Member, MemberObjects } from '../release/types.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
+import type { RolloutPreview, VmPreview } from './types.ts';
 
 export type MemberObject = MemberObjects['object'];
 
@@ -19,6 +20,29 @@ export function judgeAppliedMember(
   const metadata = { ...applied.metadata, generation: live?.status?.observedGeneration ?? 1 };
   const object = { ...applied, metadata, status: live && expectStatus(live, applied, nowMs) } as MemberObject;
   return toMember(LOCAL_CLUSTER, { object, replicaSets });
+}
+
+interface Outlook {
+  rollout: RolloutPreview | undefined;
+  power: VmPreview['power'] | undefined;
+  /** It waits for its admission. */
+  isHeld: boolean;
+  hasReplicas: boolean;
+  /** Only for a member that the apply creates. */
+  createdAtMs: number | undefined;
+}
+
+/** Adds the revisions that the controller has yet to report. Like the whole plan, it assumes that pods get ready. */
+export function expectMember(member: Member, { rollout, power, isHeld, hasReplicas, createdAtMs }: Outlook): Member {
+  // A stopped VM counts as available.
+  const isOn = power === 'start' || (power !== 'stop' && (member.isServing || !member.isAvailable));
+  const expected = { ...member, isServing: member.kind === 'ComputeNode' ? isOn : hasReplicas };
+  if (createdAtMs !== undefined) return { ...expected, createdAtMs, state: 'Current', template: 'new', stable: 'new' };
+  if (rollout === undefined || member.state === 'Unmanaged') return expected;
+  const revisions = { template: hashOfRevision(rollout.toRevision), stable: hashOfRevision(rollout.fromRevision) };
+  if (isHeld) return { ...expected, ...revisions, state: 'Waiting', gate: 'Waiting' };
+  const isEnded = rollout.state === 'rollsBack' && rollout.supersedes !== undefined;
+  return { ...expected, ...revisions, ...(isEnded && { state: 'Current', gate: undefined }) };
 }
 
 function expectStatus(live: MemberObject, applied: MemberObject, nowMs: number): MemberObject['status'] {

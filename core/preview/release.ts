@@ -25,9 +25,11 @@ export interface ReleaseState {
   applied: Release;
   members: MemberState[];
   hookTemplates: HookTemplates;
+  isRollback?: boolean;
 }
 
 const MAX_NAMED_MEMBERS = 3;
+const NO_CHECKS = { hook: undefined, onFailure: undefined, pause: undefined, windows: undefined };
 
 const idOf = ({ kind = '', metadata }: KubernetesObject): string => `${kind.toLowerCase()}/${metadata.name}`;
 export const versionOf = ({ metadata }: KubernetesObject): string | undefined =>
@@ -36,14 +38,17 @@ export const versionOf = ({ metadata }: KubernetesObject): string | undefined =>
 const findStage = ({ spec }: Release, { metadata: { labels = {} } }: KubernetesObject): Stage | undefined =>
   spec.stages.find((stage) => isInStage(stage, { cluster: LOCAL_CLUSTER, labels }));
 
-export function previewRelease({ live, members, hookTemplates, ...state }: ReleaseState): ReleasePreview {
+export function previewRelease({ live, members, hookTemplates, isRollback, ...state }: ReleaseState): ReleasePreview {
   const applied = restoreBareFields(state.applied);
   const { version, stages } = applied.spec;
   const sorted = members
     .map((member) => ({ ...member, id: idOf(member.object), name: member.object.metadata.name }))
     .sort(inNameOrder);
   const byStage = Map.groupBy(sorted, ({ object }) => findStage(applied, object));
-  const previews = stages.map((stage) => previewStage(stage, byStage.get(stage) ?? []));
+  const previews = stages.map((stage) => ({
+    ...previewStage(stage, byStage.get(stage) ?? []),
+    ...(isRollback && NO_CHECKS),
+  }));
   const name = (some: { id: string }[]): string => truncateList(some, MAX_NAMED_MEMBERS, ({ id }) => id);
   const unmatched = byStage.get(undefined) ?? [];
   const behind = sorted.filter(({ object }) => versionOf(object) !== version);
@@ -54,6 +59,7 @@ export function previewRelease({ live, members, hookTemplates, ...state }: Relea
     version,
     starts,
     supersedes: starts && isOpen ? live?.spec.version : undefined,
+    rollback: isRollback || undefined,
     stages: previews,
     blockers: [
       ...(unmatched.length > 0 ? [`No stage matches ${name(unmatched)}.`] : []),
@@ -62,10 +68,7 @@ export function previewRelease({ live, members, hookTemplates, ...state }: Relea
       ...empty.map((stage) => `Stage ${stage.name} has no members.`),
       ...stages.flatMap((stage, index) => findMissingValue(stage, index) ?? []),
       ...stages.flatMap((stage) => findUnknownNames(applied, stage)),
-      ...checkHooks(
-        stages.map(({ hook }) => hook ?? undefined),
-        hookTemplates,
-      ),
+      ...checkHooks(isRollback ? [] : stages.map(({ hook }) => hook ?? undefined), hookTemplates),
     ],
     warnings: [findPauseAtRisk(applied) ?? []].flat(),
   };

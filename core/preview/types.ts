@@ -106,6 +106,8 @@ export interface ReleasePreview extends Findings {
   starts: boolean;
   /** The open version that this one ends. */
   supersedes?: string;
+  /** The version returns members to their earlier revisions, so its stages have no hooks, pauses or windows. */
+  rollback?: true;
   stages: StagePreview[];
 }
 

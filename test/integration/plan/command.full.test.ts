@@ -108,13 +108,16 @@ test('a user who may only read is told of the client dry run, which works', asyn
   const token = (await user.kubectl('create', 'token', 'reader')).trim();
   await user.kubectl(kubeconfig, 'config', 'set-credentials', 'devstack', `--token=${token}`);
 
-  const edited = aManifest('lobby', { spec: { replicas: 2 } });
+  const edited = aManifest('lobby', {
+    spec: { replicas: 2 },
+    container: { envFrom: [{ secretRef: { name: 'login' } }] },
+  });
   expect(await plan(edited, kubeconfig)).toMatchObject({
     code: 1,
     stderr: expect.stringContaining('use --dry-run=client'),
   });
-  expect(await plan(edited, kubeconfig, '--dry-run=client')).toMatchObject({
+  expect(await plan(edited, kubeconfig, '--dry-run=client', '--fail-on=blocked,delete')).toMatchObject({
     code: 0,
-    stdout: expect.stringContaining('spec.replicas: 1 -> 2'),
+    stdout: expect.stringMatching(/spec.replicas: 1 -> 2.*Note: You may not read secrets/s),
   });
 });

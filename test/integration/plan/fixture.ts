@@ -1,9 +1,12 @@
 /** Manifests, the command, and what the audit log says about a workload's pods. */
 import { execFile } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
+import { stringify } from 'yaml';
 import { parseManifests } from '../../../client/plan/documents.ts';
-import { planApply } from '../../../client/plan/plan.ts';
-import type { ObjectPlan } from '../../../client/plan/types.ts';
+import { type PlanRequest, planApply } from '../../../client/plan/plan.ts';
+import type { ApplyPlan, ObjectPlan } from '../../../client/plan/types.ts';
 import { adapterOf } from '../../../client/workload/adapters.ts';
 import { REVISION_LABEL } from '../../../core/well-known-keys.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
@@ -84,15 +87,43 @@ export function runPlan({ stack }: Pick<SharedOperator, 'stack'>, input: object 
   });
 }
 
-export async function planInProcess(
-  { cluster, namespace = 'default' }: Pick<SharedOperator, 'cluster'> & { namespace?: string },
+type Planner = Pick<SharedOperator, 'cluster'> & { namespace?: string };
+
+export function planAll(
+  { cluster, namespace = 'default' }: Planner,
   input: object,
-  dryRun: 'server' | 'client',
-): Promise<ObjectPlan[]> {
+  options: Partial<PlanRequest> = {},
+): Promise<ApplyPlan> {
   const documents = parseManifests('input', Buffer.from(JSON.stringify(input)));
-  const request = { documents, namespace, isExplicit: false, dryRun, forceConflicts: false };
-  return (await planApply(cluster, { ...request, nowMs: Date.now() })).objects;
+  const request = { documents, namespace, isExplicit: false, forceConflicts: false, nowMs: Date.now() };
+  return planApply(cluster, { ...request, dryRun: 'server', ...options });
 }
+
+export const planInProcess = async (cluster: Planner, input: object, dryRun: 'server' | 'client') =>
+  (await planAll(cluster, input, { dryRun })).objects;
+
+/** Each file gets a list of YAML documents. Returns the folder. */
+export function writeFolder({ stack }: Pick<SharedOperator, 'stack'>, name: string, files: Record<string, object[]>) {
+  for (const [file, documents] of Object.entries(files)) {
+    const path = join(stack.dir, name, file);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, documents.map((each) => stringify(each)).join('---\n'));
+  }
+  return join(stack.dir, name);
+}
+
+export const writeChart = (cluster: Pick<SharedOperator, 'stack'>, name: string, objects: object[]) =>
+  writeFolder(cluster, name, {
+    'Chart.yaml': [{ apiVersion: 'v2', name, version: '1.0.0' }],
+    'templates/all.yaml': objects,
+  });
+
+export const aConfigMap = (name: string, data: object = { a: '1' }, metadata: object = {}) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name, ...metadata },
+  data,
+});
 
 /** Plans one object with both dry runs, which must agree. */
 export async function planBothWays(cluster: SharedOperator, manifest: object): Promise<ObjectPlan> {
