@@ -111,7 +111,7 @@ describe('a paused rollout', () => {
     expect(stdout).toMatch(/^GameDeployment default\/lobby: 3 of 3 ready, 1 updated; generation 2\n/);
     expect(stdout).toMatch(/^Rollout 1: lobby-\w+ → lobby-\w+, Paused for \d+s$/m);
     expect(stdout).toMatch(/^▶ +1 +pause +paused/m);
-    expect(stdout).toMatch(/^ {2}holdfast resume gamedeployment\/lobby -n default --revision \S+ --step 1$/m);
+    expect(stdout).toMatch(/^ {2}holdfast resume gamedeployment\/lobby -n default --revision \S+[\s\\]+--step 1$/m);
     expect(stdout).toContain('[██████░░░░░░░░░░░░░░] 1/3 updated and ready');
     expect(stdout.match(/resume[ =:]/g)).toEqual(['resume:', 'resume ']);
     expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([]);
