@@ -70,7 +70,8 @@ test('Flux prunes by its inventory, or by its labels if that cannot be read', as
   }
 });
 
-test.concurrent('Argo CD prunes what it tracks, also if every workload is renamed', async () => {
+// Not concurrent: the note names only three owners, and the tests below add more.
+test('Argo CD prunes what it tracks, also if every workload is renamed', async () => {
   const tracked = (id: string, name: string, more = {}) => ({
     annotations: { 'argocd.argoproj.io/tracking-id': `shop:${id}:${cluster.namespace}/${name}`, ...more },
   });
