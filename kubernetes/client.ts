@@ -2,6 +2,7 @@
  * A Kubernetes client for plain JSON objects, like client-go's dynamic client. Every request has a timeout, and every
  * failure is an ApiError.
  */
+
 import type { LookupFunction } from 'node:net';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { type CallOptions, RestClient, type ThrottleListener } from './calls.ts';
@@ -19,6 +20,7 @@ import {
   type ResourceType,
   type Subresource,
 } from './resource-types.ts';
+import { checkSize, type ResponseLimits, sizeOf, tooLarge, WatchedSize } from './response-limits.ts';
 import { TokenBucket } from './token-bucket.ts';
 import { type HttpRequest, Transport } from './transport.ts';
 import { readEvents, type WatchEvent } from './watch-stream.ts';
@@ -34,6 +36,8 @@ interface KubernetesClientOptions extends KubeconfigSource {
   onThrottle?: ThrottleListener;
   /** Resolves the name of the proxy, or else of the server, for each new connection except those of `exec`. */
   lookup?: LookupFunction;
+  /** For another cluster. Unlimited by default. */
+  responseLimits?: ResponseLimits;
 }
 
 export interface WriteOptions extends CallOptions {
@@ -153,15 +157,19 @@ export function createKubernetesClient(options: KubernetesClientOptions = {}): K
   const { userAgent = 'holdfast/dev', connections = 24, fieldManager = FIELD_MANAGER, writes } = options;
   const transport = new Transport({ ...options, userAgent, connections });
   const restClient = new RestClient(transport, writes && new TokenBucket(writes), options.onThrottle);
-  return new HttpKubernetesClient(transport, restClient, fieldManager);
+  return new HttpKubernetesClient(transport, restClient, fieldManager, options.responseLimits);
 }
 
 class HttpKubernetesClient implements KubernetesClient {
   readonly #transport: Transport;
   readonly #restClient: RestClient;
   readonly #fieldManager: string;
+  readonly #limits: ResponseLimits | undefined;
+  /** By `collectionKey`. */
+  readonly #watched = new Map<string, WatchedSize>();
 
-  constructor(transport: Transport, restClient: RestClient, fieldManager: string) {
+  constructor(transport: Transport, restClient: RestClient, fieldManager: string, limits?: ResponseLimits) {
+    this.#limits = limits;
     this.#transport = transport;
     this.#restClient = restClient;
     this.#fieldManager = fieldManager;
@@ -177,8 +185,16 @@ class HttpKubernetesClient implements KubernetesClient {
     const path = collectionPath(type, options.namespace);
     const { mapItem = (object) => object } = options;
     const items: T[] = [];
-    for (;;) {
+    const what = `the list of ${type.plural}`;
+    let bytes = 0;
+    this.#watched.delete(collectionKey(type, options));
+    for (let pages = 1; ; pages += 1) {
       const page = await this.#send<ListPage<T>>({ method: 'GET', path, query }, options);
+      if (this.#limits !== undefined) {
+        if (pages > this.#limits.pages) throw tooLarge(what, `${this.#limits.pages} pages`);
+        for (const item of page.items ?? []) bytes += sizeOf(item);
+        checkSize(what, bytes, this.#limits.collectionBytes);
+      }
       for (const item of page.items ?? [])
         items.push(mapItem({ apiVersion: apiVersionOf(type), kind: type.kind, ...item }));
       if (!page.metadata.continue) return { items, resourceVersion: page.metadata.resourceVersion };
@@ -263,7 +279,12 @@ class HttpKubernetesClient implements KubernetesClient {
     const idleTimeoutMs = options.timeoutSeconds * 1000 + WATCH_END_MARGIN_MS;
     const request: HttpRequest = { method: 'GET', path: collectionPath(type, options.namespace), query, idleTimeoutMs };
     const limits = { openTimeoutMs: OPEN_WATCH_TIMEOUT_MS, signal: options.signal, onBytes: options.onBytes };
-    return readEvents<T>(this.#transport.stream(request, limits), options.trimLine);
+    const events = readEvents<T>(this.#transport.stream(request, limits), options.trimLine, this.#limits?.eventBytes);
+    if (this.#limits === undefined) return events;
+    const key = collectionKey(type, options);
+    const size = (options.resourceVersion === undefined ? undefined : this.#watched.get(key)) ?? new WatchedSize();
+    this.#watched.set(key, size);
+    return size.limit(events, `the list of ${type.plural}`, this.#limits.collectionBytes);
   }
 
   async probe(timeoutMs: number, signal?: AbortSignal): Promise<boolean> {
@@ -294,6 +315,9 @@ interface ListPage<T> {
   items?: T[];
   metadata: { continue?: string; resourceVersion: string };
 }
+
+const collectionKey = (type: ResourceType, { namespace, labelSelector, fieldSelector }: Selection): string =>
+  [collectionPath(type, namespace), labelSelector, fieldSelector].join(' ');
 
 function selectors(selection: Selection): Record<string, string> {
   const { labelSelector, fieldSelector } = selection;

@@ -22,6 +22,8 @@ export type ApiErrorReason =
   /** The caller's signal was aborted, or `notAfter` passed. */
   | 'aborted'
   | 'badRequest'
+  /** The response exceeds the client's `responseLimits`. */
+  | 'tooLarge'
   | 'other';
 
 export interface ApiErrorDetails {

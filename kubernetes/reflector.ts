@@ -258,7 +258,7 @@ class ReflectorLoop<T extends KubernetesObject> {
     if (this.#stream?.abort.signal.aborted && this.#stream.abortReason === undefined) return undefined;
     const watchError = toApiError(error, this.#stream?.abortReason);
     const hasResponse = watchError.status !== undefined;
-    if (isApiError(watchError, 'gone', 'expired')) this.#lastSyncVersion = undefined;
+    if (isApiError(watchError, 'gone', 'expired', 'tooLarge')) this.#lastSyncVersion = undefined;
     // A list works on every server.
     else if (this.#lastSyncVersion === undefined && hasResponse) this.#start = 'list';
     // If the server is really failing, the list that follows reports it.

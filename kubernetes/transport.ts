@@ -1,4 +1,5 @@
 /** The HTTP transport to one API server. It retries only a 401, once, after reloading the credentials. */
+
 import type { LookupFunction } from 'node:net';
 import type { Dispatcher } from 'undici';
 import { AgentPools } from './agents.ts';
@@ -8,12 +9,14 @@ import { errorBeforeSending, errorFromResponse, errorFromSetup, errorFromTranspo
 import { ApiError, isApiError } from './errors.ts';
 import { type ExecOptions, type ExecResult, runCommand } from './exec.ts';
 import { type ExecSession, type ExecSessionOptions, openSession } from './exec-session.ts';
+import { type ResponseLimits, readBody } from './response-limits.ts';
 
 interface TransportOptions extends KubeconfigSource {
   userAgent: string;
   /** Pool size for non-watch requests. */
   connections: number;
   lookup?: LookupFunction;
+  responseLimits?: ResponseLimits;
 }
 
 export interface HttpRequest {
@@ -44,11 +47,13 @@ export class Transport {
   readonly #userAgent: string;
   readonly #credentials: Credentials;
   readonly #pools: AgentPools;
+  readonly #responseLimits: ResponseLimits | undefined;
 
   constructor(options: TransportOptions) {
     this.#userAgent = options.userAgent;
     this.#credentials = new Credentials(options);
     this.#pools = new AgentPools(options.connections, options.lookup);
+    this.#responseLimits = options.responseLimits;
   }
 
   /**
@@ -65,7 +70,7 @@ export class Transport {
       const response = await this.#roundTrip(request, limits.pool ?? 'calls', deadline);
       const retryAfter = response.headers['retry-after'];
       const warnings = [response.headers.warning ?? []].flat();
-      const body = await response.body.text();
+      const body = await readText(response, this.#responseLimits);
       return { status: response.statusCode, body, retryAfter: retryAfter?.toString(), warnings };
     } catch (error) {
       throw errorFromTransport(error, describe(request), deadline.ended());
@@ -86,7 +91,7 @@ export class Transport {
     const deadline = startDeadline(limits.openTimeoutMs, limits.signal);
     try {
       const response = await this.#roundTrip(request, 'watches', deadline);
-      if (response.statusCode !== 200) throw await readStreamError(response);
+      if (response.statusCode !== 200) throw await readStreamError(response, this.#responseLimits);
       deadline.cancelTimeout();
       limits.onBytes?.();
       for await (const chunk of response.body) {
@@ -180,9 +185,12 @@ export class Transport {
   }
 }
 
-async function readStreamError(response: Dispatcher.ResponseData): Promise<Error> {
+const readText = ({ statusCode, body }: Dispatcher.ResponseData, limits?: ResponseLimits): Promise<string> =>
+  limits === undefined ? body.text() : readBody(statusCode, body, limits);
+
+async function readStreamError(response: Dispatcher.ResponseData, limits?: ResponseLimits): Promise<Error> {
   const retryAfter = response.headers['retry-after'];
-  return errorFromResponse(response.statusCode, await response.body.text(), retryAfter?.toString());
+  return errorFromResponse(response.statusCode, await readText(response, limits), retryAfter?.toString());
 }
 
 /** Omits the query string, because selectors may contain user data. */

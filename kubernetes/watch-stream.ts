@@ -1,6 +1,8 @@
 /** Decodes a watch response into events. Reads only as fast as the consumer iterates. */
+
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { errorFromInvalidBody, errorFromStatus, type KubernetesStatus } from './error-classification.ts';
+import { checkSize } from './response-limits.ts';
 
 export type WatchEvent<T> =
   | { type: 'ADDED' | 'MODIFIED' | 'DELETED'; object: T }
@@ -17,25 +19,36 @@ const NEWLINE = 0x0a;
 export async function* readEvents<T extends KubernetesObject>(
   chunks: AsyncIterable<Buffer>,
   trimLine = (line: string): string => line,
+  maxLineBytes?: number,
 ): AsyncGenerator<WatchEvent<T>> {
-  for await (const line of readLines(chunks)) {
+  for await (const line of readLines(chunks, maxLineBytes)) {
     if (line.length > 0) yield decodeEvent<T>(trimLine(line));
   }
 }
 
 /** Yields lines without their newline. Drops an unterminated last line, because the stream was interrupted. */
-export async function* readLines(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
+export async function* readLines(
+  chunks: AsyncIterable<Buffer>,
+  maxBytes = Number.POSITIVE_INFINITY,
+): AsyncGenerator<string> {
   let unfinished: Buffer[] = [];
+  let bytes = 0;
+  const append = (part: Buffer): void => {
+    bytes += part.length;
+    checkSize('a watch event', bytes, maxBytes);
+    unfinished.push(part);
+  };
   for await (const chunk of chunks) {
     let from = 0;
     for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, from)) {
-      unfinished.push(chunk.subarray(from, end));
+      append(chunk.subarray(from, end));
       yield Buffer.concat(unfinished).toString('utf8');
       unfinished = [];
+      bytes = 0;
       from = end + 1;
     }
     // Copy the remainder so that it does not keep a large chunk in memory.
-    if (from < chunk.length) unfinished.push(Buffer.from(chunk.subarray(from)));
+    if (from < chunk.length) append(Buffer.from(chunk.subarray(from)));
   }
 }
 

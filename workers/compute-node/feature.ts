@@ -10,6 +10,7 @@ import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.t
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { computeClusters, computeNodeBackups, computeNodes } from '../../kubernetes/resource-types.ts';
+import { CLUSTER_LIMITS } from '../../kubernetes/response-limits.ts';
 import { VM_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { fillOnceInstalled } from '../optional-resource.ts';
@@ -44,6 +45,7 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
         kubeconfigText,
         env: process.env,
         writes: MEMBER_WRITES,
+        responseLimits: CLUSTER_LIMITS,
         userAgent: `holdfast/${readVersion()}`,
       }),
     onConnection: ({ cache }) => changes.follow(cache),

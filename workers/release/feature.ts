@@ -13,6 +13,7 @@ import { createKubernetesClient } from '../../kubernetes/client.ts';
 import { pause } from '../../kubernetes/deadline.ts';
 import { ProxySettings } from '../../kubernetes/proxy.ts';
 import { releases } from '../../kubernetes/resource-types.ts';
+import { NAMESPACE_LIMITS } from '../../kubernetes/response-limits.ts';
 import { RELEASE_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { fillOnceInstalled } from '../optional-resource.ts';
@@ -65,7 +66,14 @@ function setUpMemberClusters({ config, ports, onStop }: FeatureContext): MemberC
     guard: new ConnectionGuard(new AddressPolicy(addresses), deniedEndpoints),
     proxies: new ProxySettings(env),
     createClient: (kubeconfigText, lookup) =>
-      createKubernetesClient({ kubeconfigText, lookup, env, userAgent, writes: REMOTE_WRITES }),
+      createKubernetesClient({
+        kubeconfigText,
+        lookup,
+        env,
+        userAgent,
+        writes: REMOTE_WRITES,
+        responseLimits: NAMESPACE_LIMITS,
+      }),
   });
   onStop(() => clusters.stop());
   return clusters;

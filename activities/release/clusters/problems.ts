@@ -31,6 +31,9 @@ export function findRefusal(failures: readonly Watch[], namespace: string): Clus
     const message = 'client-certificate-data and client-key-data in the kubeconfig are not a certificate and its key';
     return { reason: 'InvalidKubeconfig', message };
   }
+  const oversized = failures.find(({ error }) => isApiError(error, 'tooLarge'))?.error;
+  if (oversized)
+    return { reason: 'ClusterUnreachable', message: `The API server sends too much: ${oversized.message}` };
   const missing = failures.filter(({ error }) => isApiError(error, 'notFound'));
   if (missing.length === 0) return undefined;
   const message = missing.every(({ type }) => type === commands)
