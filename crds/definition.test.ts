@@ -85,7 +85,9 @@ describe.each(generatedFiles())('$path', ({ content }) => {
         ['status', { observedGeneration: -1 }],
       ];
       const others = schema.properties?.spec?.properties?.images ? [['status', { observedGeneration: -1 }]] : [];
-      expect(defaults).toEqual(schema.properties?.spec?.properties?.replicas ? workloadDefaults : others);
+      // The default of a map's values adds no field. It only replaces a null.
+      const ofFields = defaults.filter(([path]) => !String(path).endsWith('.*'));
+      expect(ofFields).toEqual(schema.properties?.spec?.properties?.replicas ? workloadDefaults : others);
     });
   }
 

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { API_GROUP, IMAGE_LOADER } from './api.ts';
 import { conditionSchema } from './condition.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
-import { labelMap } from './label.ts';
+import { selectedLabels } from './label.ts';
 import { count, listByKey, objectName, timestamp } from './primitives.ts';
 import { selectorShape } from './selector.ts';
 import { UNOBSERVED_STATUS } from './workload-status.ts';
@@ -44,7 +44,7 @@ const specSchema = z.object({
   nodeSelector: z
     .object({
       names: nodeNames.describe('Names of nodes.'),
-      matchLabels: labelMap.optional().describe('Labels that a node must have, with exactly these values.'),
+      matchLabels: selectedLabels.optional().describe('Labels that a node must have, with exactly these values.'),
     })
     .optional()
     .describe('Selects the nodes that match both fields. Without any selector, all nodes are selected.'),

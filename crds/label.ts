@@ -32,11 +32,17 @@ export const labelValue = withRules(z.string().max(63), [
 ]);
 
 /** Keys are validated by a rule on the map, because a structural schema cannot constrain them directly. */
-export const labelMap = withRules(z.record(z.string(), labelValue).meta({ maxProperties: 64 }), [
-  {
-    cel: `self.all(key, ${isKeyInCel('key')})`,
-    message: KEY_MESSAGE,
-    reason: 'FieldValueInvalid',
-    isValid: (labels) => Object.keys(labels).every(isLabelKey),
-  },
-]);
+const mapOf = (value: z.ZodType<string>) =>
+  withRules(z.record(z.string(), value).meta({ maxProperties: 64 }), [
+    {
+      cel: `self.all(key, ${isKeyInCel('key')})`,
+      message: KEY_MESSAGE,
+      reason: 'FieldValueInvalid',
+      isValid: (labels) => Object.keys(labels).every(isLabelKey),
+    },
+  ]);
+
+export const labelMap = mapOf(labelValue);
+
+/** Without the default, the API server would drop `ring:`, and select more. Built-in kinds also read it as `ring: ""`. */
+export const selectedLabels = mapOf(labelValue.default(''));

@@ -1,7 +1,7 @@
 /** The label selector schema, and the rules that it must match the pod template. */
 import { z } from 'zod';
 import type { LabelSelector, LabelSelectorRequirement } from './kubernetes.ts';
-import { labelKey, labelMap, labelValue } from './label.ts';
+import { labelKey, labelMap, labelValue, selectedLabels } from './label.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const requirementShape = z.object({
@@ -38,7 +38,7 @@ const anyRequirement = requirementShape.extend({
  */
 export const objectSelectorSchema = z.object({
   matchLabels: z
-    .record(z.string(), anyValue)
+    .record(z.string(), anyValue.default(''))
     .meta({ maxProperties: 64 })
     .optional()
     .describe('Labels that an object must have, with exactly these values.'),
@@ -49,8 +49,23 @@ export const objectSelectorSchema = z.object({
     .describe('Label requirements that an object must all meet, in addition to `matchLabels`.'),
 });
 
+/** It keeps keys that have no value, so that they can block a release. */
+export const stageSelectorSchema = z.object({
+  matchLabels: z
+    .record(z.string(), anyValue.nullable())
+    .meta({ maxProperties: 64 })
+    .nullish()
+    .describe('Labels that a member must have, with exactly these values.'),
+  matchExpressions: objectSelectorSchema.shape.matchExpressions
+    .unwrap()
+    .nullish()
+    .describe('Label requirements that a member must all meet, in addition to `matchLabels`.'),
+});
+
+const POD_LABELS = 'Labels that a pod must have, with exactly these values.';
+
 export const selectorShape = z.object({
-  matchLabels: labelMap.optional().describe('Labels that a pod must have, with exactly these values.'),
+  matchLabels: selectedLabels.optional().describe(POD_LABELS),
   matchExpressions: z
     .array(requirement)
     .max(64)
@@ -58,7 +73,10 @@ export const selectorShape = z.object({
     .describe('Label requirements that a pod must all meet, in addition to `matchLabels`.'),
 });
 
-export const selectorSchema = withRules(selectorShape, [
+/** A default would change this immutable selector when an existing manifest is applied again. */
+const workloadSelectorShape = selectorShape.extend({ matchLabels: labelMap.optional().describe(POD_LABELS) });
+
+export const selectorSchema = withRules(workloadSelectorShape, [
   {
     cel: '(has(self.matchLabels) && size(self.matchLabels) > 0) || (has(self.matchExpressions) && size(self.matchExpressions) > 0)',
     message: 'The selector must name at least one label, because an empty one would select every pod of the namespace.',

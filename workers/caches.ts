@@ -1,4 +1,5 @@
 /** Stores and the reflectors that keep them current. Activities and controllers share one watch per resource. */
+
 import {
   controllerIndex,
   namespaceIndex,
@@ -10,6 +11,7 @@ import {
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { restoreBarePauses } from '../core/rollout/bare-pauses.ts';
 import { REVISION_LABEL } from '../core/well-known-keys.ts';
+import type { GameWorkload } from '../crds/game-workload.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import {
@@ -25,6 +27,7 @@ import {
 } from '../kubernetes/resource-types.ts';
 import { ObjectStore, type StoreOptions } from '../kubernetes/store.ts';
 import { WatchGroup } from '../kubernetes/watch-group.ts';
+import { noteBareSelector } from './bare-selectors.ts';
 import { whenSynced } from './initial-sync.ts';
 import { trimClaim, trimNode, trimPod, trimRevision } from './trim.ts';
 
@@ -88,14 +91,16 @@ export class Caches {
   }
 }
 
+const trimWorkload = <W extends GameWorkload>(workload: W): W => noteBareSelector(restoreBarePauses(workload));
+
 /**
  * The stores that several features read. The readiness probe covers only these. Pods are filtered by the revision label,
  * because Holdfast cannot manage a pod without it.
  */
 export function watchSharedStores(caches: Caches): Stores {
   return {
-    gameDeployments: caches.watch(gameDeployments, { indexes: workloadIndexes, trim: restoreBarePauses }),
-    gameStatefulSets: caches.watch(gameStatefulSets, { indexes: workloadIndexes, trim: restoreBarePauses }),
+    gameDeployments: caches.watch(gameDeployments, { indexes: workloadIndexes, trim: trimWorkload }),
+    gameStatefulSets: caches.watch(gameStatefulSets, { indexes: workloadIndexes, trim: trimWorkload }),
     pods: caches.watch(pods, { indexes: podIndexes, trim: trimPod, labelSelector: REVISION_LABEL }),
     controllerRevisions: caches.watch(controllerRevisions, { indexes: ownerIndexes, trim: trimRevision }),
     hookRuns: caches.watch(hookRuns, { indexes: controllerIndex }),

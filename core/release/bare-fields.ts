@@ -2,12 +2,15 @@
  * Handles the safeguards of a stage that are written without a value, as in `pause:`. If such a field counted as unset,
  * a version would go through unchecked. So a bare `pause:` waits for `resume`, and the others block the release.
  */
+import type { LabelSelector } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { Stage } from '../../crds/release/stage.ts';
+import { listKeysWith } from '../util/bare-selectors.ts';
 import { HELM_RELEASE_ANNOTATION, LAST_APPLIED_ANNOTATION } from '../well-known-keys.ts';
 
 const NEED_A_VALUE = ['selector', 'windows', 'hook'] as const;
 const SAFEGUARDS = [...NEED_A_VALUE, 'pause'] as const;
+const SELECTOR_FIELDS = ['matchLabels', 'matchExpressions'] as const;
 const WINDOW_FIELDS = ['days', 'timeZone'] as const;
 
 /**
@@ -20,9 +23,16 @@ export function restoreBareFields(release: Release): Release {
   const stages = release.spec.stages.map((stage): Stage => {
     const written = applied.find((each) => each?.name === stage.name);
     const windows = stage.windows?.map((window, at) => withNulls(window, written?.windows?.[at], WINDOW_FIELDS));
-    return withNulls({ ...stage, ...(windows && { windows }) }, written, SAFEGUARDS);
+    const selector = stage.selector && restoreSelector(stage.selector, written?.selector);
+    return withNulls({ ...stage, ...(selector && { selector }), ...(windows && { windows }) }, written, SAFEGUARDS);
   });
   return { ...release, spec: { ...release.spec, stages } };
+}
+
+function restoreSelector(stored: NonNullable<Stage['selector']>, written: Stage['selector']): Stage['selector'] {
+  const bare = listKeysWith(written?.matchLabels, null);
+  const matchLabels = withNulls(stored.matchLabels ?? {}, written?.matchLabels, bare);
+  return withNulls({ ...stored, ...(bare.length > 0 && { matchLabels }) }, written, SELECTOR_FIELDS);
 }
 
 function withNulls<T extends object>(stored: T, written: T | null | undefined, fields: readonly (keyof T)[]): T {
@@ -44,11 +54,32 @@ function readAppliedStages({ metadata }: Release): (Stage | null)[] {
 
 export const pauseOf = ({ pause }: Stage): NonNullable<Stage['pause']> | undefined => (pause === null ? {} : pause);
 
-export function findMissingValue(stage: Stage, index: number): string | undefined {
+/** Without the keys that have no value. */
+export function selectorOf({ selector }: Stage): LabelSelector {
+  const labels = Object.entries(selector?.matchLabels ?? {}).filter(
+    (label): label is [string, string] => label[1] !== null,
+  );
+  return { matchLabels: Object.fromEntries(labels), matchExpressions: selector?.matchExpressions ?? [] };
+}
+
+/** A bare `matchLabels:` or `matchExpressions:` is accepted beside the other one, as templates often write them. */
+function findBareTerm({ selector }: Stage): string | undefined {
+  const [label] = listKeysWith(selector?.matchLabels, null);
+  if (label !== undefined) return `selector.matchLabels.${label}`;
+  const hasTerms = SELECTOR_FIELDS.some((each) => Object.keys(selector?.[each] ?? {}).length > 0);
+  const field = hasTerms ? undefined : SELECTOR_FIELDS.find((each) => selector?.[each] === null);
+  return field && `selector.${field}`;
+}
+
+/** Holdfast 0.3.0 accepted bare keys within a selector, so those do not block a version that has completed. */
+export function findMissingValue(stage: Stage, index: number, isCompleted = false): string | undefined {
   const inWindows = (stage.windows ?? []).flatMap((window, at) =>
     WINDOW_FIELDS.filter((each) => window[each] === null).map((each) => `windows[${at}].${each}`),
   );
-  const field = NEED_A_VALUE.find((each) => stage[each] === null) ?? inWindows[0];
+  const field =
+    NEED_A_VALUE.find((each) => stage[each] === null) ??
+    inWindows[0] ??
+    (isCompleted ? undefined : findBareTerm(stage));
   return field && `spec.stages[${index}].${field} has no value; give it one, or remove the key`;
 }
 

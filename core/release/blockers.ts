@@ -24,9 +24,9 @@ export function findInvalidSpec(draft: Draft): Wait | undefined {
   };
 }
 
-function findInvalidStage({ release, clusters }: Draft): string | undefined {
+function findInvalidStage({ release, status, clusters }: Draft): string | undefined {
   for (const [index, stage] of release.spec.stages.entries()) {
-    const missing = findMissingValue(stage, index);
+    const missing = findMissingValue(stage, index, status.completionTime !== undefined);
     if (missing !== undefined) return missing;
     const unknown = clustersOf(stage).find((name) => !clusters.some((cluster) => cluster.name === name));
     if (unknown !== undefined)

@@ -16,7 +16,7 @@ import { matchesLabelSelector } from '../util/label-selector.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 import type { StatusEvent } from '../workload/status/events.ts';
 import { formatStatusMessage, truncateToBytes } from '../workload/status/message.ts';
-import { findPauseAtRisk } from './bare-fields.ts';
+import { findPauseAtRisk, selectorOf } from './bare-fields.ts';
 import type { ReleaseReason } from './reasons.ts';
 import type { ClusterView, Member } from './types.ts';
 
@@ -139,7 +139,7 @@ function announceVersion(draft: Draft): void {
 }
 
 export const isInStage = (stage: Stage, { cluster, labels }: Pick<Member, 'cluster' | 'labels'>): boolean =>
-  clustersOf(stage).includes(cluster) && matchesLabelSelector(stage.selector ?? {}, labels);
+  clustersOf(stage).includes(cluster) && matchesLabelSelector(selectorOf(stage), labels);
 
 /** Numeric, so that shard-2 comes before shard-10. */
 const { compare } = new Intl.Collator('en', { numeric: true });

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { type COMPUTE_API_VERSION, COMPUTE_GROUP, COMPUTE_NODE } from '../api.ts';
 import type { CustomResource, KindDefinition } from '../custom-resource.ts';
-import { labelKey, labelMap, labelValue } from '../label.ts';
+import { labelKey, labelMap, labelValue, selectedLabels } from '../label.ts';
 import { dnsLabel, timestamp } from '../primitives.ts';
 import { withRules } from '../rule.ts';
 import { selectorShape } from '../selector.ts';
@@ -23,7 +23,7 @@ const tolerationSchema = z.object({
 
 const placementSchema = z.object({
   clusterSelector: selectorShape.optional().describe('Selects ComputeClusters by their labels.'),
-  nodeSelector: labelMap.optional().describe('Labels that the node must have.'),
+  nodeSelector: selectedLabels.optional().describe('Labels that the node must have.'),
   nodeName: dnsName
     .optional()
     .describe(

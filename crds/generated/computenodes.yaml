@@ -641,6 +641,7 @@ spec:
                               message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
                               reason: FieldValueInvalid
                           additionalProperties:
+                            default: ""
                             type: string
                             maxLength: 63
                             x-kubernetes-validations:
@@ -699,6 +700,7 @@ spec:
                           message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
                           reason: FieldValueInvalid
                       additionalProperties:
+                        default: ""
                         type: string
                         maxLength: 63
                         x-kubernetes-validations:

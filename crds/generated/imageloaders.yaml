@@ -103,6 +103,7 @@ spec:
                           message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
                           reason: FieldValueInvalid
                       additionalProperties:
+                        default: ""
                         type: string
                         maxLength: 63
                         x-kubernetes-validations:
@@ -173,6 +174,7 @@ spec:
                           message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
                           reason: FieldValueInvalid
                       additionalProperties:
+                        default: ""
                         type: string
                         maxLength: 63
                         x-kubernetes-validations:

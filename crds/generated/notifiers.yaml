@@ -102,6 +102,7 @@ spec:
                       type: object
                       maxProperties: 64
                       additionalProperties:
+                        default: ""
                         type: string
                         maxLength: 63
                     matchExpressions:

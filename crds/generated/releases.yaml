@@ -148,14 +148,17 @@ spec:
                         type: object
                         properties:
                           matchLabels:
-                            description: Labels that an object must have, with exactly these values.
+                            description: Labels that a member must have, with exactly these values.
+                            nullable: true
                             type: object
                             maxProperties: 64
                             additionalProperties:
+                              nullable: true
                               type: string
                               maxLength: 63
                           matchExpressions:
-                            description: Label requirements that an object must all meet, in addition to `matchLabels`.
+                            description: Label requirements that a member must all meet, in addition to `matchLabels`.
+                            nullable: true
                             maxItems: 64
                             type: array
                             items:

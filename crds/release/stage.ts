@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { hookStepSchema } from '../hook-step.ts';
 import type { IntOrString } from '../kubernetes.ts';
 import { count, dnsLabel, intOrCappedPercentInList, secondsOrDuration } from '../primitives.ts';
-import { objectSelectorSchema } from '../selector.ts';
+import { stageSelectorSchema } from '../selector.ts';
 import { MAX_CLUSTERS, WEEKDAYS } from './constants.ts';
 
 const MINUTES_PER_WEEK = 7 * 24 * 60;
@@ -42,7 +42,7 @@ export const stageSchema = z.object({
     .max(MAX_CLUSTERS + 1)
     .optional()
     .describe("Names from `spec.clusters`, or `local` for the Release's own namespace. Defaults to `[local]`."),
-  selector: objectSelectorSchema
+  selector: stageSelectorSchema
     .nullish()
     .describe('Selects members by their labels. Defaults to all that no earlier stage has, in these clusters.'),
   maxConcurrent: positiveCountOrPercent

@@ -12,6 +12,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { computeClusters, computeNodeBackups, computeNodes } from '../../kubernetes/resource-types.ts';
 import { CLUSTER_LIMITS } from '../../kubernetes/response-limits.ts';
 import { VM_QUEUE } from '../../workflows/queues.ts';
+import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { fillOnceInstalled } from '../optional-resource.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
@@ -31,7 +32,10 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
   if (config === undefined) return undefined;
   const { client, log, recorder, nowMs, metrics } = withRejectedStatusEvents(context.ports);
   await checkInstalled(client);
-  const [vms, members] = [caches.watch(computeNodes, { indexes: VM_INDEXES }), caches.watch(computeClusters)];
+  const [vms, members] = [
+    caches.watch(computeNodes, { indexes: VM_INDEXES, trim: noteBareSelector }),
+    caches.watch(computeClusters),
+  ];
   const changes = new VmChanges(vms, members, log);
   const backups = caches.createStore<ComputeNodeBackup>({ indexes: BACKUP_INDEXES });
   changes.followBackups(backups);
@@ -63,12 +67,12 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
     ...sources,
     ...exposeVmMetrics(metrics.registry, metrics.mode, sources),
   };
-  const { loops = [], leaderTasks } = setUpComputeDisks(context, { ...ports, computeClusters: members });
+  const { loops = [], leaderTasks = [] } = setUpComputeDisks(context, { ...ports, computeClusters: members });
   const watchBackups = fillOnceInstalled(context, computeNodeBackups, backups);
   const activities = { ...createVmActivities(ports), ...createBackupActivities(ports) };
   return {
     loops: [...loops, watchBackups],
-    leaderTasks,
+    leaderTasks: [...leaderTasks, warnAboutBareSelectors(recorder, vms)],
     workers: () => [{ taskQueue: VM_QUEUE, activities, shutdownGraceTime: '10 seconds' }],
     controllers: () => [createVmController(ports, changes, members), createBackupController(ports, changes)],
   };

@@ -1,4 +1,5 @@
 /** Registers Notifiers. Events are read by a leader task, so that they are kept while Temporal is down. */
+
 import { type Client, WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
 import { Counter, type Registry } from 'prom-client';
 import { expandEndpointRules } from '../../activities/hooks/http/endpoints.ts';
@@ -12,6 +13,7 @@ import { notifiers } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { notificationId } from '../../workflows/ids.ts';
 import { NOTIFICATION_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
+import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { defineMetric, type Labels, type MetricsMode, selectLabels } from '../metrics/mode.ts';
 import { fillOnceInstalled } from '../optional-resource.ts';
@@ -24,7 +26,7 @@ const CALL_TIMEOUT_MS = 5_000;
 const RESULTS = ['delivered', 'retrying', 'failed'];
 
 export function setUpNotifiers({ config, ports, caches, onStop }: FeatureContext): Feature {
-  const store = caches.createStore<Notifier>({ indexes: namespaceIndex });
+  const store = caches.createStore<Notifier>({ indexes: namespaceIndex, trim: noteBareSelector });
   const deniedEndpoints = expandEndpointRules(config.hooks.endpointRules, readTemporalOptions(config).address);
   const { agents } = createHookResources(ports.client, { ...config.hooks, deniedEndpoints, env: process.env });
   onStop(() => agents.close());
@@ -34,6 +36,7 @@ export function setUpNotifiers({ config, ports, caches, onStop }: FeatureContext
   return {
     loops: [watchNotifiers],
     leaderTasks: [
+      warnAboutBareSelectors(ports.recorder, store),
       () =>
         startNotifying({
           ...ports,

@@ -1,4 +1,5 @@
 /** Registers image prewarming, for workloads and ImageLoaders. */
+
 import { createPrewarmActivities } from '../../activities/prewarm/activities.ts';
 import { WORKFLOW_INDEX } from '../../activities/prewarm/ports.ts';
 import { PULL_POD_KEY } from '../../core/prewarm/pull-pod.ts';
@@ -6,6 +7,7 @@ import type { ImageLoader } from '../../crds/image-loader.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { imageLoaders, pods } from '../../kubernetes/resource-types.ts';
 import { PREWARM_QUEUE } from '../../workflows/queues.ts';
+import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { fillOnceInstalled } from '../optional-resource.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
@@ -18,11 +20,12 @@ export function setUpPrewarming({ ports: shared, caches }: FeatureContext): Feat
   const ports = {
     ...withRejectedStatusEvents(shared),
     pullPods: caches.watch(pods, { indexes: { [WORKFLOW_INDEX]: workflowIdsOf }, labelSelector: PULL_POD_KEY }),
-    imageLoaders: caches.createStore<ImageLoader>(),
+    imageLoaders: caches.createStore<ImageLoader>({ trim: noteBareSelector }),
   };
   const watchImageLoaders = fillOnceInstalled({ ports, caches }, imageLoaders, ports.imageLoaders);
   return {
     loops: [watchImageLoaders],
+    leaderTasks: [warnAboutBareSelectors(ports.recorder, ports.imageLoaders)],
     workers: () => [
       {
         taskQueue: PREWARM_QUEUE,

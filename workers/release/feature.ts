@@ -15,6 +15,7 @@ import { ProxySettings } from '../../kubernetes/proxy.ts';
 import { releases } from '../../kubernetes/resource-types.ts';
 import { NAMESPACE_LIMITS } from '../../kubernetes/response-limits.ts';
 import { RELEASE_QUEUE } from '../../workflows/queues.ts';
+import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { fillOnceInstalled } from '../optional-resource.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
@@ -29,7 +30,10 @@ const REMOTE_WRITES = { qps: 100, burst: 200 };
 
 export function setUpReleases(context: FeatureContext): Feature {
   const { caches } = context;
-  const store = caches.createStore<Release>({ indexes: releaseIndexes, trim: restoreBareFields });
+  const store = caches.createStore<Release>({
+    indexes: releaseIndexes,
+    trim: (release) => noteBareSelector(restoreBareFields(release)),
+  });
   const memberClusters = setUpMemberClusters(context);
   const ports = { ...withRejectedStatusEvents(context.ports), releases: store, memberClusters };
   exposeReleaseMetrics(ports.metrics.registry, ports.metrics.mode, store);
@@ -37,7 +41,7 @@ export function setUpReleases(context: FeatureContext): Feature {
   const workloads = [ports.stores.gameDeployments, ports.stores.gameStatefulSets, ...context.workloadStores];
   return {
     loops: [watchReleases, (signal) => keepConnected(ports, signal)],
-    leaderTasks: [() => warnAboutStrays(ports, workloads)],
+    leaderTasks: [() => warnAboutStrays(ports, workloads), warnAboutBareSelectors(ports.recorder, store)],
     workers: () => [{ taskQueue: RELEASE_QUEUE, activities: createReleaseActivities(ports) }],
     controllers: () => [createReleaseController(ports)],
   };

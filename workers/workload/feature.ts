@@ -1,4 +1,5 @@
 /** Registers GameDeployments and GameStatefulSets. Their rollout activities also serve Deployments. */
+
 import { once } from 'node:events';
 import type { InjectedSinks } from '@temporalio/worker';
 import type { CheckpointedActivities } from '../../activities/checkpointed.ts';
@@ -9,6 +10,7 @@ import { createRolloutActivities, type RolloutPorts } from '../../activities/rol
 import { createBookkeepingActivities, createWaveActivities } from '../../activities/workload/activities.ts';
 import { MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { WaveSinks } from '../../workflows/workload/waves.ts';
+import { warnAboutBareSelectors } from '../bare-selectors.ts';
 import type { ControllerConfig } from '../config.ts';
 import type { Feature, FeatureContext, TaskQueueOptions, Temporal } from '../feature.ts';
 import { OutageMode } from '../outage/mode.ts';
@@ -34,7 +36,11 @@ export function setUpWorkloads({ config, ports, temporalHealth }: FeatureContext
   });
   return {
     loops: [openGates],
-    leaderTasks: [() => outageMode.lead()],
+    leaderTasks: [
+      warnAboutBareSelectors(ports.recorder, ports.stores.gameDeployments),
+      warnAboutBareSelectors(ports.recorder, ports.stores.gameStatefulSets),
+      () => outageMode.lead(),
+    ],
     workers: (temporal) => listQueues(portsFor(temporal), temporal.checkpointed, config),
     controllers: (temporal) => [createWorkloadController(portsFor(temporal), temporal.client)],
     isInOutageMode: () => outageMode.isActive,

@@ -3889,6 +3889,7 @@ spec:
                           message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
                           reason: FieldValueInvalid
                       additionalProperties:
+                        default: ""
                         type: string
                         maxLength: 63
                         x-kubernetes-validations:
@@ -3959,6 +3960,7 @@ spec:
                           message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
                           reason: FieldValueInvalid
                       additionalProperties:
+                        default: ""
                         type: string
                         maxLength: 63
                         x-kubernetes-validations:
@@ -4810,6 +4812,7 @@ spec:
                               message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
                               reason: FieldValueInvalid
                           additionalProperties:
+                            default: ""
                             type: string
                             maxLength: 63
                             x-kubernetes-validations:
@@ -4868,6 +4871,7 @@ spec:
                           message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
                           reason: FieldValueInvalid
                       additionalProperties:
+                        default: ""
                         type: string
                         maxLength: 63
                         x-kubernetes-validations:
@@ -7465,14 +7469,17 @@ spec:
                         type: object
                         properties:
                           matchLabels:
-                            description: Labels that an object must have, with exactly these values.
+                            description: Labels that a member must have, with exactly these values.
+                            nullable: true
                             type: object
                             maxProperties: 64
                             additionalProperties:
+                              nullable: true
                               type: string
                               maxLength: 63
                           matchExpressions:
-                            description: Label requirements that an object must all meet, in addition to `matchLabels`.
+                            description: Label requirements that a member must all meet, in addition to `matchLabels`.
+                            nullable: true
                             maxItems: 64
                             type: array
                             items:
@@ -8396,6 +8403,7 @@ spec:
                       type: object
                       maxProperties: 64
                       additionalProperties:
+                        default: ""
                         type: string
                         maxLength: 63
                     matchExpressions:
