@@ -6,6 +6,7 @@ import { aMember, aRelease, listOf, ringStage, serveCheck, untilRelease } from '
 import { notifierIn, receiveEvents, summarize } from './fixture.ts';
 
 const operator = useSharedOperator('notifiers,releases,gamedeployments,events');
+const other = useSharedOperator('releases,deployments,events');
 
 const STAGES = [
   ringStage('test', { maxConcurrent: 2, hook: { templateName: 'check' }, pause: {}, onFailure: 'abort' }),
@@ -58,4 +59,26 @@ test('a Release sends its abort, pause and completion once, and its members only
   expect(summarize(await receive(3)).sort()).toEqual(
     Object.keys(RINGS).map((name) => `gamedeployment/${name} rollout.failed ReleaseDeleted`),
   );
+});
+
+test('a reverted member is a failure, whose message suggests only the rollback', async () => {
+  const receiver = await startReceiver();
+  await notifierIn(other.cluster, other.namespace).connect(receiver, { events: ['Failed'] });
+  for (const [version, reason] of Object.entries({ 1: 'ReleaseCompleted', 2: 'PausedByStage' })) {
+    const member = aMember('web', { release: 'r', ring: 'test', version, kind: 'Deployment' });
+    await other.apply(listOf([member, aRelease('r', version, [ringStage('test', { pause: {} })])]));
+    await untilRelease(other, 'r', reason);
+  }
+  await other.holdfast('rollback', 'deployment/web');
+  const args = ['rollback', 'release/r', '-n', other.namespace, '--version', '2'];
+  await receiveEvents(receiver, 1);
+  await other.holdfast(...args);
+  await untilRelease(other, 'r', 'ReleaseCompleted');
+  expect((await receiveEvents(receiver, 1)).map(({ data }) => data)).toMatchObject([
+    {
+      reason: 'MemberReverted',
+      message: expect.not.stringContaining('holdfast'),
+      command: `holdfast ${args.join(' ')}`,
+    },
+  ]);
 });
