@@ -32,7 +32,7 @@ const names = (from: MemberCluster): string[] => from.members('shards').map(({ o
 const whenState = (expected: object, secret?: string) =>
   expect.poll(() => remote(secret).state).toMatchObject(expected);
 
-const command = (name: string, verb: 'admit' | 'promote' = 'admit'): MemberCommand => ({
+const command = (name: string, verb: 'admit' | 'skip' = 'admit'): MemberCommand => ({
   member: 'gamedeployment/shard',
   cluster: 'eu',
   name,
@@ -102,8 +102,8 @@ test('each mistake in the Secret is named, and its correction is picked up', asy
 test("a Command is created once, under the account's name, and only with its verbs", async () => {
   await Promise.all([remote().send(command('first'), signal), remote().send(command('first'), signal)]);
   expect(remote().members('shards')[0]?.lastCommand).toMatchObject({ spec: { user: account.user, verb: 'admit' } });
-  await expect(remote().send(command('other', 'promote'), signal)).rejects.toThrow(
-    'The account may not send promote to GameDeployment lobby',
+  await expect(remote().send(command('other', 'skip'), signal)).rejects.toThrow(
+    'The account may not send skip to GameDeployment lobby',
   );
 });
 
