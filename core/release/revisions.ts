@@ -136,7 +136,11 @@ function decideRollback(draft: Draft): void {
     delete status.rollback;
     return;
   }
-  if (status.rollback || !hasChange(draft, 'Back')) return;
+  // After an abort, the return to the last completed version may have no pod left to change.
+  const isLastCompleted =
+    status.history?.findLast(({ outcome }) => outcome === 'Completed')?.version === status.version;
+  const hasMember = [...records.values()].some(({ revision }) => revision !== undefined);
+  if (status.rollback || !(hasChange(draft, 'Back') || (isLastCompleted && hasMember))) return;
   const wasCompleted = status.history?.some(
     ({ version, outcome }) => version === status.version && outcome === 'Completed',
   );

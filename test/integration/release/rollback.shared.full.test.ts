@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { bindMemberRole, createMemberAccount, kubeconfigSecret } from './clusters-account.ts';
-import { aMember, aRelease, readImages, untilRelease } from './fixture.ts';
+import { aMember, aRelease, listOf, readImages, ringStage, untilRelease } from './fixture.ts';
 
 const hub = useSharedOperator('releases');
 const eu = useSharedOperator('gamedeployments,deployments,commands');
@@ -29,4 +29,23 @@ test("another cluster needs the user's context, and a new member is named and ke
   });
   await untilRelease(hub, 'r', 'ReleaseCompleted');
   await expect.poll(() => readImages(eu)).toEqual({ web: 'game:1', new: 'game:2' });
+});
+
+test('an interrupted rollback of an aborted version, which has no pod left to return, does not pause', async () => {
+  const ship = async (version: string, reason: string) => {
+    const members = ['test', 'live'].map((ring) => aMember(ring, { release: 'aborted', ring, version }));
+    await hub.apply(
+      listOf([...members, aRelease('aborted', version, [ringStage('test', { pause: {} }), ringStage('live')])]),
+    );
+    await untilRelease(hub, 'aborted', reason);
+  };
+  await ship('1', 'ReleaseCompleted');
+  await ship('2', 'PausedByStage');
+  await hub.holdfast('abort', 'release/aborted');
+  await expect.poll(() => readImages(hub)).toEqual({ test: 'game:1', live: 'game:1' });
+  await hub.kubectl('wait', 'pod', '--all', '--for=condition=Ready', '--timeout=-1s');
+  await hub.holdfast('rollback', 'release/aborted', '--exclude', 'gamedeployment/live');
+  await untilRelease(hub, 'aborted', 'VersionMismatch', 'live');
+  await hub.holdfast('rollback', 'release/aborted');
+  await untilRelease(hub, 'aborted', 'ReleaseCompleted');
 });
