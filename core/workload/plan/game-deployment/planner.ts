@@ -26,7 +26,9 @@ const DEPLOYMENT_PLANNER: KindPlanner<GameDeployment, DeploymentSnapshot> = {
   getRetiredNames,
   isAllowanceReached: (snapshot, moves) => {
     const { active, limits, surge, misnumbered } = snapshot;
-    const hasSurplus = active.length > limits.replicas + surge || misnumbered.size > 0;
+    // A pause that overtook this delete would remove a surge pod instead, and leave the canary one pod short.
+    const isReplacing = active.length > limits.replicas && moves.some(({ act }) => act === 'delete');
+    const hasSurplus = isReplacing || active.length > limits.replicas + surge || misnumbered.size > 0;
     return isAllowanceReached(snapshot, moves, { counted: active, hasSurplus });
   },
   planExtras: reportIndexWait,

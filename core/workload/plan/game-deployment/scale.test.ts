@@ -30,6 +30,12 @@ describe('GameDeployment scaling', () => {
     expect(deletedRevisions(result, given)).toEqual(['r2']);
   });
 
+  it('has not reached a partition while it deletes the last pod that the surge replaces', () => {
+    const given = [...pods(4, 'r1'), ...pods(2, 'r2')];
+    const result = plan({ spec: { replicas: 5, updateStrategy: { maxSurge: 2 } }, allowance: at(3), pods: given });
+    expect([deletedRevisions(result, given), result.reached]).toEqual([['r1'], false]);
+  });
+
   it('scales in one old pod with seven pods, five replicas and maxSurge 1', () => {
     const given = [...pods(3, 'r1'), ...pods(4, 'r2')];
     const result = plan({
