@@ -75,6 +75,7 @@ function addRolloutCommand(program: Command, commandName: RolloutCommand): void 
     .description(DESCRIPTIONS[commandName])
     .option('--version <version>', 'reject the command unless the Release has this version')
     .option('--stage <name>', 'reject the command unless the Release is at this stage')
+    .option('--waiting-for <reason>', 'reject the command unless the Release waits for this reason')
     .option('--revision <name>', 'reject the command unless a rollout to this revision is open')
     .option(
       '--step <n>',

@@ -35,12 +35,17 @@ const specShape = z.object({
     .describe('Rejects the command unless a rollout to this revision is open, or the Release has this version.'),
   version: objectName
     .optional()
-    .describe('Rejects the command unless the Release has this version. With it, `resume` never passes a failure.'),
+    .describe(
+      'Rejects the command unless the Release has this version. With it and `step`, `resume` never passes a failure.',
+    ),
   stage: objectName
     .optional()
     .describe(
       'Rejects the command unless the Release is at the stage of this name. With it, `resume` never passes a failure.',
     ),
+  waitingFor: objectName
+    .optional()
+    .describe("Rejects the command unless this is the reason of the Release's condition `Ready`."),
   unlessFailed: z
     .boolean()
     .optional()
@@ -110,7 +115,7 @@ const specSchema = withRules(specShape, [
     isValid: (spec) => isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb),
   },
   ...(['step', 'revision', 'unlessFailed', 'pod'] as const).map(onlyForWorkloads),
-  ...(['version', 'stage'] as const).map(onlyForReleases),
+  ...(['version', 'stage', 'waitingFor'] as const).map(onlyForReleases),
   {
     cel: '!has(self.version) || !has(self.revision) || self.version == self.revision',
     message: 'The fields version and revision must be equal if both are set.',

@@ -80,6 +80,7 @@ export const COMMAND_ROUTES: Readonly<Record<CommandSpec['target']['kind'], Comm
       ...toCommandInput(command),
       version: command.spec.version ?? command.spec.revision,
       stage: command.spec.stage,
+      waitingFor: command.spec.waitingFor,
     }),
     deliver: async (channel, key) => toApplied(await channel.send(releaseId(key))),
     describeMissing: ({ namespace, name }) =>

@@ -35,7 +35,8 @@ test('shows the stages, the next window, the admitted members, unavailable clust
     asia                  ClusterUnreachable   connection refused
 
     To update this stage outside its windows:
-      holdfast skip release/shards -n games --version 1.42 --stage europe"
+      holdfast skip release/shards -n games --version 1.42 --stage europe \\
+        --waiting-for WaitingForWindow"
   `);
 });
 

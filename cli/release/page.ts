@@ -113,7 +113,7 @@ export function renderActions(
   const flags = temporalNamespaceFlags(temporalNamespace);
   const lines = outcome.actions.flatMap(({ verb, version: revision, stage, purpose }) => [
     `To ${purpose}:`,
-    wrapCommand(boundCommand(verb, release, { revision, stage }, ...flags), width),
+    wrapCommand(boundCommand(verb, release, { revision, stage, waitingFor: outcome.reason }, ...flags), width),
   ]);
   return lines.join('\n');
 }

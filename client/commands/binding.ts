@@ -13,7 +13,7 @@ import { COMMAND_TARGETS } from '../../kubernetes/resource-types.ts';
 import { requireStage } from '../release/read.ts';
 import type { TargetKey } from './other-cluster.ts';
 
-export type Binding = Pick<CommandInput, 'version' | 'stage' | 'revision' | 'step' | 'unlessFailed'>;
+export type Binding = Pick<CommandInput, 'version' | 'stage' | 'waitingFor' | 'revision' | 'step' | 'unlessFailed'>;
 
 type Target = Release | GameWorkload | Deployment;
 

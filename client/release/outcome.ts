@@ -5,6 +5,7 @@ import { hasCurrentFields, parseReleaseWait } from '../../core/outcome/legacy.ts
 import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
 import { listWaits } from '../../core/outcome/waiting.ts';
 import type { ReleaseReason } from '../../core/release/reasons.ts';
+import { staysReleased } from '../../core/release/revisions.ts';
 import type { RolloutCommand } from '../../core/rollout/types.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { MemberCounts, ReleaseStatus, StageStatus } from '../../crds/release/status.ts';
@@ -46,7 +47,7 @@ const PURPOSES: Partial<Record<string, Purposes>> = {
 
 /** `abort` heads for the last completed version. So it hastens the rollback of an unfinished one, instead of undoing it. */
 export const isAbortFaster = ({ rollback, revisions = [] }: ReleaseStatus): boolean =>
-  rollback === true && revisions.every(({ change, revision, released }) => change !== 'Back' || revision === released);
+  rollback === true && revisions.every(staysReleased);
 
 export function describeRollback(status: ReleaseStatus): string | undefined {
   if (!status.rollback || status.completionTime !== undefined) return undefined;

@@ -42,7 +42,7 @@ test('names the position of the event, although the object has moved on', () => 
     stage: 'test',
     version: '2',
     release: undefined,
-    command: 'holdfast resume release/lobby -n games --version 2 --stage test',
+    command: 'holdfast resume release/lobby -n games --version 2 --stage test --waiting-for PausedByStage',
   });
 });
 

@@ -63,7 +63,7 @@ function suggestCommand(occurrence: Occurrence, { status }: Subject): string | u
   if (verb === 'rollback') return rollback ? get : boundCommand(verb, target, { revision });
   // A pod's hook can fail during an abort, and `retry` would then start the rollout again.
   const isWithdrawn = status?.conditions?.some(({ reason = '' }) => WITHDRAWN_REASONS.includes(reason));
-  return isWithdrawn ? get : boundCommand(verb, target, occurrence);
+  return isWithdrawn ? get : boundCommand(verb, target, { ...occurrence, waitingFor: occurrence.reason });
 }
 
 const OUTCOMES: Readonly<Record<Notification['event'], string>> = {

@@ -19,8 +19,9 @@ import { commandFor, listMembers } from './text.ts';
 import type { Member } from './types.ts';
 import { findWindow, type WindowState } from './windows.ts';
 
+/** A VM that only waits for an upgrade of Holdfast has nothing to roll back, and must not lose its windows. */
 export const isAdmissible = (draft: Draft, member: Member): boolean =>
-  member.state === 'Waiting' && isRecorded(draft, member);
+  member.state === 'Waiting' && isRecorded(draft, member) && !(draft.status.rollback && member.cause !== undefined);
 
 export const admissionOf = (member: Member, notAfterMs?: number): Order => ({
   member,
@@ -98,7 +99,7 @@ function waitForWindow(draft: Draft, stage: StageDraft, opensAtMs: number): Wait
   return {
     reason: 'WaitingForWindow',
     message: withOtherVersions(draft, stage, `The next window of stage ${name} opens at ${formatRfc3339(opensAtMs)}`),
-    hint: `update the stage now with ${commandFor(draft, 'skip')}`,
+    hint: `update the stage now with ${commandFor(draft, 'skip', 'WaitingForWindow')}`,
     verbs: ['skip'],
     skips: [skipKey('windows', name)],
     untilMs: opensAtMs,
@@ -127,7 +128,7 @@ function waitForPausedMembers(draft: Draft, { spec: { name } }: StageDraft, paus
     message: `Stage ${name} waits for a user to go on with ${listMembers(paused)}`,
   };
   if (!paused.some((member) => isAtPauseStep(member) && isRecorded(draft, member))) return wait;
-  const hint = `end their pause steps with ${commandFor(draft, 'resume')}, or those of the whole stage with ${commandFor(draft, 'skip')}`;
+  const hint = `end their pause steps with ${commandFor(draft, 'resume', 'PausedByMember')}, or those of the whole stage with ${commandFor(draft, 'skip', 'PausedByMember')}`;
   return { ...wait, hint, verbs: ['resume', 'skip'], skips: [skipKey('pauses', name)] };
 }
 

@@ -55,7 +55,7 @@ const skippable = (draft: Draft, reason: ReleaseReason, message: string, skips: 
   reason,
   message,
   skips,
-  hint: `fix that, or go on regardless with ${commandFor(draft, 'skip')}`,
+  hint: `fix that, or go on regardless with ${commandFor(draft, 'skip', reason)}`,
   verbs: ['skip'],
 });
 
@@ -101,7 +101,7 @@ function findLateEdits(draft: Draft): Wait | undefined {
   return {
     reason: 'NewVersionNeeded',
     message: `Version ${draft.release.spec.version} is under way, and its earlier stages have not tested the edits of ${listMembers(edited, () => undefined)}`,
-    hint: `undo them, set a new spec.version, or begin again at the first stage with ${commandFor(draft, 'retry')}`,
+    hint: `undo them, set a new spec.version, or begin again at the first stage with ${commandFor(draft, 'retry', 'NewVersionNeeded')}`,
     verbs: ['retry'],
     skips: edited.map(({ id }) => id),
   };
@@ -149,7 +149,7 @@ function findLeftAborted(draft: Draft, { members }: StageDraft): Wait | undefine
   const aborted = members.filter((member) => isLeftAborted(draft, member));
   if (aborted.length === 0) return undefined;
   const message = `The template that an earlier version aborted is still that of ${listMembers(aborted, () => undefined)}`;
-  const hint = `change it, or leave it out with ${commandFor(draft, 'skip')}`;
+  const hint = `change it, or leave it out with ${commandFor(draft, 'skip', 'MemberAborted')}`;
   return { ...memberWait(draft, 'MemberAborted', message, aborted), hint };
 }
 

@@ -95,7 +95,9 @@ test('the log has the sender and the reason', () => {
 test('a resume that names its version and stage is refused elsewhere, and never passes a failure', () => {
   const stages = [stageOf('a', { hook: { templateName: 'check' }, pause: {} })];
   const release = new ReleaseScenario(stages, ['a-1']).settle().finish().finishHook('Successful');
-  expect(release.message).toContain('`holdfast resume release/shards -n games --version 2 --stage a`');
+  expect(release.message).toContain(
+    '`holdfast resume release/shards -n games --version 2 --stage a --waiting-for PausedByStage`',
+  );
   expect(release.send('resume', { version: '2', stage: 'b' })).toContain('at stage a, not at stage b');
   release.commit('3').finish().finishHook('Failed');
   expect(release.send('resume', { version: '2', stage: 'a' })).toContain('of version 3, not 2');

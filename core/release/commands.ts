@@ -47,7 +47,7 @@ export function applyReleaseCommand(input: ReleaseInput, command: ReleaseCommand
   const before = planDraft(draft);
   const situation = { draft, wait: before.wait, stage: findCurrentStage(draft), input: command.input };
   const rejection = findRejection(situation, command.verb);
-  if (rejection !== undefined) return { rejection };
+  if (rejection !== undefined) return { rejection, mayChange: before.wait.isUndecided };
   const { by, commandUid, reason } = command.input;
   const done = HANDLERS[command.verb]({ ...situation, stage: before.wait.stage ?? situation.stage });
   if (done === undefined) {
@@ -76,7 +76,11 @@ function findRejection({ draft, wait, stage, input }: Situation, verb: RolloutCo
   if (input.unlessFailed && PHASE_BY_REASON[wait.reason] === 'Halted')
     return `The release has halted in the meantime. ${describeWait(wait)}`;
   const endsFreeze = verb === 'resume' && draft.status.freeze !== undefined;
-  const isBound = input.version !== undefined || input.stage !== undefined;
+  // A freeze can be hidden by a failure, and is still what `resume` would end.
+  const reason = endsFreeze ? 'PausedByUser' : wait.reason;
+  if (input.waitingFor !== undefined && input.waitingFor !== reason)
+    return `The release is ${reason}, not ${input.waitingFor}. ${describeWait(wait)}`;
+  const isBound = input.stage !== undefined || (input.version !== undefined && input.step !== undefined);
   if (verb === 'resume' && isBound && !endsFreeze && PHASE_BY_REASON[wait.reason] === 'Halted')
     return `The release has halted, and resume does not pass a failure. ${describeWait(wait)}`;
   if (wait.reason === 'ReleaseAborted' && verb !== 'retry' && verb !== 'pause' && !endsFreeze)
@@ -188,7 +192,7 @@ function retryLeftBehind(draft: Draft): string | undefined {
 
 function abort({ draft, stage, input }: Situation): string | undefined {
   if (stage === undefined) return undefined;
-  startAbort(draft, `Requested ${describeSender(input)}`);
+  startAbort(draft, { message: `Requested ${describeSender(input)}`, requested: true });
   return isUndoingUnfinished(draft)
     ? 'The rollback no longer waits for maxConcurrent or a freeze'
     : 'Open rollouts return to their stable revisions';

@@ -22,7 +22,8 @@ export function describeCompletion(draft: Draft): Wait {
   if (halt !== undefined) return halt;
   const { release, status, stages } = draft;
   const passed = `Version ${release.spec.version} has passed all stages`;
-  const hint = `set a new spec.version, or update them with ${commandFor(draft, 'retry')}`;
+  const hintAt = (reason: Wait['reason']): string =>
+    `set a new spec.version, or update them with ${commandFor(draft, 'retry', reason)}`;
   // Nobody has edited a VM that waits because Holdfast was upgraded.
   const waiting = stages
     .flatMap(({ members }) => members)
@@ -32,7 +33,7 @@ export function describeCompletion(draft: Draft): Wait {
     return {
       reason: 'NewVersionNeeded',
       message: `${passed}, but edits since then wait: ${listMembers(edited)}`,
-      hint,
+      hint: hintAt('NewVersionNeeded'),
       verbs: ['retry'],
     };
   if (waiting.length > 0) {
@@ -48,6 +49,6 @@ export function describeCompletion(draft: Draft): Wait {
     reason: 'ReleaseCompleted',
     message: names.length === 0 ? passed : `${passed}, without ${names.join(', ')}`,
     detail: status.freeze && `${status.freeze.message}, which holds the next version`,
-    hint: left.length > 0 ? hint : undefined,
+    hint: left.length > 0 ? hintAt('ReleaseCompleted') : undefined,
   };
 }

@@ -215,12 +215,13 @@ export const describeWait = (wait: Wait): string => withHint(withDetail(wait), w
 
 /** The part of `describeWait` before the hint. */
 export const summarizeWait = (wait: Wait): string =>
-  wait.hint === undefined ? withDetail(wait) : shorten(withDetail(wait));
+  wait.hint === undefined ? withDetail(wait) : shorten(withDetail(wait), wait.hint);
 
 const withDetail = ({ message, detail }: Wait): string => (detail === undefined ? message : `${message}. ${detail}`);
 
 /** Leaves room for the hint, which a long message would otherwise push out. */
-const shorten = (message: string): string => truncateToBytes(message.replace(/\.$/, ''), 600);
+const shorten = (message: string, hint: string): string =>
+  truncateToBytes(message.replace(/\.$/, ''), Math.max(50, Math.min(600, 1000 - hint.length)));
 
 const withHint = (message: string, hint: string | undefined): string =>
-  formatStatusMessage(hint === undefined ? message : `${shorten(message)}; ${hint}`);
+  formatStatusMessage(hint === undefined ? message : `${shorten(message, hint)}; ${hint}`);

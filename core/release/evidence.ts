@@ -28,6 +28,9 @@ export function findMissingEvidence(draft: Draft, stage: StageDraft): string | u
   const relevant = changed.length > 0 ? changed : stage.members;
   if (!relevant.some(isWitness))
     return `${subject} version ${draft.status.version}: none in ${listMembers(relevant, () => undefined)}`;
+  const repeated = changed.length === 0 ? listRepeatedChanges(draft, stage) : [];
+  if (repeated.length > 0)
+    return `${subject} the change that was taken back there, but still waits in ${listMembers(repeated, () => undefined)}`;
   // The template of a member that has just been edited no longer tells what its pods run.
   const known = new Set(stage.status.images);
   if (!hashImages(stage.members.filter(isWitness)).every((image) => known.has(image))) return undefined;
@@ -38,6 +41,13 @@ export function findMissingEvidence(draft: Draft, stage: StageDraft): string | u
   if (image === undefined) return undefined;
   const users = changing.filter(({ images }) => images.includes(image));
   return `${subject} ${truncateText(image, 200)}, which is an image of ${listMembers(users, () => undefined)}`;
+}
+
+/** Images do not show a change of the environment that has come back under a new version, for later stages only. */
+function listRepeatedChanges(draft: Draft, { index, members }: StageDraft): Member[] {
+  const earlierOf = ({ id }: Member): string[] => draft.records.get(id)?.earlier ?? [];
+  if (members.every((member) => earlierOf(member).length === 0)) return [];
+  return listChanging(draft, index + 1).filter((member) => earlierOf(member).includes(member.template ?? ''));
 }
 
 /**
@@ -59,7 +69,7 @@ export function listUntestedImages(draft: Draft, stage: StageDraft): string[] {
 export function waitForEvidence(draft: Draft, stage: StageDraft): Wait | undefined {
   const message = findMissingEvidence(draft, stage);
   if (message === undefined) return undefined;
-  const hint = `let a member of the stage run it, or go on regardless with ${commandFor(draft, 'skip')}`;
+  const hint = `let a member of the stage run it, or go on regardless with ${commandFor(draft, 'skip', 'VersionNotRunning')}`;
   return { reason: 'VersionNotRunning', message, hint, verbs: ['skip'], skips: [skipKey('pods', stage.spec.name)] };
 }
 

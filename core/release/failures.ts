@@ -31,18 +31,19 @@ export const listFailed = (draft: Draft, members: Member[]): Member[] =>
 /** A halt because of members is not stored, so it ends when they recover. */
 export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
   const { name, maxFailed = 0 } = stage.spec;
+  const { hookFailure } = stage.status;
+  const reason = hookFailure === undefined ? 'MembersFailed' : 'HookFailed';
   const [retry, skip] = [
-    `try again with ${commandFor(draft, 'retry')}`,
-    `go on regardless with ${commandFor(draft, 'skip')}`,
+    `try again with ${commandFor(draft, 'retry', reason)}`,
+    `go on regardless with ${commandFor(draft, 'skip', reason)}`,
   ];
   const canUndo = !isUndoingUnfinished(draft);
   const hint = canUndo
     ? `${retry}, ${skip}, or undo the stage with ${commandFor(draft, 'abort')}`
     : `${retry}, or ${skip}`;
   const verbs: Wait['verbs'] = canUndo ? ['retry', 'skip', 'abort'] : ['retry', 'skip'];
-  const { hookFailure } = stage.status;
   if (hookFailure !== undefined)
-    return { reason: 'HookFailed', message: `The hook of stage ${name} failed: ${hookFailure}`, hint, verbs, stage };
+    return { reason, message: `The hook of stage ${name} failed: ${hookFailure}`, hint, verbs, stage };
   const limit = resolveIntOrPercent(maxFailed, stage.allMembers.length, 'down') ?? 0;
   const failed = listFailed(draft, stage.members);
   if (failed.length > limit) {
@@ -51,7 +52,7 @@ export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
     const vmHint = `fix or restart them yourself, or ${skip}`;
     const areVms = failed.every(({ kind }) => kind === 'ComputeNode');
     return {
-      reason: 'MembersFailed',
+      reason,
       message,
       hint: areVms ? vmHint : hint,
       verbs: areVms ? ['skip'] : verbs,
@@ -66,8 +67,8 @@ export function findFailure(draft: Draft, stage: StageDraft): Wait | undefined {
   return { reason: 'UpdatingMembers', message, skips: unsure.map(({ id }) => id), isUndecided: true };
 }
 
-export function startAbort(draft: Draft, message: string): void {
-  draft.status.abort = { time: timeOf(draft), message };
+export function startAbort(draft: Draft, cause: { message: string; requested?: true }): void {
+  draft.status.abort = { time: timeOf(draft), ...cause };
   delete draft.status.retrying;
 }
 

@@ -24,6 +24,26 @@ describe('one member under the same version', () => {
     expect(release.status.phase).not.toBe('Halted');
   });
 
+  test.each<[string, (release: ReleaseScenario) => unknown]>([
+    ['is scaled', (release) => release.set('a-1', { state: 'Pending', template: undefined })],
+    ['is restarted', (release) => release.editMember('a-1', '2')],
+    ['gets the next version first', (release) => release.editMember('a-1', '3')],
+    ['is deleted', (release) => release.members.shift()],
+    ['is read from an old cache', (release) => release.set('a-1', { template: 'r2', generation: 3 })],
+  ])('keeps the release halted if it %s', (_, change) => {
+    const release = releaseAfter(1).editMember('a-1', '2', 'r1').settle().finish();
+    change(release);
+    expect([release.settle().position, release.named('Updating')]).toEqual(['b MemberReverted', []]);
+  });
+
+  test('is not passed by a skip that was meant for a window, but by the version on that member', () => {
+    const release = releaseAfter(1).editMember('a-1', '2', 'r1').settle().finish();
+    expect(release.send('skip', { waitingFor: 'WaitingForWindow' })).toContain(
+      'is MemberReverted, not WaitingForWindow',
+    );
+    expect(release.editMember('a-1', '2', 'r2').settle().finish().position).toBe('a PausedByStage');
+  });
+
   test('waits during a freeze', () => {
     const release = releaseAfter(2);
     release.send('pause');
@@ -32,10 +52,13 @@ describe('one member under the same version', () => {
     expect([release.position, release.named('Updating')]).toEqual(['- MemberReverted', ['a-1']]);
   });
 
-  test('keeps its image from later stages under a new name of the version too', () => {
+  test('keeps its change from later stages under a new name of the version too', () => {
     const release = releaseAfter(0).finish().editMember('a-1', '2', 'r1').settle().finish();
     release.set(NAMES, { version: '3' }).editSpec({ version: '3' }).settle();
-    expect(release.message).toContain('runs game:r2, which is an image of b-1, b-2');
+    expect(release.message).toContain('taken back there, but still waits in b-1, b-2');
+    expect(release.editMember('a-1', '3', 'fix').settle().finish().message).toContain(
+      'game:r2, which is an image of b-1',
+    );
   });
 
   test('stops admissions without a failure if its annotation went back too', () => {
@@ -93,6 +116,26 @@ describe('a rollback', () => {
     expect(release.named('Updating')).toEqual(NAMES);
     release.finish().send('resume');
     expect(release.position).toBe('- ReleaseCompleted');
+  });
+
+  test.each(['1', '3'])('to version %s is not stopped by an abort that overtakes its members', (version) => {
+    const release = releaseAfter(1).editSpec({ version });
+    release.send('abort');
+    expect(release.editMember('a-1', version, 'r1').settle().named('Updating')).toEqual(['a-1']);
+  });
+
+  test('leaves a VM alone that waits for an upgrade', () => {
+    const release = releaseAfter(1)
+      .editSpec({ version: '1' })
+      .editMember('a-1', '1', 'r1')
+      .editMember('b-1', '1', 'r1');
+    release.set('b-2', { kind: 'ComputeNode', version: '1', template: 'r1', gate: undefined, cause: 'AgentOutdated' });
+    expect([release.settle().finishAll().position, release.named('Waiting')]).toEqual(['- ReleaseCompleted', ['b-2']]);
+  });
+
+  test('returns to an edit that a user let through between two versions', () => {
+    const release = releaseAfter(2).set('a-1', { template: 'fix', stable: 'fix' }).settle().commit('3').finish();
+    expect(release.editSpec({ version: '2' }).editMember('a-1', '2', 'fix').settle().status.rollback).toBe(true);
   });
 
   test('of a completed version is stopped by abort', () => {

@@ -1,28 +1,28 @@
 /** Members that return to an earlier template: on their own under the same version, or together in a rollback. */
 import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
-import { admissionOf, fillSlots } from './admission.ts';
-import { memberWait } from './blockers.ts';
+import { admissionOf, fillSlots, isAdmissible } from './admission.ts';
 import { type Draft, findCurrentStage, hasVersion, type Wait } from './draft.ts';
-import { isRecorded, isReverted, isUndoingUnfinished } from './revisions.ts';
-import { describeVersion, hintAtOtherVersion, listMembers } from './text.ts';
+import { isReverted, isUndoingUnfinished } from './revisions.ts';
+import { hintAtOtherVersion, listIds, listMembers } from './text.ts';
 import type { Member } from './types.ts';
 
 /** Someone has taken the version back from a member, so no other member may get it. */
 export function findRevertedMembers(draft: Draft): Wait | undefined {
   const { version } = draft.release.spec;
-  const reverted = draft.stages.flatMap(({ members }) => members).filter((member) => isReverted(draft, member));
-  const alone = reverted.filter((member) => hasVersion(draft, member));
+  const records = [...draft.records.values()].filter(({ member, reverted }) => reverted && !draft.skipped.has(member));
+  const alone = records.filter(({ reverted }) => reverted?.sameVersion).map(({ member }) => member);
   if (alone.length > 0)
     return {
       reason: 'MemberReverted',
-      message: `Version ${version} was taken back from ${listMembers(alone, () => undefined)}, by a return to an earlier template`,
+      message: `Version ${version} was taken back from ${listIds(alone)}, by a return to an earlier template`,
       hint: hintAtOtherVersion(draft),
-      skips: alone.map(({ id }) => id),
+      skips: alone,
     };
-  if (reverted.length === 0 || findCurrentStage(draft) === undefined) return undefined;
+  if (records.length === 0 || findCurrentStage(draft) === undefined) return undefined;
   // Most likely the commit was reverted, and the Release is next. That is no failure.
-  const message = `spec.version is still ${version}, but members have an earlier template and another ${MEMBER_VERSION_ANNOTATION}: ${listMembers(reverted, describeVersion)}`;
-  return memberWait(draft, 'VersionMismatch', message, reverted);
+  const skips = records.map(({ member }) => member);
+  const message = `spec.version is still ${version}, but members went back to an earlier template under another ${MEMBER_VERSION_ANNOTATION}: ${listIds(skips)}`;
+  return { reason: 'VersionMismatch', message, hint: 'change spec.version too', skips };
 }
 
 /** A halted release still lets those members return, if what they return to was released or is their stable revision. */
@@ -50,9 +50,9 @@ export function admitRevertedMembers(draft: Draft): void {
  */
 export function hurryRollback(draft: Draft): Wait | undefined {
   const { status, stages, clusters } = draft;
-  if (status.abort === undefined || status.abort.delivered || !isUndoingUnfinished(draft)) return undefined;
+  if (!status.abort?.requested || !isUndoingUnfinished(draft)) return undefined;
   const members = stages.flatMap((stage) => stage.members);
-  const waiting = members.filter((member) => member.state === 'Waiting' && isRecorded(draft, member));
+  const waiting = members.filter((member) => isAdmissible(draft, member));
   const unreverted = members.filter(
     (member) =>
       !(hasVersion(draft, member) || member.isAborted) && (member.gate === 'Admitted' || member.gate === 'Updated'),

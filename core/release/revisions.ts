@@ -32,12 +32,14 @@ export const isEdited = (draft: Draft, member: Member): boolean =>
   hasVersion(draft, member) &&
   member.template !== undefined &&
   !isRecorded(draft, member) &&
-  !isReverted(draft, member);
+  !draft.records.get(member.id)?.reverted;
+
+export const staysReleased = ({ change, revision, released }: MemberRecord): boolean =>
+  change !== 'Back' || revision === released;
 
 /** The version is a rollback to the last one that completed, and not from it. */
 export const isUndoingUnfinished = ({ status, records }: Draft): boolean =>
-  status.rollback === true &&
-  [...records.values()].every(({ change, revision, released }) => change !== 'Back' || revision === released);
+  status.rollback === true && [...records.values()].every(staysReleased);
 
 /** The members that run the version although their stage has not begun, because they are new or a user let them. */
 export function listAhead(draft: Draft): Member[] {
@@ -71,10 +73,24 @@ function recordMember(draft: Draft, member: Member): void {
   if (template === undefined) return;
   const record = draft.records.get(id) ?? { member: id, released: isNew(draft, member) ? undefined : stable };
   draft.records.set(id, record);
+  recordReturn(draft, record, member);
   if (!hasVersion(draft, member)) return;
   if (record.revision === undefined) Object.assign(record, { revision: template, change: classify(record, member) });
-  // An upgrade of Holdfast makes a VM wait without an edit.
+  // A return to the stable revision looks like no change until its rollout reports.
   else if (record.revision === template && state === 'Waiting') record.change ??= classify(record, member);
+}
+
+/** It is stored, because the member may next be scaled, fixed, deleted or out of reach, and none of that clears the version. */
+function recordReturn(draft: Draft, record: MemberRecord, member: Member): void {
+  const { generation, template } = member;
+  const { reverted } = record;
+  if (isReverted(draft, member)) {
+    record.reverted = { generation, ...reverted, sameVersion: reverted?.sameVersion || hasVersion(draft, member) };
+    return;
+  }
+  // An earlier generation comes from a cache that is behind, unless the member was created again.
+  if (reverted && template === record.revision && (generation > reverted.generation || generation === 1))
+    delete record.reverted;
 }
 
 const findLastCompleted = ({ history = [] }: ReleaseStatus): string | undefined =>
@@ -90,8 +106,7 @@ function isNew(draft: Draft, member: Member): boolean {
 }
 
 function classify({ released, previous }: MemberRecord, member: Member): MemberRecord['change'] {
-  const { template, stable, gate, kind, state } = member;
-  if (kind === 'ComputeNode' && state === 'Waiting' && template === stable) return 'Forward';
+  const { template, stable, gate } = member;
   if (template === released) return template === stable && gate === undefined ? undefined : 'Back';
   if (template === previous) return 'Back';
   return released === undefined && template === stable ? 'Created' : 'Forward';
@@ -146,7 +161,7 @@ function decideRollback(draft: Draft): void {
   );
   const isKnown = ({ clusters, members }: StageDraft): boolean =>
     clusters.every(({ state }) => state !== 'connecting') && members.every(({ id }) => records.get(id)?.revision);
-  if (!(wasCompleted || stages.every(isKnown))) return;
+  if (!(wasCompleted || status.abort?.requested || stages.every(isKnown))) return;
   status.rollback = true;
   announce(
     draft,
@@ -166,13 +181,18 @@ export function forgetOldRecords(draft: Draft): void {
 }
 
 /** Call in each plan of a completed version. A revision counts as released only while it is the member's stable one. */
-export function markReleased({ stages, records, status }: Draft): void {
-  for (const { id, stable } of stages.flatMap(({ allMembers }) => allMembers)) {
+export function markReleased(draft: Draft): void {
+  const { stages, records, status } = draft;
+  for (const member of stages.flatMap(({ allMembers }) => allMembers)) {
+    const { id, stable, template } = member;
     const record = records.get(id);
     if (record === undefined || stable === undefined || stable === record.released) continue;
     // A rollback must not make the version that it has left the target of the next one.
     const previous = stable === record.revision && !status.rollback ? record.released : undefined;
     if (stable === record.revision || stable === record.previous) Object.assign(record, { released: stable, previous });
+    // A user has let this edit through, so the next version's rollback must return to it.
+    else if (stable === template && isEdited(draft, member))
+      Object.assign(record, { revision: stable, released: stable });
   }
 }
 

@@ -66,7 +66,7 @@ function advanceStage(draft: Draft, stage: StageDraft): Wait | undefined {
   const fatal = failures.find((each) => each.stage?.spec.onFailure === 'abort');
   // An abort would either hurry a rollback that is failing, or bring back the version that it leaves.
   if (fatal !== undefined && !draft.status.rollback) {
-    startAbort(draft, fatal.message);
+    startAbort(draft, { message: fatal.message });
     return abortMembers(draft);
   }
   const failure = retries ?? failures[0] ?? findRevertedMembers(draft);
@@ -81,7 +81,7 @@ function findFreeze(draft: Draft): Wait | undefined {
     freeze && {
       reason: 'PausedByUser',
       message: freeze.message,
-      hint: `go on with ${commandFor(draft, 'resume')}`,
+      hint: `go on with ${commandFor(draft, 'resume', 'PausedByUser')}`,
       verbs: ['resume'],
     }
   );
@@ -142,7 +142,7 @@ function runPause(draft: Draft, { spec, status }: StageDraft): Wait | undefined 
     // Rounded up, so that the pause is never shorter than its duration.
     status.pauseStartTime ??= formatRfc3339(Math.ceil(draft.nowMs / 1000) * 1000);
     const { durationSeconds } = pause;
-    const resume = commandFor(draft, 'resume');
+    const resume = commandFor(draft, 'resume', 'PausedByStage');
     const undo = `or undo the stage with ${commandFor(draft, 'abort')}`;
     const subject = `Stage ${spec.name} is updated, and paused until`;
     if (durationSeconds === undefined) {

@@ -1,8 +1,9 @@
 /** Formats the parts of a Release's messages. */
-import { holdfastCommand } from '../rollout/command-text.ts';
+import { boundCommand } from '../rollout/command-text.ts';
 import type { RolloutCommand } from '../rollout/types.ts';
 import { truncateList, truncateText } from '../util/truncate.ts';
 import { type Draft, findCurrentStage } from './draft.ts';
+import type { ReleaseReason } from './reasons.ts';
 import type { Member } from './types.ts';
 
 const MAX_NAMED = 3;
@@ -18,21 +19,21 @@ export function listMembers(
   });
 }
 
+export const listIds = (ids: readonly string[]): string => truncateList(ids, MAX_NAMED, (id) => id);
+
 export const describeVersion = ({ version }: Member): string =>
   version === undefined ? 'none' : JSON.stringify(truncateText(version, 64));
 
-/** It names the version and the stage, so that it does nothing once it is out of date. */
-export function commandFor(draft: Draft, command: RolloutCommand): string {
-  const { release } = draft;
-  const stage = findCurrentStage(draft)?.spec.name;
-  const flags = [`--version ${release.spec.version}`, ...(stage === undefined ? [] : [`--stage ${stage}`])];
-  return `\`${holdfastCommand(command, release, ...flags)}\``;
+/** It names the version, the stage and the wait, so that it does nothing once it is out of date. */
+export function commandFor(draft: Draft, command: RolloutCommand, waitingFor?: ReleaseReason): string {
+  const position = { revision: draft.release.spec.version, stage: findCurrentStage(draft)?.spec.name, waitingFor };
+  return `\`${boundCommand(command, draft.release, position)}\``;
 }
 
 /** The ways on from a version that someone has rejected. None of them ships it. */
 export function hintAtOtherVersion({ release, status }: Draft): string {
   const canGoBack = !status.rollback && status.history?.some(({ outcome }) => outcome === 'Completed');
-  const rollback = holdfastCommand('rollback', release, `--version ${release.spec.version}`);
+  const rollback = boundCommand('rollback', release, { revision: release.spec.version });
   return `set a new spec.version${canGoBack ? `, or take this one back everywhere with \`${rollback}\`` : ''}`;
 }
 

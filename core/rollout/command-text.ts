@@ -39,6 +39,9 @@ export const holdfastCommand = (command: string, { kind, metadata }: Named, ...f
 /** What the sender of a command has seen. For a Release, `revision` is its version. */
 export type Position = Omit<StatusCommands, 'verbs'>;
 
+/** What these do depends on the wait, and one stage of a Release has several. */
+const WAIT_ENDING_VERBS: readonly string[] = ['resume', 'skip', 'retry'];
+
 /**
  * A command that is rejected once the object has left `position`, which is usually its `status.commands`:
  * `holdfast resume release/shards -n games --version 2 --stage test`, or `… --revision lobby-7d9f --step 1`.
@@ -46,13 +49,14 @@ export type Position = Omit<StatusCommands, 'verbs'>;
 export function boundCommand(
   command: string,
   object: Named,
-  position: Position | undefined,
+  position: (Position & { waitingFor?: string }) | undefined,
   ...flags: string[]
 ): string {
-  const { revision, step, stage } = position ?? {};
+  const { revision, step, stage, waitingFor } = position ?? {};
   const binding = [
     revision && `${object.kind === 'Release' ? '--version' : '--revision'} ${revision}`,
     stage ? `--stage ${stage}` : step !== undefined && `--step ${step}`,
+    object.kind === 'Release' && WAIT_ENDING_VERBS.includes(command) && waitingFor && `--waiting-for ${waitingFor}`,
   ];
   return holdfastCommand(command, object, ...flags, ...binding.flatMap((flag) => flag || []));
 }

@@ -72,6 +72,8 @@ export interface CommandInput {
   version?: string;
   /** For a Release: rejects the command unless its current stage has this name. */
   stage?: string;
+  /** For a Release: rejects the command unless this is the reason of its `Ready` condition. */
+  waitingFor?: string;
   /** Rejects the command if it could pass a failure that its sender has not seen. */
   unlessFailed?: true;
 }

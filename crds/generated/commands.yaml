@@ -94,6 +94,10 @@ spec:
                   message: The field stage applies only to a Release.
                   reason: FieldValueInvalid
                   fieldPath: .stage
+                - rule: "!has(self.waitingFor) || self.target.kind == 'Release'"
+                  message: The field waitingFor applies only to a Release.
+                  reason: FieldValueInvalid
+                  fieldPath: .waitingFor
                 - rule: "!has(self.version) || !has(self.revision) || self.version == self.revision"
                   message: The fields version and revision must be equal if both are set.
                   reason: FieldValueInvalid
@@ -187,12 +191,17 @@ spec:
                   minLength: 1
                   maxLength: 253
                 version:
-                  description: Rejects the command unless the Release has this version. With it, `resume` never passes a failure.
+                  description: Rejects the command unless the Release has this version. With it and `step`, `resume` never passes a failure.
                   type: string
                   minLength: 1
                   maxLength: 253
                 stage:
                   description: Rejects the command unless the Release is at the stage of this name. With it, `resume` never passes a failure.
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                waitingFor:
+                  description: Rejects the command unless this is the reason of the Release's condition `Ready`.
                   type: string
                   minLength: 1
                   maxLength: 253

@@ -655,6 +655,21 @@ spec:
                         description: The revision that this last version replaced, unless it was a rollback.
                         type: string
                         maxLength: 64
+                      reverted:
+                        description: Set when it returns to an earlier template, until it has `revision` again.
+                        type: object
+                        required:
+                          - generation
+                          - sameVersion
+                        properties:
+                          generation:
+                            type: integer
+                            description: Its `metadata.generation` at that time.
+                            minimum: 0
+                            format: int64
+                          sameVersion:
+                            type: boolean
+                            description: It kept the version annotation.
                       earlier:
                         description: Other revisions that it has had since.
                         maxItems: 4
@@ -852,6 +867,9 @@ spec:
                       type: string
                       maxLength: 4096
                       description: Who or what caused it.
+                    requested:
+                      description: A user sent it.
+                      type: boolean
                     delivered:
                       description: Every open rollout of the stage has been aborted.
                       type: boolean

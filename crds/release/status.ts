@@ -72,6 +72,13 @@ const memberRecordSchema = z.object({
     .describe('`Back` is a return to `released` or `previous`. Absent if this version does not change the member.'),
   released: word.optional().describe('Its revision in the last version that completed.'),
   previous: word.optional().describe('The revision that this last version replaced, unless it was a rollback.'),
+  reverted: z
+    .object({
+      generation: z.int().min(0).describe('Its `metadata.generation` at that time.'),
+      sameVersion: z.boolean().describe('It kept the version annotation.'),
+    })
+    .optional()
+    .describe('Set when it returns to an earlier template, until it has `revision` again.'),
   earlier: z.array(word).max(MAX_EARLIER_REVISIONS).optional().describe('Other revisions that it has had since.'),
 });
 
@@ -197,7 +204,10 @@ export const releaseStatusSchema = z.object({
   skipped: z.array(memberId).max(MAX_SKIPPED).optional().describe('What `skip` has passed in this version.'),
   freeze: stopSchema.optional().describe('Set by `pause` until `resume`. It outlasts the version.'),
   abort: stopSchema
-    .extend({ delivered: z.boolean().optional().describe('Every open rollout of the stage has been aborted.') })
+    .extend({
+      requested: z.boolean().optional().describe('A user sent it.'),
+      delivered: z.boolean().optional().describe('Every open rollout of the stage has been aborted.'),
+    })
     .optional()
     .describe('Set until `retry` or a new version.'),
   promoted: z.boolean().optional().describe('`promote` has turned off the hooks, pauses and windows of this version.'),

@@ -34,7 +34,7 @@ const KNOWN_COMMANDS = ROLLOUT_COMMANDS.join(', ');
 /** Call before the first await. */
 export function registerCommands(queue: QueuedCommand[]): void {
   for (const verb of ROLLOUT_COMMANDS) {
-    const description = `${DESCRIPTIONS[verb]}; {by?, reason?, version?, stage?, step?}, where stage is a name and step its index`;
+    const description = `${DESCRIPTIONS[verb]}; {by?, reason?, version?, stage?, step?, waitingFor?}, where stage is a name and step its index`;
     setHandler(commandSignal(verb), (message) => onSignal(queue, verb, message), { description });
     setHandler(commandUpdate(verb), (message) => onUpdate(queue, verb, message), { description });
   }

@@ -7117,6 +7117,10 @@ spec:
                   message: The field stage applies only to a Release.
                   reason: FieldValueInvalid
                   fieldPath: .stage
+                - rule: "!has(self.waitingFor) || self.target.kind == 'Release'"
+                  message: The field waitingFor applies only to a Release.
+                  reason: FieldValueInvalid
+                  fieldPath: .waitingFor
                 - rule: "!has(self.version) || !has(self.revision) || self.version == self.revision"
                   message: The fields version and revision must be equal if both are set.
                   reason: FieldValueInvalid
@@ -7210,12 +7214,17 @@ spec:
                   minLength: 1
                   maxLength: 253
                 version:
-                  description: Rejects the command unless the Release has this version. With it, `resume` never passes a failure.
+                  description: Rejects the command unless the Release has this version. With it and `step`, `resume` never passes a failure.
                   type: string
                   minLength: 1
                   maxLength: 253
                 stage:
                   description: Rejects the command unless the Release is at the stage of this name. With it, `resume` never passes a failure.
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                waitingFor:
+                  description: Rejects the command unless this is the reason of the Release's condition `Ready`.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -7976,6 +7985,21 @@ spec:
                         description: The revision that this last version replaced, unless it was a rollback.
                         type: string
                         maxLength: 64
+                      reverted:
+                        description: Set when it returns to an earlier template, until it has `revision` again.
+                        type: object
+                        required:
+                          - generation
+                          - sameVersion
+                        properties:
+                          generation:
+                            type: integer
+                            description: Its `metadata.generation` at that time.
+                            minimum: 0
+                            format: int64
+                          sameVersion:
+                            type: boolean
+                            description: It kept the version annotation.
                       earlier:
                         description: Other revisions that it has had since.
                         maxItems: 4
@@ -8173,6 +8197,9 @@ spec:
                       type: string
                       maxLength: 4096
                       description: Who or what caused it.
+                    requested:
+                      description: A user sent it.
+                      type: boolean
                     delivered:
                       description: Every open rollout of the stage has been aborted.
                       type: boolean

@@ -120,7 +120,7 @@ test('status waits out a window and a timed pause, and get tells when they end',
   expect(await holdfast('status release/shards --timeout 5s')).toMatch(/^5: /);
   await waitForReason('WaitingForWindow');
   expect(await holdfast('get release/shards')).toMatch(
-    /The next window of stage rest opens at \S+ \(in [56]h\) .*--stage rest$/,
+    /The next window of stage rest opens at \S+ \(in [56]h\) .*--stage rest .*--waiting-for .*WaitingForWindow$/,
   );
   expect(await holdfast('get releases')).toMatch(/ shards 2 Paused rest 1\/2 WaitingForWindow /);
   expect(await holdfast('skip release/shards --step 1 --by bo --reason urgent')).toMatch(/^0: /);

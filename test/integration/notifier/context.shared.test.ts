@@ -46,7 +46,7 @@ test('each message comes once, names the cluster, and does not suggest an aborte
   await operator.apply(release('2'));
   await receive(
     'Release ns/r started | Version 2',
-    'Release ns/r is paused | Next: holdfast resume release/r -n ns --version 2 --stage test | Version 2 | Stage test',
+    'Release ns/r is paused | Next: holdfast resume release/r -n ns --version 2 --stage test --waiting-for PausedByStage | Version 2 | Stage test',
   );
 
   await operator.holdfast('abort', 'release/r');

@@ -45,7 +45,7 @@ test('a Release sends its abort, pause and completion once, and its members only
       data: {
         stage: 'test',
         version: '3',
-        command: `holdfast resume release/shards -n ${operator.namespace} --version 3 --stage test`,
+        command: `holdfast resume release/shards -n ${operator.namespace} --version 3 --stage test --waiting-for PausedByStage`,
       },
     },
   ]);

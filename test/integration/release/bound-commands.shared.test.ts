@@ -27,7 +27,10 @@ test('the approval of one version does not pass the failed hook of the next', as
   await release('1', 'ReleaseCompleted');
   await release('2', 'PausedByStage');
   const approval = suggested(await run('get release/r'), 'resume');
-  expect(approval).toMatch(/ --version 2 --stage test$/);
+  expect(approval).toMatch(/ --version 2 --stage test --waiting-for PausedByStage$/);
+  await cluster.holdfast('pause', 'release/r');
+  expect(await run(approval)).toMatch(/^1: .* is PausedByUser, not PausedByStage/);
+  await cluster.holdfast('resume', 'release/r');
 
   await release('3', 'HookFailed');
   expect(await run(approval)).toMatch(/^1: .* of version 3, not 2/);

@@ -8,6 +8,14 @@ import { STAGES, serviceOf, Witness } from './witness.ts';
 
 const NAMES = ['a-1', 'a-2', 'b-1', 'b-2', 'b-3', 'c-1', 'c-2', 'c-3', 'c-4'];
 const AT_REST = { state: 'Current', gate: undefined, isAborted: false, cause: undefined } as const;
+/** As for a moment after an autoscaler's edit. */
+const UNOBSERVED = {
+  state: 'Pending',
+  gate: undefined,
+  revision: undefined,
+  template: undefined,
+  stable: undefined,
+} as const;
 
 interface Commit {
   version: string;
@@ -29,7 +37,8 @@ export class BadDay {
   readonly #trusted = new Set<string>();
   readonly #suggested: { version?: string; stage?: string }[] = [];
   #witness = new Witness();
-  #takenBack = new Set<string>();
+  /** The revision that each member was taken back from. */
+  #takenBack = new Map<string, string | undefined>();
   #isFrozen = false;
   #wasAborted = false;
   #serial = 10;
@@ -92,8 +101,9 @@ export class BadDay {
       this.#witness.observe(release, ({ id }) => this.#running.get(id) && `${serviceOf(id)}:${this.#running.get(id)}`);
     act();
     observe();
-    if (this.#random() < 0.15) release.crash();
-    else release.sync();
+    // No release can act on an edit that its member has yet to report.
+    if (this.#random() < 0.15 || /^(take back|apply|hotfix)/.test(name)) release.crash();
+    else release.sync(release.members.map((member) => (this.#random() < 0.02 ? { ...member, ...UNOBSERVED } : member)));
     this.trace.push(`${name}: ${release.status.version} ${release.position} ${release.sent.slice(sent)}`);
     this.seen.add(release.condition('Ready')?.reason ?? '');
     this.#suggested.push({ version: release.status.version, stage: release.status.currentStage });
@@ -162,13 +172,13 @@ export class BadDay {
     if (version === this.release.release.spec.version) return;
     this.release.editSpec({ version });
     this.#witness = new Witness();
-    this.#takenBack = new Set();
+    this.#takenBack = new Map();
     this.#wasAborted = false;
   }
 
   #edit(id: string, { version, revision }: Commit): void {
     const member = this.release.members.find((each) => each.id === id);
-    this.#takenBack.delete(id);
+    if (this.#takenBack.get(id) === revision) this.#takenBack.delete(id);
     this.release.set(id, { version });
     if (member === undefined || member.template === revision) return;
     this.release
@@ -182,7 +192,7 @@ export class BadDay {
     const isChanged = !this.#trusted.has(`${id} ${template}`) && this.#commits.at(-2)?.revision === revision;
     if (!isChanged || revision === undefined) return;
     this.#edit(id, { ...this.#head, revision });
-    this.#takenBack.add(id);
+    this.#takenBack.set(id, template);
   }
 
   /** Nothing can hold back the first revision of a workload. */
