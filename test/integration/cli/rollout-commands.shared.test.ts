@@ -64,7 +64,7 @@ describe.each(
     expect(ROLLOUT_COMMANDS.map((command) => [command, countDefinitions(command)])).toEqual(
       ROLLOUT_COMMANDS.map((command) => [command, 2]),
     );
-    expect(text).toContain('Ends the current pause; {by?, reason?, step?}');
+    expect(text).toContain('Ends the current pause; {by?, reason?, revision?, step?}');
   });
 
   test('while paused, rejects pause, retry and commands for another step', async () => {

@@ -59,3 +59,16 @@ spec:
   user: ana
   force: true
   notAfter: "2026-01-01T10:01:00Z"
+---
+apiVersion: holdfast.dev/v1alpha1
+kind: Command
+metadata:
+  name: shards-resume
+spec:
+  target: { kind: Release, name: shards }
+  verb: resume
+  user: ana
+  version: "1.42"
+  stage: test
+  waitingFor: PausedByStage
+  notAfter: "2026-01-01T10:01:00Z"

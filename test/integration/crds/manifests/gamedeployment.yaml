@@ -93,7 +93,7 @@ status:
       since: "2026-03-03T04:00:00Z"
       containerReason: CrashLoopBackOff
       warning: The pause could not be written
-  commands: { verbs: [pause, abort], revision: r2, step: 1 }
+  commands: { verbs: [pause, abort], revision: r2, step: 1, stage: test }
   prewarm: { phase: Pulling, desired: 3, succeeded: 1, failed: 0 }
   observedGeneration: 3
   replicas: 20

@@ -3,6 +3,7 @@ kind: Notifier
 metadata:
   name: ops
 spec:
+  clusterName: eu
   format: Slack
   secretName: ops-webhook
   events: [Failed, Aborted]

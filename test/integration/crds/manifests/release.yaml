@@ -31,7 +31,7 @@ status:
       since: "2026-03-03T04:00:00Z"
       containerReason: CrashLoopBackOff
       warning: The pause could not be written
-  commands: { verbs: [pause, abort], revision: r2, step: 1 }
+  commands: { verbs: [pause, abort], revision: r2, step: 1, stage: test }
   observedGeneration: 1
   version: "1.42"
   phase: Aborted
@@ -55,6 +55,10 @@ status:
       updating: 1
       failed: 1
       clusters: [{ name: local, members: 3, updated: 1, updating: 1, failed: 1 }]
+      images: [x7k2p, m4d8b]
+      untestedImages: [m4d8b]
+      interrupted: true
+      unchecked: false
       superseded: "1.41"
       startTime: "2026-01-02T03:04:05Z"
       nextWindowTime: "2026-01-02T03:04:05Z"
@@ -63,13 +67,25 @@ status:
       pauseStartTime: "2026-01-02T03:04:05Z"
       pauseEndTime: "2026-01-02T03:04:05Z"
       completionTime: "2026-01-02T03:04:05Z"
+  rollback: false
+  revisions:
+    - member: gamedeployment/test-1
+      revision: 65bb57b6b5
+      change: Forward
+      released: k9vk5j
+      previous: vnrcxjk
+      earlier: [zkvc7gg]
+      reverted: { generation: 3, sameVersion: true }
+  leftOutCount: 1
+  leftOut: [{ object: statefulset/chat, reason: UnsupportedKind, message: A StatefulSet cannot be a member }]
+  resuming: [{ member: gamedeployment/test-1, revision: test-1-65bb57b6b5, step: 1 }]
   unavailableClusters: [{ name: eu, reason: ClusterUnreachable, message: It does not respond }]
   admitted: [{ member: gamedeployment/test-1, cluster: local, uid: 7c1d, generation: 2, revision: test-1-65bb57b6b5 }]
   outages: [{ member: gamedeployment/test-3, since: "2026-01-02T03:04:05Z", upSince: "2026-01-02T03:04:35Z" }]
   retrying: [{ member: gamedeployment/test-2, afterCommand: 5f0c }]
   skipped: ["cluster:eu"]
   freeze: { time: "2026-01-02T03:04:05Z", message: Paused by ana }
-  abort: { time: "2026-01-02T03:04:05Z", message: Requested by ana, delivered: true }
+  abort: { time: "2026-01-02T03:04:05Z", message: Requested by ana, requested: true, delivered: true }
   promoted: true
   commandFailure: { member: gamedeployment/test-1, message: Forbidden, retryTime: "2026-01-02T03:04:05Z" }
   hookRuns: 1
@@ -84,4 +100,13 @@ status:
         by: ana,
         commandUid: 5f0c,
       }
-  history: [{ version: "1.41", outcome: Completed, startTime: "2026-01-02T03:04:05Z", endTime: "2026-01-02T03:04:05Z" }]
+  history:
+    [
+      {
+        version: "1.41",
+        outcome: Completed,
+        rollback: false,
+        startTime: "2026-01-02T03:04:05Z",
+        endTime: "2026-01-02T03:04:05Z",
+      },
+    ]
