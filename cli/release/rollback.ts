@@ -56,7 +56,7 @@ export function formatRollback(plan: RollbackPlan, dryRun: boolean): string {
   const { release, from, to } = plan;
   const subject = `release/${release.metadata.name}`;
   const freeze = release.status?.freeze;
-  const resume = boundCommand('resume', release, { revision: to });
+  const resume = boundCommand('resume', release, { revision: to, waitingFor: 'PausedByUser' });
   const hold = freeze ? [`A freeze holds the rollback until \`${resume}\`: ${freeze.message}`] : [];
   if (listEdited(plan).length === 0)
     return [`${subject} is already set back from version ${from} to ${to}: nothing to write.`, ...hold].join('\n');

@@ -107,7 +107,8 @@ export class MemberReplay {
   #findStartedImage({ before, after }: PodChange, { event }: CommittedWrite): string | undefined {
     const image = imageOf(after);
     if (!this.#startedImages.has(image)) return image;
-    if (this.isUpdating || (this.isGoingBack && this.#isAborted)) return undefined;
+    const isUndoing = this.#isAborted && (this.isGoingBack || this.#settledImage === this.image);
+    if (this.isUpdating || isUndoing) return undefined;
     if (this.#isSettledAtTemplate && imageOf(before?.object ?? after) === this.image) return undefined;
     // While a return waits, missing pods get the stable image.
     if (this.isGoingBack && before === undefined && this.#pods.length <= this.#replicas) return undefined;
