@@ -58,7 +58,8 @@ export function applyReleaseCommand(input: ReleaseInput, command: ReleaseCommand
   const stored = new Set(input.release.status?.admitted?.map(({ member }) => member));
   draft.status.admitted = draft.status.admitted?.filter(({ member }) => stored.has(member));
   addLogEntry(draft, { reason: command.verb, message: reason ? `${done} (${reason})` : done, by, commandUid });
-  const after = planDraft(createDraft({ ...input, release: { ...input.release, status: draft.status } }));
+  const commanded = { ...draft.status, revisions: [...draft.records.values()] };
+  const after = planDraft(createDraft({ ...input, release: { ...input.release, status: commanded } }));
   const response = `${done}. ${describeWait(after.wait)}`;
   const status = { ...after.status, lastCommand: { id: command.id, response } };
   return { plan: { ...after, status, isChanged: true, events: [...before.events, ...after.events] }, response };

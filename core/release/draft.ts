@@ -73,7 +73,7 @@ export interface Draft extends ReleaseInput {
   status: ReleaseStatus;
   stages: StageDraft[];
   unmatched: Member[];
-  /** Becomes `status.revisions`. By member ID. */
+  /** Becomes `status.revisions`. By member ID. These are shallow copies, so replace a field to change it. */
   records: Map<string, MemberRecord>;
   skipped: ReadonlySet<string>;
   events: StatusEvent[];
@@ -106,7 +106,8 @@ export const timeOf = ({ nowMs }: Pick<Draft, 'nowMs'>): string => formatRfc3339
 export function createDraft(input: ReleaseInput): Draft {
   const { spec, status: stored = {} } = input.release;
   const isNewVersion = stored.version !== spec.version;
-  const status = structuredClone(isNewVersion ? startVersion(input, stored) : stored);
+  const { revisions, ...position } = isNewVersion ? startVersion(input, stored) : stored;
+  const status: ReleaseStatus = structuredClone(position);
   const skipped = new Set(status.skipped);
   const usable = input.clusters.filter(({ name }) => !skipped.has(skipKey('cluster', name)));
   const isKept = ({ id, cluster }: Member): boolean => !skipped.has(id) && !skipped.has(skipKey('cluster', cluster));
@@ -126,7 +127,7 @@ export function createDraft(input: ReleaseInput): Draft {
   });
   status.stages = stages.map((stage) => stage.status);
   const unmatched = (byStage.get(-1) ?? []).filter(isKept);
-  const records = new Map(status.revisions?.map((record) => [record.member, record]));
+  const records = new Map(revisions?.map((record) => [record.member, { ...record }]));
   const draft: Draft = { ...input, status, stages, unmatched, records, skipped, events: [], orders: [] };
   if (isNewVersion) announceVersion(draft);
   return draft;

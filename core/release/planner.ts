@@ -62,13 +62,16 @@ export function planDraft(draft: Draft): ReleasePlan {
   const next = finishStatus(draft, reportLeftOut(draft, wait));
   return {
     status: next,
-    isChanged: !isStatusStored(release.status, next),
+    isChanged: !isUpToDate(release.status ?? {}, next),
     wait,
     events: draft.events,
     commands: planCommands(orders, sender),
     hookRuns: { create: draft.newHookRun ? [draft.newHookRun] : [], ...findUnwantedHookRuns(draft) },
   };
 }
+
+const isUpToDate = ({ revisions: old, ...stored }: ReleaseStatus, { revisions, ...next }: ReleaseStatus): boolean =>
+  old === revisions && isStatusStored(stored, next);
 
 const findFailedOrder = ({ orders, status }: Draft): Order | undefined =>
   orders.find(({ member }) => member.id === status.commandFailure?.member);

@@ -1,9 +1,10 @@
 /** Completes a Release's status with its counts and conditions, and announces what has changed. */
 import type { Condition } from '../../crds/kubernetes.ts';
 import { MAX_MEMBER_RECORDS } from '../../crds/release/constants.ts';
-import type { MemberCounts, ReleaseStatus } from '../../crds/release/status.ts';
+import type { MemberCounts, MemberRecord, ReleaseStatus } from '../../crds/release/status.ts';
 import { offerReleaseCommands } from '../outcome/commands.ts';
 import { listWaits } from '../outcome/waiting.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition, stampConditions } from '../util/conditions.ts';
 import type { StatusEvent } from '../workload/status/events.ts';
 import { listUpdating } from './admission.ts';
@@ -44,7 +45,6 @@ export function finishStatus(draft: Draft, wait: Wait): ReleaseStatus {
   const { status, release, nowMs } = draft;
   const previous = release.status ?? {};
   for (const stage of draft.stages) countMembers(draft, stage);
-  status.revisions = [...draft.records.values()].slice(-MAX_MEMBER_RECORDS);
   status.observedGeneration = release.metadata.generation;
   status.phase = PHASE_BY_REASON[wait.reason];
   status.currentStage = findCurrentStage(draft)?.spec.name;
@@ -64,7 +64,27 @@ export function finishStatus(draft: Draft, wait: Wait): ReleaseStatus {
   status.waiting = listWaits(status.conditions, () => ({ summary: summarizeWait(wait), verbs: wait.verbs }));
   status.commands = offerReleaseCommands(status);
   announceWait(draft, wait, carried);
-  return omitEmptyLists(status);
+  const revisions = listRecords(draft);
+  return { ...omitEmptyLists(status), ...(revisions && { revisions }) };
+}
+
+/**
+ * Returns the stored list itself if it is up to date. Each change of a member causes a plan, and serializing a thousand
+ * records would take most of its time.
+ */
+function listRecords({ records, release }: Draft): MemberRecord[] | undefined {
+  const stored = release.status?.revisions ?? [];
+  const next = [...records.values()].slice(-MAX_MEMBER_RECORDS);
+  const isStored = (record: MemberRecord, index: number): boolean => {
+    const old = stored[index];
+    const fields = Object.keys({ ...old, ...record }) as (keyof MemberRecord)[];
+    return (
+      fields.every((field) => record[field] === old?.[field]) ||
+      canonicalJson(omitEmptyLists(record)) === canonicalJson(old)
+    );
+  };
+  if (next.length === 0) return undefined;
+  return next.length === stored.length && next.every(isStored) ? stored : omitEmptyLists(next);
 }
 
 /**
@@ -139,7 +159,7 @@ function announceWait(draft: Draft, wait: Wait, previous: Condition[]): void {
 }
 
 /** The JSON round trip drops undefined fields, so that the result equals what the API server returns. */
-const omitEmptyLists = (status: ReleaseStatus): ReleaseStatus =>
+const omitEmptyLists = <T>(status: T): T =>
   JSON.parse(
     JSON.stringify(status, (_, value: unknown) => (Array.isArray(value) && value.length === 0 ? undefined : value)),
-  ) as ReleaseStatus;
+  ) as T;
