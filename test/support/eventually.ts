@@ -33,7 +33,8 @@ export async function eventually<T>(
     if (result.kind === 'value' && until(result.value)) return result.value as NonNullable<Exclude<T, false>>;
     if (result.kind !== 'timeout') last = result;
     const now = performance.now();
-    const leastMs = intervalMs ?? MIN_PAUSE_MS + (now - firstAt) / 10;
+    // A fake clock starts at 0, and pauses of 0 ms would keep it from ever advancing.
+    const leastMs = intervalMs ?? MIN_PAUSE_MS + Math.max(0, now - firstAt) / 10;
     const pauseMs = Math.min(Math.max(leastMs, 3 * (now - startedAt)), MAX_PAUSE_MS);
     if (now + pauseMs >= deadline)
       throw new Error(`gave up after ${HANG_LIMIT_MS} ms waiting until ${what}; ${describe(last)}`);

@@ -62,11 +62,14 @@ export class ControllerProcess {
     const earlyExit = this.exited.then((exit) =>
       Promise.reject(new Error(`it exited with ${exit.code ?? exit.signal}`)),
     );
-    const ready = eventually(`${readyUrl} returns 200`, () => respondsOk(readyUrl));
+    let hasFailed = false;
+    const ready = eventually(`${readyUrl} returns 200`, async () => hasFailed || (await respondsOk(readyUrl)));
     try {
       await Promise.race([ready, earlyExit]);
     } catch (cause) {
-      ready.catch(() => undefined);
+      // The poll would otherwise run on into the tests of later files.
+      hasFailed = true;
+      await ready.catch(() => undefined);
       throw new Error(`the controller did not become ready: ${(cause as Error).message}\n${this.tail()}`, { cause });
     }
   }
