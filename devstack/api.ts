@@ -22,7 +22,7 @@ type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
 export function connectApi(credentials: Credentials): { call: ApiCall; close: () => Promise<void> } {
   let agent: Agent | undefined;
   const call: ApiCall = async (method, path, body, contentType = defaultContentType(method)) => {
-    agent ??= new Agent({ connect: { ca: readFileSync(credentials.caFile, 'utf8') }, connections: 4 });
+    agent ??= new Agent({ connect: { ca: readCa(credentials.caFile) }, connections: 4 });
     const response = await request(credentials.server + path, {
       method,
       dispatcher: agent,
@@ -34,6 +34,13 @@ export function connectApi(credentials: Credentials): { call: ApiCall; close: ()
     return { status: response.statusCode, body: text.startsWith('{') ? JSON.parse(text) : text };
   };
   return { call, close: async () => agent?.destroy() };
+}
+
+/** The file is empty for a moment after it is created, and the agent would keep that content for good. */
+function readCa(path: string): string {
+  const text = readFileSync(path, 'utf8');
+  if (!text.trimEnd().endsWith('-----END CERTIFICATE-----')) throw new Error(`${path} is not complete yet`);
+  return text;
 }
 
 function defaultContentType(method: Method): string {
