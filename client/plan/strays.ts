@@ -1,6 +1,6 @@
 /** Finds what looks meant for a Release but is not held by it: in the input, and beside the Releases that the apply touches. */
 import { versionOf } from '../../core/preview/release.ts';
-import { findStray, resembles, type Stray, toUnknownRelease } from '../../core/release/strays.ts';
+import { findStray, resemblesRelease, type Stray, toUnknownRelease } from '../../core/release/strays.ts';
 import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
@@ -48,5 +48,5 @@ function isMeantFor({ metadata: { name }, spec, status }: Release, stray: Stray,
   const hasVersion = version !== undefined && [spec.version, status?.version].includes(version);
   if (written === undefined) return hasVersion || names.length === 1;
   if (names.includes(written)) return written === name;
-  return resembles(written, name) || (hasVersion && (written.startsWith(name) || name.startsWith(written)));
+  return resemblesRelease(written, name, hasVersion);
 }

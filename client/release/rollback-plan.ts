@@ -10,7 +10,7 @@ import type { Release } from '../../crds/release/release.ts';
 import { OperationError } from '../errors.ts';
 import { isHelmManaged } from '../plan/applier.ts';
 import { TRACKING_KEY } from '../plan/dry-run.ts';
-import { managedFieldsOf } from '../workload/managed-fields.ts';
+import { isArgoManaged } from '../plan/owners.ts';
 import type { MemberHistory } from './member-histories.ts';
 import type { VersionChoice } from './rollback-version.ts';
 
@@ -155,10 +155,7 @@ export function listEdited(plan: RollbackPlan, matches: (object: KubernetesObjec
 /** Before version 3, Argo CD tracks by a label that charts set too, so only its field manager shows it. */
 function isGitOpsManaged(object: KubernetesObject): boolean {
   const { labels, annotations } = object.metadata;
-  return (
-    Object.keys({ ...labels, ...annotations }).some((key) => TRACKING_KEY.test(key)) ||
-    managedFieldsOf(object).some(({ manager }) => manager.startsWith('argocd'))
-  );
+  return Object.keys({ ...labels, ...annotations }).some((key) => TRACKING_KEY.test(key)) || isArgoManaged(object);
 }
 
 function listWarnings(plan: RollbackPlan, gone: string[], excluded: string[]): string[] {

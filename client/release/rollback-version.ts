@@ -1,5 +1,6 @@
 /** Chooses the version that a Release goes back to, and the revision that each member had in it. */
 import { UserFacingError } from '../../core/errors.ts';
+import { findLastCompleted, type PastVersions, repeatsCompletedVersion } from '../../core/release/revisions.ts';
 import type { Release } from '../../crds/release/release.ts';
 import type { MemberRecord, ReleaseStatus } from '../../crds/release/status.ts';
 
@@ -14,11 +15,6 @@ export interface VersionChoice {
   /** By member ID. Undefined for a member that was created later. */
   revisions: Map<string, string | undefined>;
 }
-
-type PastVersions = NonNullable<ReleaseStatus['history']>;
-
-const findLastCompleted = (history: PastVersions): PastVersions[number] | undefined =>
-  history.findLast(({ outcome }) => outcome === 'Completed');
 
 /** `expected` is the version that the user means to undo. @throws UserFacingError if there is no safe way back. */
 export function chooseVersion(release: Release, expected: string | undefined): VersionChoice {
@@ -52,8 +48,7 @@ const hasChange = ({ revisions = [] }: ReleaseStatus, wanted: MemberRecord['chan
 
 /** Unlike `status.rollback`, this holds before the members have arrived. */
 function isReturn(status: ReleaseStatus): boolean {
-  const wasCompleted = status.history?.some((each) => each.version === status.version && each.outcome === 'Completed');
-  return !hasChange(status, 'Forward') && (wasCompleted === true || hasChange(status, 'Back'));
+  return !hasChange(status, 'Forward') && (repeatsCompletedVersion(status) || hasChange(status, 'Back'));
 }
 
 const revisionBefore = ({ released, previous }: MemberRecord, hasCompleted: boolean): string | undefined =>

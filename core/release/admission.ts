@@ -13,7 +13,7 @@ import {
   timeOf,
   type Wait,
 } from './draft.ts';
-import { isAtPauseStep, resumeMembers } from './member-steps.ts';
+import { listResumable, resumeMembers } from './member-steps.ts';
 import { isRecorded } from './revisions.ts';
 import { commandFor, listMembers } from './text.ts';
 import type { Member } from './types.ts';
@@ -127,7 +127,7 @@ function waitForPausedMembers(draft: Draft, { spec: { name } }: StageDraft, paus
     reason: 'PausedByMember',
     message: `Stage ${name} waits for a user to go on with ${listMembers(paused)}`,
   };
-  if (!paused.some((member) => isAtPauseStep(member) && isRecorded(draft, member))) return wait;
+  if (listResumable(draft, paused).length === 0) return wait;
   const hint = `end their pause steps with ${commandFor(draft, 'resume', 'PausedByMember')}, or those of the whole stage with ${commandFor(draft, 'skip', 'PausedByMember')}`;
   return { ...wait, hint, verbs: ['resume', 'skip'], skips: [skipKey('pauses', name)] };
 }

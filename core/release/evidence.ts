@@ -6,7 +6,7 @@ import { changeOf, hashImages, isRecorded, repeatStage } from './revisions.ts';
 import { commandFor, listMembers } from './text.ts';
 import type { Member } from './types.ts';
 
-const isWitness = ({ isServing, state }: Member): boolean => isServing && state !== 'Failed';
+const hasWorkingPod = ({ isServing, state }: Member): boolean => isServing && state !== 'Failed';
 
 const needsEvidence = ({ status, skipped }: Draft, { spec, members }: StageDraft): boolean =>
   !status.rollback && members.length > 0 && !skipped.has(skipKey('pods', spec.name));
@@ -20,20 +20,20 @@ const listChanging = (draft: Draft, index: number): Member[] =>
       (member) => changeOf(draft, member) === 'Forward' && isRecorded(draft, member) && member.state !== 'Failed',
     );
 
-/** Says what the stage's pods do not show. Call it once its members are updated. */
+/** Returns why the stage cannot pass. Call it once its members are updated. */
 export function findMissingEvidence(draft: Draft, stage: StageDraft): string | undefined {
   if (!needsEvidence(draft, stage)) return undefined;
   const subject = `No available pod of stage ${stage.spec.name} runs`;
   const changed = stage.members.filter((member) => changeOf(draft, member) === 'Forward');
   const relevant = changed.length > 0 ? changed : stage.members;
-  if (!relevant.some(isWitness))
+  if (!relevant.some(hasWorkingPod))
     return `${subject} version ${draft.status.version}: none in ${listMembers(relevant, () => undefined)}`;
   const repeated = changed.length === 0 ? listRepeatedChanges(draft, stage) : [];
   if (repeated.length > 0)
     return `${subject} the change that was taken back there, but still waits in ${listMembers(repeated, () => undefined)}`;
   // The template of a member that has just been edited no longer tells what its pods run.
   const known = new Set(stage.status.images);
-  if (!hashImages(stage.members.filter(isWitness)).every((image) => known.has(image))) return undefined;
+  if (!hashImages(stage.members.filter(hasWorkingPod)).every((image) => known.has(image))) return undefined;
   const untested = new Set(listUntestedImages(draft, stage));
   if (untested.size === 0) return undefined;
   const changing = listChanging(draft, stage.index);
@@ -56,13 +56,13 @@ function listRepeatedChanges(draft: Draft, { index, members }: StageDraft): Memb
  */
 export function listUntestedImages(draft: Draft, stage: StageDraft): string[] {
   if (!needsEvidence(draft, stage)) return [];
-  const vouching = stage.allMembers.filter((member) => isWitness(member) || draft.skipped.has(member.id));
+  const servingOrSkipped = stage.allMembers.filter((member) => hasWorkingPod(member) || draft.skipped.has(member.id));
   const before = draft.stages
     .slice(0, stage.index)
     .flatMap(({ status: { images = [], untestedImages = [] } }) =>
       images.filter((image) => !untestedImages.includes(image)),
     );
-  const tested = new Set([...hashImages(vouching), ...before]);
+  const tested = new Set([...hashImages(servingOrSkipped), ...before]);
   return (stage.status.images ?? []).filter((image) => !tested.has(image));
 }
 

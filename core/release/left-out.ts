@@ -10,7 +10,7 @@ import { formatStatusMessage } from '../workload/status/message.ts';
 import { listLeftBehind } from './completion.ts';
 import { clustersOf, type Draft, hasVersion, type StageDraft, skipKey, type Wait } from './draft.ts';
 import { listAhead } from './revisions.ts';
-import { resembles } from './strays.ts';
+import { resemblesRelease } from './strays.ts';
 import { describeVersion } from './text.ts';
 import type { ClusterView, Member, NamespaceSurvey, SurveyedStray } from './types.ts';
 
@@ -186,7 +186,6 @@ function isMeantForRelease(search: Search, cluster: string, survey: NamespaceSur
   if (written.toLowerCase() === name) return true;
   if (survey.releases === undefined || survey.releases.includes(written)) return false;
   // Any other name may be that of a Release in another cluster.
-  const isAlike =
-    resembles(written, name) || (hasSameVersion && (written.startsWith(name) || name.startsWith(written)));
+  const isAlike = resemblesRelease(written, name, hasSameVersion);
   return isStored || ((isAlike || wasMember) && isSettled(draft, cluster, stray.editedAtMs));
 }

@@ -4,12 +4,15 @@ import { isRecorded } from './revisions.ts';
 import type { Member } from './types.ts';
 
 /** Not a pause that the member's owner has set, which is theirs to end. */
-export const isAtPauseStep = ({ state, cause }: Member): boolean =>
+const isAtPauseStep = ({ state, cause }: Member): boolean =>
   state === 'Updating' && cause === 'PausedByCanaryPauseStep';
+
+export const listResumable = (draft: Draft, members: Member[]): Member[] =>
+  members.filter((member) => isAtPauseStep(member) && isRecorded(draft, member));
 
 /** Stores the pauses that the sender can see, so that `resume` ends no later one. Returns their members. */
 export function startResumes(draft: Draft, { members }: StageDraft): Member[] {
-  const paused = members.filter((member) => isAtPauseStep(member) && isRecorded(draft, member));
+  const paused = listResumable(draft, members);
   draft.status.resuming = paused.map(({ id, revision, step }) => ({ member: id, revision, step }));
   return paused;
 }
@@ -27,7 +30,7 @@ export function forgetEndedPauses({ status, stages }: Draft): void {
 
 /** Returns the members whose pauses are about to end. */
 export function resumeMembers(draft: Draft, { spec, members }: StageDraft): Member[] {
-  const paused = members.filter((member) => isAtPauseStep(member) && isRecorded(draft, member));
+  const paused = listResumable(draft, members);
   if (draft.status.rollback) return paused;
   const named = new Set(draft.status.resuming?.map(({ member }) => member));
   const resumed = paused.filter(({ id }) => named.has(id) || draft.skipped.has(skipKey('pauses', spec.name)));

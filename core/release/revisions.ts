@@ -80,7 +80,7 @@ function recordMember(draft: Draft, member: Member): void {
   else if (record.revision === template && state === 'Waiting') record.change ??= classify(record, member);
 }
 
-/** It is stored, because the member may next be scaled, fixed, deleted or out of reach, and none of that clears the version. */
+/** A return is stored, so that the halt lasts when the member is then scaled, edited, deleted or unreachable. */
 function recordReturn(draft: Draft, record: MemberRecord, member: Member): void {
   const { generation, template } = member;
   const { reverted } = record;
@@ -93,15 +93,22 @@ function recordReturn(draft: Draft, record: MemberRecord, member: Member): void 
     delete record.reverted;
 }
 
-const findLastCompleted = ({ history = [] }: ReleaseStatus): string | undefined =>
-  history.findLast(({ outcome }) => outcome === 'Completed')?.endTime;
+export type PastVersions = NonNullable<ReleaseStatus['history']>;
+
+export const findLastCompleted = (history: PastVersions = []): PastVersions[number] | undefined =>
+  history.findLast(({ outcome }) => outcome === 'Completed');
+
+export const repeatsCompletedVersion = ({ version, history = [] }: ReleaseStatus): boolean =>
+  history.some((past) => past.version === version && past.outcome === 'Completed');
 
 /** No version has completed with it, and it has no revision of an earlier one. */
 function isNew(draft: Draft, member: Member): boolean {
   const { status } = draft;
   const isOfPastVersion =
     !hasVersion(draft, member) && status.history?.some(({ version }) => version === member.version);
-  const sinceMs = Date.parse(status.completionTime ?? findLastCompleted(status) ?? status.startTime ?? '');
+  const sinceMs = Date.parse(
+    status.completionTime ?? findLastCompleted(status.history)?.endTime ?? status.startTime ?? '',
+  );
   return member.stable === member.template && !isOfPastVersion && member.createdAtMs >= sinceMs;
 }
 
@@ -152,16 +159,12 @@ function decideRollback(draft: Draft): void {
     return;
   }
   // After an abort, the return to the last completed version may have no pod left to change.
-  const isLastCompleted =
-    status.history?.findLast(({ outcome }) => outcome === 'Completed')?.version === status.version;
+  const isLastCompleted = findLastCompleted(status.history)?.version === status.version;
   const hasMember = [...records.values()].some(({ revision }) => revision !== undefined);
   if (status.rollback || !(hasChange(draft, 'Back') || (isLastCompleted && hasMember))) return;
-  const wasCompleted = status.history?.some(
-    ({ version, outcome }) => version === status.version && outcome === 'Completed',
-  );
   const isKnown = ({ clusters, members }: StageDraft): boolean =>
     clusters.every(({ state }) => state !== 'connecting') && members.every(({ id }) => records.get(id)?.revision);
-  if (!(wasCompleted || status.abort?.requested || stages.every(isKnown))) return;
+  if (!(repeatsCompletedVersion(status) || status.abort?.requested || stages.every(isKnown))) return;
   status.rollback = true;
   announce(
     draft,

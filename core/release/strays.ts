@@ -77,8 +77,12 @@ export const toUnknownRelease = (release: string, version?: string): Stray => ({
   version,
 });
 
-export const resembles = (written: string, name: string): boolean =>
+const resembles = (written: string, name: string): boolean =>
   written.toLowerCase() === name || findSimilar(written, [name]) !== undefined;
+
+/** A name that only shares a prefix with the Release's counts if the stray also has the Release's version. */
+export const resemblesRelease = (written: string, name: string, hasVersion: boolean): boolean =>
+  resembles(written, name) || (hasVersion && (written.startsWith(name) || name.startsWith(written)));
 
 /** The object and its nested templates, each with the prefix of its field paths. */
 function listLevels(level: Template | null | undefined, prefix: string): [string, Template][] {

@@ -1,9 +1,9 @@
 /** Records a Warning on each stray itself, so that it is reported even where no Release can name it. */
 import { listReleasesFor, type ReleasePorts } from '../../activities/release/ports.ts';
+import { releaseOf } from '../../core/release/label.ts';
 import { APPLY_GRACE_MS } from '../../core/release/left-out.ts';
 import { findStray, type Stray, toUnknownRelease } from '../../core/release/strays.ts';
 import type { MemberObject } from '../../core/release/types.ts';
-import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
@@ -38,8 +38,6 @@ export function warnAboutStrays(ports: Ports, stores: readonly StoreReader<Membe
     for (const stop of stops) stop();
   };
 }
-
-const releaseOf = ({ metadata }: MemberObject): string => metadata.labels?.[RELEASE_LABEL] ?? '';
 
 /**
  * Their Release exists only in other namespaces. It does not name them, because one tenant could then read another's

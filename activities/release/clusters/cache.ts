@@ -3,13 +3,12 @@
 import { createdAtMs, oldestFirst } from '../../../core/commands/lifetime.ts';
 import { lowestRevisionFirst } from '../../../core/deployment/replica-sets.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
-import { hasReleaseLabel } from '../../../core/release/label.ts';
+import { hasReleaseLabel, releaseOf } from '../../../core/release/label.ts';
 import type { MemberObject, MemberObjects } from '../../../core/release/types.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
 import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
 import type { Command } from '../../../crds/command.ts';
 import type { ReplicaSet } from '../../../crds/deployment.ts';
-import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import {
   computeNodes,
   deployments,
@@ -27,7 +26,6 @@ const MEMBER_TYPES: readonly ResourceType<MemberObject>[] = [
   computeNodes,
 ];
 
-const releaseOf = ({ metadata }: KubernetesObject): string => metadata.labels?.[RELEASE_LABEL] ?? '';
 const targetKey = (release: string, kind: string, name: string): string => `${release}/${kind}/${name}`;
 
 export class MemberCache {

@@ -1,9 +1,9 @@
 /** Caches what a Release needs to know about the workloads beside its members. Each is judged once, as it arrives. */
 import { isTerminating } from '../../../core/pods/predicates.ts';
-import { hasReleaseLabel } from '../../../core/release/label.ts';
+import { hasReleaseLabel, releaseOf } from '../../../core/release/label.ts';
 import { findStray, type Stray, toUnknownRelease } from '../../../core/release/strays.ts';
 import type { NamespaceSurvey, SurveyedStray } from '../../../core/release/types.ts';
-import { MEMBER_VERSION_ANNOTATION, RELEASE_LABEL } from '../../../core/well-known-keys.ts';
+import { MEMBER_VERSION_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { KubernetesObject, ObjectMeta } from '../../../crds/kubernetes.ts';
 import type { ResourceType } from '../../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
@@ -19,7 +19,7 @@ type WorkloadStore = StoreReader<KubernetesObject>;
 const notes = new WeakMap<KubernetesObject, { stray: Stray | undefined; editedAtMs: number }>();
 
 export const indexByRelease = (object: KubernetesObject): string[] =>
-  hasReleaseLabel(object) ? [object.metadata.labels?.[RELEASE_LABEL] ?? ''] : [];
+  hasReleaseLabel(object) ? [releaseOf(object)] : [];
 
 /** Only objects with the release label stay whole, and only those are in `RELEASE_INDEX`. */
 export const createWorkloadStore = <T extends KubernetesObject>(): ObjectStore<T> =>
