@@ -27,6 +27,16 @@ export const COMPUTE_NODE_BACKUP = {
   plural: 'computenodebackups',
   singular: 'computenodebackup',
 } as const;
+export const COMPUTE_BACKUP_REPOSITORY = {
+  kind: 'ComputeBackupRepository',
+  plural: 'computebackuprepositories',
+  singular: 'computebackuprepository',
+} as const;
+export const COMPUTE_BACKUP_SCHEDULE = {
+  kind: 'ComputeBackupSchedule',
+  plural: 'computebackupschedules',
+  singular: 'computebackupschedule',
+} as const;
 export const COMPUTE_DISK = { kind: 'ComputeDisk', plural: 'computedisks', singular: 'computedisk' } as const;
 export const COMPUTE_CLUSTER = {
   kind: 'ComputeCluster',

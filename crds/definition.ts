@@ -3,6 +3,8 @@
 import { createRequire } from 'node:module';
 import { API_VERSION_NAME, VERSION_ANNOTATION } from './api.ts';
 import { commandDefinition } from './command.ts';
+import { computeBackupRepositoryDefinition } from './compute/compute-backup-repository.ts';
+import { computeBackupScheduleDefinition } from './compute/compute-backup-schedule.ts';
 import { computeClusterDefinition } from './compute/compute-cluster.ts';
 import { computeDiskDefinition } from './compute/compute-disk.ts';
 import { computeNodeDefinition } from './compute/compute-node.ts';
@@ -31,6 +33,8 @@ export const KIND_DEFINITIONS: readonly KindDefinition[] = [
   computeClusterDefinition,
   computeDiskDefinition,
   computeNodeBackupDefinition,
+  computeBackupRepositoryDefinition,
+  computeBackupScheduleDefinition,
   commandDefinition,
   releaseDefinition,
   notifierDefinition,

@@ -4,6 +4,8 @@ import {
   API_GROUP,
   API_VERSION_NAME,
   COMMAND,
+  COMPUTE_BACKUP_REPOSITORY,
+  COMPUTE_BACKUP_SCHEDULE,
   COMPUTE_CLUSTER,
   COMPUTE_DISK,
   COMPUTE_GROUP,
@@ -19,6 +21,8 @@ import {
   RELEASE,
 } from '../crds/api.ts';
 import type { Command } from '../crds/command.ts';
+import type { ComputeBackupRepository } from '../crds/compute/compute-backup-repository.ts';
+import type { ComputeBackupSchedule } from '../crds/compute/compute-backup-schedule.ts';
 import type { ComputeCluster } from '../crds/compute/compute-cluster.ts';
 import type { ComputeDisk } from '../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../crds/compute/compute-node.ts';
@@ -143,6 +147,18 @@ export const computeDisks: ResourceType<ComputeDisk> = {
 };
 export const computeNodeBackups: ResourceType<ComputeNodeBackup> = {
   ...COMPUTE_NODE_BACKUP,
+  group: COMPUTE_GROUP,
+  version: API_VERSION_NAME,
+  namespaced: true,
+};
+export const computeBackupRepositories: ResourceType<ComputeBackupRepository> = {
+  ...COMPUTE_BACKUP_REPOSITORY,
+  group: COMPUTE_GROUP,
+  version: API_VERSION_NAME,
+  namespaced: true,
+};
+export const computeBackupSchedules: ResourceType<ComputeBackupSchedule> = {
+  ...COMPUTE_BACKUP_SCHEDULE,
   group: COMPUTE_GROUP,
   version: API_VERSION_NAME,
   namespaced: true,

@@ -4,6 +4,8 @@ import { ROLLOUT_COMMANDS } from '../core/rollout/types.ts';
 import {
   API_GROUP,
   COMMAND,
+  COMPUTE_BACKUP_REPOSITORY,
+  COMPUTE_BACKUP_SCHEDULE,
   COMPUTE_DISK,
   COMPUTE_GROUP,
   COMPUTE_NODE,
@@ -36,7 +38,17 @@ const SCALES = WORKLOADS.map((plural) => `${plural}/scale`);
 const VIEW_RULES: PolicyRule[] = [
   rule(API_GROUP, [...WORKLOADS, ...HOOKS, IMAGE_LOADER.plural], WATCH),
   rule(API_GROUP, SCALES, ['get']),
-  rule(COMPUTE_GROUP, [COMPUTE_NODE.plural, COMPUTE_DISK.plural, COMPUTE_NODE_BACKUP.plural], WATCH),
+  rule(
+    COMPUTE_GROUP,
+    [
+      COMPUTE_NODE.plural,
+      COMPUTE_DISK.plural,
+      COMPUTE_NODE_BACKUP.plural,
+      COMPUTE_BACKUP_REPOSITORY.plural,
+      COMPUTE_BACKUP_SCHEDULE.plural,
+    ],
+    WATCH,
+  ),
   rule(HOLDFAST_GROUP, [COMMAND.plural, RELEASE.plural, NOTIFIER.plural], WATCH),
 ];
 

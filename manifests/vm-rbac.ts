@@ -7,7 +7,16 @@ import {
   USED_BY_LABEL,
   VM_PRIORITY_CLASS,
 } from '../core/compute-node/names.ts';
-import { COMPUTE_CLUSTER, COMPUTE_DISK, COMPUTE_GROUP, COMPUTE_NODE, COMPUTE_NODE_BACKUP } from '../crds/api.ts';
+import { RESTIC_REPORT_ANNOTATION } from '../core/compute-node/restic/protocol.ts';
+import {
+  COMPUTE_BACKUP_REPOSITORY,
+  COMPUTE_BACKUP_SCHEDULE,
+  COMPUTE_CLUSTER,
+  COMPUTE_DISK,
+  COMPUTE_GROUP,
+  COMPUTE_NODE,
+  COMPUTE_NODE_BACKUP,
+} from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { object, policyObjects } from './objects.ts';
 import { boundRole, type PolicyRule, RBAC_GROUP, rule, WATCH } from './rbac.ts';
@@ -35,10 +44,18 @@ const VM_CLUSTER_RULES: PolicyRule[] = [
 export const VM_CONTROLLER_RULES: PolicyRule[] = [
   // The patch adds and removes the finalizer.
   rule(COMPUTE_GROUP, [COMPUTE_NODE.plural, COMPUTE_NODE_BACKUP.plural], [...WATCH, 'patch']),
-  rule(COMPUTE_GROUP, [COMPUTE_CLUSTER.plural], WATCH),
+  // For schedules, and for the snapshots that a repository gains and loses.
+  rule(COMPUTE_GROUP, [COMPUTE_NODE_BACKUP.plural], ['create', 'delete']),
   rule(
     COMPUTE_GROUP,
-    [COMPUTE_NODE, COMPUTE_NODE_BACKUP, COMPUTE_CLUSTER].map(({ plural }) => `${plural}/status`),
+    [COMPUTE_CLUSTER.plural, COMPUTE_BACKUP_REPOSITORY.plural, COMPUTE_BACKUP_SCHEDULE.plural],
+    WATCH,
+  ),
+  rule(
+    COMPUTE_GROUP,
+    [COMPUTE_NODE, COMPUTE_NODE_BACKUP, COMPUTE_CLUSTER, COMPUTE_BACKUP_REPOSITORY, COMPUTE_BACKUP_SCHEDULE].map(
+      ({ plural }) => `${plural}/status`,
+    ),
     ['update', 'patch'],
   ),
   rule(COMPUTE_GROUP, [COMPUTE_DISK.plural], [...WATCH, 'create', 'patch', 'delete']),
@@ -52,7 +69,7 @@ const VM_PRIORITY = {
   preemptionPolicy: 'Never',
   description: 'Keeps other pods from preempting a VM, which cannot move to another node.',
 };
-const WRITABLE_ANNOTATIONS = [POWER_STATUS_ANNOTATION, NODE_REPORT_ANNOTATION];
+const WRITABLE_ANNOTATIONS = [POWER_STATUS_ANNOTATION, NODE_REPORT_ANNOTATION, RESTIC_REPORT_ANNOTATION];
 /** Everything else that an update of a pod can change, apart from `managedFields`, which every write changes. */
 const READ_ONLY_FIELDS = [
   'spec',
@@ -120,7 +137,7 @@ function vmAgentPolicyObjects(): KubernetesObject[] {
     ],
     validations: [
       mayChangeOnly('the pod that its token is bound to', IS_OWN_POD),
-      mayChangeOnly(`the annotations ${WRITABLE_ANNOTATIONS.join(' and ')}`, IS_REST_UNCHANGED),
+      mayChangeOnly(`the annotations ${WRITABLE_ANNOTATIONS.join(', ')}`, IS_REST_UNCHANGED),
     ],
   });
 }

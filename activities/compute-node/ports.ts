@@ -1,6 +1,8 @@
 /** The dependencies of the ComputeNode activities. */
 
 import type { PlacementPolicy } from '../../core/compute-node/placement/types.ts';
+import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
+import type { ComputeBackupSchedule } from '../../crds/compute/compute-backup-schedule.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
@@ -19,8 +21,10 @@ export interface VmConfig {
 export interface VmPorts extends Pick<RecorderPorts, 'client' | 'recorder' | 'log' | 'nowMs'> {
   config: VmConfig;
   computeNodes: StoreReader<ComputeNode>;
-  /** Empty until the CRD is installed. */
+  /** These three are empty until their CRDs are installed. */
   backups: StoreReader<ComputeNodeBackup>;
+  repositories: StoreReader<ComputeBackupRepository>;
+  schedules: StoreReader<ComputeBackupSchedule>;
   clusters: ClusterRegistry;
   onPlacement(durationMs: number): void;
   onStatusWritten(before: ComputeNodeStatus | undefined, after: ComputeNodeStatus): void;

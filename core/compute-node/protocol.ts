@@ -7,6 +7,7 @@ import type { AttachedDisk } from '../../crds/compute/allocation.ts';
 import type { ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
 import type { VmImage } from '../../crds/compute/image.ts';
 import type { GuestProbe } from '../../crds/compute/readiness-probe.ts';
+import type { SnapshotReport, SnapshotRequest } from './snapshot.ts';
 import type { TransferReport, TransferRequest } from './transfer.ts';
 
 export type PowerMode = 'Soft' | 'Hard';
@@ -58,6 +59,7 @@ export interface PowerRequest {
    * `gracePeriodSeconds`.
    */
   transfer?: TransferRequest;
+  snapshot?: SnapshotRequest;
 }
 
 export const AGENT_STATES = [
@@ -102,6 +104,9 @@ export interface PowerStatus {
   /** Why the running qemu process cannot migrate live, whatever the spec says. */
   liveBlocker?: { reason: string; message: string };
   transfer?: TransferReport;
+  /** Absent for the agents before 0.4, which ignore `PowerRequest.snapshot`. */
+  canSnapshot?: boolean;
+  snapshot?: SnapshotReport;
 }
 
 /** The reason of state `failed` when `requireDisk` is set and there is no disk. */
@@ -151,6 +156,8 @@ export interface NodeReport {
   cpuFingerprint?: string;
   /** Why Bridge mode failed the node check. The node can still run VMs in User mode. */
   bridgeError?: string;
+  /** Absent for the agent images before 0.4. */
+  hasRestic?: boolean;
 }
 
 /** What a node offers to VMs. The images are those of its running node agent, so they are known to be on the node. */

@@ -5,6 +5,7 @@ import { conditionSchema } from '../condition.ts';
 import type { CustomResource, KindDefinition } from '../custom-resource.ts';
 import { count, listByKey, timestamp } from '../primitives.ts';
 import { withRules } from '../rule.ts';
+import { backupSnapshotSchema, resticId } from './backup-snapshot.ts';
 import { stepErrorSchema } from './compute-node-status.ts';
 import { MAX_DATA_DISKS } from './disks.ts';
 import { transferProgressSchema } from './migration.ts';
@@ -15,6 +16,16 @@ const message = z.string().max(4096);
 
 const specFields = {
   computeNode: dnsName.describe('Name of the running or stopped ComputeNode in this namespace. Immutable.'),
+  repository: dnsName
+    .optional()
+    .describe(
+      'A ComputeBackupRepository in this namespace, which gets the whole VM. Without it, a claim gets only the root disk. Immutable.',
+    ),
+  snapshot: resticId
+    .optional()
+    .describe(
+      'Set by Holdfast on a backup that it has found in the repository. Such an object never takes a backup. Immutable.',
+    ),
   storageClassName: dnsName
     .optional()
     .describe(
@@ -75,6 +86,8 @@ const statusSchema = z
     sizeGiB: count.optional().describe('Size of the root disk, rounded up. A restored VM has at least this size.'),
     firmware: z.enum(['BIOS', 'UEFI']).optional().describe("The firmware of the VM's latest boot."),
     source: sourceSchema.optional().describe('The VM at the time of the backup.'),
+    snapshot: backupSnapshotSchema.optional().describe('The backup in its repository, once it is complete.'),
+    pauseMs: count.optional().describe('How long the guest was paused for a backup to a repository.'),
     cluster: name.optional().describe('Name of the ComputeCluster that has the claim, or `local`.'),
     clusterUid: name.optional().describe("UID of that cluster's `kube-system` namespace."),
     claimName: name.optional().describe('The claim that has the backup, in the same namespace of that cluster.'),

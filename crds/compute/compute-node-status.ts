@@ -53,6 +53,14 @@ const activeCopySchema = z.object({
   role: z.enum(['Source', 'Target']).describe('`Source` while the VM is backed up, and `Target` while it is restored.'),
 });
 
+const restoreSchema = z.object({
+  id: name.describe('Identifies the restore across its attempts.'),
+  backup: name.describe('Name of the ComputeNodeBackup.'),
+  repository: name.describe('Name of its ComputeBackupRepository.'),
+  snapshot: name.describe("restic's ID of its snapshot."),
+  completedAt: timestamp.optional().describe('When all disks were in place. The guest does not boot before that.'),
+});
+
 export const stepErrorSchema = z.object({
   step: name.describe('The step that is being retried.'),
   reason: name.describe('Machine-readable cause, in CamelCase.'),
@@ -109,6 +117,7 @@ export const computeNodeStatusSchema = z
     activeCopy: activeCopySchema
       .optional()
       .describe('The backup or restore that is under way. Others, and moves, wait for it.'),
+    restore: restoreSchema.optional().describe('The latest restore from a repository.'),
     candidates: z
       .array(candidateSchema)
       .max(32)

@@ -69,6 +69,14 @@ spec:
                   message: The field computeNode is immutable.
                   reason: FieldValueInvalid
                   fieldPath: .computeNode
+                - rule: "has(self.repository) ? has(oldSelf.repository) && self.repository == oldSelf.repository : !has(oldSelf.repository)"
+                  message: The field repository is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .repository
+                - rule: "has(self.snapshot) ? has(oldSelf.snapshot) && self.snapshot == oldSelf.snapshot : !has(oldSelf.snapshot)"
+                  message: The field snapshot is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .snapshot
                 - rule: "has(self.storageClassName) ? has(oldSelf.storageClassName) && self.storageClassName == oldSelf.storageClassName : !has(oldSelf.storageClassName)"
                   message: The field storageClassName is immutable.
                   reason: FieldValueInvalid
@@ -82,6 +90,22 @@ spec:
                       message: The name must contain only lower case letters, digits, - and dots.
                       reason: FieldValueInvalid
                   description: Name of the running or stopped ComputeNode in this namespace. Immutable.
+                repository:
+                  description: A ComputeBackupRepository in this namespace, which gets the whole VM. Without it, a claim gets only the root disk. Immutable.
+                  type: string
+                  maxLength: 253
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
+                snapshot:
+                  description: Set by Holdfast on a backup that it has found in the repository. Such an object never takes a backup. Immutable.
+                  type: string
+                  maxLength: 64
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[0-9a-f]{64}$')
+                      message: The ID must be 64 lower case hexadecimal digits.
+                      reason: FieldValueInvalid
                 storageClassName:
                   description: StorageClass of the backup's claim, in the VM's cluster. Defaults to that cluster's default. Immutable.
                   type: string
@@ -184,6 +208,140 @@ spec:
                       items:
                         type: string
                         maxLength: 253
+                snapshot:
+                  description: The backup in its repository, once it is complete.
+                  type: object
+                  required:
+                    - id
+                    - takenAt
+                    - vm
+                    - files
+                  properties:
+                    id:
+                      type: string
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[0-9a-f]{64}$')
+                          message: The ID must be 64 lower case hexadecimal digits.
+                          reason: FieldValueInvalid
+                      description: restic's ID of the snapshot.
+                    takenAt:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: The instant that all disks show.
+                    vm:
+                      type: object
+                      required:
+                        - namespace
+                        - name
+                        - uuid
+                        - mac
+                        - manifest
+                        - claims
+                        - hasUserData
+                      description: What is needed to create the VM again.
+                      properties:
+                        namespace:
+                          type: string
+                          maxLength: 253
+                          description: Namespace of the ComputeNode.
+                        name:
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: The name must contain only lower case letters, digits, - and dots.
+                              reason: FieldValueInvalid
+                          description: Its name.
+                        uuid:
+                          type: string
+                          maxLength: 253
+                          description: Its UUID.
+                        mac:
+                          type: string
+                          maxLength: 253
+                          description: Its MAC address.
+                        manifest:
+                          type: string
+                          maxLength: 131072
+                          description: Its `labels` and `spec`, as JSON.
+                        claims:
+                          maxItems: 9
+                          type: array
+                          description: The claims of its disks.
+                          items:
+                            type: object
+                            required:
+                              - name
+                              - sizeBytes
+                              - volumeMode
+                              - accessModes
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 253
+                                description: Name of the claim.
+                              dataDisk:
+                                description: Name of the data disk in it. Absent for the root disk.
+                                type: string
+                                maxLength: 253
+                              sizeBytes:
+                                type: integer
+                                description: Its size.
+                                minimum: 0
+                                format: int64
+                              storageClassName:
+                                description: Its StorageClass.
+                                type: string
+                                maxLength: 253
+                              volumeMode:
+                                type: string
+                                enum:
+                                  - Filesystem
+                                  - Block
+                                description: Its volume mode.
+                              accessModes:
+                                maxItems: 4
+                                type: array
+                                description: Its access modes.
+                                items:
+                                  type: string
+                                  maxLength: 253
+                        hasUserData:
+                          type: boolean
+                          description: True if the snapshot has its user data.
+                    files:
+                      maxItems: 10
+                      type: array
+                      description: The disks and the UEFI variables.
+                      items:
+                        type: object
+                        required:
+                          - name
+                          - virtualBytes
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: Name of the file in the snapshot.
+                          virtualBytes:
+                            type: integer
+                            description: The size that the guest sees.
+                            minimum: 0
+                            format: int64
+                    problem:
+                      description: Why the snapshot cannot be restored.
+                      type: string
+                      enum:
+                        - Damaged
+                        - SnapshotMissing
+                pauseMs:
+                  description: How long the guest was paused for a backup to a repository.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
                 cluster:
                   description: Name of the ComputeCluster that has the claim, or `local`.
                   type: string

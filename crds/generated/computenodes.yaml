@@ -2064,6 +2064,36 @@ spec:
                         - Source
                         - Target
                       description: "`Source` while the VM is backed up, and `Target` while it is restored."
+                restore:
+                  description: The latest restore from a repository.
+                  type: object
+                  required:
+                    - id
+                    - backup
+                    - repository
+                    - snapshot
+                  properties:
+                    id:
+                      type: string
+                      maxLength: 253
+                      description: Identifies the restore across its attempts.
+                    backup:
+                      type: string
+                      maxLength: 253
+                      description: Name of the ComputeNodeBackup.
+                    repository:
+                      type: string
+                      maxLength: 253
+                      description: Name of its ComputeBackupRepository.
+                    snapshot:
+                      type: string
+                      maxLength: 253
+                      description: restic's ID of its snapshot.
+                    completedAt:
+                      description: When all disks were in place. The guest does not boot before that.
+                      type: string
+                      maxLength: 64
+                      format: date-time
                 candidates:
                   description: The clusters considered in the latest placement, best first.
                   maxItems: 32

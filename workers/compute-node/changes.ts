@@ -5,8 +5,10 @@ import type { Logger } from '../../activities/ports.ts';
 import { BACKUP_LABEL } from '../../core/compute-node/backup/names.ts';
 import { isUndecided } from '../../core/compute-node/migration/record.ts';
 import { NAME_LABEL } from '../../core/compute-node/names.ts';
+import { REPOSITORY_LABEL, RESTORES_LABEL } from '../../core/compute-node/restic/protocol.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { isNodeReady, isTerminating } from '../../core/pods/predicates.ts';
+import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
@@ -18,6 +20,8 @@ import type { StoreChange, StoreReader } from '../../kubernetes/store-reader.ts'
 export type VmChange =
   /** A ComputeNodeBackup or its pod has changed, or is gone. */
   | { kind: 'backup'; backup: ObjectRef }
+  /** A ComputeBackupRepository or any of its restic pods has changed, or is gone. */
+  | { kind: 'repository'; repository: ObjectRef }
   /** The ComputeNode, its pod or its budget has changed, or the ComputeNode is gone. */
   | { kind: 'modified' | 'pods' | 'deleted'; vm: ObjectRef }
   /** A cluster, a node, a disk or the free capacity has changed, which can affect any VM. */
@@ -50,6 +54,12 @@ export class VmChanges {
     this.#followInventory(backups, ({ status }) => status?.phase);
   }
 
+  followRepositories(repositories: StoreReader<ComputeBackupRepository>): void {
+    repositories.onChange(({ object }) =>
+      this.#listeners.emit(TOPIC, { kind: 'repository', repository: object.metadata }),
+    );
+  }
+
   follow({ nodes, pods, budgets, storage }: ClusterCache): void {
     this.#followInventory(nodes, (node) => [isNodeReady(node), node.spec, node.metadata.labels]);
     this.#followInventory(pods, ({ runtime, failedNodeAgent }) => runtime ?? failedNodeAgent);
@@ -67,10 +77,13 @@ export class VmChanges {
   }
 
   #emitForOwner({ metadata: { namespace, labels } }: KubernetesObject): void {
-    const name = labels?.[NAME_LABEL];
+    const name = labels?.[NAME_LABEL] ?? labels?.[RESTORES_LABEL];
     if (name !== undefined) this.#listeners.emit(TOPIC, { kind: 'pods', vm: { namespace, name } });
     const backup = labels?.[BACKUP_LABEL];
     if (backup !== undefined) this.#listeners.emit(TOPIC, { kind: 'backup', backup: { namespace, name: backup } });
+    const repository = labels?.[REPOSITORY_LABEL];
+    if (repository !== undefined)
+      this.#listeners.emit(TOPIC, { kind: 'repository', repository: { namespace, name: repository } });
   }
 
   listen(listener: (change: VmChange) => void): Unsubscribe {

@@ -42,7 +42,7 @@ export function addVmEventHandlers(options: VmHandlerOptions): Unsubscribe {
     else if (change.kind === 'deleted') enqueue(change.vm, change.kind);
     else if (change.kind === 'backup')
       for (const vm of listAffectedVms(ports, change.backup)) enqueueIfNeeded(options, vm, change.kind);
-    else enqueueIfNeeded(options, ports.computeNodes.get(change.vm), change.kind);
+    else if (change.kind !== 'repository') enqueueIfNeeded(options, ports.computeNodes.get(change.vm), change.kind);
   });
   const describeInventory = (): string => {
     const isUnreachable = (msSinceFresh = Number.POSITIVE_INFINITY): boolean =>

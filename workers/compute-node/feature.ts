@@ -1,4 +1,4 @@
-/** Registers ComputeNodes, ComputeClusters, ComputeDisks and ComputeNodeBackups. */
+/** Registers ComputeNodes, ComputeClusters, ComputeDisks, and backups with their repositories and schedules. */
 
 import { createVmActivities } from '../../activities/compute-node/activities.ts';
 import { createBackupActivities } from '../../activities/compute-node/backup/activities.ts';
@@ -6,10 +6,18 @@ import { BACKUP_INDEXES, VM_INDEXES } from '../../activities/compute-node/backup
 import { ClusterRegistry } from '../../activities/compute-node/clusters/registry.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
+import type { ComputeBackupSchedule } from '../../crds/compute/compute-backup-schedule.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { computeClusters, computeNodeBackups, computeNodes } from '../../kubernetes/resource-types.ts';
+import {
+  computeBackupRepositories,
+  computeBackupSchedules,
+  computeClusters,
+  computeNodeBackups,
+  computeNodes,
+} from '../../kubernetes/resource-types.ts';
 import { CLUSTER_LIMITS } from '../../kubernetes/response-limits.ts';
 import { VM_QUEUE } from '../../workflows/queues.ts';
 import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
@@ -38,7 +46,10 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
   ];
   const changes = new VmChanges(vms, members, log);
   const backups = caches.createStore<ComputeNodeBackup>({ indexes: BACKUP_INDEXES });
+  const repositories = caches.createStore<ComputeBackupRepository>({});
+  const schedules = caches.createStore<ComputeBackupSchedule>({});
   changes.followBackups(backups);
+  changes.followRepositories(repositories);
   const clusters = new ClusterRegistry({
     client,
     log,
@@ -57,7 +68,7 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
   onStop(() => clusters.stop());
   context.workloadStores.push(vms);
   await caches.whenSynced('ComputeNode');
-  const sources = { computeNodes: vms, backups, clusters };
+  const sources = { computeNodes: vms, backups, repositories, schedules, clusters };
   const ports: VmPorts = {
     client,
     log,
@@ -68,10 +79,14 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
     ...exposeVmMetrics(metrics.registry, metrics.mode, sources),
   };
   const { loops = [], leaderTasks = [] } = setUpComputeDisks(context, { ...ports, computeClusters: members });
-  const watchBackups = fillOnceInstalled(context, computeNodeBackups, backups);
+  const watches = [
+    fillOnceInstalled(context, computeNodeBackups, backups),
+    fillOnceInstalled(context, computeBackupRepositories, repositories),
+    fillOnceInstalled(context, computeBackupSchedules, schedules),
+  ];
   const activities = { ...createVmActivities(ports), ...createBackupActivities(ports) };
   return {
-    loops: [...loops, watchBackups],
+    loops: [...loops, ...watches],
     leaderTasks: [...leaderTasks, warnAboutBareSelectors(recorder, vms)],
     workers: () => [{ taskQueue: VM_QUEUE, activities, shutdownGraceTime: '10 seconds' }],
     controllers: () => [createVmController(ports, changes, members), createBackupController(ports, changes)],

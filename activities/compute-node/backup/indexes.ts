@@ -14,6 +14,8 @@ export const VM_INDEXES = {
 };
 
 export const BACKUP_INDEXES = {
+  repository: ({ metadata, spec }: ComputeNodeBackup): string[] => keysOf(metadata.namespace, spec.repository),
+  source: ({ metadata, spec }: ComputeNodeBackup): string[] => keysOf(metadata.namespace, spec.computeNode),
   computeNode: ({ metadata, spec, status }: ComputeNodeBackup): string[] =>
     keysOf(metadata.namespace, status?.completedAt === undefined ? spec.computeNode : status.transfer?.computeNode),
 };
@@ -27,6 +29,15 @@ export function listAffectedVms(ports: VmPorts, backup: ObjectRef): ComputeNode[
   const name = ports.backups.get(backup)?.spec.computeNode ?? '';
   return [ports.computeNodes.get({ namespace: backup.namespace, name }) ?? [], listVmsOf(ports, backup)].flat();
 }
+
+export const listBackupsIn = (
+  { backups }: Pick<VmPorts, 'backups'>,
+  repository: ObjectRef,
+): readonly ComputeNodeBackup[] => backups.byIndex('repository', `${repository.namespace}/${repository.name}`);
+
+/** Includes those of earlier VMs of the same name. */
+export const listBackupsOf = ({ backups }: Pick<VmPorts, 'backups'>, vm: ObjectRef): readonly ComputeNodeBackup[] =>
+  backups.byIndex('source', `${vm.namespace}/${vm.name}`);
 
 /** The incomplete backups of the VM, and the one that is being sent to it. */
 export const listBackupsFor = ({ backups }: VmPorts, vm: ObjectRef): readonly ComputeNodeBackup[] =>

@@ -5,6 +5,7 @@ import type { Instance } from '../../../core/compute-node/observation.ts';
 import { allocatableOf } from '../../../core/compute-node/placement/requests.ts';
 import type { NodeFailure, NodeInventory } from '../../../core/compute-node/placement/types.ts';
 import type { NodeRuntime } from '../../../core/compute-node/protocol.ts';
+import { REPOSITORY_LABEL } from '../../../core/compute-node/restic/protocol.ts';
 import { isNodeReady } from '../../../core/pods/predicates.ts';
 import type { KubernetesObject, Node } from '../../../crds/kubernetes.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
@@ -22,6 +23,8 @@ export class ClusterCache {
       failedNodeAgent: ({ spec, failedNodeAgent }) => (failedNodeAgent === undefined ? [] : [spec.nodeName ?? '']),
       instance: ({ metadata }) => [metadata.labels?.[INSTANCE_LABEL] ?? []].flat(),
       vm: ({ metadata: { namespace, labels } }) => (labels?.[NAME_LABEL] ? [`${namespace}/${labels[NAME_LABEL]}`] : []),
+      repository: ({ metadata: { namespace, labels } }) =>
+        labels?.[REPOSITORY_LABEL] ? [`${namespace}/${labels[REPOSITORY_LABEL]}`] : [],
       ...POD_DISK_INDEXES,
     },
   });

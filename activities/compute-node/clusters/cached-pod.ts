@@ -6,6 +6,7 @@ import type { FailedNodeAgent } from '../../../core/compute-node/node-failure.ts
 import { podRequests } from '../../../core/compute-node/placement/requests.ts';
 import type { Resources } from '../../../core/compute-node/placement/types.ts';
 import type { NodeRuntime } from '../../../core/compute-node/protocol.ts';
+import { REPOSITORY_LABEL } from '../../../core/compute-node/restic/protocol.ts';
 import { isTerminal } from '../../../core/pods/predicates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { readFailedNodeAgent, readNodeRuntime } from '../qemu/reports.ts';
@@ -24,7 +25,8 @@ export function trimPod(pod: CachedPod): CachedPod {
   const { name, namespace, uid, resourceVersion, labels = {} } = pod.metadata;
   const requests = podRequests(pod);
   const mountedDisks = isTerminal(pod) ? undefined : listMountedDisks(pod);
-  if ((labels[NAME_LABEL] ?? labels[BACKUP_LABEL]) !== undefined) return { ...pod, requests, mountedDisks };
+  if ((labels[NAME_LABEL] ?? labels[BACKUP_LABEL] ?? labels[REPOSITORY_LABEL]) !== undefined)
+    return { ...pod, requests, mountedDisks };
   const isNodeAgent = namespace === SYSTEM_NAMESPACE && labels[NODE_AGENT_LABEL] === 'true';
   return {
     metadata: { name, namespace, uid, resourceVersion },

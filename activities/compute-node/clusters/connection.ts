@@ -15,6 +15,7 @@ import { StaleTimer, WatchGroup } from '../../../kubernetes/watch-group.ts';
 import { ClusterBackups } from '../backup/objects.ts';
 import type { VmProvider } from '../provider.ts';
 import { QemuProvider } from '../qemu/provider.ts';
+import { ResticPods } from '../restic/pods.ts';
 import { ClusterCache } from './cache.ts';
 
 const CHECK_INTERVAL_MS = 1_000;
@@ -23,6 +24,7 @@ export class ClusterConnection {
   readonly cache = new ClusterCache();
   readonly provider: VmProvider;
   readonly backups: ClusterBackups;
+  readonly restic: ResticPods;
   /** The UID of kube-system. Undefined until the cluster has responded. */
   uid: string | undefined;
   /** The first error of the current outage. */
@@ -34,6 +36,7 @@ export class ClusterConnection {
   constructor(client: KubernetesClient) {
     this.provider = new QemuProvider(client, this.cache);
     this.backups = new ClusterBackups(client, this.cache);
+    this.restic = new ResticPods(client, this.cache);
     this.#running = this.#run(client);
   }
 

@@ -16,29 +16,15 @@ import { cutsPower } from '../../../core/compute-node/power.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
-import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { type Patch, strategicPatch } from '../../../kubernetes/patches.ts';
-import {
-  namespaces,
-  podDisruptionBudgets,
-  pods,
-  roleBindings,
-  secrets,
-  serviceAccounts,
-} from '../../../kubernetes/resource-types.ts';
+import { podDisruptionBudgets, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import type { ClusterCache } from '../clusters/cache.ts';
 import type { VmProvider } from '../provider.ts';
 import { VmDisks } from './disks.ts';
 import { withLimitRanges } from './limit-ranges.ts';
-import {
-  instanceMetadata,
-  isBudgetIntact,
-  renderAgentAccount,
-  renderAgentBinding,
-  renderDisruptionBudget,
-  renderSecret,
-} from './objects.ts';
+import { prepareNamespace } from './namespace.ts';
+import { instanceMetadata, isBudgetIntact, renderDisruptionBudget, renderSecret } from './objects.ts';
 import { readPowerStatus } from './reports.ts';
 import { ensure, remove, whenCached } from './writes.ts';
 
@@ -98,7 +84,7 @@ export class QemuProvider implements VmProvider {
   async create(vm: PlacedVm, instance: Instance, readUserData: () => Promise<Buffer | undefined>): Promise<void> {
     const { runtime } = instance;
     if (runtime === undefined) return;
-    await this.#prepareNamespace(vm.metadata.namespace ?? '');
+    await prepareNamespace(this.#client, vm.metadata.namespace ?? '');
     // The copy outlives the pod, so the user's Secret is needed only once.
     if ((await findObject(this.#client, secrets, instanceMetadata(vm))) === undefined)
       await ensure(this.#client, secrets, renderSecret(vm, await readUserData()));
@@ -124,17 +110,6 @@ export class QemuProvider implements VmProvider {
       const userData = secret.data?.[USER_DATA_KEY];
       return userData === undefined ? undefined : Buffer.from(userData, 'base64');
     });
-  }
-
-  async #prepareNamespace(name: string): Promise<void> {
-    try {
-      await ensure(this.#client, serviceAccounts, renderAgentAccount(name));
-    } catch (error) {
-      if (!isApiError(error, 'notFound')) throw error;
-      await ensure(this.#client, namespaces, { metadata: { name } });
-      await ensure(this.#client, serviceAccounts, renderAgentAccount(name));
-    }
-    await ensure(this.#client, roleBindings, renderAgentBinding(name));
   }
 
   async update(vm: PlacedVm, instance: Instance): Promise<void> {

@@ -42,6 +42,10 @@ const transferSchema = z.object({
   progress: transferProgressSchema.optional().catch(undefined),
 });
 
+const snapshotSchema = transferSchema
+  .omit({ progress: true })
+  .extend({ state: z.enum(['preparing', 'exported', 'failed']), pauseMs: count.optional() });
+
 const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
   state: z.enum(AGENT_STATES),
   reason: reason.optional(),
@@ -58,6 +62,8 @@ const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
   canTransfer: z.boolean().optional(),
   liveBlocker: z.object({ reason, message: shortText }).optional(),
   transfer: transferSchema.optional(),
+  canSnapshot: z.boolean().optional(),
+  snapshot: snapshotSchema.optional(),
 });
 
 /** The owner's fields end up in other objects. An invalid owner counts as absent, so that the node stays usable. */
@@ -81,6 +87,7 @@ const nodeReportSchema: z.ZodType<NodeReport> = z.object({
     .transform((text) => truncateText(text, MAX_FAILURE_LENGTH))
     .optional(),
   disks: z.array(localDiskSchema).optional(),
+  hasRestic: z.boolean().optional(),
 });
 
 export function parseAnnotation<T>({ metadata }: KubernetesObject, key: string, schema: z.ZodType<T>): T | undefined {

@@ -70,6 +70,13 @@ function containerDiskContainer(image: string, resources: ResourceInput): Contai
 
 const fromField = (name: string, fieldPath: string): object => ({ name, valueFrom: { fieldRef: { fieldPath } } });
 
+/** What a container needs to annotate its own pod. */
+export const OWN_POD_VARIABLES = [
+  fromField('POD_NAME', 'metadata.name'),
+  fromField('POD_NAMESPACE', 'metadata.namespace'),
+  fromField('POD_UID', 'metadata.uid'),
+];
+
 /** A sidecar, so that it outlives qemu when the pod is deleted and can record the shutdown. */
 function agentContainer({ runtime, resources, definition }: ContainerInput): Container {
   return {
@@ -78,12 +85,7 @@ function agentContainer({ runtime, resources, definition }: ContainerInput): Con
     image: runtime.agentImage,
     restartPolicy: 'Always',
     args: ['run', runtime.accelerator],
-    env: [
-      fromField('POD_NAME', 'metadata.name'),
-      fromField('POD_NAMESPACE', 'metadata.namespace'),
-      fromField('POD_UID', 'metadata.uid'),
-      fromField(AGENT_IMAGE_VARIABLE, `metadata.annotations['${AGENT_IMAGE_ANNOTATION}']`),
-    ],
+    env: [...OWN_POD_VARIABLES, fromField(AGENT_IMAGE_VARIABLE, `metadata.annotations['${AGENT_IMAGE_ANNOTATION}']`)],
     resources: agentResources(resources),
     securityContext: restrictedContext(),
     volumeMounts: [

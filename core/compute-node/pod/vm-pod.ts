@@ -117,7 +117,12 @@ function pullSecrets({ image, requireDisk }: VmDefinition, runtime: NodeRuntime)
 /** Most container runtimes give a block device the owner and mode that it has on the node: root and `disk`. */
 const DISK_GROUP = 6;
 
-export function securityContext({ network, dataDisks }: VmDefinition): object {
+export const securityContext = ({ network, dataDisks }: VmDefinition): object => ({
+  ...userContext(dataDisks),
+  sysctls: podSysctls(network),
+});
+
+export function userContext(dataDisks: VmDefinition['dataDisks']): object {
   return {
     runAsNonRoot: true,
     runAsUser: VM_USER,
@@ -126,6 +131,5 @@ export function securityContext({ network, dataDisks }: VmDefinition): object {
     ...(dataDisks?.some(({ volumeMode }) => volumeMode === 'Block') && { supplementalGroups: [DISK_GROUP] }),
     fsGroupChangePolicy: 'OnRootMismatch',
     seccompProfile: { type: 'RuntimeDefault' },
-    sysctls: podSysctls(network),
   };
 }

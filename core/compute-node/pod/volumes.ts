@@ -40,12 +40,12 @@ const dataVolumeName = (disk: string): string => `disk-${disk}`;
 export const dataDiskVolumes = (disks: AttachedDisk[] = []): object[] =>
   disks.map(({ name, claimName }) => claimVolume(dataVolumeName(name), claimName));
 
-export const dataDiskMounts = ({ dataDisks = [] }: VmDefinition): object[] =>
+export const dataDiskMounts = ({ dataDisks = [] }: Pick<VmDefinition, 'dataDisks'>): object[] =>
   dataDisks
     .filter(({ volumeMode }) => volumeMode === 'Filesystem')
     .map(({ name }) => ({ name: dataVolumeName(name), mountPath: dataDiskPath(name) }));
 
-export const dataDiskDevices = ({ dataDisks }: VmDefinition): object[] | undefined =>
+export const dataDiskDevices = ({ dataDisks }: Pick<VmDefinition, 'dataDisks'>): object[] | undefined =>
   dataDisks
     ?.filter(({ volumeMode }) => volumeMode === 'Block')
     .map(({ name }) => ({ name: dataVolumeName(name), devicePath: dataDiskPath(name) }));
@@ -58,6 +58,13 @@ export const annotationFile = (path: string, key: string): object => ({
 });
 
 export const secretVolume = (secretName: string): object => ({ name: MOUNTS.secret.name, secret: { secretName } });
+
+export const TOKEN_VOLUME = {
+  name: MOUNTS.token.name,
+  projected: {
+    sources: [{ serviceAccountToken: { path: 'token' } }, { configMap: { name: 'kube-root-ca.crt' } }],
+  },
+};
 
 export const commonVolumes = (secret: object): object[] => [
   { name: MOUNTS.run.name, emptyDir: { medium: 'Memory' } },
@@ -73,10 +80,5 @@ export const commonVolumes = (secret: object): object[] => [
       ],
     },
   },
-  {
-    name: MOUNTS.token.name,
-    projected: {
-      sources: [{ serviceAccountToken: { path: 'token' } }, { configMap: { name: 'kube-root-ca.crt' } }],
-    },
-  },
+  TOKEN_VOLUME,
 ];

@@ -6235,6 +6235,36 @@ spec:
                         - Source
                         - Target
                       description: "`Source` while the VM is backed up, and `Target` while it is restored."
+                restore:
+                  description: The latest restore from a repository.
+                  type: object
+                  required:
+                    - id
+                    - backup
+                    - repository
+                    - snapshot
+                  properties:
+                    id:
+                      type: string
+                      maxLength: 253
+                      description: Identifies the restore across its attempts.
+                    backup:
+                      type: string
+                      maxLength: 253
+                      description: Name of the ComputeNodeBackup.
+                    repository:
+                      type: string
+                      maxLength: 253
+                      description: Name of its ComputeBackupRepository.
+                    snapshot:
+                      type: string
+                      maxLength: 253
+                      description: restic's ID of its snapshot.
+                    completedAt:
+                      description: When all disks were in place. The guest does not boot before that.
+                      type: string
+                      maxLength: 64
+                      format: date-time
                 candidates:
                   description: The clusters considered in the latest placement, best first.
                   maxItems: 32
@@ -6736,6 +6766,14 @@ spec:
                   message: The field computeNode is immutable.
                   reason: FieldValueInvalid
                   fieldPath: .computeNode
+                - rule: "has(self.repository) ? has(oldSelf.repository) && self.repository == oldSelf.repository : !has(oldSelf.repository)"
+                  message: The field repository is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .repository
+                - rule: "has(self.snapshot) ? has(oldSelf.snapshot) && self.snapshot == oldSelf.snapshot : !has(oldSelf.snapshot)"
+                  message: The field snapshot is immutable.
+                  reason: FieldValueInvalid
+                  fieldPath: .snapshot
                 - rule: "has(self.storageClassName) ? has(oldSelf.storageClassName) && self.storageClassName == oldSelf.storageClassName : !has(oldSelf.storageClassName)"
                   message: The field storageClassName is immutable.
                   reason: FieldValueInvalid
@@ -6749,6 +6787,22 @@ spec:
                       message: The name must contain only lower case letters, digits, - and dots.
                       reason: FieldValueInvalid
                   description: Name of the running or stopped ComputeNode in this namespace. Immutable.
+                repository:
+                  description: A ComputeBackupRepository in this namespace, which gets the whole VM. Without it, a claim gets only the root disk. Immutable.
+                  type: string
+                  maxLength: 253
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
+                snapshot:
+                  description: Set by Holdfast on a backup that it has found in the repository. Such an object never takes a backup. Immutable.
+                  type: string
+                  maxLength: 64
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[0-9a-f]{64}$')
+                      message: The ID must be 64 lower case hexadecimal digits.
+                      reason: FieldValueInvalid
                 storageClassName:
                   description: StorageClass of the backup's claim, in the VM's cluster. Defaults to that cluster's default. Immutable.
                   type: string
@@ -6851,6 +6905,140 @@ spec:
                       items:
                         type: string
                         maxLength: 253
+                snapshot:
+                  description: The backup in its repository, once it is complete.
+                  type: object
+                  required:
+                    - id
+                    - takenAt
+                    - vm
+                    - files
+                  properties:
+                    id:
+                      type: string
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[0-9a-f]{64}$')
+                          message: The ID must be 64 lower case hexadecimal digits.
+                          reason: FieldValueInvalid
+                      description: restic's ID of the snapshot.
+                    takenAt:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: The instant that all disks show.
+                    vm:
+                      type: object
+                      required:
+                        - namespace
+                        - name
+                        - uuid
+                        - mac
+                        - manifest
+                        - claims
+                        - hasUserData
+                      description: What is needed to create the VM again.
+                      properties:
+                        namespace:
+                          type: string
+                          maxLength: 253
+                          description: Namespace of the ComputeNode.
+                        name:
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: The name must contain only lower case letters, digits, - and dots.
+                              reason: FieldValueInvalid
+                          description: Its name.
+                        uuid:
+                          type: string
+                          maxLength: 253
+                          description: Its UUID.
+                        mac:
+                          type: string
+                          maxLength: 253
+                          description: Its MAC address.
+                        manifest:
+                          type: string
+                          maxLength: 131072
+                          description: Its `labels` and `spec`, as JSON.
+                        claims:
+                          maxItems: 9
+                          type: array
+                          description: The claims of its disks.
+                          items:
+                            type: object
+                            required:
+                              - name
+                              - sizeBytes
+                              - volumeMode
+                              - accessModes
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 253
+                                description: Name of the claim.
+                              dataDisk:
+                                description: Name of the data disk in it. Absent for the root disk.
+                                type: string
+                                maxLength: 253
+                              sizeBytes:
+                                type: integer
+                                description: Its size.
+                                minimum: 0
+                                format: int64
+                              storageClassName:
+                                description: Its StorageClass.
+                                type: string
+                                maxLength: 253
+                              volumeMode:
+                                type: string
+                                enum:
+                                  - Filesystem
+                                  - Block
+                                description: Its volume mode.
+                              accessModes:
+                                maxItems: 4
+                                type: array
+                                description: Its access modes.
+                                items:
+                                  type: string
+                                  maxLength: 253
+                        hasUserData:
+                          type: boolean
+                          description: True if the snapshot has its user data.
+                    files:
+                      maxItems: 10
+                      type: array
+                      description: The disks and the UEFI variables.
+                      items:
+                        type: object
+                        required:
+                          - name
+                          - virtualBytes
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: Name of the file in the snapshot.
+                          virtualBytes:
+                            type: integer
+                            description: The size that the guest sees.
+                            minimum: 0
+                            format: int64
+                    problem:
+                      description: Why the snapshot cannot be restored.
+                      type: string
+                      enum:
+                        - Damaged
+                        - SnapshotMissing
+                pauseMs:
+                  description: How long the guest was paused for a backup to a repository.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
                 cluster:
                   description: Name of the ComputeCluster that has the claim, or `local`.
                   type: string
@@ -6978,6 +7166,459 @@ spec:
                       format: date-time
                 conditions:
                   description: "`Ready` while a VM can be restored from the backup, and `Stalled` if it has failed or is lost."
+                  maxItems: 8
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                    properties:
+                      type:
+                        type: string
+                        minLength: 1
+                        maxLength: 316
+                        description: Type of the condition, such as `Ready`.
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                        description: "`True`, `False` or `Unknown`."
+                      reason:
+                        description: Machine-readable reason for the status, in CamelCase.
+                        type: string
+                        maxLength: 1024
+                      message:
+                        description: Human-readable explanation of the status.
+                        type: string
+                        maxLength: 32768
+                      lastTransitionTime:
+                        description: Time at which the condition last changed its status.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                      observedGeneration:
+                        description: The `metadata.generation` that the condition was computed from.
+                        type: integer
+                        minimum: 0
+                        format: int64
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: computebackuprepositories.compute.holdfast.dev
+  annotations:
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  group: compute.holdfast.dev
+  names:
+    kind: ComputeBackupRepository
+    listKind: ComputeBackupRepositoryList
+    plural: computebackuprepositories
+    singular: computebackuprepository
+  scope: Namespaced
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      additionalPrinterColumns:
+        - name: PHASE
+          type: string
+          jsonPath: .status.phase
+        - name: REASON
+          type: string
+          jsonPath: .status.reason
+        - name: BACKUPS
+          type: integer
+          jsonPath: .status.snapshots
+        - name: VERIFIED
+          type: date
+          jsonPath: .status.verifiedAt
+        - name: AGE
+          type: date
+          jsonPath: .metadata.creationTimestamp
+        - name: MESSAGE
+          type: string
+          jsonPath: .status.message
+          priority: 1
+      subresources:
+        status: {}
+      schema:
+        openAPIV3Schema:
+          description: ComputeBackupRepository is a restic repository on S3-compatible storage. Its snapshots are listed as ComputeNodeBackups. Deleting it keeps the data.
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+              properties:
+                name:
+                  type: string
+                  maxLength: 63
+            spec:
+              description: Specification of the ComputeBackupRepository.
+              type: object
+              required:
+                - url
+                - secretName
+              properties:
+                url:
+                  type: string
+                  maxLength: 1024
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^s3:https?://[^/@?#\s]+/[-._a-zA-Z0-9][-._/a-zA-Z0-9]*$')
+                      message: The URL must have the form s3:https://HOST/BUCKET or s3:https://HOST/BUCKET/PATH, without credentials.
+                      reason: FieldValueInvalid
+                  description: Location of the restic repository, such as `s3:https://s3.example.com/vms/team`.
+                secretName:
+                  type: string
+                  maxLength: 253
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
+                  description: A Secret in this namespace with `RESTIC_PASSWORD`, `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. It may also have `AWS_DEFAULT_REGION` and `ca.crt`.
+                readOnly:
+                  default: false
+                  description: If true, Holdfast only lists and restores backups, and never writes to the bucket.
+                  type: boolean
+            status:
+              description: Most recently observed state. Written by the controller.
+              default:
+                observedGeneration: -1
+                phase: Pending
+                reason: WaitingForController
+                message: Waiting for a controller that runs with --vms (chart value vm.enabled)
+              type: object
+              properties:
+                observedGeneration:
+                  description: The `metadata.generation` that this status reflects.
+                  type: integer
+                  minimum: -1
+                  format: int64
+                phase:
+                  description: "`Ready` once all snapshots are listed, and `Failed` while the repository cannot be read."
+                  type: string
+                  enum:
+                    - Pending
+                    - Ready
+                    - Failed
+                reason:
+                  description: Machine-readable cause of the phase, in CamelCase.
+                  type: string
+                  maxLength: 253
+                message:
+                  description: Human-readable cause of the phase.
+                  type: string
+                  maxLength: 4096
+                repositoryId:
+                  description: restic's ID of the repository. With this field, the repository is never initialized again.
+                  type: string
+                  maxLength: 253
+                snapshots:
+                  description: The number of backups in the repository.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                listedAt:
+                  description: When all snapshots were last listed.
+                  type: string
+                  maxLength: 64
+                  format: date-time
+                verifiedAt:
+                  description: When all data was last read back.
+                  type: string
+                  maxLength: 64
+                  format: date-time
+                task:
+                  description: The listing or maintenance that is under way.
+                  type: object
+                  required:
+                    - id
+                    - isExclusive
+                    - since
+                  properties:
+                    id:
+                      type: string
+                      maxLength: 253
+                      description: Identifies this attempt.
+                    isExclusive:
+                      type: boolean
+                      description: True if it locks the repository. New backups wait for it.
+                    since:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: When it began.
+                stepError:
+                  description: Why the next step cannot complete.
+                  type: object
+                  required:
+                    - step
+                    - reason
+                    - message
+                  properties:
+                    step:
+                      type: string
+                      maxLength: 253
+                      description: The step that is being retried.
+                    reason:
+                      type: string
+                      maxLength: 253
+                      description: Machine-readable cause, in CamelCase.
+                    message:
+                      type: string
+                      maxLength: 4096
+                      description: Human-readable cause.
+                    since:
+                      description: Time of the first of these failures.
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                conditions:
+                  description: Conditions of the repository, such as `Ready`.
+                  maxItems: 8
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                    properties:
+                      type:
+                        type: string
+                        minLength: 1
+                        maxLength: 316
+                        description: Type of the condition, such as `Ready`.
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                        description: "`True`, `False` or `Unknown`."
+                      reason:
+                        description: Machine-readable reason for the status, in CamelCase.
+                        type: string
+                        maxLength: 1024
+                      message:
+                        description: Human-readable explanation of the status.
+                        type: string
+                        maxLength: 32768
+                      lastTransitionTime:
+                        description: Time at which the condition last changed its status.
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                      observedGeneration:
+                        description: The `metadata.generation` that the condition was computed from.
+                        type: integer
+                        minimum: 0
+                        format: int64
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: computebackupschedules.compute.holdfast.dev
+  annotations:
+    app.kubernetes.io/version: 0.4.0
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+spec:
+  group: compute.holdfast.dev
+  names:
+    kind: ComputeBackupSchedule
+    listKind: ComputeBackupScheduleList
+    plural: computebackupschedules
+    singular: computebackupschedule
+  scope: Namespaced
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      additionalPrinterColumns:
+        - name: REPOSITORY
+          type: string
+          jsonPath: .spec.repository
+        - name: CRON
+          type: string
+          jsonPath: .spec.cron
+        - name: AGE
+          type: date
+          jsonPath: .metadata.creationTimestamp
+      subresources:
+        status: {}
+      schema:
+        openAPIV3Schema:
+          description: ComputeBackupSchedule backs up VMs to a repository at set times, and removes their old backups. Deleting it keeps the backups.
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+              properties:
+                name:
+                  type: string
+                  maxLength: 63
+            spec:
+              description: Specification of the ComputeBackupSchedule.
+              type: object
+              required:
+                - repository
+                - cron
+              properties:
+                repository:
+                  type: string
+                  maxLength: 253
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
+                  description: Name of a ComputeBackupRepository in this namespace.
+                selector:
+                  description: Selects ComputeNodes of this namespace by their labels. Defaults to all.
+                  type: object
+                  properties:
+                    matchLabels:
+                      description: Labels that a pod must have, with exactly these values.
+                      type: object
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(key, key.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && key.indexOf('/') <= 253)
+                          message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                          reason: FieldValueInvalid
+                      additionalProperties:
+                        default: ""
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                            message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                            reason: FieldValueInvalid
+                    matchExpressions:
+                      description: Label requirements that a pod must all meet, in addition to `matchLabels`.
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: object
+                        required:
+                          - key
+                          - operator
+                        x-kubernetes-validations:
+                          - rule: (self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)
+                            message: In and NotIn need values; Exists and DoesNotExist take none.
+                            reason: FieldValueInvalid
+                            fieldPath: .values
+                        properties:
+                          key:
+                            type: string
+                            minLength: 1
+                            maxLength: 317
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$') && self.indexOf('/') <= 253
+                                message: The key of a label must be at most 63 letters, digits, -, _ and ., such as tier, optionally prefixed with a DNS name and a slash.
+                                reason: FieldValueInvalid
+                            description: The label key that the requirement applies to.
+                          operator:
+                            type: string
+                            enum:
+                              - In
+                              - NotIn
+                              - Exists
+                              - DoesNotExist
+                            description: "Relation of the label to `values`: `In`, `NotIn`, `Exists` or `DoesNotExist`."
+                          values:
+                            description: Label values. Must be non-empty for `In` and `NotIn`, and empty for `Exists` and `DoesNotExist`.
+                            maxItems: 256
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 63
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$')
+                                  message: The value of a label must contain only letters, digits, -, _ and ., and must start and end with a letter or digit unless it is empty.
+                                  reason: FieldValueInvalid
+                cron:
+                  type: string
+                  minLength: 1
+                  maxLength: 128
+                  description: When to take backups, such as `0 4 * * *`.
+                timeZone:
+                  default: UTC
+                  description: An IANA name, such as `Europe/Berlin`.
+                  type: string
+                  minLength: 1
+                  maxLength: 64
+                keep:
+                  description: Which of each VM's backups stay. Defaults to all. A VM's newest good backup always stays.
+                  type: object
+                  properties:
+                    last:
+                      description: Keeps so many of the newest backups.
+                      type: integer
+                      minimum: 1
+                      maximum: 1000
+                      format: int32
+                    daily:
+                      description: Keeps the newest backup of each of the last so many days that have one.
+                      type: integer
+                      minimum: 1
+                      maximum: 1000
+                      format: int32
+                    weekly:
+                      description: Keeps the newest backup of each of the last so many weeks that have one.
+                      type: integer
+                      minimum: 1
+                      maximum: 1000
+                      format: int32
+                    monthly:
+                      description: Keeps the newest backup of each of the last so many months that have one.
+                      type: integer
+                      minimum: 1
+                      maximum: 1000
+                      format: int32
+                storageClassName:
+                  description: The `storageClassName` of each backup.
+                  type: string
+                  maxLength: 253
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                      message: The name must contain only lower case letters, digits, - and dots.
+                      reason: FieldValueInvalid
+            status:
+              description: Most recently observed state. Written by the controller.
+              default:
+                observedGeneration: -1
+              type: object
+              properties:
+                observedGeneration:
+                  description: The `metadata.generation` that this status reflects.
+                  type: integer
+                  minimum: -1
+                  format: int64
+                conditions:
+                  description: Conditions of the schedule, such as `Ready`.
                   maxItems: 8
                   type: array
                   x-kubernetes-list-type: map

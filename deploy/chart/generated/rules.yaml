@@ -444,7 +444,16 @@ vms:
   - apiGroups:
       - compute.holdfast.dev
     resources:
+      - computenodebackups
+    verbs:
+      - create
+      - delete
+  - apiGroups:
+      - compute.holdfast.dev
+    resources:
       - computeclusters
+      - computebackuprepositories
+      - computebackupschedules
     verbs:
       - get
       - list
@@ -455,6 +464,8 @@ vms:
       - computenodes/status
       - computenodebackups/status
       - computeclusters/status
+      - computebackuprepositories/status
+      - computebackupschedules/status
     verbs:
       - update
       - patch

@@ -33,6 +33,8 @@ rules:
       - computenodes
       - computedisks
       - computenodebackups
+      - computebackuprepositories
+      - computebackupschedules
     verbs:
       - get
       - list

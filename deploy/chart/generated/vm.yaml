@@ -30,8 +30,8 @@ spec:
     - expression: oldObject.metadata.uid in request.userInfo.?extra[?"authentication.kubernetes.io/pod-uid"].orValue([])
       message: holdfast-vm-agent may change only the pod that its token is bound to.
       reason: Forbidden
-    - expression: object.spec == oldObject.spec && object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?generateName == oldObject.metadata.?generateName && [variables.before, variables.after].all(annotations, annotations.all(key, key in ["compute.holdfast.dev/power-status","compute.holdfast.dev/node-report"] || variables.after[?key] == variables.before[?key]))
-      message: holdfast-vm-agent may change only the annotations compute.holdfast.dev/power-status and compute.holdfast.dev/node-report.
+    - expression: object.spec == oldObject.spec && object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?generateName == oldObject.metadata.?generateName && [variables.before, variables.after].all(annotations, annotations.all(key, key in ["compute.holdfast.dev/power-status","compute.holdfast.dev/node-report","compute.holdfast.dev/restic-report"] || variables.after[?key] == variables.before[?key]))
+      message: holdfast-vm-agent may change only the annotations compute.holdfast.dev/power-status, compute.holdfast.dev/node-report, compute.holdfast.dev/restic-report.
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -1,5 +1,5 @@
 /** A ComputeNodeBackup has a workflow while it is being taken, restored or deleted. */
-import { listBackupsFor } from '../../../activities/compute-node/backup/indexes.ts';
+import { listBackupsFor, listBackupsIn } from '../../../activities/compute-node/backup/indexes.ts';
 import { backupNeedsSync } from '../../../activities/compute-node/backup/sync.ts';
 import { findImageBackup } from '../../../activities/compute-node/backup/vm-backups.ts';
 import type { VmPorts } from '../../../activities/compute-node/ports.ts';
@@ -61,6 +61,7 @@ export function createBackupController(ports: VmPorts, changes: VmChanges): Cont
 
 function listAffected(ports: VmPorts, change: VmChange): ComputeNodeBackup[] {
   if (change.kind === 'inventory') return [];
+  if (change.kind === 'repository') return [...listBackupsIn(ports, change.repository)];
   if (change.kind === 'backup') return [ports.backups.get(change.backup) ?? []].flat();
   const vm = ports.computeNodes.get(change.vm);
   return [...listBackupsFor(ports, change.vm), (vm && findImageBackup(ports, vm)) ?? []].flat();

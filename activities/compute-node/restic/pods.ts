@@ -1,0 +1,117 @@
+/** Reads and writes the restic pods of one cluster, and their Secrets. Every write is idempotent. */
+import type { ResticPod } from '../../../core/compute-node/restic/outcome.ts';
+import {
+  type ResticPodInput,
+  renderResticPod,
+  taskIdOf,
+  taskSecretName,
+} from '../../../core/compute-node/restic/pod.ts';
+import {
+  OPTIONAL_KEYS,
+  REPOSITORY_LABEL,
+  REQUIRED_KEYS,
+  TASK_FILE,
+} from '../../../core/compute-node/restic/protocol.ts';
+import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import type { KubernetesClient } from '../../../kubernetes/client.ts';
+import { findObject } from '../../../kubernetes/find-object.ts';
+import { type ObjectRef, pods, secrets } from '../../../kubernetes/resource-types.ts';
+import type { ClusterCache } from '../clusters/cache.ts';
+import { StepError } from '../provider.ts';
+import { withLimitRanges } from '../qemu/limit-ranges.ts';
+import { prepareNamespace } from '../qemu/namespace.ts';
+import { ensure, remove, whenCached } from '../qemu/writes.ts';
+import { readResticReport } from './report.ts';
+
+/** The values are in base64. */
+export type Credentials = Record<string, string>;
+
+/** `client` is that of the controller's own cluster. @throws StepError that names the field. */
+export async function readCredentials(
+  client: KubernetesClient,
+  { metadata, spec }: ComputeBackupRepository,
+): Promise<Credentials> {
+  const secret = await findObject(client, secrets, { namespace: metadata.namespace, name: spec.secretName });
+  const data = secret?.data ?? {};
+  const missing = REQUIRED_KEYS.filter((key) => !data[key]);
+  if (missing.length > 0) {
+    const problem = secret === undefined ? 'does not exist' : `has no value for ${missing.join(', ')}`;
+    const message = `spec.secretName of ComputeBackupRepository ${metadata.name}: Secret ${spec.secretName} ${problem}`;
+    throw new StepError({ reason: 'SecretNotFound', message });
+  }
+  return Object.fromEntries(
+    [...REQUIRED_KEYS, ...OPTIONAL_KEYS].flatMap((key) => (data[key] ? [[key, data[key]]] : [])),
+  );
+}
+
+export class ResticPods {
+  readonly #client: KubernetesClient;
+  readonly #cache: ClusterCache;
+
+  constructor(client: KubernetesClient, cache: ClusterCache) {
+    this.#client = client;
+    this.#cache = cache;
+  }
+
+  observeCached(ref: ObjectRef): ResticPod | undefined {
+    return this.#describe(this.#cache.pods.get(ref));
+  }
+
+  async observe(ref: ObjectRef): Promise<ResticPod | undefined> {
+    return this.#describe(await findObject(this.#client, pods, ref));
+  }
+
+  /** All pods of a repository, whatever their task. */
+  listCached({ namespace, name }: ObjectRef): ResticPod[] {
+    return this.#cache.pods.byIndex('repository', `${namespace}/${name}`).flatMap((pod) => this.#describe(pod) ?? []);
+  }
+
+  #describe(pod: Pod | undefined): ResticPod | undefined {
+    if (pod?.metadata.labels?.[REPOSITORY_LABEL] === undefined) return undefined;
+    const { nodeName } = pod.spec;
+    const isNodeDown = nodeName !== undefined && this.#cache.describeNode(nodeName).node !== 'Ready';
+    return { pod, report: readResticReport(pod), isNodeDown };
+  }
+
+  /**
+   * The pod comes first, because it owns its Secret: no copy of the credentials outlives it, whatever becomes of the
+   * controller. If the Secret cannot be created, the pod is deleted, so that the next attempt creates both.
+   */
+  async create(input: ResticPodInput, credentials: Credentials): Promise<void> {
+    const { repository, task, name } = input;
+    const { namespace = '' } = repository.metadata;
+    await prepareNamespace(this.#client, namespace);
+    await withLimitRanges(
+      this.#client,
+      namespace,
+      (limitRanges) => ensure(this.#client, pods, renderResticPod(input, limitRanges)),
+      'The restic pod',
+    );
+    const pod = await this.#client.get(pods, { namespace, name });
+    if (taskIdOf(pod) !== task.id)
+      throw new StepError({ reason: 'NameTaken', message: `Pod ${name} exists, and does not belong to this task` });
+    const { uid = '', labels } = pod.metadata;
+    const secret = {
+      metadata: {
+        namespace,
+        name: taskSecretName(task.id),
+        labels,
+        ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid }],
+      },
+      immutable: true,
+      data: { ...credentials, [TASK_FILE]: Buffer.from(JSON.stringify(task)).toString('base64') },
+    };
+    try {
+      await ensure(this.#client, secrets, secret);
+    } catch (error) {
+      await this.delete(pod);
+      throw error;
+    }
+    await whenCached(this.#cache.pods, pod);
+  }
+
+  delete({ metadata }: Pod): Promise<void> {
+    return remove(this.#client, pods, metadata, { uid: metadata.uid });
+  }
+}

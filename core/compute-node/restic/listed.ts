@@ -1,0 +1,44 @@
+/** The status of a backup that is in a repository. It is the same whether this cluster took the backup or only listed it. */
+import type { BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import { KEY_PREFIX } from '../names.ts';
+import type { ListedSnapshot } from './protocol.ts';
+import { ROOT_FILE, UEFI_FILE } from './record.ts';
+
+/** The name of the ComputeBackupSchedule, on the backups that it has created. */
+export const SCHEDULE_LABEL = `${KEY_PREFIX}schedule`;
+/** On a ComputeNodeBackup, its `status.snapshot.id` asks to remove that snapshot, and then the object. */
+export const FORGET_ANNOTATION = `${KEY_PREFIX}forget`;
+
+export function toCompletedStatus({ id, record }: ListedSnapshot, completedAt: string = record.takenAt): BackupStatus {
+  const { takenAt, vm, files } = record;
+  return {
+    phase: 'Completed',
+    completedAt,
+    sizeGiB: Math.ceil((files.find(({ name }) => name === ROOT_FILE)?.virtualBytes ?? 0) / 2 ** 30),
+    firmware: files.some(({ name }) => name === UEFI_FILE) ? 'UEFI' : 'BIOS',
+    source: { uuid: vm.uuid, mac: vm.mac },
+    snapshot: { id, takenAt, vm, files },
+  };
+}
+
+export const isBeingForgotten = ({ metadata, status }: ComputeNodeBackup): boolean =>
+  status?.snapshot !== undefined && metadata.annotations?.[FORGET_ANNOTATION] === status.snapshot.id;
+
+/** Whether the backup is in a repository, and nothing is known against its data. */
+export const isGoodBackup = (backup: ComputeNodeBackup): boolean =>
+  backup.status?.snapshot !== undefined && backup.status.snapshot.problem === undefined && !isBeingForgotten(backup);
+
+/** A name alone could be that of an earlier VM, and a UUID alone that of a copy. */
+export function findNewestGoodBackup(
+  backups: readonly ComputeNodeBackup[],
+  vm: { name: string; uuid?: string },
+): ComputeNodeBackup | undefined {
+  const takenAtMs = ({ status }: ComputeNodeBackup): number => Date.parse(status?.snapshot?.takenAt ?? '');
+  const isOfVm = ({ metadata, status }: ComputeNodeBackup): boolean => {
+    const { namespace, name, uuid } = status?.snapshot?.vm ?? {};
+    return namespace === metadata.namespace && name === vm.name && uuid === vm.uuid;
+  };
+  return backups
+    .filter((backup) => isGoodBackup(backup) && isOfVm(backup))
+    .toSorted((a, b) => takenAtMs(b) - takenAtMs(a))[0];
+}

@@ -1,0 +1,149 @@
+/** The pod that runs one restic task. It has no qemu, and is the only kind of pod that gets a repository's credentials. */
+import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
+import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
+import type { Container, Pod } from '../../../crds/kubernetes.ts';
+import type { LimitRange } from '../../../crds/limit-range.ts';
+import { TRANSFER_ANNOTATION } from '../backup/names.ts';
+import type { DiskRef } from '../disks/disk.ts';
+import { AGENT_ACCOUNT } from '../names.ts';
+import { CONTAINER_DEFAULTS, restrictedContext } from '../pod/container-defaults.ts';
+import { OWN_POD_VARIABLES } from '../pod/containers.ts';
+import { type Bounds, boundsOf, fitLimit } from '../pod/limit-ranges.ts';
+import { MESH_OPT_OUT, userContext } from '../pod/vm-pod.ts';
+import {
+  annotationFile,
+  dataDiskDevices,
+  dataDiskMounts,
+  dataDiskVolumes,
+  MOUNTS,
+  rootVolumes,
+  secretVolume,
+  TOKEN_VOLUME,
+} from '../pod/volumes.ts';
+import type { NodeRuntime } from '../protocol.ts';
+import {
+  REPOSITORY_LABEL,
+  RESTIC_DIRECTORIES,
+  type ResticTask,
+  SNAPSHOT_SOURCE_ANNOTATION,
+  SOURCE_FILE,
+} from './protocol.ts';
+
+export interface ResticPodInput {
+  repository: ComputeBackupRepository;
+  /** Of the pod, which is in the repository's namespace. */
+  name: string;
+  labels?: Record<string, string>;
+  task: ResticTask;
+  runtime: Pick<NodeRuntime, 'agentImage' | 'imagePullSecrets'>;
+  affinity?: object;
+  tolerations?: object[];
+  stage?: { sizeGiB: number; storageClassName?: string };
+  /** The volumes to restore. */
+  root?: DiskRef;
+  dataDisks?: AttachedDisk[];
+}
+
+const STAGE = { name: 'stage', mountPath: RESTIC_DIRECTORIES.stage };
+const TEMPORARY = { name: 'temporary', mountPath: RESTIC_DIRECTORIES.temporary };
+
+/** restic holds the index of the whole repository in memory. */
+const MEMORY_MIB = { request: 256, needed: 256, wanted: 2048 };
+const CPU_MILLIS = { request: 100, needed: 100, wanted: 2000 };
+
+/** restic writes the host name into its locks. The UID sets them apart from those of another cluster. */
+export const hostPrefixOf = ({ metadata: { uid = '' } }: ComputeBackupRepository): string =>
+  `holdfast-${uid.slice(0, 8)}-`;
+
+/** Pod names can repeat, and a pod must never get the task of an earlier one. */
+export const taskSecretName = (taskId: string): string => `restic-${taskId}`;
+
+export const taskIdOf = (pod: Pod | undefined): string | undefined => pod?.metadata.annotations?.[TRANSFER_ANNOTATION];
+
+export function renderResticPod(input: ResticPodInput, limitRanges: readonly LimitRange[]): Pod {
+  const { repository, name, task, runtime, stage, root, dataDisks } = input;
+  return {
+    metadata: {
+      namespace: repository.metadata.namespace,
+      name,
+      // A mesh could refuse the traffic of the VM's pod, and its proxy would keep this pod from ending.
+      labels: { ...MESH_OPT_OUT.labels, ...input.labels, [REPOSITORY_LABEL]: repository.metadata.name },
+      annotations: {
+        ...MESH_OPT_OUT.annotations,
+        'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
+        'karpenter.sh/do-not-disrupt': 'true',
+        [TRANSFER_ANNOTATION]: task.id,
+      },
+    },
+    spec: {
+      hostname: hostPrefixOf(repository) + task.id.slice(0, 8),
+      // The agent image is built only for this platform.
+      nodeSelector: { 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'amd64' },
+      affinity: input.affinity,
+      tolerations: input.tolerations,
+      restartPolicy: 'Never',
+      // Time for restic to remove its lock.
+      terminationGracePeriodSeconds: 10,
+      serviceAccountName: AGENT_ACCOUNT,
+      automountServiceAccountToken: false,
+      enableServiceLinks: false,
+      imagePullSecrets: runtime.imagePullSecrets.map((secret) => ({ name: secret })),
+      securityContext: userContext(dataDisks),
+      containers: [resticContainer(input, limitRanges)],
+      volumes: [
+        secretVolume(taskSecretName(task.id)),
+        TOKEN_VOLUME,
+        {
+          name: MOUNTS.podInfo.name,
+          downwardAPI: { items: [annotationFile(SOURCE_FILE, SNAPSHOT_SOURCE_ANNOTATION)] },
+        },
+        { name: TEMPORARY.name, emptyDir: {} },
+        ...(stage ? [stageVolume(stage)] : []),
+        ...(root ? rootVolumes(root) : []),
+        ...dataDiskVolumes(dataDisks),
+      ],
+    },
+  };
+}
+
+function resticContainer(input: ResticPodInput, limitRanges: readonly LimitRange[]): Container {
+  const cpu = fitAmounts(CPU_MILLIS, boundsOf(limitRanges, 'cpu'));
+  const memory = fitAmounts(MEMORY_MIB, boundsOf(limitRanges, 'memory'));
+  return {
+    ...CONTAINER_DEFAULTS,
+    name: 'restic',
+    image: input.runtime.agentImage,
+    args: ['restic-task'],
+    env: OWN_POD_VARIABLES,
+    resources: {
+      requests: { cpu: `${cpu.request}m`, memory: `${memory.request}Mi` },
+      limits: { cpu: `${cpu.limit}m`, memory: `${memory.limit}Mi` },
+    },
+    securityContext: restrictedContext(),
+    volumeMounts: [
+      MOUNTS.secret,
+      MOUNTS.token,
+      MOUNTS.podInfo,
+      TEMPORARY,
+      ...(input.stage ? [STAGE] : []),
+      ...(input.root ? [MOUNTS.state] : []),
+      ...dataDiskMounts(input),
+    ],
+    volumeDevices: dataDiskDevices(input),
+  };
+}
+
+function fitAmounts(amounts: typeof MEMORY_MIB, bounds: Bounds): { request: number; limit: number } {
+  const request = Math.max(amounts.request, bounds.minRequest);
+  return { request, limit: Math.max(request, fitLimit(request, amounts, bounds)) };
+}
+
+/** Kubernetes deletes the claim of an ephemeral volume with its pod. */
+function stageVolume({ sizeGiB, storageClassName }: NonNullable<ResticPodInput['stage']>): object {
+  const spec = {
+    accessModes: ['ReadWriteOnce'],
+    storageClassName,
+    resources: { requests: { storage: `${sizeGiB}Gi` } },
+  };
+  return { name: STAGE.name, ephemeral: { volumeClaimTemplate: { spec } } };
+}

@@ -1,0 +1,153 @@
+/**
+ * The messages between the controller and a restic pod. Such a pod runs one task, reports its result and exits. The task and
+ * the credentials are in a Secret that the pod owns. The pod's image is upgraded separately, so new fields must be optional.
+ */
+import type { Retention } from '../../../crds/compute/compute-backup-schedule.ts';
+import { KEY_PREFIX } from '../names.ts';
+import type { SnapshotRecord } from './record.ts';
+
+/** The name of the ComputeBackupRepository, on every restic pod and its Secret. */
+export const REPOSITORY_LABEL = `${KEY_PREFIX}repository`;
+/** The name of the ComputeNode, on a pod that restores it. `NAME_LABEL` would put the pod behind the VM's Services. */
+export const RESTORES_LABEL = `${KEY_PREFIX}restores`;
+/** `ResticReport` as JSON, written by the pod. */
+export const RESTIC_REPORT_ANNOTATION = `${KEY_PREFIX}restic-report`;
+/** `SnapshotSource` as JSON, written by the controller on the pod of a `Backup` task. */
+export const SNAPSHOT_SOURCE_ANNOTATION = `${KEY_PREFIX}snapshot-source`;
+/** All annotations of a pod may have 256 KiB. */
+export const MAX_REPORT_BYTES = 200_000;
+
+/** Without the AWS keys, restic would ask the node's metadata service. */
+export const REQUIRED_KEYS = ['RESTIC_PASSWORD', 'AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'] as const;
+export const OPTIONAL_KEYS = ['AWS_DEFAULT_REGION', 'ca.crt'] as const;
+export const TASK_FILE = 'task.json';
+export const SOURCE_FILE = 'snapshot-source.json';
+
+export interface ResticDirectories {
+  /** `TASK_FILE`, and a file for each key. */
+  secret: string;
+  /** `SOURCE_FILE`, which is empty until the VM has exported its disks. */
+  podInfo: string;
+  /** For keys and restic's temporary pack files. */
+  temporary: string;
+  /** A temporary claim. A `Backup` has one, and so does a `Restore` to a block volume. */
+  stage: string;
+  /** Only a `Restore`: the VM's volumes, as in its own pod. */
+  state: string;
+  dataDisks: string;
+}
+
+export const RESTIC_DIRECTORIES: ResticDirectories = {
+  secret: '/vm/secret',
+  podInfo: '/vm/pod-info',
+  temporary: '/tmp',
+  stage: '/vm/stage',
+  state: '/vm/state',
+  dataDisks: '/vm/disks',
+};
+
+interface TaskBase {
+  /** A UUID for one attempt. */
+  id: string;
+  url: string;
+  /** restic's ID of the repository. The task fails with `RepositoryChanged` if the URL leads to another one. */
+  repositoryId?: string;
+}
+
+export interface BackupTask extends TaskBase {
+  kind: 'Backup';
+  record: Omit<SnapshotRecord, 'version' | 'attempt' | 'takenAt' | 'files'>;
+}
+
+/** A disk that exists is kept. A later attempt for the same `restoreId` counts what an earlier one wrote as restored. */
+export interface RestoreTask extends TaskBase {
+  kind: 'Restore';
+  restoreId: string;
+  snapshot: string;
+  /** The task fails with `SnapshotMismatch` unless the snapshot is of this VM. */
+  uuid: string;
+  /** Includes the UEFI variables. */
+  root: boolean;
+  /** A block volume cannot tell whether it has a disk, so only one that was created for this restore may be listed. */
+  dataDisks: { name: string; volumeMode: 'Filesystem' | 'Block' }[];
+}
+
+export interface UserDataTask extends TaskBase {
+  kind: 'UserData';
+  snapshot: string;
+  /** A random AES-256-GCM key in base64. The report can be read by everyone who can read pods. */
+  key: string;
+}
+
+/** Lists the snapshots, after the maintenance if there is any. */
+export interface ListTask extends TaskBase {
+  kind: 'List';
+  /** Only for a writable repository that was never seen before. */
+  mayInitialize: boolean;
+  /** The snapshots that have a ComputeNodeBackup. */
+  known: string[];
+  maintenance?: Maintenance;
+}
+
+/** These lock the repository, so they run between backups. */
+export interface Maintenance {
+  /** Set if all other restic pods of the repository have ended. A lock whose host name begins with this is then stale. */
+  endedHostPrefix?: string;
+  /** Snapshots that a user has asked to remove. */
+  forget: string[];
+  /** Applies only to the VMs of `namespace`. */
+  retention: { namespace: string; schedule: string; keep: Retention }[];
+  /** Snapshots that retention must keep. */
+  protect: string[];
+  /** Reads back all data, and repairs the repository so that later backups do not share a damage. */
+  verify: boolean;
+}
+
+export type ResticTask = BackupTask | RestoreTask | UserDataTask | ListTask;
+
+export interface ListedSnapshot {
+  id: string;
+  record: Omit<SnapshotRecord, 'userData'>;
+}
+
+export interface Listing {
+  repositoryId: string;
+  /** The number of Holdfast's snapshots. */
+  total: number;
+  /** Snapshots that are not in `known`. The newest of each VM comes first. */
+  added: ListedSnapshot[];
+  /** True if the report had no room for all. */
+  hasMore: boolean;
+  /** Those whose record is damaged, too large, or of a later release. */
+  unreadable: string[];
+  /** Those of `known` that the repository does not have, apart from `forgotten`. */
+  missing: string[];
+  /** Those that this task has removed, and those of `forget` that were gone already. */
+  forgotten: string[];
+  /** Present if all data was read back: every snapshot that cannot be restored. */
+  damaged?: string[];
+  /** Why the maintenance did not finish. The listing is valid nevertheless. */
+  maintenanceError?: { reason: string; message: string };
+}
+
+export interface ResticReport {
+  /** A `Backup` is `waiting` for its source, then `staging` the disks, and `running` once it no longer needs the VM. */
+  state: 'waiting' | 'staging' | 'running' | 'succeeded' | 'failed';
+  reason?: string;
+  message?: string;
+  /** Each change costs a status write and events in a workflow history. */
+  progress?: { diskBytes: number; diskTotalBytes: number };
+  /** Only a `Backup`: for `SnapshotRequest.readerKey`. */
+  readerKey?: string;
+  /** The result of a `Backup`. */
+  snapshot?: ListedSnapshot;
+  /** The result of a `Restore`: the files of the snapshot whose disks existed, and were not written. */
+  kept?: string[];
+  /** The result of `UserData`, in base64: 12 bytes of nonce, 16 of tag, then the ciphertext. */
+  sealedUserData?: string;
+  /** The result of a `List`. */
+  listing?: Listing;
+}
+
+/** The reason of a task that has read data which fails its checksum, or that lacks some. */
+export const DAMAGED = 'Damaged';

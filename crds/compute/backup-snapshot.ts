@@ -1,0 +1,53 @@
+/** What a ComputeNodeBackup shows of its restic snapshot. */
+import { z } from 'zod';
+import { timestamp } from '../primitives.ts';
+import { MAX_DATA_DISKS } from './disks.ts';
+import { dnsName, matching } from './rules.ts';
+
+const name = z.string().max(253);
+
+export const resticId = matching('^[0-9a-f]{64}$', 64, 'The ID must be 64 lower case hexadecimal digits.');
+
+export const MAX_MANIFEST_LENGTH = 131_072;
+
+const claimSchema = z.object({
+  name: name.describe('Name of the claim.'),
+  dataDisk: name.optional().describe('Name of the data disk in it. Absent for the root disk.'),
+  sizeBytes: z.int().min(0).describe('Its size.'),
+  storageClassName: name.optional().describe('Its StorageClass.'),
+  volumeMode: z.enum(['Filesystem', 'Block']).describe('Its volume mode.'),
+  accessModes: z.array(name).max(4).describe('Its access modes.'),
+});
+
+const vmSchema = z.object({
+  namespace: name.describe('Namespace of the ComputeNode.'),
+  name: dnsName.describe('Its name.'),
+  uuid: name.describe('Its UUID.'),
+  mac: name.describe('Its MAC address.'),
+  manifest: z.string().max(MAX_MANIFEST_LENGTH).describe('Its `labels` and `spec`, as JSON.'),
+  claims: z
+    .array(claimSchema)
+    .max(MAX_DATA_DISKS + 1)
+    .describe('The claims of its disks.'),
+  hasUserData: z.boolean().describe('True if the snapshot has its user data.'),
+});
+
+const fileSchema = z.object({
+  name: name.describe('Name of the file in the snapshot.'),
+  virtualBytes: z.int().min(0).describe('The size that the guest sees.'),
+});
+
+export const backupSnapshotSchema = z.object({
+  id: resticId.describe("restic's ID of the snapshot."),
+  takenAt: timestamp.describe('The instant that all disks show.'),
+  vm: vmSchema.describe('What is needed to create the VM again.'),
+  files: z
+    .array(fileSchema)
+    .max(MAX_DATA_DISKS + 2)
+    .describe('The disks and the UEFI variables.'),
+  problem: z.enum(['Damaged', 'SnapshotMissing']).optional().describe('Why the snapshot cannot be restored.'),
+});
+
+export type BackupSnapshotStatus = z.infer<typeof backupSnapshotSchema>;
+export type RecordedVm = z.infer<typeof vmSchema>;
+export type RecordedClaim = z.infer<typeof claimSchema>;

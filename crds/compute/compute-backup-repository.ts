@@ -1,0 +1,88 @@
+/** The ComputeBackupRepository schema. The status is also the controller's durable record of its maintenance. */
+import { z } from 'zod';
+import { type COMPUTE_API_VERSION, COMPUTE_BACKUP_REPOSITORY, COMPUTE_GROUP } from '../api.ts';
+import { conditionSchema } from '../condition.ts';
+import type { CustomResource, KindDefinition } from '../custom-resource.ts';
+import { count, listByKey, timestamp } from '../primitives.ts';
+import { stepErrorSchema } from './compute-node-status.ts';
+import { dnsName, matching } from './rules.ts';
+
+const name = z.string().max(253);
+
+const specSchema = z.object({
+  url: matching(
+    '^s3:https?://[^/@?#\\s]+/[-._a-zA-Z0-9][-._/a-zA-Z0-9]*$',
+    1024,
+    'The URL must have the form s3:https://HOST/BUCKET or s3:https://HOST/BUCKET/PATH, without credentials.',
+  ).describe('Location of the restic repository, such as `s3:https://s3.example.com/vms/team`.'),
+  secretName: dnsName.describe(
+    'A Secret in this namespace with `RESTIC_PASSWORD`, `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. It may also have `AWS_DEFAULT_REGION` and `ca.crt`.',
+  ),
+  readOnly: z
+    .boolean()
+    .default(false)
+    .describe('If true, Holdfast only lists and restores backups, and never writes to the bucket.'),
+});
+
+const taskSchema = z.object({
+  id: name.describe('Identifies this attempt.'),
+  isExclusive: z.boolean().describe('True if it locks the repository. New backups wait for it.'),
+  since: timestamp.describe('When it began.'),
+});
+
+const statusSchema = z
+  .object({
+    observedGeneration: z.int().min(-1).optional().describe('The `metadata.generation` that this status reflects.'),
+    phase: z
+      .enum(['Pending', 'Ready', 'Failed'])
+      .optional()
+      .describe('`Ready` once all snapshots are listed, and `Failed` while the repository cannot be read.'),
+    reason: name.optional().describe('Machine-readable cause of the phase, in CamelCase.'),
+    message: z.string().max(4096).optional().describe('Human-readable cause of the phase.'),
+    repositoryId: name
+      .optional()
+      .describe("restic's ID of the repository. With this field, the repository is never initialized again."),
+    snapshots: count.optional().describe('The number of backups in the repository.'),
+    listedAt: timestamp.optional().describe('When all snapshots were last listed.'),
+    verifiedAt: timestamp.optional().describe('When all data was last read back.'),
+    task: taskSchema.optional().describe('The listing or maintenance that is under way.'),
+    stepError: stepErrorSchema.optional().describe('Why the next step cannot complete.'),
+    conditions: listByKey(conditionSchema, 'type')
+      .max(8)
+      .optional()
+      .describe('Conditions of the repository, such as `Ready`.'),
+  })
+  .default({
+    observedGeneration: -1,
+    phase: 'Pending',
+    reason: 'WaitingForController',
+    message: 'Waiting for a controller that runs with --vms (chart value vm.enabled)',
+  });
+
+export type RepositoryStatus = z.infer<typeof statusSchema>;
+export type ComputeBackupRepository = CustomResource<
+  typeof COMPUTE_BACKUP_REPOSITORY.kind,
+  z.infer<typeof specSchema>,
+  RepositoryStatus,
+  typeof COMPUTE_API_VERSION
+>;
+
+export const computeBackupRepositoryDefinition: KindDefinition = {
+  ...COMPUTE_BACKUP_REPOSITORY,
+  group: COMPUTE_GROUP,
+  description:
+    'ComputeBackupRepository is a restic repository on S3-compatible storage. Its snapshots are listed as ComputeNodeBackups. Deleting it keeps the data.',
+  // The name is the value of a label.
+  maxNameLength: 63,
+  spec: specSchema,
+  status: statusSchema,
+  hasScale: false,
+  columns: [
+    { name: 'PHASE', type: 'string', jsonPath: '.status.phase' },
+    { name: 'REASON', type: 'string', jsonPath: '.status.reason' },
+    { name: 'BACKUPS', type: 'integer', jsonPath: '.status.snapshots' },
+    { name: 'VERIFIED', type: 'date', jsonPath: '.status.verifiedAt' },
+    { name: 'AGE', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+    { name: 'MESSAGE', type: 'string', jsonPath: '.status.message', priority: 1 },
+  ],
+};

@@ -1,0 +1,72 @@
+/** The ComputeBackupSchedule schema. */
+import { z } from 'zod';
+import { type COMPUTE_API_VERSION, COMPUTE_BACKUP_SCHEDULE, COMPUTE_GROUP } from '../api.ts';
+import { conditionSchema } from '../condition.ts';
+import type { CustomResource, KindDefinition } from '../custom-resource.ts';
+import { listByKey } from '../primitives.ts';
+import { selectorShape } from '../selector.ts';
+import { dnsName } from './rules.ts';
+
+const periods = (unit: string): z.ZodOptional<z.ZodInt32> =>
+  z
+    .int32()
+    .min(1)
+    .max(1000)
+    .optional()
+    .describe(`Keeps the newest backup of each of the last so many ${unit} that have one.`);
+
+const retentionSchema = z.object({
+  last: z.int32().min(1).max(1000).optional().describe('Keeps so many of the newest backups.'),
+  daily: periods('days'),
+  weekly: periods('weeks'),
+  monthly: periods('months'),
+});
+
+const specSchema = z.object({
+  repository: dnsName.describe('Name of a ComputeBackupRepository in this namespace.'),
+  selector: selectorShape
+    .optional()
+    .describe('Selects ComputeNodes of this namespace by their labels. Defaults to all.'),
+  cron: z.string().min(1).max(128).describe('When to take backups, such as `0 4 * * *`.'),
+  timeZone: z.string().min(1).max(64).default('UTC').describe('An IANA name, such as `Europe/Berlin`.'),
+  keep: retentionSchema
+    .optional()
+    .describe("Which of each VM's backups stay. Defaults to all. A VM's newest good backup always stays."),
+  storageClassName: dnsName.optional().describe('The `storageClassName` of each backup.'),
+});
+
+const statusSchema = z
+  .object({
+    observedGeneration: z.int().min(-1).optional().describe('The `metadata.generation` that this status reflects.'),
+    conditions: listByKey(conditionSchema, 'type')
+      .max(8)
+      .optional()
+      .describe('Conditions of the schedule, such as `Ready`.'),
+  })
+  .default({ observedGeneration: -1 });
+
+export type Retention = z.infer<typeof retentionSchema>;
+export type ScheduleStatus = z.infer<typeof statusSchema>;
+export type ComputeBackupSchedule = CustomResource<
+  typeof COMPUTE_BACKUP_SCHEDULE.kind,
+  z.infer<typeof specSchema>,
+  ScheduleStatus,
+  typeof COMPUTE_API_VERSION
+>;
+
+export const computeBackupScheduleDefinition: KindDefinition = {
+  ...COMPUTE_BACKUP_SCHEDULE,
+  group: COMPUTE_GROUP,
+  description:
+    'ComputeBackupSchedule backs up VMs to a repository at set times, and removes their old backups. Deleting it keeps the backups.',
+  // The name is the value of a label.
+  maxNameLength: 63,
+  spec: specSchema,
+  status: statusSchema,
+  hasScale: false,
+  columns: [
+    { name: 'REPOSITORY', type: 'string', jsonPath: '.spec.repository' },
+    { name: 'CRON', type: 'string', jsonPath: '.spec.cron' },
+    { name: 'AGE', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+  ],
+};
