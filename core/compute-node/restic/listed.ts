@@ -8,6 +8,8 @@ import { ROOT_FILE, UEFI_FILE } from './record.ts';
 export const SCHEDULE_LABEL = `${KEY_PREFIX}schedule`;
 /** On a ComputeNodeBackup, its `status.snapshot.id` asks to remove that snapshot, and then the object. */
 export const FORGET_ANNOTATION = `${KEY_PREFIX}forget`;
+/** The snapshot ID, on a claim that was created to restore it. A restore overwrites only block volumes that have it. */
+export const RESTORE_OF_ANNOTATION = `${KEY_PREFIX}restore-of`;
 
 export function toCompletedStatus({ id, record }: ListedSnapshot, completedAt: string = record.takenAt): BackupStatus {
   const { takenAt, vm, files } = record;
