@@ -27,6 +27,7 @@ const specSchema = z.object({
 const taskSchema = z.object({
   id: name.describe('Identifies this attempt.'),
   isExclusive: z.boolean().describe('True if it locks the repository. New backups wait for it.'),
+  removesData: z.boolean().optional().describe('True if it may forget snapshots or prune. New restores wait for it.'),
   since: timestamp.describe('When it began.'),
 });
 
