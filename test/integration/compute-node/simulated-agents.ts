@@ -6,18 +6,20 @@ import {
   type PowerRequest,
   type PowerStatus,
 } from '../../../core/compute-node/protocol.ts';
+import { REPOSITORY_LABEL } from '../../../core/compute-node/restic/protocol.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { pause } from '../../../kubernetes/deadline.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { nodes, pods } from '../../../kubernetes/resource-types.ts';
-import { BEHAVIOR_LABEL, simulateTransfer } from './simulated-transfer.ts';
+import { BEHAVIOR_LABEL, simulateSnapshot, simulateTransfer } from './simulated-transfer.ts';
 
 /** Two NUMA nodes with 4 CPUs each. */
 const REPORT: NodeReport = {
   accelerator: 'tcg',
   disks: [],
+  hasRestic: true,
   numaNodes: [
     { id: 0, cpus: [0, 1, 2, 3], memoryMiB: 8192 },
     { id: 1, cpus: [4, 5, 6, 7], memoryMiB: 8192 },
@@ -56,7 +58,8 @@ export async function runAgents(client: KubernetesClient, signal: AbortSignal) {
     try {
       for (const pod of (await client.list(pods, { signal, fieldSelector: 'status.phase=Running' })).items) {
         if (pod.spec.restartPolicy !== 'Never') await acknowledge(client, pod, bootCounts);
-        else
+        // The tests write the reports of restic pods themselves.
+        else if (pod.metadata.labels?.[REPOSITORY_LABEL] === undefined)
           await client.patch(pods, pod.metadata, mergePatch({}, { status: { phase: 'Succeeded' } }), {
             subresource: 'status',
           });
@@ -76,7 +79,8 @@ async function acknowledge(client: KubernetesClient, { metadata }: Pod, bootCoun
   const transfer =
     request.transfer && simulateTransfer(request.transfer, before?.transfer, metadata.labels?.[BEHAVIOR_LABEL]);
   const isNew = request.sequence !== before?.sequence;
-  if (!isNew && JSON.stringify(transfer) === JSON.stringify(before.transfer)) return;
+  const snapshot = request.snapshot && simulateSnapshot(request.snapshot, metadata.labels?.[BEHAVIOR_LABEL]);
+  if (!isNew && JSON.stringify([transfer, snapshot]) === JSON.stringify([before.transfer, before.snapshot])) return;
   const isRestored = read(names.DEFINITION_ANNOTATION)?.image.backup !== undefined;
   const lacksDisk = isRestored && !bootCounts.get(metadata.name) && transfer?.state !== 'accepted';
   const mayBoot = request.state === 'Running' && !lacksDisk && (isNew || before.state === 'failed');
@@ -89,7 +93,9 @@ async function acknowledge(client: KubernetesClient, { metadata }: Pod, bootCoun
     bootCount: (bootCounts.get(metadata.name) ?? 0) + (boots ? 1 : 0),
     crashCount: 0,
     canTransfer: true,
+    canSnapshot: true,
     transfer,
+    snapshot,
     ...(lacksDisk && { state: 'failed', reason: DISK_MISSING }),
   };
   const annotations = { [names.POWER_STATUS_ANNOTATION]: JSON.stringify(status) };

@@ -1,4 +1,5 @@
-/** The part of a simulated agent that takes part in a move. It learns of its peer only through the controller. */
+/** The part of a simulated agent that takes part in a move or a backup. It learns of its peer only through the controller. */
+import type { SnapshotReport, SnapshotRequest } from '../../../core/compute-node/snapshot.ts';
 import type { TransferReport, TransferRequest, TransferState } from '../../../core/compute-node/transfer.ts';
 
 /** A label for `spec.podLabels`: `slow` copies forever, `fail-live` fails live moves, and `silent` never accepts. */
@@ -19,4 +20,11 @@ export function simulateTransfer(request: TransferRequest, before?: TransferRepo
   if (behavior === 'fail-live' && mode === 'Live')
     return { id, state: 'rolledBack', reason: 'NotConverging', message: 'The guest writes too fast' };
   return report(state === 'preparing' || behavior === 'slow' ? 'copying' : 'yielded');
+}
+
+/** With the behavior `fail-snapshot`, the export breaks. */
+export function simulateSnapshot({ id, readerKey }: SnapshotRequest, behavior?: string): SnapshotReport {
+  if (behavior === 'fail-snapshot')
+    return { id, state: 'failed', reason: 'ScratchFull', message: 'The guest wrote too much' };
+  return { id, state: 'exported', details: `for ${readerKey}`, pauseMs: 12 };
 }
