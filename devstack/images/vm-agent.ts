@@ -1,11 +1,13 @@
 /** The image of the VM agent and the node agent: Node, the compiled vm-agent folder and the programs that it runs. */
-import { cpSync, writeFileSync } from 'node:fs';
+import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { rootCertificates } from 'node:tls';
 import { AGENT_COMMAND } from '../../core/compute-node/pod/layout.ts';
 import { NETWORK_PACKAGES, NETWORK_PROGRAMS } from '../../vm-agent/network/packages.ts';
 import { readVersion } from '../../workers/version.ts';
+import { buildBinaries } from '../build.ts';
 import { run } from '../run.ts';
-import type { ImageDefinition } from './build.ts';
+import { type ImageDefinition, log } from './build.ts';
 import { addDebianPrograms, LIBRARIES, type ProgramSelection } from './debian-programs.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..', '..');
@@ -24,6 +26,7 @@ const NODE_FLAGS = '--max-semi-space-size=1 --no-opt --no-maglev --no-sparkplug 
 export const vmAgentImage: ImageDefinition = {
   async addFiles(root, signal) {
     await addDebianPrograms(root, PROGRAMS, signal);
+    await addRestic(root, signal);
     // Stripping types at run time would keep the TypeScript parser in every agent's memory.
     const code = join(root, CODE_DIRECTORY);
     const compile = ['node_modules/.bin/tsc', '-p', 'vm-agent/tsconfig.build.json', '--outDir', code];
@@ -36,3 +39,11 @@ export const vmAgentImage: ImageDefinition = {
   entrypoint: [AGENT_COMMAND],
   labels: { 'org.opencontainers.image.title': 'vm-agent', 'org.opencontainers.image.version': readVersion() },
 };
+
+/** restic gets Node's certificate authorities, so that backups and image downloads trust the same servers. */
+async function addRestic(root: string, signal?: AbortSignal): Promise<void> {
+  const { restic } = await buildBinaries(['restic'], log, { signal });
+  copyFileSync(restic, join(root, 'usr/bin/restic'));
+  mkdirSync(join(root, 'etc/ssl/certs'), { recursive: true });
+  writeFileSync(join(root, 'etc/ssl/certs/ca-certificates.crt'), `${rootCertificates.join('\n')}\n`);
+}

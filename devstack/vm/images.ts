@@ -12,7 +12,11 @@ export const VM_IMAGES = {
 } as const;
 
 export const CACHED_VM_IMAGES: readonly CachedImage[] = [
-  { name: VM_IMAGES.agent, definition: vmAgentImage, sources: ['{vm-agent,core,crds}/**', 'package-lock.json'] },
+  {
+    name: VM_IMAGES.agent,
+    definition: vmAgentImage,
+    sources: ['{vm-agent,core,crds}/**', 'devstack/binaries.ts', 'package-lock.json'],
+  },
   {
     name: VM_IMAGES.runtime,
     definition: vmRuntimeImage,

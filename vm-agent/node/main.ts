@@ -32,6 +32,7 @@ export async function runNodeAgent(args: string[]): Promise<void> {
       disks: listDisks(),
       cpuFingerprint: cpu,
       bridgeError,
+      hasRestic: true,
     }),
     writeReport: (json) => annotateOwnPod(NODE_REPORT_ANNOTATION, json),
     log,

@@ -65,7 +65,7 @@ describeWith(VM_PREREQUISITES, 'the node agent', () => {
 
   test('reports the topology and advertises the devices', async () => {
     const report = JSON.parse((await agentPod()).metadata.annotations[NODE_REPORT_ANNOTATION]);
-    expect(report).toEqual({ accelerator: 'tcg', numaNodes: readSharedTopology(), disks: [] });
+    expect(report).toEqual({ accelerator: 'tcg', numaNodes: readSharedTopology(), disks: [], hasRestic: true });
     await waitForDevices('1k');
   });
 
