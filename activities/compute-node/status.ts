@@ -6,7 +6,6 @@ import { deservesWarningEvent } from '../../core/compute-node/warnings.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { MIGRATION_REASON_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
-import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import type { Migration } from '../../crds/compute/migration.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
@@ -84,7 +83,7 @@ function recordMigration(ports: VmPorts, vm: ComputeNode, migration: Migration |
 
 export function recordVmEvent(
   { recorder }: VmPorts,
-  object: ComputeNode | ComputeNodeBackup,
+  object: Parameters<typeof recordEvent>[1],
   type: 'Normal' | 'Warning',
   {
     reason,

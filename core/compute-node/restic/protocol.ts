@@ -99,6 +99,8 @@ export interface Maintenance {
   retention: { namespace: string; schedule: string; keep: Retention }[];
   /** Snapshots that retention must keep. */
   protect: string[];
+  /** Prunes even if this task forgets nothing: an earlier prune may have failed, or a killed backup left data. */
+  prune?: boolean;
   /** Reads back all data, and repairs the repository so that later backups do not share a damage. */
   verify: boolean;
 }
