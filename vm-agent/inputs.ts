@@ -43,6 +43,7 @@ export function readRequest(podInfo: string): PowerRequest | undefined {
   const request = readAnnotation<PowerRequest>(join(podInfo, REQUEST_FILE));
   if (request?.state !== 'Running' && request?.state !== 'Stopped') return undefined;
   if (request.transfer && !isTransfer(request.transfer)) return undefined;
+  if (request.snapshot && !(typeof request.snapshot.id === 'string' && isUuid(request.snapshot.id))) return undefined;
   const parts = request.restart ? [request, request.restart] : [request];
   return parts.every((part) => isCount(part.sequence) && isCount(part.gracePeriodSeconds)) ? request : undefined;
 }

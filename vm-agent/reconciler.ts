@@ -1,4 +1,5 @@
 /** One step of the agent's loop: observe, decide, save, act. */
+import { existsSync } from 'node:fs';
 import { probeOfAgent } from '../core/compute-node/pod/probes.ts';
 import type { PowerRequest, PowerStatus, VmDefinition } from '../core/compute-node/protocol.ts';
 import { DiskProvisioner } from './disk/provisioner.ts';
@@ -9,6 +10,8 @@ import { decide } from './power/decide.ts';
 import { type Summary, summarize } from './power/summarize.ts';
 import { INITIAL_STATE, type PowerObservation, type PowerState } from './power/types.ts';
 import { Machine } from './qemu/machine.ts';
+import { snapshotAttemptPath } from './snapshot/presence.ts';
+import type { Snapshots } from './snapshot/snapshots.ts';
 import { StateStore } from './state-store.ts';
 import { hasTransferFiles } from './transfer/presence.ts';
 import type { Transfers } from './transfer/transfers.ts';
@@ -28,6 +31,8 @@ export class Reconciler {
   #power?: PowerState;
   #status?: PowerStatus;
   #transfer: TransferResult = {};
+  /** Loaded when it is first needed. */
+  #snapshots?: Snapshots;
 
   constructor(setup: AgentSetup) {
     const { directories, accelerator } = setup;
@@ -45,7 +50,9 @@ export class Reconciler {
     try {
       if (!this.#definition) throw new VmError('InvalidDefinition', "The pod's VM definition is absent or malformed");
       this.#power ??= await this.#restore(this.#definition);
-      this.#transfer = await this.#stepTransfer(this.#power, this.#definition);
+      // A transfer and a snapshot need the same block nodes, key file and helper, so the later one waits.
+      if (!this.#snapshots?.isActive) this.#transfer = await this.#stepTransfer(this.#power, this.#definition);
+      await this.#stepSnapshot(this.#power, this.#definition);
       const { hold } = this.#transfer;
       return await (hold ? this.#hold(hold, this.#definition) : this.#step(this.#power, this.#definition));
     } catch (error) {
@@ -66,6 +73,7 @@ export class Reconciler {
     this.#status = status;
     this.#transfer = { report: status?.transfer };
     if (hasTransferFiles(this.#setup.directories)) await this.#loadTransfers();
+    if (status?.snapshot || existsSync(snapshotAttemptPath(this.#setup.directories))) await this.#loadSnapshots();
     // A guest that is already running needs its DHCP server back. The next launch retries and reports a failure.
     await this.#machine
       .openNetwork(definition)
@@ -88,6 +96,18 @@ export class Reconciler {
     // A new target needs a status to keep what it inherits from the source.
     const status = this.#status ?? this.#updateStatus({ state: 'provisioning' });
     return this.transfers?.step({ definition, request: this.#request, power, status, savePower }) ?? {};
+  }
+
+  async #loadSnapshots(): Promise<void> {
+    const { Snapshots } = await import('./snapshot/snapshots.ts');
+    this.#snapshots = new Snapshots(this.#setup, this.#machine, this.#status?.snapshot);
+  }
+
+  async #stepSnapshot(power: PowerState, definition: VmDefinition): Promise<void> {
+    if (!this.#snapshots && this.#request?.snapshot) await this.#loadSnapshots();
+    const { isActive, usesLauncher, hold } = this.#transfer;
+    const isTransferring = Boolean(isActive || usesLauncher || hold);
+    await this.#snapshots?.step({ definition, request: this.#request, power, status: this.#status, isTransferring });
   }
 
   async #hold(summary: Summary, definition: VmDefinition): Promise<PowerStatus> {
@@ -118,8 +138,9 @@ export class Reconciler {
 
   async #observe({ boot, bootCount }: PowerState, definition: VmDefinition): Promise<PowerObservation> {
     const request = this.#request;
-    const { isActive, usesLauncher } = this.#transfer;
-    // A mirror needs disks of equal size.
+    const isActive = this.#transfer.isActive || this.#snapshots?.isActive;
+    const usesLauncher = this.#transfer.usesLauncher || this.#snapshots?.usesLauncher;
+    // A mirror and a snapshot need disks of equal size.
     const growToGiB = isActive ? undefined : definition.growToGiB;
     const qemu = boot && (await this.#machine.observe(boot.id, { ...definition, growToGiB }));
     // The agent knows of the first boot before the controller does.
@@ -156,6 +177,8 @@ export class Reconciler {
       canTransfer: true,
       liveBlocker: this.#machine.liveBlocker,
       transfer: this.#transfer.report,
+      canSnapshot: true,
+      snapshot: this.#snapshots?.report,
     };
     return this.#status;
   }

@@ -5,19 +5,20 @@ import type { PreparedDisk } from '../disk/data-disks.ts';
 const FIRST_PCI_SLOT = 8;
 const NODE_PREFIX = 'data-';
 
+export const dataDiskNode = ({ name, path, format, isDevice, useDirectIo }: PreparedDisk): object => ({
+  'node-name': NODE_PREFIX + name,
+  driver: format,
+  ...(format === 'qcow2' && { backing: null }),
+  discard: 'unmap',
+  cache: { direct: useDirectIo, 'no-flush': false },
+  file: { driver: isDevice ? 'host_device' : 'file', filename: path, locking: 'on' },
+});
+
 export function dataDiskArguments(disks: readonly PreparedDisk[]): string[] {
-  return disks.flatMap(({ name, path, format, isDevice, useDirectIo }, index) => {
-    const node = {
-      'node-name': NODE_PREFIX + name,
-      driver: format,
-      ...(format === 'qcow2' && { backing: null }),
-      discard: 'unmap',
-      cache: { direct: useDirectIo, 'no-flush': false },
-      file: { driver: isDevice ? 'host_device' : 'file', filename: path, locking: 'on' },
-    };
+  return disks.flatMap((disk, index) => {
     const slot = (FIRST_PCI_SLOT + index).toString(16);
-    const device = `virtio-blk-pci,addr=0x${slot},drive=${node['node-name']},serial=${name},werror=stop`;
-    return ['-blockdev', JSON.stringify(node), '-device', device];
+    const device = `virtio-blk-pci,addr=0x${slot},drive=${NODE_PREFIX}${disk.name},serial=${disk.name},werror=stop`;
+    return ['-blockdev', JSON.stringify(dataDiskNode(disk)), '-device', device];
   });
 }
 

@@ -28,6 +28,7 @@ import { findLiveBlocker } from './live-blocker.ts';
 import { hostCpus } from './numa.ts';
 import { type BlockDevice, QmpClient } from './qmp.ts';
 import { RootGrowth } from './root-growth.ts';
+import { diskNodeOf } from './snapshot-nodes.ts';
 
 /** Tells which disks the guest has had. */
 type History = Pick<PowerState, 'bootCount' | 'dataDisks'>;
@@ -123,7 +124,7 @@ export class Machine {
     const disks = await this.qmp.execute<BlockDevice[]>('query-block');
     const full = disks.find((disk) => disk['io-status'] === 'nospace');
     const node = (full ?? disks.find((disk) => disk['io-status'] === 'failed'))?.inserted?.['node-name'];
-    return { state: 'paused', reason: full ? 'NoSpace' : 'IOError', dataDisk: dataDiskOfNode(node) };
+    return { state: 'paused', reason: full ? 'NoSpace' : 'IOError', dataDisk: dataDiskOfNode(diskNodeOf(node)) };
   }
 
   async #launch(bootId: number, definition: VmDefinition, history: History): Promise<void> {
@@ -135,7 +136,7 @@ export class Machine {
       const disk = findRootDisk(state);
       if (!disk) throw new Error('The root disk was removed');
       await checkDisk(disk, diskField(undefined), history.bootCount > 0);
-      const dataDisks = dataDiskArguments(await this.#prepareDataDisks(definition, history));
+      const dataDisks = dataDiskArguments(await this.prepareDataDisks(definition, history));
       const network = await this.openNetwork(definition);
       const configDrive = configDrivePath(run);
       this.configDriveSha256 = await writeConfigDrive(configDrive, { ...readGuestData(secret), network });
@@ -155,7 +156,7 @@ export class Machine {
     }
   }
 
-  async #prepareDataDisks({ dataDisks = [] }: VmDefinition, history: History): Promise<PreparedDisk[]> {
+  async prepareDataDisks({ dataDisks = [] }: VmDefinition, history: History): Promise<PreparedDisk[]> {
     const prepared: PreparedDisk[] = [];
     for (const disk of dataDisks) {
       const wasBooted = history.dataDisks?.includes(disk.claimName) === true;

@@ -3,6 +3,7 @@ import type { PowerStatus } from '../../core/compute-node/protocol.ts';
 import { GIB } from '../disk/root-disk.ts';
 import { backoffMs, messageOf } from '../failure.ts';
 import type { BlockDevice, QmpClient } from './qmp.ts';
+import { diskNodeOf } from './snapshot-nodes.ts';
 
 /** The same in every release, so a qemu that an earlier agent started has it too. */
 const ROOT_NODE = 'root';
@@ -57,6 +58,7 @@ export class RootGrowth {
 
   async #measure(): Promise<number | undefined> {
     const devices = await this.#qmp.execute<BlockDevice[]>('query-block');
-    return devices.find(({ inserted }) => inserted?.['node-name'] === ROOT_NODE)?.inserted?.image['virtual-size'];
+    const root = devices.find(({ inserted }) => diskNodeOf(inserted?.['node-name']) === ROOT_NODE);
+    return root?.inserted?.image['virtual-size'];
   }
 }

@@ -12,11 +12,13 @@ interface HelperInput {
   disk: RootDisk;
   /** The file of the UEFI variables. */
   variables?: string;
+  /** Their block nodes. */
+  dataDisks?: object[];
   isReadOnly: boolean;
 }
 
-export function helperArguments({ runDirectory, disk, variables, isReadOnly }: HelperInput): string[] {
-  const nodes = [rootNode(disk, supportsDirectIo(disk)), ...(variables ? [variablesNode(variables)] : [])];
+export function helperArguments({ runDirectory, disk, variables, dataDisks = [], isReadOnly }: HelperInput): string[] {
+  const nodes = [rootNode(disk, supportsDirectIo(disk)), ...(variables ? [variablesNode(variables)] : []), ...dataDisks];
   return [
     ['-nodefaults', '-no-user-config', '-display', 'none', '-machine', 'none', '-S'],
     SANDBOX,

@@ -44,8 +44,10 @@ export function isSigned(keys: KeySource, statement: Statement, signature: unkno
   return timingSafeEqual(Buffer.from(sign(keys, statement)), Buffer.from(signature));
 }
 
+export const tlsKey = (keys: KeySource): Buffer => derive(keys, 'tls-psk');
+
 /** Returns the arguments of `object-add`. */
 export function writeTlsCredentials(keys: KeySource, dir: string, id: string, endpoint: 'client' | 'server'): object {
-  writeAtomically(join(dir, PSK_FILE), `qemu:${derive(keys, 'tls-psk').toString('hex')}\n`);
+  writeAtomically(join(dir, PSK_FILE), `qemu:${tlsKey(keys).toString('hex')}\n`);
   return { 'qom-type': 'tls-creds-psk', id, endpoint, dir };
 }

@@ -76,7 +76,7 @@ async function listenForMigration(qmp: QmpClient, host: string): Promise<number>
 }
 
 /** With a TAP device, other ports lead to the guest. The agent's own connections use these too. */
-async function onFreePort(bind: (port: number) => Promise<unknown>): Promise<number> {
+export async function onFreePort(bind: (port: number) => Promise<unknown>): Promise<number> {
   for (let attemptsLeft = 100; ; attemptsLeft--) {
     const port = randomInt(RESERVED_PORTS.first, AGENT_PORT);
     try {
