@@ -100,7 +100,9 @@ export class Snapshots {
     const isWanted = (): boolean => this.#attempt?.report.id === wanted?.id;
     if (this.#attempt && this.#attempt.report.state !== 'failed') {
       if (wanted && isWanted())
-        await this.#advance(this.#attempt, wanted, input).catch((error) => this.#fail(causeOf(error, 'SnapshotFailed')));
+        await this.#advance(this.#attempt, wanted, input).catch((error) =>
+          this.#fail(causeOf(error, 'SnapshotFailed')),
+        );
       else this.#fail(WITHDRAWN);
     }
     if (this.#attempt?.stage === 'releasing') await this.#release(this.#attempt, input);
@@ -197,7 +199,12 @@ export class Snapshots {
       ? await freezeDisks(qmp, scratches)
       : { disks: usage.map(({ node }) => ({ live: node })), takenAt: new Date().toISOString() };
     const port = await exportDisks(qmp, disks, listen.host ?? anyAddress());
-    const details = JSON.stringify({ publicKey: publicKeyOf(privateKey), port, takenAt, disks } satisfies SnapshotDetails);
+    const details = JSON.stringify({
+      publicKey: publicKeyOf(privateKey),
+      port,
+      takenAt,
+      disks,
+    } satisfies SnapshotDetails);
     this.#save({ ...attempt, stage: 'exported', scratches, report: { id, state: 'exported', details, pauseMs } });
   }
 

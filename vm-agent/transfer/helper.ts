@@ -18,7 +18,11 @@ interface HelperInput {
 }
 
 export function helperArguments({ runDirectory, disk, variables, dataDisks = [], isReadOnly }: HelperInput): string[] {
-  const nodes = [rootNode(disk, supportsDirectIo(disk)), ...(variables ? [variablesNode(variables)] : []), ...dataDisks];
+  const nodes = [
+    rootNode(disk, supportsDirectIo(disk)),
+    ...(variables ? [variablesNode(variables)] : []),
+    ...dataDisks,
+  ];
   return [
     ['-nodefaults', '-no-user-config', '-display', 'none', '-machine', 'none', '-S'],
     SANDBOX,

@@ -37,6 +37,12 @@ export class Link {
     for (const socket of this.#sockets) socket.unpipe().pause();
   }
 
+  /** Cuts only the way back. */
+  holdReplies(): void {
+    this.isCut = true;
+    for (const socket of this.#sockets) if (socket.remotePort === this.destination) socket.unpipe().pause();
+  }
+
   disconnect(): void {
     for (const socket of this.#sockets) socket.destroy();
   }
