@@ -21,6 +21,9 @@ export const computeNodeId = ({ namespace, name }: { namespace?: string; name: s
 /** `computenodebackup/default/db-monday` */
 export const computeNodeBackupId = ({ namespace, name }: { namespace?: string; name: string }): string =>
   `computenodebackup/${namespace}/${name}`;
+/** `computebackuprepository/default/offsite` */
+export const computeBackupRepositoryId = ({ namespace, name }: { namespace?: string; name: string }): string =>
+  `computebackuprepository/${namespace}/${name}`;
 /** `notification/games/ops/5d41402abc4b2a76b9719d911017c592`: one for each message of a Notifier. */
 export const notificationId = ({ namespace, name }: { namespace: string; name: string }, id: string): string =>
   `notification/${namespace}/${name}/${id}`;

@@ -10,6 +10,8 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import {
+  computeBackupRepositories,
+  computeBackupSchedules,
   computeNodeBackups,
   computeNodes,
   deployments,
@@ -96,6 +98,17 @@ async function findManagedDeployments({ client, installation }: DoctorContext): 
 }
 
 async function findVms({ client }: DoctorContext): Promise<Finding[]> {
+  const sources = [
+    ...(await listAll(client, computeBackupSchedules)),
+    ...(await listAll(client, computeBackupRepositories)),
+  ]
+    .map(argsOf)
+    .map((target) =>
+      problem(
+        `${target} exists, and keeps creating ComputeNodeBackups`,
+        `Run \`kubectl delete ${target}\` before you delete those. The data stays in the bucket.`,
+      ),
+    );
   const findings = [...(await listAll(client, computeNodes)), ...(await listAll(client, computeNodeBackups))]
     .map(argsOf)
     .map((target) =>
@@ -104,7 +117,7 @@ async function findVms({ client }: DoctorContext): Promise<Finding[]> {
         `Save its data, then run \`kubectl delete ${target}\`.`,
       ),
     );
-  return orOk(findings, 'There is no VM');
+  return orOk([...sources, ...findings], 'There is no VM');
 }
 
 async function findWaitingDrains({ client }: DoctorContext): Promise<Finding[]> {

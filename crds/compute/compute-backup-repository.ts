@@ -4,6 +4,7 @@ import { type COMPUTE_API_VERSION, COMPUTE_BACKUP_REPOSITORY, COMPUTE_GROUP } fr
 import { conditionSchema } from '../condition.ts';
 import type { CustomResource, KindDefinition } from '../custom-resource.ts';
 import { count, listByKey, timestamp } from '../primitives.ts';
+import { resticId } from './backup-snapshot.ts';
 import { stepErrorSchema } from './compute-node-status.ts';
 import { dnsName, matching } from './rules.ts';
 
@@ -24,11 +25,45 @@ const specSchema = z.object({
     .describe('If true, Holdfast only lists and restores backups, and never writes to the bucket.'),
 });
 
+/** More than fit in the report of a pod. */
+export const MAX_SHORT_IDS = 4096;
+export const MAX_UNREADABLE = 1024;
+
+const shortIds = z.array(z.string().max(8)).max(MAX_SHORT_IDS);
+const generation = z.int().min(0);
+const request = name.optional().describe('Identifies what a user has asked of the task.');
+
 const taskSchema = z.object({
   id: name.describe('Identifies this attempt.'),
+  kind: z
+    .enum(['List', 'Unlock', 'Prune', 'Verify'])
+    .describe('`List`, `Unlock`, `Prune` or `Verify`. Each ends with a listing.'),
+  stage: z
+    .enum(['Waiting', 'Creating', 'Running', 'Recording'])
+    .describe('`Waiting` for other pods, `Creating` its own, `Running`, or `Recording` the result.'),
   isExclusive: z.boolean().describe('True if it locks the repository. New backups wait for it.'),
   removesData: z.boolean().optional().describe('True if it may forget snapshots or prune. New restores wait for it.'),
   since: timestamp.describe('When it began.'),
+  generation: generation.describe('The `metadata.generation` that it is for. A change of the spec ends it.'),
+  clusterUid: name.optional().describe("UID of the `kube-system` namespace of its pod's cluster."),
+  request,
+  retentionHash: name.optional().describe('Identifies the schedules and backups that a `Prune` applies retention to.'),
+  suspects: shortIds.optional().describe('The snapshots that counted as damaged when a `Verify` began.'),
+});
+
+const failureSchema = z.object({
+  kind: taskSchema.shape.kind.describe('The kind of the task.'),
+  attempts: count.describe('The number of consecutive failures.'),
+  at: timestamp.describe('Time of the latest.'),
+  reason: name.describe('Machine-readable cause, in CamelCase.'),
+  message: z.string().max(4096).describe('Human-readable cause.'),
+  request,
+});
+
+const staleLockSchema = z.object({
+  taskId: name.describe('The `task.id` of that task.'),
+  since: timestamp.describe('When it failed.'),
+  clusterUid: taskSchema.shape.clusterUid,
 });
 
 const statusSchema = z
@@ -45,13 +80,32 @@ const statusSchema = z
       .describe("restic's ID of the repository. With this field, the repository is never initialized again."),
     snapshots: count.optional().describe('The number of backups in the repository.'),
     listedAt: timestamp.optional().describe('When all snapshots were last listed.'),
+    listedGeneration: generation.optional().describe('The `metadata.generation` of that listing.'),
+    hasMore: z.boolean().optional().describe('True between the pages of a listing.'),
+    unreadable: z.array(resticId).max(MAX_UNREADABLE).optional().describe('The snapshots whose record cannot be read.'),
     verifiedAt: timestamp.optional().describe('When all data was last read back.'),
+    verifyRequest: name
+      .optional()
+      .describe('The last value of the annotation `compute.holdfast.dev/verify` that was handled.'),
+    damaged: shortIds.optional().describe('Short IDs of the snapshots that the last verification found damaged.'),
+    checkedSuspects: shortIds
+      .optional()
+      .describe('Short IDs of the snapshots that were verified after a report of damage. They start no verification.'),
+    prunedAt: timestamp.optional().describe('When unused data was last removed.'),
+    retentionHash: name.optional().describe('The `task.retentionHash` of that `Prune`.'),
+    hasUnreportedRetention: z
+      .boolean()
+      .optional()
+      .describe('True until the next listing, if a `Prune` that applied retention has ended without a report.'),
+    maintenanceDueAt: timestamp.optional().describe('Since when a `Prune` or `Verify` has been due.'),
+    staleLock: staleLockSchema.optional().describe('Set while the lock of a failed task may remain.'),
+    failures: z.array(failureSchema).max(4).optional().describe('The tasks that are being retried.'),
     task: taskSchema.optional().describe('The listing or maintenance that is under way.'),
     stepError: stepErrorSchema.optional().describe('Why the next step cannot complete.'),
     conditions: listByKey(conditionSchema, 'type')
       .max(8)
       .optional()
-      .describe('Conditions of the repository, such as `Ready`.'),
+      .describe('`Ready`, `Stalled`, `Reconciling`, `Maintained`, `Verified` and `SnapshotsReadable`.'),
   })
   .default({
     observedGeneration: -1,
@@ -61,6 +115,8 @@ const statusSchema = z
   });
 
 export type RepositoryStatus = z.infer<typeof statusSchema>;
+export type RepositoryTask = z.infer<typeof taskSchema>;
+export type TaskFailure = z.infer<typeof failureSchema>;
 export type ComputeBackupRepository = CustomResource<
   typeof COMPUTE_BACKUP_REPOSITORY.kind,
   z.infer<typeof specSchema>,

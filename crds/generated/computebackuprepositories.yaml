@@ -127,31 +127,195 @@ spec:
                   type: string
                   maxLength: 64
                   format: date-time
+                listedGeneration:
+                  description: The `metadata.generation` of that listing.
+                  type: integer
+                  minimum: 0
+                  format: int64
+                hasMore:
+                  description: True between the pages of a listing.
+                  type: boolean
+                unreadable:
+                  description: The snapshots whose record cannot be read.
+                  maxItems: 1024
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 64
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^[0-9a-f]{64}$')
+                        message: The ID must be 64 lower case hexadecimal digits.
+                        reason: FieldValueInvalid
                 verifiedAt:
                   description: When all data was last read back.
                   type: string
                   maxLength: 64
                   format: date-time
+                verifyRequest:
+                  description: The last value of the annotation `compute.holdfast.dev/verify` that was handled.
+                  type: string
+                  maxLength: 253
+                damaged:
+                  description: Short IDs of the snapshots that the last verification found damaged.
+                  maxItems: 4096
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 8
+                checkedSuspects:
+                  description: Short IDs of the snapshots that were verified after a report of damage. They start no verification.
+                  maxItems: 4096
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 8
+                prunedAt:
+                  description: When unused data was last removed.
+                  type: string
+                  maxLength: 64
+                  format: date-time
+                retentionHash:
+                  description: The `task.retentionHash` of that `Prune`.
+                  type: string
+                  maxLength: 253
+                hasUnreportedRetention:
+                  description: True until the next listing, if a `Prune` that applied retention has ended without a report.
+                  type: boolean
+                maintenanceDueAt:
+                  description: Since when a `Prune` or `Verify` has been due.
+                  type: string
+                  maxLength: 64
+                  format: date-time
+                staleLock:
+                  description: Set while the lock of a failed task may remain.
+                  type: object
+                  required:
+                    - taskId
+                    - since
+                  properties:
+                    taskId:
+                      type: string
+                      maxLength: 253
+                      description: The `task.id` of that task.
+                    since:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: When it failed.
+                    clusterUid:
+                      description: UID of the `kube-system` namespace of its pod's cluster.
+                      type: string
+                      maxLength: 253
+                failures:
+                  description: The tasks that are being retried.
+                  maxItems: 4
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - kind
+                      - attempts
+                      - at
+                      - reason
+                      - message
+                    properties:
+                      kind:
+                        type: string
+                        enum:
+                          - List
+                          - Unlock
+                          - Prune
+                          - Verify
+                        description: The kind of the task.
+                      attempts:
+                        type: integer
+                        description: The number of consecutive failures.
+                        minimum: 0
+                        maximum: 2147483647
+                        format: int32
+                      at:
+                        type: string
+                        maxLength: 64
+                        format: date-time
+                        description: Time of the latest.
+                      reason:
+                        type: string
+                        maxLength: 253
+                        description: Machine-readable cause, in CamelCase.
+                      message:
+                        type: string
+                        maxLength: 4096
+                        description: Human-readable cause.
+                      request:
+                        description: Identifies what a user has asked of the task.
+                        type: string
+                        maxLength: 253
                 task:
                   description: The listing or maintenance that is under way.
                   type: object
                   required:
                     - id
+                    - kind
+                    - stage
                     - isExclusive
                     - since
+                    - generation
                   properties:
                     id:
                       type: string
                       maxLength: 253
                       description: Identifies this attempt.
+                    kind:
+                      type: string
+                      enum:
+                        - List
+                        - Unlock
+                        - Prune
+                        - Verify
+                      description: "`List`, `Unlock`, `Prune` or `Verify`. Each ends with a listing."
+                    stage:
+                      type: string
+                      enum:
+                        - Waiting
+                        - Creating
+                        - Running
+                        - Recording
+                      description: "`Waiting` for other pods, `Creating` its own, `Running`, or `Recording` the result."
                     isExclusive:
                       type: boolean
                       description: True if it locks the repository. New backups wait for it.
+                    removesData:
+                      description: True if it may forget snapshots or prune. New restores wait for it.
+                      type: boolean
                     since:
                       type: string
                       maxLength: 64
                       format: date-time
                       description: When it began.
+                    generation:
+                      type: integer
+                      description: The `metadata.generation` that it is for. A change of the spec ends it.
+                      minimum: 0
+                      format: int64
+                    clusterUid:
+                      description: UID of the `kube-system` namespace of its pod's cluster.
+                      type: string
+                      maxLength: 253
+                    request:
+                      description: Identifies what a user has asked of the task.
+                      type: string
+                      maxLength: 253
+                    retentionHash:
+                      description: Identifies the schedules and backups that a `Prune` applies retention to.
+                      type: string
+                      maxLength: 253
+                    suspects:
+                      description: The snapshots that counted as damaged when a `Verify` began.
+                      maxItems: 4096
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 8
                 stepError:
                   description: Why the next step cannot complete.
                   type: object
@@ -178,7 +342,7 @@ spec:
                       maxLength: 64
                       format: date-time
                 conditions:
-                  description: Conditions of the repository, such as `Ready`.
+                  description: "`Ready`, `Stalled`, `Reconciling`, `Maintained`, `Verified` and `SnapshotsReadable`."
                   maxItems: 8
                   type: array
                   x-kubernetes-list-type: map

@@ -20,6 +20,8 @@ const HEALTH_CHECKS = {
   [`${API_GROUP}_ImageLoader`]: health.IMAGE_LOADER_HEALTH,
   [`${COMPUTE_GROUP}_ComputeNode`]: health.COMPUTE_NODE_HEALTH,
   [`${COMPUTE_GROUP}_ComputeNodeBackup`]: health.BACKUP_HEALTH,
+  [`${COMPUTE_GROUP}_ComputeBackupRepository`]: health.BACKUP_HEALTH,
+  [`${COMPUTE_GROUP}_ComputeBackupSchedule`]: health.BACKUP_HEALTH,
   [`${COMPUTE_GROUP}_ComputeCluster`]: health.COMPUTE_CLUSTER_HEALTH,
   [`${HOLDFAST_GROUP}_Command`]: health.COMMAND_HEALTH,
   [`${HOLDFAST_GROUP}_Release`]: health.RELEASE_HEALTH,

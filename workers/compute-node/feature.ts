@@ -5,6 +5,7 @@ import { createBackupActivities } from '../../activities/compute-node/backup/act
 import { BACKUP_INDEXES, VM_INDEXES } from '../../activities/compute-node/backup/indexes.ts';
 import { ClusterRegistry } from '../../activities/compute-node/clusters/registry.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
+import { createRepositoryActivities } from '../../activities/compute-node/repository/activities.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
 import type { ComputeBackupSchedule } from '../../crds/compute/compute-backup-schedule.ts';
@@ -30,6 +31,7 @@ import { VmChanges } from './changes.ts';
 import { setUpComputeDisks } from './compute-disks.ts';
 import { createVmController } from './controller.ts';
 import { exposeVmMetrics } from './metrics.ts';
+import { createRepositoryController } from './repository/controller.ts';
 
 const MEMBER_WRITES = { qps: 100, burst: 200 };
 
@@ -84,12 +86,20 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
     fillOnceInstalled(context, computeBackupRepositories, repositories),
     fillOnceInstalled(context, computeBackupSchedules, schedules),
   ];
-  const activities = { ...createVmActivities(ports), ...createBackupActivities(ports) };
+  const activities = {
+    ...createVmActivities(ports),
+    ...createBackupActivities(ports),
+    ...createRepositoryActivities(ports),
+  };
   return {
     loops: [...loops, ...watches],
     leaderTasks: [...leaderTasks, warnAboutBareSelectors(recorder, vms)],
     workers: () => [{ taskQueue: VM_QUEUE, activities, shutdownGraceTime: '10 seconds' }],
-    controllers: () => [createVmController(ports, changes, members), createBackupController(ports, changes)],
+    controllers: () => [
+      createVmController(ports, changes, members),
+      createBackupController(ports, changes),
+      createRepositoryController(ports, changes),
+    ],
   };
 }
 

@@ -68,6 +68,12 @@ export class ClusterRegistry {
     });
   }
 
+  /** Every cluster. The controller's own comes first, even if no ComputeCluster names it. */
+  listAccess(): ClusterAccess[] {
+    const members = this.#options.computeClusters.list().filter(({ spec }) => spec.kubeconfigSecretRef !== undefined);
+    return [this.#access(LOCAL_CLUSTER, this.#local), ...members.map((cluster) => this.accessOf(cluster))];
+  }
+
   connectionOf({ metadata, spec }: ComputeCluster): ClusterConnection | undefined {
     return spec.kubeconfigSecretRef === undefined ? this.#local : this.#members.get(metadata.name)?.connection;
   }

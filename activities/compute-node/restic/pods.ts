@@ -67,6 +67,11 @@ export class ResticPods {
     return this.#cache.pods.byIndex('repository', `${namespace}/${name}`).flatMap((pod) => this.#describe(pod) ?? []);
   }
 
+  async list({ namespace, name }: ObjectRef): Promise<ResticPod[]> {
+    const { items } = await this.#client.list(pods, { namespace, labelSelector: `${REPOSITORY_LABEL}=${name}` });
+    return items.flatMap((pod) => this.#describe(pod) ?? []);
+  }
+
   #describe(pod: Pod | undefined): ResticPod | undefined {
     if (pod?.metadata.labels?.[REPOSITORY_LABEL] === undefined) return undefined;
     const { nodeName } = pod.spec;

@@ -55,6 +55,9 @@ const CPU_MILLIS = { request: 100, needed: 100, wanted: 2000 };
 export const hostPrefixOf = ({ metadata: { uid = '' } }: ComputeBackupRepository): string =>
   `holdfast-${uid.slice(0, 8)}-`;
 
+export const hostNameOf = (repository: ComputeBackupRepository, taskId: string): string =>
+  hostPrefixOf(repository) + taskId.slice(0, 8);
+
 /** Pod names can repeat, and a pod must never get the task of an earlier one. */
 export const taskSecretName = (taskId: string): string => `restic-${taskId}`;
 
@@ -76,7 +79,7 @@ export function renderResticPod(input: ResticPodInput, limitRanges: readonly Lim
       },
     },
     spec: {
-      hostname: hostPrefixOf(repository) + task.id.slice(0, 8),
+      hostname: hostNameOf(repository, task.id),
       // The agent image is built only for this platform.
       nodeSelector: { 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'amd64' },
       affinity: input.affinity,

@@ -91,7 +91,7 @@ export interface ListTask extends TaskBase {
 
 /** These lock the repository, so they run between backups. */
 export interface Maintenance {
-  /** Set if all other restic pods of the repository have ended. A lock whose host name begins with this is then stale. */
+  /** All other restic pods whose host name begins with this have ended, so their locks are stale. */
   endedHostPrefix?: string;
   /** Snapshots that a user has asked to remove. */
   forget: string[];

@@ -94,6 +94,7 @@ describe('the chart', () => {
     const example = (kind: string) =>
       parseAllDocuments(readFileSync(join(import.meta.dirname, `../crds/manifests/${kind}.yaml`), 'utf8'))[0]?.toJS();
     await cluster.apply({ ...example('computenode'), metadata: { name: 'vm' } });
+    await cluster.apply(example('computebackuprepository'));
     const spec = { version: '2', stages: [{ name: 'all' }] };
     await cluster.apply({ apiVersion: 'holdfast.dev/v1alpha1', kind: 'Release', metadata: { name: 'shards' }, spec });
     const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'lobby-a', uid: 'uid', controller: true }];
@@ -106,7 +107,7 @@ describe('the chart', () => {
         rollouts: /^problem: gamedeployment\/lobby -n default has an open rollout/,
         releases: /^problem: release\/shards -n default has not completed/,
         deployments: /^problem: deployment\/web -n default is opted in/,
-        vms: /^problem: computenode\/vm -n default exists/,
+        vms: /^problem: computebackuprepository\/offsite -n default exists.*computenode\/vm -n default exists/s,
         drains: /^problem: The removal of pod\/lobby-a waits for hookrun\/players/,
         leftovers: /^warning: helm uninstall leaves CustomResourceDefinition.*Policy holdfast-replica-sets/s,
       }),
@@ -114,7 +115,7 @@ describe('the chart', () => {
     expect(findings.drains).not.toContain('not-a-drain');
     expect(findings.leftovers).not.toContain('ClusterRole');
     await cluster.helm(['uninstall', 'games', NAMESPACE]);
-    await cluster.kubectl('delete', 'gd,deployments,computenodes,hookruns', '--all');
+    await cluster.kubectl('delete', 'gd,deployments,computenodes,computebackuprepositories,hookruns', '--all');
   });
 });
 

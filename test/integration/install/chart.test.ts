@@ -207,7 +207,7 @@ if (IS_FULL)
       const before = await cluster.get('gamedeployment/arena');
       await cluster.helm(['uninstall', 'holdfast', NAMESPACE]);
       expect((await cluster.get('deployments', NAMESPACE)).items).toEqual([]);
-      expect((await cluster.get('crds')).items).toHaveLength(12);
+      expect((await cluster.get('crds')).items).toHaveLength(14);
       for (const kind of ['validatingadmissionpolicies', 'validatingadmissionpolicybindings'])
         expect((await cluster.get(kind)).items).toMatchObject([
           { metadata: { name: 'holdfast-deployment-unpause' } },
