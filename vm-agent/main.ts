@@ -5,7 +5,7 @@ import { AGENT_PORT } from '../core/compute-node/pod-network.ts';
 import { messageOf } from './failure.ts';
 
 const USAGE =
-  'Usage: vm-agent run kvm|tcg | prepare | console | console-log | vnc | node|prepare-check --accelerator kvm|tcg';
+  'Usage: vm-agent run kvm|tcg | prepare | console | console-log | vnc | restic-task | node|prepare-check --accelerator kvm|tcg';
 
 async function run([accelerator]: string[]): Promise<void> {
   if (accelerator !== 'kvm' && accelerator !== 'tcg') throw new Error(USAGE);
@@ -34,6 +34,8 @@ async function main([command, ...args]: string[]): Promise<void> {
       return void process.stdout.write((await import('./console.ts')).readConsoleLog(POD_DIRECTORIES.run));
     case 'vnc':
       return (await import('./vnc.ts')).attachVnc(POD_DIRECTORIES.run, process.stdin, process.stdout);
+    case 'restic-task':
+      return (await import('./restic/main.ts')).runResticPod();
     case 'node':
       return (await import('./node/main.ts')).runNodeAgent(args);
     case 'prepare-check':

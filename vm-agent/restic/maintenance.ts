@@ -1,0 +1,109 @@
+/** Removes stale locks, verifies, applies retention and frees space, in that order. */
+import type { Listing, Maintenance } from '../../core/compute-node/restic/protocol.ts';
+import { SNAPSHOT_TAG, scheduleTag } from '../../core/compute-node/restic/record.ts';
+import { truncateList } from '../../core/util/truncate.ts';
+import { causeOf, messageOf, VmError } from '../failure.ts';
+import type { TaskContext } from './context.ts';
+import { firstOfEachVm, lacksFiles, listIds, readInventory, type Snapshot, shortId } from './repository.ts';
+import { EXIT, errorOf, parseJson, type Restic } from './restic.ts';
+import { checkStructure, verify } from './verify.ts';
+
+export interface MaintenanceOutcome {
+  /** What was to be removed. After an error, only a listing shows which of these are gone. */
+  unwanted: string[];
+  damaged?: string[];
+  error?: Listing['maintenanceError'];
+}
+
+/** Their IDs must fit in the report. The next maintenance removes the rest. */
+const MAX_EXPIRED = 1000;
+const KEEP_RULES = ['last', 'daily', 'weekly', 'monthly'] as const;
+
+export async function maintain(maintenance: Maintenance, context: TaskContext): Promise<MaintenanceOutcome> {
+  const { restic } = context;
+  const outcome: MaintenanceOutcome = { unwanted: [...maintenance.forget] };
+  try {
+    await removeStaleLocks(restic, maintenance.endedHostPrefix);
+    if (maintenance.verify) outcome.damaged = await verify(context);
+    let { damaged } = outcome;
+    const removed = await forget(restic, maintenance.forget);
+    const expired = await findExpired(restic, maintenance);
+    if (expired.length > 0) {
+      // An expired snapshot may be the last good one of its VM.
+      damaged ??= await checkStructure(context);
+      const dispensable = (await withoutNewest(restic, expired, damaged)).slice(-MAX_EXPIRED);
+      outcome.unwanted.push(...dispensable);
+      removed.push(...(await forget(restic, dispensable)));
+    }
+    const blockers = damaged?.filter((id) => !removed.includes(id)) ?? [];
+    if (removed.length > 0 || maintenance.prune) await prune(restic, blockers);
+  } catch (error) {
+    const { reason } = causeOf(error, 'ResticFailed');
+    // The listing would wait for the same bucket.
+    if (reason === 'Stalled') throw error;
+    outcome.error = { reason, message: messageOf(error) };
+  }
+  return outcome;
+}
+
+/** By itself, restic takes another host's lock for stale only after 30 minutes. */
+async function removeStaleLocks(restic: Restic, endedHostPrefix: string | undefined): Promise<void> {
+  await restic.run(['unlock']);
+  if (!endedHostPrefix) return;
+  const locks = await listIds(restic, 'locks');
+  if (locks.length === 0) return;
+  for (const id of locks) {
+    const { stdout } = await restic.attempt(['cat', 'lock', id, '--no-lock']);
+    if (!parseJson<{ hostname?: string }>(stdout)?.hostname?.startsWith(endedHostPrefix)) return;
+  }
+  // Reading many locks takes long enough for another program to start.
+  if ((await listIds(restic, 'locks')).every((id) => locks.includes(id))) await restic.run(['unlock', '--remove-all']);
+}
+
+async function findExpired(restic: Restic, { retention, protect }: Maintenance): Promise<string[]> {
+  const expired: Snapshot[] = [];
+  for (const { namespace, schedule, keep } of retention) {
+    const rules = KEEP_RULES.flatMap((rule) => (keep[rule] ? `--keep-${rule}=${keep[rule]}` : []));
+    if (rules.length === 0) continue;
+    const selection = [`--tag=${SNAPSHOT_TAG},${scheduleTag(schedule)}`, '--group-by=host,tags'];
+    const output = await restic.run(['forget', '--dry-run', '--no-lock', ...selection, ...rules]);
+    const groups: { host: string; remove: Snapshot[] | null }[] = JSON.parse(output.trim() || '[]');
+    for (const { host, remove } of groups) if (host.startsWith(`${namespace}/`)) expired.push(...(remove ?? []));
+  }
+  return expired.map(({ id }) => id).filter((id) => !protect.includes(id));
+}
+
+/** Leaves out each VM's newest snapshot, and its newest good one. The result has the oldest last. */
+async function withoutNewest(restic: Restic, expired: string[], damaged: string[]): Promise<string[]> {
+  const { own } = await readInventory(restic);
+  const good = own.filter((snapshot) => !damaged.includes(snapshot.id) && !lacksFiles(snapshot));
+  const newest = new Set([...firstOfEachVm(own), ...firstOfEachVm(good)]);
+  return own.filter((snapshot) => expired.includes(snapshot.id) && !newest.has(snapshot)).map(({ id }) => id);
+}
+
+/** Returns those of `ids` that the repository had. */
+async function forget(restic: Restic, ids: string[]): Promise<string[]> {
+  const findPresent = async (): Promise<string[]> =>
+    (await listIds(restic, 'snapshots')).filter((id) => ids.includes(id));
+  const present = ids.length === 0 ? [] : await findPresent();
+  if (present.length === 0) return [];
+  const result = await restic.attempt(['forget', ...present]);
+  if (result.code !== EXIT.ok) throw errorOf(result, 'ForgetFailed');
+  // restic succeeds even if it can neither load nor delete a snapshot.
+  const left = await findPresent();
+  if (left.length === 0) return present;
+  throw new VmError(
+    'ForgetFailed',
+    `restic did not remove snapshots ${truncateList(left, 5, shortId)}: ${result.errors}`,
+  );
+}
+
+async function prune(restic: Restic, damaged: string[]): Promise<void> {
+  if (damaged.length > 0)
+    throw new VmError(
+      'PruneFailed',
+      `restic frees no space while snapshots are damaged: ${truncateList(damaged, 5, shortId)}. Remove their backups with holdfast vm forget`,
+    );
+  const result = await restic.attempt(['prune'], { maxBytes: 0 });
+  if (result.code !== EXIT.ok) throw errorOf(result, 'PruneFailed');
+}

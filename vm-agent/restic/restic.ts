@@ -1,0 +1,188 @@
+/** Runs restic against one repository. Only this file sees the credentials. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
+import { REQUIRED_KEYS, type ResticDirectories } from '../../core/compute-node/restic/protocol.ts';
+import { truncateText } from '../../core/util/truncate.ts';
+import { VmError } from '../failure.ts';
+import { log } from '../log.ts';
+import { countTransferredBytes, type TimeLimits, watchProgress } from './stall.ts';
+
+export interface ResticOptions {
+  program: string;
+  url: string;
+  directories: ResticDirectories;
+  limits: TimeLimits;
+  signal: AbortSignal;
+}
+
+/** A line of `--json` output, with the fields that are used here. */
+export interface ResticMessage {
+  message_type?: string;
+  message?: string;
+  error?: { message?: string };
+  percent_done?: number;
+  snapshot_id?: string;
+}
+
+export interface CallOptions {
+  cwd?: string;
+  limit?: 'stallMs' | 'openMs';
+  /** Further output is discarded. */
+  maxBytes?: number;
+  onMessage?(message: ResticMessage): void;
+}
+
+export interface ResticResult {
+  command: string;
+  code: number;
+  stdout: string;
+  /** restic's last errors, for people. */
+  errors: string;
+  /** The time from its first error to its end. */
+  failingMs: number;
+}
+
+export const EXIT = { ok: 0, failed: 1, noRepository: 10, locked: 11, wrongPassword: 12 };
+
+/** Within the pod's grace period. restic cannot remove its lock from a hung bucket, and would try for a minute. */
+const KILL_AFTER_MS = 7000;
+const ERROR_LINES = 3;
+
+export function parseJson<T>(text: string): T | undefined {
+  try {
+    return JSON.parse(text) ?? undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export function errorOf({ command, code, errors }: ResticResult, reason = 'ResticFailed'): VmError {
+  switch (code) {
+    case EXIT.noRepository:
+      return new VmError('RepositoryNotFound', "There is no restic repository at the repository's spec.url");
+    case EXIT.locked:
+      return new VmError('RepositoryLocked', `Another restic process has locked the repository: ${errors}`);
+    case EXIT.wrongPassword:
+      return new VmError(
+        'WrongPassword',
+        'RESTIC_PASSWORD in the Secret of spec.secretName does not open the repository',
+      );
+    default:
+      return new VmError(reason, `restic ${command} exited with code ${code}: ${errors}`);
+  }
+}
+
+export const unreachable = (details: string): VmError =>
+  new VmError(
+    'RepositoryUnreachable',
+    `The bucket cannot be read. Check the repository's spec.url, the keys in the Secret of spec.secretName, and the network: ${details || 'the server does not answer'}`,
+  );
+
+export class Restic {
+  readonly #options: ResticOptions;
+  readonly #environment: NodeJS.ProcessEnv;
+  readonly #secrets: string[];
+
+  constructor(options: ResticOptions) {
+    const { secret, temporary } = options.directories;
+    // A value from `kubectl create secret --from-file` often ends in a newline.
+    const read = (key: string): string | undefined =>
+      existsSync(join(secret, key)) ? readFileSync(join(secret, key), 'utf8').trim() || undefined : undefined;
+    const missing = REQUIRED_KEYS.filter((key) => !read(key));
+    if (missing.length > 0)
+      throw new VmError('SecretNotFound', `The Secret of spec.secretName has no value for ${missing.join(', ')}`);
+    this.#options = options;
+    this.#secrets = REQUIRED_KEYS.map((key) => read(key)!).toSorted((a, b) => b.length - a.length);
+    this.#environment = {
+      ...Object.fromEntries([...REQUIRED_KEYS, 'AWS_DEFAULT_REGION'].map((key) => [key, read(key)])),
+      RESTIC_REPOSITORY: options.url,
+      RESTIC_CACERT: read('ca.crt') && join(secret, 'ca.crt'),
+      RESTIC_PROGRESS_FPS: '0.5',
+      PATH: process.env.PATH,
+      HOME: temporary,
+      TMPDIR: temporary,
+      TZ: 'UTC',
+      // restic's memory grows with the number of cores that it sees.
+      GOMAXPROCS: '2',
+    };
+  }
+
+  /** Returns the output. @throws VmError unless restic succeeds. */
+  async run(args: string[], options?: CallOptions): Promise<string> {
+    const result = await this.attempt(args, options);
+    if (result.code !== EXIT.ok) throw errorOf(result);
+    return result.stdout;
+  }
+
+  /** Returns any exit code. @throws VmError if restic stalls, is interrupted or is killed. */
+  async attempt(args: string[], options: CallOptions = {}): Promise<ResticResult> {
+    const { program, directories, limits, signal } = this.#options;
+    const { cwd = directories.temporary, limit = 'stallMs' } = options;
+    const [command = ''] = args;
+    signal.throwIfAborted();
+    const child = spawn(program, ['--no-cache', '--json', ...args], {
+      cwd,
+      env: this.#environment,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    const readOutput = collectOutput(child.stdout, options);
+    const readErrors = this.#collectErrors(child.stderr, command);
+    const progress = watchProgress(
+      () => (limit === 'openMs' ? 0 : countTransferredBytes(child.pid)),
+      () => limits[limit],
+    );
+    const ended = AbortSignal.any([signal, progress.stalled]);
+    let errorsBeforeEnd = '';
+    ended.onabort = () => {
+      errorsBeforeEnd = readErrors().errors;
+      child.kill('SIGTERM');
+      setTimeout(() => child.kill('SIGKILL'), KILL_AFTER_MS).unref();
+    };
+    const [code, killedBy] = await once(child, 'close').finally(() => {
+      progress.stop();
+      ended.onabort = null;
+    });
+    signal.throwIfAborted();
+    if (progress.stalled.aborted) {
+      if (limit === 'openMs') throw unreachable(errorsBeforeEnd);
+      const details = errorsBeforeEnd || 'the bucket or the volume does not answer';
+      throw new VmError('Stalled', `restic ${command} made no progress for ${limits.stallMs / 1000} s: ${details}`);
+    }
+    if (code === null)
+      throw new VmError('ResticFailed', `restic ${command} was ended by ${killedBy}. It may lack memory`);
+    return { command, code, stdout: readOutput(), ...readErrors() };
+  }
+
+  #collectErrors(input: Readable, command: string): () => Pick<ResticResult, 'errors' | 'failingMs'> {
+    let lines: string[] = [];
+    let firstAtMs: number | undefined;
+    createInterface({ input }).on('line', (line) => {
+      const parsed = parseJson<ResticMessage>(line);
+      const text = String(parsed?.error?.message ?? parsed?.message ?? line);
+      // A server's answer can quote the request.
+      const redacted = this.#secrets.reduce((rest, secret) => rest.replaceAll(secret, '[redacted]'), text);
+      const error = truncateText(redacted.replace(/\s+/g, ' ').trim(), 280);
+      if (error === '' || lines.includes(error)) return;
+      log(`restic ${command}`, { error });
+      firstAtMs ??= performance.now();
+      lines = [...lines, error].slice(-ERROR_LINES);
+    });
+    return () => ({ errors: lines.join('; '), failingMs: firstAtMs === undefined ? 0 : performance.now() - firstAtMs });
+  }
+}
+
+function collectOutput(input: Readable, { onMessage, maxBytes = Number.POSITIVE_INFINITY }: CallOptions): () => string {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  if (onMessage) createInterface({ input }).on('line', (line) => onMessage(parseJson(line) ?? {}));
+  else
+    input.on('data', (chunk: Buffer) => {
+      if (bytes < maxBytes) chunks.push(chunk);
+      bytes += chunk.length;
+    });
+  return () => Buffer.concat(chunks).toString();
+}

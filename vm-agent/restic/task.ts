@@ -1,0 +1,80 @@
+/** Runs the one task of a restic pod, and reports its result. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  MAX_REPORT_BYTES,
+  type ResticDirectories,
+  type ResticReport,
+  type ResticTask,
+  TASK_FILE,
+} from '../../core/compute-node/restic/protocol.ts';
+import { causeOf, hasCode, VmError } from '../failure.ts';
+import { log } from '../log.ts';
+import { backUp, type StageDisks } from './backup.ts';
+import type { TaskContext } from './context.ts';
+import { list } from './list.ts';
+import { jsonBytes } from './record.ts';
+import { Reporter } from './reporter.ts';
+import { openRepository } from './repository.ts';
+import { parseJson, Restic } from './restic.ts';
+import { restore } from './restore.ts';
+import { TIME_LIMITS, type TimeLimits } from './stall.ts';
+import { sealUserData } from './user-data.ts';
+
+export interface TaskOptions {
+  directories: ResticDirectories;
+  /** Makes one attempt to publish a `ResticReport`. */
+  publish(json: string): Promise<void>;
+  signal?: AbortSignal;
+  /** The path of restic, if it is not on PATH. */
+  program?: string;
+  limits?: TimeLimits;
+  stageDisks?: StageDisks;
+}
+
+/** Returns the final report once it is published. */
+export async function runTask(options: TaskOptions): Promise<ResticReport> {
+  const { directories, signal = new AbortController().signal, program = 'restic', limits = TIME_LIMITS } = options;
+  const reporter = new Reporter(options.publish);
+  let report: ResticReport;
+  try {
+    // The error of JSON.parse would quote the file, which can hold user data.
+    const task = parseJson<ResticTask>(readFileSync(join(directories.secret, TASK_FILE), 'utf8'));
+    if (task === undefined) throw new VmError('InvalidTask', `${TASK_FILE} is not JSON`);
+    const restic = new Restic({ program, url: task.url, directories, limits, signal });
+    const result = await perform(task, { restic, reporter, directories, limits, signal }, options.stageDisks);
+    report = { ...result, state: 'succeeded' };
+    if (jsonBytes(report) > MAX_REPORT_BYTES)
+      throw new VmError('ReportTooLarge', `The result of the ${task.kind} task has over ${MAX_REPORT_BYTES} bytes`);
+  } catch (error) {
+    const cause = signal.aborted
+      ? { reason: 'Interrupted', message: 'The restic pod was stopped before its task had ended' }
+      : causeOf(error, hasCode(error, 'ENOSPC', 'EDQUOT') ? 'NoSpace' : 'ResticFailed');
+    report = { state: 'failed', ...cause };
+  }
+  log(`the task has ${report.state}`, { reason: report.reason, error: report.message });
+  await reporter.finish(report, signal);
+  return report;
+}
+
+async function perform(
+  task: ResticTask,
+  context: TaskContext,
+  stageDisks?: StageDisks,
+): Promise<Partial<ResticReport>> {
+  // For a backup, `running` would mean that it has the disks.
+  if (task.kind !== 'Backup') context.reporter.set({ state: 'running' });
+  const repositoryId = await openRepository(context.restic, task);
+  switch (task.kind) {
+    case 'Backup':
+      return { snapshot: await backUp(task, context, stageDisks) };
+    case 'Restore':
+      return { kept: await restore(task, context) };
+    case 'UserData':
+      return { sealedUserData: await sealUserData(task, context.restic) };
+    case 'List':
+      return { listing: await list(task, repositoryId, context) };
+    default:
+      throw new VmError('InvalidTask', 'The agent image does not know this kind of task. Upgrade the image');
+  }
+}
