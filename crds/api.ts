@@ -84,3 +84,7 @@ export const LEADER_VERSION_ANNOTATION = 'holdfast.dev/leader-version';
 
 /** The most pods that Kubernetes supports in one cluster (docs/reference/workloads.md#size-limits). */
 export const MAX_REPLICAS = 150_000;
+
+/** Limits of the lists of snapshots in a ComputeBackupRepository's status. A pod's report holds fewer. */
+export const MAX_SHORT_IDS = 4096;
+export const MAX_UNREADABLE = 1024;

@@ -1,6 +1,12 @@
 /** The ComputeBackupRepository schema. The status is also the controller's durable record of its maintenance. */
 import { z } from 'zod';
-import { type COMPUTE_API_VERSION, COMPUTE_BACKUP_REPOSITORY, COMPUTE_GROUP } from '../api.ts';
+import {
+  type COMPUTE_API_VERSION,
+  COMPUTE_BACKUP_REPOSITORY,
+  COMPUTE_GROUP,
+  MAX_SHORT_IDS,
+  MAX_UNREADABLE,
+} from '../api.ts';
 import { conditionSchema } from '../condition.ts';
 import type { CustomResource, KindDefinition } from '../custom-resource.ts';
 import { count, listByKey, timestamp } from '../primitives.ts';
@@ -24,10 +30,6 @@ const specSchema = z.object({
     .default(false)
     .describe('If true, Holdfast only lists and restores backups, and never writes to the bucket.'),
 });
-
-/** More than fit in the report of a pod. */
-export const MAX_SHORT_IDS = 4096;
-export const MAX_UNREADABLE = 1024;
 
 const shortIds = z.array(z.string().max(8)).max(MAX_SHORT_IDS);
 const generation = z.int().min(0);

@@ -1,9 +1,6 @@
 /** Chooses the next task of a repository. The choice is made again in each plan until the task has a pod. */
-import {
-  MAX_SHORT_IDS,
-  type RepositoryStatus,
-  type RepositoryTask,
-} from '../../../crds/compute/compute-backup-repository.ts';
+import { MAX_SHORT_IDS } from '../../../crds/api.ts';
+import type { RepositoryStatus, RepositoryTask } from '../../../crds/compute/compute-backup-repository.ts';
 import { truncateText } from '../../util/truncate.ts';
 import { awaitsSnapshot } from './backup-writes.ts';
 import { findFailure, isBackingOff, isNewRequest, withFailure } from './failures.ts';
