@@ -139,6 +139,7 @@ export interface PersistentVolumeClaim extends KubernetesObject {
   spec?: {
     volumeMode?: 'Filesystem' | 'Block';
     volumeName?: string;
+    accessModes?: string[];
     storageClassName?: string;
     resources?: { requests?: { storage?: string } };
   };

@@ -1,5 +1,6 @@
 /** Carries out the steps of a migration. */
 import { randomUUID } from 'node:crypto';
+import { listBackupNodes } from '../../core/compute-node/backup/shared-node.ts';
 import { rootDiskOf } from '../../core/compute-node/disks/disk.ts';
 import { fail, keepsDisk, withCause } from '../../core/compute-node/migration/advance.ts';
 import { asPeer, swapSides, toTargetPlacement } from '../../core/compute-node/migration/peer.ts';
@@ -8,6 +9,7 @@ import { listRelays } from '../../core/compute-node/migration/steps.ts';
 import { type MigrationAttempt, placeTarget, TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import type { Instance, PlacedVm } from '../../core/compute-node/observation.ts';
 import type { PlacementInput } from '../../core/compute-node/placement/types.ts';
+import { listBackupsOf } from './backup/indexes.ts';
 import { readUserData } from './inputs.ts';
 import { readPlacementInput } from './inventory.ts';
 import { reportKeptDisk } from './kept-disk.ts';
@@ -25,7 +27,7 @@ export async function reserveTarget(ports: VmPorts, stored: PlacedVm, instance: 
   if (migration === undefined) return;
   const readInput = ({ vm, constraints }: MigrationAttempt): PlacementInput => ({
     ...readPlacementInput(ports, vm, migration.requestedNode),
-    migration: constraints,
+    migration: { ...constraints, backupNodes: listBackupNodes(stored, listBackupsOf(ports, stored.metadata)) },
   });
   const result = placeTarget(stored, instance, migration, readInput);
   if ('reason' in result) {
@@ -86,7 +88,7 @@ export async function releasePeer(
   ports: VmPorts,
   provider: VmProvider,
   vm: PlacedVm,
-  { peer }: Instance,
+  { peer, backups }: Instance,
 ): Promise<void> {
   const { migration } = vm.status;
   const side = asPeer(vm);
@@ -94,7 +96,8 @@ export async function releasePeer(
   if (peer.pod !== undefined) return provider.deletePod(side, peer, PEER_GRACE_SECONDS);
   const { placement } = side.status;
   // After a forced abort the target may have newer data. So may either side of a migration that was never decided.
-  const mayBeNewer = (migration.phase === 'Refused' && migration.isForced) || (isUndecided(migration) && keepsDisk(vm));
+  const mayBeNewer =
+    (migration.phase === 'Refused' && migration.isForced) || (isUndecided(migration) && keepsDisk(vm, { backups }));
   const isOutOfReach = peer.node !== 'Ready' && rootDiskOf(side, placement).diskId !== undefined;
   const keepDisk = placement.state === 'Bound' && (mayBeNewer || isOutOfReach);
   try {

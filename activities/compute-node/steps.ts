@@ -1,5 +1,6 @@
 /** Carries out the steps that core/compute-node/steps.ts chooses. */
 import pLimit from 'p-limit';
+import { findUnsavedBackup } from '../../core/compute-node/backup/last-backup.ts';
 import { findRival, isRootDiskTaken } from '../../core/compute-node/disks/conflicts.ts';
 import { indexHolders, usesExistingDisk } from '../../core/compute-node/disks/disk.ts';
 import { upcomingPlacement } from '../../core/compute-node/machine-change.ts';
@@ -15,7 +16,7 @@ import { adoptTarget, createTarget, relay, releasePeer, reserveTarget } from './
 import type { VmPorts } from './ports.ts';
 import { StepError, type VmProvider } from './provider.ts';
 import { reserve, reserveChange } from './reserve.ts';
-import { writeStatus } from './status.ts';
+import { recordVmEvent, writeStatus } from './status.ts';
 import { assertCurrent, type Snapshot } from './sync.ts';
 
 export type StepHandler = (snapshot: Snapshot) => Promise<void>;
@@ -84,8 +85,14 @@ async function release(ports: VmPorts, provider: VmProvider, vm: PlacedVm, insta
   const { placement, nextPlacement: _next, refusedChange: _refused, ...status } = vm.status;
   const isRetained = vm.spec.deletionPolicy === 'Retain' && placement.state === 'Bound';
   const isTaken = isRootDiskTaken({ vm, storage: provider.storage, findHolder: indexHolders(listOtherVms(ports, vm)) });
-  const keepDisk = isRetained || isTaken || usesExistingDisk(vm);
+  const unsaved = findUnsavedBackup(vm, instance);
+  const keepDisk = isRetained || unsaved !== undefined || isTaken || usesExistingDisk(vm);
   await provider.destroy(vm, instance, { keepDisk });
   await writeStatus(ports, vm, status);
   if (keepDisk && placement.state === 'Bound') reportKeptDisk(ports, vm, 'DiskRetained');
+  if (unsaved !== undefined)
+    recordVmEvent(ports, vm, 'Warning', {
+      reason: 'LastBackupFailed',
+      message: `The root disk is kept, because ComputeNodeBackup ${unsaved.metadata.name} has failed. See holdfast get disks`,
+    });
 }

@@ -11,6 +11,7 @@ import { conditionOf } from '../pods/predicates.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { shortHash } from '../util/hash.ts';
 import { ALLOCATION_ANNOTATION, DEFINITION_ANNOTATION } from './names.ts';
+import type { StoredVm } from './observation.ts';
 import { type Instance, type PlacedVm, readAnnotation } from './observation.ts';
 import { guestMemoryOfRelease02 } from './overhead.ts';
 import { targetNodeOf } from './pod/node-affinity.ts';
@@ -69,7 +70,7 @@ export function upcomingPlacement({ status: { placement, nextPlacement } }: Plac
 }
 
 /** A pod without the annotation was created by 0.2, and so for the placement. */
-export const isPodOfPlacement = ({ status: { placement } }: PlacedVm, pod: Pod): boolean =>
+export const isPodOfPlacement = ({ status: { placement } }: StoredVm, pod: Pod): boolean =>
   (annotationOf(pod) ?? allocationAnnotation(placement)) === allocationAnnotation(placement);
 
 export function isPodOutdated(vm: PlacedVm, pod: Pod): boolean {

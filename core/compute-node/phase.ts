@@ -4,6 +4,7 @@ import type { VmPhase } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { conditionOf, isTerminal, isTerminating } from '../pods/predicates.ts';
 import { findAttachmentProblem } from './attachment.ts';
+import { explainAwaitedBackup } from './backup/last-backup.ts';
 import { summarizeRestore } from './backup/restored-vm.ts';
 import { isCopy } from './disks/disk.ts';
 import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readiness.ts';
@@ -26,7 +27,8 @@ export function summarize(vm: Vm, observation: VmObservation, nowMs: number): Su
   const { phase = 'Pending', reason, message, stepError, power } = vm.status;
   const unreachable = findUnreachable(vm, observation);
   const stuckPeer = observation.kind === 'instance' ? explainStuckPeer(vm, observation) : undefined;
-  if (isTerminating(vm)) return summarizeDeletion(unreachable ?? stuckPeer, stepError);
+  const awaited = observation.kind === 'instance' ? explainAwaitedBackup(vm, observation) : undefined;
+  if (isTerminating(vm)) return summarizeDeletion(unreachable ?? stuckPeer, stepError ?? awaited);
   if (isCopy(vm))
     return failed({
       reason: 'DiskLocked',

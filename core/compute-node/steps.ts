@@ -2,6 +2,7 @@
 
 import { isTerminating } from '../pods/predicates.ts';
 import { isHeldByCopy } from './backup/active-copy.ts';
+import { explainAwaitedBackup } from './backup/last-backup.ts';
 import { isCopy } from './disks/disk.ts';
 import { claimExpansion } from './disks/growth.ts';
 import { listClaimPatches } from './disks/protection.ts';
@@ -11,7 +12,14 @@ import { isAlive, isReceiver, isReplacingReceiver } from './migration/peer.ts';
 import { activeMigration, isUndecided } from './migration/record.ts';
 import { isHeldByCordon, MIGRATION_STEPS, needsTarget, nextReleaseStep, nextTransferStep } from './migration/steps.ts';
 import { ABANDON_ANNOTATION, FINALIZER, RESTORE_ANNOTATION } from './names.ts';
-import { type Instance, isPlaced, type PlacedVm, type Vm, type VmObservation } from './observation.ts';
+import {
+  deliveredSequence,
+  type Instance,
+  isPlaced,
+  type PlacedVm,
+  type Vm,
+  type VmObservation,
+} from './observation.ts';
 import { canCreatePod, isChangingNode, shouldReplacePod } from './pod-replacement.ts';
 import { imagePatch, metadataPatch } from './pod-updates.ts';
 import { cutsPower } from './power.ts';
@@ -57,6 +65,7 @@ function nextInstanceStep(vm: PlacedVm, instance: Instance, nowMs: number): Step
 function nextRemovalStep(vm: PlacedVm, instance: Instance, isLeaving: boolean, nowMs: number): Step | undefined {
   const { pod } = instance;
   const migration = activeMigration(vm);
+  if (explainAwaitedBackup(vm, instance) !== undefined) return nextLastBackupStep(vm, instance);
   if (pod === undefined) return migration === undefined ? 'releaseVm' : undefined;
   // Only the kubelet can confirm that qemu has exited, so a pod is never force deleted.
   if (isTerminating(pod))
@@ -65,6 +74,13 @@ function nextRemovalStep(vm: PlacedVm, instance: Instance, isLeaving: boolean, n
   if (migration?.phase === 'Refused' && awaitsRollBack(vm, instance))
     return metadataPatch(vm, instance) && 'updateVmPod';
   return 'deleteVmPod';
+}
+
+/** The pod still gets the requests of backups, unless it has never been the one to run the guest. */
+function nextLastBackupStep(vm: PlacedVm, instance: Instance): Step | undefined {
+  const { pod, node } = instance;
+  const takesRequests = node === 'Ready' && isAlive(pod) && !isReceiver(pod) && deliveredSequence(pod) !== undefined;
+  return takesRequests && needsUpdate(vm, instance) ? 'updateVmPod' : undefined;
 }
 
 interface SetupRule {

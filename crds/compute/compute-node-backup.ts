@@ -29,11 +29,20 @@ const specFields = {
   storageClassName: dnsName
     .optional()
     .describe(
-      "StorageClass of the backup's claim, in the VM's cluster. Defaults to that cluster's default. Immutable.",
+      "StorageClass of the backup's claim, or with `repository` of the temporary claim that stages the disks. Defaults to the default of the VM's cluster. Immutable.",
     ),
 };
 
-const specSchema = withRules(z.object(specFields), Object.keys(specFields).map(immutable));
+const specSchema = withRules(z.object(specFields), [
+  {
+    cel: '!has(self.snapshot) || has(self.repository)',
+    message: 'A snapshot requires a repository.',
+    reason: 'FieldValueRequired',
+    fieldPath: '.repository',
+    isValid: ({ snapshot, repository }) => snapshot === undefined || repository !== undefined,
+  },
+  ...Object.keys(specFields).map(immutable),
+]);
 
 const sourceSchema = z.object({
   uuid: name.describe('Its UUID. As `spec.uuid` of a new VM, it makes cloud-init see the same instance.'),
@@ -42,7 +51,7 @@ const sourceSchema = z.object({
     .array(name)
     .max(MAX_DATA_DISKS)
     .optional()
-    .describe('The names of its data disks, which are not part of the backup.'),
+    .describe('The names of its data disks, which a backup in a claim leaves out.'),
 });
 
 const transferSchema = z.object({
@@ -51,9 +60,15 @@ const transferSchema = z.object({
   computeNodeUid: name.describe('Its UID.'),
   stage: z
     .enum(['Creating', 'Starting', 'Offered', 'Admitted', 'Copying', 'Sent'])
-    .describe("`Offered` once the backup's pod is ready, and `Admitted` once the VM has taken up the offer."),
+    .describe(
+      "`Offered` once the backup's pod is ready, `Admitted` once the VM has taken up the offer, and `Sent` once all data has left the sender.",
+    ),
   since: timestamp.describe('When the stage began.'),
   podUid: name.optional().describe("UID of the VM's pod, from `Admitted` on."),
+  readerKey: name.optional().describe('The public key of the restic pod, from `Offered` on.'),
+  disksHash: name
+    .optional()
+    .describe("Identifies the VM's disks. If they change before `Copying`, a backup to a repository begins again."),
   reason: name.optional().describe('Why the copy waits, in CamelCase.'),
   message: message.optional().describe('Human-readable form of `reason`.'),
 });
@@ -73,7 +88,7 @@ const statusSchema = z
       .enum(['Pending', 'Copying', 'Completed', 'Failed', 'Lost', 'Unknown', 'Terminating'])
       .optional()
       .describe(
-        '`Failed` is final. A completed backup is `Lost` if its data is gone, and `Unknown` while its cluster is unreachable.',
+        'A `Failed` backup is not tried again. A completed one is `Lost` if its data is gone or damaged, and `Unknown` while its cluster or repository cannot be read.',
       ),
     reason: name.optional().describe('Machine-readable cause of the phase, in CamelCase.'),
     message: message.optional().describe('Human-readable cause of the phase.'),
@@ -81,6 +96,11 @@ const statusSchema = z
       .pick({ diskBytes: true, diskTotalBytes: true })
       .optional()
       .describe('How far the backup is, while it is being taken.'),
+    blockedSince: timestamp
+      .optional()
+      .describe(
+        'Since when a backup to a repository has waited for something other than its turn. It fails an hour later.',
+      ),
     startedAt: timestamp.optional().describe('When the controller began to take the backup.'),
     completedAt: timestamp.optional().describe('When it was complete. A backup with this field is never taken again.'),
     sizeGiB: count.optional().describe('Size of the root disk, rounded up. A restored VM has at least this size.'),
@@ -88,17 +108,22 @@ const statusSchema = z
     source: sourceSchema.optional().describe('The VM at the time of the backup.'),
     snapshot: backupSnapshotSchema.optional().describe('The backup in its repository, once it is complete.'),
     pauseMs: count.optional().describe('How long the guest was paused for a backup to a repository.'),
-    cluster: name.optional().describe('Name of the ComputeCluster that has the claim, or `local`.'),
+    cluster: name.optional().describe('Name of the ComputeCluster that has the claim or the restic pod, or `local`.'),
     clusterUid: name.optional().describe("UID of that cluster's `kube-system` namespace."),
     claimName: name.optional().describe('The claim that has the backup, in the same namespace of that cluster.'),
+    node: name.optional().describe("The node that has the claim's volume. Absent for network storage."),
     isDiskMissing: z.boolean().optional().describe('True if a restore has found no disk in the claim.'),
-    transfer: transferSchema.optional().describe('The copy that is under way, to or from the claim.'),
+    transfer: transferSchema
+      .optional()
+      .describe('The copy that is under way: to the repository, or to or from the claim.'),
     failedRestores: z.array(failedRestoreSchema).max(32).optional().describe('The restores that are being retried.'),
     stepError: stepErrorSchema.optional().describe('Why the next step cannot complete.'),
     conditions: listByKey(conditionSchema, 'type')
       .max(8)
       .optional()
-      .describe('`Ready` while a VM can be restored from the backup, and `Stalled` if it has failed or is lost.'),
+      .describe(
+        '`Ready` while a VM can be restored from the backup, `Stalled` if it has failed or is lost, and `SharesNode` while its claim is on the same node as the disk.',
+      ),
   })
   .default({
     observedGeneration: -1,
@@ -129,7 +154,7 @@ export const computeNodeBackupDefinition: KindDefinition = {
   ...COMPUTE_NODE_BACKUP,
   group: COMPUTE_GROUP,
   description:
-    "ComputeNodeBackup is a full, crash-consistent copy of a ComputeNode's root disk in a claim of its own. Deleting it deletes that claim.",
+    'ComputeNodeBackup is a crash-consistent copy of a ComputeNode. In a repository it has the whole VM, and deleting the object keeps the data. Otherwise it has the root disk in a claim, which is deleted with it.',
   // The name is the value of a label.
   maxNameLength: 63,
   spec: specSchema,
@@ -141,7 +166,10 @@ export const computeNodeBackupDefinition: KindDefinition = {
     { name: 'REASON', type: 'string', jsonPath: '.status.reason' },
     { name: 'SIZE_GIB', type: 'integer', jsonPath: '.status.sizeGiB' },
     { name: 'CLUSTER', type: 'string', jsonPath: '.status.cluster' },
+    { name: 'REPOSITORY', type: 'string', jsonPath: '.spec.repository' },
+    { name: 'COMPLETED', type: 'date', jsonPath: '.status.completedAt' },
     { name: 'AGE', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+    { name: 'NODE', type: 'string', jsonPath: '.status.node', priority: 1 },
     { name: 'MESSAGE', type: 'string', jsonPath: '.status.message', priority: 1 },
   ],
 };

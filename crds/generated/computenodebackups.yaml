@@ -33,9 +33,19 @@ spec:
         - name: CLUSTER
           type: string
           jsonPath: .status.cluster
+        - name: REPOSITORY
+          type: string
+          jsonPath: .spec.repository
+        - name: COMPLETED
+          type: date
+          jsonPath: .status.completedAt
         - name: AGE
           type: date
           jsonPath: .metadata.creationTimestamp
+        - name: NODE
+          type: string
+          jsonPath: .status.node
+          priority: 1
         - name: MESSAGE
           type: string
           jsonPath: .status.message
@@ -44,7 +54,7 @@ spec:
         status: {}
       schema:
         openAPIV3Schema:
-          description: ComputeNodeBackup is a full, crash-consistent copy of a ComputeNode's root disk in a claim of its own. Deleting it deletes that claim.
+          description: ComputeNodeBackup is a crash-consistent copy of a ComputeNode. In a repository it has the whole VM, and deleting the object keeps the data. Otherwise it has the root disk in a claim, which is deleted with it.
           type: object
           required:
             - spec
@@ -65,6 +75,10 @@ spec:
               required:
                 - computeNode
               x-kubernetes-validations:
+                - rule: "!has(self.snapshot) || has(self.repository)"
+                  message: A snapshot requires a repository.
+                  reason: FieldValueRequired
+                  fieldPath: .repository
                 - rule: "has(self.computeNode) ? has(oldSelf.computeNode) && self.computeNode == oldSelf.computeNode : !has(oldSelf.computeNode)"
                   message: The field computeNode is immutable.
                   reason: FieldValueInvalid
@@ -107,7 +121,7 @@ spec:
                       message: The ID must be 64 lower case hexadecimal digits.
                       reason: FieldValueInvalid
                 storageClassName:
-                  description: StorageClass of the backup's claim, in the VM's cluster. Defaults to that cluster's default. Immutable.
+                  description: StorageClass of the backup's claim, or with `repository` of the temporary claim that stages the disks. Defaults to the default of the VM's cluster. Immutable.
                   type: string
                   maxLength: 253
                   x-kubernetes-validations:
@@ -129,7 +143,7 @@ spec:
                   minimum: -1
                   format: int64
                 phase:
-                  description: "`Failed` is final. A completed backup is `Lost` if its data is gone, and `Unknown` while its cluster is unreachable."
+                  description: A `Failed` backup is not tried again. A completed one is `Lost` if its data is gone or damaged, and `Unknown` while its cluster or repository cannot be read.
                   type: string
                   enum:
                     - Pending
@@ -164,6 +178,11 @@ spec:
                       description: The size of the disk, plus what the guest has written since the copy began.
                       minimum: 0
                       format: int64
+                blockedSince:
+                  description: Since when a backup to a repository has waited for something other than its turn. It fails an hour later.
+                  type: string
+                  maxLength: 64
+                  format: date-time
                 startedAt:
                   description: When the controller began to take the backup.
                   type: string
@@ -202,7 +221,7 @@ spec:
                       maxLength: 253
                       description: Its MAC address, for `spec.network.mac`.
                     skippedDataDisks:
-                      description: The names of its data disks, which are not part of the backup.
+                      description: The names of its data disks, which a backup in a claim leaves out.
                       maxItems: 8
                       type: array
                       items:
@@ -343,7 +362,7 @@ spec:
                   maximum: 2147483647
                   format: int32
                 cluster:
-                  description: Name of the ComputeCluster that has the claim, or `local`.
+                  description: Name of the ComputeCluster that has the claim or the restic pod, or `local`.
                   type: string
                   maxLength: 253
                 clusterUid:
@@ -354,11 +373,15 @@ spec:
                   description: The claim that has the backup, in the same namespace of that cluster.
                   type: string
                   maxLength: 253
+                node:
+                  description: The node that has the claim's volume. Absent for network storage.
+                  type: string
+                  maxLength: 253
                 isDiskMissing:
                   description: True if a restore has found no disk in the claim.
                   type: boolean
                 transfer:
-                  description: The copy that is under way, to or from the claim.
+                  description: "The copy that is under way: to the repository, or to or from the claim."
                   type: object
                   required:
                     - id
@@ -388,7 +411,7 @@ spec:
                         - Admitted
                         - Copying
                         - Sent
-                      description: "`Offered` once the backup's pod is ready, and `Admitted` once the VM has taken up the offer."
+                      description: "`Offered` once the backup's pod is ready, `Admitted` once the VM has taken up the offer, and `Sent` once all data has left the sender."
                     since:
                       type: string
                       maxLength: 64
@@ -396,6 +419,14 @@ spec:
                       description: When the stage began.
                     podUid:
                       description: UID of the VM's pod, from `Admitted` on.
+                      type: string
+                      maxLength: 253
+                    readerKey:
+                      description: The public key of the restic pod, from `Offered` on.
+                      type: string
+                      maxLength: 253
+                    disksHash:
+                      description: Identifies the VM's disks. If they change before `Copying`, a backup to a repository begins again.
                       type: string
                       maxLength: 253
                     reason:
@@ -468,7 +499,7 @@ spec:
                       maxLength: 64
                       format: date-time
                 conditions:
-                  description: "`Ready` while a VM can be restored from the backup, and `Stalled` if it has failed or is lost."
+                  description: "`Ready` while a VM can be restored from the backup, `Stalled` if it has failed or is lost, and `SharesNode` while its claim is on the same node as the disk."
                   maxItems: 8
                   type: array
                   x-kubernetes-list-type: map

@@ -4,6 +4,7 @@ import { type Backup, findTransferVm, isComplete } from '../../../core/compute-n
 import { isSettled } from '../../../core/compute-node/backup/plan.ts';
 import { requestPatch } from '../../../core/compute-node/backup/pod.ts';
 import { type BackupStep, listUnwantedClaims } from '../../../core/compute-node/backup/steps.ts';
+import { sourcePatch } from '../../../core/compute-node/backup/upload-task.ts';
 import { isPlaced } from '../../../core/compute-node/observation.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
@@ -13,18 +14,23 @@ import { StepError } from '../provider.ts';
 import { createStepActivities, heartbeating } from '../step-runner.ts';
 import { type BackupSnapshot, syncBackup } from './sync.ts';
 import type { BackupActivities, BackupProgress } from './types.ts';
+import { createUploadPod } from './upload.ts';
 
 const HANDLERS: Record<BackupStep, (snapshot: BackupSnapshot, ports: VmPorts) => Promise<void>> = {
   addBackupFinalizer: ({ backup }, ports) => setFinalizers(ports, backup, [BACKUP_FINALIZER]),
-  async createBackupPod({ backup, observation, connection }) {
+  async createBackupPod({ backup, observation, connection }, ports) {
     const { vm, instance } = findTransferVm(backup, observation.vms) ?? {};
     if (vm === undefined || !isPlaced(vm) || instance?.runtime === undefined)
       throw new StepError({ reason: 'NodeAgentNotReady', message: "The node agent on the VM's node is not ready" });
-    await connection?.backups.create({ backup, vm, runtime: instance.runtime });
+    const input = { backup, vm, runtime: instance.runtime };
+    const repository = observation.repository?.object;
+    if (backup.spec.repository === undefined) await connection?.backups.create(input);
+    else if (connection && repository) await createUploadPod(ports, connection, { ...input, repository });
   },
   async updateBackupPod(snapshot) {
     const pod = podOf(snapshot);
-    const patch = pod && requestPatch(snapshot.backup, pod, snapshot.observation.vms);
+    const toPatch = snapshot.backup.spec.repository === undefined ? requestPatch : sourcePatch;
+    const patch = pod && toPatch(snapshot.backup, pod, snapshot.observation.vms);
     if (pod && patch) await snapshot.connection?.backups.patchPod(pod, patch);
   },
   async markBackupClaim({ backup, connection }) {

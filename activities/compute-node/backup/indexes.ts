@@ -1,4 +1,7 @@
 /** Finds the backups of a VM, and the VMs of a backup, in the caches. */
+
+import type { ObservedRepository } from '../../../core/compute-node/backup/observation.ts';
+import { isQueued } from '../../../core/compute-node/backup/queue.ts';
 import { backupToRestore } from '../../../core/compute-node/backup/restored-vm.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
@@ -15,6 +18,10 @@ export const VM_INDEXES = {
 
 export const BACKUP_INDEXES = {
   repository: ({ metadata, spec }: ComputeNodeBackup): string[] => keysOf(metadata.namespace, spec.repository),
+  running: ({ metadata, spec, status }: ComputeNodeBackup): string[] =>
+    status?.transfer === undefined ? [] : keysOf(metadata.namespace, spec.repository),
+  queued: (backup: ComputeNodeBackup): string[] =>
+    isQueued(backup) ? keysOf(backup.metadata.namespace, backup.spec.repository) : [],
   source: ({ metadata, spec }: ComputeNodeBackup): string[] => keysOf(metadata.namespace, spec.computeNode),
   computeNode: ({ metadata, spec, status }: ComputeNodeBackup): string[] =>
     keysOf(metadata.namespace, status?.completedAt === undefined ? spec.computeNode : status.transfer?.computeNode),
@@ -34,6 +41,11 @@ export const listBackupsIn = (
   { backups }: Pick<VmPorts, 'backups'>,
   repository: ObjectRef,
 ): readonly ComputeNodeBackup[] => backups.byIndex('repository', `${repository.namespace}/${repository.name}`);
+
+export function listTurns({ backups }: VmPorts, repository: ObjectRef): Pick<ObservedRepository, 'running' | 'queued'> {
+  const key = `${repository.namespace}/${repository.name}`;
+  return { running: backups.byIndex('running', key), queued: backups.byIndex('queued', key) };
+}
 
 /** Includes those of earlier VMs of the same name. */
 export const listBackupsOf = ({ backups }: Pick<VmPorts, 'backups'>, vm: ObjectRef): readonly ComputeNodeBackup[] =>

@@ -10,21 +10,25 @@ import { type Backup, type BackupObjects, isComplete } from '../../../core/compu
 import { type BackupPodInput, renderBackupClaim, renderBackupPod } from '../../../core/compute-node/backup/pod.ts';
 import { toRecord } from '../../../core/compute-node/backup/record.ts';
 import type { Side } from '../../../core/compute-node/backup/side.ts';
+import { listAttachedClaims, toRecordedClaim } from '../../../core/compute-node/backup/upload-task.ts';
+import type { StoredVm } from '../../../core/compute-node/observation.ts';
 import type { PodPatch } from '../../../core/compute-node/pod-updates.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
+import type { RecordedClaim } from '../../../crds/compute/backup-snapshot.ts';
 import {
   type BackupRecord,
   backupRecordSchema,
   type ComputeNodeBackup,
 } from '../../../crds/compute/compute-node-backup.ts';
-import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
+import type { KubernetesObject, Pod, Secret } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch, strategicPatch } from '../../../kubernetes/patches.ts';
-import { type ObjectRef, persistentVolumeClaims, pods } from '../../../kubernetes/resource-types.ts';
+import { type ObjectRef, persistentVolumeClaims, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import type { ClusterCache } from '../clusters/cache.ts';
 import { StepError } from '../provider.ts';
 import { withLimitRanges } from '../qemu/limit-ranges.ts';
+import { instanceMetadata } from '../qemu/objects.ts';
 import { parseAnnotation, readPowerStatus } from '../qemu/reports.ts';
 import { ensure, remove } from '../qemu/writes.ts';
 
@@ -67,6 +71,15 @@ export class ClusterBackups {
       findObject(this.#client, persistentVolumeClaims, { namespace: backup.namespace, name }),
     );
     return (await Promise.all(claims)).flatMap((claim) => toMarked(backup, claim));
+  }
+
+  /** What the record of a backup needs. The cache has no Secrets, and only a part of each claim. */
+  async readVmObjects(vm: StoredVm): Promise<{ claims: RecordedClaim[]; secret: Secret | undefined }> {
+    const { namespace } = vm.metadata;
+    const claims = listAttachedClaims(vm).map(async (use) =>
+      toRecordedClaim(use, await this.#client.get(persistentVolumeClaims, { namespace, name: use.name })),
+    );
+    return { claims: await Promise.all(claims), secret: await findObject(this.#client, secrets, instanceMetadata(vm)) };
   }
 
   async markClaim(backup: Backup): Promise<void> {
@@ -116,7 +129,7 @@ export class ClusterBackups {
   }
 }
 
-const podRefOf = ({ namespace, name }: ObjectRef): ObjectRef => ({ namespace, name: backupPodName(name) });
+export const podRefOf = ({ namespace, name }: ObjectRef): ObjectRef => ({ namespace, name: backupPodName(name) });
 
 function claimRefsOf({ metadata, status }: ComputeNodeBackup): ObjectRef[] {
   const names = new Set([newClaimName(metadata), status?.claimName ?? []].flat());

@@ -1,11 +1,14 @@
 /** Observes a ComputeNodeBackup's objects and VMs. */
 
 import {
+  type BackupObjects,
   type BackupObservation,
   isComplete,
   type MarkedClaim,
   type ObservedVm,
 } from '../../../core/compute-node/backup/observation.ts';
+import { findVolumeNode, isInClusterOf } from '../../../core/compute-node/backup/shared-node.ts';
+import { rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
 import { CLAIMS_UNKNOWN } from '../../../core/compute-node/disks/resolve.ts';
 import { isPlaced } from '../../../core/compute-node/observation.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
@@ -18,7 +21,8 @@ import type { ClusterConnection } from '../clusters/connection.ts';
 import type { ClusterAccess } from '../clusters/registry.ts';
 import type { VmPorts } from '../ports.ts';
 import { listVmsOf } from './indexes.ts';
-import type { ClusterBackups } from './objects.ts';
+import { type ClusterBackups, podRefOf } from './objects.ts';
+import { readCachedRepository, readRepository, toUploadObjects } from './upload.ts';
 
 export interface ObservedBackup {
   observation: BackupObservation;
@@ -33,23 +37,30 @@ export function observeCached(ports: VmPorts, backup: ComputeNodeBackup): Backup
     backups.listMarkedCached(backup.metadata).map((claim) => ({ ...location, ...claim })),
   );
   const access = findCluster(ports, backup);
-  if (access.kind !== 'connected') return { cluster: access, vms, found };
-  const { backups, uid = '' } = access.connection;
-  return { cluster: { ...backups.observeCached(backup), clusterUid: uid }, vms, found };
+  const repository = readCachedRepository(ports, backup);
+  if (access.kind !== 'connected') return { cluster: access, vms, found, repository };
+  const { connection } = access;
+  const cluster = repository
+    ? toUploadObjects(connection, backup, connection.restic.observeCached(podRefOf(backup.metadata)))
+    : { ...connection.backups.observeCached(backup), ...locate(ports, connection, backup) };
+  return { cluster, vms, found, repository };
 }
 
 /** Reads from the API server whatever would end a copy if a lagging cache did not have it yet. */
 export async function observe(ports: VmPorts, backup: ComputeNodeBackup): Promise<ObservedBackup> {
+  const repository = await readRepository(ports, backup);
   const vms = (await listCurrentVms(ports, backup)).map((vm) => observeVm(ports, vm));
   const found: MarkedClaim[] = [];
   for (const { backups, ...location } of listSearched(ports, backup))
     for (const claim of await backups.listMarked(backup.metadata)) found.push({ ...location, ...claim });
   const access = findCluster(ports, backup);
-  if (access.kind !== 'connected') return { observation: { cluster: access, vms, found } };
+  if (access.kind !== 'connected') return { observation: { cluster: access, vms, found, repository } };
   const { connection } = access;
   try {
-    const cluster = { ...(await connection.backups.observe(backup)), clusterUid: connection.uid ?? '' };
-    return { connection, observation: { cluster, vms, found } };
+    const cluster = repository
+      ? toUploadObjects(connection, backup, await connection.restic.observe(podRefOf(backup.metadata)))
+      : { ...(await connection.backups.observe(backup)), ...locate(ports, connection, backup) };
+    return { connection, observation: { cluster, vms, found, repository } };
   } catch (error) {
     if (!isApiError(error)) throw error;
     ports.log.warn({ cluster: backup.status?.cluster, problem: error.message }, "failed to read a backup's objects");
@@ -58,9 +69,25 @@ export async function observe(ports: VmPorts, backup: ComputeNodeBackup): Promis
         cluster: unobserved(backup, 'RequestFailed', `reading its pod and claim failed (${error.reason})`),
         vms,
         found,
+        repository,
       },
     };
   }
+}
+
+function locate(
+  ports: VmPorts,
+  { uid = '', cache }: ClusterConnection,
+  backup: ComputeNodeBackup,
+): Pick<BackupObjects, 'clusterUid' | 'claimNode' | 'diskNode'> {
+  const { namespace = '' } = backup.metadata;
+  const nodeOf = (claimName = ''): string | undefined =>
+    findVolumeNode(cache.storage.findClaim(namespace, claimName), cache.nodes);
+  const own = { clusterUid: uid, claimNode: nodeOf(backup.status?.claimName) };
+  const vm = ports.computeNodes.get({ namespace, name: backup.spec.computeNode });
+  if (vm === undefined || !isPlaced(vm) || !isInClusterOf(backup, vm)) return own;
+  const { claimName } = rootDiskOf(vm, vm.status.placement);
+  return { ...own, diskNode: claimName === undefined ? vm.status.placement.node : nodeOf(claimName) };
 }
 
 /** A backup that waits for its cluster says why. A complete one stays ready through a restart or a failed request. */
@@ -78,7 +105,7 @@ function listSearched(
   ports: VmPorts,
   backup: ComputeNodeBackup,
 ): (Pick<MarkedClaim, 'cluster' | 'clusterUid'> & { backups: ClusterBackups })[] {
-  if (isComplete(backup)) return [];
+  if (isComplete(backup) || backup.spec.repository !== undefined) return [];
   return ports.clusters
     .list()
     .flatMap(({ name, connection }) =>
@@ -87,7 +114,7 @@ function listSearched(
 }
 
 function listCachedVms(ports: VmPorts, backup: ComputeNodeBackup): readonly ComputeNode[] {
-  if (isComplete(backup)) return listVmsOf(ports, backup.metadata);
+  if (isComplete(backup)) return backup.spec.repository === undefined ? listVmsOf(ports, backup.metadata) : [];
   return [ports.computeNodes.get({ namespace: backup.metadata.namespace, name: backup.spec.computeNode }) ?? []].flat();
 }
 
@@ -110,6 +137,7 @@ function findCluster({ clusters }: VmPorts, backup: ComputeNodeBackup): ClusterA
   const { cluster, clusterUid, claimName = '' } = backup.status ?? {};
   if (cluster === undefined || clusterUid === undefined) return { kind: 'none' };
   const access = clusters.find({ cluster, clusterUid });
+  if (backup.spec.repository !== undefined) return access;
   if (access.kind === 'connected')
     return access.connection.cache.storage.isKnown ? access : unobserved(backup, 'ClaimsUnknown', CLAIMS_UNKNOWN);
   if (access.kind === 'stale' || access.successorUid === undefined) return access;

@@ -1,9 +1,9 @@
 /** Observes a ComputeNodeBackup, stores its status and returns its next step. */
 import { randomUUID } from 'node:crypto';
+import { listBackupEvents } from '../../../core/compute-node/backup/events.ts';
 import type { Backup, BackupObservation } from '../../../core/compute-node/backup/observation.ts';
 import { type BackupPlan, planBackup } from '../../../core/compute-node/backup/plan.ts';
 import type { BackupStep } from '../../../core/compute-node/backup/steps.ts';
-import { COMPLETE_ACTION, FAIL_ACTION } from '../../../core/compute-node/event-actions.ts';
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import type { BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
@@ -51,12 +51,6 @@ const plan = ({ nowMs, config }: VmPorts, backup: ComputeNodeBackup, observation
 async function writeStatus(ports: VmPorts, stored: ComputeNodeBackup, status: BackupStatus): Promise<Backup> {
   if (canonicalJson(status) === canonicalJson(stored.status)) return { ...stored, status };
   const written = await ports.client.replaceStatus(computeNodeBackups, { ...stored, status });
-  const { phase = 'Pending', reason, message = `The backup is ${phase}` } = status;
-  const hasFailed = phase === 'Failed' || phase === 'Lost';
-  // A backup also returns to Completed when its claim or its cluster is back.
-  const hasCompleted = phase === 'Completed' && stored.status?.completedAt === undefined;
-  const action = hasFailed ? FAIL_ACTION : hasCompleted ? COMPLETE_ACTION : undefined;
-  if (phase !== stored.status?.phase || reason !== stored.status.reason)
-    recordVmEvent(ports, stored, hasFailed ? 'Warning' : 'Normal', { reason: reason ?? phase, message, action });
+  for (const { type, ...event } of listBackupEvents(stored, status)) recordVmEvent(ports, stored, type, event);
   return { ...written, status };
 }

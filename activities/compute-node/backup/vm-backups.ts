@@ -2,6 +2,7 @@
 
 import { backupToRestore, findBackupProblem } from '../../../core/compute-node/backup/restored-vm.ts';
 import type { VmBackups } from '../../../core/compute-node/backup/side.ts';
+import { isTerminating } from '../../../core/pods/predicates.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
@@ -9,7 +10,8 @@ import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
 import type { ClusterConnection } from '../clusters/connection.ts';
 import type { VmPorts } from '../ports.ts';
 import { StepError } from '../provider.ts';
-import { listBackupsFor } from './indexes.ts';
+import { listBackupsFor, listBackupsOf } from './indexes.ts';
+import { readBackupsAtDeletion } from './last-backup.ts';
 
 export function findImageBackup({ backups }: VmPorts, vm: ComputeNode): ComputeNodeBackup | undefined {
   const name = backupToRestore(vm);
@@ -26,6 +28,7 @@ export function readCachedBackups(ports: VmPorts, vm: ComputeNode, connection: C
   const name = vm.status?.activeCopy?.backup;
   return {
     offering: [...listBackupsFor(ports, vm.metadata)],
+    atDeletion: isTerminating(vm) ? listBackupsOf(ports, vm.metadata) : undefined,
     image: findImageBackup(ports, vm),
     peer: name === undefined ? undefined : connection.backups.readCachedPod({ namespace: vm.metadata.namespace, name }),
   };
@@ -33,7 +36,8 @@ export function readCachedBackups(ports: VmPorts, vm: ComputeNode, connection: C
 
 /** Reads the backup of an active copy from the API server, because a lagging cache would end that copy. */
 export async function readBackups(ports: VmPorts, vm: ComputeNode, connection: ClusterConnection): Promise<VmBackups> {
-  const cached = readCachedBackups(ports, vm, connection);
+  const atDeletion = isTerminating(vm) ? await readBackupsAtDeletion(ports, vm) : undefined;
+  const cached = { ...readCachedBackups(ports, vm, connection), atDeletion };
   const name = vm.status?.activeCopy?.backup;
   if (name === undefined) return cached;
   const active = await findObject(ports.client, computeNodeBackups, { namespace: vm.metadata.namespace, name });

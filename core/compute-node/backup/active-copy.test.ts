@@ -45,6 +45,16 @@ test("the VM's pod gets the receiver's report, and a stopped VM refuses eviction
   });
 });
 
+test('a VM exports its disks for a restic pod, and is free once that pod has them', () => {
+  const at = (stage: 'Copying' | 'Sent') => {
+    const backup = backupWith({ transfer: transferAt(stage, { readerKey: 'key' }) });
+    return offered([{ ...backup, spec: { computeNode: 'db', repository: 'offsite' } }], { activeCopy });
+  };
+  const request = JSON.parse(metadataPatch(...at('Copying'))?.metadata?.annotations?.[POWER_REQUEST_ANNOTATION] ?? '');
+  expect([request.snapshot, request.transfer]).toEqual([{ id: 't', readerKey: 'key' }, undefined]);
+  expect(recordActiveCopy(...at('Sent'))).toBeUndefined();
+});
+
 test('a move waits for a copy', () => {
   expect(findObstacle(...offered())).toBeUndefined();
   expect(findObstacle(...offered([offer], { activeCopy }))?.reason).toBe('WaitingForCopy');

@@ -9,7 +9,8 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { isCopy } from '../disks/disk.ts';
 import { activeMigration } from '../migration/record.ts';
 import { type Cause, deliveredSequence, type Instance, type Vm, type VmObservation } from '../observation.ts';
-import type { TransferRequest } from '../transfer.ts';
+import type { PowerRequest } from '../protocol.ts';
+import { precedesDeletion } from './last-backup.ts';
 import { isComplete } from './observation.ts';
 import { toPeer } from './reports.ts';
 import { lacksDisk } from './restored-vm.ts';
@@ -20,38 +21,49 @@ export function recordActiveCopy(vm: Vm, observation: VmObservation): ActiveCopy
   if (placement === undefined) return undefined;
   if (observation.kind !== 'instance') return activeCopy;
   const offers = listOffers(vm, observation.backups?.offering ?? []);
-  if (activeCopy !== undefined) return offers.some(({ id }) => id === activeCopy.id) ? activeCopy : undefined;
-  return offers.find(({ role }) => findCopyObstacle(vm, observation, role) === undefined);
+  if (activeCopy !== undefined) return offers.some(({ copy }) => copy.id === activeCopy.id) ? activeCopy : undefined;
+  return offers.find(({ copy, backup }) => findCopyObstacle(vm, observation, copy.role, backup) === undefined)?.copy;
+}
+
+interface Offer {
+  copy: ActiveCopy;
+  backup: ComputeNodeBackup;
 }
 
 /** The oldest is first. */
-function listOffers(vm: Vm, backups: readonly ComputeNodeBackup[]): ActiveCopy[] {
+function listOffers(vm: Vm, backups: readonly ComputeNodeBackup[]): Offer[] {
   const order = ({ metadata, status }: ComputeNodeBackup): string => `${status?.transfer?.since} ${metadata.name}`;
   return backups
     .toSorted((a, b) => (order(a) < order(b) ? -1 : 1))
-    .flatMap((backup): ActiveCopy[] => {
+    .flatMap((backup): Offer[] => {
       const transfer = backup.status?.transfer;
       if (transfer === undefined || transfer.computeNodeUid !== vm.metadata.uid) return [];
       if (transfer.stage === 'Creating' || transfer.stage === 'Starting') return [];
-      return [{ id: transfer.id, backup: backup.metadata.name, role: isComplete(backup) ? 'Target' : 'Source' }];
+      if (backup.spec.repository !== undefined && (transfer.stage === 'Sent' || isComplete(backup))) return [];
+      const role = isComplete(backup) ? 'Target' : 'Source';
+      return [{ backup, copy: { id: transfer.id, backup: backup.metadata.name, role } }];
     });
 }
 
-/** Why the VM cannot begin a copy now. */
+/** Why the VM cannot begin a copy now. One that is being deleted serves only a `backup` that was requested before. */
 export function findCopyObstacle(
   vm: ComputeNode,
   instance: Instance | undefined,
   role: ActiveCopy['role'],
+  backup?: ComputeNodeBackup,
 ): Cause | undefined {
   const subject = `ComputeNode ${vm.metadata.name}`;
-  const { activeCopy, bootCount, phase = 'Pending', reason } = vm.status ?? {};
+  const { activeCopy, bootCount, phase = 'Pending', reason, restore } = vm.status ?? {};
   if (role === 'Source' && !bootCount)
     return { reason: 'NeverBooted', message: `${subject} has no disk to back up until it has booted` };
+  if (restore !== undefined && restore.completedAt === undefined)
+    return { reason: 'ComputeNodeNotReady', message: `${subject} is being restored` };
   if ((activeMigration(vm)?.phase ?? 'Pending') !== 'Pending')
     return { reason: 'WaitingForMigration', message: `${subject} is moving to another node` };
   if (activeCopy !== undefined)
     return { reason: 'WaitingForCopy', message: `${subject} is busy with ComputeNodeBackup ${activeCopy.backup}` };
-  if (instance === undefined || !isSettled(vm, instance, role))
+  const isLeaving = isTerminating(vm) && !(backup !== undefined && precedesDeletion(backup, vm));
+  if (instance === undefined || isLeaving || !isSettled(vm, instance, role))
     return {
       reason: 'ComputeNodeNotReady',
       message: `${subject} must be running or stopped, and is ${phase}${reason ? ` (${reason})` : ''}`,
@@ -65,15 +77,21 @@ export function findCopyObstacle(
 
 /** A power request that is under way would end the copy. */
 function isSettled(vm: ComputeNode, { node, pod, agent }: Instance, role: ActiveCopy['role']): boolean {
-  if (node !== 'Ready' || pod === undefined || isTerminating(pod) || isTerminating(vm) || isCopy(vm)) return false;
+  if (node !== 'Ready' || pod === undefined || isTerminating(pod) || isCopy(vm)) return false;
   if (agent === undefined || agent.sequence !== vm.status?.power?.sequence) return false;
   return role === 'Target' ? lacksDisk(agent) : agent.state === 'running' || agent.state === 'stopped';
 }
 
-/** `PowerRequest.transfer` for the VM's pod. */
-export function copyRequest({ status }: Vm, { backups }: Pick<Instance, 'backups'>): TransferRequest | undefined {
-  const { activeCopy: copy } = status;
-  return copy && { id: copy.id, role: copy.role, mode: 'Copy', peer: toPeer(backups?.peer, copy.id) };
+/** What the active copy adds to the power request of the VM's pod. */
+export function copyRequest(
+  { status: { activeCopy } }: Vm,
+  { backups }: Pick<Instance, 'backups'>,
+): Pick<PowerRequest, 'transfer' | 'snapshot'> | undefined {
+  if (activeCopy === undefined) return undefined;
+  const { id, role } = activeCopy;
+  const readerKey = backups?.offering.find(({ status }) => status?.transfer?.id === id)?.status?.transfer?.readerKey;
+  if (readerKey !== undefined) return { snapshot: { id, readerKey } };
+  return { transfer: { id, role, mode: 'Copy', peer: toPeer(backups?.peer, id) } };
 }
 
 /** True if upgrades and a new pod must wait. They do not once there is a new power request, which ends the copy. */

@@ -7,8 +7,10 @@ import type { Cause } from '../observation.ts';
 import { findContainerProblem } from '../pod-problems.ts';
 import type { TransferReport } from '../transfer.ts';
 import { findCopyObstacle } from './active-copy.ts';
+import { precedesDeletion } from './last-backup.ts';
 import { backupPodName } from './names.ts';
 import { type Backup, type BackupPlanOptions, isComplete, isPodOfTransfer, type ObservedVm } from './observation.ts';
+import { findDeletionFailure } from './obstacles.ts';
 import { reportOf } from './reports.ts';
 import type { Side } from './side.ts';
 
@@ -21,10 +23,8 @@ export interface BackupAttempt {
   options: BackupPlanOptions;
 }
 
-export type Outcome =
-  | { kind: 'succeeded' }
-  | { kind: 'failed'; cause: Cause }
-  | { kind: 'open'; transfer: BackupTransfer };
+export type Unfinished = { kind: 'failed'; cause: Cause } | { kind: 'open'; transfer: BackupTransfer };
+export type Outcome = { kind: 'succeeded' } | Unfinished;
 
 export const newTransfer = ({ vm: { metadata } }: ObservedVm, { newId, nowMs }: BackupPlanOptions): BackupTransfer => ({
   id: newId,
@@ -34,23 +34,30 @@ export const newTransfer = ({ vm: { metadata } }: ObservedVm, { newId, nowMs }: 
   since: new Date(nowMs).toISOString(),
 });
 
-const failed = (reason: string, message: string): Outcome => ({ kind: 'failed', cause: { reason, message } });
+export const failed = (reason: string, message: string): Unfinished => ({ kind: 'failed', cause: { reason, message } });
+
+export const vmDeleted = ({ computeNode }: BackupTransfer): Unfinished =>
+  failed('ComputeNodeDeleted', `ComputeNode ${computeNode} was deleted`);
+
+export const podLost = ({ metadata }: Backup): Unfinished =>
+  failed('PodLost', `Pod ${backupPodName(metadata.name)} was deleted or has failed`);
 
 export function advanceAttempt(attempt: BackupAttempt): Outcome {
   const { backup, transfer, own, other } = attempt;
   const reports = listReports(attempt);
   if (reports.some(({ state }) => state === 'accepted')) return { kind: 'succeeded' };
-  if (other === undefined || isTerminating(other.vm))
-    return failed('ComputeNodeDeleted', `ComputeNode ${transfer.computeNode} was deleted`);
+  if (other === undefined || (isTerminating(other.vm) && !precedesDeletion(backup, other.vm)))
+    return vmDeleted(transfer);
   const pod = own.pod !== undefined && isPodOfTransfer(backup, own.pod) ? own.pod : undefined;
   if (transfer.stage === 'Creating') return pod === undefined ? awaitPod(attempt) : enter(attempt, 'Starting');
-  if (!isAlive(pod)) return failed('PodLost', `Pod ${backupPodName(backup.metadata.name)} was deleted or has failed`);
+  if (!isAlive(pod)) return podLost(backup);
   const ended =
     reports.find(({ reason }) => reason !== undefined) ??
     reports.find(({ state }) => state === 'refused' || state === 'rolledBack');
   if (ended !== undefined) return failed(ended.reason ?? 'CopyFailed', ended.message ?? 'An agent gave up the copy');
   if (transfer.stage === 'Starting') return awaitAgent(attempt);
-  return transfer.stage === 'Offered' ? awaitAdmission(attempt, other) : followCopy(attempt, other);
+  if (transfer.stage === 'Offered') return awaitAdmission(attempt, other);
+  return findInterruption(transfer, other) ?? followCopy(attempt, other);
 }
 
 /** The receiver's is first, because it knows more about a failed write. */
@@ -59,19 +66,23 @@ function listReports({ backup, transfer, own, other }: BackupAttempt): TransferR
   return sides.flatMap((side) => reportOf(side, transfer.id) ?? []);
 }
 
-function enter({ transfer, options }: BackupAttempt, stage: BackupTransfer['stage'], podUid?: string): Outcome {
+export function enter(
+  { transfer, options }: BackupAttempt,
+  stage: BackupTransfer['stage'],
+  podUid?: string,
+): Unfinished {
   const since = new Date(options.nowMs).toISOString();
   return { kind: 'open', transfer: { ...transfer, stage, since, podUid, reason: undefined, message: undefined } };
 }
 
 /** Fails with `cause` once the timeout has passed since `since`. Without that, it waits for as long as it takes. */
-function wait({ transfer, options }: BackupAttempt, cause: Cause | undefined, since?: string): Outcome {
+export function wait({ transfer, options }: BackupAttempt, cause: Cause | undefined, since?: string): Unfinished {
   if (cause !== undefined && options.nowMs - Date.parse(since ?? '') > options.timeoutMs)
     return failed(cause.reason, cause.message);
   return { kind: 'open', transfer: { ...transfer, reason: cause?.reason, message: cause?.message } };
 }
 
-function awaitPod(attempt: BackupAttempt): Outcome {
+export function awaitPod(attempt: BackupAttempt): Unfinished {
   const { backup, transfer, own } = attempt;
   const { stepError } = backup.status;
   if (own.pod === undefined) return wait(attempt, stepError, stepError?.since);
@@ -89,15 +100,8 @@ function awaitAgent(attempt: BackupAttempt): Outcome {
 function explainStart({ backup, own: { pod, agent } }: BackupAttempt): Cause {
   const subject = `Pod ${backupPodName(backup.metadata.name)}`;
   const scheduled = pod && conditionOf(pod, 'PodScheduled');
-  if (scheduled?.status === 'False' && scheduled.message?.includes('unbound immediate PersistentVolumeClaims')) {
-    const { storageClassName } = backup.spec;
-    const advice =
-      storageClassName === undefined
-        ? 'the cluster has a default StorageClass, or set spec.storageClassName'
-        : `StorageClass ${storageClassName} (spec.storageClassName) exists and can provision it`;
-    const message = `PersistentVolumeClaim ${backup.status.claimName} has no volume. Check that ${advice}`;
-    return { reason: 'ClaimNotBound', message };
-  }
+  if (scheduled?.status === 'False' && scheduled.message?.includes('unbound immediate PersistentVolumeClaims'))
+    return explainUnboundClaim(backup, backup.status.claimName);
   if (scheduled?.status === 'False')
     return { reason: 'Unschedulable', message: `${subject} cannot be scheduled: ${scheduled.message}` };
   if (agent?.state === 'failed')
@@ -106,14 +110,24 @@ function explainStart({ backup, own: { pod, agent } }: BackupAttempt): Cause {
   return (pod && findContainerProblem(pod)) ?? { reason: 'WaitingForPod', message };
 }
 
-function awaitAdmission(attempt: BackupAttempt, { vm, instance }: ObservedVm): Outcome {
-  if (vm.status?.activeCopy?.id === attempt.transfer.id) return enter(attempt, 'Admitted', instance?.pod?.metadata.uid);
-  return wait(attempt, findCopyObstacle(vm, instance, isComplete(attempt.backup) ? 'Target' : 'Source'));
+export function explainUnboundClaim({ spec: { storageClassName } }: Backup, claimName: string | undefined): Cause {
+  const advice =
+    storageClassName === undefined
+      ? 'the cluster has a default StorageClass, or set spec.storageClassName'
+      : `StorageClass ${storageClassName} (spec.storageClassName) exists and can provision it`;
+  return { reason: 'ClaimNotBound', message: `PersistentVolumeClaim ${claimName} has no volume. Check that ${advice}` };
 }
 
-/** While data flows, it is the sending agent that gives up on a receiver that makes no progress. */
-function followCopy(attempt: BackupAttempt, { vm, instance }: ObservedVm): Outcome {
-  const { backup, transfer, own } = attempt;
+function awaitAdmission(attempt: BackupAttempt, { vm, instance }: ObservedVm): Outcome {
+  if (vm.status?.activeCopy?.id === attempt.transfer.id) return enter(attempt, 'Admitted', instance?.pod?.metadata.uid);
+  const { backup, other, options } = attempt;
+  const obstacle = findCopyObstacle(vm, instance, isComplete(backup) ? 'Target' : 'Source', backup);
+  const cause = findDeletionFailure(backup, other, obstacle, options);
+  return cause === undefined ? wait(attempt, obstacle) : { kind: 'failed', cause };
+}
+
+/** The failure of an admitted copy that has lost the VM's pod. */
+export function findInterruption(transfer: BackupTransfer, { vm, instance }: ObservedVm): Unfinished | undefined {
   const pod = instance?.pod;
   if (
     pod === undefined ||
@@ -123,15 +137,21 @@ function followCopy(attempt: BackupAttempt, { vm, instance }: ObservedVm): Outco
   )
     return failed('Interrupted', `The pod of ComputeNode ${vm.metadata.name} was deleted or has failed`);
   if (instance?.node !== 'Ready') return failed('NodeUnreachable', `Node ${pod.spec.nodeName} is not ready`);
-  const ownPod = backupPodName(backup.metadata.name);
+  return undefined;
+}
+
+/** While data flows, it is the sending agent that gives up on a receiver that makes no progress. */
+function followCopy(attempt: BackupAttempt, { instance }: ObservedVm): Outcome {
+  const { backup, transfer, own } = attempt;
+  const pods = `${instance?.pod?.metadata.name} and ${backupPodName(backup.metadata.name)}`;
   const sender = reportOf(isComplete(backup) ? own : instance, transfer.id)?.state;
   if (transfer.stage === 'Sent') {
-    const message = `The receiving agent has not confirmed the disk. If this lasts, see the logs of the pods ${pod.metadata.name} and ${ownPod}`;
+    const message = `The receiving agent has not confirmed the disk. If this lasts, see the logs of the pods ${pods}`;
     return wait(attempt, { reason: 'AwaitingConfirmation', message }, transfer.since);
   }
   if (sender === 'yielded') return enter(attempt, 'Sent', transfer.podUid);
   if (transfer.stage === 'Copying') return { kind: 'open', transfer };
   if (sender === 'copying') return enter(attempt, 'Copying', transfer.podUid);
-  const message = `The agents have not connected. If this lasts, check that NetworkPolicies allow traffic between the pods ${pod.metadata.name} and ${ownPod}`;
+  const message = `The agents have not connected. If this lasts, check that NetworkPolicies allow traffic between the pods ${pods}`;
   return wait(attempt, { reason: 'Connecting', message }, transfer.since);
 }

@@ -1,12 +1,23 @@
 /** What the controller knows about a backup's cluster, and about the VMs that it is copied from or to. */
+
+import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { BackupRecord, BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type {
+  BackupPhase,
+  BackupRecord,
+  BackupStatus,
+  ComputeNodeBackup,
+} from '../../../crds/compute/compute-node-backup.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { isTerminating } from '../../pods/predicates.ts';
 import type { Cause, Instance } from '../observation.ts';
+import type { ResticReport } from '../restic/protocol.ts';
 import { TRANSFER_ANNOTATION } from './names.ts';
 import type { Side } from './side.ts';
 
 export type Backup = ComputeNodeBackup & { status: BackupStatus };
+
+export type BackupSummary = Partial<Cause> & { phase: BackupPhase };
 
 export interface ObservedVm {
   vm: ComputeNode;
@@ -22,6 +33,22 @@ export interface BackupObjects extends Side {
   claims: string[];
   /** Those of them that have the record of a complete backup. */
   markedClaims: string[];
+  /** The nodes that have the claim and the VM's root disk. Absent for network storage. */
+  claimNode?: string;
+  diskNode?: string;
+  /** These three describe the restic pod of a backup to a repository. */
+  report?: ResticReport;
+  isNodeDown?: boolean;
+  isStageBound?: boolean;
+}
+
+export interface ObservedRepository {
+  object: ComputeBackupRepository | undefined;
+  /** False if `object` comes from a cache that has not synced. */
+  isKnown: boolean;
+  /** Its backups that have a transfer, and those that wait only for the repository. */
+  running: readonly ComputeNodeBackup[];
+  queued: readonly ComputeNodeBackup[];
 }
 
 /** A claim with the backup's label and the record of a complete backup. */
@@ -39,6 +66,8 @@ export interface BackupObservation {
   vms: ObservedVm[];
   /** In all clusters. Looked for only while the status is not that of a complete backup. */
   found?: MarkedClaim[];
+  /** Set if the backup has `spec.repository`. */
+  repository?: ObservedRepository;
 }
 
 export interface BackupPlanOptions {
@@ -50,6 +79,19 @@ export interface BackupPlanOptions {
 }
 
 export const isComplete = ({ status }: ComputeNodeBackup): boolean => status?.completedAt !== undefined;
+
+/** True if the backup is being taken, or is still to be. */
+export const isOpen = (backup: ComputeNodeBackup): boolean =>
+  !isComplete(backup) &&
+  backup.status?.phase !== 'Failed' &&
+  backup.spec.snapshot === undefined &&
+  !isTerminating(backup);
+
+/** Sorts the oldest first. */
+export function compareAge({ metadata: a }: ComputeNodeBackup, { metadata: b }: ComputeNodeBackup): number {
+  const [first, second] = [`${a.creationTimestamp} ${a.name}`, `${b.creationTimestamp} ${b.name}`];
+  return Number(first > second) - Number(first < second);
+}
 
 export const findTransferVm = ({ status }: Backup, vms: readonly ObservedVm[]): ObservedVm | undefined =>
   vms.find(({ vm }) => vm.metadata.uid === status.transfer?.computeNodeUid);

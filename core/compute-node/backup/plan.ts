@@ -1,6 +1,6 @@
 /** Computes a ComputeNodeBackup's status and next step. The status must be stored before the step runs. */
 
-import type { BackupPhase, BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { stampConditions } from '../../util/conditions.ts';
@@ -10,18 +10,24 @@ import type { Cause } from '../observation.ts';
 import { MAX_MESSAGE_LENGTH } from '../plan.ts';
 import { DISK_MISSING } from '../protocol.ts';
 import { BACKUP_FINALIZER } from './names.ts';
-import { type Backup, type BackupObservation, type BackupPlanOptions, isComplete } from './observation.ts';
+import {
+  type Backup,
+  type BackupObservation,
+  type BackupPlanOptions,
+  type BackupSummary,
+  isComplete,
+} from './observation.ts';
 import { adoptClaim } from './record.ts';
 import { advanceRestores, listDependents } from './restores.ts';
+import { sharesNode } from './shared-node.ts';
 import { type BackupStep, nextBackupStep } from './steps.ts';
 import { advanceBackup } from './take.ts';
+import { advanceUpload, nextUploadStep, summarizeUpload, type UploadObservation } from './upload.ts';
 
 export interface BackupPlan {
   status: BackupStatus;
   step: BackupStep | undefined;
 }
-
-type Summary = Partial<Cause> & { phase: BackupPhase };
 
 export function planBackup(
   stored: ComputeNodeBackup,
@@ -29,22 +35,42 @@ export function planBackup(
   options: BackupPlanOptions,
 ): BackupPlan {
   const initial: Backup = { ...stored, status: { ...stored.status, observedGeneration: stored.metadata.generation } };
+  const { repository } = observation;
+  if (repository !== undefined) return planUpload(initial, { ...observation, repository }, options);
   const adopted = adoptClaim(initial, observation.found);
   // The objects that were observed are those of the status before the adoption.
   if (adopted !== initial.status)
     return planBackup({ ...stored, status: adopted }, { cluster: { kind: 'stale' }, vms: [] }, options);
   const backup: Backup = { ...stored, status: advance(initial, observation, options) };
+  const claimName = isClaimRemoved(backup, observation) ? undefined : backup.status.claimName;
+  const summarized = { ...backup, status: { ...backup.status, claimName } };
   const step = nextBackupStep(backup, observation);
+  return toPlan(summarized, step, summarize(backup, observation), options, sharesNode(backup, observation));
+}
+
+function planUpload(initial: Backup, observation: UploadObservation, options: BackupPlanOptions): BackupPlan {
+  const backup: Backup = { ...initial, status: advanceUpload(initial, observation, options) };
+  const summary: BackupSummary = isTerminating(backup)
+    ? { phase: 'Terminating', ...explainDeletion(backup, observation) }
+    : summarizeUpload(backup, observation.repository);
+  return toPlan(backup, nextUploadStep(backup, observation), summary, options);
+}
+
+function toPlan(
+  backup: Backup,
+  step: BackupStep | undefined,
+  { phase, reason, message }: BackupSummary,
+  { nowMs }: BackupPlanOptions,
+  warning?: Condition,
+): BackupPlan {
   const { stepError, transfer } = backup.status;
-  const { phase, reason, message } = summarize(backup, observation);
   const summary = { phase, reason, message: shorten(message) };
   const status: BackupStatus = {
     ...backup.status,
     ...summary,
-    claimName: isClaimRemoved(backup, observation) ? undefined : backup.status.claimName,
     transfer: transfer && { ...transfer, message: shorten(transfer.message) },
     stepError: stepError?.step === step ? stepError : undefined,
-    conditions: stampConditions(stored, listConditions(summary), options.nowMs),
+    conditions: stampConditions(backup, listConditions(summary).concat(warning ?? []), nowMs),
   };
   return { step, status };
 }
@@ -61,9 +87,9 @@ function advance(backup: Backup, observation: BackupObservation, options: Backup
   if (cluster.kind !== 'objects') return status;
   // A claim that returns may have the disk.
   if (lacksClaim(backup, observation))
-    return { ...status, transfer: undefined, failedRestores: undefined, isDiskMissing: undefined };
+    return { ...status, transfer: undefined, failedRestores: undefined, isDiskMissing: undefined, node: undefined };
   if (status.isDiskMissing) return status;
-  const found = { ...status, clusterUid: cluster.clusterUid };
+  const found = { ...status, clusterUid: cluster.clusterUid, node: cluster.claimNode };
   return { ...found, ...advanceRestores({ ...backup, status: found }, cluster, vms, options) };
 }
 
@@ -73,7 +99,7 @@ const lacksClaim = ({ status }: Backup, { cluster }: BackupObservation): boolean
 const isClaimRemoved = (backup: Backup, observation: BackupObservation): boolean =>
   backup.status.phase === 'Failed' && lacksClaim(backup, observation);
 
-function summarize(backup: Backup, observation: BackupObservation): Summary {
+function summarize(backup: Backup, observation: BackupObservation): BackupSummary {
   const { phase = 'Pending', reason, message, claimName, cluster, source } = backup.status;
   if (isTerminating(backup)) return { phase: 'Terminating', ...explainDeletion(backup, observation) };
   if (!isComplete(backup)) return { phase, reason, message };
@@ -99,7 +125,7 @@ function summarize(backup: Backup, observation: BackupObservation): Summary {
   return {
     phase: 'Completed',
     reason: 'DataDisksSkipped',
-    message: `The backup has only the root disk, and not the data disks: ${source.skippedDataDisks.join(', ')}`,
+    message: `The backup has only the root disk, and not the data disks: ${source.skippedDataDisks.join(', ')}. To back up all disks, create a backup with spec.repository`,
   };
 }
 
@@ -124,7 +150,7 @@ function explainDeletion(backup: Backup, observation: BackupObservation): Partia
 }
 
 /** kstatus, and so Flux, reads `Stalled` and `Reconciling`. */
-function listConditions({ phase, reason = phase, message }: Summary): Condition[] {
+function listConditions({ phase, reason = phase, message }: BackupSummary): Condition[] {
   const ready: Condition = { type: 'Ready', status: phase === 'Completed' ? 'True' : 'False', reason, message };
   if (phase === 'Completed') return [ready];
   const type = phase === 'Failed' || phase === 'Lost' ? 'Stalled' : 'Reconciling';

@@ -1,5 +1,6 @@
 /** Reads what an agent says about one copy. */
 import { addressOf } from '../observation.ts';
+import type { SnapshotReport } from '../snapshot.ts';
 import type { TransferReport, TransferRequest } from '../transfer.ts';
 import type { Side } from './side.ts';
 
@@ -12,3 +13,6 @@ export function toPeer(side: Side | undefined, id: string): TransferRequest['pee
   const address = addressOf(side?.pod);
   return report && address ? { ...report, progress: undefined, address } : undefined;
 }
+
+export const snapshotReportOf = (side: Side | undefined, id: string): SnapshotReport | undefined =>
+  side?.agent?.snapshot?.id === id ? side.agent.snapshot : undefined;

@@ -15,4 +15,6 @@ export interface VmBackups {
   image?: ComputeNodeBackup;
   /** The pod of the backup in `status.activeCopy`. */
   peer?: Side;
+  /** Only while the VM is being deleted: all backups that name it. */
+  atDeletion?: readonly ComputeNodeBackup[];
 }

@@ -13,6 +13,7 @@ import {
 } from '../../../test/support/fixtures/backups.ts';
 import { type Changes, LONG_AGO, NOW, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
 import { ABANDON_ANNOTATION, POWER_REQUEST_ANNOTATION } from '../names.ts';
+import { listBackupEvents } from './events.ts';
 import type { Backup, BackupObservation, ObservedVm } from './observation.ts';
 import { planBackup } from './plan.ts';
 import { requestPatch } from './pod.ts';
@@ -104,10 +105,17 @@ describe('an attempt', () => {
     expect(status.conditions).toMatchObject([{ type: 'Ready', status: 'True' }]);
   });
 
-  test('names the data disks that it left out', () => {
+  test('warns of the data disks that it left out', () => {
     const vms = source(ACTIVE, { placement: { machine: { dataDisks: [{ name: 'logs' }] } } });
     const { status } = plan(at('Copying'), backupObjects({ transfer: reportIn('accepted') }), vms);
-    expect(status).toMatchObject({ reason: 'DataDisksSkipped', message: expect.stringContaining('logs') });
+    expect(status).toMatchObject({
+      reason: 'DataDisksSkipped',
+      message: expect.stringMatching(/logs.*spec.repository/),
+    });
+    expect(status.conditions).toMatchObject([{ type: 'Ready', status: 'True' }]);
+    expect(listBackupEvents(at('Copying'), status)).toMatchObject([
+      { type: 'Warning', reason: 'DataDisksSkipped', action: 'Complete' },
+    ]);
   });
 
   const unscheduled = (message: string) => ({

@@ -1,10 +1,7 @@
-/** Takes a backup. There is one attempt: a later one would not have the state that was asked for. */
+/** Takes a backup into a claim. There is one attempt: a later one would not have the state that was asked for. */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
 import { isTerminating } from '../../pods/predicates.ts';
-import { CLAIMS_UNKNOWN } from '../disks/resolve.ts';
-import type { Cause } from '../observation.ts';
-import { findCopyObstacle } from './active-copy.ts';
 import { advanceAttempt, newTransfer } from './attempt.ts';
 import { newClaimName } from './names.ts';
 import {
@@ -14,6 +11,7 @@ import {
   findTransferVm,
   type ObservedVm,
 } from './observation.ts';
+import { findDeletionFailure, findVmObstacle, rootSizeOf } from './obstacles.ts';
 import { reportOf } from './reports.ts';
 
 const ENDED = { transfer: undefined, progress: undefined };
@@ -43,7 +41,9 @@ export function advanceBackup(
 }
 
 function begin(backup: Backup, source: ObservedVm | undefined, options: BackupPlanOptions): BackupStatus {
-  const obstacle = findObstacle(backup, source);
+  const obstacle = findVmObstacle(backup, source);
+  const failure = findDeletionFailure(backup, source, obstacle, options);
+  if (failure !== undefined) return { ...backup.status, phase: 'Failed', ...failure };
   const placement = source?.vm.status?.placement;
   const pending: BackupStatus = { ...backup.status, phase: 'Pending', reason: undefined, message: undefined };
   if (obstacle !== undefined || source === undefined || placement === undefined) return { ...pending, ...obstacle };
@@ -53,22 +53,8 @@ function begin(backup: Backup, source: ObservedVm | undefined, options: BackupPl
   return { ...pending, ...describeVm(source.vm), startedAt: transfer.since, cluster, clusterUid, claimName, transfer };
 }
 
-function findObstacle({ spec }: Backup, source: ObservedVm | undefined): Cause | undefined {
-  const subject = `spec.computeNode: ComputeNode ${spec.computeNode}`;
-  if (source === undefined) return { reason: 'ComputeNodeNotFound', message: `${subject} does not exist` };
-  const { vm, instance } = source;
-  const obstacle = findCopyObstacle(vm, instance, 'Source');
-  if (obstacle !== undefined) return obstacle;
-  if (instance?.claims === undefined) return { reason: 'ClaimsUnknown', message: `${subject}: ${CLAIMS_UNKNOWN}` };
-  if (sizeOf(vm) !== undefined) return undefined;
-  return { reason: 'DiskSizeUnknown', message: `${subject} has not reported the size of its disk. Start it once` };
-}
-
-/** A VM that only an agent of 0.2 has run may not have reported a size. */
-const sizeOf = ({ spec, status }: ComputeNode): number | undefined => status?.rootSizeGiB ?? spec.root.sizeGiB;
-
 function describeVm(vm: ComputeNode): Pick<BackupStatus, 'sizeGiB' | 'firmware' | 'source'> {
   const { uuid = '', mac = '', firmware, placement } = vm.status ?? {};
   const skippedDataDisks = placement?.machine?.dataDisks?.map(({ name }) => name);
-  return { sizeGiB: sizeOf(vm), firmware, source: { uuid, mac, skippedDataDisks } };
+  return { sizeGiB: rootSizeOf(vm), firmware, source: { uuid, mac, skippedDataDisks } };
 }

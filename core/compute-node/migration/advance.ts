@@ -5,6 +5,7 @@
 import type { Migration, MigrationPhase } from '../../../crds/compute/migration.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { truncateText } from '../../util/truncate.ts';
+import { findUnsavedBackup } from '../backup/last-backup.ts';
 import { usesExistingDisk } from '../disks/disk.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
@@ -73,10 +74,11 @@ function withBestCause(vm: PlacedVm, source: Instance, migration: Migration): Mi
 /** True until the source has confirmed that its disk has its name back. */
 export function awaitsRollBack(vm: PlacedVm, instance: Instance): boolean {
   if (reportOf(vm, instance)?.state === 'rolledBack') return false;
-  return !isTerminating(vm) || (keepsDisk(vm) && isAlive(instance.pod));
+  return !isTerminating(vm) || (keepsDisk(vm, instance) && isAlive(instance.pod));
 }
 
-export const keepsDisk = (vm: PlacedVm): boolean => vm.spec.deletionPolicy === 'Retain' || usesExistingDisk(vm);
+export const keepsDisk = (vm: PlacedVm, instance: Pick<Instance, 'backups'>): boolean =>
+  vm.spec.deletionPolicy === 'Retain' || usesExistingDisk(vm) || findUnsavedBackup(vm, instance) !== undefined;
 
 export function fail(migration: Migration, { isCordoned }: Pick<Instance, 'isCordoned'>, nowMs: number): Migration {
   const failures = isCordoned && countsAsFailure(migration) ? (migration.failures ?? 0) + 1 : migration.failures;

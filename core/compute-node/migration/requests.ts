@@ -13,7 +13,7 @@ type Sides = Pick<Instance, 'pod' | 'peer' | 'backups'>;
 export function requestFor(vm: PlacedVm, instance: Sides): PowerRequest {
   const { migration, power } = vm.status;
   const copy = copyRequest(vm, instance);
-  if (copy !== undefined) return { ...toPowerRequest(power), transfer: copy };
+  if (copy !== undefined) return { ...toPowerRequest(power), ...copy };
   const { targetInstanceId: id, mode, power: frozen } = migration ?? {};
   if (migration === undefined || id === undefined || mode === undefined || frozen === undefined)
     return toPowerRequest(power);

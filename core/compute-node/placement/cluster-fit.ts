@@ -34,8 +34,10 @@ export function fitCluster(input: FitInput, cluster: ClusterInventory): ClusterF
   const clusterIndex = oldestFirst.indexOf(`${cluster.name}/*`);
   const failureIndex = ({ node }: Fit): number =>
     Math.max(clusterIndex, oldestFirst.indexOf(`${cluster.name}/${node}`));
+  const hasBackup = ({ node }: Fit): boolean => input.migration?.backupNodes?.includes(node) === true;
   const compare = (a: Fit, b: Fit): number =>
     failureIndex(a) - failureIndex(b) ||
+    Number(hasBackup(a)) - Number(hasBackup(b)) ||
     compareLoads(a.load, b.load, policy.tieBreak) ||
     compareNames(a.node, b.node) ||
     (a.numaNode ?? 0) - (b.numaNode ?? 0);

@@ -77,6 +77,8 @@ export interface MigrationConstraints {
   sameCpu?: NodeCpu;
   /** Finds a node as if no other migration were under way. */
   ignoresLimit?: boolean;
+  /** The nodes whose own storage has a backup of the VM. Others are preferred. */
+  backupNodes?: string[];
 }
 
 export interface PlacementInput {

@@ -12,7 +12,7 @@ import type { VmCluster } from './fixture.ts';
 export const SIZED = { root: { sizeGiB: 2 } };
 
 /** A volume for one claim of the StorageClass `name`. */
-export const createVolume = (cluster: VmCluster, name: string) =>
+export const createVolume = (cluster: VmCluster, name: string, spec: object = {}) =>
   cluster.apply({
     apiVersion: 'v1',
     kind: 'PersistentVolume',
@@ -22,15 +22,16 @@ export const createVolume = (cluster: VmCluster, name: string) =>
       capacity: { storage: '3Gi' },
       accessModes: ['ReadWriteOnce'],
       hostPath: { path: '/unused' },
+      ...spec,
     },
   });
 
-export const createBackup = (cluster: VmCluster, name: string, computeNode: string) =>
+export const createBackup = (cluster: VmCluster, name: string, computeNode: string, spec: object = {}) =>
   cluster.apply({
     apiVersion: COMPUTE_API_VERSION,
     kind: 'ComputeNodeBackup',
     metadata: { name },
-    spec: { computeNode, storageClassName: name },
+    spec: { computeNode, storageClassName: name, ...spec },
   });
 
 export const whenBackup = ({ client }: VmCluster, name: string, expected: object): Promise<BackupStatus> =>

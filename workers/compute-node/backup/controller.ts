@@ -1,9 +1,11 @@
 /** A ComputeNodeBackup has a workflow while it is being taken, restored or deleted. */
-import { listBackupsFor, listBackupsIn } from '../../../activities/compute-node/backup/indexes.ts';
+import { listBackupsFor, listTurns } from '../../../activities/compute-node/backup/indexes.ts';
 import { backupNeedsSync } from '../../../activities/compute-node/backup/sync.ts';
 import { findImageBackup } from '../../../activities/compute-node/backup/vm-backups.ts';
 import type { VmPorts } from '../../../activities/compute-node/ports.ts';
+import { compareAge, isOpen } from '../../../core/compute-node/backup/observation.ts';
 import { isSettled } from '../../../core/compute-node/backup/plan.ts';
+import { MAX_RUNNING_BACKUPS } from '../../../core/compute-node/backup/queue.ts';
 import { formatErrorLine } from '../../../core/errors.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
@@ -15,20 +17,35 @@ import type { VmChange, VmChanges } from '../changes.ts';
 const IDS = new WorkflowIds([computeNodeBackups.kind], computeNodeBackupId);
 /** The agents exchange several reports before a copy begins. */
 const REQUEST_INTERVAL_MS = 250;
-/** Finds timeouts, due retries, and changes of claims, nodes and clusters. */
+/** Finds timeouts, due retries, and changes of claims, nodes, clusters and repositories. */
 const SCAN_INTERVAL_MS = 5_000;
 
 const idOf = ({ metadata }: ComputeNodeBackup): string => computeNodeBackupId(metadata);
 
-export function createBackupController(ports: VmPorts, changes: VmChanges): Controller {
-  const needsSync = (backup: ComputeNodeBackup): boolean => {
+/** Plans a backup that has ended in a repository only after it, or the phase of that repository, has changed. */
+function createSyncCheck(ports: VmPorts): (backup: ComputeNodeBackup) => boolean {
+  const upToDate = new WeakMap<ComputeNodeBackup, string>();
+  const repositoryPhaseOf = (backup: ComputeNodeBackup): string | undefined => {
+    const { metadata, spec, status } = backup;
+    if (spec.repository === undefined || isOpen(backup) || status?.clusterUid !== undefined) return undefined;
+    if (!ports.repositories.isSynced) return 'NotSynced';
+    return ports.repositories.get({ namespace: metadata.namespace, name: spec.repository })?.status?.phase ?? 'Missing';
+  };
+  return (backup) => {
+    const phase = repositoryPhaseOf(backup);
+    if (phase !== undefined && upToDate.get(backup) === phase) return false;
     try {
-      return backupNeedsSync(ports, backup);
+      if (backupNeedsSync(ports, backup)) return true;
+      if (phase !== undefined) upToDate.set(backup, phase);
     } catch (error) {
       ports.log.warn({ name: backup.metadata.name, problem: formatErrorLine(error) }, 'failed to check a backup');
-      return false;
     }
+    return false;
   };
+}
+
+export function createBackupController(ports: VmPorts, changes: VmChanges): Controller {
+  const needsSync = createSyncCheck(ports);
   return {
     workflow: {
       type: 'computeNodeBackup',
@@ -61,7 +78,9 @@ export function createBackupController(ports: VmPorts, changes: VmChanges): Cont
 
 function listAffected(ports: VmPorts, change: VmChange): ComputeNodeBackup[] {
   if (change.kind === 'inventory') return [];
-  if (change.kind === 'repository') return [...listBackupsIn(ports, change.repository)];
+  // Every report of a restic pod is such a change, so all but the next in line are left to the scan.
+  if (change.kind === 'repository')
+    return listTurns(ports, change.repository).queued.toSorted(compareAge).slice(0, MAX_RUNNING_BACKUPS);
   if (change.kind === 'backup') return [ports.backups.get(change.backup) ?? []].flat();
   const vm = ports.computeNodes.get(change.vm);
   return [...listBackupsFor(ports, change.vm), (vm && findImageBackup(ports, vm)) ?? []].flat();

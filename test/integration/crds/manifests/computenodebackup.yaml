@@ -17,6 +17,7 @@ status:
   cluster: east
   clusterUid: east-uid
   claimName: backup-monday-5c1d9a42
+  node: node-2
   isDiskMissing: false
   transfer:
     id: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13
@@ -43,6 +44,63 @@ status:
       message: The backup has only the root disk
       observedGeneration: 1
       lastTransitionTime: "2026-01-01T00:01:00Z"
+---
+apiVersion: compute.holdfast.dev/v1alpha1
+kind: ComputeNodeBackup
+metadata:
+  name: tuesday
+spec:
+  computeNode: database
+  repository: offsite
+  snapshot: 5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e
+status:
+  observedGeneration: 1
+  phase: Lost
+  reason: Damaged
+  message: The repository has damaged data
+  completedAt: "2026-01-02T00:01:00Z"
+  pauseMs: 12
+  snapshot:
+    id: 5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e
+    takenAt: "2026-01-02T00:00:00Z"
+    problem: Damaged
+    vm:
+      namespace: default
+      name: database
+      uuid: 7b1e0c52-93d4-4a6f-8c21-5e0f3a9d1b47
+      mac: "fa:16:3e:00:00:01"
+      manifest: '{"labels":{},"spec":{}}'
+      hasUserData: true
+      claims:
+        - name: database-logs
+          dataDisk: logs
+          sizeBytes: 10737418240
+          storageClassName: nfs
+          volumeMode: Filesystem
+          accessModes: [ReadWriteOnce]
+    files:
+      - { name: root.qcow2, virtualBytes: 21474836480 }
+      - { name: data-logs.qcow2, virtualBytes: 9941549056 }
+---
+apiVersion: compute.holdfast.dev/v1alpha1
+kind: ComputeNodeBackup
+metadata:
+  name: wednesday
+spec: { computeNode: database, repository: offsite }
+status:
+  observedGeneration: 1
+  phase: Pending
+  reason: WaitingForSnapshot
+  message: ComputeNode database has not exported its disks
+  blockedSince: "2026-01-03T00:00:00Z"
+  transfer:
+    id: 6c1f2a7e-8b34-4d59-a0e2-3f7b9c4d1e68
+    computeNode: database
+    computeNodeUid: database-uid
+    stage: Offered
+    since: "2026-01-03T00:01:00Z"
+    readerKey: cHVibGljIGtleQ==
+    disksHash: 5c1d9a42
 ---
 apiVersion: compute.holdfast.dev/v1alpha1
 kind: ComputeNode

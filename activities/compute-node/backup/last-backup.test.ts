@@ -1,0 +1,24 @@
+import { expect, test, vi } from 'vitest';
+import { backupWith } from '../../../test/support/fixtures/backups.ts';
+import { NOW, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
+import type { VmPorts } from '../ports.ts';
+import { readBackupsAtDeletion } from './last-backup.ts';
+
+test('a deletion reads the API server until the cache has caught up with it', async () => {
+  const deleted = (uid: string) => scenario({ metadata: { uid, deletionTimestamp: NOW } }).vm;
+  const items = [backupWith({}, { resourceVersion: '7' })];
+  const list = vi.fn(() => Promise.resolve({ items }));
+  let cachedVersion = 6n;
+  const backups = {
+    hasReached: (version: bigint) => cachedVersion >= version,
+    byIndex: () => (cachedVersion === 7n ? items : []),
+  };
+  const ports = { client: { list }, backups, computeNodes: { list: () => [deleted('b')] } } as unknown as VmPorts;
+  const countLists = async (uid: string) => {
+    expect(await readBackupsAtDeletion(ports, deleted(uid))).toEqual(items);
+    return list.mock.calls.length;
+  };
+  expect([await countLists('a'), await countLists('a')]).toEqual([1, 2]);
+  cachedVersion = 7n;
+  expect([await countLists('a'), await countLists('b'), await countLists('later')]).toEqual([2, 2, 3]);
+});

@@ -1,0 +1,84 @@
+/** Observes the repository and the restic pod of a backup, and creates that pod. */
+import { BACKUP_LABEL, stageClaimName } from '../../../core/compute-node/backup/names.ts';
+import type { BackupObjects, ObservedRepository } from '../../../core/compute-node/backup/observation.ts';
+import { toUploadPod, type UploadInput } from '../../../core/compute-node/backup/upload-task.ts';
+import { USER_DATA_KEY } from '../../../core/compute-node/names.ts';
+import { SCHEDULE_LABEL } from '../../../core/compute-node/restic/listed.ts';
+import type { ResticPod } from '../../../core/compute-node/restic/outcome.ts';
+import type { BackupTask } from '../../../core/compute-node/restic/protocol.ts';
+import { MAX_MANIFEST_LENGTH } from '../../../crds/compute/backup-snapshot.ts';
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import { dnsName } from '../../../crds/compute/rules.ts';
+import { isApiError } from '../../../kubernetes/errors.ts';
+import { findObject } from '../../../kubernetes/find-object.ts';
+import { computeBackupRepositories, computeNodeBackups } from '../../../kubernetes/resource-types.ts';
+import type { ClusterConnection } from '../clusters/connection.ts';
+import { readUserData } from '../inputs.ts';
+import type { VmPorts } from '../ports.ts';
+import { StepError } from '../provider.ts';
+import { whenCached } from '../qemu/writes.ts';
+import { readCredentials } from '../restic/pods.ts';
+import { listTurns } from './indexes.ts';
+
+export function readCachedRepository(ports: VmPorts, backup: ComputeNodeBackup): ObservedRepository | undefined {
+  if (backup.spec.repository === undefined) return undefined;
+  const ref = { namespace: backup.metadata.namespace, name: backup.spec.repository };
+  return { object: ports.repositories.get(ref), isKnown: ports.repositories.isSynced, ...listTurns(ports, ref) };
+}
+
+/** Before the pod is created, the result has every maintenance and backup that began before this backup's transfer. */
+export async function readRepository(
+  ports: VmPorts,
+  backup: ComputeNodeBackup,
+): Promise<ObservedRepository | undefined> {
+  if (backup.spec.repository === undefined) return undefined;
+  const ref = { namespace: backup.metadata.namespace, name: backup.spec.repository };
+  if (backup.status?.transfer?.stage === 'Creating') await whenCached(ports.backups, backup);
+  const object = await findObject(ports.client, computeBackupRepositories, ref).catch((error: unknown) => {
+    // An installation from an earlier release lacks the permission.
+    if (!isApiError(error, 'forbidden')) throw error;
+    return undefined;
+  });
+  return { object, isKnown: true, ...listTurns(ports, ref) };
+}
+
+export function toUploadObjects(
+  { uid = '', cache }: ClusterConnection,
+  { metadata: { namespace = '', name } }: ComputeNodeBackup,
+  found: ResticPod | undefined,
+): BackupObjects {
+  const restic = found?.pod.metadata.labels?.[BACKUP_LABEL] === name ? found : undefined;
+  const isStageBound = cache.storage.findClaim(namespace, stageClaimName(name))?.capacityMiB !== undefined;
+  return { kind: 'objects', clusterUid: uid, claims: [], markedClaims: [], ...restic, isStageBound };
+}
+
+export async function createUploadPod(
+  ports: VmPorts,
+  connection: ClusterConnection,
+  input: Omit<UploadInput, 'claims' | 'userData'>,
+): Promise<void> {
+  const { backup, repository, vm } = input;
+  const credentials = await readCredentials(ports.client, repository);
+  const { claims, secret } = await connection.backups.readVmObjects(vm);
+  // The user's Secret may have changed or gone since the guest got its copy.
+  const userData = secret ? secret.data?.[USER_DATA_KEY] : (await readUserData(ports, vm))?.toString('base64');
+  const pod = toUploadPod({ ...input, claims, userData });
+  checkRecord(pod.task.record);
+  await connection.restic.create(pod, credentials);
+  const since = new Date(ports.nowMs()).toISOString();
+  const transfer = backup.status.transfer && { ...backup.status.transfer, stage: 'Starting' as const, since };
+  const status = { ...backup.status, transfer, stepError: undefined };
+  await ports.client.replaceStatus(computeNodeBackups, { ...backup, status });
+}
+
+/** @throws StepError for a record that no listing could read back. */
+function checkRecord({ schedule, vm }: BackupTask['record']): void {
+  const reason = 'InvalidRecord';
+  if (!dnsName.optional().safeParse(schedule).success)
+    throw new StepError({ reason, message: `metadata.labels: ${SCHEDULE_LABEL} must be the name of a schedule` });
+  if (vm.manifest.length > MAX_MANIFEST_LENGTH)
+    throw new StepError({
+      reason,
+      message: `spec.computeNode: the labels and spec of ComputeNode ${vm.name} have ${vm.manifest.length} characters, and the limit is ${MAX_MANIFEST_LENGTH}`,
+    });
+}

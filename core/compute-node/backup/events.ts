@@ -1,0 +1,33 @@
+/** The events for a change of a backup's status. */
+import type { BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import { findCondition } from '../../util/conditions.ts';
+import { COMPLETE_ACTION, FAIL_ACTION } from '../event-actions.ts';
+import type { Cause } from '../observation.ts';
+import { SHARES_NODE } from './shared-node.ts';
+
+type BackupEvent = Cause & { type: 'Normal' | 'Warning'; action?: string };
+
+export function listBackupEvents(stored: ComputeNodeBackup, status: BackupStatus): BackupEvent[] {
+  const events = [describePhase(stored, status) ?? []].flat();
+  const shared = findCondition(status.conditions, SHARES_NODE);
+  if (shared === undefined || findCondition(stored.status?.conditions, SHARES_NODE) !== undefined) return events;
+  return [...events, { type: 'Warning', reason: SHARES_NODE, message: shared.message ?? '' }];
+}
+
+function describePhase(
+  { spec, status: before = {} }: ComputeNodeBackup,
+  status: BackupStatus,
+): BackupEvent | undefined {
+  const { phase = 'Pending', reason = phase, message = `The backup is ${phase}`, snapshot } = status;
+  const hasFailed = phase === 'Failed' || phase === 'Lost';
+  if (snapshot !== undefined && before.transfer !== undefined && !hasFailed)
+    return { type: 'Normal', reason: 'Completed', message: 'The backup is Completed', action: COMPLETE_ACTION };
+  if (phase === before.phase && status.reason === before.reason) return undefined;
+  if (hasFailed) return { type: 'Warning', reason, message, action: FAIL_ACTION };
+  // A listing or an outage concerns all backups of a repository, which has its own events.
+  if ((snapshot ?? spec.snapshot) !== undefined && before.phase !== 'Lost') return undefined;
+  if (phase !== 'Completed') return { type: 'Normal', reason, message };
+  // A backup also returns to Completed when its data or its cluster is back.
+  const action = before.completedAt === undefined ? COMPLETE_ACTION : undefined;
+  return { type: status.source?.skippedDataDisks === undefined ? 'Normal' : 'Warning', reason, message, action };
+}

@@ -1,0 +1,63 @@
+/** What about its VM keeps a backup from beginning. */
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import { CLAIMS_UNKNOWN } from '../disks/resolve.ts';
+import { isPodOfPlacement } from '../machine-change.ts';
+import { isAlive } from '../migration/peer.ts';
+import { type Cause, type Instance, isPlaced } from '../observation.ts';
+import { findCopyObstacle } from './active-copy.ts';
+import { precedesDeletion } from './last-backup.ts';
+import type { Backup, BackupPlanOptions, ObservedVm } from './observation.ts';
+import { isWaitingForTurn } from './queue.ts';
+
+/** A VM that only an agent of 0.2 has run may not have reported a size. */
+export const rootSizeOf = ({ spec, status }: ComputeNode): number | undefined =>
+  status?.rootSizeGiB ?? spec.root.sizeGiB;
+
+export function findVmObstacle(backup: Backup, source: ObservedVm | undefined): Cause | undefined {
+  const subject = `spec.computeNode: ComputeNode ${backup.spec.computeNode}`;
+  if (source === undefined) return { reason: 'ComputeNodeNotFound', message: `${subject} does not exist` };
+  const { vm, instance } = source;
+  const obstacle = findCopyObstacle(vm, instance, 'Source', backup);
+  if (obstacle !== undefined) return obstacle;
+  if (instance?.claims === undefined) return { reason: 'ClaimsUnknown', message: `${subject}: ${CLAIMS_UNKNOWN}` };
+  if (rootSizeOf(vm) === undefined)
+    return { reason: 'DiskSizeUnknown', message: `${subject} has not reported the size of its disk. Start it once` };
+  if (backup.spec.repository === undefined) return undefined;
+  // The record takes the disks from the placement, which can be that of an older status.
+  if (isPlaced(vm) && instance.pod !== undefined && !isPodOfPlacement(vm, instance.pod))
+    return { reason: 'ComputeNodeNotReady', message: `${subject} has a pod that differs from its status. Restart it` };
+  return findOldAgent(subject, instance);
+}
+
+function findOldAgent(subject: string, { runtime, agent }: Instance): Cause | undefined {
+  if (runtime === undefined)
+    return { reason: 'NodeAgentNotReady', message: `${subject} is on a node whose node agent is not ready` };
+  if (!runtime.hasRestic)
+    return {
+      reason: 'AgentOutdated',
+      message: `${subject} is on a node whose agent image has no restic. Upgrade the node agent`,
+    };
+  if (agent?.canSnapshot) return undefined;
+  return {
+    reason: 'AgentOutdated',
+    message: `${subject} has an agent from before Holdfast 0.4, which cannot export its disks. See the VM's condition RestartRequired`,
+  };
+}
+
+/** The failure of a backup that the deletion of its VM must not wait for any longer. Such a VM gets no new pod. */
+export function findDeletionFailure(
+  backup: Backup,
+  source: ObservedVm | undefined,
+  obstacle: Cause | undefined,
+  { nowMs, timeoutMs }: BackupPlanOptions,
+): Cause | undefined {
+  if (obstacle === undefined || source?.instance === undefined) return undefined;
+  const { vm, instance } = source;
+  if (!precedesDeletion(backup, vm) || isWaitingForTurn(obstacle)) return undefined;
+  const isLate = nowMs - Date.parse(vm.metadata.deletionTimestamp ?? '') > timeoutMs;
+  if (!isLate && isAlive(instance.pod) && vm.status?.bootCount) return undefined;
+  return {
+    reason: 'ComputeNodeDeleted',
+    message: `ComputeNode ${vm.metadata.name} was deleted, and the backup could not begin. ${obstacle.message}`,
+  };
+}

@@ -1,0 +1,101 @@
+/** What the restic pod of a backup is told: the record of the VM, the size of the stage, and where to read the disks. */
+import type { RecordedClaim } from '../../../crds/compute/backup-snapshot.ts';
+import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
+import type { PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
+import { canonicalJson } from '../../util/canonical-json.ts';
+import { shortHash } from '../../util/hash.ts';
+import { claimGiBFor } from '../disks/claim-size.ts';
+import { rootDiskOf } from '../disks/disk.ts';
+import { addressOf, type StoredVm } from '../observation.ts';
+import { toMiB } from '../placement/requests.ts';
+import { userTolerations } from '../pod/vm-pod.ts';
+import type { PodPatch } from '../pod-updates.ts';
+import type { NodeRuntime } from '../protocol.ts';
+import { SCHEDULE_LABEL } from '../restic/listed.ts';
+import type { ResticPodInput } from '../restic/pod.ts';
+import { type BackupTask, SNAPSHOT_SOURCE_ANNOTATION } from '../restic/protocol.ts';
+import type { SnapshotSource } from '../snapshot.ts';
+import { BACKUP_LABEL, backupPodName } from './names.ts';
+import { type Backup, findTransferVm, type ObservedVm } from './observation.ts';
+import { snapshotReportOf } from './reports.ts';
+
+type ClaimUse = Pick<RecordedClaim, 'name' | 'dataDisk'>;
+
+export interface UploadInput {
+  backup: Backup;
+  repository: ComputeBackupRepository;
+  vm: StoredVm;
+  runtime: NodeRuntime;
+  claims: RecordedClaim[];
+  /** Base64. */
+  userData: string | undefined;
+}
+
+/** Changes with everything that the record says about the disks. The volumes of a pod never change. */
+export function hashDisks({ vm: { spec, status }, instance }: ObservedVm): string {
+  const dataDisks = status?.placement?.machine?.dataDisks;
+  const claims = instance?.claims?.map(({ name, requestMiB, capacityMiB }) => `${name} ${requestMiB} ${capacityMiB}`);
+  const root = `${spec.root.sizeGiB} ${status?.rootSizeGiB}`;
+  return shortHash(canonicalJson({ pod: instance?.pod?.metadata.uid, root, dataDisks, claims: claims?.sort() }));
+}
+
+export function listAttachedClaims(vm: StoredVm): ClaimUse[] {
+  const { placement } = vm.status;
+  const { claimName: root } = rootDiskOf(vm, placement);
+  const data = (placement.machine?.dataDisks ?? []).map(({ name, claimName }) => ({ name: claimName, dataDisk: name }));
+  return root === undefined ? data : [{ name: root }, ...data];
+}
+
+/** A guest sees all of a block volume. A disk file is sized by the request, and its file system can be far larger. */
+export function toRecordedClaim(use: ClaimUse, { spec, status }: PersistentVolumeClaim): RecordedClaim {
+  const { volumeMode = 'Filesystem', accessModes = [], storageClassName, resources } = spec ?? {};
+  const size = (volumeMode === 'Block' && status?.capacity?.storage) || resources?.requests?.storage;
+  return { ...use, sizeBytes: toMiB(size) * 2 ** 20, storageClassName, volumeMode, accessModes };
+}
+
+/** An edit of `spec.dataDisks` applies only at the next start. */
+function toManifest({ metadata, spec, status }: StoredVm): string {
+  const dataDisks = status.placement.machine?.dataDisks?.map(({ name, claimName }) => ({ name, claimName }));
+  return JSON.stringify({ labels: metadata.labels ?? {}, spec: { ...spec, dataDisks } });
+}
+
+export function toUploadPod(input: UploadInput): ResticPodInput & { task: BackupTask } {
+  const { backup, repository, vm, runtime, claims, userData } = input;
+  const { namespace = '', name, labels } = backup.metadata;
+  const { uuid = '', mac = '', rootSizeGiB = 0 } = vm.status;
+  const rootGiB = Math.max(rootSizeGiB, vm.spec.root.sizeGiB ?? 0);
+  const dataBytes = claims.reduce((sum, { dataDisk, sizeBytes }) => (dataDisk ? sum + sizeBytes : sum), 0);
+  const hasUserData = userData !== undefined;
+  return {
+    repository,
+    runtime,
+    name: backupPodName(name),
+    labels: { [BACKUP_LABEL]: name },
+    tolerations: userTolerations(vm),
+    stage: { sizeGiB: claimGiBFor(rootGiB + dataBytes / 2 ** 30), storageClassName: backup.spec.storageClassName },
+    task: {
+      kind: 'Backup',
+      id: backup.status.transfer?.id ?? '',
+      url: repository.spec.url,
+      repositoryId: repository.status?.repositoryId,
+      record: {
+        backup: name,
+        schedule: labels?.[SCHEDULE_LABEL],
+        vm: { namespace, name: vm.metadata.name, uuid, mac, manifest: toManifest(vm), claims, hasUserData },
+        userData,
+      },
+    },
+  };
+}
+
+/** The pod gets its source only once the export is known to match the record. Returns undefined if nothing differs. */
+export function sourcePatch(backup: Backup, pod: Pod, vms: readonly ObservedVm[]): PodPatch | undefined {
+  const { transfer } = backup.status;
+  if (transfer?.stage !== 'Copying') return undefined;
+  const instance = findTransferVm(backup, vms)?.instance;
+  const [address, details] = [addressOf(instance?.pod), snapshotReportOf(instance, transfer.id)?.details];
+  if (address === undefined || details === undefined) return undefined;
+  const source = canonicalJson({ address, details } satisfies SnapshotSource);
+  if (pod.metadata.annotations?.[SNAPSHOT_SOURCE_ANNOTATION] === source) return undefined;
+  return { metadata: { annotations: { [SNAPSHOT_SOURCE_ANNOTATION]: source } } };
+}

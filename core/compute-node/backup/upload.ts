@@ -1,0 +1,141 @@
+/**
+ * The life of a backup with `spec.repository`. Its status names a cluster only while its pod may exist there. Once it has
+ * ended and that pod is gone, it has no finalizer, and depends only on its repository.
+ */
+import type { BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
+import { isTerminating } from '../../pods/predicates.ts';
+import { ABANDON_ANNOTATION } from '../names.ts';
+import type { Cause } from '../observation.ts';
+import { toCompletedStatus } from '../restic/listed.ts';
+import { newTransfer } from './attempt.ts';
+import { BACKUP_FINALIZER, backupPodName } from './names.ts';
+import {
+  type Backup,
+  type BackupObservation,
+  type BackupPlanOptions,
+  type BackupSummary,
+  findTransferVm,
+  isOpen,
+  isPodOfTransfer,
+  type ObservedRepository,
+} from './observation.ts';
+import { findDeletionFailure, findVmObstacle } from './obstacles.ts';
+import { findRepositoryObstacle, isWaitingForTurn, repositoryCause, repositoryNotFound } from './queue.ts';
+import { snapshotReportOf } from './reports.ts';
+import type { BackupStep } from './steps.ts';
+import { advanceUploadAttempt } from './upload-attempt.ts';
+import { hashDisks, sourcePatch } from './upload-task.ts';
+
+export type UploadObservation = BackupObservation & { repository: ObservedRepository };
+
+/** Nobody watches a scheduled backup, and only a failure reaches the Notifiers. */
+const MAX_BLOCKED_MS = 3_600_000;
+
+const NO_CAUSE = { reason: undefined, message: undefined };
+const ENDED = { transfer: undefined, progress: undefined, blockedSince: undefined };
+const UPLOADING: Cause = { reason: 'Uploading', message: 'All disks are staged, and the VM is no longer needed' };
+
+export function advanceUpload(
+  backup: Backup,
+  observation: UploadObservation,
+  options: BackupPlanOptions,
+): BackupStatus {
+  const status = isOpen(backup) ? advanceOpen(backup, observation, options) : { ...backup.status, ...ENDED };
+  const { cluster } = observation;
+  const isPodGone = status.transfer === undefined && cluster.kind === 'objects' && cluster.pod === undefined;
+  return isPodGone ? { ...status, cluster: undefined, clusterUid: undefined } : status;
+}
+
+function advanceOpen(backup: Backup, observation: UploadObservation, options: BackupPlanOptions): BackupStatus {
+  const { metadata, status } = backup;
+  const { transfer } = status;
+  const { cluster, vms, repository } = observation;
+  if (!metadata.finalizers?.includes(BACKUP_FINALIZER)) return { ...status, ...NO_CAUSE };
+  if (cluster.kind === 'unreachable') return block(status, cluster, options);
+  if (cluster.kind === 'stale') return status;
+  if (transfer === undefined || cluster.kind !== 'objects') return begin(backup, observation, options);
+  const other = findTransferVm(backup, vms);
+  const outcome = advanceUploadAttempt({ backup, transfer, own: cluster, other, repository, options });
+  if (outcome.kind === 'failed') return fail(status, outcome.cause);
+  if (outcome.kind === 'withdrawn') return block({ ...status, transfer: undefined }, outcome.cause, options);
+  if (outcome.kind === 'succeeded')
+    return { ...status, ...ENDED, ...toCompletedStatus(outcome.snapshot, new Date(options.nowMs).toISOString()) };
+  const { stage, reason, message } = outcome.transfer;
+  const open = { ...status, transfer: outcome.transfer, reason, message };
+  if (stage !== 'Copying' && stage !== 'Sent') return open;
+  return {
+    ...open,
+    ...(stage === 'Sent' && UPLOADING),
+    phase: 'Copying',
+    blockedSince: undefined,
+    progress: cluster.report?.progress,
+    pauseMs: snapshotReportOf(other?.instance, transfer.id)?.pauseMs ?? status.pauseMs,
+  };
+}
+
+/** This plan has not observed the new cluster, so only a later one, which reads the repository again, creates the pod. */
+function begin(backup: Backup, observation: UploadObservation, options: BackupPlanOptions): BackupStatus {
+  const [source] = observation.vms;
+  const status: BackupStatus = { ...backup.status, ...NO_CAUSE, phase: 'Pending', transfer: undefined };
+  const obstacle =
+    findVmObstacle(backup, source) ??
+    findRepositoryObstacle(backup, observation.repository) ??
+    findEarlierPod(backup, observation);
+  // In a new cluster, a listing may yet find the snapshot of this name.
+  if (source === undefined) return { ...status, ...obstacle, blockedSince: undefined };
+  const failure = findDeletionFailure(backup, source, obstacle, options);
+  if (failure !== undefined) return fail(status, failure);
+  if (obstacle !== undefined) return block(status, obstacle, options);
+  const { placement, firmware } = source.vm.status ?? {};
+  const { cluster, clusterUid } = placement ?? {};
+  const transfer = { ...newTransfer(source, options), disksHash: hashDisks(source) };
+  return { ...status, startedAt: transfer.since, cluster, clusterUid, firmware, transfer };
+}
+
+function findEarlierPod({ metadata }: Backup, { cluster }: UploadObservation): Cause | undefined {
+  const message = `Waiting until the earlier pod ${backupPodName(metadata.name)} is gone`;
+  return cluster.kind === 'none' ? undefined : { reason: 'PodTerminating', message };
+}
+
+const fail = (status: BackupStatus, cause: Cause): BackupStatus => ({ ...status, ...ENDED, phase: 'Failed', ...cause });
+
+function block(status: BackupStatus, cause: Cause, { nowMs }: BackupPlanOptions): BackupStatus {
+  const { reason, message } = cause;
+  if (isWaitingForTurn(cause)) return { ...status, reason, message, blockedSince: undefined };
+  const { blockedSince = new Date(nowMs).toISOString() } = status;
+  if (nowMs - Date.parse(blockedSince) < MAX_BLOCKED_MS) return { ...status, reason, message, blockedSince };
+  return fail(status, { reason, message: `The backup was blocked for an hour. ${message}` });
+}
+
+export function nextUploadStep(backup: Backup, { cluster, vms }: UploadObservation): BackupStep | undefined {
+  const { finalizers, annotations } = backup.metadata;
+  const { transfer, clusterUid } = backup.status;
+  const hasFinalizer = finalizers?.includes(BACKUP_FINALIZER);
+  const isAbandoned = isTerminating(backup) && annotations?.[ABANDON_ANNOTATION] === 'true';
+  if (isOpen(backup) && !hasFinalizer) return 'addBackupFinalizer';
+  if (!isOpen(backup) && hasFinalizer && (clusterUid === undefined || isAbandoned)) return 'removeBackupFinalizer';
+  if (cluster.kind !== 'objects') return undefined;
+  const { pod } = cluster;
+  if (pod !== undefined && isTerminating(pod)) return undefined;
+  if (pod !== undefined && !isPodOfTransfer(backup, pod)) return 'deleteBackupPod';
+  // The step itself ends this stage, because the pod exists before its Secret does.
+  if (transfer?.stage === 'Creating') return 'createBackupPod';
+  return pod && sourcePatch(backup, pod, vms) && 'updateBackupPod';
+}
+
+/** No message quotes the repository's, because each change of that would rewrite all its backups. */
+export function summarizeUpload(backup: Backup, { object, isKnown }: ObservedRepository): BackupSummary {
+  const { phase = 'Pending', reason, message, snapshot } = backup.status;
+  if (snapshot?.problem !== undefined) {
+    const problem = snapshot.problem === 'Damaged' ? 'has damaged data in' : 'no longer has';
+    return { phase: 'Lost', ...repositoryCause(backup, snapshot.problem, `${problem} snapshot ${snapshot.id}`) };
+  }
+  if (!isKnown || (snapshot ?? backup.spec.snapshot) === undefined) return { phase, reason, message };
+  if (object === undefined) return { phase: snapshot ? 'Unknown' : 'Pending', ...repositoryNotFound(backup) };
+  if (snapshot === undefined)
+    return { phase: 'Pending', ...repositoryCause(backup, 'WaitingForListing', 'has not listed spec.snapshot') };
+  // A repository that was created again has yet to show that it can be read.
+  const isUnread = phase === 'Unknown' ? object.status?.phase !== 'Ready' : object.status?.phase === 'Failed';
+  if (!isUnread) return { phase: 'Completed' };
+  return { phase: 'Unknown', ...repositoryCause(backup, 'RepositoryNotReady', 'is not ready. See its status') };
+}
