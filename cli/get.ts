@@ -49,7 +49,9 @@ Examples:
   holdfast get computenodes                list VMs
   holdfast get vm/db-1                     show a VM with its placement and conditions
   holdfast get disks                       list the retained and orphaned disks of VMs
-  holdfast get backups                     list the backups of VMs with their progress`;
+  holdfast get backups                     list the backups of VMs with their progress
+  holdfast get repositories                list backup repositories with their last verification
+  holdfast get schedules                   list backup schedules with their last and next run`;
 
 export function addGetCommand(program: Command): void {
   const command = program
@@ -59,7 +61,7 @@ export function addGetCommand(program: Command): void {
     )
     .argument(
       '<kind[/name]>',
-      'gamedeployment (gd), gamestatefulset (gsts), deployment (deploy), release, hookrun (hook, hr), imageloader, computenode (vm), computedisk (disk) or computenodebackup (backup), optionally followed by /<name>',
+      'gamedeployment (gd), gamestatefulset (gsts), deployment (deploy), release, hookrun (hook, hr), imageloader, computenode (vm), computedisk (disk), computenodebackup (backup), computebackuprepository (repository) or computebackupschedule (schedule), optionally followed by /<name>',
     )
     .argument('[name]', 'name of the object, if the first argument is only a kind')
     .option('-w, --watch', 'keep running and refresh the output when it changes')

@@ -1,6 +1,6 @@
 /** Lists the objects of one kind as a table. */
 import { listAppliedCommands } from '../client/commands/applied.ts';
-import { listBackups, listDisks, listVms } from '../client/compute-node/read.ts';
+import { listBackups, listDisks, listRepositories, listSchedules, listVms } from '../client/compute-node/read.ts';
 import { listHookRuns, listImageLoaders, type ObjectQuery } from '../client/objects.ts';
 import { listReleases } from '../client/release/read.ts';
 import { listWorkloads } from '../client/workload/adapters.ts';
@@ -10,7 +10,7 @@ import { REPLICA_FAILURE } from '../core/outcome/deployment.ts';
 import { hasOpenRollout } from '../core/rollout/release-gate.ts';
 import { findCondition } from '../core/util/conditions.ts';
 import { HOOK_RUN_TYPE_LABEL } from '../core/well-known-keys.ts';
-import { COMPUTE_DISK, COMPUTE_NODE, COMPUTE_NODE_BACKUP, HOOK_RUN, IMAGE_LOADER, RELEASE } from '../crds/api.ts';
+import { COMPUTE_BACKUP_REPOSITORY, COMPUTE_BACKUP_SCHEDULE, COMPUTE_DISK, COMPUTE_NODE, COMPUTE_NODE_BACKUP, HOOK_RUN, IMAGE_LOADER, RELEASE } from '../crds/api.ts';
 import type { ComputeDisk } from '../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../crds/compute/compute-node.ts';
 import type { HookRun } from '../crds/hook-run.ts';
@@ -18,7 +18,7 @@ import type { ImageLoader } from '../crds/image-loader.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { renderAppliedCommands } from './applied-commands.ts';
-import { backupColumns } from './compute-node/backup-columns.ts';
+import { backupColumns, repositoryColumns, scheduleColumns } from './compute-node/backup-columns.ts';
 import { diskColumns, renderDisk } from './compute-node/disk-page.ts';
 import { computeNodeColumns, renderComputeNode } from './compute-node/page.ts';
 import { renderHookRun } from './hook-page.ts';
@@ -29,7 +29,7 @@ import type { Target } from './targets.ts';
 import { listWidth } from './terminal.ts';
 
 /** The columns that move below their row if a list is wider than the terminal. */
-const OVERFLOW_COLUMNS = ['MESSAGE', 'VALUE', 'TYPE', 'METRIC', 'ROLLOUT', 'REASON', 'STORAGE', 'NODE', 'CLUSTER'];
+const OVERFLOW_COLUMNS = ['MESSAGE', 'VALUE', 'TYPE', 'METRIC', 'ROLLOUT', 'REASON', 'STORAGE', 'NODE', 'CLUSTER', 'URL', 'REPOSITORY', 'TAKEN'];
 
 /**
  * Lists all objects of the kind, or only the named one. A named workload or Release has its own page instead. An undefined
@@ -48,6 +48,10 @@ export async function readList(
       return renderDisks(await listDisks(client, query), query);
     case COMPUTE_NODE_BACKUP.kind:
       return renderList(await listBackups(client, query), backupColumns, namespace);
+    case COMPUTE_BACKUP_REPOSITORY.kind:
+      return renderList(await listRepositories(client, query), repositoryColumns, namespace);
+    case COMPUTE_BACKUP_SCHEDULE.kind:
+      return renderList(await listSchedules(client, query), scheduleColumns, namespace);
     case IMAGE_LOADER.kind:
       return renderList(await listImageLoaders(client, query), imageLoaderColumns, namespace);
     case RELEASE.kind:

@@ -1,5 +1,6 @@
 /** `holdfast status`: follows a rollout or a release, and reports its outcome as an exit code. */
 import type { Command } from 'commander';
+import { type BackupKind, isBackupKind, waitForReadiness } from '../client/compute-node/backup-readiness.ts';
 import { printable } from '../client/compute-node/status-text.ts';
 import { type ReleaseGoal, waitForRelease } from '../client/release/follow.ts';
 import type { ReleaseOutcome } from '../client/release/outcome.ts';
@@ -21,7 +22,7 @@ import {
 } from './options.ts';
 import { formatMemberBar, renderActions } from './release/page.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
-import { parseWorkloadOrRelease } from './targets.ts';
+import { parseStatusTarget } from './targets.ts';
 import { optionalTemporalConnector } from './temporal.ts';
 import { formatProgressBar, terminalWidth, wrapText } from './terminal.ts';
 
@@ -49,12 +50,13 @@ Examples:
   kubectl apply -f lobby.yaml && holdfast status gd/lobby --timeout 10m
   holdfast resume deploy/web && holdfast status deploy/web
   kubectl apply -f shards/ && holdfast status release/shards --version 1.42
-  holdfast status release/shards --version 1.42 --stage test`;
+  holdfast status release/shards --version 1.42 --stage test
+  holdfast status repository/offsite && holdfast get backups`;
 
 export function addStatusCommand(program: Command): void {
   const command = addWorkloadOrReleaseArguments(program.command('status'))
     .description(
-      'Follows the rollout of the current template, or the release of the current version, until it completes, pauses or fails.',
+      'Follows the rollout of the current template, or the release of the current version, until it completes, pauses or fails. Follows backup/<name>, repository/<name> or schedule/<name> until it is Ready or fails.',
     )
     .option('--version <version>', 'wait for this version of a Release, even if the Release has yet to get it')
     .option('--stage <name>', 'wait only until this stage of a Release has passed')
@@ -67,7 +69,8 @@ export function addStatusCommand(program: Command): void {
 }
 
 async function status(args: string[], flags: StatusFlags): Promise<void> {
-  const { kind, name } = parseWorkloadOrRelease(args);
+  const { kind, name } = parseStatusTarget(args);
+  if (isBackupKind(kind)) return await followReadiness({ kind, name }, flags);
   const { version, stage, revision } = readBinding(kind, flags);
   const timeoutMs = readTimeoutMs(flags.timeout);
   // A closed pipe ends the command early, which must not look like a completed rollout.
@@ -77,6 +80,24 @@ async function status(args: string[], flags: StatusFlags): Promise<void> {
     : followWorkload({ kind, name }, flags, { timeoutMs, revision }));
   process.exitCode = ENDINGS[ending.outcome.state].exitCode;
   process.stdout.write(`${renderEnding(ending, terminalWidth())}\n`);
+}
+
+async function followReadiness({ kind, name }: { kind: BackupKind; name: string }, flags: StatusFlags): Promise<void> {
+  const binding = (['version', 'stage', 'revision'] as const).find((flag) => flags[flag] !== undefined);
+  if (binding !== undefined) throw new UserFacingError(`--${binding} does not apply to a ${kind}`, { exitCode: 2 });
+  const print = createProgressPrinter();
+  const goal = { timeoutMs: readTimeoutMs(flags.timeout), onProgress: (message: string) => print(undefined, message) };
+  process.exitCode = 1;
+  const outcome = await withCluster(flags, (client, namespace) =>
+    waitForReadiness(client, { kind, namespace, name }, goal),
+  );
+  process.exitCode = ENDINGS[outcome.state].exitCode;
+  const subject = `The ${kind} ${name}`;
+  const text =
+    outcome.state === 'failed'
+      ? renderEnding({ subject, outcome }, terminalWidth())
+      : `${subject} is ${outcome.state === 'completed' ? 'Ready' : 'not Ready yet'}.`;
+  process.stdout.write(`${text}\n`);
 }
 
 interface Ending {

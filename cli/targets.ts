@@ -1,10 +1,13 @@
 /** Parses object references on the command line: `gamedeployment/lobby`, `gd lobby`, `hookruns`. */
 
+import { type BackupKind, isBackupKind } from '../client/compute-node/backup-readiness.ts';
 import type { ObjectKind } from '../client/objects.ts';
 import { isWorkloadKind } from '../client/workload/adapters.ts';
 import type { WorkloadKind } from '../client/workload/view.ts';
 import { UserFacingError } from '../core/errors.ts';
 import {
+  COMPUTE_BACKUP_REPOSITORY,
+  COMPUTE_BACKUP_SCHEDULE,
   COMPUTE_DISK,
   COMPUTE_NODE,
   COMPUTE_NODE_BACKUP,
@@ -31,6 +34,14 @@ export const KIND_ALIASES: readonly { kind: ObjectKind; aliases: readonly string
   {
     kind: COMPUTE_NODE_BACKUP.kind,
     aliases: [COMPUTE_NODE_BACKUP.singular, COMPUTE_NODE_BACKUP.plural, 'backup', 'backups'],
+  },
+  {
+    kind: COMPUTE_BACKUP_REPOSITORY.kind,
+    aliases: [COMPUTE_BACKUP_REPOSITORY.singular, COMPUTE_BACKUP_REPOSITORY.plural, 'repository', 'repositories'],
+  },
+  {
+    kind: COMPUTE_BACKUP_SCHEDULE.kind,
+    aliases: [COMPUTE_BACKUP_SCHEDULE.singular, COMPUTE_BACKUP_SCHEDULE.plural, 'schedule', 'schedules'],
   },
   { kind: IMAGE_LOADER.kind, aliases: [IMAGE_LOADER.singular, IMAGE_LOADER.plural] },
   { kind: RELEASE.kind, aliases: [RELEASE.singular, RELEASE.plural] },
@@ -61,6 +72,13 @@ export function parseVmName(arg: string): string {
   throw new UserFacingError(`${withArticle(kind)} is not a VM: name a computenode`, { exitCode: 2 });
 }
 
+/** Like `parseVmName`, for a ComputeNodeBackup. */
+export function parseBackupName(arg: string): string {
+  const { kind, name } = parseTarget([arg.includes('/') ? arg : `backup/${arg}`]);
+  if (kind === COMPUTE_NODE_BACKUP.kind && name !== undefined) return name;
+  throw new UserFacingError(`${withArticle(kind)} is not a backup: see \`holdfast get backups\``, { exitCode: 2 });
+}
+
 export const isWorkloadOrRelease = (kind: ObjectKind): kind is WorkloadKind | 'Release' =>
   isWorkloadKind(kind) || kind === RELEASE.kind;
 
@@ -69,6 +87,12 @@ export function parseWorkloadOrRelease(args: readonly string[]): { kind: Workloa
   const { kind, name } = parseTarget(args);
   if (!isWorkloadOrRelease(kind)) throw hasNoRollouts(kind, 'a gamestatefulset, a deployment or a release');
   return { kind, name: requireName(kind, name) };
+}
+
+/** `holdfast status` also follows backups, repositories and schedules. */
+export function parseStatusTarget(args: readonly string[]): { kind: WorkloadKind | 'Release' | BackupKind; name: string } {
+  const { kind, name } = parseTarget(args);
+  return isBackupKind(kind) ? { kind, name: requireName(kind, name) } : parseWorkloadOrRelease(args);
 }
 
 /** For commands that change the template. @throws UserFacingError with exit code 2 unless a workload is named. */

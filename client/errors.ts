@@ -7,6 +7,7 @@ export type OperationErrorReason =
   | 'VmInOtherCluster'
   | 'MembersInOtherCluster'
   | 'ManagedByGitOps'
+  | 'RestoreConflict'
   | 'RollbackRefused';
 
 /** A failure whose remedy depends on the user interface. The message states the problem, and the caller adds the remedy. */

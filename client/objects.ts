@@ -5,6 +5,8 @@ import type { ImageLoader } from '../crds/image-loader.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import {
+  computeBackupRepositories,
+  computeBackupSchedules,
   computeDisks,
   computeNodeBackups,
   computeNodes,
@@ -21,6 +23,8 @@ const OTHER_TYPES = {
   HookRun: hookRuns,
   ComputeNode: computeNodes,
   ComputeNodeBackup: computeNodeBackups,
+  ComputeBackupRepository: computeBackupRepositories,
+  ComputeBackupSchedule: computeBackupSchedules,
   ComputeDisk: computeDisks,
   ImageLoader: imageLoaders,
   Release: releases,

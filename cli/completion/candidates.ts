@@ -84,8 +84,10 @@ const KIND_FILTERS: Readonly<Record<string, KindFilter>> = {
 
 async function listArguments({ command, args }: ParsedLine, current: string, lookup: Lookup): Promise<string[]> {
   const [first, second] = command.registeredArguments;
-  if (command.parent?.name() === 'vm')
-    return args.length === 0 ? await lookup({ of: 'objects', kind: 'ComputeNode' }) : [];
+  if (command.parent?.name() === 'vm') {
+    const kind = first?.name() === 'backup' ? 'ComputeNodeBackup' : 'ComputeNode';
+    return first !== undefined && args.length === 0 ? await lookup({ of: 'objects', kind }) : [];
+  }
   const accepts = KIND_FILTERS[first?.name() ?? ''];
   if (accepts === undefined) return args.length === 0 ? (first?.argChoices ?? []) : [];
   const objectsOf = ({ kind }: Target): Promise<string[]> => lookup({ of: 'objects', kind });

@@ -6,7 +6,7 @@ import type { AcceptedCommand, CommandOutcome } from './commands.ts';
 import { describePhase } from './status-text.ts';
 
 /** A VM whose agent cannot start never observes a request, so a failure that lasts this long is the outcome. */
-const LASTING_FAILURE_MS = 20_000;
+export const LASTING_FAILURE_MS = 20_000;
 const SUPERSEDED = 'a later request replaced this one';
 const RESTART_FAILURES: Partial<Record<Restart['result'], string>> = {
   GuestIgnored: 'the guest did not shut down',

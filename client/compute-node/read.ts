@@ -1,6 +1,8 @@
-/** Reads ComputeNodes, ComputeDisks and ComputeNodeBackups. */
+/** Reads ComputeNodes, ComputeDisks, and backups with their repositories and schedules. */
 
 import { UserFacingError } from '../../core/errors.ts';
+import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
+import type { ComputeBackupSchedule } from '../../crds/compute/compute-backup-schedule.ts';
 import type { ComputeDisk } from '../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
@@ -9,6 +11,8 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import {
+  computeBackupRepositories,
+  computeBackupSchedules,
   computeDisks,
   computeNodeBackups,
   computeNodes,
@@ -17,12 +21,19 @@ import {
 } from '../../kubernetes/resource-types.ts';
 import { listObjects, type ObjectQuery } from '../objects.ts';
 
-/** @throws UserFacingError if the ComputeNode does not exist. */
-export async function readVm(client: KubernetesClient, ref: ObjectRef): Promise<ComputeNode> {
-  const vm = await findObject(client, computeNodes, ref);
-  if (vm === undefined) throw new UserFacingError(`There is no computenode/${ref.name} in namespace ${ref.namespace}`);
-  return vm;
+/** @throws UserFacingError if the object does not exist. */
+export async function readExisting<T extends KubernetesObject>(
+  client: KubernetesClient,
+  type: ResourceType<T>,
+  ref: ObjectRef,
+): Promise<T> {
+  const object = await findObject(client, type, ref);
+  if (object !== undefined) return object;
+  throw new UserFacingError(`There is no ${type.kind.toLowerCase()}/${ref.name} in namespace ${ref.namespace}`);
 }
+
+export const readVm = (client: KubernetesClient, ref: ObjectRef): Promise<ComputeNode> =>
+  readExisting(client, computeNodes, ref);
 
 export const listVms = (client: KubernetesClient, query: ObjectQuery): Promise<ComputeNode[]> =>
   listInstalled(client, computeNodes, query);
@@ -32,6 +43,12 @@ export const listDisks = (client: KubernetesClient, query: ObjectQuery): Promise
 
 export const listBackups = (client: KubernetesClient, query: ObjectQuery): Promise<ComputeNodeBackup[]> =>
   listInstalled(client, computeNodeBackups, query);
+
+export const listRepositories = (client: KubernetesClient, query: ObjectQuery): Promise<ComputeBackupRepository[]> =>
+  listInstalled(client, computeBackupRepositories, query);
+
+export const listSchedules = (client: KubernetesClient, query: ObjectQuery): Promise<ComputeBackupSchedule[]> =>
+  listInstalled(client, computeBackupSchedules, query);
 
 /** @throws UserFacingError if the CRD is not installed, or no object has the given name. */
 async function listInstalled<T extends KubernetesObject>(

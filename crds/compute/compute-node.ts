@@ -104,7 +104,7 @@ const immutableFields = {
     .describe("Key-value pairs under `meta` in the config drive's `meta_data.json`. Immutable."),
 };
 
-const computeNodeSpecSchema = withRules(
+export const computeNodeSpecSchema = withRules(
   z.object({
     resources: resourcesSchema.describe('Size of the VM. A change applies at the next start or restart.'),
     root: rootSchema.default({ storage: 'NodeLocal' }).describe('The root disk.'),

@@ -1,0 +1,135 @@
+/** `holdfast vm restore` and `holdfast vm forget`. */
+import type { Command } from 'commander';
+import { waitForOutcome } from '../../client/compute-node/commands.ts';
+import { requestForget, waitUntilForgotten } from '../../client/compute-node/forget.ts';
+import { applyRestore, createRestoreJudge, planRestore, type RestorePlan } from '../../client/compute-node/restore.ts';
+import { describePhase, printable } from '../../client/compute-node/status-text.ts';
+import { toYaml } from '../../client/yaml.ts';
+import { UserFacingError } from '../../core/errors.ts';
+import { DNS_NAME_PATTERN } from '../../crds/api.ts';
+import type { BackupSnapshotStatus } from '../../crds/compute/backup-snapshot.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { type NamespaceFlags, withCluster } from '../cluster.ts';
+import { addClusterOptions, addNamespaceOption } from '../options.ts';
+import { printWarnings } from '../output.ts';
+import { formatTimeSince } from '../table.ts';
+import { parseBackupName } from '../targets.ts';
+import { formatInstant } from './backup-columns.ts';
+import { readTimeoutSeconds } from './request.ts';
+
+interface WaitFlags extends NamespaceFlags {
+  timeout?: string;
+  wait: boolean;
+}
+
+interface RestoreFlags extends WaitFlags {
+  name?: string;
+  storageClass?: string;
+  dryRun?: boolean;
+}
+
+const TIMEOUT_SECONDS = 3600;
+
+const RESTORE_HELP = `
+Ctrl-C and --timeout end only the waiting: the restore continues.
+
+Examples:
+  holdfast vm restore db-monday
+  holdfast vm restore db-monday --name db-copy --storage-class fast
+  holdfast vm restore db-monday --dry-run > db.yaml`;
+
+export function addBackupCommands(parent: Command): void {
+  const restore = parent
+    .command('restore')
+    .description('Creates a VM and its claims from a backup in a repository. It overwrites no VM and no disk.')
+    .option('--name <name>', 'create a copy with this name, and a new UUID and MAC address')
+    .option('--storage-class <name>', 'StorageClass of all claims (default: the one that each had)')
+    .option('--dry-run', 'check the objects and print them as YAML, without creating them');
+  addSharedOptions(restore)
+    .addHelpText('after', RESTORE_HELP)
+    .action((backup: string, flags: RestoreFlags) => runRestore(parseBackupName(backup), flags));
+  const forget = parent
+    .command('forget')
+    .description('Removes a backup and its data from its repository. This cannot be undone.');
+  addSharedOptions(forget)
+    .addHelpText('after', '\nExamples:\n  holdfast vm forget db-monday')
+    .action((backup: string, flags: WaitFlags) => runForget(parseBackupName(backup), flags));
+}
+
+function addSharedOptions(command: Command): Command {
+  command
+    .argument('<backup>', 'name of the ComputeNodeBackup')
+    .option('--timeout <seconds>', `how long to wait for the outcome (default: ${TIMEOUT_SECONDS})`)
+    .option('--no-wait', 'exit as soon as the request is stored');
+  return addClusterOptions(addNamespaceOption(command));
+}
+
+function print(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
+function readName(flag: string, text: string | undefined): string | undefined {
+  if (text === undefined || new RegExp(DNS_NAME_PATTERN).test(text)) return text;
+  throw new UserFacingError(`${flag} is "${text}": must be a lower case DNS name`, { exitCode: 2 });
+}
+
+async function runRestore(backup: string, flags: RestoreFlags): Promise<void> {
+  const timeoutSeconds = readTimeoutSeconds(flags) ?? TIMEOUT_SECONDS;
+  const name = readName('--name', flags.name);
+  const storageClass = readName('--storage-class', flags.storageClass);
+  await withCluster(flags, async (client, namespace) => {
+    const plan = await planRestore(client, { namespace, backup, name, storageClass });
+    (flags.dryRun ? process.stderr : process.stdout).write(describePlan(backup, plan));
+    printWarnings(plan.warnings);
+    if (flags.dryRun) {
+      process.stdout.write([...plan.claims, plan.vm].map(toYaml).join('---\n'));
+      return;
+    }
+    const vm = await applyRestore(client, plan, ({ metadata, spec }) => {
+      const suffix = spec?.storageClassName ? ` with StorageClass ${spec.storageClassName}` : '';
+      print(`persistentvolumeclaim/${metadata.name} created${suffix}`);
+    });
+    print(`computenode/${vm.metadata.name} created`);
+    if (flags.wait) await followRestore(client, vm, timeoutSeconds);
+  });
+}
+
+const describeBackup = (name: string, { vm, takenAt }: BackupSnapshotStatus): string =>
+  printable(
+    `computenodebackup/${name} has the VM ${vm.namespace}/${vm.name} (UUID ${vm.uuid}) as of ${formatInstant(takenAt)}, ${formatTimeSince(takenAt, Date.now())} ago.`,
+  );
+
+function describePlan(backup: string, { snapshot, isCopy }: RestorePlan): string {
+  const note = 'The copy gets a new UUID and MAC address, and no podLabels or fixed address.\n';
+  return `${describeBackup(backup, snapshot)}\n${isCopy ? note : ''}`;
+}
+
+async function followRestore(client: KubernetesClient, vm: ComputeNode, timeoutSeconds: number): Promise<void> {
+  const judge = createRestoreJudge(vm);
+  let printed = describePhase(vm.status);
+  await waitForOutcome(client, vm, {
+    failure: `computenode/${vm.metadata.name} was created, but did not start`,
+    timeoutSeconds,
+    judge(current, waitedMs) {
+      const progress = describePhase(current.status);
+      if (progress !== printed) print(`  ${progress}`);
+      printed = progress;
+      return judge(current, waitedMs);
+    },
+    describe: ({ status }) => `It is ${describePhase(status)}`,
+  });
+  print(`computenode/${vm.metadata.name} restored`);
+}
+
+async function runForget(name: string, flags: WaitFlags): Promise<void> {
+  const timeoutSeconds = readTimeoutSeconds(flags) ?? TIMEOUT_SECONDS;
+  await withCluster(flags, async (client, namespace) => {
+    const request = await requestForget(client, { namespace, name });
+    print(describeBackup(name, request.snapshot));
+    print(`computenodebackup/${name} forget requested`);
+    if (!flags.wait) return;
+    await waitUntilForgotten(client, request, timeoutSeconds);
+    print(`computenodebackup/${name} forgotten`);
+  });
+}
