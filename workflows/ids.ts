@@ -33,3 +33,6 @@ export const deploymentId = ({ namespace = '', name }: { namespace?: string; nam
 /** `release/games/shards` */
 export const releaseId = ({ namespace, name }: { namespace?: string; name: string }): string =>
   `release/${namespace}/${name}`;
+/** `computebackupschedule/default/nightly`: the ID of the Temporal Schedule, which adds the time to it for each run. */
+export const computeBackupScheduleId = ({ namespace, name }: { namespace?: string; name: string }): string =>
+  `computebackupschedule/${namespace}/${name}`;

@@ -5,6 +5,7 @@ export { clusterIdentity as doorbell } from './cluster-identity/cluster-identity
 export { computeNodeBackup } from './compute-node/backup/compute-node-backup.ts';
 export { computeNode } from './compute-node/compute-node.ts';
 export { computeBackupRepository } from './compute-node/repository/compute-backup-repository.ts';
+export { computeBackupSchedule } from './compute-node/schedule/compute-backup-schedule.ts';
 export { deployment } from './deployment/deployment.ts';
 export { hookRun } from './hooks/hook-run.ts';
 export { notification } from './notifier/notification.ts';

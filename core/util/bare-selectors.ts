@@ -8,6 +8,7 @@ const LABEL_PATHS: Record<string, string[]> = {
   GameDeployment: ['spec.selector.matchLabels'],
   GameStatefulSet: ['spec.selector.matchLabels'],
   Notifier: ['spec.selector.matchLabels'],
+  ComputeBackupSchedule: ['spec.selector.matchLabels'],
   ImageLoader: ['spec.podSelector.matchLabels', 'spec.nodeSelector.matchLabels'],
   ComputeNode: ['spec.placement.clusterSelector.matchLabels', 'spec.placement.nodeSelector'],
 };

@@ -3,7 +3,8 @@ import { z } from 'zod';
 import { type COMPUTE_API_VERSION, COMPUTE_BACKUP_SCHEDULE, COMPUTE_GROUP } from '../api.ts';
 import { conditionSchema } from '../condition.ts';
 import type { CustomResource, KindDefinition } from '../custom-resource.ts';
-import { listByKey } from '../primitives.ts';
+import { count, listByKey, timestamp } from '../primitives.ts';
+import { withRules } from '../rule.ts';
 import { selectorShape } from '../selector.ts';
 import { dnsName } from './rules.ts';
 
@@ -15,19 +16,28 @@ const periods = (unit: string): z.ZodOptional<z.ZodInt32> =>
     .optional()
     .describe(`Keeps the newest backup of each of the last so many ${unit} that have one.`);
 
-const retentionSchema = z.object({
+const retentionFields = z.object({
   last: z.int32().min(1).max(1000).optional().describe('Keeps so many of the newest backups.'),
   daily: periods('days'),
   weekly: periods('weeks'),
   monthly: periods('months'),
 });
 
+const retentionSchema = withRules(retentionFields, [
+  {
+    cel: 'has(self.last) || has(self.daily) || has(self.weekly) || has(self.monthly)',
+    message: 'At least one of last, daily, weekly and monthly must be set. To keep all backups, leave out keep.',
+    reason: 'FieldValueRequired',
+    isValid: ({ last, daily, weekly, monthly }) => (last ?? daily ?? weekly ?? monthly) !== undefined,
+  },
+]);
+
 const specSchema = z.object({
   repository: dnsName.describe('Name of a ComputeBackupRepository in this namespace.'),
   selector: selectorShape
     .optional()
     .describe('Selects ComputeNodes of this namespace by their labels. Defaults to all.'),
-  cron: z.string().min(1).max(128).describe('When to take backups, such as `0 4 * * *`.'),
+  cron: z.string().min(1).max(128).describe('When to take backups, in the five fields of a CronJob, such as `0 4 * * *`.'),
   timeZone: z.string().min(1).max(64).default('UTC').describe('An IANA name, such as `Europe/Berlin`.'),
   keep: retentionSchema
     .optional()
@@ -38,10 +48,14 @@ const specSchema = z.object({
 const statusSchema = z
   .object({
     observedGeneration: z.int().min(-1).optional().describe('The `metadata.generation` that this status reflects.'),
+    computeNodes: count.optional().describe('The number of ComputeNodes that the selector matches.'),
+    lastRunAt: timestamp.optional().describe('The due time of the latest run. Its backups have their own status.'),
+    nextRunAt: timestamp.optional().describe('The next due time. Absent while the schedule cannot run.'),
+    runError: z.string().max(4096).optional().describe('Why a backup of the due run cannot be created. It is retried.'),
     conditions: listByKey(conditionSchema, 'type')
       .max(8)
       .optional()
-      .describe('Conditions of the schedule, such as `Ready`.'),
+      .describe('`Ready` while runs can take backups, and `Stalled` if that needs a change.'),
   })
   .default({ observedGeneration: -1 });
 
@@ -53,6 +67,8 @@ export type ComputeBackupSchedule = CustomResource<
   ScheduleStatus,
   typeof COMPUTE_API_VERSION
 >;
+
+const READY = '.status.conditions[?(@.type=="Ready")]';
 
 export const computeBackupScheduleDefinition: KindDefinition = {
   ...COMPUTE_BACKUP_SCHEDULE,
@@ -67,6 +83,12 @@ export const computeBackupScheduleDefinition: KindDefinition = {
   columns: [
     { name: 'REPOSITORY', type: 'string', jsonPath: '.spec.repository' },
     { name: 'CRON', type: 'string', jsonPath: '.spec.cron' },
+    { name: 'READY', type: 'string', jsonPath: `${READY}.status` },
+    { name: 'REASON', type: 'string', jsonPath: `${READY}.reason` },
+    { name: 'VMS', type: 'integer', jsonPath: '.status.computeNodes' },
+    { name: 'LAST_RUN', type: 'date', jsonPath: '.status.lastRunAt' },
+    { name: 'NEXT_RUN', type: 'string', jsonPath: '.status.nextRunAt' },
     { name: 'AGE', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+    { name: 'MESSAGE', type: 'string', jsonPath: `${READY}.message`, priority: 1 },
   ],
 };

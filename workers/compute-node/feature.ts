@@ -1,11 +1,13 @@
 /** Registers ComputeNodes, ComputeClusters, ComputeDisks, and backups with their repositories and schedules. */
 
+import type { Client } from '@temporalio/client';
 import { createVmActivities } from '../../activities/compute-node/activities.ts';
 import { createBackupActivities } from '../../activities/compute-node/backup/activities.ts';
 import { BACKUP_INDEXES, VM_INDEXES } from '../../activities/compute-node/backup/indexes.ts';
 import { ClusterRegistry } from '../../activities/compute-node/clusters/registry.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { createRepositoryActivities } from '../../activities/compute-node/repository/activities.ts';
+import { createScheduleActivities } from '../../activities/compute-node/schedule/activities.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
 import type { ComputeBackupSchedule } from '../../crds/compute/compute-backup-schedule.ts';
@@ -32,6 +34,7 @@ import { setUpComputeDisks } from './compute-disks.ts';
 import { createVmController } from './controller.ts';
 import { exposeVmMetrics } from './metrics.ts';
 import { createRepositoryController } from './repository/controller.ts';
+import { reconcileSchedules } from './schedule/reconciler.ts';
 
 const MEMBER_WRITES = { qps: 100, burst: 200 };
 
@@ -49,7 +52,7 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
   const changes = new VmChanges(vms, members, log);
   const backups = caches.createStore<ComputeNodeBackup>({ indexes: BACKUP_INDEXES });
   const repositories = caches.createStore<ComputeBackupRepository>({});
-  const schedules = caches.createStore<ComputeBackupSchedule>({});
+  const schedules = caches.createStore<ComputeBackupSchedule>({ trim: noteBareSelector });
   changes.followBackups(backups);
   changes.followRepositories(repositories);
   const clusters = new ClusterRegistry({
@@ -57,14 +60,7 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
     log,
     computeClusters: members,
     unreachableAfterMs: config.unreachableAfterMs,
-    createClient: (kubeconfigText) =>
-      createKubernetesClient({
-        kubeconfigText,
-        env: process.env,
-        writes: MEMBER_WRITES,
-        responseLimits: CLUSTER_LIMITS,
-        userAgent: `holdfast/${readVersion()}`,
-      }),
+    createClient: createMemberClient,
     onConnection: ({ cache }) => changes.follow(cache),
   });
   onStop(() => clusters.stop());
@@ -86,15 +82,15 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
     fillOnceInstalled(context, computeBackupRepositories, repositories),
     fillOnceInstalled(context, computeBackupSchedules, schedules),
   ];
-  const activities = {
-    ...createVmActivities(ports),
-    ...createBackupActivities(ports),
-    ...createRepositoryActivities(ports),
-  };
+  const temporal = Promise.withResolvers<Client>();
+  const warnings = [warnAboutBareSelectors(recorder, vms), warnAboutBareSelectors(recorder, schedules)];
   return {
     loops: [...loops, ...watches],
-    leaderTasks: [...leaderTasks, warnAboutBareSelectors(recorder, vms)],
-    workers: () => [{ taskQueue: VM_QUEUE, activities, shutdownGraceTime: '10 seconds' }],
+    leaderTasks: [...leaderTasks, ...warnings, reconcileSchedules(ports, temporal.promise)],
+    workers(connected) {
+      temporal.resolve(connected.client);
+      return [{ taskQueue: VM_QUEUE, activities: createActivities(ports), shutdownGraceTime: '10 seconds' }];
+    },
     controllers: () => [
       createVmController(ports, changes, members),
       createBackupController(ports, changes),
@@ -102,6 +98,22 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
     ],
   };
 }
+
+const createActivities = (ports: VmPorts): object => ({
+  ...createVmActivities(ports),
+  ...createBackupActivities(ports),
+  ...createRepositoryActivities(ports),
+  ...createScheduleActivities(ports),
+});
+
+const createMemberClient = (kubeconfigText: string): KubernetesClient =>
+  createKubernetesClient({
+    kubeconfigText,
+    env: process.env,
+    writes: MEMBER_WRITES,
+    responseLimits: CLUSTER_LIMITS,
+    userAgent: `holdfast/${readVersion()}`,
+  });
 
 /** Other errors are transient, and the reflectors retry them. */
 async function checkInstalled(client: KubernetesClient): Promise<void> {

@@ -106,6 +106,7 @@ export async function startControlPlane({ nodes = 1, flags = [] as string[] } = 
     ...vmOperations(cluster),
     controllers,
     startController,
+    temporal: temporal.client,
     workflow: (name: string) => temporal.client.workflow.getHandle(computeNodeId(refOf(name))),
     async stop() {
       await Promise.all([temporal.close(), ...controllers.map((each) => each.kill())]);

@@ -1,0 +1,40 @@
+/** Reads a schedule's repository, VMs and backups. */
+import { SCHEDULE_LABEL } from '../../../core/compute-node/restic/listed.ts';
+import { type ScheduleObservation, selectVms } from '../../../core/compute-node/schedule/observation.ts';
+import type { ComputeBackupSchedule } from '../../../crds/compute/compute-backup-schedule.ts';
+import { findObject } from '../../../kubernetes/find-object.ts';
+import { computeBackupRepositories, computeNodeBackups, computeNodes } from '../../../kubernetes/resource-types.ts';
+import { listBackupsIn } from '../backup/indexes.ts';
+import type { VmPorts } from '../ports.ts';
+
+export type ScheduleStores = Pick<VmPorts, 'schedules' | 'repositories' | 'computeNodes' | 'backups'>;
+
+/** Reads past the caches, because a run skips for good what it does not see. */
+export async function observeSchedule(
+  { client }: VmPorts,
+  schedule: ComputeBackupSchedule,
+): Promise<ScheduleObservation> {
+  const { namespace, name } = schedule.metadata;
+  const [repository, vms, backups] = await Promise.all([
+    findObject(client, computeBackupRepositories, { namespace, name: schedule.spec.repository }),
+    client.list(computeNodes, { namespace }),
+    client.list(computeNodeBackups, { namespace, labelSelector: `${SCHEDULE_LABEL}=${name}` }),
+  ]);
+  return { schedule, repository, vms: selectVms(schedule, vms.items), backups: backups.items };
+}
+
+/** Empty until the caches are filled, since every repository and backup would seem to be missing. */
+export function observeCachedSchedules(stores: ScheduleStores): ScheduleObservation[] {
+  const { schedules, repositories, backups } = stores;
+  if (schedules.size === 0 || !repositories.isSynced || !backups.isSynced) return [];
+  const vms = Map.groupBy(stores.computeNodes.list(), ({ metadata }) => metadata.namespace);
+  return schedules.list().map((schedule) => {
+    const ref = { namespace: schedule.metadata.namespace, name: schedule.spec.repository };
+    return {
+      schedule,
+      repository: repositories.get(ref),
+      vms: selectVms(schedule, vms.get(ref.namespace) ?? []),
+      backups: listBackupsIn(stores, ref),
+    };
+  });
+}

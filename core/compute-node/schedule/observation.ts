@@ -1,0 +1,52 @@
+/** What the decisions about a ComputeBackupSchedule rest on. */
+import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
+import type { ComputeBackupSchedule } from '../../../crds/compute/compute-backup-schedule.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { KubernetesObject } from '../../../crds/kubernetes.ts';
+import { isTerminating } from '../../pods/predicates.ts';
+import { isKnownTimeZone } from '../../release/windows.ts';
+import { matchesLabelSelector } from '../../util/label-selector.ts';
+import type { Cause } from '../observation.ts';
+import { type Cron, parseCron } from './cron.ts';
+
+export interface ScheduleObservation {
+  schedule: ComputeBackupSchedule;
+  repository: ComputeBackupRepository | undefined;
+  /** The VMs that the schedule selects. */
+  vms: readonly ComputeNode[];
+  /** Includes at least the schedule's own backups in its repository. */
+  backups: readonly ComputeNodeBackup[];
+}
+
+export const selectVms = ({ metadata, spec }: ComputeBackupSchedule, vms: readonly ComputeNode[]): ComputeNode[] =>
+  vms.filter(
+    (vm) =>
+      vm.metadata.namespace === metadata.namespace && matchesLabelSelector(spec.selector ?? {}, vm.metadata.labels),
+  );
+
+/** A VM that has never booted has no disk yet. */
+export const needsBackups = (vm: ComputeNode): boolean => (vm.status?.bootCount ?? 0) > 0 && !isTerminating(vm);
+
+export const createdAtMs = ({ metadata }: KubernetesObject): number => Date.parse(metadata.creationTimestamp ?? '');
+
+export const invalidTimeZone = (timeZone: string): Cause => ({
+  reason: 'InvalidTimeZone',
+  message: `spec.timeZone is ${JSON.stringify(timeZone)}: it must be an IANA name, such as Europe/Berlin`,
+});
+
+export function readCron({ spec }: ComputeBackupSchedule): Cron | Cause {
+  if (!isKnownTimeZone(spec.timeZone)) return invalidTimeZone(spec.timeZone);
+  const cron = parseCron(spec.cron, spec.timeZone);
+  if (typeof cron !== 'string') return cron;
+  return { reason: 'InvalidCron', message: `spec.cron is ${JSON.stringify(spec.cron)}: ${cron}` };
+}
+
+/** Returns when the schedule runs, or why it does not. */
+export function checkSchedule({ schedule, repository }: ScheduleObservation): Cron | Cause {
+  const cron = readCron(schedule);
+  if ('reason' in cron) return cron;
+  const subject = `spec.repository: ComputeBackupRepository ${schedule.spec.repository}`;
+  if (repository === undefined) return { reason: 'RepositoryNotFound', message: `${subject} does not exist` };
+  return repository.spec.readOnly ? { reason: 'RepositoryReadOnly', message: `${subject} has spec.readOnly` } : cron;
+}

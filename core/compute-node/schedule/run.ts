@@ -1,0 +1,84 @@
+/**
+ * Decides which backups a schedule creates. A run is always for the latest due time, whatever has started it. So a run that
+ * is repeated does nothing, and any number of missed runs are made up by one.
+ */
+import { COMPUTE_API_VERSION, COMPUTE_NODE_BACKUP } from '../../../crds/api.ts';
+import type { ComputeBackupSchedule } from '../../../crds/compute/compute-backup-schedule.ts';
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import { shortHash } from '../../util/hash.ts';
+import { SCHEDULE_LABEL } from '../restic/listed.ts';
+import { lastDueMs } from './cron.ts';
+import { checkSchedule, createdAtMs, needsBackups, type ScheduleObservation } from './observation.ts';
+
+export interface ScheduleRun {
+  dueMs: number;
+  create: ComputeNodeBackup[];
+  /** Backups of earlier runs that have not ended. Their VMs are skipped. */
+  unfinished: ComputeNodeBackup[];
+  /** Old failures, which have no data. */
+  remove: ComputeNodeBackup[];
+}
+
+const MAX_NAME_LENGTH = 63;
+const KEPT_FAILURES = 3;
+
+/** Undefined if no run is due. */
+export function planRun(observation: ScheduleObservation, nowMs: number): ScheduleRun | undefined {
+  const { schedule, vms, backups } = observation;
+  const cron = checkSchedule(observation);
+  if ('reason' in cron) return undefined;
+  const dueMs = lastDueMs(cron, nowMs);
+  // Without this, a backup that a user has removed would be taken again.
+  if (Date.parse(schedule.status?.lastRunAt ?? '') >= dueMs) return undefined;
+  const histories = Map.groupBy(
+    backups.filter((backup) => isOfSchedule(backup, schedule)).toSorted((a, b) => instantMs(b) - instantMs(a)),
+    ({ spec }) => spec.computeNode,
+  );
+  const existedWhenDue = createdAtMs(schedule) <= dueMs;
+  const run: ScheduleRun = { dueMs, create: [], unfinished: [], remove: [] };
+  for (const { metadata } of vms.filter(needsBackups)) {
+    const history = histories.get(metadata.name) ?? [];
+    const [newest] = history;
+    // In a rebuilt cluster, the object is new, and only the backups show that a run was missed.
+    if (newest === undefined ? !existedWhenDue : instantMs(newest) >= dueMs) continue;
+    const unfinished = history.find(({ status }) => status?.completedAt === undefined && status?.phase !== 'Failed');
+    if (unfinished === undefined) run.create.push(buildBackup(schedule, metadata.name, dueMs));
+    else run.unfinished.push(unfinished);
+  }
+  run.remove = [...histories.values()].flatMap((history) => history.filter(hasFailed).slice(KEPT_FAILURES));
+  return existedWhenDue || run.create.length > 0 ? run : undefined;
+}
+
+function isOfSchedule({ metadata, spec, status }: ComputeNodeBackup, schedule: ComputeBackupSchedule): boolean {
+  if (metadata.labels?.[SCHEDULE_LABEL] !== schedule.metadata.name) return false;
+  // A repository also lists the backups of other namespaces.
+  const isOfNamespace = spec.snapshot === undefined || status?.snapshot?.vm.namespace === metadata.namespace;
+  return isOfNamespace && spec.repository === schedule.spec.repository;
+}
+
+const instantMs = (backup: ComputeNodeBackup): number =>
+  backup.status?.snapshot === undefined ? createdAtMs(backup) : Date.parse(backup.status.snapshot.takenAt);
+
+const hasFailed = ({ status }: ComputeNodeBackup): boolean =>
+  status?.phase === 'Failed' && status.snapshot === undefined;
+
+/** `nightly-db-20260329-0130-x7k2m9b`, in UTC. The hash tells `a-b` with `c` from `a` with `b-c`, and names that are cut. */
+export function scheduledBackupName(schedule: string, vm: string, dueMs: number): string {
+  const time = new Date(dueMs).toISOString().slice(0, 16).replace(/[-:]/g, '').replace('T', '-');
+  const suffix = `-${time}-${shortHash(`${schedule}/${vm}`)}`;
+  return `${schedule}-${vm}`.slice(0, MAX_NAME_LENGTH - suffix.length).replace(/[-.]+$/, '') + suffix;
+}
+
+/** It has no owner, because deleting a schedule keeps its backups. */
+function buildBackup({ metadata, spec }: ComputeBackupSchedule, vm: string, dueMs: number): ComputeNodeBackup {
+  return {
+    apiVersion: COMPUTE_API_VERSION,
+    kind: COMPUTE_NODE_BACKUP.kind,
+    metadata: {
+      namespace: metadata.namespace,
+      name: scheduledBackupName(metadata.name, vm, dueMs),
+      labels: { [SCHEDULE_LABEL]: metadata.name },
+    },
+    spec: { computeNode: vm, repository: spec.repository, storageClassName: spec.storageClassName },
+  };
+}
