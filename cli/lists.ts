@@ -10,7 +10,16 @@ import { REPLICA_FAILURE } from '../core/outcome/deployment.ts';
 import { hasOpenRollout } from '../core/rollout/release-gate.ts';
 import { findCondition } from '../core/util/conditions.ts';
 import { HOOK_RUN_TYPE_LABEL } from '../core/well-known-keys.ts';
-import { COMPUTE_BACKUP_REPOSITORY, COMPUTE_BACKUP_SCHEDULE, COMPUTE_DISK, COMPUTE_NODE, COMPUTE_NODE_BACKUP, HOOK_RUN, IMAGE_LOADER, RELEASE } from '../crds/api.ts';
+import {
+  COMPUTE_BACKUP_REPOSITORY,
+  COMPUTE_BACKUP_SCHEDULE,
+  COMPUTE_DISK,
+  COMPUTE_NODE,
+  COMPUTE_NODE_BACKUP,
+  HOOK_RUN,
+  IMAGE_LOADER,
+  RELEASE,
+} from '../crds/api.ts';
 import type { ComputeDisk } from '../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../crds/compute/compute-node.ts';
 import type { HookRun } from '../crds/hook-run.ts';
@@ -29,7 +38,20 @@ import type { Target } from './targets.ts';
 import { listWidth } from './terminal.ts';
 
 /** The columns that move below their row if a list is wider than the terminal. */
-const OVERFLOW_COLUMNS = ['MESSAGE', 'VALUE', 'TYPE', 'METRIC', 'ROLLOUT', 'REASON', 'STORAGE', 'NODE', 'CLUSTER', 'URL', 'REPOSITORY', 'TAKEN'];
+const OVERFLOW_COLUMNS = [
+  'MESSAGE',
+  'VALUE',
+  'TYPE',
+  'METRIC',
+  'ROLLOUT',
+  'REASON',
+  'STORAGE',
+  'NODE',
+  'CLUSTER',
+  'URL',
+  'REPOSITORY',
+  'TAKEN',
+];
 
 /**
  * Lists all objects of the kind, or only the named one. A named workload or Release has its own page instead. An undefined

@@ -90,7 +90,10 @@ export function parseWorkloadOrRelease(args: readonly string[]): { kind: Workloa
 }
 
 /** `holdfast status` also follows backups, repositories and schedules. */
-export function parseStatusTarget(args: readonly string[]): { kind: WorkloadKind | 'Release' | BackupKind; name: string } {
+export function parseStatusTarget(args: readonly string[]): {
+  kind: WorkloadKind | 'Release' | BackupKind;
+  name: string;
+} {
   const { kind, name } = parseTarget(args);
   return isBackupKind(kind) ? { kind, name: requireName(kind, name) } : parseWorkloadOrRelease(args);
 }

@@ -34,7 +34,9 @@ const specSchema = z.object({
     ),
   selector: objectSelectorSchema
     .optional()
-    .describe('Selects workloads, Releases, VMs and backups by their own labels. Defaults to the whole namespace.'),
+    .describe(
+      'Selects objects by their own labels. A backup in a repository also has those of its VM and its schedule. Defaults to the whole namespace.',
+    ),
 });
 
 const attemptSchema = z.object({

@@ -10,7 +10,9 @@ import { addVncCommand } from './vnc.ts';
 export function addVmCommand(program: Command): void {
   const vm = program
     .command('vm')
-    .description('Starts, stops, restarts, moves or restores a virtual machine, or opens its serial console or its screen.');
+    .description(
+      'Starts, stops, restarts, moves or restores a virtual machine, or opens its serial console or its screen.',
+    );
   for (const name of POWER_COMMANDS) addPowerCommand(vm, name);
   addMigrateCommand(vm);
   addBackupCommands(vm);

@@ -41,6 +41,9 @@ test.each([
   ['ComputeNode', 'MigrationFailed', { message: 'Uncordoned: it may stay' }, 'Aborted'],
   ['ComputeNodeBackup', 'DataDisksSkipped', { action: 'Complete', type: 'Normal' }, 'Completed'],
   ['ComputeNodeBackup', 'Completed', { action: 'Reconcile', type: 'Normal' }, undefined],
+  ['ComputeBackupRepository', 'WrongPassword', { action: 'Fail' }, 'Failed'],
+  ['ComputeBackupSchedule', 'InvalidCron', { action: 'Fail' }, 'Failed'],
+  ['ComputeBackupSchedule', 'BareSelector', { action: 'Sync' }, undefined],
   ['ComputeNodeBackup', 'PodLost', { action: 'Fail' }, 'Failed'],
 ])('%s with %s and %j is %s', (kind, reason, fields, want) => {
   expect(classify(recordedEvent(reason, fields, kind))?.event).toBe(want);

@@ -133,6 +133,8 @@ const RULE_FINDERS: Readonly<Record<SubjectKind, (event: RecordedEvent) => Rule 
   Release: (event) => findByReason(RELEASE_RULES, event),
   ComputeNode: findVmRule,
   ComputeNodeBackup: ({ action }) => lookUp({ [FAIL_ACTION]: FAILED, [COMPLETE_ACTION]: COMPLETED }, action),
+  ComputeBackupRepository: ({ action }) => (action === FAIL_ACTION ? RECURRING : undefined),
+  ComputeBackupSchedule: ({ action }) => (action === FAIL_ACTION ? RECURRING : undefined),
 };
 
 const DNS_NAME = new RegExp(DNS_NAME_PATTERN);

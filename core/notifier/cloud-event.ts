@@ -9,6 +9,8 @@ const TOPICS: Readonly<Record<SubjectKind, string>> = {
   Release: 'release',
   ComputeNode: 'vm',
   ComputeNodeBackup: 'backup',
+  ComputeBackupRepository: 'repository',
+  ComputeBackupSchedule: 'schedule',
 };
 
 export function toCloudEvent(

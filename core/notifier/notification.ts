@@ -1,5 +1,6 @@
 /** Builds the message for an occurrence from the event and the object that it is about. */
 import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
+import { SCHEDULE_LABEL } from '../compute-node/restic/listed.ts';
 import { parseReleaseWait, parseSummary } from '../outcome/legacy.ts';
 import { boundCommand, holdfastCommand } from '../rollout/command-text.ts';
 import { truncateText } from '../util/truncate.ts';
@@ -23,6 +24,8 @@ export function buildNotification(occurrence: Occurrence, object: Subject): Noti
   const release = ROLLOUT_KINDS.includes(subject.kind) ? object.metadata.labels?.[RELEASE_LABEL] : undefined;
   if (object.metadata.uid !== subject.uid) return undefined;
   if (release && (event === 'Paused' || event === 'Completed')) return undefined;
+  // A message for each VM in each night would bury the failures.
+  if (event === 'Completed' && object.metadata.labels?.[SCHEDULE_LABEL] !== undefined) return undefined;
   if (needsStall && !conditions.some(({ type }) => type === 'Stalled')) return undefined;
   return {
     event,
@@ -55,7 +58,7 @@ function suggestCommand(occurrence: Occurrence, { status }: Subject): string | u
   const { event, verb, revision, rollback } = occurrence;
   const { kind, namespace, name } = occurrence.subject;
   if (event === 'Completed' || event === 'Started' || event === 'StagePassed') return undefined;
-  if (kind === 'ComputeNode' || kind === 'ComputeNodeBackup')
+  if (kind !== 'Release' && !ROLLOUT_KINDS.includes(kind))
     return `kubectl describe ${kind.toLowerCase()}/${name} -n ${namespace}`;
   const target = { kind, metadata: { namespace, name } };
   const get = holdfastCommand('get', target);

@@ -19,7 +19,9 @@ export type SubjectKind =
   | 'Deployment'
   | 'Release'
   | 'ComputeNode'
-  | 'ComputeNodeBackup';
+  | 'ComputeNodeBackup'
+  | 'ComputeBackupRepository'
+  | 'ComputeBackupSchedule';
 
 /** One message, in neither format yet. It is stored in a workflow history, so field names must not change. */
 export interface Notification {

@@ -37,7 +37,11 @@ const specSchema = z.object({
   selector: selectorShape
     .optional()
     .describe('Selects ComputeNodes of this namespace by their labels. Defaults to all.'),
-  cron: z.string().min(1).max(128).describe('When to take backups, in the five fields of a CronJob, such as `0 4 * * *`.'),
+  cron: z
+    .string()
+    .min(1)
+    .max(128)
+    .describe('When to take backups, in the five fields of a CronJob, such as `0 4 * * *`.'),
   timeZone: z.string().min(1).max(64).default('UTC').describe('An IANA name, such as `Europe/Berlin`.'),
   keep: retentionSchema
     .optional()

@@ -90,3 +90,27 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} VM pods in cluster {{ $labels.cluster }} belong to no ComputeNode."
+      - alert: HoldfastBackupOverdue
+        expr: max by (namespace, name, schedule) (holdfast_computenode_backup_overdue) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: VM {{ $labels.namespace }}/{{ $labels.name }} has no good backup as new as schedule {{ $labels.schedule }} calls for. See holdfast get backups.
+      - alert: HoldfastBackupScheduleStalled
+        expr: max by (namespace, name, reason) (holdfast_backup_schedule_stalled) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Backup schedule {{ $labels.namespace }}/{{ $labels.name }} is stalled: {{ $labels.reason }}. See holdfast get schedules."
+      - alert: HoldfastBackupRepositoryFailed
+        expr: max by (namespace, name) (holdfast_backup_repository_failed) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Backup repository {{ $labels.namespace }}/{{ $labels.name }} cannot be read. See holdfast get repositories.
+      - alert: HoldfastBackupVerificationOverdue
+        expr: max by (namespace, name) (holdfast_backup_repository_verification_overdue) == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The data of backup repository {{ $labels.namespace }}/{{ $labels.name }} has not been read back for 9 days.

@@ -4,13 +4,15 @@ import { listPlacedInstances } from '../../activities/compute-node/inventory.ts'
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import type { MetricsMode } from '../metrics/mode.ts';
 import { sampledGauges } from '../metrics/sampled-gauge.ts';
+import { exposeBackupGauges } from './backup-metrics.ts';
 import { countEndedMigrations, exposeMigrationGauges } from './migration-metrics.ts';
 
 export function exposeVmMetrics(
   registry: Registry,
   mode: MetricsMode,
-  { computeNodes, backups, clusters }: Pick<VmPorts, 'computeNodes' | 'backups' | 'clusters'>,
+  sources: Pick<VmPorts, 'computeNodes' | 'backups' | 'repositories' | 'schedules' | 'clusters'>,
 ): Pick<VmPorts, 'onPlacement' | 'onStatusWritten'> {
+  const { computeNodes, backups, clusters } = sources;
   const gauge = sampledGauges(registry);
   gauge(
     'holdfast_computenodes',
@@ -54,6 +56,7 @@ export function exposeVmMetrics(
     registers: [registry],
     buckets: [0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1],
   });
+  exposeBackupGauges(registry, mode, sources);
   exposeMigrationGauges(registry, () => computeNodes.list());
   return {
     onPlacement: (durationMs) => placement.observe(durationMs / 1000),

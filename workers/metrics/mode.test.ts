@@ -39,7 +39,13 @@ class Fixture {
     this.metrics.watchStores(shared as unknown as Stores);
     exposeTemporal(registry, () => true);
     exposeOutageMode(registry, () => false);
-    exposeVmMetrics(registry, mode, { computeNodes, backups: none, clusters: none } as never);
+    exposeVmMetrics(registry, mode, {
+      computeNodes,
+      backups: none,
+      repositories: none,
+      schedules: none,
+      clusters: none,
+    } as never);
     exposeReleaseMetrics(registry, mode, releases);
     this.#countAttempt = createAttemptCounter(registry, mode, notifiers);
   }

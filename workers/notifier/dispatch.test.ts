@@ -86,3 +86,18 @@ test('an object that the controller may not read does not block later events', a
   const backup = recordedEvent('PodLost', { action: 'Fail' }, 'ComputeNodeBackup', 'monday');
   expect(await dispatch([backup, ABORT])).toEqual(['ops']);
 });
+
+test('a scheduled backup has the labels of its VM and its schedule, and sends only its failure', async () => {
+  const selecting = (key: string, value: string) => notifier({ selector: { matchLabels: { [key]: value } } }, value);
+  const { dispatch, get } = setUp([selecting('team', 'a'), selecting('team', 'b'), selecting('duty', 'storage')]);
+  const labels: Record<string, Record<string, string>> = {
+    monday: { 'compute.holdfast.dev/schedule': 'nightly' },
+    db: { team: 'a' },
+    nightly: { team: 'b', duty: 'storage' },
+  };
+  const spec = { computeNode: 'db', repository: 'offsite' };
+  get.mockImplementation(async (_, { name }) => ({ ...subject(labels[name], undefined, name), spec }));
+  const eventOf = (reason: string, action: string) => recordedEvent(reason, { action }, 'ComputeNodeBackup', 'monday');
+  expect(await dispatch([eventOf('Completed', 'Complete')])).toEqual([]);
+  expect(await dispatch([eventOf('Damaged', 'Fail')])).toEqual(['a', 'storage']);
+});

@@ -5,18 +5,27 @@
 import { createHash } from 'node:crypto';
 import type { NotificationInput } from '../../activities/notifier/types.ts';
 import { type Logger, NAMESPACE_INDEX } from '../../activities/ports.ts';
+import { SCHEDULE_LABEL } from '../../core/compute-node/restic/listed.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { classify, type Occurrence } from '../../core/notifier/classify.ts';
 import { buildNotification, type Subject } from '../../core/notifier/notification.ts';
 import { messageKey, selectsLabels, wantsOccurrence } from '../../core/notifier/select.ts';
 import type { RecordedEvent, SubjectKind } from '../../core/notifier/types.ts';
+import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { Notifier } from '../../crds/notifier.ts';
 import { Backoff } from '../../kubernetes/backoff.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { pause } from '../../kubernetes/deadline.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
-import { COMMAND_TARGETS, computeNodeBackups, type ResourceType } from '../../kubernetes/resource-types.ts';
+import {
+  COMMAND_TARGETS,
+  computeBackupRepositories,
+  computeBackupSchedules,
+  computeNodeBackups,
+  type ObjectRef,
+  type ResourceType,
+} from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 
 export interface DispatchPorts {
@@ -35,6 +44,8 @@ interface Pending {
 const SUBJECT_TYPES: Readonly<Record<SubjectKind, ResourceType>> = {
   ...COMMAND_TARGETS,
   ComputeNodeBackup: computeNodeBackups,
+  ComputeBackupRepository: computeBackupRepositories,
+  ComputeBackupSchedule: computeBackupSchedules,
 };
 /** An API server that has just started refuses requests for a moment. A lasting refusal must not block the queue. */
 const MAX_REFUSALS = 4;
@@ -81,10 +92,11 @@ export class NotificationDispatcher {
     const candidates = this.#ports.notifiers
       .byIndex(NAMESPACE_INDEX, namespace)
       .filter((notifier) => wantsOccurrence(notifier, occurrence, isBacklog));
-    const object = candidates.length > 0 ? await this.#read(occurrence, attempt) : undefined;
+    const object = candidates.length > 0 ? await this.#read(occurrence.subject, attempt) : undefined;
     const notification = object && buildNotification(occurrence, object);
     if (object === undefined || notification === undefined) return;
-    for (const notifier of candidates.filter((each) => selectsLabels(each, object.metadata.labels))) {
+    const labels = await this.#readLabels(occurrence, object, attempt);
+    for (const notifier of candidates.filter((each) => selectsLabels(each, labels))) {
       const { name, uid = '' } = notifier.metadata;
       const hash = createHash('sha256').update(messageKey(notifier, occurrence, notification));
       this.#starts.add({
@@ -95,8 +107,25 @@ export class NotificationDispatcher {
     }
   }
 
+  /**
+   * No user labels the backups that a schedule creates or a repository lists, so they count as having the labels of their
+   * schedule and their VM. Copies of those labels would make GitOps tools prune the backups.
+   */
+  async #readLabels({ subject }: Occurrence, object: Subject, attempt: number): Promise<Record<string, string>> {
+    const { namespace, labels = {} } = object.metadata;
+    const spec = subject.kind === 'ComputeNodeBackup' ? (object as ComputeNodeBackup).spec : undefined;
+    if (spec?.repository === undefined) return labels;
+    const read = async (kind: SubjectKind, name: string | undefined): Promise<Record<string, string> | undefined> =>
+      name ? (await this.#read({ kind, namespace, name }, attempt))?.metadata.labels : undefined;
+    return {
+      ...(await read('ComputeBackupSchedule', labels[SCHEDULE_LABEL])),
+      ...(await read('ComputeNode', spec.computeNode)),
+      ...labels,
+    };
+  }
+
   /** Reads past the caches, which may not have the status that the event reports yet. */
-  async #read({ subject }: Occurrence, attempt: number): Promise<Subject | undefined> {
+  async #read(subject: ObjectRef & { kind: SubjectKind }, attempt: number): Promise<Subject | undefined> {
     try {
       return await findObject(this.#ports.client, SUBJECT_TYPES[subject.kind], subject, { signal: this.#signal });
     } catch (error) {

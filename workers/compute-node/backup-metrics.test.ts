@@ -1,0 +1,53 @@
+import { Registry } from 'prom-client';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { backupAt, bootedVm, nightly, offsite } from '../../test/support/fixtures/backup-schedules.ts';
+import type { MetricsMode } from '../metrics/mode.ts';
+import { exposeBackupGauges } from './backup-metrics.ts';
+
+const storeOf = (...items: object[]) => ({
+  isSynced: true,
+  size: items.length,
+  list: () => items,
+  byIndex: () => items,
+  get: () => items[0],
+});
+
+async function scrape(mode: MetricsMode, stores: object = {}) {
+  vi.useFakeTimers({ now: Date.parse('2026-03-09T05:00:00Z'), toFake: ['Date'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const registry = new Registry();
+  exposeBackupGauges(registry, mode, {
+    computeNodes: storeOf(bootedVm()),
+    backups: storeOf(backupAt('2026-03-08T04:00:00Z'), backupAt('2026-03-09T04:00:00Z')),
+    schedules: storeOf(nightly()),
+    repositories: storeOf(offsite({}, { snapshots: 2, verifiedAt: '2026-03-01T05:00:00Z' })),
+    ...stores,
+  } as never);
+  return (await registry.metrics()).split('\n').filter((line) => line.startsWith('holdfast'));
+}
+
+test('a VM with a recent backup has only its age', async () => {
+  expect(await scrape('full')).toEqual(['holdfast_computenode_backup_age_seconds{namespace="default",name="db"} 3600']);
+});
+
+test('objects in trouble are named, also in the small mode', async () => {
+  const stores = {
+    computeNodes: storeOf(bootedVm(), bootedVm('web')),
+    schedules: storeOf(nightly({}, { conditions: [{ type: 'Stalled', status: 'True', reason: 'BackupNotCreated' }] })),
+    repositories: storeOf(
+      offsite({}, { phase: 'Failed', snapshots: 2 }),
+      offsite({ readOnly: true }, { snapshots: 2 }),
+    ),
+  };
+  expect(await scrape('small', stores)).toEqual([
+    'holdfast_computenode_backup_age_seconds 3600',
+    'holdfast_computenode_backup_overdue{namespace="default",name="web",schedule="nightly"} 1',
+    'holdfast_backup_schedule_stalled{namespace="default",name="nightly",reason="BackupNotCreated"} 1',
+    'holdfast_backup_repository_failed{namespace="default",name="offsite"} 1',
+    'holdfast_backup_repository_verification_overdue{namespace="default",name="offsite"} 1',
+  ]);
+});
+
+test('no VM is overdue while the backups are still being listed', async () => {
+  expect(await scrape('full', { backups: { ...storeOf(), isSynced: false } })).toEqual([]);
+});

@@ -1,0 +1,77 @@
+/** Whether VMs could be restored. The gauges for alerts exist only during trouble, and keep their labels in the small mode. */
+import type { Registry } from 'prom-client';
+import { listBackupsOf } from '../../activities/compute-node/backup/indexes.ts';
+import { observeCachedSchedules, type ScheduleStores } from '../../activities/compute-node/schedule/observe.ts';
+import { createdAtMs } from '../../core/compute-node/schedule/observation.ts';
+import { listOverdueVms, newestGoodInstantMs } from '../../core/compute-node/schedule/overdue.ts';
+import { findCondition } from '../../core/util/conditions.ts';
+import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
+import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import type { Labels, MetricsMode } from '../metrics/mode.ts';
+import { type Sample, sampledGauges } from '../metrics/sampled-gauge.ts';
+
+/** A week, and two days to wait for a turn and to read all data. */
+const VERIFICATION_OVERDUE_MS = 9 * 86_400_000;
+
+const labelsOf = ({ metadata: { namespace = '', name } }: KubernetesObject): Labels => ({ namespace, name });
+const flag = (object: KubernetesObject, labels?: Labels): Sample => [{ ...labelsOf(object), ...labels }, 1];
+
+export function exposeBackupGauges(registry: Registry, mode: MetricsMode, stores: ScheduleStores): void {
+  const [gauge, objectGauge] = [sampledGauges(registry), sampledGauges(registry, mode)];
+  objectGauge(
+    'holdfast_computenode_backup_age_seconds',
+    "Age of a VM's newest good backup in a repository. Absent if it has none.",
+    ['namespace', 'name'],
+    () => sampleAges(stores, mode),
+  );
+  gauge(
+    'holdfast_computenode_backup_overdue',
+    '1 while a VM has no good backup as new as its schedule calls for.',
+    ['namespace', 'name', 'schedule'],
+    () =>
+      observeCachedSchedules(stores).flatMap((each) =>
+        listOverdueVms(each, Date.now()).map((vm) => flag(vm, { schedule: each.schedule.metadata.name })),
+      ),
+  );
+  gauge(
+    'holdfast_backup_schedule_stalled',
+    '1 while a ComputeBackupSchedule has the condition Stalled.',
+    ['namespace', 'name', 'reason'],
+    () =>
+      stores.schedules.list().flatMap((schedule) => {
+        const stalled = findCondition(schedule.status?.conditions, 'Stalled', 'True');
+        return stalled ? [flag(schedule, { reason: stalled.reason ?? '' })] : [];
+      }),
+  );
+  const flagRepositories = (matches: (repository: ComputeBackupRepository) => boolean): Sample[] =>
+    stores.repositories.list().flatMap((each) => (matches(each) ? [flag(each)] : []));
+  gauge(
+    'holdfast_backup_repository_failed',
+    '1 while a ComputeBackupRepository is Failed.',
+    ['namespace', 'name'],
+    () => flagRepositories(({ status }) => status?.phase === 'Failed'),
+  );
+  gauge(
+    'holdfast_backup_repository_verification_overdue',
+    '1 while the data of a writable repository has not been read back for 9 days.',
+    ['namespace', 'name'],
+    () => flagRepositories(isVerificationOverdue),
+  );
+}
+
+function sampleAges(stores: ScheduleStores, mode: MetricsMode): Sample[] {
+  if (!stores.backups.isSynced) return [];
+  const ages = stores.computeNodes.list().flatMap((vm): Sample[] => {
+    const takenAtMs = newestGoodInstantMs(vm, listBackupsOf(stores, vm.metadata));
+    return takenAtMs === undefined ? [] : [[labelsOf(vm), Math.max(0, Date.now() - takenAtMs) / 1000]];
+  });
+  // A sum of ages would mean nothing.
+  return mode === 'full' ? ages : ages.toSorted(([, a], [, b]) => b - a).slice(0, 1);
+}
+
+function isVerificationOverdue(repository: ComputeBackupRepository): boolean {
+  const { spec, status } = repository;
+  if (spec.readOnly || !status?.snapshots) return false;
+  const sinceMs = status.verifiedAt === undefined ? createdAtMs(repository) : Date.parse(status.verifiedAt);
+  return Date.now() - sinceMs > VERIFICATION_OVERDUE_MS;
+}
