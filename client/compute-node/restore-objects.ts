@@ -48,11 +48,14 @@ export function buildRestoreObjects(snapshot: BackupSnapshotStatus, request: Res
   const isCopy = name !== recorded.name || namespace !== recorded.namespace;
   const { root, claims: rootClaims } = buildRoot(context, original.root);
   // The spec can have a change of the disks that the guest had not got yet.
-  const disks = recorded.claims.flatMap((claim) =>
-    claim.dataDisk === undefined
-      ? []
-      : { name: claim.dataDisk, claim: buildClaim(context, claim, diskMiBOf(snapshot, dataDiskFile(claim.dataDisk))) },
-  );
+  const disks = recorded.claims.flatMap((claim) => {
+    const { dataDisk } = claim;
+    if (dataDisk === undefined) return [];
+    // A recovered VM uses other claims than its manifest names.
+    const claimName = original.dataDisks?.find((disk) => disk.name === dataDisk)?.claimName ?? claim.name;
+    const diskMiB = diskMiBOf(snapshot, dataDiskFile(dataDisk));
+    return { name: dataDisk, claim: buildClaim(context, { ...claim, name: claimName }, diskMiB) };
+  });
   const { nodeName: _, ...placement } = original.placement ?? {};
   const spec: ComputeNodeSpec = {
     ...original,

@@ -9,7 +9,7 @@ const KEPT = { userDataSecretRef: { name: 'init' }, dataDisks: [{ name: 'logs', 
 const FIXED = { addressing: 'Static', podAnnotations: { ip: '192.0.2.1' } };
 const OWN = { hostname: 'db', podLabels: { app: 'db' }, network: FIXED };
 const DROPPED = { placement: { nodeName: 'dead' }, restart: { id: '1' }, powerState: 'Stopped' };
-const SNAPSHOT = snapshotOf({ ...KEPT, ...OWN, ...DROPPED }, [{ dataDisk: 'logs' }]);
+const SNAPSHOT = snapshotOf({ ...KEPT, ...OWN, ...DROPPED }, [{ name: 'recovered', dataDisk: 'logs' }]);
 const specWith = (fields: object) => computeNode('db', { image: { backup: 'monday' }, ...KEPT, ...fields }).spec;
 
 test('the VM returns with its identity and its claims, on any node', () => {
