@@ -94,7 +94,7 @@ spec:
                       - Started
                       - StagePassed
                 selector:
-                  description: Selects workloads, Releases, VMs and backups by their own labels. Defaults to the whole namespace.
+                  description: Selects objects by their own labels. A backup in a repository also has those of its VM and its schedule. Defaults to the whole namespace.
                   type: object
                   properties:
                     matchLabels:

@@ -7654,9 +7654,28 @@ spec:
         - name: CRON
           type: string
           jsonPath: .spec.cron
+        - name: READY
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: REASON
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: VMS
+          type: integer
+          jsonPath: .status.computeNodes
+        - name: LAST_RUN
+          type: date
+          jsonPath: .status.lastRunAt
+        - name: NEXT_RUN
+          type: string
+          jsonPath: .status.nextRunAt
         - name: AGE
           type: date
           jsonPath: .metadata.creationTimestamp
+        - name: MESSAGE
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+          priority: 1
       subresources:
         status: {}
       schema:
@@ -7758,7 +7777,7 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 128
-                  description: When to take backups, such as `0 4 * * *`.
+                  description: When to take backups, in the five fields of a CronJob, such as `0 4 * * *`.
                 timeZone:
                   default: UTC
                   description: An IANA name, such as `Europe/Berlin`.
@@ -7768,6 +7787,10 @@ spec:
                 keep:
                   description: Which of each VM's backups stay. Defaults to all. A VM's newest good backup always stays.
                   type: object
+                  x-kubernetes-validations:
+                    - rule: has(self.last) || has(self.daily) || has(self.weekly) || has(self.monthly)
+                      message: At least one of last, daily, weekly and monthly must be set. To keep all backups, leave out keep.
+                      reason: FieldValueRequired
                   properties:
                     last:
                       description: Keeps so many of the newest backups.
@@ -7812,8 +7835,28 @@ spec:
                   type: integer
                   minimum: -1
                   format: int64
+                computeNodes:
+                  description: The number of ComputeNodes that the selector matches.
+                  type: integer
+                  minimum: 0
+                  maximum: 2147483647
+                  format: int32
+                lastRunAt:
+                  description: The due time of the latest run. Its backups have their own status.
+                  type: string
+                  maxLength: 64
+                  format: date-time
+                nextRunAt:
+                  description: The next due time. Absent while the schedule cannot run.
+                  type: string
+                  maxLength: 64
+                  format: date-time
+                runError:
+                  description: Why a backup of the due run cannot be created. It is retried.
+                  type: string
+                  maxLength: 4096
                 conditions:
-                  description: Conditions of the schedule, such as `Ready`.
+                  description: "`Ready` while runs can take backups, and `Stalled` if that needs a change."
                   maxItems: 8
                   type: array
                   x-kubernetes-list-type: map
@@ -9258,7 +9301,7 @@ spec:
                       - Started
                       - StagePassed
                 selector:
-                  description: Selects workloads, Releases, VMs and backups by their own labels. Defaults to the whole namespace.
+                  description: Selects objects by their own labels. A backup in a repository also has those of its VM and its schedule. Defaults to the whole namespace.
                   type: object
                   properties:
                     matchLabels:
