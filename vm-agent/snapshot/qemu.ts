@@ -69,7 +69,7 @@ async function whilePaused(qmp: QmpClient, change: () => Promise<void>): Promise
     if (isRunning) await run(qmp, 'stop');
     await change();
   } finally {
-    if (isRunning) await qmp.execute('cont');
+    if (isRunning) await run(qmp, 'cont');
   }
   return isRunning ? Math.ceil(performance.now() - startMs) : 0;
 }

@@ -5,6 +5,7 @@ import {
   createPublicKey,
   diffieHellman,
   generateKeyPairSync,
+  getDiffieHellman,
   hkdfSync,
   type KeyObject,
   timingSafeEqual,
@@ -46,8 +47,16 @@ export function isSigned(keys: KeySource, statement: Statement, signature: unkno
 
 export const tlsKey = (keys: KeySource): Buffer => derive(keys, 'tls-psk');
 
+/** The 2048-bit group of RFC 3526, as a DER sequence of its prime and the generator 2. */
+function dhParameters(): string {
+  const der = Buffer.from(`308201080282010100${getDiffieHellman('modp14').getPrime('hex')}020102`, 'hex');
+  return `-----BEGIN DH PARAMETERS-----\n${der.toString('base64')}\n-----END DH PARAMETERS-----\n`;
+}
+
 /** Returns the arguments of `object-add`. */
 export function writeTlsCredentials(keys: KeySource, dir: string, id: string, endpoint: 'client' | 'server'): object {
   writeAtomically(join(dir, PSK_FILE), `qemu:${tlsKey(keys).toString('hex')}\n`);
+  // Without this file, qemu searches for a prime in its main loop, and the guest's I/O waits meanwhile.
+  if (endpoint === 'server') writeAtomically(join(dir, 'dh-params.pem'), dhParameters());
   return { 'qom-type': 'tls-creds-psk', id, endpoint, dir };
 }
