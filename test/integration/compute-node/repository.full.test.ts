@@ -64,7 +64,7 @@ async function askToVerify(value: string) {
 beforeAll(async () => {
   [east, west] = await Promise.all([startControlPlane(), startVmCluster(1)]);
   await east.kubectl('cordon', 'node-1');
-  await west.kubectl('taint', 'node/node-1', 'vms=only:NoSchedule');
+  await west.kubectl('taint', 'node', 'node-1', 'vms=only:NoSchedule');
   const stringData = { kubeconfig: JSON.stringify(await west.memberKubeconfig()) };
   await east.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'west' }, stringData });
   const kubeconfigSecretRef = { namespace, name: 'west', key: 'kubeconfig' };
