@@ -34,6 +34,9 @@ export function setDevices(client: KubernetesClient, name: string, count: number
 
 export async function createNodeAgent(client: KubernetesClient, nodeName: string) {
   await setDevices(client, nodeName, 100);
+  // restic pods select this label, which a kubelet would set.
+  const labels = { 'kubernetes.io/arch': 'amd64' };
+  await client.patch(nodes, { name: nodeName }, mergePatch({}, { metadata: { labels } }));
   await client.create(pods, {
     metadata: {
       namespace: names.SYSTEM_NAMESPACE,
