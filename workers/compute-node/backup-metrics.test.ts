@@ -48,6 +48,6 @@ test('objects in trouble are named, also in the small mode', async () => {
   ]);
 });
 
-test('no VM is overdue while the backups are still being listed', async () => {
-  expect(await scrape('full', { backups: { ...storeOf(), isSynced: false } })).toEqual([]);
+test('no VM is overdue or has an age while the backups are still being listed', async () => {
+  expect(await scrape('small', { backups: { ...storeOf(), isSynced: false } })).toEqual([]);
 });

@@ -1,5 +1,5 @@
 /** Whether VMs could be restored. The gauges for alerts exist only during trouble, and keep their labels in the small mode. */
-import type { Registry } from 'prom-client';
+import { Gauge, type Registry } from 'prom-client';
 import { listBackupsOf } from '../../activities/compute-node/backup/indexes.ts';
 import { observeCachedSchedules, type ScheduleStores } from '../../activities/compute-node/schedule/observe.ts';
 import { createdAtMs } from '../../core/compute-node/schedule/observation.ts';
@@ -7,7 +7,7 @@ import { listOverdueVms, newestGoodInstantMs } from '../../core/compute-node/sch
 import { findCondition } from '../../core/util/conditions.ts';
 import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import type { Labels, MetricsMode } from '../metrics/mode.ts';
+import { defineMetric, type Labels, type MetricsMode, selectLabels } from '../metrics/mode.ts';
 import { type Sample, sampledGauges } from '../metrics/sampled-gauge.ts';
 
 /** A week, and two days to wait for a turn and to read all data. */
@@ -17,13 +17,8 @@ const labelsOf = ({ metadata: { namespace = '', name } }: KubernetesObject): Lab
 const flag = (object: KubernetesObject, labels?: Labels): Sample => [{ ...labelsOf(object), ...labels }, 1];
 
 export function exposeBackupGauges(registry: Registry, mode: MetricsMode, stores: ScheduleStores): void {
-  const [gauge, objectGauge] = [sampledGauges(registry), sampledGauges(registry, mode)];
-  objectGauge(
-    'holdfast_computenode_backup_age_seconds',
-    "Age of a VM's newest good backup in a repository. Absent if it has none.",
-    ['namespace', 'name'],
-    () => sampleAges(stores, mode),
-  );
+  exposeAges(registry, mode, stores);
+  const gauge = sampledGauges(registry);
   gauge(
     'holdfast_computenode_backup_overdue',
     '1 while a VM has no good backup as new as its schedule calls for.',
@@ -57,6 +52,23 @@ export function exposeBackupGauges(registry: Registry, mode: MetricsMode, stores
     ['namespace', 'name'],
     () => flagRepositories(isVerificationOverdue),
   );
+}
+
+function exposeAges(registry: Registry, mode: MetricsMode, stores: ScheduleStores): Gauge {
+  return new Gauge({
+    ...defineMetric(mode, {
+      name: 'holdfast_computenode_backup_age_seconds',
+      help: "Age of a VM's newest good backup in a repository. Absent if it has none.",
+      labelNames: ['namespace', 'name'],
+    }),
+    registers: [registry],
+    collect() {
+      this.reset();
+      // A gauge without labels starts at 0, which would read as a fresh backup.
+      this.remove({});
+      for (const [labels, age] of sampleAges(stores, mode)) this.set(selectLabels(mode, labels), age);
+    },
+  });
 }
 
 function sampleAges(stores: ScheduleStores, mode: MetricsMode): Sample[] {

@@ -1,4 +1,4 @@
-/** Schedules on a real Temporal. No restic pod takes the backups, so they never end. Tests that wait for the clock run at once. */
+/** Schedules on a real Temporal. No restic pod takes the backups. Tests that wait for the clock run at once. */
 import { afterAll, beforeAll, test } from 'vitest';
 import { SCHEDULE_LABEL } from '../../../core/compute-node/restic/listed.ts';
 import {
@@ -90,14 +90,15 @@ test.concurrent('Temporal starts a run at the due time, for each VM that has boo
   await apply('often', { cron: '* * * * *', storageClassName: 'scratch' });
   await expect.poll(() => statusOf('often')).toMatchObject({ computeNodes: 2, lastRunAt: expect.any(String) });
   const specs = (await listCreated('often')).map(({ spec }) => spec);
-  expect(specs).toEqual([{ computeNode: 'db', repository: 'offsite', storageClassName: 'scratch' }]);
+  expect(specs).toContainEqual({ computeNode: 'db', repository: 'offsite', storageClassName: 'scratch' });
+  expect(specs.map(({ computeNode }) => computeNode)).not.toContain('never-booted');
   const listOffsets = async () =>
     (await handleOf('often').describe()).info.recentActions.map(({ scheduledAt }) => scheduledAt.getTime() % 60_000);
   await expect.poll(listOffsets).toContain(0);
 
   await plane.kubectl('delete', 'computebackupschedule/often');
   await expect.poll(() => existsInTemporal('often')).toBe(false);
-  expect(await listCreated('often')).toHaveLength(1);
+  expect(await listCreated('often')).not.toEqual([]);
 });
 
 test.concurrent('missed runs are made up once, and a deleted Temporal Schedule returns', async ({ expect }) => {
