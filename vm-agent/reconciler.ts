@@ -50,6 +50,7 @@ export class Reconciler {
     try {
       if (!this.#definition) throw new VmError('InvalidDefinition', "The pod's VM definition is absent or malformed");
       this.#power ??= await this.#restore(this.#definition);
+      await this.#store.saveOwner(this.#definition);
       // A transfer and a snapshot need the same block nodes, key file and helper, so the later one waits.
       if (!this.#snapshots?.isActive) this.#transfer = await this.#stepTransfer(this.#power, this.#definition);
       await this.#stepSnapshot(this.#power, this.#definition);

@@ -49,6 +49,13 @@ describeWith([onPath('flock', 'the VM agent', 'Debian package util-linux')], 'St
     expect((await createStore(saved()).store.open(definition(adoptedBy))).power).toEqual(USED);
   });
 
+  test('stores the aliases that a running agent receives', async () => {
+    const { store, state } = createStore(stateFile());
+    await store.open(definition());
+    await store.saveOwner({ ...definition(), diskAliases: ['old'] });
+    await expect.poll(() => JSON.parse(readFileSync(join(state, OWNER_FILE), 'utf8')).aliases).toEqual(['old']);
+  });
+
   test.each([
     ['damaged', stateFile('new-id').slice(0, 50)],
     ['newer agent', '{"version":2}'],

@@ -47,12 +47,17 @@ export class StateStore {
     const { run, state } = this.#directories;
     this.#isLocked ||= tryLock(join(state, 'lock'));
     if (!this.#isLocked) throw new VmError('DiskLocked', 'Another pod is using the disk of spec.root');
-    if (this.#ownerWriter.set(describeOwner(definition))) await this.#ownerWriter.flush(FLUSH_TIMEOUT_MS);
+    await this.saveOwner(definition);
     // A pod belongs to one VM, so its own copy is never another VM's.
     const own = readShared(join(run, STATE_FILE));
     if (own) return parseState(String(own));
     const stored = readShared(join(state, STATE_FILE));
     return stored && !isOfOtherVm(String(stored), definition) ? parseState(String(stored)) : { power: INITIAL_STATE };
+  }
+
+  /** Needs the lock. After an upgrade, the aliases of a disk arrive while the agent runs. */
+  async saveOwner(definition: VmDefinition): Promise<void> {
+    if (this.#ownerWriter.set(describeOwner(definition))) await this.#ownerWriter.flush(FLUSH_TIMEOUT_MS);
   }
 
   /** Waits at most `timeoutMs` for the copy with the disk. */

@@ -1,6 +1,7 @@
 /** Reads from the caches what concerns a VM but is not its own: other VMs, free capacity and leftovers. */
 
-import { indexHolders, usesExistingDisk } from '../../core/compute-node/disks/disk.ts';
+import { indexHolders } from '../../core/compute-node/disks/disk.ts';
+import { listRelatedDisks } from '../../core/compute-node/disks/leftovers.ts';
 import { isPlaced, isPodOfOtherVm, type Leftovers, listInstanceIds } from '../../core/compute-node/observation.ts';
 import { onOwnNode } from '../../core/compute-node/placement/change.ts';
 import type { ClusterStorage, PlacementInput } from '../../core/compute-node/placement/types.ts';
@@ -13,6 +14,7 @@ import type { VmPorts } from './ports.ts';
 const NO_STORAGE: ClusterStorage = {
   isKnown: false,
   findClaim: () => undefined,
+  findDisks: () => [],
   findLocalDisks: () => [],
   podsUsing: () => [],
 };
@@ -56,8 +58,7 @@ export function readLeftovers(ports: VmPorts, vm: ComputeNode): Leftovers {
     for (const pod of cache.pods.byIndex('vm', `${namespace}/${name}`)) {
       if (isPodOfOtherVm(pod, vm) && isActive(pod)) pods.add(pod.metadata.name);
     }
-    if (usesExistingDisk(vm)) continue;
-    const earlier = cache.storage.listDisksOwnedBy(vm.metadata).filter((disk) => !isHeldHere(uid, disk));
+    const earlier = listRelatedDisks(vm, cache.storage).filter((disk) => !isHeldHere(uid, disk));
     const isHeld = indexHolders(earlier.length === 0 ? [] : listOtherVms(ports, vm));
     for (const disk of earlier) if (!isHeld(uid, disk)) disks.add(disk.name);
   }

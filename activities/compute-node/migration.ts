@@ -1,18 +1,21 @@
 /** Carries out the steps of a migration. */
 import { randomUUID } from 'node:crypto';
 import { listBackupNodes } from '../../core/compute-node/backup/shared-node.ts';
-import { rootDiskOf } from '../../core/compute-node/disks/disk.ts';
+import { diskName, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
 import { fail, keepsDisk, withCause } from '../../core/compute-node/migration/advance.ts';
 import { asPeer, swapSides, toTargetPlacement } from '../../core/compute-node/migration/peer.ts';
-import { enterPhase, isUndecided } from '../../core/compute-node/migration/record.ts';
+import { asStandby, swapWithStandby } from '../../core/compute-node/migration/reattach.ts';
+import { enterPhase, isUndecided, keepsClaim } from '../../core/compute-node/migration/record.ts';
 import { listRelays } from '../../core/compute-node/migration/steps.ts';
 import { type MigrationAttempt, placeTarget, TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import type { Instance, PlacedVm } from '../../core/compute-node/observation.ts';
 import type { PlacementInput } from '../../core/compute-node/placement/types.ts';
+import type { Allocation } from '../../crds/compute/allocation.ts';
+import type { Migration } from '../../crds/compute/migration.ts';
 import { listBackupsOf } from './backup/indexes.ts';
 import { readUserData } from './inputs.ts';
 import { readPlacementInput } from './inventory.ts';
-import { reportKeptDisk } from './kept-disk.ts';
+import { reportKeptDisk, UNDECIDED_COPY } from './kept-disk.ts';
 import type { VmPorts } from './ports.ts';
 import { DELETING_DISK, StepError, type VmProvider } from './provider.ts';
 import { confirm } from './reserve.ts';
@@ -23,7 +26,7 @@ const PEER_GRACE_SECONDS = 1;
 
 /** @throws StepError while a drain, or a command that waits for its turn, has no target. */
 export async function reserveTarget(ports: VmPorts, stored: PlacedVm, instance: Instance): Promise<void> {
-  const { migration, power } = stored.status;
+  const { migration } = stored.status;
   if (migration === undefined) return;
   const readInput = ({ vm, constraints }: MigrationAttempt): PlacementInput => ({
     ...readPlacementInput(ports, vm, migration.requestedNode),
@@ -42,22 +45,26 @@ export async function reserveTarget(ports: VmPorts, stored: PlacedVm, instance: 
   const vm = await writeStatus(ports, stored, { ...stored.status, candidates, proposedPlacement: allocation });
   if (!(await confirm(ports, vm, allocation, () => readInput(attempt)))) return;
   const nowMs = ports.nowMs();
-  const peer = toTargetPlacement(stored, allocation, {
-    instanceId: randomUUID(),
-    placedAt: new Date(nowMs).toISOString(),
-  });
   await writeStatus(ports, vm, {
     ...vm.status,
     proposedPlacement: undefined,
     migration: {
       ...enterPhase(withCause(migration, undefined), 'Preparing', nowMs),
       mode: attempt.mode,
-      peer,
-      targetNode: peer.node,
-      targetInstanceId: peer.instanceId,
-      power: { state: power.state, sequence: power.sequence },
+      targetNode: allocation.node,
+      ...describeTarget(stored, allocation, new Date(nowMs).toISOString()),
     },
   });
+}
+
+function describeTarget(vm: PlacedVm, allocation: Allocation, placedAt: string): Partial<Migration> {
+  const { placement, power } = vm.status;
+  // Even without a copy the pod needs a new name, because kubectl drain retries an eviction until that name is gone.
+  const instanceId = randomUUID();
+  const { adoptedBy = placement.instanceId, owner, state } = placement;
+  if (keepsClaim(vm)) return { standby: { ...allocation, instanceId, adoptedBy, owner, state, placedAt } };
+  const peer = toTargetPlacement(vm, allocation, { instanceId, placedAt });
+  return { peer, targetInstanceId: peer.instanceId, power: { state: power.state, sequence: power.sequence } };
 }
 
 export async function createTarget(
@@ -75,12 +82,30 @@ export async function relay(provider: VmProvider, vm: PlacedVm, instance: Instan
   for (const side of listRelays(vm, instance)) await provider.update(...side);
 }
 
-/** One write makes the target the VM's placement. Nothing that fails later undoes it. */
+/** One write makes the target the VM's placement. After a copy, nothing that fails later undoes it. */
 export async function adoptTarget(ports: VmPorts, vm: PlacedVm): Promise<void> {
+  if (keepsClaim(vm)) {
+    await writeStatus(ports, vm, swapWithStandby(vm, ports.nowMs()));
+    return;
+  }
   const status = swapSides(vm)?.status;
   if (status?.migration === undefined) return;
   const accepted = enterPhase(withCause(status.migration, undefined), 'Accepted', ports.nowMs());
   await writeStatus(ports, vm, { ...status, migration: { ...accepted, failures: undefined } });
+}
+
+/** Deletes the Secret and the budget of the node that a migration without a copy no longer needs. */
+export async function releaseStandby(
+  ports: VmPorts,
+  provider: VmProvider,
+  vm: PlacedVm,
+  instance: Instance,
+): Promise<void> {
+  const { migration } = vm.status;
+  const side = asStandby(vm);
+  if (migration === undefined || side === undefined) return;
+  await provider.destroy(side, instance, { keepDisk: true });
+  await writeStatus(ports, vm, { ...vm.status, migration: { ...migration, standby: undefined } });
 }
 
 /** Deletes the peer's pod. Once that is gone, it deletes the rest, and only then frees the reserved resources. */
@@ -107,6 +132,14 @@ export async function releasePeer(
     if (error instanceof StepError && error.reason === DELETING_DISK) return;
     throw error;
   }
-  await writeStatus(ports, vm, { ...vm.status, migration: { ...migration, peer: undefined } });
-  if (keepDisk) reportKeptDisk(ports, side, 'DiskLeftBehind');
+  const removedDisk = keepDisk ? migration.removedDisk : diskName(rootDiskOf(side, placement));
+  await writeStatus(ports, vm, { ...vm.status, migration: { ...migration, peer: undefined, removedDisk } });
+  // An autoscaler deletes the node as soon as the pod is gone, and then nothing is left behind.
+  if (keepDisk && (mayBeNewer || peer.node !== 'Missing'))
+    reportKeptDisk(
+      ports,
+      side,
+      'DiskLeftBehind',
+      mayBeNewer ? UNDECIDED_COPY : 'This copy is not needed, and can be deleted',
+    );
 }

@@ -37,14 +37,15 @@ export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string): P
   if ('reason' in result) throw new StepError(result);
   if (!(await confirm(ports, vm, result.allocation, readInput))) return;
   // A new ID per placement keeps the cleanup of an earlier one away from this disk. A VM that moves keeps its ID.
-  const { instanceId = randomUUID(), state = 'Reserved' } = vm.status.placement ?? {};
+  const { instanceId = randomUUID(), state = 'Reserved', adoptedBy } = vm.status.placement ?? {};
   const placedAt = new Date(ports.nowMs()).toISOString();
-  const placement = { ...result.allocation, instanceId, state, owner: ownerOf(vm), placedAt };
+  const placement = { ...result.allocation, instanceId, adoptedBy, state, owner: ownerOf(vm), placedAt };
   // With another UUID, cloud-init would replace the guest's host keys and run the user data again.
   const uuid = vm.spec.uuid ?? result.diskOwner?.uuid ?? vm.status.uuid;
   const mac = vm.spec.network.mac ?? result.diskOwner?.mac ?? vm.status.mac;
+  const diskAliases = result.diskOwner?.aliases ?? vm.status.diskAliases;
   const cleared = { proposedPlacement: undefined, nextPlacement: undefined };
-  await writeStatus(ports, vm, { ...vm.status, ...cleared, placement, uuid, mac });
+  await writeStatus(ports, vm, { ...vm.status, ...cleared, placement, uuid, mac, diskAliases });
   recordVmEvent(ports, vm, 'Normal', {
     reason: 'Placed',
     message: `Placed on node ${placement.node} of cluster ${placement.cluster}`,

@@ -11,8 +11,8 @@ import { mergePatch } from '../../kubernetes/patches.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { checkInputs, readUserData } from './inputs.ts';
 import { listOtherVms } from './inventory.ts';
-import { reportKeptDisk } from './kept-disk.ts';
-import { adoptTarget, createTarget, relay, releasePeer, reserveTarget } from './migration.ts';
+import { reportAbandonedDisks, reportKeptDisk } from './kept-disk.ts';
+import { adoptTarget, createTarget, relay, releasePeer, releaseStandby, reserveTarget } from './migration.ts';
 import type { VmPorts } from './ports.ts';
 import { StepError, type VmProvider } from './provider.ts';
 import { reserve, reserveChange } from './reserve.ts';
@@ -52,14 +52,16 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     createVmTarget: withProvider((provider, vm, instance) => createTarget(ports, provider, vm, instance)),
     relayVmMigration: withProvider(relay),
     adoptVmTarget: withProvider((_provider, vm) => adoptTarget(ports, vm)),
-    releaseVmPeer: withProvider((provider, vm, instance) => releasePeer(ports, provider, vm, instance)),
+    releaseVmPeer: withProvider((provider, vm, instance) =>
+      (instance.standby ? releaseStandby : releasePeer)(ports, provider, vm, instance),
+    ),
     async removeVmFinalizer({ vm }) {
       await setFinalizers(
         ports,
         vm,
         (vm.metadata.finalizers ?? []).filter((name) => name !== FINALIZER),
       );
-      if (isPlaced(vm)) reportKeptDisk(ports, vm, 'Abandoned');
+      if (isPlaced(vm)) reportAbandonedDisks(ports, vm);
     },
   };
 }

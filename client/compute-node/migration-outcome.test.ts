@@ -26,7 +26,7 @@ function outcomeOf(
   lastSeen?: Migration,
 ): CommandOutcome {
   const vm = withPlacement(computeNode('db', {}, { phase, power: POWER, migration: migrationRecord(move) }), {
-    node: 'n2',
+    node: move.phase === 'Failed' ? 'n1' : 'n2',
   });
   return migrationOutcome(vm, { name, uid: vm.metadata.uid, sequence: 1 }, lastSeen);
 }

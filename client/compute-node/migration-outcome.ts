@@ -33,8 +33,17 @@ export function migrationOutcome(
   if (hasMigrated) return bootOutcome(status);
   // A command can redirect a migration that waits.
   if (own.phase === 'Pending') return REPLACED;
-  return { failure: `${describeCause(own) || 'the move was given up'}. It is still on node ${own.sourceNode}` };
+  return { failure: `${describeCause(own) || 'the move was given up'}. ${describeLocation(own, status)}` };
 }
+
+/** A VM that keeps its claim stays on a failed target if its old node is gone. */
+const describeLocation = (
+  { sequence, sourceNode, targetNode }: Migration,
+  { placement, migration }: ComputeNodeStatus,
+): string =>
+  migration?.sequence === sequence && targetNode !== undefined && placement?.node === targetNode
+    ? `It cannot return to node ${sourceNode}, and stays on node ${targetNode}`
+    : `It is still on node ${sourceNode}`;
 
 const isCommitted = ({ phase }: Migration): boolean => phase === 'Accepted' || phase === 'Completed';
 

@@ -10,10 +10,12 @@ const ACTIVITIES: Record<MigrationPhase, (migration: Migration) => string> = {
   Pending: () => '',
   Preparing: ({ targetNode }) => `starting a pod on node ${targetNode}`,
   Copying: describeCopy,
-  Switching: ({ mode }) =>
-    ({ Live: 'pausing the guest', Restart: 'shutting the guest down', Stopped: 'finishing the copy' })[
-      mode ?? 'Stopped'
-    ],
+  Switching: ({ mode, standby }) =>
+    standby !== undefined
+      ? 'replacing the pod, with the same claim'
+      : { Live: 'pausing the guest', Restart: 'shutting the guest down', Stopped: 'finishing the copy' }[
+          mode ?? 'Stopped'
+        ],
   Yielded: ({ targetNode }) => `waiting for node ${targetNode} to take over`,
   Accepted: ({ targetNode, sourceNode }) => `the VM is on node ${targetNode}; cleaning up node ${sourceNode}`,
   Completed: () => '',

@@ -1,5 +1,6 @@
 /** Translates a ComputeNode into the descriptions that its agent reads. */
 import type { Machine, Placement } from '../../crds/compute/allocation.ts';
+import { listAliases } from './disks/aliases.ts';
 import { usesExistingDisk } from './disks/disk.ts';
 import { allowedSizeGiB, importSizeGiB } from './disks/growth.ts';
 import type { Instance, PlacedVm, Vm } from './observation.ts';
@@ -26,7 +27,8 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
     // qemu cannot resize a disk that it is copying.
     growToGiB: status.activeCopy?.role === 'Source' ? undefined : allowedSizeGiB(vm, instance),
     requireDisk,
-    adoptedBy: usesExistingDisk(vm) ? instanceId : undefined,
+    adoptedBy: usesExistingDisk(vm) ? (placement.adoptedBy ?? instanceId) : undefined,
+    diskAliases: listAliases(vm, placement),
     dataDisks,
     readinessProbe,
     network: { mode, addressing, ports, mac: status.mac },

@@ -7,6 +7,9 @@ const NAMESPACE = new RegExp(`^${LABEL}$`);
 const NAME = new RegExp(`^${LABEL}(\\.${LABEL})*$`);
 const MAC = /^[0-9a-f][02468ace](:[0-9a-f]{2}){5}$/;
 const MAX_LENGTH = 63;
+const MAX_ALIAS_LENGTH = 253;
+/** The limit of `status.diskAliases` in the schema. */
+export const MAX_ALIASES = 8;
 
 /** Drops unknown fields. @throws Error that names the first invalid field. */
 export function parseDiskOwner(value: unknown): DiskOwner {
@@ -21,5 +24,13 @@ export function parseDiskOwner(value: unknown): DiskOwner {
     name: read('name', 'the name of a ComputeNode', (text) => NAME.test(text)),
     ...(fields.uuid !== undefined && { uuid: read('uuid', 'a lower case UUID', isUuid) }),
     ...(fields.mac !== undefined && { mac: read('mac', 'a lower case unicast MAC address', (text) => MAC.test(text)) }),
+    ...(fields.aliases !== undefined && { aliases: parseAliases(fields.aliases) }),
   };
+}
+
+function parseAliases(value: unknown): string[] {
+  const isName = (each: unknown): boolean =>
+    typeof each === 'string' && each.length <= MAX_ALIAS_LENGTH && NAME.test(each);
+  if (Array.isArray(value) && value.length <= MAX_ALIASES && value.every(isName)) return value;
+  throw new Error(`aliases must be a list of at most ${MAX_ALIASES} disk names`);
 }

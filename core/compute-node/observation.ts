@@ -19,6 +19,8 @@ export interface Instance {
   kind: 'instance';
   node: 'Ready' | 'NotReady' | 'Missing';
   isCordoned?: boolean;
+  /** An autoscaler is about to delete the node. That counts as a cordon too. */
+  isBeingRemoved?: boolean;
   /** The node is gone, or is not ready and has the out-of-service taint. */
   isFenced?: boolean;
   /** True if there are other nodes for VMs, and none has the CPU of this one. */
@@ -38,6 +40,8 @@ export interface Instance {
   change?: Allocation | Cause;
   /** The observation of `status.migration.peer`. */
   peer?: Instance;
+  /** The node of `status.migration.standby`. */
+  standby?: Pick<Instance, 'node' | 'isCordoned' | 'isBeingRemoved'>;
   backups?: VmBackups;
 }
 
@@ -100,4 +104,6 @@ export const isPodOfOtherVm = ({ metadata }: Pod, vm: ComputeNode): boolean => {
 
 /** A VM has two during a migration. */
 export const listInstanceIds = ({ status }: ComputeNode): string[] =>
-  [status?.placement, status?.migration?.peer].flatMap((placement) => placement?.instanceId ?? []);
+  [status?.placement, status?.migration?.peer, status?.migration?.standby].flatMap(
+    (placement) => placement?.instanceId ?? [],
+  );

@@ -14,6 +14,8 @@ import { importedSizeGiB } from './disks/growth.ts';
 import { recordChange } from './machine-change.ts';
 import { countsAsFailure } from './migration/abort.ts';
 import { advanceMigration } from './migration/advance.ts';
+import { advanceReattachment } from './migration/reattach.ts';
+import { isReattaching } from './migration/record.ts';
 import { type InitializedStatus, type Instance, isPlaced, type Vm, type VmObservation } from './observation.ts';
 import { summarize, toOpenStackStatus } from './phase.ts';
 import { applyObservation, applySpec } from './power.ts';
@@ -109,7 +111,7 @@ const addFailedNode = ({ failedNodes = [] }: InitializedStatus, node: string): s
 function recordMigration(vm: Vm, observation: VmObservation, options: PlanOptions): InitializedStatus {
   if (!isPlaced(vm) || isCopy(vm) || observation.kind !== 'instance') return vm.status;
   const { status } = vm;
-  const migration = advanceMigration(vm, observation, options);
+  const migration = (isReattaching(vm) ? advanceReattachment : advanceMigration)(vm, observation, options);
   const hasFailed =
     migration?.phase === 'Refused' && status.migration?.phase !== 'Refused' && countsAsFailure(migration);
   const failedNodes = hasFailed

@@ -5,6 +5,7 @@ import { isHeldByCopy } from './backup/active-copy.ts';
 import { isNodeLocal } from './disks/disk.ts';
 import { findTerminatingClaim } from './disks/protection.ts';
 import { isPodOutdated, needsSameAddress } from './machine-change.ts';
+import { isReattaching } from './migration/record.ts';
 import { deliveredSequence, type Instance, isPoweredOff, type PlacedVm } from './observation.ts';
 import { hasOutdatedAgent, hasOutdatedQemu } from './pod-updates.ts';
 import { awaitsRecovery } from './recovery.ts';
@@ -34,6 +35,8 @@ const REPLACE_RULES: readonly ReplaceRule[] = [
     when: ({ vm, instance }) => isChangingNode(vm) && isOff(instance),
     replace: true,
   },
+  // The autoscaler would delete the node between the two pods.
+  { name: 'the node is being removed', when: ({ instance }) => instance.isBeingRemoved === true, replace: false },
   {
     name: 'a restart upgrades a member of a Release',
     when: ({ vm, pod, instance }) =>
@@ -98,4 +101,7 @@ export const wantsOtherNode = ({ spec, status: { placement } }: PlacedVm): boole
 
 /** A VM on a claim follows `nodeName` without a copy. A migration that has no second pod must not keep it on a dead node. */
 export const isChangingNode = (vm: PlacedVm): boolean =>
-  wantsOtherNode(vm) && !isNodeLocal(vm, vm.status.placement) && vm.status.migration?.peer === undefined;
+  wantsOtherNode(vm) &&
+  !isNodeLocal(vm, vm.status.placement) &&
+  vm.status.migration?.peer === undefined &&
+  !isReattaching(vm);

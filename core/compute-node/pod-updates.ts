@@ -7,7 +7,7 @@ import { canonicalJson } from '../util/canonical-json.ts';
 import { toDefinition } from './definition.ts';
 import { findTerminatingClaim } from './disks/protection.ts';
 import { isPodOfPlacement } from './machine-change.ts';
-import { findMigrationBlocker, migratesOnCordon } from './migration/eligibility.ts';
+import { cordonPolicyOf, findMigrationBlocker } from './migration/eligibility.ts';
 import { activeMigration } from './migration/record.ts';
 import { requestFor } from './migration/requests.ts';
 import {
@@ -54,7 +54,7 @@ export function withInitialMetadata(vm: Vm, pod: Pod, { agentImage, vmImage }: N
 /** Sets the power request, the definition and the labels. This also repairs edits by others. */
 export function metadataPatch(
   vm: PlacedVm,
-  instance: Pick<Instance, 'pod' | 'agent' | 'claims' | 'peer' | 'backups'>,
+  instance: Pick<Instance, 'pod' | 'agent' | 'claims' | 'isBeingRemoved' | 'peer' | 'backups'>,
 ): PodPatch | undefined {
   const { pod, agent } = instance;
   // A guest that started during an upgrade would be shut down again by the kubelet.
@@ -63,7 +63,8 @@ export function metadataPatch(
   const staysOff = agent?.state === 'stopped' && agent.sequence === vm.status.power.sequence;
   // A drain must not take the pod that a migration or a backup needs to read the disk.
   const mayMigrate =
-    activeMigration(vm) !== undefined || (migratesOnCordon(vm) && findMigrationBlocker(vm) === undefined);
+    activeMigration(vm) !== undefined ||
+    (cordonPolicyOf(vm, instance) !== 'Stay' && findMigrationBlocker(vm) === undefined);
   const isEvictable =
     staysOff && !mayMigrate && !vm.status.activeCopy && findTerminatingClaim(vm, instance) === undefined;
   // After the restore of an older status, the pod may have no room or no volumes for the placement's machine.

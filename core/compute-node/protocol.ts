@@ -28,6 +28,8 @@ export interface VmDefinition {
   growToGiB?: number;
   /** The instance ID, if the disk existed before this VM. A power state that another VM left with the disk is discarded. */
   adoptedBy?: string;
+  /** For `DiskOwner.aliases`. */
+  diskAliases?: string[];
   /** Absent if the disk decides. */
   firmware?: Firmware;
   dataDisks?: DataDisk[];
@@ -136,6 +138,8 @@ export interface DiskOwner {
   name: string;
   uuid?: string;
   mac?: string;
+  /** The names in `spec.root.disk` of the disks that this one replaces. */
+  aliases?: string[];
 }
 
 /** A directory of `DISK_ROOT` that has a root disk. */

@@ -1,7 +1,7 @@
 /** When a pod that has ended or is lost gets replaced. */
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isReplacingReceiver } from './migration/peer.ts';
-import { activeMigration } from './migration/record.ts';
+import { activeMigration, isReattaching } from './migration/record.ts';
 import type { Vm } from './observation.ts';
 
 /** A pod that has ended is kept until this age, so that a kubelet that rejects every pod causes no hot loop. */
@@ -14,7 +14,7 @@ export const isTooYoungToReplace = ({ metadata }: Pod, nowMs: number): boolean =
 export function awaitsRecovery(vm: Vm): boolean {
   const { bootCount, power } = vm.status;
   const isNeededForMigration =
-    isReplacingReceiver(vm) || (activeMigration(vm) !== undefined && power.state === 'Stopped');
+    isReplacingReceiver(vm) || isReattaching(vm) || (activeMigration(vm) !== undefined && power.state === 'Stopped');
   return (
     vm.spec.recoveryPolicy === 'Manual' &&
     bootCount > 0 &&

@@ -9,7 +9,8 @@ import { listClaimPatches } from './disks/protection.ts';
 import { isPodOutdated, needsReservation } from './machine-change.ts';
 import { awaitsRollBack } from './migration/advance.ts';
 import { isAlive, isReceiver, isReplacingReceiver } from './migration/peer.ts';
-import { activeMigration, isUndecided } from './migration/record.ts';
+import { isDetached, isDetaching, nextStandbyStep } from './migration/reattach.ts';
+import { activeMigration, isUndecided, keepsClaim } from './migration/record.ts';
 import { isHeldByCordon, MIGRATION_STEPS, needsTarget, nextReleaseStep, nextTransferStep } from './migration/steps.ts';
 import { ABANDON_ANNOTATION, FINALIZER, RESTORE_ANNOTATION } from './names.ts';
 import {
@@ -54,12 +55,13 @@ export function nextStep(vm: Vm, observation: VmObservation, nowMs: number): Ste
 
 function nextInstanceStep(vm: PlacedVm, instance: Instance, nowMs: number): Step | undefined {
   const { pod, peer } = instance;
-  if (isUndecided(vm.status.migration)) return nextTransferStep(vm, instance, nowMs);
+  if (isDetaching(vm)) return isDetached(vm, instance) ? 'adoptVmTarget' : nextRemovalStep(vm, instance, true, nowMs);
+  if (isUndecided(vm.status.migration) && !keepsClaim(vm)) return nextTransferStep(vm, instance, nowMs);
   const isLeaving = isTerminating(vm) || vm.status.placement.state === 'Releasing';
   const isSettled = !isLeaving && (pod === undefined || isAlive(pod));
   // The upkeep comes last, because a step that keeps failing blocks those after it.
   if (isSettled) return nextSetupStep(vm, instance) ?? nextReleaseStep(peer) ?? nextUpkeepStep(vm, instance);
-  return nextRemovalStep(vm, instance, isLeaving, nowMs) ?? nextReleaseStep(peer);
+  return nextRemovalStep(vm, instance, isLeaving, nowMs) ?? nextReleaseStep(peer) ?? nextStandbyStep(vm);
 }
 
 function nextRemovalStep(vm: PlacedVm, instance: Instance, isLeaving: boolean, nowMs: number): Step | undefined {
@@ -162,7 +164,8 @@ function nextUpkeepStep(vm: PlacedVm, instance: Instance): Step | undefined {
   const lacksBudget = instance.pod !== undefined && instance.lacksBudget === true;
   if (lacksBudget || listClaimPatches(vm, instance).length > 0) return 'protectVm';
   if (needsTarget(vm, instance)) return 'placeVmTarget';
-  return claimExpansion(vm, instance) && 'expandVmClaim';
+  // The claims have the mark of this instance by now, so the release of the standby leaves them protected.
+  return nextStandbyStep(vm) ?? (claimExpansion(vm, instance) && 'expandVmClaim');
 }
 
 /** The UID of the rebuilt cluster, once a user has confirmed it. The old cluster might still run the VM. */

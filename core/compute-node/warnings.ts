@@ -2,6 +2,7 @@
 import type { Condition } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
+import { isNodeLocal } from './disks/disk.ts';
 import { explainSize } from './disks/growth.ts';
 import { findTerminatingClaim } from './disks/protection.ts';
 import { listChangedFields } from './machine-change.ts';
@@ -27,7 +28,7 @@ const OF_INSTANCE: Record<string, (vm: PlacedVm, instance: Instance) => Cause | 
   DrainBlocked: explainBlockedDrain,
 };
 
-const OF_LEFTOVERS: Record<string, (leftovers: Leftovers) => Cause | undefined> = {
+const OF_LEFTOVERS: Record<string, (leftovers: Leftovers, vm: Vm) => Cause | undefined> = {
   RetainedDiskExists: explainRetainedDisks,
   DuplicatePod: explainDuplicatePods,
 };
@@ -47,7 +48,7 @@ export function listWarnings(vm: Vm, observation: VmObservation): (Condition | u
     return observation.kind === 'instance' ? toCondition(type, explain(vm, observation)) : stored(type);
   });
   const ofLeftovers = Object.entries(OF_LEFTOVERS).map(([type, explain]) =>
-    leftovers === undefined ? stored(type) : toCondition(type, explain(leftovers)),
+    leftovers === undefined ? stored(type) : toCondition(type, explain(leftovers, vm)),
   );
   return [...ofInstance, ...ofLeftovers];
 }
@@ -71,21 +72,36 @@ function explainBlockedChange(vm: PlacedVm, { change }: Instance): Cause | undef
 
 function explainRisk(vm: PlacedVm, instance: Instance): Cause | undefined {
   const claim = findTerminatingClaim(vm, instance);
-  if (claim === undefined) return undefined;
+  if (claim === undefined) return explainNodeRemoval(vm, instance);
   return {
     reason: 'ClaimTerminating',
     message: `PersistentVolumeClaim ${claim.name} is being deleted, and goes when the VM's pod does. To save its data, set persistentVolumeReclaimPolicy: Retain on its PersistentVolume now`,
   };
 }
 
+function explainNodeRemoval(vm: PlacedVm, instance: Instance): Cause | undefined {
+  if (!instance.isBeingRemoved || !isNodeLocal(vm, vm.status.placement)) return undefined;
+  const blocked = explainBlockedDrain(vm, instance);
+  if (blocked === undefined || blocked.reason === 'NoDisk' || HARMLESS_REASONS.has(blocked.reason)) return undefined;
+  return {
+    reason: 'NodeBeingRemoved',
+    message: `An autoscaler is about to delete the node, and the root disk will be lost with it. Move or back up the VM now. ${blocked.message}`,
+  };
+}
+
 const listNames = (names: string[]): string =>
   names.slice(0, MAX_NAMES).join(', ') + (names.length > MAX_NAMES ? ' and more' : '');
 
-function explainRetainedDisks({ disks }: Leftovers): Cause | undefined {
+function explainRetainedDisks({ disks }: Leftovers, { spec }: Vm): Cause | undefined {
   if (disks.length === 0) return undefined;
+  if (spec.root.disk !== undefined)
+    return {
+      reason: 'DiskAmbiguous',
+      message: `The name in spec.root.disk also finds ${listNames(disks)}, which this VM does not use. Check which disk has the right data, and delete the other`,
+    };
   return {
     reason: 'DiskNotUsed',
-    message: `This VM has a new disk, but an earlier VM of its name left ${listNames(disks)}. To use that data, create the VM again with spec.root.disk`,
+    message: `This VM does not use ${listNames(disks)}, which it or an earlier VM of its name left. To use that data, create a VM with spec.root.disk`,
   };
 }
 

@@ -12,7 +12,11 @@ const specSchema = z.object({
       'A `Retained` disk is ready for `spec.root.disk` of a ComputeNode in this namespace. An `Orphaned` one is not.',
     ),
   reason: name.optional().describe('Why the disk is orphaned: `UsedByPod`, `NoOwner` or `NamespaceGone`.'),
-  message: z.string().max(4096).optional().describe('What is wrong, and what to do about it.'),
+  message: z
+    .string()
+    .max(4096)
+    .optional()
+    .describe('What is wrong and what to do about it, or the earlier names of the disk.'),
   lastUsedBy: z
     .object({
       namespace: name.describe('Its namespace. Only VMs of that namespace can use the disk.'),

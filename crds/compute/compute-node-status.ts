@@ -114,6 +114,11 @@ export const computeNodeStatusSchema = z
       .optional()
       .describe('A placement that is being checked against concurrent ones.'),
     migration: migrationSchema.optional().describe('The latest move to another node.'),
+    diskAliases: z
+      .array(name)
+      .max(8)
+      .optional()
+      .describe('The earlier names that an existing root disk had when this VM took it. They still find the disk.'),
     activeCopy: activeCopySchema
       .optional()
       .describe('The backup or restore that is under way. Others, and moves, wait for it.'),

@@ -127,7 +127,11 @@ export const computeNodeSpecSchema = withRules(
         'The network interface. Immutable, except that with DHCP `mode` can change between `Bridge` and `Nat`. That applies at the next start or restart.',
       ),
     ...immutableFields,
-    migration: migrationPolicySchema.optional().describe('When the VM moves to another node by itself.'),
+    migration: migrationPolicySchema
+      .optional()
+      .describe(
+        'When the VM moves to another node by itself. If absent, it leaves only a node that an autoscaler is about to delete, with a reboot if necessary.',
+      ),
     placement: placementSchema
       .optional()
       .describe(

@@ -27,7 +27,7 @@ export const rootSchema = withRules(
     disk: dnsName
       .optional()
       .describe(
-        'A disk of this namespace from `holdfast get disks`, to use instead of a new one. It is kept when the VM is deleted. Immutable.',
+        'A disk of this namespace from `holdfast get disks`, to use instead of a new one. The name stays valid when the VM moves. The disk is kept when the VM is deleted. Immutable.',
       ),
     claimName: dnsName
       .optional()

@@ -12,7 +12,7 @@ export const migrationPolicySchema = z.object({
     .enum(['Stay', 'Live', 'LiveOrRestart'])
     .default('Stay')
     .describe(
-      'What happens when the node is cordoned, as by `kubectl drain`. `Live` moves the VM only without a reboot. `LiveOrRestart` reboots it once if it cannot move live.',
+      'What happens when the node is cordoned, as by `kubectl drain`, or an autoscaler is about to delete it. `Live` moves the VM only without a reboot. `LiveOrRestart` reboots it once if it cannot move live.',
     ),
 });
 
@@ -60,6 +60,11 @@ export const migrationSchema = z.object({
   peer: placementSchema
     .optional()
     .describe('The target, or from `Accepted` on the source. It holds its resources until its pod and disk are gone.'),
+  standby: placementSchema
+    .optional()
+    .describe(
+      'In place of `peer` for a VM with `root.claimName`: what is reserved on the other node, which has no pod.',
+    ),
   power: z
     .object({
       state: z.enum(['Running', 'Stopped']).describe('`Running` or `Stopped`.'),
@@ -67,11 +72,13 @@ export const migrationSchema = z.object({
     })
     .optional()
     .describe('The power request that both pods keep until the move is decided. A later request aborts the move.'),
+  removedDisk: name.optional().describe('The copy of the root disk that a move deleted last.'),
   isForced: z.boolean().optional().describe('True if the source may take its disk back from a target that is fenced.'),
   failures: count.optional().describe('The moves that have failed since the node was cordoned.'),
   lastCommandAt: timestamp.optional().describe('Time of the latest command. Earlier commands are not applied again.'),
 });
 
+export type CordonPolicy = z.infer<typeof migrationPolicySchema>['onCordon'];
 export type Migration = z.infer<typeof migrationSchema>;
 export type MigrationPhase = Migration['phase'];
 export type MigrationMode = NonNullable<Migration['mode']>;

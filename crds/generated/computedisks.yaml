@@ -77,7 +77,7 @@ spec:
                   type: string
                   maxLength: 253
                 message:
-                  description: What is wrong, and what to do about it.
+                  description: What is wrong and what to do about it, or the earlier names of the disk.
                   type: string
                   maxLength: 4096
                 lastUsedBy:

@@ -191,7 +191,7 @@ spec:
                           message: The name must contain only lower case letters, digits, - and dots.
                           reason: FieldValueInvalid
                     disk:
-                      description: A disk of this namespace from `holdfast get disks`, to use instead of a new one. It is kept when the VM is deleted. Immutable.
+                      description: A disk of this namespace from `holdfast get disks`, to use instead of a new one. The name stays valid when the VM moves. The disk is kept when the VM is deleted. Immutable.
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -613,12 +613,12 @@ spec:
                     type: string
                     maxLength: 255
                 migration:
-                  description: When the VM moves to another node by itself.
+                  description: When the VM moves to another node by itself. If absent, it leaves only a node that an autoscaler is about to delete, with a reboot if necessary.
                   type: object
                   properties:
                     onCordon:
                       default: Stay
-                      description: What happens when the node is cordoned, as by `kubectl drain`. `Live` moves the VM only without a reboot. `LiveOrRestart` reboots it once if it cannot move live.
+                      description: What happens when the node is cordoned, as by `kubectl drain`, or an autoscaler is about to delete it. `Live` moves the VM only without a reboot. `LiveOrRestart` reboots it once if it cannot move live.
                       type: string
                       enum:
                         - Stay
@@ -1239,6 +1239,10 @@ spec:
                       type: string
                       maxLength: 253
                       description: Identifies the disk and the objects that belong to this placement.
+                    adoptedBy:
+                      description: "After a move without a copy: the instance ID under which the VM first used its claim."
+                      type: string
+                      maxLength: 253
                     owner:
                       description: "`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk."
                       type: string
@@ -1993,6 +1997,229 @@ spec:
                           type: string
                           maxLength: 253
                           description: Identifies the disk and the objects that belong to this placement.
+                        adoptedBy:
+                          description: "After a move without a copy: the instance ID under which the VM first used its claim."
+                          type: string
+                          maxLength: 253
+                        owner:
+                          description: "`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk."
+                          type: string
+                          maxLength: 253
+                        state:
+                          type: string
+                          enum:
+                            - Reserved
+                            - Bound
+                            - Releasing
+                          description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                        placedAt:
+                          type: string
+                          maxLength: 64
+                          format: date-time
+                          description: Time of the decision.
+                    standby:
+                      description: "In place of `peer` for a VM with `root.claimName`: what is reserved on the other node, which has no pod."
+                      type: object
+                      required:
+                        - cluster
+                        - clusterUid
+                        - node
+                        - cpuMillis
+                        - memoryMiB
+                        - instanceId
+                        - state
+                        - placedAt
+                      properties:
+                        cluster:
+                          type: string
+                          maxLength: 253
+                          description: Name of the ComputeCluster, or `local`.
+                        clusterUid:
+                          type: string
+                          maxLength: 253
+                          description: UID of that cluster's `kube-system` namespace.
+                        node:
+                          type: string
+                          maxLength: 253
+                          description: Name of the node.
+                        numaNode:
+                          description: ID of the NUMA node, with policy SingleNode.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        pinnedCPUs:
+                          description: The host CPU of each vCPU, with `pinCPUs`.
+                          maxItems: 255
+                          type: array
+                          items:
+                            type: integer
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
+                        cpuMillis:
+                          type: integer
+                          description: Reserved host CPU in millicores, after overcommit.
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        memoryMiB:
+                          type: integer
+                          description: Reserved memory in MiB, including the overhead.
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        machine:
+                          description: The parts of the spec that need a new pod, as they were accepted.
+                          type: object
+                          required:
+                            - vcpus
+                            - memoryMiB
+                          properties:
+                            vcpus:
+                              type: integer
+                              description: Number of virtual CPUs.
+                              minimum: 1
+                              maximum: 255
+                              format: int32
+                            memoryMiB:
+                              type: integer
+                              description: Guest memory in MiB. The pod requests more, for qemu and the agent.
+                              minimum: 64
+                              maximum: 4194304
+                              format: int32
+                            networkMode:
+                              description: The network mode.
+                              type: string
+                              enum:
+                                - Bridge
+                                - User
+                                - Nat
+                                - Attached
+                            cpuModel:
+                              description: The CPU model.
+                              type: string
+                              maxLength: 253
+                            dataDisks:
+                              description: The data disks.
+                              maxItems: 8
+                              type: array
+                              items:
+                                type: object
+                                required:
+                                  - name
+                                  - claimName
+                                  - volumeMode
+                                properties:
+                                  name:
+                                    type: string
+                                    maxLength: 253
+                                    description: The serial number of the disk.
+                                  claimName:
+                                    type: string
+                                    maxLength: 253
+                                    description: Name of its PersistentVolumeClaim.
+                                  volumeMode:
+                                    type: string
+                                    enum:
+                                      - Filesystem
+                                      - Block
+                                    description: The volume mode of the claim.
+                                  sizeMiB:
+                                    description: The size of the disk file, if the claim has none yet.
+                                    type: integer
+                                    minimum: 0
+                                    maximum: 2147483647
+                                    format: int32
+                            readinessProbe:
+                              description: The readiness probe of the guest.
+                              type: object
+                              properties:
+                                tcpSocket:
+                                  description: Succeeds if the guest accepts a connection.
+                                  type: object
+                                  required:
+                                    - port
+                                  properties:
+                                    port:
+                                      type: integer
+                                      x-kubernetes-validations:
+                                        - rule: self < 29700 || self > 29800
+                                          message: Ports 29700 to 29800 are reserved for the VM agent.
+                                          reason: FieldValueInvalid
+                                      description: Port in the guest. It need not be in `network.ports`.
+                                      minimum: 1
+                                      maximum: 65535
+                                      format: int32
+                                httpGet:
+                                  description: Succeeds if the guest answers with a status from 200 to 399.
+                                  type: object
+                                  required:
+                                    - port
+                                  properties:
+                                    port:
+                                      type: integer
+                                      x-kubernetes-validations:
+                                        - rule: self < 29700 || self > 29800
+                                          message: Ports 29700 to 29800 are reserved for the VM agent.
+                                          reason: FieldValueInvalid
+                                      description: Port in the guest. It need not be in `network.ports`.
+                                      minimum: 1
+                                      maximum: 65535
+                                      format: int32
+                                    path:
+                                      default: /
+                                      description: Path of the request.
+                                      type: string
+                                      maxLength: 512
+                                      x-kubernetes-validations:
+                                        - rule: self.matches(r'^/[!-~]*$')
+                                          message: The path must start with / and contain no spaces.
+                                          reason: FieldValueInvalid
+                                    scheme:
+                                      default: HTTP
+                                      description: With `HTTPS`, the certificate is not verified.
+                                      type: string
+                                      enum:
+                                        - HTTP
+                                        - HTTPS
+                                periodSeconds:
+                                  default: 5
+                                  description: Time between two probes.
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 3600
+                                  format: int32
+                                timeoutSeconds:
+                                  default: 3
+                                  description: How long a probe may take.
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 60
+                                  format: int32
+                                failureThreshold:
+                                  default: 3
+                                  description: Consecutive failures that make the VM not ready.
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 100
+                                  format: int32
+                        diskId:
+                          description: The directory of the root disk, if that is an existing node-local disk.
+                          type: string
+                          maxLength: 253
+                        claimName:
+                          description: The claim of the root disk, if that is an existing claim.
+                          type: string
+                          maxLength: 253
+                        instanceId:
+                          type: string
+                          maxLength: 253
+                          description: Identifies the disk and the objects that belong to this placement.
+                        adoptedBy:
+                          description: "After a move without a copy: the instance ID under which the VM first used its claim."
+                          type: string
+                          maxLength: 253
                         owner:
                           description: "`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk."
                           type: string
@@ -2028,6 +2255,10 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                           format: int32
+                    removedDisk:
+                      description: The copy of the root disk that a move deleted last.
+                      type: string
+                      maxLength: 253
                     isForced:
                       description: True if the source may take its disk back from a target that is fenced.
                       type: boolean
@@ -2042,6 +2273,13 @@ spec:
                       type: string
                       maxLength: 64
                       format: date-time
+                diskAliases:
+                  description: The earlier names that an existing root disk had when this VM took it. They still find the disk.
+                  maxItems: 8
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 253
                 activeCopy:
                   description: The backup or restore that is under way. Others, and moves, wait for it.
                   type: object

@@ -44,7 +44,10 @@ export class VmChanges {
       if (change.kind === 'deleted') this.#listeners.emit(TOPIC, { kind: 'inventory' });
     });
     // A migration that ends frees a turn, and the resources of its other side.
-    this.#followInventory(computeNodes, ({ status }) => status?.migration?.peer && isUndecided(status.migration));
+    this.#followInventory(
+      computeNodes,
+      ({ status }) => (status?.migration?.peer ?? status?.migration?.standby) && isUndecided(status?.migration),
+    );
     this.#followInventory(computeClusters, ({ metadata }) => [metadata.generation, metadata.labels]);
   }
 

@@ -1,5 +1,5 @@
 /** What the controller watches in one cluster that runs VMs. */
-import { INSTANCE_LABEL, NAME_LABEL, OUT_OF_SERVICE_TAINT } from '../../../core/compute-node/names.ts';
+import { INSTANCE_LABEL, NAME_LABEL, OUT_OF_SERVICE_TAINT, REMOVAL_TAINTS } from '../../../core/compute-node/names.ts';
 import type { FailedNodeAgent } from '../../../core/compute-node/node-failure.ts';
 import type { Instance } from '../../../core/compute-node/observation.ts';
 import { allocatableOf } from '../../../core/compute-node/placement/requests.ts';
@@ -37,13 +37,16 @@ export class ClusterCache {
     return this.nodes.isFresh() && this.pods.isFresh();
   }
 
-  describeNode(name: string): Pick<Instance, 'node' | 'isCordoned' | 'isFenced' | 'hasUniqueCpu' | 'kubeletVersion'> {
+  describeNode(
+    name: string,
+  ): Pick<Instance, 'node' | 'isCordoned' | 'isBeingRemoved' | 'isFenced' | 'hasUniqueCpu' | 'kubeletVersion'> {
     const node = this.nodes.get({ name });
     if (node === undefined) return { node: 'Missing', isFenced: true };
     const isReady = isNodeReady(node);
     return {
       node: isReady ? 'Ready' : 'NotReady',
-      isCordoned: node.spec?.unschedulable,
+      isCordoned: isCordoned(node),
+      isBeingRemoved: isBeingRemoved(node),
       isFenced: !isReady && node.spec?.taints?.some(({ key }) => key === OUT_OF_SERVICE_TAINT),
       hasUniqueCpu: this.#hasUniqueCpu(name),
       kubeletVersion: node.status?.nodeInfo?.kubeletVersion,
@@ -92,12 +95,12 @@ export class ClusterCache {
         otherPods.memoryMiB += requests.memoryMiB;
         otherPods.pods += requests.pods;
       }
-      const { taints = [], unschedulable = false } = node.spec ?? {};
+      const { taints = [] } = node.spec ?? {};
       return {
         name,
         labels,
         taints,
-        isSchedulable: isNodeReady(node) && !unschedulable,
+        isSchedulable: isNodeReady(node) && !isCordoned(node),
         allocatable: allocatableOf(node),
         otherPods,
         numaNodes: runtime.numaNodes,
@@ -109,6 +112,11 @@ export class ClusterCache {
     });
   }
 }
+
+const isBeingRemoved = ({ spec }: Node): boolean =>
+  spec?.taints?.some(({ key }) => REMOVAL_TAINTS.includes(key)) === true;
+
+const isCordoned = (node: Node): boolean => node.spec?.unschedulable === true || isBeingRemoved(node);
 
 function trimNode({ metadata: { name, uid, resourceVersion, labels }, spec, status }: Node): Node {
   const conditions = status?.conditions?.filter(({ type }) => type === 'Ready');

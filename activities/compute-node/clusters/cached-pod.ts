@@ -5,17 +5,19 @@ import { NAME_LABEL, NODE_AGENT_LABEL, SYSTEM_NAMESPACE } from '../../../core/co
 import type { FailedNodeAgent } from '../../../core/compute-node/node-failure.ts';
 import { podRequests } from '../../../core/compute-node/placement/requests.ts';
 import type { Resources } from '../../../core/compute-node/placement/types.ts';
-import type { NodeRuntime } from '../../../core/compute-node/protocol.ts';
+import type { LocalDisk, NodeRuntime } from '../../../core/compute-node/protocol.ts';
 import { REPOSITORY_LABEL } from '../../../core/compute-node/restic/protocol.ts';
 import { isTerminal } from '../../../core/pods/predicates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { readFailedNodeAgent, readNodeRuntime } from '../qemu/reports.ts';
+import { readFailedNodeAgent, readNodeRuntime, readReportedDisks } from '../qemu/reports.ts';
 
 /** The added fields are computed once per version of the pod. */
 export interface CachedPod extends Pod {
   requests?: Resources;
   runtime?: NodeRuntime;
   failedNodeAgent?: FailedNodeAgent;
+  /** From the last report of a node agent that is not ready. */
+  offlineDisks?: LocalDisk[];
   mountedDisks?: string[];
 }
 
@@ -28,12 +30,14 @@ export function trimPod(pod: CachedPod): CachedPod {
   if ((labels[NAME_LABEL] ?? labels[BACKUP_LABEL] ?? labels[REPOSITORY_LABEL]) !== undefined)
     return { ...pod, requests, mountedDisks };
   const isNodeAgent = namespace === SYSTEM_NAMESPACE && labels[NODE_AGENT_LABEL] === 'true';
+  const runtime = isNodeAgent ? readNodeRuntime(pod) : undefined;
   return {
     metadata: { name, namespace, uid, resourceVersion },
     spec: { nodeName: pod.spec.nodeName, containers: [] },
     requests,
     mountedDisks,
-    runtime: isNodeAgent ? readNodeRuntime(pod) : undefined,
+    runtime,
+    offlineDisks: isNodeAgent && runtime === undefined ? readReportedDisks(pod) : undefined,
     failedNodeAgent: isNodeAgent ? readFailedNodeAgent(pod) : undefined,
   };
 }

@@ -24,6 +24,7 @@ const ownerKey = ({ namespace, name }: Partial<DiskOwner>): string => `${namespa
 export const POD_DISK_INDEXES = {
   mountedDisk: ({ mountedDisks = [] }: CachedPod): string[] => mountedDisks,
   localDisk: (pod: CachedPod): string[] => localDisksOf(pod).map(({ name }) => name),
+  diskName: (pod: CachedPod): string[] => [...new Set(reportedDisksOf(pod).flatMap(namesOf))],
   diskOwner: (pod: CachedPod): string[] => [...new Set(ownerKeys(localDisksOf(pod)))],
 };
 
@@ -34,6 +35,7 @@ export class StorageCache implements ClusterStorage {
       usedBy: ({ metadata }) => [metadata.labels?.[USED_BY_LABEL] ?? []].flat(),
       backup: ({ metadata: { namespace, labels } }) =>
         labels?.[BACKUP_LABEL] ? [`${namespace}/${labels[BACKUP_LABEL]}`] : [],
+      diskName: (claim) => managedDisksOf(claim).flatMap(namesOf),
       diskOwner: (claim) => ownerKeys(managedDisksOf(claim)),
     },
   });
@@ -81,6 +83,15 @@ export class StorageCache implements ClusterStorage {
       .filter(({ name }) => name === id);
   }
 
+  findDisks(name: string): Disk[] {
+    const local = this.#pods
+      .byIndex('diskName', name)
+      .flatMap(reportedDisksOf)
+      .filter(({ node, isOffline }) => !isOffline || this.#pods.byIndex('runtime', node).length === 0);
+    const onClaims = this.claims.byIndex('diskName', name).flatMap(managedDisksOf);
+    return [...local, ...onClaims].filter((disk) => namesOf(disk).includes(name));
+  }
+
   podsUsing(disk: DiskRef): readonly Pod[] {
     return this.#pods.byIndex('mountedDisk', diskKey(disk));
   }
@@ -106,8 +117,18 @@ const ownerKeys = (disks: Disk[]): string[] =>
   disks.flatMap(({ owner }) => (owner === undefined ? [] : ownerKey(owner)));
 
 /** The name is the ID, which stays the same when another VM takes the disk. */
-const localDisksOf = ({ spec, runtime }: CachedPod): LocalDisk[] =>
-  (runtime?.disks ?? []).map(({ id, owner }) => ({ name: id, diskId: id, node: spec.nodeName ?? '', owner }));
+const reportedDisksOf = ({ spec, runtime, offlineDisks }: CachedPod): LocalDisk[] =>
+  (runtime?.disks ?? offlineDisks ?? []).map(({ id, owner }) => ({
+    name: id,
+    diskId: id,
+    node: spec.nodeName ?? '',
+    owner,
+    isOffline: runtime === undefined,
+  }));
+
+const localDisksOf = (pod: CachedPod): LocalDisk[] => (pod.runtime === undefined ? [] : reportedDisksOf(pod));
+
+const namesOf = ({ name, owner }: Disk): string[] => [...new Set([name, ...(owner?.aliases ?? [])])];
 
 const isManaged = ({ metadata: { labels = {} } }: PersistentVolumeClaim): boolean =>
   labels[NAME_LABEL] !== undefined && labels[INSTANCE_LABEL] !== undefined;

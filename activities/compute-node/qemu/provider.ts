@@ -2,6 +2,8 @@
 import { toDefinition } from '../../../core/compute-node/definition.ts';
 import { upcomingPlacement } from '../../../core/compute-node/machine-change.ts';
 import { asPeer } from '../../../core/compute-node/migration/peer.ts';
+import { asStandby } from '../../../core/compute-node/migration/reattach.ts';
+import { bypassesScheduler } from '../../../core/compute-node/migration/steps.ts';
 import { USER_DATA_KEY } from '../../../core/compute-node/names.ts';
 import type { Instance, PlacedVm, StoredVm } from '../../../core/compute-node/observation.ts';
 import type { ClusterStorage } from '../../../core/compute-node/placement/types.ts';
@@ -68,10 +70,12 @@ export class QemuProvider implements VmProvider {
 
   #toInstance(vm: StoredVm, pod: Pod | undefined): Instance {
     const { node } = vm.status.placement;
+    const standby = vm.status.migration?.standby;
     const { budgets } = this.#cache;
     return {
       kind: 'instance',
       ...this.#cache.describeNode(node),
+      standby: standby && this.#cache.describeNode(standby.node),
       runtime: this.#cache.runtimeOf(node),
       failedNodeAgent: this.#cache.failedAgentOf(node),
       pod,
@@ -87,11 +91,17 @@ export class QemuProvider implements VmProvider {
     await prepareNamespace(this.#client, vm.metadata.namespace ?? '');
     // The copy outlives the pod, so the user's Secret is needed only once.
     if ((await findObject(this.#client, secrets, instanceMetadata(vm))) === undefined)
-      await ensure(this.#client, secrets, renderSecret(vm, await readUserData()));
+      await ensure(this.#client, secrets, renderSecret(vm, await this.#inheritUserData(asStandby(vm), readUserData)));
     await this.#disks.prepare(vm);
     await ensure(this.#client, podDisruptionBudgets, renderDisruptionBudget(vm));
     const placement = upcomingPlacement(vm);
-    const input = { vm, placement, runtime, definition: toDefinition(vm, placement, instance) };
+    const input = {
+      vm,
+      placement,
+      runtime,
+      definition: toDefinition(vm, placement, instance),
+      bypassesScheduler: bypassesScheduler(vm, instance),
+    };
     await withLimitRanges(this.#client, vm.metadata.namespace ?? '', (limitRanges) =>
       ensure(this.#client, pods, withInitialMetadata(vm, renderVmPod({ ...input, limitRanges }), runtime)),
     );
@@ -104,12 +114,17 @@ export class QemuProvider implements VmProvider {
     readUserData: () => Promise<Buffer | undefined>,
   ): Promise<void> {
     if (target.status.placement.state === 'Reserved') await this.#disks.prepareTarget(source, target);
-    await this.create(target, instance, async () => {
-      const secret = await findObject(this.#client, secrets, instanceMetadata(source));
-      if (secret === undefined) return readUserData();
-      const userData = secret.data?.[USER_DATA_KEY];
-      return userData === undefined ? undefined : Buffer.from(userData, 'base64');
-    });
+    await this.create(target, instance, () => this.#inheritUserData(source, readUserData));
+  }
+
+  async #inheritUserData(
+    source: PlacedVm | undefined,
+    readUserData: () => Promise<Buffer | undefined>,
+  ): Promise<Buffer | undefined> {
+    const secret = source && (await findObject(this.#client, secrets, instanceMetadata(source)));
+    if (secret === undefined) return readUserData();
+    const userData = secret.data?.[USER_DATA_KEY];
+    return userData === undefined ? undefined : Buffer.from(userData, 'base64');
   }
 
   async update(vm: PlacedVm, instance: Instance): Promise<void> {

@@ -113,6 +113,9 @@ export function readNodeRuntime(pod: Pod): NodeRuntime | undefined {
   return { ...report, agentImage, vmImage, imagePullSecrets: pullSecretsOf(pod) };
 }
 
+export const readReportedDisks = (pod: Pod): NodeReport['disks'] =>
+  parseAnnotation(pod, NODE_REPORT_ANNOTATION, nodeReportSchema)?.disks;
+
 export function readFailedNodeAgent(pod: Pod): FailedNodeAgent | undefined {
   const [message, vmImage] = [nodeAgentFailure(pod), imageOf(pod, VM_CONTAINER)];
   if (message === undefined || vmImage === undefined) return undefined;

@@ -36,6 +36,7 @@ function describeDisk(unheld: UnheldDisk, isActive: (namespace: string) => boole
     metadata: { namespace: namespace ?? SYSTEM_NAMESPACE, name },
     spec: {
       state: problem === undefined ? 'Retained' : 'Orphaned',
+      ...(owner?.aliases && { message: `Its earlier names also find it: ${owner.aliases.join(', ')}.` }),
       ...problem,
       ...(owner && { lastUsedBy: { namespace: owner.namespace, name: owner.name } }),
       ...location,

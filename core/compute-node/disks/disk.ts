@@ -11,7 +11,12 @@ export type DiskRef =
   | { namespace: string; claimName: string; diskId?: undefined };
 
 /** A root disk that Holdfast created. `name` is what `spec.root.disk` takes. */
-export type Disk = { name: string; owner?: DiskOwner } & (
+export type Disk = {
+  name: string;
+  owner?: DiskOwner;
+  /** It is known only from the last report of a node agent that is not ready. */
+  isOffline?: boolean;
+} & (
   | { diskId: string; node: string; claimName?: undefined }
   | { namespace: string; claimName: string; diskId?: undefined }
 );
@@ -59,6 +64,8 @@ export function rootDiskOf({ metadata: { namespace = '', name }, spec }: Compute
   return { namespace, claimName: instanceName(name, instanceId) };
 }
 
+export const diskName = (disk: DiskRef): string => (disk.diskId === undefined ? disk.claimName : disk.diskId);
+
 export const isNodeLocal = (vm: ComputeNode, placement: Placement): boolean =>
   rootDiskOf(vm, placement).diskId !== undefined;
 
@@ -105,7 +112,7 @@ export function indexHolders(vms: readonly ComputeNode[]): FindHolder {
     const { placement, proposedPlacement: proposal } = vm.status ?? {};
     if (placement !== undefined && !isCopy(vm))
       for (const disk of listDisksOf(vm)) holders.set(keyOf(placement.clusterUid, disk), vm);
-    const peer = vm.status?.migration?.peer;
+    const peer = vm.status?.migration?.peer ?? vm.status?.migration?.standby;
     if (peer !== undefined && !isCopy(vm))
       for (const disk of [rootDiskOf(vm, peer), ...listDataDisks(vm, peer)])
         holders.set(keyOf(peer.clusterUid, disk), vm);

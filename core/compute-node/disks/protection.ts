@@ -4,6 +4,7 @@ import { canonicalJson } from '../../util/canonical-json.ts';
 import { DISK_OWNER_ANNOTATION, USED_BY_LABEL } from '../names.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import type { DiskOwner } from '../protocol.ts';
+import { listAliases } from './aliases.ts';
 import { type Claim, listDisksOf, rootDiskOf } from './disk.ts';
 
 export interface ClaimPatch {
@@ -15,12 +16,11 @@ export const listClaimNames = (vm: ComputeNode): string[] => [
   ...new Set(listDisksOf(vm).flatMap(({ claimName }) => claimName ?? [])),
 ];
 
-const toOwner = ({ metadata: { namespace = '', name }, status: { uuid, mac } }: PlacedVm): DiskOwner => ({
-  namespace,
-  name,
-  uuid,
-  mac,
-});
+function toOwner(vm: PlacedVm): DiskOwner {
+  const { namespace = '', name } = vm.metadata;
+  const { uuid, mac, placement } = vm.status;
+  return { namespace, name, uuid, mac, aliases: listAliases(vm, placement) };
+}
 
 /** The next VM on this disk takes its identity from the annotation. */
 export const rootClaimMarks = (vm: PlacedVm): Record<'labels' | 'annotations', Record<string, string>> => ({

@@ -37,6 +37,7 @@ const STORAGE: ClusterStorage = {
       requestMiB: 1080,
       ...CLAIMS[name],
     },
+  findDisks: () => [],
   findLocalDisks: (id) =>
     id === COPIED ? ['n1', 'n2'].map((node) => ({ node, owner: OWNER })) : [LOCAL.get(id) ?? []].flat(),
   podsUsing: ({ claimName }) =>

@@ -4,10 +4,12 @@ import type { Allocation, AttachedDisk } from '../../../crds/compute/allocation.
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { NodeSelectorTerm } from '../../../crds/kubernetes.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
+import { keepsClaim } from '../migration/record.ts';
 import { INSTANCE_LABEL } from '../names.ts';
 import type { ClusterInventory, NodeInventory } from '../placement/types.ts';
 import { isUuid } from '../pod/layout.ts';
 import { DISK_MISSING, type DiskOwner } from '../protocol.ts';
+import { chooseDisk, listNamedDisks, nameWithNode } from './aliases.ts';
 import { diskSizeFor } from './claim-size.ts';
 import {
   type Claim,
@@ -38,8 +40,8 @@ interface Context {
   cluster: ClusterInventory;
   /** Of the other ComputeNodes. */
   findHolder: FindHolder;
-  /** The VM gets a new root disk on any node, as the target of a migration does. */
-  copiesRoot?: boolean;
+  /** The target of a migration gets a new root disk on any node, unless the VM has `root.claimName`. */
+  isMigrating?: boolean;
 }
 
 export function resolveDisks(context: Context): ResolvedDisks | DiskRejection {
@@ -69,7 +71,7 @@ function resolveRoot(context: Context): RootResult {
   const { vm, cluster } = context;
   const placement = vm.status?.placement;
   if (placement === undefined) return resolveNewRoot(context);
-  if (context.copiesRoot) return { root: {}, found: [] };
+  if (context.isMigrating) return keepsClaim(vm) ? resolveNewRoot(context) : { root: {}, found: [] };
   const root = { diskId: placement.diskId, claimName: placement.claimName };
   const isSameCluster = placement.clusterUid === cluster.uid;
   const hasNoDiskYet = !vm.status?.bootCount && !usesExistingDisk(vm);
@@ -88,8 +90,22 @@ function resolveNewRoot(context: Context): RootResult {
   const { disk, claimName } = context.vm.spec.root;
   if (claimName !== undefined) return resolveRootClaim(context, 'spec.root.claimName', claimName);
   if (disk === undefined) return { root: {}, found: [] };
+  const field = 'spec.root.disk';
+  const disks = listNamedDisks(context.vm, context.cluster.storage);
+  const chosen = chooseDisk(context.vm, disks);
+  if (chosen !== undefined && 'reason' in chosen) {
+    // A VM that is migrating holds two disks of the name.
+    const users = disks.map((each) => findUser(context, `${field}: disk ${each.name}`, each));
+    return (users.every(Boolean) && users[0]) || chosen;
+  }
+  if (chosen?.isOffline)
+    return {
+      reason: 'DiskNotFound',
+      message: `${field}: the disk is ${nameWithNode(chosen)}, whose node agent is not ready`,
+    };
+  const name = chosen?.name ?? disk;
   // A claim that Holdfast created never has a UUID as its name.
-  return (isUuid(disk) ? resolveLocal : resolveRootClaim)(context, 'spec.root.disk', disk);
+  return (isUuid(name) ? resolveLocal : resolveRootClaim)(context, field, name);
 }
 
 function resolveLocal(context: Context, field: string, diskId: string): RootResult {

@@ -5,7 +5,7 @@ import type { Cause, Instance, PlacedVm } from '../observation.ts';
 import { findContainerProblem } from '../pod-problems.ts';
 import { mustLeave } from './cordon.ts';
 import { isAlive, reportOf } from './peer.ts';
-import { msInPhase } from './record.ts';
+import { keepsClaim, msInPhase } from './record.ts';
 
 export interface Clock {
   nowMs: number;
@@ -15,14 +15,14 @@ export interface Clock {
 /** A quota can take a moment to notice that the target of an earlier migration is gone. */
 const REFUSAL_GRACE_MS = 20_000;
 
-const DELETED: Cause = { reason: 'Deleted', message: 'The ComputeNode is being deleted' };
+export const DELETED: Cause = { reason: 'Deleted', message: 'The ComputeNode is being deleted' };
 const UNCORDONED: Cause = { reason: 'Uncordoned', message: 'The VM no longer has to leave its node' };
 const REBOOT_FORBIDDEN: Cause = {
   reason: 'PolicyChanged',
   message: 'spec.migration.onCordon no longer allows a reboot',
 };
 const POWER_CHANGED: Cause = { reason: 'PowerChanged', message: 'A start, stop or restart came first' };
-const TARGET_CORDONED: Cause = { reason: 'TargetCordoned', message: 'The target node was cordoned' };
+export const TARGET_CORDONED: Cause = { reason: 'TargetCordoned', message: 'The target node was cordoned' };
 /** One side has given up, and the report with the reason has not arrived. */
 export const AGENT_GAVE_UP: Cause = { reason: 'TransferFailed', message: 'An agent ended the move' };
 
@@ -59,13 +59,16 @@ export function findAbortCause(vm: PlacedVm, source: Instance, migration: Migrat
   if (reportOf(vm, source)?.state === 'yielded') return undefined;
   if (!isAlive(source.pod)) return lostPod('source');
   const downNode = [source, source.peer].findIndex((side) => side?.node !== 'Ready');
-  if (downNode >= 0) {
-    const node = downNode === 0 ? migration.sourceNode : migration.targetNode;
-    return { reason: 'NodeUnreachable', message: `Node ${node} is not ready` };
-  }
+  if (downNode >= 0) return nodeNotReady(downNode === 0 ? migration.sourceNode : migration.targetNode);
   if (source.peer?.isCordoned) return TARGET_CORDONED;
-  return findWithdrawal(vm, source, migration) ?? findSlowStart(vm, source, migration, clock);
+  const slowStart = migration.phase === 'Preparing' ? findSlowStart(vm, source.peer, migration, clock) : undefined;
+  return findWithdrawal(vm, source, migration) ?? slowStart;
 }
+
+export const nodeNotReady = (node: string | undefined): Cause => ({
+  reason: 'NodeUnreachable',
+  message: `Node ${node} is not ready`,
+});
 
 const lostPod = (side: string): Cause => ({ reason: 'PodLost', message: `The pod of the ${side} was lost` });
 
@@ -74,14 +77,23 @@ function findLostPod({ pod, peer: target }: Instance, { peer }: Migration): Caus
   return peer?.state === 'Bound' && !isAlive(target?.pod) ? lostPod('target') : undefined;
 }
 
-function findSlowStart(vm: PlacedVm, { peer }: Instance, migration: Migration, clock: Clock): Cause | undefined {
-  if (migration.phase !== 'Preparing') return undefined;
+export function findSlowStart(
+  vm: PlacedVm,
+  target: Instance | undefined,
+  migration: Migration,
+  clock: Clock,
+): Cause | undefined {
   const { stepError } = vm.status;
   const prefix = `The pod on node ${migration.targetNode}`;
-  if (stepError?.step === 'createVmTarget' && clock.nowMs - Date.parse(stepError.since ?? '') > REFUSAL_GRACE_MS)
+  const step = keepsClaim(vm) ? 'createVmPod' : 'createVmTarget';
+  if (stepError?.step === step && clock.nowMs - Date.parse(stepError.since ?? '') > REFUSAL_GRACE_MS)
     return { reason: 'PodRefused', message: `${prefix} cannot be created: ${stepError.message}` };
-  if (msInPhase(migration, clock.nowMs) <= clock.schedulingTimeoutMs) return undefined;
+  // Without a copy, the target's time begins once the guest has shut down.
+  const waitedMs = keepsClaim(vm)
+    ? clock.nowMs - Date.parse(vm.status.placement.placedAt)
+    : msInPhase(migration, clock.nowMs);
+  if (waitedMs <= clock.schedulingTimeoutMs) return undefined;
   const detail =
-    peer?.pod && (conditionOf(peer.pod, 'PodScheduled')?.message ?? findContainerProblem(peer.pod)?.message);
+    target?.pod && (conditionOf(target.pod, 'PodScheduled')?.message ?? findContainerProblem(target.pod)?.message);
   return { reason: 'TargetNotReady', message: `${prefix} was not ready in time${detail ? `: ${detail}` : ''}` };
 }

@@ -39,9 +39,13 @@ export function advanceMigration(stored: PlacedVm, instance: Instance, clock: Cl
   if (current === undefined || hasEnded(current)) return current;
   const migration = withBoundPeer(current, instance);
   const vm = { ...stored, status: { ...stored.status, migration } };
-  const next = advance(vm, instance, migration, clock);
-  return { ...next, message: next.message && truncateText(next.message, MAX_MESSAGE_LENGTH) };
+  return withShortMessage(advance(vm, instance, migration, clock));
 }
+
+export const withShortMessage = (migration: Migration): Migration => ({
+  ...migration,
+  message: migration.message && truncateText(migration.message, MAX_MESSAGE_LENGTH),
+});
 
 /** Only a Bound target gets a request, so a Reserved one can be given up without an answer from either agent. */
 function withBoundPeer(migration: Migration, { peer: target }: Instance): Migration {
@@ -82,7 +86,7 @@ export const keepsDisk = (vm: PlacedVm, instance: Pick<Instance, 'backups'>): bo
 
 export function fail(migration: Migration, { isCordoned }: Pick<Instance, 'isCordoned'>, nowMs: number): Migration {
   const failures = isCordoned && countsAsFailure(migration) ? (migration.failures ?? 0) + 1 : migration.failures;
-  return { ...enterPhase(migration, 'Failed', nowMs), failures };
+  return { ...enterPhase(migration, 'Failed', nowMs), failures, standby: undefined };
 }
 
 function advancePending(vm: PlacedVm, instance: Instance, migration: Migration, nowMs: number): Migration {

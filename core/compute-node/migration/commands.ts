@@ -7,7 +7,7 @@ import type { MigrationCommand } from '../commands.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import { type Instance, isPlaced } from '../observation.ts';
 import { fail, withCause } from './advance.ts';
-import { ABORTED, activeMigration, beginMigration, enterPhase, MIGRATION_IN_DOUBT } from './record.ts';
+import { ABORTED, activeMigration, beginMigration, enterPhase, keepsClaim, MIGRATION_IN_DOUBT } from './record.ts';
 
 /** Returns the new record, or why the command is refused. Applying a command again changes nothing. */
 export function applyMigrationCommand(
@@ -32,7 +32,7 @@ function migrate(vm: ComputeNode, { node, restart }: MigrationCommand, nowMs: nu
   if (node === placement.node) return `node: the VM is already on node ${node}`;
   const live = findCondition(conditions, 'LiveMigratable');
   if (!restart && phase === 'Running' && power?.state === 'Running' && live?.status === 'False')
-    return `The VM cannot move live. ${live.message}${live.reason === 'ExistingClaim' ? '' : '. To move it now, with one reboot, add --restart, or {"restart":true} in a signal'}`;
+    return `The VM cannot move live. ${live.message}. To move it now, with one reboot, add --restart, or {"restart":true} in a signal`;
   const strategy = restart ? 'Restart' : 'Live';
   const request = { cause: 'Command', strategy, sourceNode: placement.node, requestedNode: node } as const;
   return beginMigration(migration, request, nowMs);
@@ -52,6 +52,8 @@ function abort(
   const aborted = withCause(migration, { reason: ABORTED, message: `The move was aborted${by ? ` by ${by}` : ''}` });
   if (phase === 'Pending') return fail(aborted, instance ?? {}, nowMs);
   if (phase === 'Refused') return aborted;
+  // Without a copy there is no disk to take back.
+  if (keepsClaim(vm)) return enterPhase(aborted, 'Aborting', nowMs);
   if (force && !instance?.peer?.isFenced)
     return `force: node ${targetNode} may be running the VM. Power it off, wait until it is not ready, and give it the taint ${OUT_OF_SERVICE_TAINT}`;
   const isForced = force || migration.isForced;

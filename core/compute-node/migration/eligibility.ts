@@ -1,18 +1,16 @@
 /** Why a VM cannot migrate at all, cannot migrate live, or cannot migrate yet. */
+import type { CordonPolicy } from '../../../crds/compute/migration.ts';
 import { restartsSidecars } from '../../pods/kubelet-features.ts';
 import { usesExistingDisk } from '../disks/disk.ts';
 import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { isAlive } from './peer.ts';
+import { keepsClaim } from './record.ts';
 
-export const migratesOnCordon = ({ spec }: Vm): boolean => (spec.migration?.onCordon ?? 'Stay') !== 'Stay';
+/** A node that is deleted takes the guest and a node-local disk along, so a reboot is the better default there. */
+export const cordonPolicyOf = ({ spec }: Vm, { isBeingRemoved }: Pick<Instance, 'isBeingRemoved'>): CordonPolicy =>
+  spec.migration?.onCordon ?? (isBeingRemoved ? 'LiveOrRestart' : 'Stay');
 
 export function findMigrationBlocker(vm: Vm): Cause | undefined {
-  if (vm.spec.root.claimName !== undefined)
-    return {
-      reason: 'ExistingClaim',
-      message:
-        'A move would copy the disk out of the claim in spec.root.claimName. Stop the VM and set spec.placement.nodeName instead',
-    };
   if (vm.status.bootCount === 0 && vm.status.power.state === 'Stopped' && !usesExistingDisk(vm))
     return { reason: 'NoDisk', message: 'The VM has never booted, so it has no disk to move' };
   return undefined;
@@ -21,6 +19,8 @@ export function findMigrationBlocker(vm: Vm): Cause | undefined {
 export function findLiveBlocker(vm: PlacedVm, instance: Instance): Cause | undefined {
   const { network } = vm.spec;
   const { machine, node } = vm.status.placement;
+  if (keepsClaim(vm))
+    return { reason: 'ExistingClaim', message: 'Two pods cannot both have the claim of spec.root.claimName' };
   if ((machine?.networkMode ?? network.mode) === 'Bridge')
     return {
       reason: 'NetworkMode',

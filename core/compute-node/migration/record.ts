@@ -25,12 +25,19 @@ export const msInPhase = ({ transitions }: Migration, nowMs: number): number =>
 type Request = Pick<Migration, 'cause' | 'strategy' | 'sourceNode' | 'requestedNode'>;
 
 export function beginMigration(previous: Migration | undefined, request: Request, nowMs: number): Migration {
-  const { sequence = 0, failures, lastCommandAt } = previous ?? {};
+  const { sequence = 0, failures, lastCommandAt, removedDisk } = previous ?? {};
   const transitions: Migration['transitions'] = [{ phase: 'Pending', at: new Date(nowMs).toISOString() }];
-  return { ...request, sequence: sequence + 1, phase: 'Pending', transitions, failures, lastCommandAt };
+  return { ...request, sequence: sequence + 1, phase: 'Pending', transitions, failures, lastCommandAt, removedDisk };
 }
 
 export function enterPhase(migration: Migration, phase: MigrationPhase, nowMs: number): Migration {
   if (migration.phase === phase) return migration;
   return { ...migration, phase, transitions: [...migration.transitions, { phase, at: new Date(nowMs).toISOString() }] };
 }
+
+/** The user owns such a claim, so a migration attaches it to the target instead of copying it. */
+export const keepsClaim = ({ spec }: ComputeNode): boolean => spec.root.claimName !== undefined;
+
+/** True from the reservation of the target to the end of a migration without a copy. */
+export const isReattaching = (vm: ComputeNode): boolean =>
+  keepsClaim(vm) && (activeMigration(vm)?.phase ?? 'Pending') !== 'Pending';

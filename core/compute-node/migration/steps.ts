@@ -70,7 +70,15 @@ export const needsTarget = (vm: PlacedVm, instance: Instance): boolean =>
   activeMigration(vm)?.phase === 'Pending' && findObstacle(vm, instance) === undefined;
 
 /** True for a pod that replaced an evicted one before the migration began, and that the cordon keeps from the disk. */
-export const isHeldByCordon = (vm: PlacedVm, { pod, isCordoned }: Instance): boolean =>
-  isCordoned === true &&
-  activeMigration(vm) !== undefined &&
-  !(pod?.spec.tolerations as { key?: string }[] | undefined)?.some(({ key }) => key === CORDON_TAINT);
+export const isHeldByCordon = (vm: PlacedVm, instance: Instance): boolean =>
+  bypassesScheduler(vm, instance) ||
+  (instance.isCordoned === true &&
+    activeMigration(vm) !== undefined &&
+    !(instance.pod?.spec.tolerations as { key?: string }[] | undefined)?.some(({ key }) => key === CORDON_TAINT));
+
+/**
+ * A migration needs a pod on the node that is being removed. That pod must not tolerate the taint, because Karpenter
+ * deletes a node without waiting for such pods. The kubelet ignores NoSchedule taints.
+ */
+export const bypassesScheduler = (vm: PlacedVm, { isBeingRemoved }: Instance): boolean =>
+  isBeingRemoved === true && vm.status.placement.state === 'Bound' && activeMigration(vm) !== undefined;

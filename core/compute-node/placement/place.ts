@@ -66,7 +66,7 @@ function prepareFit(
     const disks =
       filterForBackup(cluster, input.backupClusterUid) ??
       filterCluster(vm, cluster) ??
-      resolveDisks({ vm, cluster, findHolder, copiesRoot: migration !== undefined });
+      resolveDisks({ vm, cluster, findHolder, isMigrating: migration !== undefined });
     return 'reason' in disks
       ? disks
       : { vm, policy, migration, request, disks, reservations: reservationsIn(cluster.uid) };

@@ -53,11 +53,11 @@ function listAllocations({
   proposedPlacement,
   migration,
 }: ComputeNodeStatus = {}): Allocation[] {
+  const otherSide = migration?.peer ?? migration?.standby;
   // Every placement calls this for every VM, and nearly all have only one allocation.
-  if (placement !== undefined && (nextPlacement ?? proposedPlacement ?? migration?.peer) === undefined)
-    return [placement];
+  if (placement !== undefined && (nextPlacement ?? proposedPlacement ?? otherSide) === undefined) return [placement];
   const merged: Allocation[] = [];
-  for (const each of [placement, nextPlacement, proposedPlacement, migration?.peer]) {
+  for (const each of [placement, nextPlacement, proposedPlacement, otherSide]) {
     if (each === undefined) continue;
     const index = merged.findIndex(
       ({ clusterUid, node, numaNode }) =>

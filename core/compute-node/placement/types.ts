@@ -5,7 +5,7 @@ import type { ComputeClusterSpec } from '../../../crds/compute/compute-cluster.t
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import type { Pod, Taint } from '../../../crds/kubernetes.ts';
-import type { Claim, DiskRef, DiskRejection } from '../disks/disk.ts';
+import type { Claim, Disk, DiskRef, DiskRejection } from '../disks/disk.ts';
 import type { DiskOwner, NodeReport, NumaNode } from '../protocol.ts';
 
 export interface Resources {
@@ -44,6 +44,8 @@ export interface ClusterStorage {
   findClaim(namespace: string, name: string): Claim | undefined;
   /** There are several if a user has copied the directory to another node. */
   findLocalDisks(id: string): { node: string; owner?: DiskOwner }[];
+  /** The disks of all namespaces that have this name or alias, including offline ones. */
+  findDisks(name: string): Disk[];
   /** The pods that mount the disk and have not ended. */
   podsUsing(disk: DiskRef): readonly Pod[];
 }

@@ -17,6 +17,7 @@ import {
   INSTANCE_LABEL,
   instanceName,
   NAME_LABEL,
+  REMOVAL_TAINTS,
   VM_PRIORITY_CLASS,
 } from '../names.ts';
 import { podSysctls, usesTap } from '../pod-network.ts';
@@ -33,6 +34,7 @@ export interface VmPodInput {
   definition: VmDefinition;
   /** Those of the VM's namespace. */
   limitRanges?: readonly LimitRange[];
+  bypassesScheduler?: boolean;
 }
 
 /**
@@ -44,7 +46,14 @@ export const MESH_OPT_OUT = {
   annotations: { 'sidecar.istio.io/inject': 'false', 'linkerd.io/inject': 'disabled' },
 };
 
-export function renderVmPod({ vm, placement, runtime, definition, limitRanges = [] }: VmPodInput): Pod {
+export function renderVmPod({
+  vm,
+  placement,
+  runtime,
+  definition,
+  limitRanges = [],
+  bypassesScheduler,
+}: VmPodInput): Pod {
   const name = instanceName(vm.metadata.name, placement.instanceId);
   const root = rootDiskOf(vm, placement);
   const isNodeLocal = root.diskId !== undefined;
@@ -69,6 +78,7 @@ export function renderVmPod({ vm, placement, runtime, definition, limitRanges = 
       },
     },
     spec: {
+      ...(bypassesScheduler && { nodeName: placement.node }),
       affinity: affinityTo(placement.node),
       tolerations: tolerations(vm),
       priorityClassName: VM_PRIORITY_CLASS,
@@ -103,10 +113,11 @@ function tolerations(vm: ComputeNode): object[] {
   ];
 }
 
+/** Karpenter would delete the node under a pod that tolerates its taint. */
 export const userTolerations = ({ spec }: ComputeNode): object[] =>
-  (spec.placement?.tolerations ?? []).map(({ key, value }) =>
-    value === undefined ? { key, operator: 'Exists' } : { key, operator: 'Equal', value },
-  );
+  (spec.placement?.tolerations ?? [])
+    .filter(({ key }) => !REMOVAL_TAINTS.includes(key))
+    .map(({ key, value }) => (value === undefined ? { key, operator: 'Exists' } : { key, operator: 'Equal', value }));
 
 function pullSecrets({ image, requireDisk }: VmDefinition, runtime: NodeRuntime): object[] {
   const names = new Set(runtime.imagePullSecrets);

@@ -34,7 +34,7 @@ export function listVmActions(vm: ComputeNode): Action[] {
   const migration = activeMigration(vm);
   if (migration !== undefined) return migration.phase === 'Accepted' ? power : [ABORT_MIGRATION, ...power];
   const obstacle = findCondition(status.conditions, 'LiveMigratable', 'False');
-  const canMigrateStopped = obstacle?.reason !== 'ExistingClaim' && obstacle?.reason !== 'NoDisk';
+  const canMigrateStopped = obstacle?.reason !== 'NoDisk';
   const canMigrate =
     status.phase === 'Stopped' ? canMigrateStopped : status.phase === 'Running' && obstacle === undefined;
   return canMigrate && status.placement?.state === 'Bound' ? [MIGRATE, ...power] : power;

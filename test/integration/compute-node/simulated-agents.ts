@@ -79,13 +79,14 @@ async function acknowledge(client: KubernetesClient, { metadata }: Pod, bootCoun
   const request: PowerRequest | null = read(names.POWER_REQUEST_ANNOTATION);
   const before: PowerStatus | null = read(names.POWER_STATUS_ANNOTATION);
   if (request === null) return;
+  const disk: string = read(names.DEFINITION_ANNOTATION)?.adoptedBy ?? metadata.name;
   const transfer =
     request.transfer && simulateTransfer(request.transfer, before?.transfer, metadata.labels?.[BEHAVIOR_LABEL]);
   const isNew = request.sequence !== before?.sequence;
   const snapshot = request.snapshot && simulateSnapshot(request.snapshot, metadata.labels?.[BEHAVIOR_LABEL]);
   if (!isNew && JSON.stringify([transfer, snapshot]) === JSON.stringify([before.transfer, before.snapshot])) return;
   const isRestored = read(names.DEFINITION_ANNOTATION)?.image.backup !== undefined;
-  const lacksDisk = isRestored && !bootCounts.get(metadata.name) && transfer?.state !== 'accepted';
+  const lacksDisk = isRestored && !bootCounts.get(disk) && transfer?.state !== 'accepted';
   const mayBoot = request.state === 'Running' && !lacksDisk && (isNew || before.state === 'failed');
   const boots = mayBoot && (before?.state !== 'running' || request.restart !== undefined);
   const status: PowerStatus = {
@@ -93,7 +94,7 @@ async function acknowledge(client: KubernetesClient, { metadata }: Pod, bootCoun
     since: new Date().toISOString(),
     sequence: request.sequence,
     restart: request.restart && { sequence: request.restart.sequence, result: 'Completed' },
-    bootCount: (bootCounts.get(metadata.name) ?? 0) + (boots ? 1 : 0),
+    bootCount: (bootCounts.get(disk) ?? 0) + (boots ? 1 : 0),
     crashCount: 0,
     canTransfer: true,
     canSnapshot: true,
@@ -103,5 +104,5 @@ async function acknowledge(client: KubernetesClient, { metadata }: Pod, bootCoun
   };
   const annotations = { [names.POWER_STATUS_ANNOTATION]: JSON.stringify(status) };
   await client.patch(pods, metadata, mergePatch(metadata, { metadata: { annotations } }));
-  bootCounts.set(metadata.name, status.bootCount);
+  bootCounts.set(disk, status.bootCount);
 }

@@ -3,7 +3,8 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { GuestVm } from '../../../../devstack/vm/guest-vm.ts';
-import { expectServiceToReach, type VmFixture } from '../fixture.ts';
+import { findDisk } from '../disk-scenarios.ts';
+import { expectDataToSurvive, expectServiceToReach, type VmFixture } from '../fixture.ts';
 import { NAT } from '../transfers.ts';
 import { Hold } from './holds.ts';
 import { MOVES, MOVES_AND_BOOTS } from './matrix.ts';
@@ -119,6 +120,48 @@ export function testMigrations(fixture: VmFixture): void {
     await vm.migrate(fixture.temporal, { restart: true });
     await move.expectOutcome(MOVES_AND_BOOTS);
     expect(await vm.run(`head -c 7 ${device}`)).toBe('written');
+  });
+
+  test('takes a VM with default settings off a node that Karpenter has tainted', async () => {
+    const move = await Move.prepare(fixture, await createVm('expiring'));
+    const taint = (suffix: string) =>
+      fixture.kubectl('taint', 'node', move.source.node, `karpenter.sh/disrupted:NoSchedule${suffix}`);
+    await taint('');
+    onTestFinished(async () => void (await taint('-')));
+    expect(await move.expectOutcome(MOVES_AND_BOOTS)).toMatchObject({ cause: 'Cordon', mode: 'Restart' });
+  });
+
+  test('boots a VM from its existing claim on the other node', async () => {
+    await createSharedClaim('imported');
+    const vm = await createVm('imported', { root: { claimName: 'imported' } });
+    const { placement } = await vm.waitForPhase('Running');
+    const migrate = () => fixture.holdfast('vm', 'migrate', vm.name, '--restart');
+    expect(await expectDataToSurvive(vm, migrate)).toEqual({ wasClean: true });
+    expect((await vm.status()).placement).toMatchObject({
+      claimName: 'imported',
+      node: NODES.find((node) => node !== placement?.node),
+    });
+  });
+
+  // This comes last, because it leaves a retained disk.
+  test('keeps the name in root.disk valid', async () => {
+    const first = await GuestVm.create(fixture.stack, 'named', { ...NAT, deletionPolicy: 'Retain' });
+    await first.waitForBoot();
+    const retain = async (vm: GuestVm) => {
+      const { instanceId } = (await vm.status()).placement!;
+      await vm.delete();
+      return findDisk(fixture, instanceId);
+    };
+    const spec = { ...NAT, image: undefined, root: { disk: await retain(first) } };
+    const second = await GuestVm.create(fixture.stack, 'named', spec);
+    await second.waitForBoot();
+    await fixture.holdfast('vm', 'migrate', 'named');
+    await second.waitForBoot();
+    await second.run('echo moved >/data/records && sync');
+    await retain(second);
+    const third = await createVm('named', spec);
+    await third.waitForBoot();
+    expect(await third.run('cat /data/records')).toBe('moved');
   });
 
   /** The nodes share the host's file system, so one directory can stand for network storage. */

@@ -97,6 +97,7 @@ status:
         failureThreshold: 3
     diskId: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13
     claimName: imported
+    adoptedBy: 5e1f0a77
     instanceId: c4f1a2b3
     owner: default/db
     state: Bound
@@ -130,9 +131,12 @@ status:
     progress: { diskBytes: 1024, diskTotalBytes: 21474836480, memoryRemainingBytes: 4096, pauseMs: 120 }
     peer: *placement
     power: { state: Running, sequence: 2 }
+    standby: *placement
+    removedDisk: vm-db-5e1f0a77
     isForced: true
     failures: 1
     lastCommandAt: "2026-01-01T00:00:00.123Z"
+  diskAliases: [vm-db-0b9d6f0e]
   candidates: [{ cluster: east, score: 80, reason: Selected, message: The highest score }]
   failedNodes: [east/node-3]
   stepError: { step: createPod, reason: Forbidden, message: exceeded quota, since: "2026-01-01T00:00:00Z" }

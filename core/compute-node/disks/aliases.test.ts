@@ -1,0 +1,57 @@
+import { expect, test } from 'vitest';
+import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
+import {
+  clusterInventory,
+  nodeInventory,
+  placementInput,
+  withPlacement,
+} from '../../../test/support/fixtures/placement.ts';
+import { parseDiskOwner } from '../disk-owner.ts';
+import { place } from '../placement/place.ts';
+import { listAliases } from './aliases.ts';
+
+const idOf = (digit: number) => `00000000-0000-4000-8000-00000000000${digit}`;
+const OWNER = { namespace: 'default', name: 'db' };
+const disk = (digit: number, aliases?: string[]) => ({
+  name: idOf(digit),
+  diskId: idOf(digit),
+  node: `n${digit}`,
+  owner: { ...OWNER, aliases },
+});
+const [OLD, NEW] = [disk(1), disk(2, [idOf(1)])];
+const offline = (each: typeof OLD) => ({ ...each, isOffline: true });
+const FINDS_NEW = { allocation: { node: 'n2', diskId: NEW.name } };
+
+test.for<[string, (typeof OLD)[], object, string?]>([
+  ['its copy', [NEW], FINDS_NEW],
+  ['both disks', [OLD, NEW], { reason: 'DiskAmbiguous', message: expect.stringContaining(`${NEW.name} on node n2`) }],
+  ['both disks and a nodeName', [OLD, NEW], FINDS_NEW, 'n2'],
+  ['the old disk offline', [offline(OLD), NEW], FINDS_NEW],
+  ['the new disk offline', [OLD, offline(NEW)], { reason: 'DiskAmbiguous' }],
+  ['only an offline disk', [offline(NEW)], { reason: 'DiskNotFound', message: expect.stringContaining('node n2') }],
+  [
+    'a copy in another namespace',
+    [{ ...NEW, owner: { ...NEW.owner, namespace: 'other' } }],
+    { reason: 'DiskNotFound' },
+  ],
+])('the old name of a disk, with %s', ([, disks, expected, nodeName]) => {
+  const cluster = clusterInventory('a', { nodes: [nodeInventory('n1'), nodeInventory('n2')] });
+  cluster.storage.findDisks = () => disks;
+  cluster.storage.findLocalDisks = (id) => disks.filter(({ name }) => name === id);
+  const vm = computeNode('db', { root: { disk: OLD.name }, placement: { nodeName } });
+  expect(place(placementInput(vm, { clusters: [cluster] }))).toMatchObject(expected);
+});
+
+test('a disk keeps the name in the spec, and as many earlier ones as fit', () => {
+  const vm = withPlacement(computeNode('db', { root: { disk: 'x' } }, { diskAliases: [...'abcdefgh'] }), {
+    claimName: 'y',
+  });
+  expect(listAliases(vm, vm.status!.placement!)).toEqual([...'xabcdefg']);
+});
+
+test.for(['a', ['../a'], [1], [...'abcdefghi']].map((aliases) => ({ aliases })))(
+  '$aliases are no aliases',
+  (fields) => {
+    expect(() => parseDiskOwner({ ...OWNER, ...fields })).toThrow('aliases must be');
+  },
+);

@@ -1,0 +1,139 @@
+/**
+ * Migrates a VM that keeps its root claim. Only the placement has a pod, and it changes only once that pod is gone.
+ * `migration.standby` reserves the target, and then the way back. It is not a `peer`, whose cleanup deletes the claim.
+ */
+import type { Migration } from '../../../crds/compute/migration.ts';
+import { isTerminating } from '../../pods/predicates.ts';
+import { findTerminatingClaim } from '../disks/protection.ts';
+import { OUT_OF_SERVICE_TAINT } from '../names.ts';
+import { type Cause, type Instance, isPoweredOff, type PlacedVm } from '../observation.ts';
+import { DISK_MISSING, type PowerStatus } from '../protocol.ts';
+import { type Clock, DELETED, findSlowStart, findWithdrawal, nodeNotReady, TARGET_CORDONED } from './abort.ts';
+import { fail, withCause, withShortMessage } from './advance.ts';
+import { isAlive } from './peer.ts';
+import { enterPhase, isReattaching, isUndecided, msInPhase } from './record.ts';
+
+const RESERVATION_LOST: Cause = {
+  reason: 'ReservationLost',
+  message:
+    'status.migration.standby is missing or is for another cluster. Check that the ComputeNode CRD is up to date',
+};
+
+const isOnTarget = ({ status }: PlacedVm): boolean => status.placement.node === status.migration?.targetNode;
+
+export function advanceReattachment(vm: PlacedVm, instance: Instance, clock: Clock): Migration | undefined {
+  const { migration } = vm.status;
+  return migration && withShortMessage(advance(vm, instance, migration, clock));
+}
+
+function advance(vm: PlacedVm, instance: Instance, migration: Migration, clock: Clock): Migration {
+  const { nowMs } = clock;
+  const { phase, standby } = migration;
+  if (phase === 'Accepted') return standby === undefined ? enterPhase(migration, 'Completed', nowMs) : migration;
+  if (phase === 'Refused')
+    return hasSettled(vm, instance, migration, clock) ? fail(migration, instance, nowMs) : migration;
+  if (standby?.clusterUid !== vm.status.placement.clusterUid)
+    return fail(withCause(migration, RESERVATION_LOST), instance, nowMs);
+  if (isTerminating(vm)) return enterPhase(withCause(migration, DELETED), 'Refused', nowMs);
+  if (phase === 'Aborting') return advanceAbort(vm, instance, migration, nowMs);
+  const cause = (isOnTarget(vm) ? findTargetFailure : findReasonToStay)(vm, instance, migration, clock);
+  if (cause !== undefined)
+    return advanceAbort(vm, instance, enterPhase(withCause(migration, cause), 'Aborting', nowMs), nowMs);
+  return isOnTarget(vm) ? advanceArrival(vm, instance, migration, nowMs) : enterPhase(migration, 'Switching', nowMs);
+}
+
+/** Only while the migration lasts does the VM get a pod despite a cordon or recoveryPolicy Manual. */
+function hasSettled(vm: PlacedVm, instance: Instance, migration: Migration, clock: Clock): boolean {
+  if (migration.standby !== undefined) return false;
+  const limitMs = clock.schedulingTimeoutMs + vm.spec.terminationGracePeriodSeconds * 1000;
+  const isHopeless = isTerminating(vm) || instance.node !== 'Ready' || msInPhase(migration, clock.nowMs) > limitMs;
+  return isHopeless || currentReport(vm, instance) !== undefined;
+}
+
+/** `Yielded` is stored before the target's pod gets a power request, so without it no guest has run there. */
+function advanceArrival(vm: PlacedVm, instance: Instance, migration: Migration, nowMs: number): Migration {
+  if (instance.pod?.spec.nodeName !== migration.targetNode) return migration;
+  const yielded = enterPhase(migration, 'Yielded', nowMs);
+  const report = currentReport(vm, instance);
+  const hasArrived = report !== undefined && (report.state === 'running' || isPoweredOff(instance));
+  return hasArrived ? { ...enterPhase(yielded, 'Accepted', nowMs), failures: undefined } : yielded;
+}
+
+const currentReport = ({ status }: PlacedVm, { pod, agent }: Instance): PowerStatus | undefined =>
+  isAlive(pod) && agent?.sequence === status.power.sequence ? agent : undefined;
+
+function findReasonToStay(vm: PlacedVm, source: Instance, migration: Migration): Cause | undefined {
+  if (isUnaccountedFor(source)) return nodeNotReady(migration.sourceNode);
+  if (source.standby?.node !== 'Ready') return nodeNotReady(migration.targetNode);
+  if (source.standby.isCordoned) return TARGET_CORDONED;
+  // Once the guest is shutting down, staying would not save the reboot.
+  if (!isAlive(source.pod)) return undefined;
+  const claim = findTerminatingClaim(vm, source);
+  if (claim === undefined) return findWithdrawal(vm, source, migration);
+  return { reason: 'InvalidClaim', message: `PersistentVolumeClaim ${claim.name} is being deleted` };
+}
+
+/** Such a node may run a guest even without a pod, if someone has force deleted it. */
+const isUnaccountedFor = ({ node, isFenced }: Instance): boolean => node !== 'Ready' && !isFenced;
+
+function findTargetFailure(vm: PlacedVm, target: Instance, migration: Migration, clock: Clock): Cause | undefined {
+  const { targetNode } = migration;
+  if (target.node !== 'Ready') return nodeNotReady(targetNode);
+  const report = currentReport(vm, target);
+  // Network storage can take a while to release the lock of the old pod.
+  if (report?.state === 'failed' && report.reason !== 'DiskLocked')
+    return {
+      reason: 'TargetFailed',
+      message: `The VM did not start on node ${targetNode}: ${report.message ?? report.reason}`,
+    };
+  // A stopped VM does not open its disk, but the boot count is stored next to it.
+  if (report?.state === 'stopped' && report.bootCount === 0 && vm.status.bootCount > 0)
+    return {
+      reason: DISK_MISSING,
+      message: `On node ${targetNode}, the claim of spec.root.claimName lacks the VM's data`,
+    };
+  return report?.state === 'running' || report?.state === 'stopped'
+    ? undefined
+    : findSlowStart(vm, target, migration, clock);
+}
+
+function advanceAbort(vm: PlacedVm, instance: Instance, migration: Migration, nowMs: number): Migration {
+  const { standby } = instance;
+  const canReturn = standby?.node === 'Ready' && !standby.isBeingRemoved && !findTerminatingClaim(vm, instance);
+  if (!isOnTarget(vm) || !canReturn) return enterPhase(migration, 'Refused', nowMs);
+  if (!isUnaccountedFor(instance)) return migration;
+  const { reason, message } = nodeNotReady(migration.targetNode);
+  const advice = `If the VM does not return, power that node off and give it the taint ${OUT_OF_SERVICE_TAINT}`;
+  return withCause(migration, { reason, message: `${message}. ${advice}` });
+}
+
+/** True while the VM has to give up its node for the standby. At other times it takes the usual steps. */
+export const isDetaching = (vm: PlacedVm): boolean =>
+  isReattaching(vm) && vm.status.migration?.phase === (isOnTarget(vm) ? 'Aborting' : 'Switching');
+
+export function isDetached({ status }: PlacedVm, instance: Instance): boolean {
+  const mayHaveRunOnTarget = status.migration?.transitions.some(({ phase }) => phase === 'Yielded');
+  return instance.pod === undefined && !(mayHaveRunOnTarget && isUnaccountedFor(instance));
+}
+
+export const nextStandbyStep = ({ status: { migration } }: PlacedVm): 'releaseVmPeer' | undefined =>
+  migration?.standby === undefined || isUndecided(migration) ? undefined : 'releaseVmPeer';
+
+/** The VM as the objects of its standby have it. */
+export function asStandby(vm: PlacedVm): PlacedVm | undefined {
+  const placement = vm.status.migration?.standby;
+  return placement && { ...vm, status: { ...vm.status, placement } };
+}
+
+/** Exchanges `status.placement` and `status.migration.standby`. */
+export function swapWithStandby({ status }: PlacedVm, nowMs: number): PlacedVm['status'] {
+  const { placement, migration } = status;
+  if (migration?.standby === undefined) return status;
+  return {
+    ...status,
+    placement: { ...migration.standby, placedAt: new Date(nowMs).toISOString() },
+    migration: { ...migration, standby: placement },
+    nextPlacement: undefined,
+    refusedChange: undefined,
+  };
+}
