@@ -19,6 +19,7 @@ export interface VmDefinition {
   uuid: string;
   vcpus: number;
   memoryMiB: number;
+  /** Has added or removed features only on a node that reports `cpuSupport`. */
   cpuModel?: string;
   /** Empty if the VM has only an existing disk. */
   image: VmImage;
@@ -150,6 +151,16 @@ export interface LocalDisk {
   owner?: DiskOwner;
 }
 
+/** What a node's qemu can give to guests. Lists are separated by spaces, because the controller caches every report. */
+export interface CpuSupport {
+  /** The features that the node has, sorted. */
+  present: string;
+  /** The other features that qemu knows. */
+  absent: string;
+  /** For each model, a hexadecimal mask of the absent features that it needs. Bit 0 is the first of `absent`. */
+  models: Record<string, string>;
+}
+
 /** Node agent to controller, on the node agent's own pod. */
 export interface NodeReport {
   accelerator: 'kvm' | 'tcg';
@@ -158,6 +169,8 @@ export interface NodeReport {
   disks?: LocalDisk[];
   /** Equal on nodes with the same kind of CPU. Only with KVM. */
   cpuFingerprint?: string;
+  /** Absent for the agents before 0.4, and if qemu did not answer the node check's query. */
+  cpuSupport?: CpuSupport;
   /** Why Bridge mode failed the node check. The node can still run VMs in User mode. */
   bridgeError?: string;
   /** Absent for the agent images before 0.4. */

@@ -59,9 +59,12 @@ export async function openGuestNetwork(
   };
 }
 
+/** vhost-net has this feature only on newer kernels, and a guest that uses it cannot migrate live to an older one. */
+export const NO_QUEUE_RESET = 'queue_reset=off';
+
 export function networkArguments(netdev: readonly string[], mac: string, mtu: number): string[] {
   // An empty `romfile` leaves out the network boot firmware.
-  const device = ['virtio-net-pci', 'netdev=net0', `mac=${mac}`, `host_mtu=${mtu}`, 'romfile='];
+  const device = ['virtio-net-pci', 'netdev=net0', `mac=${mac}`, `host_mtu=${mtu}`, 'romfile=', NO_QUEUE_RESET];
   return ['-netdev', joinOptions([...netdev, 'id=net0']), '-device', joinOptions(device)];
 }
 

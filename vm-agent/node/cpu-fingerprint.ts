@@ -1,5 +1,6 @@
 /**
- * Tells placement which nodes have the same kind of CPU. The agents compare the exact features before a live migration.
+ * Tells placement which nodes have the same kind of CPU. Nodes with different releases are compared, so the hash must
+ * not change. Placement also compares the features in `NodeReport.cpuSupport`.
  */
 import { createHash } from 'node:crypto';
 

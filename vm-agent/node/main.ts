@@ -6,7 +6,7 @@ import { DISK_ROOT, NODE_REPORT_ANNOTATION } from '../../core/compute-node/names
 import { log } from '../log.ts';
 import { annotateOwnPod } from '../own-pod.ts';
 import { parseAccelerator } from './accelerator.ts';
-import { readBridgeError } from './check/result.ts';
+import { readBridgeError, readCpuSupport } from './check/result.ts';
 import { cpuFingerprint } from './cpu-fingerprint.ts';
 import { DevicePlugin } from './device-plugin.ts';
 import { copyDevices, selectDevices } from './devices.ts';
@@ -24,6 +24,7 @@ export async function runNodeAgent(args: string[]): Promise<void> {
   if (bridgeError !== undefined) log(`this node gets new VMs only in User mode: ${bridgeError}`);
   const listDisks = createDiskLister(DISK_ROOT, log);
   const cpu = accelerator === 'kvm' ? cpuFingerprint(readFileSync('/proc/cpuinfo', 'utf8')) : undefined;
+  const cpuSupport = readCpuSupport(CHECK_DIRECTORY);
   const agent = new NodeAgent({
     plugin: new DevicePlugin(PLUGIN_DIRECTORY, devices),
     readReport: () => ({
@@ -31,6 +32,7 @@ export async function runNodeAgent(args: string[]): Promise<void> {
       numaNodes: readSharedTopology(),
       disks: listDisks(),
       cpuFingerprint: cpu,
+      cpuSupport,
       bridgeError,
       hasRestic: true,
     }),

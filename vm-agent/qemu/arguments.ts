@@ -30,7 +30,8 @@ const ACCELERATORS = {
  */
 export const TCG_EXTRA_MEMORY_KIB = 8;
 
-export const CPU_MODEL_PATTERN = /^[A-Za-z0-9][-\w.]{0,62}$/;
+/** A model with added and removed features. Placement has checked that the names are those of features. */
+export const CPU_MODEL_PATTERN = /^(?=.{1,253}$)[A-Za-z0-9][-\w.]*(,[-+][a-z0-9][-a-z0-9_.]*)*$/;
 
 export const SANDBOX = ['-sandbox', 'on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny'];
 

@@ -1,17 +1,18 @@
 import { expect, test } from 'vitest';
+import { networkArguments } from '../network/guest-network.ts';
 import { machineArguments, TABLET } from '../qemu/arguments.ts';
 import { findLiveBlocker } from '../qemu/live-blocker.ts';
 import { parseEndpoint, parseOffer } from './details.ts';
-import { differingFeatures, readHardware } from './hardware.ts';
+import { differingFeatures, readHardware, withGuestCard } from './hardware.ts';
 import { createKey, isSigned, publicKeyOf, sign } from './keys.ts';
 
 const uuid = '6f1f1c0e-5b0a-4c57-9a53-0d5d3f6c1a11';
 const CARD = ['-device', 'virtio-net-pci,netdev=net0,mac=02:00:00:00:00:01,host_mtu=1450,romfile='];
-const COMMON = { vcpus: 2, memoryMiB: 512, uuid, mac: '02:00:00:00:00:01', mtu: 1450 };
+const COMMON = { vcpus: 2, memoryMiB: 512, uuid, mac: '02:00:00:00:00:01', mtu: 1450, isQueueResetOff: false };
 
 const current = [
   ...machineArguments({
-    definition: { uuid, vcpus: 2, memoryMiB: 512, cpuModel: 'EPYC-Rome' },
+    definition: { uuid, vcpus: 2, memoryMiB: 512, cpuModel: 'EPYC-Rome,-xsaves,+amd-ssbd' },
     accelerator: 'tcg',
     firmware: { type: 'BIOS', copiesScreenToSerial: true },
     disk: { path: 'root.raw', format: 'raw' },
@@ -33,7 +34,7 @@ test('the hardware is read from the arguments of this agent and of 0.2', () => {
   expect(readHardware(current)).toEqual({
     ...plain,
     accelerator: 'tcg',
-    cpuModel: 'EPYC-Rome',
+    cpuModel: 'EPYC-Rome,-xsaves,+amd-ssbd',
     copiesScreenToSerial: true,
     hasTablet: true,
   });
@@ -63,8 +64,19 @@ test('an offer keeps only known fields', () => {
   expect(parseOffer(offerWith({ numa: { node: 7 } })).live?.hardware).toEqual(readHardware(current));
 });
 
+test('a new guest has no queue reset, and a guest of 0.3 keeps it on the target', () => {
+  const own = networkArguments(['user'], COMMON.mac, COMMON.mtu);
+  const cardFor = (isQueueResetOff?: boolean) =>
+    withGuestCard(own, parseOffer(offerWith({ isQueueResetOff })).live!.hardware).at(-1);
+  expect(cardFor(readHardware(own).isQueueResetOff)).toBe(`${CARD[1]},queue_reset=off`);
+  expect(cardFor(readHardware(CARD).isQueueResetOff)).toBe(CARD[1]);
+  expect(cardFor(undefined)).toBe(CARD[1]);
+});
+
 test.each([
-  { cpuModel: 'host,+vmx' },
+  { cpuModel: 'host,migratable=off' },
+  { cpuModel: 'host,+vmx,pmu' },
+  { cpuModel: 'host,+vmx\n-S' },
   { mac: '02:00:00:00:00:01,romfile=x' },
   { uuid: 'x' },
   { vcpus: '2,x' },

@@ -26,7 +26,8 @@ export interface Offer {
   allocatedBytes: number;
   /** Absent in a `Copy`. */
   move?: { power: CarriedPower; status: InheritedStatus };
-  live?: { hardware: Hardware; cpuFeatures: CpuFeatures; uptimeMs: number };
+  /** The agents of 0.3 send no `cpuFlags`. */
+  live?: { hardware: Hardware; cpuFeatures: CpuFeatures; cpuFlags?: string[]; uptimeMs: number };
 }
 
 /** From the target, once it listens. */
@@ -71,6 +72,7 @@ const matching = (pattern: RegExp): Parser => check((value) => isText(value) && 
 const oneOf = (...values: unknown[]): Parser => check((value) => values.includes(value));
 const upTo = (max: number): Parser => check((value) => isCount(value) && Number(value) > 0 && Number(value) <= max);
 const count = check(isCount);
+const texts = check((value) => Array.isArray(value) && value.every(isText));
 const flag = oneOf(true, false);
 const port = upTo(65_535);
 const publicKey = matching(/^[\w-]{43}$/);
@@ -89,7 +91,7 @@ const OFFER = object({
         crashCount: count,
         isHalted: optional(flag),
         lastExit: optional(object({ reason: matching(/^\w+$/), message: optional(check(isText)) })),
-        dataDisks: optional(check((value) => Array.isArray(value) && value.every(isText))),
+        dataDisks: optional(texts),
       }),
       status: object({
         configDriveSha256: optional(matching(/^[0-9a-f]{64}$/)),
@@ -111,8 +113,10 @@ const OFFER = object({
         hasTablet: flag,
         mac: matching(/^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/i),
         mtu: port,
+        isQueueResetOff: optional(flag),
       }),
       cpuFeatures: check((value) => isObject(value) && Object.values(value).every(isCount)),
+      cpuFlags: optional(texts),
       uptimeMs: count,
     }),
   ),

@@ -1,5 +1,6 @@
 /** The virtual hardware of a running guest, which the target of a live migration must repeat exactly. */
 import type { NodeReport } from '../../core/compute-node/protocol.ts';
+import { NO_QUEUE_RESET } from '../network/guest-network.ts';
 import { firmwareOf, TABLET } from '../qemu/arguments.ts';
 import { valuesOf } from '../qemu/live-blocker.ts';
 import type { QmpClient } from '../qemu/qmp.ts';
@@ -15,6 +16,8 @@ export interface Hardware {
   hasTablet: boolean;
   mac: string;
   mtu: number;
+  /** Of the network card. The agents of 0.3 neither set this nor turn the feature off. */
+  isQueueResetOff?: boolean;
 }
 
 /** By CPUID leaf and register. */
@@ -28,7 +31,7 @@ export function readHardware(qemuArguments: readonly string[]): Hardware {
   const memory = first('-m');
   return {
     accelerator: first('-accel') === 'kvm' ? 'kvm' : 'tcg',
-    cpuModel: /^([^,]+),enforce$/.exec(first('-cpu'))?.[1],
+    cpuModel: /^(.+),enforce$/.exec(first('-cpu'))?.[1],
     vcpus: Number.parseInt(first('-smp'), 10),
     memoryMiB: Math.floor(Number.parseInt(memory, 10) / (memory.endsWith('k') ? 1024 : 1)),
     uuid: first('-uuid'),
@@ -37,8 +40,18 @@ export function readHardware(qemuArguments: readonly string[]): Hardware {
     hasTablet: devices.includes(TABLET),
     mac: /,mac=([^,]+)/.exec(card)?.[1] ?? '',
     mtu: Number(/,host_mtu=(\d+)/.exec(card)?.[1]),
+    isQueueResetOff: card.split(',').includes(NO_QUEUE_RESET),
   };
 }
+
+/** Changes the card in this pod's network arguments to the one that the guest has. */
+export const withGuestCard = (networkArguments: readonly string[], { mac, mtu, isQueueResetOff }: Hardware): string[] =>
+  networkArguments.map((argument) =>
+    argument
+      .replace(/,mac=[^,]+/, `,mac=${mac}`)
+      .replace(/,host_mtu=\d+/, `,host_mtu=${mtu}`)
+      .replace(`,${NO_QUEUE_RESET}`, (option) => (isQueueResetOff ? option : '')),
+  );
 
 interface FeatureWord {
   'cpuid-input-eax': number;
@@ -47,10 +60,14 @@ interface FeatureWord {
   features: number;
 }
 
+async function readCpuProperty<T>(qmp: Pick<QmpClient, 'execute'>, property: string): Promise<T> {
+  const [cpu] = await qmp.execute<{ 'qom-path': string }[]>('query-cpus-fast');
+  return qmp.execute<T>('qom-get', { path: cpu?.['qom-path'], property });
+}
+
 /** Leaves out the words that are zero, because qemu versions differ in which ones they list. */
 export async function queryCpuFeatures(qmp: Pick<QmpClient, 'execute'>): Promise<CpuFeatures> {
-  const [cpu] = await qmp.execute<{ 'qom-path': string }[]>('query-cpus-fast');
-  const words = await qmp.execute<FeatureWord[]>('qom-get', { path: cpu?.['qom-path'], property: 'feature-words' });
+  const words = await readCpuProperty<FeatureWord[]>(qmp, 'feature-words');
   const nameOf = (word: FeatureWord): string =>
     `${word['cpuid-input-eax'].toString(16)}.${word['cpuid-input-ecx'] ?? 0}.${word['cpuid-register']}`;
   return Object.fromEntries(
@@ -61,3 +78,18 @@ export async function queryCpuFeatures(qmp: Pick<QmpClient, 'execute'>): Promise
 /** qemu does not compare them, and a guest dies when it uses an instruction that has gone. */
 export const differingFeatures = (source: CpuFeatures, target: CpuFeatures): string[] =>
   Object.keys({ ...source, ...target }).filter((word) => source[word] !== target[word]);
+
+/**
+ * The names of the features that the guest's model has on this node. Unlike the CPUID words, they include those in
+ * model-specific registers, such as `mds-no`, by which a guest chooses its mitigations when it boots.
+ */
+export async function queryCpuFlags(qmp: Pick<QmpClient, 'execute'>): Promise<string[]> {
+  const name = (await readCpuProperty<string>(qmp, 'type')).replace(/-x86_64-cpu$/, '');
+  const query = { type: 'static', model: { name } };
+  const { model } = await qmp.execute<{ model: { props: Record<string, unknown> } }>('query-cpu-model-expansion', query);
+  return Object.keys(model.props).filter((flag) => model.props[flag] === true);
+}
+
+/** An added flag counts too, because some, such as `rsba`, announce a weakness. */
+export const differingFlags = (source: readonly string[], target: readonly string[]): string[] =>
+  [...source, ...target].filter((flag) => source.includes(flag) !== target.includes(flag));

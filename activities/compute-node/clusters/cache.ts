@@ -2,6 +2,7 @@
 import { INSTANCE_LABEL, NAME_LABEL, OUT_OF_SERVICE_TAINT, REMOVAL_TAINTS } from '../../../core/compute-node/names.ts';
 import type { FailedNodeAgent } from '../../../core/compute-node/node-failure.ts';
 import type { Instance } from '../../../core/compute-node/observation.ts';
+import { hasSameCpu } from '../../../core/compute-node/placement/cpu.ts';
 import { allocatableOf } from '../../../core/compute-node/placement/requests.ts';
 import type { NodeFailure, NodeInventory } from '../../../core/compute-node/placement/types.ts';
 import type { NodeRuntime } from '../../../core/compute-node/protocol.ts';
@@ -54,9 +55,10 @@ export class ClusterCache {
   }
 
   #hasUniqueCpu(node: string): boolean {
-    const fingerprint = this.runtimeOf(node)?.cpuFingerprint;
-    if (fingerprint === undefined || this.pods.byIndex('cpu', fingerprint).length > 1) return false;
-    return this.countVmNodes() > 1;
+    const own = this.runtimeOf(node);
+    if (own?.cpuFingerprint === undefined) return false;
+    const isTwin = ({ spec, runtime }: CachedPod): boolean => spec.nodeName !== node && hasSameCpu(own, runtime ?? {});
+    return !this.pods.byIndex('cpu', own.cpuFingerprint).some(isTwin) && this.countVmNodes() > 1;
   }
 
   runtimeOf(node: string): NodeRuntime | undefined {
@@ -106,6 +108,7 @@ export class ClusterCache {
         numaNodes: runtime.numaNodes,
         accelerator: runtime.accelerator,
         cpuFingerprint: runtime.cpuFingerprint,
+        cpuSupport: runtime.cpuSupport,
         hasOldAgents: runtime.disks === undefined,
         bridgeError: runtime.bridgeError,
       };

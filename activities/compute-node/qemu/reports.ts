@@ -78,10 +78,17 @@ function readOwner(value: unknown): DiskOwner | undefined {
 const ownerSchema = z.unknown().transform(readOwner);
 const localDiskSchema = z.object({ id: z.string().refine(isUuid), owner: ownerSchema.optional() });
 
+const cpuSupportSchema = z.object({
+  present: z.string(),
+  absent: z.string(),
+  models: z.record(z.string(), z.string().regex(/^[0-9a-f]{1,256}$/)),
+});
+
 const nodeReportSchema: z.ZodType<NodeReport> = z.object({
   accelerator: z.enum(['kvm', 'tcg']),
   numaNodes: z.array(z.object({ id: count, cpus: z.array(count), memoryMiB: count })),
   cpuFingerprint: z.string().max(128).optional(),
+  cpuSupport: cpuSupportSchema.optional().catch(undefined),
   bridgeError: z
     .string()
     .transform((text) => truncateText(text, MAX_FAILURE_LENGTH))

@@ -3,6 +3,7 @@ import type { CordonPolicy } from '../../../crds/compute/migration.ts';
 import { restartsSidecars } from '../../pods/kubelet-features.ts';
 import { usesExistingDisk } from '../disks/disk.ts';
 import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
+import { usesHostCpu } from '../placement/cpu.ts';
 import { isAlive } from './peer.ts';
 import { keepsClaim } from './record.ts';
 
@@ -30,7 +31,7 @@ export function findLiveBlocker(vm: PlacedVm, instance: Instance): Cause | undef
     return { reason: 'FixedAddress', message: 'Two pods cannot both have the address of spec.network.podAnnotations' };
   if (machine?.dataDisks !== undefined)
     return { reason: 'DataDisks', message: 'Two pods cannot both have the claims of spec.dataDisks' };
-  if (instance.hasUniqueCpu && machine?.cpuModel === undefined)
+  if (instance.hasUniqueCpu && usesHostCpu(machine?.cpuModel))
     return {
       reason: 'HostCpu',
       message: `The guest uses the CPU of node ${node}, which no other node has. Set spec.cpuModel, and restart`,

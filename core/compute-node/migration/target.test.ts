@@ -38,7 +38,7 @@ function choose(
     cpuModel: (changes.spec as { cpuModel?: string })?.cpuModel,
   };
   const spec = { network: { mode: 'Nat' }, ...changes.spec };
-  const { vm, instance } = scenario({ ...changes, spec, runtime: KVM, placement: { machine } });
+  const { vm, instance } = scenario({ ...changes, spec, runtime: { ...KVM, ...changes.runtime }, placement: { machine } });
   const cluster = {
     name: 'local',
     uid: 'c',
@@ -60,6 +60,8 @@ function choose(
 }
 
 const OTHER_CPU = { cpuFingerprint: 'b' };
+const SKYLAKE = { cpuSupport: { present: 'avx2', absent: 'avx512vnni', models: { Cascadelake: '1' } } };
+const CASCADE_LAKE = { cpuSupport: { present: 'avx2 avx512vnni', absent: '', models: { Cascadelake: '0' } } };
 const resized = (memoryMiB: number) => ({ spec: { resources: { vcpus: 1, memoryMiB } } });
 
 test.for<[string, Parameters<typeof choose>, string | RegExp]>([
@@ -68,6 +70,12 @@ test.for<[string, Parameters<typeof choose>, string | RegExp]>([
   ['another CPU, with a named model', ['Live', OTHER_CPU, { spec: { cpuModel: 'EPYC' } }], 'Live to n2'],
   ['another CPU, if a reboot is allowed', ['LiveOrRestart', OTHER_CPU], 'Restart to n2'],
   ['another CPU, when stopped', ['Live', OTHER_CPU, { agent: { state: 'stopped' } }], 'Stopped to n2'],
+  ['another CPU, with the model host', ['Live', OTHER_CPU, { spec: { cpuModel: 'host' } }], /another CPU/],
+  ['the same fingerprint and features', ['Live', SKYLAKE, { runtime: SKYLAKE }], 'Live to n2'],
+  ['the same fingerprint with other features', ['Live', SKYLAKE, { runtime: CASCADE_LAKE }], /another CPU/],
+  ['a node of 0.3, from an upgraded one', ['LiveOrRestart', {}, { runtime: SKYLAKE }], 'Live to n2'],
+  ['an upgraded node, from one of 0.3', ['LiveOrRestart', SKYLAKE], 'Live to n2'],
+  ['a node without the model', ['LiveOrRestart', SKYLAKE, { spec: { cpuModel: 'Cascadelake' } }], 'lacks avx512vnni'],
   ['another accelerator', ['Live', { accelerator: 'tcg' }, { spec: { cpuModel: 'EPYC' } }], /another CPU/],
   ['a node with old agents', ['Restart', { hasOldAgents: true }], /images of Holdfast 0.2/],
   ['a node that another target fills', ['Live', {}, { others: [moving('x', 'n2', 400)] }], /insufficient memory/],

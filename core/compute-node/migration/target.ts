@@ -5,6 +5,7 @@ import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import type { Migration, MigrationMode } from '../../../crds/compute/migration.ts';
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
 import { withoutChange } from '../placement/change.ts';
+import { usesHostCpu } from '../placement/cpu.ts';
 import { place } from '../placement/place.ts';
 import { MAX_MIGRATIONS_PER_NODE } from '../placement/reservations.ts';
 import type { MigrationConstraints, PlacementInput } from '../placement/types.ts';
@@ -35,8 +36,8 @@ function listAttempts(
   if (instance.agent?.state !== 'running') return rebooting('Stopped');
   if (strategy === 'Restart' || (strategy === 'LiveOrRestart' && findLiveBlocker(vm, instance)))
     return rebooting('Restart');
-  const { accelerator, cpuFingerprint } = instance.runtime ?? {};
-  const sameCpu = { accelerator, cpuFingerprint: unchanged.spec.cpuModel === undefined ? cpuFingerprint : undefined };
+  const { accelerator, cpuFingerprint, cpuSupport } = instance.runtime ?? {};
+  const sameCpu = usesHostCpu(unchanged.spec.cpuModel) ? { accelerator, cpuFingerprint, cpuSupport } : { accelerator };
   const live: MigrationAttempt = { mode: 'Live', vm: unchanged, constraints: { sourceNode, sameCpu } };
   return strategy === 'Live' ? [live] : [live, ...rebooting('Restart')];
 }

@@ -1,4 +1,5 @@
 /** Chooses the best node and NUMA node of one cluster. */
+import { findCpuProblem } from './cpu.ts';
 import { type ClusterRejection, filterNode } from './filters.ts';
 import { type Amount, compareLoads, type Load, loadOf, sumAmounts } from './load.ts';
 import { explainNoNode, withNodeFailure } from './messages.ts';
@@ -26,7 +27,11 @@ export function fitCluster(input: FitInput, cluster: ClusterInventory): ClusterF
     const bridgeFailures = cluster.nodes
       .filter((_, index) => results[index] === 'bridge')
       .map(({ name, bridgeError = '' }) => ({ name, message: bridgeError }));
-    const failures = [...bridgeFailures, ...(cluster.agentFailures ?? [])];
+    const cpuFailures = cluster.nodes
+      .filter((_, index) => results[index] === 'cpuModel')
+      .map(({ name, cpuSupport }) => ({ name, message: findCpuProblem(vm.spec.cpuModel, cpuSupport) ?? '' }));
+    // The owner of the VM can correct its model, but cannot repair a node.
+    const failures = cpuFailures.length > 0 ? cpuFailures : [...bridgeFailures, ...(cluster.agentFailures ?? [])];
     return { reason: 'NoCapacity', message: withNodeFailure(explainNoNode(rejections, request), vm, failures) };
   }
 

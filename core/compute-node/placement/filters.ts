@@ -4,6 +4,7 @@ import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
 import { DISK_REJECTIONS, usesExistingDisk } from '../disks/disk.ts';
 import { usesTap } from '../pod-network.ts';
+import { findCpuProblem } from './cpu.ts';
 import { type NodeRejection, withNodeFailure } from './messages.ts';
 import type { ClusterInventory, NodeInventory } from './types.ts';
 
@@ -63,7 +64,8 @@ export function filterNode(vm: ComputeNode, node: NodeInventory): NodeRejection 
   if (!node.isSchedulable) return 'unschedulable';
   if (node.taints.some((taint) => taint.effect !== 'PreferNoSchedule' && !tolerates(vm, taint))) return 'taint';
   if (node.bridgeError !== undefined && usesTap(vm.spec.network)) return 'bridge';
-  return node.hasOldAgents && needsNewAgents(vm) ? 'oldAgents' : undefined;
+  if (node.hasOldAgents && needsNewAgents(vm)) return 'oldAgents';
+  return findCpuProblem(vm.spec.cpuModel, node.cpuSupport) === undefined ? undefined : 'cpuModel';
 }
 
 /** An old agent would ignore these fields, and boot the VM without them. */

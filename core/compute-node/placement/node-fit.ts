@@ -4,6 +4,7 @@ import type { Allocation } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ResolvedDisks } from '../disks/resolve.ts';
 import type { NumaNode } from '../protocol.ts';
+import { hasSameCpu } from './cpu.ts';
 import { filterNode } from './filters.ts';
 import { type Amount, type Load, loadOf, sumAmounts } from './load.ts';
 import type { NodeRejection } from './messages.ts';
@@ -54,8 +55,7 @@ function filterTarget(
   { migrations }: ClusterReservations,
 ): NodeRejection | undefined {
   if (node.hasOldAgents) return 'oldAgents';
-  const { accelerator = node.accelerator, cpuFingerprint = node.cpuFingerprint } = migration.sameCpu ?? {};
-  if (accelerator !== node.accelerator || cpuFingerprint !== node.cpuFingerprint) return 'otherCpu';
+  if (!hasSameCpu(migration.sameCpu ?? {}, node)) return 'otherCpu';
   const isBusy = [migration.sourceNode, node.name].some(
     (name) => (migrations.get(name) ?? 0) >= MAX_MIGRATIONS_PER_NODE,
   );

@@ -7,6 +7,7 @@ import { readTopology } from '../../../vm-agent/node/topology.ts';
 import { configDrivePath } from '../../../vm-agent/qemu/arguments.ts';
 import { VARIABLES_FILE } from '../../../vm-agent/qemu/firmware.ts';
 import { Launcher } from '../../../vm-agent/qemu/launcher.ts';
+import type { Offer } from '../../../vm-agent/transfer/details.ts';
 import { bootDisk } from '../../support/fixtures/boot-disks.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { acknowledged, bootWriter, expectWritesOn, waitForWrites } from './console-writer.ts';
@@ -19,7 +20,7 @@ const OVMF = { name: 'Debian package ovmf', neededFor: 'UEFI', isMet: () => exis
 
 describeWith(HOST_POD_PREREQUISITES, 'a transfer of a running guest', () => {
   test("moves it live twice, with its own hardware and the target's pinning, and grows the disk afterwards", async () => {
-    const first = await bootWriter({ cpuModel: 'qemu64' });
+    const first = await bootWriter({ cpuModel: 'qemu64,+popcnt,-svm' });
     const { configDriveSha256 } = await first.expectStatus({ canTransfer: true });
     const [{ id: node, cpus } = { id: 0, cpus: [] }] = readTopology();
     const second = await startTarget({ numa: { node, pinnedCPUs: cpus.slice(-1) }, memoryMiB: 256, growToGiB: 2 });
@@ -81,6 +82,29 @@ describeWith(HOST_POD_PREREQUISITES, 'a transfer of a running guest', () => {
     await restored.expectStatus({ state: 'running', bootCount: 1 });
     await waitForShell(restored, 1);
     await expectWritesOn(restored, before);
+  });
+
+  test('is refused if the CPUs differ only outside CPUID, and accepted with the offer of 0.3', async () => {
+    const source = await HostPod.boot();
+    const offering = (change: (live: NonNullable<Offer['live']>) => object) => ({
+      ...LIVE,
+      intercept: changeDetails('Source', ({ live }) => ({ live: change(live as never) })),
+    });
+    const immune = offering((live) => ({ ...live, cpuFlags: [...live.cpuFlags!, 'mds-no'] }));
+    const relay = new Relay(source, await startTarget(), immune);
+    await relay.expectReport('Target', { reason: 'CpuMismatch', message: expect.stringContaining('(mds-no)') });
+    await relay.expectReport('Source', { state: 'rolledBack' });
+    relay.stop();
+
+    const ofRelease03 = offering(({ hardware, cpuFeatures, uptimeMs }) => ({
+      hardware: { ...hardware, isQueueResetOff: undefined },
+      cpuFeatures,
+      uptimeMs,
+    }));
+    const target = await startTarget();
+    await new Relay(source, target, ofRelease03).complete();
+    await target.expectStatus({ state: 'running', bootCount: 1 });
+    expect(new Launcher(target.directories.run).readArguments(1).join()).not.toContain('queue_reset');
   });
 
   test('is refused by a target with another CPU, and a CPU model that cannot run is named', async () => {

@@ -1,8 +1,9 @@
-/** Runs the network code in a test pod. Usage: pod-process.ts init|agent NETWORK_JSON RUN_DIRECTORY */
+/** Runs the network code in a test pod. Usage: pod-process.ts init|prepare-check|agent NETWORK_JSON RUN_DIRECTORY */
 import { createServer } from 'node:http';
 import { AGENT_PORT } from '../../../core/compute-node/pod-network.ts';
 import { openGuestNetwork } from '../../../vm-agent/network/guest-network.ts';
 import { setUpNetwork } from '../../../vm-agent/network/setup.ts';
+import { writeCheck } from '../../../vm-agent/node/check/prepare.ts';
 
 const [role, json = '', runDirectory = ''] = process.argv.slice(2);
 const network = JSON.parse(json);
@@ -10,6 +11,8 @@ const network = JSON.parse(json);
 try {
   if (role === 'init') {
     await setUpNetwork(network);
+  } else if (role === 'prepare-check') {
+    await writeCheck(runDirectory, 'tcg');
   } else {
     // This user may not be able to read the checkout, so the imports run as root.
     process.setuid!(1000);

@@ -37,6 +37,7 @@ export const TEST_POD_PREREQUISITES: readonly Prerequisite[] = [
   ...GUEST_PREREQUISITES,
 ];
 
+export const AS_VM_USER = ['setpriv', '--reuid=1000', '--regid=1000', '--clear-groups'];
 export const GUEST_MAC = 'fa:16:3e:12:34:56';
 export const POD_MTU = 1400;
 /** Serves DNS, and the pod's `directory` over HTTP. Its name is `files`, in the second search domain. */
@@ -105,9 +106,9 @@ export class TestPod {
     );
   }
 
-  async runInitContainer(): Promise<void> {
+  async runInitContainer(role: 'init' | 'prepare-check' = 'init'): Promise<void> {
     const capabilities = ['-all', ...NETWORK_INIT_CAPABILITIES.map((name) => `+${name.toLowerCase()}`)].join(',');
-    await run(this.sandbox.enter, ['setpriv', `--bounding-set=${capabilities}`, ...this.#command('init')]);
+    await run(this.sandbox.enter, ['setpriv', `--bounding-set=${capabilities}`, ...this.#command(role)]);
   }
 
   async startAgent(): Promise<Omit<GuestNetwork, 'close'>> {
@@ -130,7 +131,7 @@ export class TestPod {
     copyFileSync(await buildGuestDisk(), disk);
     chmodSync(disk, 0o666);
     return spawn(this.sandbox.enter, [
-      ...['setpriv', '--reuid=1000', '--regid=1000', '--clear-groups', 'qemu-system-x86_64', '-accel', 'tcg'],
+      ...[...AS_VM_USER, 'qemu-system-x86_64', '-accel', 'tcg'],
       ...['-nodefaults', '-display', 'none', '-serial', 'stdio', '-m', String(GUEST_MEMORY_MIB)],
       ...['-drive', `file=${disk},if=virtio`, ...qemuArguments, ...extraArguments],
     ]);
@@ -156,7 +157,7 @@ export class TestPod {
     rmSync(this.directory, { recursive: true, force: true });
   }
 
-  #command(role: 'init' | 'agent'): string[] {
+  #command(role: 'init' | 'prepare-check' | 'agent'): string[] {
     const script = join(import.meta.dirname, 'pod-process.ts');
     return [process.execPath, script, role, JSON.stringify(this.#network), this.directory];
   }

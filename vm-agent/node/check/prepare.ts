@@ -14,6 +14,7 @@ import { parseAccelerator } from '../accelerator.ts';
 import { copyDevices, selectDevices } from '../devices.ts';
 import { CHECK_DEVICES, CHECK_DIRECTORY, CHECK_SCRIPT, HOST_DEV } from '../settings.ts';
 import { checkDisk } from './boot-sector.ts';
+import { CPU_QUERY, CPU_QUERY_FILE } from './cpu-support.ts';
 import { BRIDGE_ERROR_FILE } from './result.ts';
 
 const GUEST = { address: PRIVATE_NETWORK.guest, mac: '02:00:00:00:00:01' };
@@ -34,7 +35,7 @@ export async function prepareCheck(args: string[]): Promise<void> {
 }
 
 /** Creates the TAP device, and writes scripts/check-guest.sh with its input. It runs again in each new pod sandbox. */
-async function writeCheck(directory: string, accelerator: NodeReport['accelerator']): Promise<void> {
+export async function writeCheck(directory: string, accelerator: NodeReport['accelerator']): Promise<void> {
   const [disk, configDrive] = [join(directory, 'root.raw'), join(directory, 'config.raw')];
   const writeArguments = (name: string, netdev: readonly string[]): void => {
     const machine = machineArguments({
@@ -54,6 +55,7 @@ async function writeCheck(directory: string, accelerator: NodeReport['accelerato
   process.umask(0);
   writeFileSync(disk, checkDisk(GUEST, GATEWAY.address));
   writeFileSync(configDrive, Buffer.alloc(512));
+  writeFileSync(join(directory, CPU_QUERY_FILE), CPU_QUERY);
   copyFileSync(join(import.meta.dirname, '../../scripts', CHECK_SCRIPT), join(directory, CHECK_SCRIPT));
   writeArguments('user.arguments', ['user', 'ipv6=off', 'restrict=on', `net=${PRIVATE_NETWORK.subnet}/24`]);
   try {

@@ -9,7 +9,7 @@ import { VARIABLES_FILE } from '../../qemu/firmware.ts';
 import { findLiveBlocker } from '../../qemu/live-blocker.ts';
 import { QmpRefusal } from '../../qemu/qmp.ts';
 import { DRIVES, drivesOf, type Offer, parseEndpoint } from '../details.ts';
-import { queryCpuFeatures, readHardware } from '../hardware.ts';
+import { queryCpuFeatures, queryCpuFlags, readHardware } from '../hardware.ts';
 import { HELPER_ID, helperArguments, ignoreRefusal } from '../helper.ts';
 import { isSigned, publicKeyOf, writeTlsCredentials } from '../keys.ts';
 import { isNbdServerAlive } from '../peer-call.ts';
@@ -75,6 +75,7 @@ async function describeGuest(bootId: number, { machine, power }: Context): Promi
   return {
     hardware: readHardware(machine.launcher.readArguments(bootId)),
     cpuFeatures: await queryCpuFeatures(machine.qmp),
+    cpuFlags: await queryCpuFlags(machine.qmp),
     uptimeMs: Math.max(0, Date.now() - (power.boot?.startedAtMs ?? Date.now())),
   };
 }

@@ -10,7 +10,7 @@ import { uefiFirmware, VARIABLES_FILE } from '../../qemu/firmware.ts';
 import { hostCpus } from '../../qemu/numa.ts';
 import { type Offer, parseOffer } from '../details.ts';
 import type { DiskRecord } from '../disk-record.ts';
-import type { Hardware } from '../hardware.ts';
+import { type Hardware, withGuestCard } from '../hardware.ts';
 import { HELPER_ID, helperArguments } from '../helper.ts';
 import type { Context } from '../types.ts';
 import type { TargetAttempt } from './decide.ts';
@@ -58,7 +58,7 @@ async function inheritPower({ move, live }: Offer, id: number, { power, savePowe
 /** The guest's devices are the source's. The NUMA binding and the network's backend are this pod's. */
 async function guestArguments(hardware: Hardware, disk: RootDisk, context: Context): Promise<string[]> {
   const { directories, definition, accelerator, machine } = context;
-  const { vcpus, memoryMiB, mac, mtu, copiesScreenToSerial } = hardware;
+  const { vcpus, memoryMiB, mtu, copiesScreenToSerial } = hardware;
   if (hardware.accelerator !== accelerator)
     throw mismatch('CpuMismatch', `The guest runs with ${hardware.accelerator}, but the target has ${accelerator}`);
   if (vcpus !== definition.vcpus || memoryMiB > definition.memoryMiB)
@@ -73,9 +73,7 @@ async function guestArguments(hardware: Hardware, disk: RootDisk, context: Conte
     disk,
     useDirectIo: supportsDirectIo(disk),
     configDrive: configDrivePath(directories.run),
-    networkArguments: network.qemuArguments.map((argument) =>
-      argument.replace(/,mac=[^,]+/, `,mac=${mac}`).replace(/,host_mtu=\d+/, `,host_mtu=${mtu}`),
-    ),
+    networkArguments: withGuestCard(network.qemuArguments, hardware),
   });
   return [
     devices,

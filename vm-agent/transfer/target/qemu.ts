@@ -4,8 +4,8 @@ import { AGENT_PORT, RESERVED_PORTS } from '../../../core/compute-node/pod-netwo
 import { messageOf, VmError } from '../../failure.ts';
 import { configDrivePath } from '../../qemu/arguments.ts';
 import type { QmpClient } from '../../qemu/qmp.ts';
-import { drivesOf, type Endpoint } from '../details.ts';
-import { differingFeatures, queryCpuFeatures } from '../hardware.ts';
+import { drivesOf, type Endpoint, type Offer } from '../details.ts';
+import { differingFeatures, differingFlags, queryCpuFeatures, queryCpuFlags } from '../hardware.ts';
 import { ignoreRefusal, tcpUri } from '../helper.ts';
 import { publicKeyOf, sign, writeTlsCredentials } from '../keys.ts';
 import type { Context } from '../types.ts';
@@ -26,9 +26,7 @@ export async function listen(attempt: TargetAttempt, context: Context): Promise<
   const { qmp } = context.machine;
   const offer = attempt.offer!;
   if (offer.live) {
-    const words = differingFeatures(offer.live.cpuFeatures, await queryCpuFeatures(qmp));
-    if (words.length > 0)
-      throw mismatch('CpuMismatch', `The target's CPU has other features than the guest's (CPUID ${words.join(', ')})`);
+    await compareCpus(offer.live, qmp);
     if (!(await pin(attempt.processId!, context))) return attempt;
   }
   const host = context.listen.host ?? (request?.transfer?.peer?.address.includes(':') ? '::' : '0.0.0.0');
@@ -55,6 +53,14 @@ export async function listen(attempt: TargetAttempt, context: Context): Promise<
     migrationPort: offer.live && (await listenForMigration(qmp, host)),
   };
   return { ...attempt, stage: 'listening', details: JSON.stringify(endpoint) };
+}
+
+async function compareCpus({ cpuFeatures, cpuFlags }: NonNullable<Offer['live']>, qmp: QmpClient): Promise<void> {
+  const flags = cpuFlags ? differingFlags(cpuFlags, await queryCpuFlags(qmp)) : [];
+  const words = differingFeatures(cpuFeatures, await queryCpuFeatures(qmp));
+  if (flags.length + words.length === 0) return;
+  const names = flags.length > 0 ? flags.join(', ') : `CPUID ${words.join(', ')}`;
+  throw mismatch('CpuMismatch', `The target's CPU has other features than the guest's (${names})`);
 }
 
 /** Returns whether the vCPUs are where the definition wants them. */

@@ -9,7 +9,7 @@ spec:
   root: { storage: PersistentVolumeClaim, sizeGiB: 20, storageClassName: fast }
   dataDisks: [{ name: logs, claimName: database-logs }]
   firmware: UEFI
-  cpuModel: EPYC-Rome
+  cpuModel: EPYC-Rome,-xsaves,+amd-ssbd
   migration: { onCordon: LiveOrRestart }
   readinessProbe:
     httpGet: { port: 8443, path: /healthz, scheme: HTTPS }
