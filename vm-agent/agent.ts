@@ -63,6 +63,7 @@ export async function runAgent({ directories, accelerator, listen, publishStatus
   // When the pod is deleted, qemu has just exited.
   await step();
   await publisher.flush(FINAL_FLUSH_MS);
+  await reconciler.close();
 }
 
 /** The pause between two steps of the agent's loop, which an event can cut short. */

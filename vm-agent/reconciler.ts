@@ -69,6 +69,10 @@ export class Reconciler {
     return probe === undefined || this.#machine.prober.check(probe, boot.id, Date.now());
   }
 
+  async close(): Promise<void> {
+    await this.#machine.network?.close();
+  }
+
   async #restore(definition: VmDefinition): Promise<PowerState> {
     const { power, status } = await this.#store.open(definition);
     this.#status = status;

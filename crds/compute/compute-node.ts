@@ -116,7 +116,11 @@ export const computeNodeSpecSchema = withRules(
       .describe(
         'If set, the VM and its pod are ready only while the guest answers. A change applies at the next start or restart.',
       ),
-    cpuModel: matching('^[A-Za-z0-9][-A-Za-z0-9_.]*(,[-+][a-z0-9][-a-z0-9_.]*)*$', 253, 'The value must be the name of a qemu CPU model, which `,+feature` and `,-feature` may follow.')
+    cpuModel: matching(
+      '^[A-Za-z0-9][-A-Za-z0-9_.]*(,[-+][a-z0-9][-a-z0-9_.]*)*$',
+      253,
+      'The value must be the name of a qemu CPU model, which `,+feature` and `,-feature` may follow.',
+    )
       .optional()
       .describe(
         "A CPU model of qemu with any added and removed features, such as `EPYC-Rome,-xsaves,+amd-ssbd`. Defaults to the node's CPU, with which the VM moves live only between equal CPUs. A change applies at the next start or restart.",

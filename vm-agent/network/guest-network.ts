@@ -6,6 +6,7 @@ import { findPortConflict } from '../../core/compute-node/pod-network.ts';
 import type { VmDefinition } from '../../core/compute-node/protocol.ts';
 import { type GuestAddresses, PRIVATE_NETWORK, PROBE_ADDRESS, privateAddresses } from './addresses.ts';
 import { readAttachedMtu } from './attached.ts';
+import { GuestConnections } from './connections.ts';
 import { startDhcpServer } from './dhcp-server.ts';
 import { NO_IPV4_MESSAGE, POD_INTERFACE, readPodInterface } from './pod-interface.ts';
 import { readPodDns } from './resolv-conf.ts';
@@ -23,11 +24,13 @@ export interface GuestNetwork extends GuestInterface {
   readonly mtu: number;
   /** Read this once the launcher is ready, because it depends on the devices of qemu's container. */
   readonly qemuArguments: string[];
+  /** Only in Nat mode. In User mode they end with qemu, and in Attached mode they survive a migration. */
+  readonly connections?: GuestConnections;
   /** Stops serving DHCP. A running guest keeps its address and its connections. */
   close(): Promise<void>;
 }
 
-interface Backend extends Pick<GuestNetwork, 'mtu' | 'addresses' | 'close'> {
+interface Backend extends Pick<GuestNetwork, 'mtu' | 'addresses' | 'connections' | 'close'> {
   /** The type and the options of qemu's `-netdev`. */
   netdev(): string[];
 }
@@ -44,7 +47,7 @@ export async function openGuestNetwork(
   if (conflict) throw new Error(conflict);
   const { mode, mac, addressing } = network;
   const probePort = (readinessProbe?.httpGet ?? readinessProbe?.tcpSocket)?.port;
-  const { netdev, mtu, addresses, close } = await (mode === 'User'
+  const { netdev, mtu, addresses, connections, close } = await (mode === 'User'
     ? openUserNetwork(network, probePort)
     : openTap(mode, runDirectory));
   return {
@@ -52,6 +55,7 @@ export async function openGuestNetwork(
     addressing,
     mtu,
     addresses,
+    connections,
     close,
     get qemuArguments() {
       return networkArguments(netdev(), mac, mtu);
@@ -90,7 +94,10 @@ async function openTap(mode: Network['mode'], runDirectory: string): Promise<Bac
   const pod = await readPodInterface(mode);
   const { mtu } = pod.addresses;
   const addresses = { ...(mode === 'Nat' ? privateAddresses(mtu) : pod.addresses), ...(await readPodDns()) };
-  return { netdev, mtu, addresses, close: await startDhcpServer(addresses) };
+  const stopDhcpServer = await startDhcpServer(addresses);
+  const connections = mode === 'Nat' ? await GuestConnections.open(runDirectory) : undefined;
+  const close = async (): Promise<void> => void (await Promise.all([stopDhcpServer(), connections?.close()]));
+  return { netdev, mtu, addresses, connections, close };
 }
 
 /** qemu itself serves DHCP, and relays DNS queries to the pod's first server. */

@@ -14,7 +14,7 @@ const { guest: GUEST, gateway: GATEWAY, subnet: SUBNET, prefixLength: PREFIX_LEN
 const ICMP_ERROR = 'ip frag-off & 0x1fff == 0 icmp type { destination-unreachable, time-exceeded, parameter-problem }';
 
 /** Fields as offset and length in bits. Setting one in this form corrects no checksum. */
-const OUTER = { checksum: '@nh,80,16', saddr: '@nh,96,32', daddr: '@nh,128,32' };
+export const OUTER = { checksum: '@nh,80,16', saddr: '@nh,96,32', daddr: '@nh,128,32' };
 /** The packet that an ICMP error quotes. */
 const QUOTED = {
   protocol: '@th,136,8',

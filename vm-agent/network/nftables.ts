@@ -3,7 +3,7 @@ import { RESERVED_PORTS } from '../../core/compute-node/pod-network.ts';
 import type { Neighbor } from './pod-interface.ts';
 import { DHCP_CLIENT_PORT, DHCP_PEER_ADDRESS, DHCP_SERVER_ADDRESS, DHCP_SERVER_PORT, TAP_DEVICE } from './tap.ts';
 
-const TABLE = 'netdev holdfast';
+export const TABLE = 'netdev holdfast';
 
 export const AGENT_PORTS = `${RESERVED_PORTS.first}-${RESERVED_PORTS.last}`;
 /** By number, so that the rules do not depend on /etc/protocols. */

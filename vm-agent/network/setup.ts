@@ -3,8 +3,10 @@ import { VM_USER } from '../../core/compute-node/pod/layout.ts';
 import type { NetworkMode } from '../../core/compute-node/pod-network.ts';
 import type { VmDefinition } from '../../core/compute-node/protocol.ts';
 import { messageOf } from '../failure.ts';
+import { log } from '../log.ts';
 import { attachedRules, readAttachedMtu, releaseAttachedInterface } from './attached.ts';
 import { bridgeRules } from './bridge-rules.ts';
+import { setUpConnectionRules } from './connection-rules.ts';
 import { natRules } from './nat-rules.ts';
 import { readPodInterface } from './pod-interface.ts';
 import { runProgram } from './run-program.ts';
@@ -20,6 +22,11 @@ export async function setUpNetwork({ mode, mac }: VmDefinition['network']): Prom
   } catch (error) {
     throw new Error(`spec.network.mode: ${mode} does not work on this node: ${messageOf(error)}`, { cause: error });
   }
+  if (mode !== 'Nat') return;
+  // The node check does not cover these rules, and a guest runs without them.
+  await setUpConnectionRules(await readPodInterface(mode), mac).catch((error) =>
+    log('a migration from this pod will not reset connections', { error: messageOf(error) }),
+  );
 }
 
 async function prepareInterface(mode: NetworkMode, mac: string): Promise<{ mtu: number; rules: string }> {

@@ -68,6 +68,11 @@ export class Machine {
     return this.firmware === 'UEFI' ? this.#bootLoader.findFailure(memoryMiB) : undefined;
   }
 
+  /** Undefined until `openNetwork` has succeeded. */
+  get network(): GuestNetwork | undefined {
+    return this.#network;
+  }
+
   async openNetwork(definition: VmDefinition): Promise<GuestNetwork> {
     this.#network ??= await openGuestNetwork(definition, this.#directories.run);
     return this.#network;

@@ -86,7 +86,10 @@ export const differingFeatures = (source: CpuFeatures, target: CpuFeatures): str
 export async function queryCpuFlags(qmp: Pick<QmpClient, 'execute'>): Promise<string[]> {
   const name = (await readCpuProperty<string>(qmp, 'type')).replace(/-x86_64-cpu$/, '');
   const query = { type: 'static', model: { name } };
-  const { model } = await qmp.execute<{ model: { props: Record<string, unknown> } }>('query-cpu-model-expansion', query);
+  const { model } = await qmp.execute<{ model: { props: Record<string, unknown> } }>(
+    'query-cpu-model-expansion',
+    query,
+  );
   return Object.keys(model.props).filter((flag) => model.props[flag] === true);
 }
 

@@ -11,8 +11,16 @@ const { request } = process.getBuiltinModule('node:http');
 export const SIGNATURE_HEADER = 'holdfast-signature';
 const CALL_TIMEOUT_MS = 3000;
 
-/** Tells the target that the source has yielded. Resolves with undefined unless the target proves its answer. */
-export function callTarget(attempt: TransferAttempt, host: string, port: number): Promise<Answer | undefined> {
+/**
+ * Tells the target that the source has yielded, and which connections the guest has. Resolves with undefined unless the
+ * target proves its answer.
+ */
+export function callTarget(
+  attempt: TransferAttempt,
+  host: string,
+  port: number,
+  connections?: string,
+): Promise<Answer | undefined> {
   const headers = { [SIGNATURE_HEADER]: sign(attempt, 'yielded') };
   const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
   return new Promise((resolve) => {
@@ -23,7 +31,7 @@ export function callTarget(attempt: TransferAttempt, host: string, port: number)
     };
     request({ host, port, method: 'POST', path: YIELD_PATH, headers, signal, agent: false }, onResponse)
       .on('error', () => resolve(undefined))
-      .end();
+      .end(connections);
   });
 }
 

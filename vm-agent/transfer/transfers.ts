@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { TransferRequest } from '../../core/compute-node/transfer.ts';
 import { type Cause, causeOf, hasCode, messageOf } from '../failure.ts';
 import { log } from '../log.ts';
+import { MAX_LIST_LENGTH } from '../network/connections.ts';
 import type { Machine } from '../qemu/machine.ts';
 import { QmpSilence } from '../qemu/qmp.ts';
 import { type AnyAttempt, AttemptStore } from './attempt-store.ts';
@@ -78,10 +79,18 @@ export class Transfers {
     const { attempt } = this.#store;
     if (attempt?.role !== 'Target' || !isSigned(attempt, 'yielded', request.headers[SIGNATURE_HEADER]))
       return void response.writeHead(403).end();
-    this.#call?.destroy();
-    this.#call = response;
-    this.#target.wasCalled = true;
-    this.#setup.wake();
+    const target = this.#target;
+    let connections = '';
+    request.on('data', (data) => {
+      if (connections.length < MAX_LIST_LENGTH) connections += data;
+    });
+    request.on('end', () => {
+      this.#call?.destroy();
+      this.#call = response;
+      target.wasCalled = true;
+      target.connections = connections;
+      this.#setup.wake();
+    });
   }
 
   #onEvent(name: string): void {

@@ -38,7 +38,12 @@ function choose(
     cpuModel: (changes.spec as { cpuModel?: string })?.cpuModel,
   };
   const spec = { network: { mode: 'Nat' }, ...changes.spec };
-  const { vm, instance } = scenario({ ...changes, spec, runtime: { ...KVM, ...changes.runtime }, placement: { machine } });
+  const { vm, instance } = scenario({
+    ...changes,
+    spec,
+    runtime: { ...KVM, ...changes.runtime },
+    placement: { machine },
+  });
   const cluster = {
     name: 'local',
     uid: 'c',

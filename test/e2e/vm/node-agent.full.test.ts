@@ -65,7 +65,13 @@ describeWith(VM_PREREQUISITES, 'the node agent', () => {
 
   test('reports the topology and advertises the devices', async () => {
     const report = JSON.parse((await agentPod()).metadata.annotations[NODE_REPORT_ANNOTATION]);
-    expect(report).toEqual({ accelerator: 'tcg', numaNodes: readSharedTopology(), disks: [], hasRestic: true });
+    expect(report).toEqual({
+      accelerator: 'tcg',
+      numaNodes: readSharedTopology(),
+      disks: [],
+      hasRestic: true,
+      cpuSupport: expect.objectContaining({ models: expect.objectContaining({ qemu64: '0' }) }),
+    });
     await waitForDevices('1k');
   });
 

@@ -2,11 +2,11 @@
 import { existsSync } from 'node:fs';
 import { runAgent } from '../../../vm-agent/agent.ts';
 
-const { directories, port } = JSON.parse(process.argv[2]!);
+const { directories, host, port } = JSON.parse(process.argv[2]!);
 await runAgent({
   directories,
   accelerator: 'tcg',
-  listen: { host: '127.0.0.1', port },
+  listen: { host, port },
   async publishStatus(json) {
     if (existsSync('api-down')) throw new Error('the API server is unavailable');
     console.log(json);

@@ -23,6 +23,7 @@ import {
   REQUEST_FILE,
   type VmDirectories,
 } from '../../../core/compute-node/pod/layout.ts';
+import { AGENT_PORT } from '../../../core/compute-node/pod-network.ts';
 import type { PowerRequest, PowerStatus, VmDefinition } from '../../../core/compute-node/protocol.ts';
 import { findPorts } from '../../../devstack/ports.ts';
 import { onPath, type Prerequisite } from '../../../devstack/prerequisites.ts';
@@ -64,6 +65,8 @@ export class HostPod {
   readonly statuses: PowerStatus[] = [];
   definition = DEFINITION;
   sequence = 0;
+  /** If set before `start`, the containers use the network namespace of this process, and the agent has no capabilities. */
+  sandbox?: { pid: string; address: string };
   readonly #containers = new Map<ContainerName, ChildProcess>();
   #port = 0;
   #log = '';
@@ -99,6 +102,10 @@ export class HostPod {
     return pod;
   }
 
+  get address(): string {
+    return this.sandbox?.address ?? '127.0.0.1';
+  }
+
   async receiveGuestImage(): Promise<void> {
     copyFileSync(await buildGuestDisk(), join(this.directories.state, 'import.received'));
   }
@@ -131,8 +138,8 @@ export class HostPod {
     if (!this.#containers.has('vm'))
       this.#spawn('vm', 'busybox', ['sh', join(SCRIPTS, 'launcher.sh'), this.directories.run]);
     if (this.#containers.has('agent')) return;
-    this.#port ||= (await findPorts(['agent'])).agent;
-    const options = JSON.stringify({ directories: this.directories, port: this.#port });
+    this.#port ||= this.sandbox ? AGENT_PORT : (await findPorts(['agent'])).agent;
+    const options = JSON.stringify({ directories: this.directories, host: this.address, port: this.#port });
     const agent = this.#spawn('agent', process.execPath, [join(import.meta.dirname, 'agent-process.ts'), options]);
     const lines = createInterface({ input: agent.stdout! });
     lines.on('line', (line) => this.statuses.push(JSON.parse(line)));
@@ -178,7 +185,11 @@ export class HostPod {
   }
 
   #spawn(name: ContainerName, command: string, args: string[]): ChildProcess {
-    const child = spawn(command, args, { cwd: this.root, detached: true });
+    const options = { cwd: this.root, detached: true };
+    const restrict = name === 'agent' ? ['setpriv', '--bounding-set=-all'] : [];
+    const child = this.sandbox
+      ? spawn('nsenter', ['--target', this.sandbox.pid, '--net', ...restrict, command, ...args], options)
+      : spawn(command, args, options);
     const killGroup = (): void => {
       process.off('exit', killGroup);
       try {

@@ -101,7 +101,7 @@ export class Relay {
       const report = this.report(other);
       this.#relayed[other] = (report && intercept(report, other)) ?? this.#relayed[other];
       const relayed = this.#relayed[other];
-      const peer = relayed && { ...relayed, progress: undefined, address: '127.0.0.1' };
+      const peer = relayed && { ...relayed, progress: undefined, address: this.pods[other].address };
       const transfer = { id: this.id, role, mode, order: this.orders[role], peer };
       const pod = this.pods[role];
       const fields = { sequence: pod.sequence, transfer, gracePeriodSeconds };

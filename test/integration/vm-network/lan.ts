@@ -40,14 +40,20 @@ export async function attach(
   await run('nsenter', command, { input: JSON.stringify(all) });
 }
 
+/** Once connected, it has neither a timeout nor keepalives. A Service that has no rules yet never answers. */
+const ECHO_CLIENT = `
+  const socket = net.connect(${GUEST_PORTS.echo}, process.argv[1]).on('close', () => process.exit());
+  setTimeout(() => socket.connecting && socket.destroy(), 30_000);
+  process.stdin.on('end', () => process.exit()).pipe(socket).pipe(process.stdout);`;
+
 /** One TCP connection to the guest's echo server. */
 export class EchoConnection {
   readonly #client: ChildProcessWithoutNullStreams;
   readonly #lines: AsyncIterator<string>;
 
   /** `enter` runs a command on the network. */
-  constructor(enter: string) {
-    this.#client = spawn(enter, ['busybox', 'nc', LAN.guest, String(GUEST_PORTS.echo)]);
+  constructor(enter: string, host = LAN.guest) {
+    this.#client = spawn(enter, [process.execPath, '--eval', ECHO_CLIENT, host]);
     this.#lines = createInterface(this.#client.stdout)[Symbol.asyncIterator]();
     // A closed connection shows in the result of `echo`.
     this.#client.stdin.on('error', () => {});
@@ -57,6 +63,15 @@ export class EchoConnection {
   async echo(line: string): Promise<string | undefined> {
     this.#client.stdin.write(`${line}\n`);
     return (await this.#lines.next()).value;
+  }
+
+  get hasEnded(): boolean {
+    return this.#client.exitCode !== null;
+  }
+
+  /** Sends each line as soon as the previous one has come back. */
+  keepBusy(): void {
+    void this.echo('busy').then((line) => line && this.keepBusy());
   }
 
   close(): void {

@@ -1,8 +1,10 @@
-/** Runs the network code in a test pod. Usage: pod-process.ts init|prepare-check|agent NETWORK_JSON RUN_DIRECTORY */
+/** Runs the network code in a test pod. Usage: pod-process.ts ROLE NETWORK_JSON RUN_DIRECTORY */
 import { createServer } from 'node:http';
 import { AGENT_PORT } from '../../../core/compute-node/pod-network.ts';
 import { openGuestNetwork } from '../../../vm-agent/network/guest-network.ts';
-import { setUpNetwork } from '../../../vm-agent/network/setup.ts';
+import { natRules } from '../../../vm-agent/network/nat-rules.ts';
+import { readPodInterface } from '../../../vm-agent/network/pod-interface.ts';
+import { connectTap, setUpNetwork } from '../../../vm-agent/network/setup.ts';
 import { writeCheck } from '../../../vm-agent/node/check/prepare.ts';
 
 const [role, json = '', runDirectory = ''] = process.argv.slice(2);
@@ -11,6 +13,9 @@ const network = JSON.parse(json);
 try {
   if (role === 'init') {
     await setUpNetwork(network);
+  } else if (role === 'init-0.3') {
+    const pod = await readPodInterface('Nat');
+    await connectTap(pod.addresses.mtu, natRules(pod, network.mac));
   } else if (role === 'prepare-check') {
     await writeCheck(runDirectory, 'tcg');
   } else {

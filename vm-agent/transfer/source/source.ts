@@ -156,10 +156,11 @@ export class Source {
   }
 
   /** In the background, so that a relayed answer or a power request does not wait for it. */
-  #call(attempt: SourceAttempt, { wake }: Context): void {
+  #call(attempt: SourceAttempt, { machine, wake }: Context): void {
     if (!attempt.target || Date.now() < this.#nextCallMs) return;
     this.#nextCallMs = Number.POSITIVE_INFINITY;
-    void callTarget(attempt, attempt.target.address, attempt.target.agentPort).then((answer) => {
+    const connections = attempt.mode === 'Live' ? machine.network?.connections?.list() : undefined;
+    void callTarget(attempt, attempt.target.address, attempt.target.agentPort, connections).then((answer) => {
       this.#answer ??= answer;
       this.#nextCallMs = Date.now() + CALL_INTERVAL_MS;
       wake();
@@ -233,6 +234,7 @@ async function release({ machine, power, savePower }: Context): Promise<boolean>
 
 /** qemu flushed the disk when it stopped the guest. */
 async function endProcess({ machine, power, savePower }: Context): Promise<boolean> {
+  machine.network?.connections?.resetPeers();
   if (!(await killProcess(machine, power.boot?.id ?? HELPER_ID))) return false;
   if (power.boot) await savePower({ ...power, boot: undefined });
   return true;

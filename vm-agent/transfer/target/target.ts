@@ -13,6 +13,8 @@ import { findShortage, measureSpace } from './space.ts';
 export class Target {
   /** Whether the source has said directly that it has yielded. */
   wasCalled = false;
+  /** From that call: the list of the connections that the guest had on the source. */
+  connections = '';
   readonly #record: DiskRecord;
 
   constructor(record: DiskRecord) {
@@ -88,6 +90,7 @@ export class Target {
     if (processId === undefined || machine.launcher.observeProcess(processId).state === 'exited') return true;
     if (processId === HELPER_ID) return killProcess(machine, processId);
     await resumeGuest(machine.qmp);
+    machine.network?.connections?.resetInGuest(this.connections);
     return true;
   }
 

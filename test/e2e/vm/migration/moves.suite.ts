@@ -2,7 +2,11 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { NAME_LABEL } from '../../../../core/compute-node/names.ts';
+import { GUEST_PORTS } from '../../../../devstack/vm/guest.ts';
 import { GuestVm } from '../../../../devstack/vm/guest-vm.ts';
+import { EchoConnection } from '../../../integration/vm-network/lan.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { findDisk } from '../disk-scenarios.ts';
 import { expectDataToSurvive, expectServiceToReach, type VmFixture } from '../fixture.ts';
 import { NAT } from '../transfers.ts';
@@ -55,6 +59,29 @@ export function testMigrations(fixture: VmFixture): void {
     await move.drain();
     expect(await move.expectOutcome(MOVES)).toMatchObject({ cause: 'Cordon', mode: 'Live' });
     await expectServiceToReach(fixture, vm);
+  });
+
+  test('resets busy and idle connections, direct and through a Service', async () => {
+    const vm = await createVm('reset', NAT);
+    await vm.waitForBoot();
+    const spec = { selector: { [NAME_LABEL]: vm.name }, ports: [{ port: GUEST_PORTS.echo }] };
+    await fixture.apply({ apiVersion: 'v1', kind: 'Service', metadata: { name: vm.name }, spec });
+    const { clusterIP } = (await fixture.get('service', vm.name)).spec;
+    const connect = (host: string) =>
+      eventually(`the guest answers at ${host}`, async () => {
+        const connection = new EchoConnection(fixture.stack.realCluster().network.enter, host);
+        onTestFinished(() => connection.close());
+        expect(await connection.echo('open')).toBe('open');
+        return connection;
+      });
+    const hosts = [(await vm.endpoint()).host, clusterIP];
+    const connections = await Promise.all([...hosts, ...hosts].map(connect));
+    for (const connection of connections.slice(hosts.length)) connection.keepBusy();
+
+    expect(await vm.waitForMigration(await vm.migrate(fixture.temporal))).toMatchObject({ mode: 'Live' });
+    await expect.poll(() => connections.map(({ hasEnded }) => hasEnded)).not.toContain(false);
+    await expect.poll(() => vm.run('netstat -tn')).not.toContain(`:${GUEST_PORTS.echo} `);
+    await connect(clusterIP);
   });
 
   test('puts no key in the API, a log or the workflow history', async () => {
