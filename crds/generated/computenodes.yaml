@@ -317,12 +317,12 @@ spec:
                       maximum: 100
                       format: int32
                 cpuModel:
-                  description: A CPU model of qemu, such as `EPYC-Rome`. Defaults to the node's CPU, with which the VM moves live only between equal CPUs. A change applies at the next start or restart.
+                  description: A CPU model of qemu with any added and removed features, such as `EPYC-Rome,-xsaves,+amd-ssbd`. Defaults to the node's CPU, with which the VM moves live only between equal CPUs. A change applies at the next start or restart.
                   type: string
-                  maxLength: 63
+                  maxLength: 253
                   x-kubernetes-validations:
-                    - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_.]*$')
-                      message: The value must be the name of a qemu CPU model.
+                    - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_.]*(,[-+][a-z0-9][-a-z0-9_.]*)*$')
+                      message: The value must be the name of a qemu CPU model, which `,+feature` and `,-feature` may follow.
                       reason: FieldValueInvalid
                 network:
                   default:
