@@ -225,7 +225,7 @@ describe('removal', () => {
     addSchedule({ last: 1 });
     takeNightly(1, 2, 3, 4, 5);
     addVm('booted', { image: { backup: 'db-1' } }, { bootCount: 1 });
-    addVm('new', { image: { backup: 'db-2' } });
+    addVm('new', { image: { backup: 'db-2' } }, { restore: { snapshot: snapshotId(2), completedAt: sim.now } });
     addVm('recovering', {}, { restore: { snapshot: snapshotId(3) } });
     findDamage(5).succeed({ damaged: [snapshotId(5)] });
     expect(sim.task?.maintenance?.protect.toSorted()).toEqual([2, 3, 4].map(snapshotId));

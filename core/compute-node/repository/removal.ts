@@ -5,7 +5,6 @@ import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backu
 import { isTerminating } from '../../pods/predicates.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { shortHash } from '../../util/hash.ts';
-import { backupToRestore } from '../backup/restored-vm.ts';
 import { isBeingForgotten, isGoodBackup, SCHEDULE_LABEL } from '../restic/listed.ts';
 import type { Maintenance } from '../restic/protocol.ts';
 import { type RepositoryObservation, snapshotIdOf } from './observation.ts';
@@ -45,7 +44,7 @@ export function hashForgetRequests(observation: RepositoryObservation): string |
 
 export function listProtected(observation: RepositoryObservation): string[] {
   const { backups, vms } = observation;
-  const images = new Set(vms.map(backupToRestore));
+  const images = new Set(vms.map(({ spec, status }) => (status?.bootCount ? undefined : spec.image?.backup)));
   const awaited = backups
     .filter(({ metadata }) => images.has(metadata.name))
     .flatMap((each) => snapshotIdOf(each) ?? []);
