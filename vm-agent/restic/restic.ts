@@ -40,7 +40,7 @@ export interface ResticResult {
   command: string;
   code: number;
   stdout: string;
-  /** restic's last errors, for people. */
+  /** restic's first and last error, for people. The lines between are mostly retries and general advice. */
   errors: string;
   /** The time from its first error to its end. */
   failingMs: number;
@@ -50,7 +50,6 @@ export const EXIT = { ok: 0, failed: 1, noRepository: 10, locked: 11, wrongPassw
 
 /** Within the pod's grace period. restic cannot remove its lock from a hung bucket, and would try for a minute. */
 const KILL_AFTER_MS = 7000;
-const ERROR_LINES = 3;
 
 export function parseJson<T>(text: string): T | undefined {
   try {
@@ -165,11 +164,11 @@ export class Restic {
       const text = String(parsed?.error?.message ?? parsed?.message ?? line);
       // A server's answer can quote the request.
       const redacted = this.#secrets.reduce((rest, secret) => rest.replaceAll(secret, '[redacted]'), text);
-      const error = truncateText(redacted.replace(/\s+/g, ' ').trim(), 280);
+      const error = truncateText(redacted.replace(/\s+/g, ' ').trim(), 400);
       if (error === '' || lines.includes(error)) return;
       log(`restic ${command}`, { error });
       firstAtMs ??= performance.now();
-      lines = [...lines, error].slice(-ERROR_LINES);
+      lines = [...lines.slice(0, 1), error];
     });
     return () => ({ errors: lines.join('; '), failingMs: firstAtMs === undefined ? 0 : performance.now() - firstAtMs });
   }

@@ -82,6 +82,16 @@ describeWith(RESTIC_PREREQUISITES, 'a damaged repository', () => {
     });
   });
 
+  test('a truncated pack and a damaged list of files are traced to their snapshots', async () => {
+    const { repository, pack, known } = await prepare();
+    const before = repository.objects('data');
+    const third = await repository.backUp({ 'root.qcow2': await createDisk() });
+    for (const key of repository.objects('data')) if (!before.includes(key)) await repository.alter(key, alterByte);
+    await repository.alter(pack, (content) => content.subarray(0, content.length >> 1));
+    const { damaged } = await repository.maintain([...known, third], { verify: true });
+    expect(damaged?.toSorted()).toEqual([known[1], third].toSorted());
+  });
+
   test('an error that no snapshot explains is reported, and nothing is removed', async () => {
     const { repository, known } = await prepare();
     const program = wrapRestic(

@@ -2,7 +2,6 @@
 import { once } from 'node:events';
 import { beforeAll, expect, test } from 'vitest';
 import { TIME_LIMITS } from '../../../vm-agent/restic/stall.ts';
-import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import {
   createDirectories,
@@ -23,7 +22,6 @@ describeWith(RESTIC_PREREQUISITES, 'faults of restic tasks', () => {
   useS3();
   let repository: TestRepository;
   let snapshot: string;
-  const untilLocked = () => eventually('restic has its lock', () => repository.objects('locks').length > 0);
 
   beforeAll(async () => {
     repository = await TestRepository.create();
@@ -130,10 +128,13 @@ describeWith(RESTIC_PREREQUISITES, 'faults of restic tasks', () => {
   test('a hung bucket fails a backup, and the next one succeeds', async () => {
     const files = await newFiles();
     const limits = { ...TIME_LIMITS };
-    const backup = repository.tryBackup(files, { program: slowUploads(), limits });
-    await untilLocked();
-    const resume = freezeS3();
-    Object.assign(limits, { stallMs: 1000, openMs: 1000 });
+    let resume = () => {};
+    const publish = async (json: string) => {
+      if (JSON.parse(json).state !== 'running') return;
+      resume = freezeS3();
+      Object.assign(limits, { stallMs: 2000, openMs: 2000 });
+    };
+    const backup = repository.tryBackup(files, { publish, limits });
     expect(await backup).toMatchObject({ reason: 'Stalled' });
     expect(await repository.restore(snapshot, createDirectories(), {}, { limits })).toMatchObject({
       reason: 'RepositoryUnreachable',
