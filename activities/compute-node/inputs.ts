@@ -1,6 +1,7 @@
 /** Checks the parts of a spec that the CRD cannot validate. */
 
 import { findPortConflict } from '../../core/compute-node/pod-network.ts';
+import { offersUserData } from '../../core/compute-node/restore/record.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { checkImageBackup } from './backup/vm-backups.ts';
 import type { VmPorts } from './ports.ts';
@@ -22,6 +23,14 @@ export async function readUserData({ client }: VmPorts, { metadata, spec }: Comp
   });
 }
 
+/** Undefined also if the Secret or its key is missing. */
+export function findUserData(ports: VmPorts, vm: ComputeNode): Promise<Buffer | undefined> {
+  return readUserData(ports, vm).catch((error: unknown) => {
+    if (!(error instanceof StepError && error.reason === 'SecretNotFound')) throw error;
+    return undefined;
+  });
+}
+
 /** Runs before the first placement, so that an invalid VM reserves nothing. @throws StepError that names the field. */
 export async function checkInputs(ports: VmPorts, vm: ComputeNode): Promise<void> {
   const refused = Object.keys(vm.spec.network.podAnnotations ?? {}).find(
@@ -34,6 +43,6 @@ export async function checkInputs(ports: VmPorts, vm: ComputeNode): Promise<void
     });
   const conflict = findPortConflict(vm.spec.network);
   if (conflict !== undefined) throw new StepError({ reason: 'PortReserved', message: conflict });
-  await readUserData(ports, vm);
   checkImageBackup(ports, vm);
+  await (offersUserData(vm) ? findUserData : readUserData)(ports, vm);
 }

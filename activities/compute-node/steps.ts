@@ -1,4 +1,5 @@
 /** Carries out the steps that core/compute-node/steps.ts chooses. */
+
 import pLimit from 'p-limit';
 import { findUnsavedBackup } from '../../core/compute-node/backup/last-backup.ts';
 import { findRival, isRootDiskTaken } from '../../core/compute-node/disks/conflicts.ts';
@@ -7,6 +8,7 @@ import { upcomingPlacement } from '../../core/compute-node/machine-change.ts';
 import { FINALIZER } from '../../core/compute-node/names.ts';
 import { type Instance, isPlaced, type PlacedVm, type Vm } from '../../core/compute-node/observation.ts';
 import { restoreTarget, type Step } from '../../core/compute-node/steps.ts';
+import type { Restore } from '../../crds/compute/restore.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { checkInputs, readUserData } from './inputs.ts';
@@ -16,6 +18,7 @@ import { adoptTarget, createTarget, relay, releasePeer, releaseStandby, reserveT
 import type { VmPorts } from './ports.ts';
 import { StepError, type VmProvider } from './provider.ts';
 import { reserve, reserveChange } from './reserve.ts';
+import { completeRestore, deleteRestorePod, restoreDisks, restoreUserData, type StepContext } from './restore/steps.ts';
 import { recordVmEvent, writeStatus } from './status.ts';
 import { assertCurrent, type Snapshot } from './sync.ts';
 
@@ -24,14 +27,18 @@ export type StepHandler = (snapshot: Snapshot) => Promise<void>;
 export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
   // Placements of one process would all propose the same node, so they take turns.
   const oneAtATime = pLimit(1);
-  const withProvider =
-    (run: (provider: VmProvider, vm: PlacedVm, instance: Instance) => Promise<void>): StepHandler =>
+  const withContext =
+    (run: (context: StepContext) => Promise<void> | undefined): StepHandler =>
     async (snapshot) => {
-      const { vm, provider, observation } = snapshot;
+      const { vm, connection, observation } = snapshot;
       await assertCurrent(ports, snapshot);
-      if (provider !== undefined && isPlaced(vm) && observation.kind === 'instance')
-        await run(provider, vm, observation);
+      if (connection !== undefined && isPlaced(vm) && observation.kind === 'instance')
+        await run({ ports, connection, vm, instance: observation });
     };
+  const withProvider = (run: (provider: VmProvider, vm: PlacedVm, instance: Instance) => Promise<void>): StepHandler =>
+    withContext(({ connection, vm, instance }) => run(connection.provider, vm, instance));
+  const withRestore = (run: (context: StepContext, restore: Restore) => Promise<void>): StepHandler =>
+    withContext((context) => context.vm.status.restore && run(context, context.vm.status.restore));
   return {
     addVmFinalizer: ({ vm }) => setFinalizers(ports, vm, [...(vm.metadata.finalizers ?? []), FINALIZER]),
     async placeVm({ vm, observation }) {
@@ -55,6 +62,10 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     releaseVmPeer: withProvider((provider, vm, instance) =>
       (instance.standby ? releaseStandby : releasePeer)(ports, provider, vm, instance),
     ),
+    restoreVmUserData: withRestore(restoreUserData),
+    restoreVmDisks: withRestore(restoreDisks),
+    deleteVmRestorePod: withRestore(deleteRestorePod),
+    completeVmRestore: withRestore(completeRestore),
     async removeVmFinalizer({ vm }) {
       await setFinalizers(
         ports,

@@ -19,9 +19,10 @@ import { findObject } from '../../kubernetes/find-object.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
 import { readBackups, readCachedBackups } from './backup/vm-backups.ts';
+import type { ClusterConnection } from './clusters/connection.ts';
 import { readChangeInput, readLeftovers } from './inventory.ts';
 import type { VmPorts } from './ports.ts';
-import type { VmProvider } from './provider.ts';
+import { readCachedRestorePod, readRestorePod, readRestoreSource } from './restore/observe.ts';
 import { writeStatus } from './status.ts';
 import type { VmKey } from './types.ts';
 
@@ -30,7 +31,7 @@ export interface Snapshot {
   step: Step | undefined;
   observation: VmObservation;
   /** Set if the VM is placed and its cluster responds. */
-  provider?: VmProvider;
+  connection?: ClusterConnection;
 }
 
 /** Returns undefined if the object does not exist. `outcome` is that of a step that has just run. */
@@ -71,16 +72,20 @@ export async function assertCurrent({ client }: VmPorts, { vm: { metadata } }: S
     throw new ApiError('the ComputeNode has changed', { reason: 'conflict', sent: false });
 }
 
-async function observe(ports: VmPorts, vm: ComputeNode): Promise<Pick<Snapshot, 'observation' | 'provider'>> {
-  if (!isPlaced(vm)) return { observation: { kind: 'unplaced', leftovers: readLeftovers(ports, vm) } };
+async function observe(ports: VmPorts, vm: ComputeNode): Promise<Pick<Snapshot, 'observation' | 'connection'>> {
+  if (!isPlaced(vm)) return { observation: observeCached(ports, vm) };
   const { clusters, log } = ports;
   const { placement } = vm.status;
   const access = clusters.find(placement);
   if (access.kind !== 'connected') return { observation: access };
-  const { provider } = access.connection;
+  const { connection } = access;
   try {
-    const backups = await readBackups(ports, vm, access.connection);
-    return { provider, observation: withInventory(ports, vm, { ...(await provider.observe(vm)), backups }) };
+    const backups = await readBackups(ports, vm, connection);
+    const restorePod = await readRestorePod(vm, connection);
+    return {
+      connection,
+      observation: withInventory(ports, vm, { ...(await connection.provider.observe(vm)), backups, restorePod }),
+    };
   } catch (error) {
     if (!isApiError(error)) throw error;
     log.warn({ cluster: placement.cluster, problem: error.message }, "failed to read a VM's pod");
@@ -95,11 +100,13 @@ export function needsSync(ports: VmPorts, vm: ComputeNode): boolean {
 }
 
 export function observeCached(ports: VmPorts, vm: ComputeNode): VmObservation {
-  if (!isPlaced(vm)) return { kind: 'unplaced', leftovers: readLeftovers(ports, vm) };
+  if (!isPlaced(vm))
+    return { kind: 'unplaced', leftovers: readLeftovers(ports, vm), source: readRestoreSource(ports, vm) };
   const access = ports.clusters.find(vm.status.placement);
   if (access.kind !== 'connected') return access;
   const backups = readCachedBackups(ports, vm, access.connection);
-  return withInventory(ports, vm, { ...access.connection.provider.observeCached(vm), backups });
+  const restorePod = readCachedRestorePod(vm, access.connection);
+  return withInventory(ports, vm, { ...access.connection.provider.observeCached(vm), backups, restorePod });
 }
 
 /** Whether a change fits is observed and not retried, so a blocked one adds nothing to the history while it waits. */
@@ -108,7 +115,7 @@ function withInventory(ports: VmPorts, vm: StoredVm, instance: Instance): VmObse
   const canTell = instance.runtime !== undefined && instance.node === 'Ready';
   const change =
     canTell && !matchesSpec(vm, placement) ? placeChange(readChangeInput(ports, vm, placement)) : undefined;
-  return { ...instance, change, leftovers: readLeftovers(ports, vm) };
+  return { ...instance, change, leftovers: readLeftovers(ports, vm), source: readRestoreSource(ports, vm) };
 }
 
 const plan = ({ nowMs, config }: VmPorts, vm: ComputeNode, observation: VmObservation): VmPlan =>

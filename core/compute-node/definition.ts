@@ -13,7 +13,8 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
   const { numaNode, pinnedCPUs, instanceId } = placement;
   const { vcpus, memoryMiB, cpuModel, dataDisks, readinessProbe }: Machine = placement.machine ?? spec.resources;
   const mode = placement.machine?.networkMode ?? spec.network.mode;
-  const isImported = spec.image !== undefined && spec.image.backup === undefined;
+  const image = status.restore === undefined ? spec.image : undefined;
+  const isImported = image !== undefined && image.backup === undefined;
   const requireDisk = status.bootCount > 0 || !isImported || spec.root.disk !== undefined;
   return {
     name: metadata.name,
@@ -21,7 +22,7 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
     vcpus,
     memoryMiB,
     cpuModel,
-    image: spec.image ?? {},
+    image: image ?? {},
     firmware: spec.firmware,
     sizeGiB: requireDisk ? undefined : importSizeGiB(vm, instance),
     // qemu cannot resize a disk that it is copying.

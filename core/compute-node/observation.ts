@@ -1,7 +1,9 @@
 /** What the controller knows about a VM's cluster, node and pod. */
 
 import type { Allocation, Placement } from '../../crds/compute/allocation.ts';
+import type { ComputeBackupRepository } from '../../crds/compute/compute-backup-repository.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { VmBackups } from './backup/side.ts';
@@ -9,10 +11,24 @@ import type { Claim } from './disks/disk.ts';
 import { INSTANCE_LABEL, POWER_REQUEST_ANNOTATION } from './names.ts';
 import type { FailedNodeAgent } from './node-failure.ts';
 import type { NodeRuntime, PowerRequest, PowerStatus } from './protocol.ts';
+import type { ResticReport } from './restic/protocol.ts';
 
 export interface Cause {
   reason: string;
   message: string;
+}
+
+export interface ResticPod {
+  pod: Pod;
+  report?: ResticReport;
+  /** True if the pod is on a node that is not ready. */
+  isNodeDown?: boolean;
+}
+
+/** What a VM is to be restored from. Once a snapshot is pinned, `backup` is absent unless it has that snapshot. */
+export interface RestoreSource {
+  backup?: ComputeNodeBackup;
+  repository?: ComputeBackupRepository;
 }
 
 export interface Instance {
@@ -43,6 +59,8 @@ export interface Instance {
   /** The node of `status.migration.standby`. */
   standby?: Pick<Instance, 'node' | 'isCordoned' | 'isBeingRemoved'>;
   backups?: VmBackups;
+  source?: RestoreSource;
+  restorePod?: ResticPod;
 }
 
 /** What earlier ComputeNodes of the same namespace and name have left. */
@@ -51,7 +69,7 @@ export interface Leftovers {
   pods: string[];
 }
 
-export type VmObservation = { leftovers?: Leftovers } & (
+export type VmObservation = { leftovers?: Leftovers; source?: RestoreSource } & (
   | Instance
   | { kind: 'unplaced' }
   /** The cluster stopped responding a short time ago. The phase is kept, and nothing is done. */

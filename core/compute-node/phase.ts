@@ -15,6 +15,8 @@ import { type Cause, type Instance, isPlaced, type Vm, type VmObservation } from
 import { findContainerProblem } from './pod-problems.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
 import { awaitsRecovery } from './recovery.ts';
+import { activeRestore } from './restore/record.ts';
+import { summarizeRepositoryRestore } from './restore/summary.ts';
 
 export interface Summary extends Partial<Cause> {
   phase: VmPhase;
@@ -35,7 +37,7 @@ export function summarize(vm: Vm, observation: VmObservation, nowMs: number): Su
       message: `status.placement refers to the disk of ComputeNode ${vm.status.placement?.owner}`,
     });
   if (observation.kind === 'stale') return { phase, reason, message };
-  const restore = summarizeRestore(vm, observation);
+  const restore = summarizeRestore(vm, observation) ?? summarizeRepositoryRestore(vm, observation, nowMs);
   if (restore !== undefined) return restore;
   const hasPod = observation.kind === 'instance' && observation.pod !== undefined;
   // While there is a pod, the phase describes the guest, and a failing step shows only in `status.stepError`.
@@ -43,7 +45,9 @@ export function summarize(vm: Vm, observation: VmObservation, nowMs: number): Su
   if (unreachable !== undefined) return { phase: 'Unknown', ...unreachable };
   if (observation.kind === 'instance')
     return (isPlaced(vm) && summarizeHandover(vm, observation)) || summarizeInstance(vm, observation, nowMs);
-  return power.state === 'Running' ? { phase: 'Pending' } : { phase: 'Stopped', reason: 'NeverStarted' };
+  return power.state === 'Running' || activeRestore(vm)
+    ? { phase: 'Pending' }
+    : { phase: 'Stopped', reason: 'NeverStarted' };
 }
 
 export function findUnreachable({ status }: Vm, observation: VmObservation): Cause | undefined {

@@ -19,6 +19,7 @@ import { isReattaching } from './migration/record.ts';
 import { type InitializedStatus, type Instance, isPlaced, type Vm, type VmObservation } from './observation.ts';
 import { summarize, toOpenStackStatus } from './phase.ts';
 import { applyObservation, applySpec } from './power.ts';
+import { advanceRestore } from './restore/advance.ts';
 import { keepsStepError, nextStep, type Step } from './steps.ts';
 
 export interface PlanOptions {
@@ -46,11 +47,9 @@ export function planVm(stored: ComputeNode, observation: VmObservation, options:
   const pod = observation.kind === 'instance' ? observation.pod : undefined;
   const rootSizeGiB = observed.status.rootSizeGiB ?? importedSizeGiB(observed, pod);
   const activeCopy = recordActiveCopy(observed, observation);
-  const status = recordMigration(
-    { ...stored, status: { ...observed.status, ...change, rootSizeGiB, activeCopy } },
-    observation,
-    options,
-  );
+  const changed: Vm = { ...stored, status: { ...observed.status, ...change, rootSizeGiB, activeCopy } };
+  const restore = advanceRestore(changed, observation, options);
+  const status = recordMigration({ ...stored, status: { ...changed.status, restore } }, observation, options);
   const step = nextStep({ ...stored, status }, observation, nowMs);
   const stepError = keepsStepError(status.stepError?.step, step) ? status.stepError : undefined;
   const proposedPlacement = PLACING_STEPS.has(step) ? status.proposedPlacement : undefined;
@@ -88,7 +87,8 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
   // A quota or an admission policy would refuse the pod on every node of the cluster.
   const failed = `${placement.cluster}/${isRejected ? '*' : placement.node}`;
   // A ready pod proves a boot, even if its agent cannot reach the API server. Only the agent can end a restore.
-  const provenBoots = pod !== undefined && isReady(pod) && backupToRestore(vm) === undefined ? 1 : 0;
+  const provenBoots =
+    pod !== undefined && isReady(pod) && (backupToRestore(vm) ?? status.restore) === undefined ? 1 : 0;
   return {
     ...status,
     placement: { ...placement, state },

@@ -21,6 +21,7 @@ import {
 } from './names.ts';
 import { type Instance, isPoweredOff, type PlacedVm, type Vm } from './observation.ts';
 import type { NodeRuntime } from './protocol.ts';
+import { activeRestore } from './restore/record.ts';
 
 /** The keys that came from `spec.podLabels`, so that removing one from the spec removes it from the pod. */
 const LABEL_KEYS_ANNOTATION = `${KEY_PREFIX}pod-labels`;
@@ -81,7 +82,8 @@ export function metadataPatch(
   const annotations = changedValues(current, {
     ...user.annotations,
     ...definition,
-    [POWER_REQUEST_ANNOTATION]: canonicalJson(requestFor(vm, instance)),
+    // Some disks can be there before the others, so only the lack of a request keeps the guest off.
+    ...(activeRestore(vm) === undefined && { [POWER_REQUEST_ANNOTATION]: canonicalJson(requestFor(vm, instance)) }),
   });
   return (labels ?? annotations) && { metadata: { labels, annotations } };
 }

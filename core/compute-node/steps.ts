@@ -25,6 +25,8 @@ import { canCreatePod, isChangingNode, shouldReplacePod } from './pod-replacemen
 import { imagePatch, metadataPatch } from './pod-updates.ts';
 import { cutsPower } from './power.ts';
 import { isTooYoungToReplace } from './recovery.ts';
+import { hasSpareRestorePod, nextRestoreStep, RESTORE_STEPS } from './restore/advance.ts';
+import { activeRestore, awaitsUserData } from './restore/record.ts';
 
 /** Each step is an activity type, so the names must not change. */
 export const STEPS = [
@@ -40,6 +42,7 @@ export const STEPS = [
   'releaseVm',
   'removeVmFinalizer',
   ...MIGRATION_STEPS,
+  ...RESTORE_STEPS,
 ] as const;
 export type Step = (typeof STEPS)[number];
 
@@ -47,9 +50,10 @@ export function nextStep(vm: Vm, observation: VmObservation, nowMs: number): Ste
   const hasFinalizer = vm.metadata.finalizers?.includes(FINALIZER) === true;
   if (!hasFinalizer) return isTerminating(vm) ? undefined : 'addVmFinalizer';
   if (isTerminating(vm) && (!isPlaced(vm) || isAbandoned(vm) || isCopy(vm))) return 'removeVmFinalizer';
-  if (!isPlaced(vm)) return vm.status.power.state === 'Running' ? 'placeVm' : undefined;
+  if (!isPlaced(vm)) return vm.status.power.state === 'Running' || activeRestore(vm) ? 'placeVm' : undefined;
   if (isCopy(vm)) return undefined;
   if (observation.kind !== 'instance') return restoreTarget(vm, observation) === undefined ? undefined : 'placeVm';
+  if (hasSpareRestorePod(vm, observation)) return 'deleteVmRestorePod';
   return nextInstanceStep(vm, observation, nowMs);
 }
 
@@ -60,7 +64,7 @@ function nextInstanceStep(vm: PlacedVm, instance: Instance, nowMs: number): Step
   const isLeaving = isTerminating(vm) || vm.status.placement.state === 'Releasing';
   const isSettled = !isLeaving && (pod === undefined || isAlive(pod));
   // The upkeep comes last, because a step that keeps failing blocks those after it.
-  if (isSettled) return nextSetupStep(vm, instance) ?? nextReleaseStep(peer) ?? nextUpkeepStep(vm, instance);
+  if (isSettled) return nextSetupStep(vm, instance) ?? nextReleaseStep(peer) ?? nextUpkeepStep(vm, instance, nowMs);
   return nextRemovalStep(vm, instance, isLeaving, nowMs) ?? nextReleaseStep(peer) ?? nextStandbyStep(vm);
 }
 
@@ -68,7 +72,7 @@ function nextRemovalStep(vm: PlacedVm, instance: Instance, isLeaving: boolean, n
   const { pod } = instance;
   const migration = activeMigration(vm);
   if (explainAwaitedBackup(vm, instance) !== undefined) return nextLastBackupStep(vm, instance);
-  if (pod === undefined) return migration === undefined ? 'releaseVm' : undefined;
+  if (pod === undefined) return (migration ?? instance.restorePod) === undefined ? 'releaseVm' : undefined;
   // Only the kubelet can confirm that qemu has exited, so a pod is never force deleted.
   if (isTerminating(pod))
     return cutsPower(vm, pod) && (pod.metadata.deletionGracePeriodSeconds ?? 0) > 1 ? 'deleteVmPod' : undefined;
@@ -107,6 +111,7 @@ const RULES_WITHOUT_POD: readonly SetupRule[] = [
   },
   { name: 'the VM changes node', when: isChangingNode, step: 'placeVm' },
   RESERVE_CHANGE,
+  { name: 'the Secret needs the user data of a backup', when: awaitsUserData, step: undefined },
   { name: 'the node can take a pod', when: canCreatePod, step: 'createVmPod' },
 ];
 
@@ -160,12 +165,14 @@ const hasFailedPatch = ({ status: { stepError } }: Vm): boolean =>
 export const keepsStepError = (failed: string | undefined, next: Step | undefined): boolean =>
   failed === next || (failed === 'upgradeVmPod' && next === 'updateVmPod');
 
-function nextUpkeepStep(vm: PlacedVm, instance: Instance): Step | undefined {
+function nextUpkeepStep(vm: PlacedVm, instance: Instance, nowMs: number): Step | undefined {
   const lacksBudget = instance.pod !== undefined && instance.lacksBudget === true;
   if (lacksBudget || listClaimPatches(vm, instance).length > 0) return 'protectVm';
   if (needsTarget(vm, instance)) return 'placeVmTarget';
   // The claims have the mark of this instance by now, so the release of the standby leaves them protected.
-  return nextStandbyStep(vm) ?? (claimExpansion(vm, instance) && 'expandVmClaim');
+  return (
+    nextStandbyStep(vm) ?? nextRestoreStep(vm, instance, nowMs) ?? (claimExpansion(vm, instance) && 'expandVmClaim')
+  );
 }
 
 /** The UID of the rebuilt cluster, once a user has confirmed it. The old cluster might still run the VM. */

@@ -1,4 +1,5 @@
 /** The conditions that exist only while something needs a user's attention. The VM may well be running. */
+
 import type { Condition } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
@@ -17,6 +18,7 @@ import {
   type Vm,
   type VmObservation,
 } from './observation.ts';
+import { explainPartialRestore } from './restore/summary.ts';
 
 const MAX_NAMES = 3;
 const MAX_MESSAGE_LENGTH = 1024;
@@ -26,6 +28,7 @@ const OF_INSTANCE: Record<string, (vm: PlacedVm, instance: Instance) => Cause | 
   DiskResizePending: explainSize,
   DiskAtRisk: explainRisk,
   DrainBlocked: explainBlockedDrain,
+  PartlyRestored: explainPartialRestore,
 };
 
 const OF_LEFTOVERS: Record<string, (leftovers: Leftovers, vm: Vm) => Cause | undefined> = {

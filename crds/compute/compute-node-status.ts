@@ -1,9 +1,11 @@
 /** The ComputeNode status. It is also the controller's durable record of the VM's identity, placement and power. */
+
 import { z } from 'zod';
 import { conditionSchema } from '../condition.ts';
 import { count, listByKey, timestamp } from '../primitives.ts';
 import { allocationSchema, placementSchema } from './allocation.ts';
 import { migrationSchema } from './migration.ts';
+import { restoreSchema } from './restore.ts';
 
 const name = z.string().max(253);
 const message = z.string().max(4096);
@@ -51,14 +53,6 @@ const activeCopySchema = z.object({
   id: name.describe('The `status.transfer.id` of the backup.'),
   backup: name.describe('Name of the ComputeNodeBackup.'),
   role: z.enum(['Source', 'Target']).describe('`Source` while the VM is backed up, and `Target` while it is restored.'),
-});
-
-const restoreSchema = z.object({
-  id: name.describe('Identifies the restore across its attempts.'),
-  backup: name.describe('Name of the ComputeNodeBackup.'),
-  repository: name.describe('Name of its ComputeBackupRepository.'),
-  snapshot: name.describe("restic's ID of its snapshot."),
-  completedAt: timestamp.optional().describe('When all disks were in place. The guest does not boot before that.'),
 });
 
 export const stepErrorSchema = z.object({

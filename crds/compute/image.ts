@@ -49,7 +49,9 @@ export const imageSchema = withRules(
       .describe('Proxy for `url` and its redirects, such as `http://proxy.example.com:3128`.'),
     backup: dnsName
       .optional()
-      .describe('A ComputeNodeBackup in this namespace. The VM waits until it is complete, and runs in its cluster.'),
+      .describe(
+        'A ComputeNodeBackup in this namespace. The VM waits until it is complete. With a backup in a claim, it runs in the cluster of that claim.',
+      ),
   }),
   [
     {

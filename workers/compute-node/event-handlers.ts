@@ -1,7 +1,7 @@
 /** Enqueues the ComputeNodes whose status is out of date or that have a step to run. A settled VM is never enqueued. */
 
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
-import { listAffectedVms } from '../../activities/compute-node/backup/indexes.ts';
+import { listAffectedVms, listVmsRestoredFrom } from '../../activities/compute-node/backup/indexes.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { needsSync } from '../../activities/compute-node/sync.ts';
 import { BACKUP_REASONS } from '../../core/compute-node/backup/restored-vm.ts';
@@ -42,7 +42,9 @@ export function addVmEventHandlers(options: VmHandlerOptions): Unsubscribe {
     else if (change.kind === 'deleted') enqueue(change.vm, change.kind);
     else if (change.kind === 'backup')
       for (const vm of listAffectedVms(ports, change.backup)) enqueueIfNeeded(options, vm, change.kind);
-    else if (change.kind !== 'repository') enqueueIfNeeded(options, ports.computeNodes.get(change.vm), change.kind);
+    else if (change.kind === 'repository')
+      for (const vm of listVmsRestoredFrom(ports, change.repository)) enqueueIfNeeded(options, vm, change.kind);
+    else enqueueIfNeeded(options, ports.computeNodes.get(change.vm), change.kind);
   });
   const describeInventory = (): string => {
     const isUnreachable = (msSinceFresh = Number.POSITIVE_INFINITY): boolean =>

@@ -3,6 +3,7 @@
 import type { ObservedRepository } from '../../../core/compute-node/backup/observation.ts';
 import { isQueued } from '../../../core/compute-node/backup/queue.ts';
 import { backupToRestore } from '../../../core/compute-node/backup/restored-vm.ts';
+import { activeRestore } from '../../../core/compute-node/restore/record.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { ObjectRef } from '../../../kubernetes/resource-types.ts';
@@ -13,7 +14,8 @@ const keysOf = (namespace: string | undefined, name: string | undefined): string
 
 export const VM_INDEXES = {
   backup: (vm: ComputeNode): string[] =>
-    keysOf(vm.metadata.namespace, backupToRestore(vm) ?? vm.status?.activeCopy?.backup),
+    keysOf(vm.metadata.namespace, backupToRestore(vm) ?? activeRestore(vm)?.backup ?? vm.status?.activeCopy?.backup),
+  restoredFrom: (vm: ComputeNode): string[] => keysOf(vm.metadata.namespace, activeRestore(vm)?.repository),
 };
 
 export const BACKUP_INDEXES = {
@@ -30,6 +32,9 @@ export const BACKUP_INDEXES = {
 /** Those that still wait for the backup's disk, and the one that has admitted its copy. */
 export const listVmsOf = ({ computeNodes }: VmPorts, backup: ObjectRef): readonly ComputeNode[] =>
   computeNodes.byIndex('backup', `${backup.namespace}/${backup.name}`);
+
+export const listVmsRestoredFrom = ({ computeNodes }: VmPorts, repository: ObjectRef): readonly ComputeNode[] =>
+  computeNodes.byIndex('restoredFrom', `${repository.namespace}/${repository.name}`);
 
 /** The VMs whose status or pod can depend on the backup or its pod. */
 export function listAffectedVms(ports: VmPorts, backup: ObjectRef): ComputeNode[] {

@@ -22,6 +22,7 @@ const CHECK_INTERVAL_MS = 1_000;
 
 export class ClusterConnection {
   readonly cache = new ClusterCache();
+  readonly client: KubernetesClient;
   readonly provider: VmProvider;
   readonly backups: ClusterBackups;
   readonly restic: ResticPods;
@@ -34,6 +35,7 @@ export class ClusterConnection {
   readonly #running: Promise<void>;
 
   constructor(client: KubernetesClient) {
+    this.client = client;
     this.provider = new QemuProvider(client, this.cache);
     this.backups = new ClusterBackups(client, this.cache);
     this.restic = new ResticPods(client, this.cache);

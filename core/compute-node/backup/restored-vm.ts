@@ -2,11 +2,13 @@
  * A VM with `spec.image.backup`. Its definition has `requireDisk`, so its agent reports a missing disk until a copy has
  * brought one. That report is the only record of whether the restore is still to be done.
  */
+
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import type { Cause, Instance, Vm, VmObservation } from '../observation.ts';
 import { DISK_MISSING, type PowerStatus } from '../protocol.ts';
+import { isGoodBackup } from '../restic/listed.ts';
 import { isComplete } from './observation.ts';
 import { reportOf } from './reports.ts';
 
@@ -18,9 +20,9 @@ const BACKUP_NOT_FOUND = 'BackupNotFound';
 /** The reasons of `findBackupProblem` that a change of the backup can end. */
 export const BACKUP_REASONS = [BACKUP_NOT_READY, BACKUP_NOT_FOUND, 'BackupUnusable'] as const;
 
-/** The name of the backup, until the VM has booted. An existing root disk is used as it is. */
+/** The name of the backup, until the VM has booted or `status.restore` has taken over. An existing root disk is used as it is. */
 export const backupToRestore = ({ spec, status }: ComputeNode): string | undefined =>
-  status?.bootCount || spec.root.disk !== undefined ? undefined : spec.image?.backup;
+  status?.bootCount || status?.restore || spec.root.disk !== undefined ? undefined : spec.image?.backup;
 
 export const lacksDisk = ({ state, reason, transfer }: PowerStatus): boolean =>
   state === 'failed' && reason === DISK_MISSING && transfer?.state !== 'accepted';
@@ -32,11 +34,16 @@ export function findBackupProblem(vm: ComputeNode, backup: ComputeNodeBackup | u
   if (backup === undefined) return { reason: BACKUP_NOT_FOUND, message: `${subject} does not exist` };
   if (isTerminating(backup) && placement === undefined)
     return { reason: BACKUP_NOT_FOUND, message: `${subject} is being deleted` };
-  const { phase, message, sizeGiB = 0, cluster, clusterUid } = backup.status ?? {};
+  const { phase, message, sizeGiB = 0, cluster, clusterUid, snapshot } = backup.status ?? {};
   if (phase === 'Failed' || phase === 'Lost')
     return { reason: 'BackupUnusable', message: `${subject} is ${phase}: ${message}` };
   if (!isComplete(backup)) return { reason: BACKUP_NOT_READY, message: `${subject} is not complete yet` };
-  if ((placement?.clusterUid ?? clusterUid) !== clusterUid)
+  if (snapshot !== undefined && !isGoodBackup(backup))
+    return {
+      reason: 'BackupUnusable',
+      message: `${subject} ${snapshot.problem ? `has the problem ${snapshot.problem}` : 'is being forgotten'}`,
+    };
+  if (snapshot === undefined && (placement?.clusterUid ?? clusterUid) !== clusterUid)
     return { reason: 'BackupUnusable', message: `${subject} is in another cluster, ${cluster}. Create the VM again` };
   const wantedGiB = vm.spec.root.sizeGiB ?? sizeGiB;
   if (wantedGiB >= sizeGiB) return undefined;

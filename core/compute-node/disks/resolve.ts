@@ -9,6 +9,7 @@ import { INSTANCE_LABEL } from '../names.ts';
 import type { ClusterInventory, NodeInventory } from '../placement/types.ts';
 import { isUuid } from '../pod/layout.ts';
 import { DISK_MISSING, type DiskOwner } from '../protocol.ts';
+import { isRestorePodOf } from '../restore/record.ts';
 import { chooseDisk, listNamedDisks, nameWithNode } from './aliases.ts';
 import { diskSizeFor } from './claim-size.ts';
 import {
@@ -169,6 +170,7 @@ function findUser({ vm, cluster, findHolder }: Context, subject: string, disk: D
   const instanceId = vm.status?.placement?.instanceId;
   const [pod] = cluster.storage
     .podsUsing(disk)
+    .filter((each) => !isRestorePodOf(each, vm))
     .filter(({ metadata }) => instanceId === undefined || metadata.labels?.[INSTANCE_LABEL] !== instanceId)
     .map(({ metadata }) => metadata.name)
     .sort();

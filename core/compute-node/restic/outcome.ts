@@ -1,16 +1,11 @@
 /** What has become of a restic pod's task. */
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { conditionOf, isTerminal, isTerminating } from '../../pods/predicates.ts';
-import type { Cause } from '../observation.ts';
+import type { Cause, ResticPod } from '../observation.ts';
 import { findContainerProblem } from '../pod-problems.ts';
 import type { ResticReport } from './protocol.ts';
 
-export interface ResticPod {
-  pod: Pod;
-  report?: ResticReport;
-  /** True if the pod is on a node that is not ready. */
-  isNodeDown?: boolean;
-}
+export type { ResticPod };
 
 export type TaskOutcome =
   | { kind: 'running' | 'succeeded'; report: ResticReport }

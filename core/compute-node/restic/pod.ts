@@ -37,6 +37,8 @@ export interface ResticPodInput {
   task: ResticTask;
   runtime: Pick<NodeRuntime, 'agentImage' | 'imagePullSecrets'>;
   affinity?: object;
+  /** Bypasses the scheduler, and with it the taint of an autoscaler. */
+  nodeName?: string;
   tolerations?: object[];
   stage?: { sizeGiB: number; storageClassName?: string };
   /** The volumes to restore. */
@@ -83,6 +85,7 @@ export function renderResticPod(input: ResticPodInput, limitRanges: readonly Lim
       // The agent image is built only for this platform.
       nodeSelector: { 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'amd64' },
       affinity: input.affinity,
+      nodeName: input.nodeName,
       tolerations: input.tolerations,
       restartPolicy: 'Never',
       // Time for restic to remove its lock.

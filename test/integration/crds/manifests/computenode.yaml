@@ -137,6 +137,19 @@ status:
     failures: 1
     lastCommandAt: "2026-01-01T00:00:00.123Z"
   diskAliases: [vm-db-0b9d6f0e]
+  restore:
+    id: c4f1a2b3
+    backup: db-monday
+    repository: offsite
+    snapshot: abababababababababababababababababababababababababababababababab
+    takenAt: "2026-01-01T00:00:00Z"
+    source: { namespace: default, name: db, uuid: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13, hasUserData: true }
+    files: [{ name: root.qcow2, virtualBytes: 21474836480 }]
+    userDataFor: c4f1a2b3
+    disks: &restored [{ dataDisk: data, volume: db-data, isKept: true }]
+    task: { id: 5d13c4f1, disks: *restored }
+    failure: { attempts: 1, at: "2026-01-01T00:00:00Z", reason: PodLost, message: The pod was deleted }
+    completedAt: "2026-01-01T00:00:00Z"
   candidates: [{ cluster: east, score: 80, reason: Selected, message: The highest score }]
   failedNodes: [east/node-3]
   stepError: { step: createPod, reason: Forbidden, message: exceeded quota, since: "2026-01-01T00:00:00Z" }
