@@ -6,7 +6,7 @@ import { count, objectName, timestamp } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const POWER_VERBS = ['start', 'stop', 'restart'] as const;
-const VM_VERBS = [...POWER_VERBS, 'migrate', 'abortMigration'] as const;
+const VM_VERBS = [...POWER_VERBS, 'migrate', 'abortMigration', 'recover'] as const;
 
 /** A Release sends these to the rollouts of its members. */
 export const MEMBER_VERBS = ['admit', 'confirm', 'abandon'] as const;
@@ -55,7 +55,10 @@ const specShape = z.object({
   pod: objectName.optional().describe('Applies `retry`, `skip` or `abort` only to the lifecycle hooks of this pod.'),
   mode: z.enum(['Soft', 'Hard']).optional().describe('For a power command: `Hard` cuts the power. Defaults to `Soft`.'),
   gracePeriodSeconds: count.max(3600).optional().describe('For a power command: how long the guest has to shut down.'),
-  node: objectName.optional().describe('For `migrate`: the node to move to. Defaults to the best one.'),
+  node: objectName
+    .optional()
+    .describe('For `migrate`: the node to move to. Defaults to the best one. For `recover`: the dead node.'),
+  backup: objectName.optional().describe('For `recover`: the ComputeNodeBackup for the disks that were on the node.'),
   restart: z
     .boolean()
     .optional()
@@ -109,7 +112,7 @@ const specSchema = withRules(specShape, [
   {
     cel: `(${IS_VM}) == (self.verb in ${JSON.stringify(VM_VERBS)})`,
     message:
-      'A ComputeNode takes start, stop, restart, migrate or abortMigration, and a workload takes the other verbs.',
+      'A ComputeNode takes start, stop, restart, migrate, abortMigration or recover, and a workload takes the other verbs.',
     reason: 'FieldValueInvalid',
     fieldPath: '.verb',
     isValid: (spec) => isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb),
@@ -139,7 +142,9 @@ const specSchema = withRules(specShape, [
       !MEMBER_VERBS.some((each) => each === verb) || (target.kind !== 'Release' && revision !== undefined),
   },
   ...(['mode', 'gracePeriodSeconds'] as const).map((field) => onlyForVerbs(field, POWER_VERBS)),
-  ...(['node', 'restart'] as const).map((field) => onlyForVerbs(field, ['migrate'])),
+  onlyForVerbs('node', ['migrate', 'recover']),
+  onlyForVerbs('restart', ['migrate']),
+  onlyForVerbs('backup', ['recover']),
   onlyForVerbs('force', ['abortMigration']),
 ]);
 
@@ -161,7 +166,9 @@ const statusSchema = z.object({
     .int()
     .min(0)
     .optional()
-    .describe("For a VM: the request's number in `status.power.sequence` or `status.migration.sequence`."),
+    .describe(
+      "For a VM: the request's number in `status.power.sequence`, `status.migration.sequence` or `status.recovery.sequence`.",
+    ),
   deliveries: z
     .array(deliverySchema)
     .max(3)

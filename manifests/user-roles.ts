@@ -1,5 +1,5 @@
 /** The ClusterRoles for users. docs/security.md gives the reasons for what they leave out. */
-import { MIGRATION_COMMANDS, POWER_COMMANDS } from '../core/compute-node/commands.ts';
+import { VM_COMMANDS } from '../core/compute-node/commands.ts';
 import { ROLLOUT_COMMANDS } from '../core/rollout/types.ts';
 import {
   API_GROUP,
@@ -61,7 +61,7 @@ const EDIT_RULES: PolicyRule[] = [
   // Without the member verbs, a user could neither write a Release nor bind the role for one in another cluster.
   rule(API_GROUP, [...WORKLOADS], [...ROLLOUT_COMMANDS, ...MEMBER_VERBS]),
   rule('apps', ['deployments'], [...ROLLOUT_COMMANDS, ...MEMBER_VERBS]),
-  rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...POWER_COMMANDS, ...MIGRATION_COMMANDS]),
+  rule(COMPUTE_GROUP, [COMPUTE_NODE.plural], [...VM_COMMANDS]),
 ];
 
 /** Hooks and Notifiers both send requests from the controller's pod. */

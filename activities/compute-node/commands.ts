@@ -1,12 +1,15 @@
 /** Stores a command in the status of its ComputeNode. The steps that follow carry it out. */
+
 import { isMigrationCommand, type PowerCommandResult, type VmCommand } from '../../core/compute-node/commands.ts';
 import { applyMigrationCommand } from '../../core/compute-node/migration/commands.ts';
 import { applyCommand } from '../../core/compute-node/power.ts';
+import { applyRecoverCommand } from '../../core/compute-node/restore/recover.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import type { VmPorts } from './ports.ts';
+import { findBackup } from './restore/recover.ts';
 import { recordVmEvent, writeStatus } from './status.ts';
 import { observeCached } from './sync.ts';
 import type { VmKey } from './types.ts';
@@ -28,11 +31,13 @@ export async function recordCommand(
   await writeStatus(ports, vm, { ...vm.status, ...result.change });
   const { name, by, reason } = command;
   const message = `Received ${name}${by ? ` from ${by}` : ''}${reason ? `: ${reason}` : ''}`;
-  recordVmEvent(ports, vm, 'Normal', {
-    reason: isMigrationCommand(command) ? 'MigrationCommand' : 'PowerCommand',
-    message,
-  });
+  recordVmEvent(ports, vm, 'Normal', { reason: eventReasonOf(command), message });
   return { accepted: true, sequence: result.sequence };
+}
+
+function eventReasonOf(command: VmCommand): string {
+  if (command.name === 'recover') return 'RecoveryCommand';
+  return isMigrationCommand(command) ? 'MigrationCommand' : 'PowerCommand';
 }
 
 function apply(
@@ -40,12 +45,16 @@ function apply(
   vm: ComputeNode,
   command: VmCommand,
 ): { change: ComputeNodeStatus; sequence: number } | string {
-  if (!isMigrationCommand(command)) {
+  if (command.name !== 'recover' && !isMigrationCommand(command)) {
     const power = applyCommand(vm, command, ports.nowMs());
     return typeof power === 'string' ? power : { change: { power }, sequence: power.sequence };
   }
   const observation = observeCached(ports, vm);
   const instance = observation.kind === 'instance' ? observation : undefined;
+  if (command.name === 'recover') {
+    const change = applyRecoverCommand(vm, command, instance, findBackup(ports, vm, command.backup));
+    return typeof change === 'string' ? change : { change, sequence: change.recovery.sequence };
+  }
   const migration = applyMigrationCommand(vm, command, instance, ports.nowMs());
   return typeof migration === 'string' ? migration : { change: { migration }, sequence: migration.sequence };
 }

@@ -18,6 +18,7 @@ import { adoptTarget, createTarget, relay, releasePeer, releaseStandby, reserveT
 import type { VmPorts } from './ports.ts';
 import { StepError, type VmProvider } from './provider.ts';
 import { reserve, reserveChange } from './reserve.ts';
+import { recover, replaceObjects } from './restore/recover.ts';
 import { completeRestore, deleteRestorePod, restoreDisks, restoreUserData, type StepContext } from './restore/steps.ts';
 import { recordVmEvent, writeStatus } from './status.ts';
 import { assertCurrent, type Snapshot } from './sync.ts';
@@ -66,6 +67,8 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     restoreVmDisks: withRestore(restoreDisks),
     deleteVmRestorePod: withRestore(deleteRestorePod),
     completeVmRestore: withRestore(completeRestore),
+    recoverVm: withContext((context) => oneAtATime(() => recover(context))),
+    replaceVmObjects: withContext(replaceObjects),
     async removeVmFinalizer({ vm }) {
       await setFinalizers(
         ports,

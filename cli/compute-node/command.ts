@@ -1,10 +1,12 @@
 /** `holdfast vm` and its subcommands. */
+
 import type { Command } from 'commander';
 import { POWER_COMMANDS } from '../../core/compute-node/commands.ts';
 import { addBackupCommands } from './backups.ts';
 import { addConsoleCommand } from './console.ts';
 import { addMigrateCommand } from './migrate.ts';
 import { addPowerCommand } from './power.ts';
+import { addRecoverCommand } from './recover.ts';
 import { addVncCommand } from './vnc.ts';
 
 export function addVmCommand(program: Command): void {
@@ -16,6 +18,7 @@ export function addVmCommand(program: Command): void {
   for (const name of POWER_COMMANDS) addPowerCommand(vm, name);
   addMigrateCommand(vm);
   addBackupCommands(vm);
+  addRecoverCommand(vm);
   addConsoleCommand(vm);
   addVncCommand(vm);
 }

@@ -1,7 +1,11 @@
 /** What the commands that make a request of a VM share: their flags, and how they are sent. */
 import type { Command } from 'commander';
 import { type AcceptedCommand, sendVmCommand, type VmCommandName } from '../../client/compute-node/commands.ts';
-import type { MigrationCommandInput, PowerCommandInput } from '../../core/compute-node/commands.ts';
+import type {
+  MigrationCommandInput,
+  PowerCommandInput,
+  RecoverCommandInput,
+} from '../../core/compute-node/commands.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { NamespaceFlags } from '../cluster.ts';
@@ -30,7 +34,7 @@ export function sendRequest<Name extends VmCommandName>(
   flags: RequestFlags,
   vm: ComputeNode,
   name: Name,
-  input: Omit<PowerCommandInput, 'by'> | Omit<MigrationCommandInput, 'by'>,
+  input: Omit<PowerCommandInput, 'by'> | Omit<MigrationCommandInput, 'by'> | Omit<RecoverCommandInput, 'by'>,
 ): Promise<AcceptedCommand<Name>> {
   const { namespace = '', name: vmName } = vm.metadata;
   const request = { namespace, target: { kind: vm.kind, name: vmName }, verb: name, ...input };

@@ -2,10 +2,10 @@
 
 import type {
   MigrationCommandInput,
-  MigrationCommandName,
   PowerCommandInput,
-  PowerCommandName,
   PowerCommandResult,
+  RecoverCommandInput,
+  VmCommand,
 } from '../../core/compute-node/commands.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import type { RolloutOutcome } from '../../core/outcome/outcome.ts';
@@ -19,7 +19,7 @@ import { sendUpdate } from '../send-update.ts';
 import { readVm } from './read.ts';
 import { printable } from './status-text.ts';
 
-export type VmCommandName = PowerCommandName | MigrationCommandName;
+export type VmCommandName = VmCommand['name'];
 
 export interface AcceptedCommand<Name extends VmCommandName> {
   name: Name;
@@ -44,7 +44,7 @@ export function sendVmCommand<Name extends VmCommandName>(
   withTemporal: WithTemporal,
   { metadata }: ComputeNode,
   name: Name,
-  input: PowerCommandInput | MigrationCommandInput,
+  input: PowerCommandInput | MigrationCommandInput | RecoverCommandInput,
 ): Promise<AcceptedCommand<Name>> {
   return withTemporal(async (connection) => {
     const temporal = requireTemporal(connection);

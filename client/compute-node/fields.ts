@@ -1,4 +1,5 @@
 /** Describes the settings and the state of a VM, as labeled texts. */
+import { claimInUse } from '../../core/compute-node/restore/overrides.ts';
 import type { Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode, ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
@@ -41,13 +42,15 @@ function describeRoot({ spec: { root }, status }: ComputeNode): string {
   const [actual, wanted] = [status?.rootSizeGiB, root.sizeGiB].map((size) => (size ? `${size} GiB` : undefined));
   const size = wanted === undefined ? actual : besideSpec(actual, wanted);
   if (root.disk !== undefined) return joinParts(`existing disk ${root.disk}`, size);
-  if (root.claimName !== undefined) return joinParts(`existing claim ${root.claimName}`, size);
+  if (root.claimName !== undefined)
+    return joinParts(`existing claim ${status?.placement?.claimName ?? root.claimName}`, size);
   return joinParts(root.storage, size, root.storageClassName);
 }
 
-function describeDataDisks({ spec, status }: ComputeNode): string | undefined {
+function describeDataDisks(vm: ComputeNode): string | undefined {
+  const { spec, status } = vm;
   const format = (disks: ComputeNodeSpec['dataDisks'] = []): string =>
-    disks.map(({ name, claimName }) => `${name} on claim ${claimName}`).join(', ') || 'none';
+    disks.map(({ name, claimName }) => `${name} on claim ${claimInUse(vm, claimName)}`).join(', ') || 'none';
   const machine = status?.placement?.machine;
   if (!spec.dataDisks?.length && !machine?.dataDisks?.length) return undefined;
   return besideSpec(machine && format(machine.dataDisks), format(spec.dataDisks));

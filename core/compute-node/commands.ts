@@ -37,7 +37,22 @@ export interface MigrationCommand extends MigrationCommandInput {
   atMs: number;
 }
 
-export type VmCommand = PowerCommand | MigrationCommand;
+/** The result's `sequence` is that of `status.recovery`. */
+export interface RecoverCommandInput extends Pick<PowerCommandInput, 'by' | 'reason'> {
+  /** The dead node. A command that arrives after the VM has been recovered is therefore refused. */
+  node: string;
+  /** Required if a disk was on that node. */
+  backup?: string;
+}
+
+export interface RecoverCommand extends RecoverCommandInput {
+  name: 'recover';
+  atMs: number;
+}
+
+export type VmCommand = PowerCommand | MigrationCommand | RecoverCommand;
+
+export const VM_COMMANDS: readonly VmCommand['name'][] = [...POWER_COMMANDS, ...MIGRATION_COMMANDS, 'recover'];
 
 export const isMigrationCommand = (command: VmCommand): command is MigrationCommand =>
   MIGRATION_COMMANDS.some((name) => name === command.name);
@@ -70,13 +85,25 @@ export function parseMigrationCommandInput(name: MigrationCommandName, value: un
   const unknown = Object.entries(value).find(([key, field]) => field !== undefined && !fields.includes(key));
   if (unknown !== undefined) return `Unknown field "${toText(unknown[0])}": use ${fields.join(', ')}`;
   const { node, restart, force, by, reason } = value as Record<string, unknown>;
-  if (node !== undefined && !isNodeName(node)) return 'node must be the name of a node';
+  if (node !== undefined && !isObjectName(node)) return 'node must be the name of a node';
   if (restart !== undefined && typeof restart !== 'boolean') return 'restart must be true or false';
   if (force !== undefined && typeof force !== 'boolean') return 'force must be true or false';
   return { node, restart, force, by: toText(by), reason: toText(reason) };
 }
 
-const isNodeName = (value: unknown): value is string =>
+/** Like `parsePowerCommandInput`. */
+export function parseRecoverCommandInput(value: unknown): RecoverCommandInput | string {
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    return 'The input must be an object such as {"node":"node-1","backup":"db-monday"}';
+  const { node, backup, by, reason, ...rest } = value as Record<string, unknown>;
+  const [unknown] = Object.keys(rest);
+  if (unknown !== undefined) return `Unknown field "${toText(unknown)}": use node, backup, by or reason`;
+  if (!isObjectName(node)) return 'node must be the name of the dead node';
+  if (backup !== undefined && !isObjectName(backup)) return 'backup must be the name of a ComputeNodeBackup';
+  return { node, backup, by: toText(by), reason: toText(reason) };
+}
+
+const isObjectName = (value: unknown): value is string =>
   typeof value === 'string' && /^[a-z0-9][-a-z0-9.]{0,252}$/.test(value);
 
 const isGracePeriod = (value: unknown): value is number =>

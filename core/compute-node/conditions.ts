@@ -1,4 +1,5 @@
 /** The conditions of a ComputeNode. */
+
 import type { Condition } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
 import { isNodeLocal } from './disks/disk.ts';
@@ -9,6 +10,7 @@ import { type Instance, isPlaced, type Vm, type VmObservation } from './observat
 import { findUnreachable, type Summary } from './phase.ts';
 import { wantsOtherNode } from './pod-replacement.ts';
 import { hasOutdatedAgent, hasOutdatedQemu } from './pod-updates.ts';
+import { halted } from './restore/recover.ts';
 import { listWarnings } from './warnings.ts';
 
 export function listConditions(vm: Vm, observation: VmObservation, summary: Summary): Condition[] {
@@ -21,6 +23,7 @@ export function listConditions(vm: Vm, observation: VmObservation, summary: Summ
     isRuntimeKnown ? restartRequired(vm, observation) : stored('RestartRequired'),
     isRuntimeKnown && isPlaced(vm) ? liveMigratable(vm, observation) : stored('LiveMigratable'),
     addressMayChange(vm),
+    halted(vm, observation),
     ...listWarnings(vm, observation),
   ].filter((condition) => condition !== undefined);
 }
@@ -37,6 +40,11 @@ function placed(vm: Vm): Condition {
   if (!isPlaced(vm))
     return { type, status: 'False', reason: stepError?.reason ?? 'Pending', message: stepError?.message };
   const { cluster, node, state } = vm.status.placement;
+  const ignored = vm.status.recovery?.ignoredNodeName;
+  if (ignored !== undefined) {
+    const message = `Node ${node} of cluster ${cluster}. spec.placement.nodeName is ignored: the VM was recovered from node ${ignored}`;
+    return { type, status: 'True', reason: 'Recovered', message };
+  }
   if (!wantsOtherNode(vm))
     return { type, status: 'True', reason: state, message: `Node ${node} of cluster ${cluster}` };
   return isNodeLocal(vm, vm.status.placement)

@@ -16,6 +16,7 @@ import { type Instance, type PlacedVm, readAnnotation } from './observation.ts';
 import { guestMemoryOfRelease02 } from './overhead.ts';
 import { targetNodeOf } from './pod/node-affinity.ts';
 import type { VmDefinition } from './protocol.ts';
+import { withClaimsOfSpec } from './restore/overrides.ts';
 
 /** A quota can take a moment to notice that the old pod is gone. */
 const REFUSAL_GRACE_MS = 20_000;
@@ -38,22 +39,25 @@ const describeMachine = ({
 });
 
 /** The fields of the spec that differ from an allocation. */
-export function listChangedFields({ spec }: ComputeNode, { machine }: Allocation): string[] {
+export function listChangedFields(vm: ComputeNode, { machine }: Allocation): string[] {
   if (machine === undefined) return [];
+  const { spec } = vm;
   const networkMode = spec.network.mode;
   const wanted = Object.entries(describeMachine({ ...spec, ...spec.resources, networkMode }));
-  const accepted = Object.values(describeMachine({ networkMode, ...machine }));
+  const accepted = Object.values(describeMachine({ networkMode, ...withClaimsOfSpec(vm, machine) }));
   return wanted.flatMap(([field, value], index) =>
     canonicalJson(value) === canonicalJson(accepted[index]) ? [] : field,
   );
 }
 
 /** Identifies the machine of the spec, and the one that the VM has. */
-export function hashMachines({ spec, status }: ComputeNode): { template: string; stable: string } {
+export function hashMachines(vm: ComputeNode): { template: string; stable: string } {
+  const { spec, status } = vm;
   const hash = (machine: MachineSpec): string =>
     shortHash(canonicalJson(describeMachine({ networkMode: spec.network.mode, ...machine })));
   const wanted = { ...spec, ...spec.resources };
-  return { template: hash(wanted), stable: hash(status?.placement?.machine ?? wanted) };
+  const placed = status?.placement?.machine;
+  return { template: hash(wanted), stable: hash(placed ? withClaimsOfSpec(vm, placed) : wanted) };
 }
 
 export const matchesSpec = (vm: ComputeNode, allocation: Allocation): boolean =>

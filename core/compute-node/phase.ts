@@ -16,6 +16,7 @@ import { findContainerProblem } from './pod-problems.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
 import { awaitsRecovery } from './recovery.ts';
 import { activeRestore } from './restore/record.ts';
+import { summarizeRecovery, withRecoveryAdvice } from './restore/recover.ts';
 import { summarizeRepositoryRestore } from './restore/summary.ts';
 
 export interface Summary extends Partial<Cause> {
@@ -37,12 +38,15 @@ export function summarize(vm: Vm, observation: VmObservation, nowMs: number): Su
       message: `status.placement refers to the disk of ComputeNode ${vm.status.placement?.owner}`,
     });
   if (observation.kind === 'stale') return { phase, reason, message };
-  const restore = summarizeRestore(vm, observation) ?? summarizeRepositoryRestore(vm, observation, nowMs);
+  const restore =
+    summarizeRecovery(vm, observation) ??
+    summarizeRestore(vm, observation) ??
+    summarizeRepositoryRestore(vm, observation, nowMs);
   if (restore !== undefined) return restore;
   const hasPod = observation.kind === 'instance' && observation.pod !== undefined;
   // While there is a pod, the phase describes the guest, and a failing step shows only in `status.stepError`.
   if (stepError !== undefined && !hasPod) return failed(stepError);
-  if (unreachable !== undefined) return { phase: 'Unknown', ...unreachable };
+  if (unreachable !== undefined) return { phase: 'Unknown', ...withRecoveryAdvice(vm, observation, unreachable) };
   if (observation.kind === 'instance')
     return (isPlaced(vm) && summarizeHandover(vm, observation)) || summarizeInstance(vm, observation, nowMs);
   return power.state === 'Running' || activeRestore(vm)

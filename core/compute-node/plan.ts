@@ -20,6 +20,7 @@ import { type InitializedStatus, type Instance, isPlaced, type Vm, type VmObserv
 import { summarize, toOpenStackStatus } from './phase.ts';
 import { applyObservation, applySpec } from './power.ts';
 import { advanceRestore } from './restore/advance.ts';
+import { advanceRecovery } from './restore/recover.ts';
 import { keepsStepError, nextStep, type Step } from './steps.ts';
 
 export interface PlanOptions {
@@ -35,7 +36,7 @@ export interface VmPlan {
 
 export const MAX_MESSAGE_LENGTH = 2048;
 const MAX_FAILED_NODES = 16;
-const PLACING_STEPS = new Set<Step | undefined>(['placeVm', 'reserveVmChange', 'placeVmTarget']);
+const PLACING_STEPS = new Set<Step | undefined>(['placeVm', 'reserveVmChange', 'placeVmTarget', 'recoverVm']);
 
 export function planVm(stored: ComputeNode, observation: VmObservation, options: PlanOptions): VmPlan {
   const { nowMs } = options;
@@ -48,8 +49,9 @@ export function planVm(stored: ComputeNode, observation: VmObservation, options:
   const rootSizeGiB = observed.status.rootSizeGiB ?? importedSizeGiB(observed, pod);
   const activeCopy = recordActiveCopy(observed, observation);
   const changed: Vm = { ...stored, status: { ...observed.status, ...change, rootSizeGiB, activeCopy } };
+  const recovery = advanceRecovery(changed, observation);
   const restore = advanceRestore(changed, observation, options);
-  const status = recordMigration({ ...stored, status: { ...changed.status, restore } }, observation, options);
+  const status = recordMigration({ ...stored, status: { ...changed.status, restore, recovery } }, observation, options);
   const step = nextStep({ ...stored, status }, observation, nowMs);
   const stepError = keepsStepError(status.stepError?.step, step) ? status.stepError : undefined;
   const proposedPlacement = PLACING_STEPS.has(step) ? status.proposedPlacement : undefined;
@@ -97,7 +99,7 @@ function recordObservation(vm: Vm, observation: VmObservation, options: PlanOpti
     podName: pod?.metadata.name,
     address: guestAddressOf(pod),
     // An agent that lost its directory reports 0, which must not make the VM look as if it never had a disk.
-    bootCount: Math.max(status.bootCount, agent?.bootCount ?? provenBoots),
+    bootCount: Math.max(status.bootCount, agent ? (status.recovery?.earlierBoots ?? 0) + agent.bootCount : provenBoots),
     crashCount: agent?.crashCount ?? status.crashCount,
     rootSizeGiB: agent?.rootSizeGiB ?? status.rootSizeGiB,
     firmware: agent?.firmware ?? status.firmware,

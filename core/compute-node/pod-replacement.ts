@@ -1,4 +1,5 @@
 /** Decides whether a VM's scheduled pod is deleted, so that a new one applies a change. */
+
 import type { Pod } from '../../crds/kubernetes.ts';
 import { hasReleaseLabel } from '../release/label.ts';
 import { isHeldByCopy } from './backup/active-copy.ts';
@@ -9,6 +10,7 @@ import { isReattaching } from './migration/record.ts';
 import { deliveredSequence, type Instance, isPoweredOff, type PlacedVm } from './observation.ts';
 import { hasOutdatedAgent, hasOutdatedQemu } from './pod-updates.ts';
 import { awaitsRecovery } from './recovery.ts';
+import { wantedNodeOf } from './restore/overrides.ts';
 
 interface Situation {
   vm: PlacedVm;
@@ -96,8 +98,8 @@ function isUpgradedByRestart(vm: PlacedVm, instance: Instance): boolean {
   return isMember && isOutdated && canCreatePod(vm, instance) && !isChangingNode(vm) && !needsSameAddress(vm);
 }
 
-export const wantsOtherNode = ({ spec, status: { placement } }: PlacedVm): boolean =>
-  (spec.placement?.nodeName ?? placement.node) !== placement.node;
+export const wantsOtherNode = (vm: PlacedVm): boolean =>
+  (wantedNodeOf(vm) ?? vm.status.placement.node) !== vm.status.placement.node;
 
 /** A VM on a claim follows `nodeName` without a copy. A migration that has no second pod must not keep it on a dead node. */
 export const isChangingNode = (vm: PlacedVm): boolean =>

@@ -27,6 +27,7 @@ import { cutsPower } from './power.ts';
 import { isTooYoungToReplace } from './recovery.ts';
 import { hasSpareRestorePod, nextRestoreStep, RESTORE_STEPS } from './restore/advance.ts';
 import { activeRestore, awaitsUserData } from './restore/record.ts';
+import { isLeavingDeadNode, nextRecoveryStep, RECOVERY_STEPS } from './restore/recover.ts';
 
 /** Each step is an activity type, so the names must not change. */
 export const STEPS = [
@@ -43,6 +44,7 @@ export const STEPS = [
   'removeVmFinalizer',
   ...MIGRATION_STEPS,
   ...RESTORE_STEPS,
+  ...RECOVERY_STEPS,
 ] as const;
 export type Step = (typeof STEPS)[number];
 
@@ -54,7 +56,8 @@ export function nextStep(vm: Vm, observation: VmObservation, nowMs: number): Ste
   if (isCopy(vm)) return undefined;
   if (observation.kind !== 'instance') return restoreTarget(vm, observation) === undefined ? undefined : 'placeVm';
   if (hasSpareRestorePod(vm, observation)) return 'deleteVmRestorePod';
-  return nextInstanceStep(vm, observation, nowMs);
+  if (vm.status.recovery?.previous !== undefined) return 'replaceVmObjects';
+  return isLeavingDeadNode(vm) ? nextRecoveryStep(observation) : nextInstanceStep(vm, observation, nowMs);
 }
 
 function nextInstanceStep(vm: PlacedVm, instance: Instance, nowMs: number): Step | undefined {

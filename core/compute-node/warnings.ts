@@ -18,6 +18,7 @@ import {
   type Vm,
   type VmObservation,
 } from './observation.ts';
+import { explainReplacedClaims } from './restore/recover.ts';
 import { explainPartialRestore } from './restore/summary.ts';
 
 const MAX_NAMES = 3;
@@ -29,6 +30,7 @@ const OF_INSTANCE: Record<string, (vm: PlacedVm, instance: Instance) => Cause | 
   DiskAtRisk: explainRisk,
   DrainBlocked: explainBlockedDrain,
   PartlyRestored: explainPartialRestore,
+  ClaimReplaced: explainReplacedClaims,
 };
 
 const OF_LEFTOVERS: Record<string, (leftovers: Leftovers, vm: Vm) => Cause | undefined> = {

@@ -5,6 +5,7 @@ import { conditionSchema } from '../condition.ts';
 import { count, listByKey, timestamp } from '../primitives.ts';
 import { allocationSchema, placementSchema } from './allocation.ts';
 import { migrationSchema } from './migration.ts';
+import { recoverySchema } from './recovery.ts';
 import { restoreSchema } from './restore.ts';
 
 const name = z.string().max(253);
@@ -117,6 +118,7 @@ export const computeNodeStatusSchema = z
       .optional()
       .describe('The backup or restore that is under way. Others, and moves, wait for it.'),
     restore: restoreSchema.optional().describe('The latest restore from a repository.'),
+    recovery: recoverySchema.optional().describe('The latest recovery from a dead node.'),
     candidates: z
       .array(candidateSchema)
       .max(32)

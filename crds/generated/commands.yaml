@@ -66,8 +66,8 @@ spec:
                 - rule: self == oldSelf
                   message: The spec of a Command is immutable.
                   reason: FieldValueInvalid
-                - rule: (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart","migrate","abortMigration"])
-                  message: A ComputeNode takes start, stop, restart, migrate or abortMigration, and a workload takes the other verbs.
+                - rule: (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart","migrate","abortMigration","recover"])
+                  message: A ComputeNode takes start, stop, restart, migrate, abortMigration or recover, and a workload takes the other verbs.
                   reason: FieldValueInvalid
                   fieldPath: .verb
                 - rule: "!has(self.step) || !(self.target.kind == 'ComputeNode')"
@@ -118,14 +118,18 @@ spec:
                   message: The field gracePeriodSeconds applies only to a ComputeNode, with the verb start or stop or restart.
                   reason: FieldValueInvalid
                   fieldPath: .gracePeriodSeconds
-                - rule: '!has(self.node) || self.verb in ["migrate"]'
-                  message: The field node applies only to a ComputeNode, with the verb migrate.
+                - rule: '!has(self.node) || self.verb in ["migrate","recover"]'
+                  message: The field node applies only to a ComputeNode, with the verb migrate or recover.
                   reason: FieldValueInvalid
                   fieldPath: .node
                 - rule: '!has(self.restart) || self.verb in ["migrate"]'
                   message: The field restart applies only to a ComputeNode, with the verb migrate.
                   reason: FieldValueInvalid
                   fieldPath: .restart
+                - rule: '!has(self.backup) || self.verb in ["recover"]'
+                  message: The field backup applies only to a ComputeNode, with the verb recover.
+                  reason: FieldValueInvalid
+                  fieldPath: .backup
                 - rule: '!has(self.force) || self.verb in ["abortMigration"]'
                   message: The field force applies only to a ComputeNode, with the verb abortMigration.
                   reason: FieldValueInvalid
@@ -169,6 +173,7 @@ spec:
                     - restart
                     - migrate
                     - abortMigration
+                    - recover
                   description: The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs.
                 user:
                   type: string
@@ -226,7 +231,12 @@ spec:
                   maximum: 3600
                   format: int32
                 node:
-                  description: "For `migrate`: the node to move to. Defaults to the best one."
+                  description: "For `migrate`: the node to move to. Defaults to the best one. For `recover`: the dead node."
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                backup:
+                  description: "For `recover`: the ComputeNodeBackup for the disks that were on the node."
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -271,7 +281,7 @@ spec:
                   minLength: 1
                   maxLength: 253
                 sequence:
-                  description: "For a VM: the request's number in `status.power.sequence` or `status.migration.sequence`."
+                  description: "For a VM: the request's number in `status.power.sequence`, `status.migration.sequence` or `status.recovery.sequence`."
                   type: integer
                   minimum: 0
                   format: int64

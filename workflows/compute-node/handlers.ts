@@ -1,19 +1,17 @@
 /** Queues the commands that arrive as signals and updates. */
 import { setDefaultSignalHandler, setHandler } from '@temporalio/workflow';
 import {
-  MIGRATION_COMMANDS,
-  POWER_COMMANDS,
   type PowerCommandResult,
   parseMigrationCommandInput,
   parsePowerCommandInput,
+  parseRecoverCommandInput,
+  VM_COMMANDS,
   type VmCommand,
 } from '../../core/compute-node/commands.ts';
 import { truncateText } from '../../core/util/truncate.ts';
 import { commandUpdate } from './messages.ts';
 
 type Name = VmCommand['name'];
-
-const NAMES: readonly Name[] = [...POWER_COMMANDS, ...MIGRATION_COMMANDS];
 
 export interface QueuedCommand {
   /** A string is the error for an invalid signal. */
@@ -28,15 +26,15 @@ export function receiveCommands(): QueuedCommand[] {
   const parse = (name: Name, payload: unknown): VmCommand | string => {
     const input = parseInput(name, payload);
     atMs = Math.max(atMs + 1, Date.now());
-    return typeof input === 'string' ? `${name}: ${input}` : { ...input, name, atMs };
+    return typeof input === 'string' ? `${name}: ${input}` : ({ ...input, name, atMs } as VmCommand);
   };
   // One handler for all names keeps the order of signals that arrived before the first workflow task.
   setDefaultSignalHandler((signal, payload) => {
-    const name = NAMES.find((each) => each === signal);
-    const unknown = `Unknown signal "${truncateText(signal, 64)}": use ${NAMES.join(', ')}`;
+    const name = VM_COMMANDS.find((each) => each === signal);
+    const unknown = `Unknown signal "${truncateText(signal, 64)}": use ${VM_COMMANDS.join(', ')}`;
     queue.push({ command: name === undefined ? unknown : parse(name, payload), resolve: () => undefined });
   });
-  for (const name of NAMES) {
+  for (const name of VM_COMMANDS) {
     const enqueue = (payload?: unknown): Promise<PowerCommandResult> =>
       new Promise((resolve) => queue.push({ command: parse(name, payload), resolve }));
     setHandler(commandUpdate(name), enqueue, { validator: (payload?: unknown) => validate(name, payload) });
@@ -44,10 +42,12 @@ export function receiveCommands(): QueuedCommand[] {
   return queue;
 }
 
-const parseInput = (name: Name, payload: unknown): object | string =>
-  name === 'migrate' || name === 'abortMigration'
+function parseInput(name: Name, payload: unknown): object | string {
+  if (name === 'recover') return parseRecoverCommandInput(payload);
+  return name === 'migrate' || name === 'abortMigration'
     ? parseMigrationCommandInput(name, payload)
     : parsePowerCommandInput(payload);
+}
 
 function validate(name: Name, payload: unknown): void {
   const input = parseInput(name, payload);

@@ -9,6 +9,7 @@ import { INSTANCE_LABEL } from '../names.ts';
 import type { ClusterInventory, NodeInventory } from '../placement/types.ts';
 import { isUuid } from '../pod/layout.ts';
 import { DISK_MISSING, type DiskOwner } from '../protocol.ts';
+import { claimInUse } from '../restore/overrides.ts';
 import { isRestorePodOf } from '../restore/record.ts';
 import { chooseDisk, listNamedDisks, nameWithNode } from './aliases.ts';
 import { diskSizeFor } from './claim-size.ts';
@@ -52,7 +53,8 @@ export function resolveDisks(context: Context): ResolvedDisks | DiskRejection {
   const { vm } = context;
   const placement = vm.status?.placement;
   const rootClaim = placement === undefined ? root.root.claimName : rootDiskOf(vm, placement).claimName;
-  for (const [index, { name, claimName }] of (vm.spec.dataDisks ?? []).entries()) {
+  for (const [index, { name, claimName: nameInSpec }] of (vm.spec.dataDisks ?? []).entries()) {
+    const claimName = claimInUse(vm, nameInSpec);
     const field = `spec.dataDisks[${index}].claimName`;
     if (claimName === rootClaim)
       return { reason: 'DiskInUse', message: `${field}: PersistentVolumeClaim ${claimName} has the root disk` };
@@ -89,7 +91,8 @@ function resolveRoot(context: Context): RootResult {
 
 function resolveNewRoot(context: Context): RootResult {
   const { disk, claimName } = context.vm.spec.root;
-  if (claimName !== undefined) return resolveRootClaim(context, 'spec.root.claimName', claimName);
+  if (claimName !== undefined)
+    return resolveRootClaim(context, 'spec.root.claimName', claimInUse(context.vm, claimName));
   if (disk === undefined) return { root: {}, found: [] };
   const field = 'spec.root.disk';
   const disks = listNamedDisks(context.vm, context.cluster.storage);

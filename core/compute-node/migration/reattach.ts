@@ -87,7 +87,11 @@ function findTargetFailure(vm: PlacedVm, target: Instance, migration: Migration,
       message: `The VM did not start on node ${targetNode}: ${report.message ?? report.reason}`,
     };
   // A stopped VM does not open its disk, but the boot count is stored next to it.
-  if (report?.state === 'stopped' && report.bootCount === 0 && vm.status.bootCount > 0)
+  if (
+    report?.state === 'stopped' &&
+    report.bootCount === 0 &&
+    vm.status.bootCount > (vm.status.recovery?.earlierBoots ?? 0)
+  )
     return {
       reason: DISK_MISSING,
       message: `On node ${targetNode}, the claim of spec.root.claimName lacks the VM's data`,

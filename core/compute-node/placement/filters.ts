@@ -1,9 +1,11 @@
 /** The constraints on clusters and nodes that do not depend on free capacity. */
+
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
 import { DISK_REJECTIONS, usesExistingDisk } from '../disks/disk.ts';
 import { usesTap } from '../pod-network.ts';
+import { wantedNodeOf } from '../restore/overrides.ts';
 import { findCpuProblem } from './cpu.ts';
 import { type NodeRejection, withNodeFailure } from './messages.ts';
 import type { ClusterInventory, NodeInventory } from './types.ts';
@@ -58,7 +60,7 @@ export function filterForBackup(
 }
 
 export function filterNode(vm: ComputeNode, node: NodeInventory): NodeRejection | undefined {
-  const { nodeName, nodeSelector } = vm.spec.placement ?? {};
+  const [nodeName, nodeSelector] = [wantedNodeOf(vm), vm.spec.placement?.nodeSelector];
   if (nodeName !== undefined && nodeName !== node.name) return 'nodeName';
   if (!matchesLabelSelector({ matchLabels: nodeSelector }, node.labels)) return 'nodeSelector';
   if (!node.isSchedulable) return 'unschedulable';

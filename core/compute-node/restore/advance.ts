@@ -1,4 +1,5 @@
 /** Restores a VM from a repository: pins the snapshot, records the result of each restic pod, and chooses the steps. */
+
 import type { Restore } from '../../../crds/compute/restore.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { backoffMs } from '../../util/backoff.ts';
@@ -22,6 +23,7 @@ import {
   removesData,
   restorePodName,
 } from './record.ts';
+import { isRecoveryPending } from './recover.ts';
 
 export const RESTORE_STEPS = [
   'restoreVmUserData',
@@ -64,7 +66,7 @@ function pinImage(vm: Vm, { source }: VmObservation): Restore | undefined {
 /** True if the pod writes to volumes that the VM gives up, or holds them on a node that it leaves. */
 function isWithdrawn(vm: PlacedVm, { restorePod }: Instance): boolean {
   const { placement, restore } = vm.status;
-  if (isTerminating(vm) || placement.state === 'Releasing') return true;
+  if (isTerminating(vm) || isRecoveryPending(vm) || placement.state === 'Releasing') return true;
   if (restorePod !== undefined && targetNodeOf(restorePod.pod) !== placement.node) return true;
   return restore?.task?.disks?.some((disk) => !includesDisk(listPlacedDisks(vm), disk)) === true;
 }

@@ -20,7 +20,10 @@ export function summarizeRepositoryRestore(vm: Vm, observation: VmObservation, n
   return { phase, reason, message: `ComputeNodeBackup ${restore.backup}: ${message}${advice}` };
 }
 
-const adviseOtherBackup = (_: Vm): string => 'Create the VM again with another spec.image.backup';
+const adviseOtherBackup = ({ status: { recovery } }: Vm): string =>
+  recovery === undefined
+    ? 'Create the VM again with another spec.image.backup'
+    : `To use an older backup, run holdfast vm recover --node ${recovery.node} again`;
 
 const restoring = (message: string): Summary => ({ phase: 'Provisioning', reason: 'RestoringBackup', message });
 

@@ -4677,7 +4677,7 @@ spec:
                           message: The proxy must be an http:// or https:// URL without a path or spaces.
                           reason: FieldValueInvalid
                     backup:
-                      description: A ComputeNodeBackup in this namespace. The VM waits until it is complete, and runs in its cluster.
+                      description: A ComputeNodeBackup in this namespace. The VM waits until it is complete. With a backup in a claim, it runs in the cluster of that claim.
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -6481,6 +6481,9 @@ spec:
                     - backup
                     - repository
                     - snapshot
+                    - takenAt
+                    - source
+                    - files
                   properties:
                     id:
                       type: string
@@ -6498,11 +6501,430 @@ spec:
                       type: string
                       maxLength: 253
                       description: restic's ID of its snapshot.
+                    takenAt:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: The instant that all disks show.
+                    source:
+                      type: object
+                      required:
+                        - namespace
+                        - name
+                        - uuid
+                        - hasUserData
+                      description: The VM that was backed up.
+                      properties:
+                        namespace:
+                          type: string
+                          maxLength: 253
+                          description: Namespace of the ComputeNode.
+                        name:
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: The name must contain only lower case letters, digits, - and dots.
+                              reason: FieldValueInvalid
+                          description: Its name.
+                        uuid:
+                          type: string
+                          maxLength: 253
+                          description: Its UUID.
+                        hasUserData:
+                          type: boolean
+                          description: True if the snapshot has its user data.
+                    files:
+                      maxItems: 10
+                      type: array
+                      description: The disks and the UEFI variables.
+                      items:
+                        type: object
+                        required:
+                          - name
+                          - virtualBytes
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: Name of the file in the snapshot.
+                          virtualBytes:
+                            type: integer
+                            description: The size that the guest sees.
+                            minimum: 0
+                            format: int64
+                    userDataFor:
+                      description: The instance ID whose Secret has the user data.
+                      type: string
+                      maxLength: 253
+                    task:
+                      description: What the restic pod is doing.
+                      type: object
+                      required:
+                        - id
+                      properties:
+                        id:
+                          type: string
+                          maxLength: 253
+                          description: Identifies this attempt.
+                        disks:
+                          description: The disks that it restores. Absent if it fetches the user data.
+                          maxItems: 9
+                          type: array
+                          items:
+                            type: object
+                            required:
+                              - volume
+                            properties:
+                              dataDisk:
+                                description: Name of the data disk. Absent for the root disk.
+                                type: string
+                                maxLength: 253
+                              volume:
+                                type: string
+                                maxLength: 253
+                                description: Its claim, or its directory on the node.
+                              isKept:
+                                description: True if the volume keeps the data that it had.
+                                type: boolean
+                    failure:
+                      description: Why the restore is retried.
+                      type: object
+                      required:
+                        - attempts
+                        - at
+                        - reason
+                        - message
+                      properties:
+                        attempts:
+                          type: integer
+                          description: The number of consecutive failures.
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        at:
+                          type: string
+                          maxLength: 64
+                          format: date-time
+                          description: Time of the latest one.
+                        reason:
+                          type: string
+                          maxLength: 253
+                          description: Its cause, in CamelCase.
+                        message:
+                          type: string
+                          maxLength: 4096
+                          description: Human-readable form of `reason`.
+                    disks:
+                      description: The disks that are in place.
+                      maxItems: 9
+                      type: array
+                      items:
+                        type: object
+                        required:
+                          - volume
+                        properties:
+                          dataDisk:
+                            description: Name of the data disk. Absent for the root disk.
+                            type: string
+                            maxLength: 253
+                          volume:
+                            type: string
+                            maxLength: 253
+                            description: Its claim, or its directory on the node.
+                          isKept:
+                            description: True if the volume keeps the data that it had.
+                            type: boolean
                     completedAt:
                       description: When all disks were in place. The guest does not boot before that.
                       type: string
                       maxLength: 64
                       format: date-time
+                recovery:
+                  description: The latest recovery from a dead node.
+                  type: object
+                  required:
+                    - sequence
+                    - node
+                    - phase
+                    - lastCommandAt
+                  properties:
+                    sequence:
+                      type: integer
+                      description: Increases with each recovery.
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    node:
+                      type: string
+                      maxLength: 253
+                      description: The dead node.
+                    backup:
+                      description: The ComputeNodeBackup for the disks that were lost.
+                      type: string
+                      maxLength: 253
+                    phase:
+                      type: string
+                      enum:
+                        - Pending
+                        - Placed
+                        - Cancelled
+                      description: "`Pending` until the VM has a new placement. `Cancelled` if the node returned first, or the VM left it."
+                    lastCommandAt:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: Time of the latest command. Earlier commands are not applied again.
+                    previous:
+                      description: The placement before, until its Secret and budget are gone.
+                      type: object
+                      required:
+                        - cluster
+                        - clusterUid
+                        - node
+                        - cpuMillis
+                        - memoryMiB
+                        - instanceId
+                        - state
+                        - placedAt
+                      properties:
+                        cluster:
+                          type: string
+                          maxLength: 253
+                          description: Name of the ComputeCluster, or `local`.
+                        clusterUid:
+                          type: string
+                          maxLength: 253
+                          description: UID of that cluster's `kube-system` namespace.
+                        node:
+                          type: string
+                          maxLength: 253
+                          description: Name of the node.
+                        numaNode:
+                          description: ID of the NUMA node, with policy SingleNode.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        pinnedCPUs:
+                          description: The host CPU of each vCPU, with `pinCPUs`.
+                          maxItems: 255
+                          type: array
+                          items:
+                            type: integer
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
+                        cpuMillis:
+                          type: integer
+                          description: Reserved host CPU in millicores, after overcommit.
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        memoryMiB:
+                          type: integer
+                          description: Reserved memory in MiB, including the overhead.
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        machine:
+                          description: The parts of the spec that need a new pod, as they were accepted.
+                          type: object
+                          required:
+                            - vcpus
+                            - memoryMiB
+                          properties:
+                            vcpus:
+                              type: integer
+                              description: Number of virtual CPUs.
+                              minimum: 1
+                              maximum: 255
+                              format: int32
+                            memoryMiB:
+                              type: integer
+                              description: Guest memory in MiB. The pod requests more, for qemu and the agent.
+                              minimum: 64
+                              maximum: 4194304
+                              format: int32
+                            networkMode:
+                              description: The network mode.
+                              type: string
+                              enum:
+                                - Bridge
+                                - User
+                                - Nat
+                                - Attached
+                            cpuModel:
+                              description: The CPU model.
+                              type: string
+                              maxLength: 253
+                            dataDisks:
+                              description: The data disks.
+                              maxItems: 8
+                              type: array
+                              items:
+                                type: object
+                                required:
+                                  - name
+                                  - claimName
+                                  - volumeMode
+                                properties:
+                                  name:
+                                    type: string
+                                    maxLength: 253
+                                    description: The serial number of the disk.
+                                  claimName:
+                                    type: string
+                                    maxLength: 253
+                                    description: Name of its PersistentVolumeClaim.
+                                  volumeMode:
+                                    type: string
+                                    enum:
+                                      - Filesystem
+                                      - Block
+                                    description: The volume mode of the claim.
+                                  sizeMiB:
+                                    description: The size of the disk file, if the claim has none yet.
+                                    type: integer
+                                    minimum: 0
+                                    maximum: 2147483647
+                                    format: int32
+                            readinessProbe:
+                              description: The readiness probe of the guest.
+                              type: object
+                              properties:
+                                tcpSocket:
+                                  description: Succeeds if the guest accepts a connection.
+                                  type: object
+                                  required:
+                                    - port
+                                  properties:
+                                    port:
+                                      type: integer
+                                      x-kubernetes-validations:
+                                        - rule: self < 29700 || self > 29800
+                                          message: Ports 29700 to 29800 are reserved for the VM agent.
+                                          reason: FieldValueInvalid
+                                      description: Port in the guest. It need not be in `network.ports`.
+                                      minimum: 1
+                                      maximum: 65535
+                                      format: int32
+                                httpGet:
+                                  description: Succeeds if the guest answers with a status from 200 to 399.
+                                  type: object
+                                  required:
+                                    - port
+                                  properties:
+                                    port:
+                                      type: integer
+                                      x-kubernetes-validations:
+                                        - rule: self < 29700 || self > 29800
+                                          message: Ports 29700 to 29800 are reserved for the VM agent.
+                                          reason: FieldValueInvalid
+                                      description: Port in the guest. It need not be in `network.ports`.
+                                      minimum: 1
+                                      maximum: 65535
+                                      format: int32
+                                    path:
+                                      default: /
+                                      description: Path of the request.
+                                      type: string
+                                      maxLength: 512
+                                      x-kubernetes-validations:
+                                        - rule: self.matches(r'^/[!-~]*$')
+                                          message: The path must start with / and contain no spaces.
+                                          reason: FieldValueInvalid
+                                    scheme:
+                                      default: HTTP
+                                      description: With `HTTPS`, the certificate is not verified.
+                                      type: string
+                                      enum:
+                                        - HTTP
+                                        - HTTPS
+                                periodSeconds:
+                                  default: 5
+                                  description: Time between two probes.
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 3600
+                                  format: int32
+                                timeoutSeconds:
+                                  default: 3
+                                  description: How long a probe may take.
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 60
+                                  format: int32
+                                failureThreshold:
+                                  default: 3
+                                  description: Consecutive failures that make the VM not ready.
+                                  type: integer
+                                  minimum: 1
+                                  maximum: 100
+                                  format: int32
+                        diskId:
+                          description: The directory of the root disk, if that is an existing node-local disk.
+                          type: string
+                          maxLength: 253
+                        claimName:
+                          description: The claim of the root disk, if that is an existing claim.
+                          type: string
+                          maxLength: 253
+                        instanceId:
+                          type: string
+                          maxLength: 253
+                          description: Identifies the disk and the objects that belong to this placement.
+                        adoptedBy:
+                          description: "After a move without a copy: the instance ID under which the VM first used its claim."
+                          type: string
+                          maxLength: 253
+                        owner:
+                          description: "`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk."
+                          type: string
+                          maxLength: 253
+                        state:
+                          type: string
+                          enum:
+                            - Reserved
+                            - Bound
+                            - Releasing
+                          description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                        placedAt:
+                          type: string
+                          maxLength: 64
+                          format: date-time
+                          description: Time of the decision.
+                    isPreviousUnused:
+                      description: True if that placement was an earlier attempt, which never booted.
+                      type: boolean
+                    earlierBoots:
+                      description: The boots that the agent has no record of.
+                      type: integer
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
+                    ignoredNodeName:
+                      description: "`spec.placement.nodeName` has no effect while it has this value."
+                      type: string
+                      maxLength: 253
+                    replacedClaims:
+                      description: The claims that were lost with a node.
+                      maxItems: 32
+                      type: array
+                      items:
+                        type: object
+                        required:
+                          - name
+                          - replacement
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: The claim that the spec names.
+                          replacement:
+                            type: string
+                            maxLength: 253
+                            description: The claim that the VM uses instead.
                 candidates:
                   description: The clusters considered in the latest placement, best first.
                   maxItems: 32
@@ -8206,8 +8628,8 @@ spec:
                 - rule: self == oldSelf
                   message: The spec of a Command is immutable.
                   reason: FieldValueInvalid
-                - rule: (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart","migrate","abortMigration"])
-                  message: A ComputeNode takes start, stop, restart, migrate or abortMigration, and a workload takes the other verbs.
+                - rule: (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart","migrate","abortMigration","recover"])
+                  message: A ComputeNode takes start, stop, restart, migrate, abortMigration or recover, and a workload takes the other verbs.
                   reason: FieldValueInvalid
                   fieldPath: .verb
                 - rule: "!has(self.step) || !(self.target.kind == 'ComputeNode')"
@@ -8258,14 +8680,18 @@ spec:
                   message: The field gracePeriodSeconds applies only to a ComputeNode, with the verb start or stop or restart.
                   reason: FieldValueInvalid
                   fieldPath: .gracePeriodSeconds
-                - rule: '!has(self.node) || self.verb in ["migrate"]'
-                  message: The field node applies only to a ComputeNode, with the verb migrate.
+                - rule: '!has(self.node) || self.verb in ["migrate","recover"]'
+                  message: The field node applies only to a ComputeNode, with the verb migrate or recover.
                   reason: FieldValueInvalid
                   fieldPath: .node
                 - rule: '!has(self.restart) || self.verb in ["migrate"]'
                   message: The field restart applies only to a ComputeNode, with the verb migrate.
                   reason: FieldValueInvalid
                   fieldPath: .restart
+                - rule: '!has(self.backup) || self.verb in ["recover"]'
+                  message: The field backup applies only to a ComputeNode, with the verb recover.
+                  reason: FieldValueInvalid
+                  fieldPath: .backup
                 - rule: '!has(self.force) || self.verb in ["abortMigration"]'
                   message: The field force applies only to a ComputeNode, with the verb abortMigration.
                   reason: FieldValueInvalid
@@ -8309,6 +8735,7 @@ spec:
                     - restart
                     - migrate
                     - abortMigration
+                    - recover
                   description: The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs.
                 user:
                   type: string
@@ -8366,7 +8793,12 @@ spec:
                   maximum: 3600
                   format: int32
                 node:
-                  description: "For `migrate`: the node to move to. Defaults to the best one."
+                  description: "For `migrate`: the node to move to. Defaults to the best one. For `recover`: the dead node."
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                backup:
+                  description: "For `recover`: the ComputeNodeBackup for the disks that were on the node."
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -8411,7 +8843,7 @@ spec:
                   minLength: 1
                   maxLength: 253
                 sequence:
-                  description: "For a VM: the request's number in `status.power.sequence` or `status.migration.sequence`."
+                  description: "For a VM: the request's number in `status.power.sequence`, `status.migration.sequence` or `status.recovery.sequence`."
                   type: integer
                   minimum: 0
                   format: int64

@@ -139,6 +139,7 @@ rules:
       - restart
       - migrate
       - abortMigration
+      - recover
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -63,6 +63,18 @@ spec:
 apiVersion: holdfast.dev/v1alpha1
 kind: Command
 metadata:
+  name: db-1-recover
+spec:
+  target: { kind: ComputeNode, name: db-1 }
+  verb: recover
+  user: ana
+  node: node-1
+  backup: db-1-monday
+  notAfter: "2026-01-01T10:01:00Z"
+---
+apiVersion: holdfast.dev/v1alpha1
+kind: Command
+metadata:
   name: shards-resume
 spec:
   target: { kind: Release, name: shards }

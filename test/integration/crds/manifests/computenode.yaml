@@ -150,6 +150,17 @@ status:
     task: { id: 5d13c4f1, disks: *restored }
     failure: { attempts: 1, at: "2026-01-01T00:00:00Z", reason: PodLost, message: The pod was deleted }
     completedAt: "2026-01-01T00:00:00Z"
+  recovery:
+    sequence: 1
+    node: node-3
+    backup: db-monday
+    phase: Placed
+    lastCommandAt: "2026-01-01T00:00:00.123Z"
+    previous: *placement
+    isPreviousUnused: true
+    earlierBoots: 1
+    ignoredNodeName: node-3
+    replacedClaims: [{ name: db-data, replacement: vm-db-c4f1a2b3-data }]
   candidates: [{ cluster: east, score: 80, reason: Selected, message: The highest score }]
   failedNodes: [east/node-3]
   stepError: { step: createPod, reason: Forbidden, message: exceeded quota, since: "2026-01-01T00:00:00Z" }

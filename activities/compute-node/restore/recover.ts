@@ -1,0 +1,168 @@
+/** Carries out the steps of a recovery from a dead node. */
+import { randomUUID } from 'node:crypto';
+import { claimGiBFor } from '../../../core/compute-node/disks/claim-size.ts';
+import { isNodeLocal } from '../../../core/compute-node/disks/disk.ts';
+import { listClaimNames } from '../../../core/compute-node/disks/protection.ts';
+import { instanceName, USER_DATA_KEY } from '../../../core/compute-node/names.ts';
+import type { Cause, PlacedVm } from '../../../core/compute-node/observation.ts';
+import { withoutChange } from '../../../core/compute-node/placement/change.ts';
+import { place } from '../../../core/compute-node/placement/place.ts';
+import { toMiB } from '../../../core/compute-node/placement/requests.ts';
+import type { PlacementInput } from '../../../core/compute-node/placement/types.ts';
+import { RESTORE_OF_ANNOTATION } from '../../../core/compute-node/restic/listed.ts';
+import { findLostDisks } from '../../../core/compute-node/restore/lost-disks.ts';
+import { toRecoveredStatus, withoutLostDisks } from '../../../core/compute-node/restore/new-placement.ts';
+import {
+  activeRestore,
+  bytesOf,
+  listPendingDisks,
+  listPlacedDisks,
+} from '../../../core/compute-node/restore/record.ts';
+import { isTerminating } from '../../../core/pods/predicates.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { Recovery } from '../../../crds/compute/recovery.ts';
+import type { Restore, RestoredDisk } from '../../../crds/compute/restore.ts';
+import { findObject } from '../../../kubernetes/find-object.ts';
+import { persistentVolumeClaims, secrets } from '../../../kubernetes/resource-types.ts';
+import { readPlacementInput } from '../inventory.ts';
+import { reportKeptDisk } from '../kept-disk.ts';
+import type { VmPorts } from '../ports.ts';
+import { DELETING_DISK, StepError } from '../provider.ts';
+import { instanceMetadata, renderClaim, renderSecret } from '../qemu/objects.ts';
+import { ensure, remove } from '../qemu/writes.ts';
+import { confirm } from '../reserve.ts';
+import { recordVmEvent, writeStatus } from '../status.ts';
+import { findClaim, type StepContext } from './steps.ts';
+
+export const findBackup = (
+  { backups }: VmPorts,
+  vm: ComputeNode,
+  name: string | undefined,
+): ComputeNodeBackup | undefined =>
+  name === undefined ? undefined : backups.get({ namespace: vm.metadata.namespace, name });
+
+/** @throws StepError while no node has room, or the backup cannot be used. The VM then keeps its placement. */
+export async function recover(context: StepContext): Promise<void> {
+  const { vm } = context;
+  const { recovery } = vm.status;
+  if (recovery === undefined) return;
+  // A pending change may be what lets the VM fit, such as less memory or the removal of a data disk.
+  const { spec } = withoutChange(vm);
+  let failure = await tryPlacement(context, recovery, spec);
+  if (failure !== undefined && spec !== vm.spec) failure = await tryPlacement(context, recovery, vm.spec);
+  if (failure !== undefined)
+    throw new StepError({
+      reason: failure.reason,
+      message: `The recovery from node ${recovery.node} waits. ${failure.message}`,
+    });
+}
+
+async function tryPlacement(
+  { ports, vm: stored, instance }: StepContext,
+  recovery: Recovery,
+  spec: ComputeNode['spec'],
+): Promise<Cause | undefined> {
+  const backup = findBackup(ports, stored, recovery.backup);
+  const lost = findLostDisks({ ...stored, spec }, instance, { name: recovery.backup, backup });
+  if ('reason' in lost) return lost;
+  const plan = { spec, recovery, lost, backup };
+  const readInput = (): PlacementInput => readPlacementInput(ports, withoutLostDisks(stored, plan));
+  const result = place(readInput());
+  if ('reason' in result) return result;
+  const { allocation, candidates } = result;
+  const vm = await writeStatus(ports, stored, { ...stored.status, candidates, proposedPlacement: allocation });
+  if (!(await confirm(ports, vm, allocation, readInput))) return undefined;
+  const identity = { instanceId: randomUUID(), placedAt: new Date(ports.nowMs()).toISOString() };
+  await writeStatus(ports, vm, toRecoveredStatus(vm, plan, allocation, identity));
+  const message = `Placed on node ${allocation.node} of cluster ${allocation.cluster}, after the loss of node ${recovery.node}`;
+  recordVmEvent(ports, vm, 'Normal', { reason: 'Placed', message });
+  return undefined;
+}
+
+/** Creates the Secret and the claims of the new placement after those of the previous one, and then releases that. */
+export async function replaceObjects(context: StepContext): Promise<void> {
+  const { ports, connection, vm } = context;
+  const { recovery } = vm.status;
+  if (recovery?.previous === undefined) return;
+  const previous = { ...vm, status: { ...vm.status, placement: recovery.previous } };
+  if (!isTerminating(vm)) await createObjects(context, previous);
+  const instance = connection.provider.observeCached(previous);
+  const isLocal = isNodeLocal(vm, recovery.previous);
+  const isDiscarded = recovery.isPreviousUnused && instance.node === 'Ready' && instance.runtime !== undefined;
+  try {
+    await connection.provider.destroy(previous, instance, { keepDisk: !(isDiscarded && isLocal) });
+  } catch (error) {
+    if (error instanceof StepError && error.reason === DELETING_DISK) return;
+    throw error;
+  }
+  if (isDiscarded) await deleteUnusedClaims(context, previous);
+  await writeStatus(ports, vm, {
+    ...vm.status,
+    recovery: { ...recovery, previous: undefined, isPreviousUnused: undefined },
+  });
+  if (!isDiscarded && listPlacedDisks(previous)[0]?.volume !== listPlacedDisks(vm)[0]?.volume)
+    reportKeptDisk(ports, previous, 'DiskLeftBehind');
+}
+
+async function createObjects(context: StepContext, previous: PlacedVm): Promise<void> {
+  const { connection, vm } = context;
+  const secret = await findObject(connection.client, secrets, instanceMetadata(previous));
+  const userData = secret?.data?.[USER_DATA_KEY];
+  if (userData !== undefined)
+    await ensure(connection.client, secrets, renderSecret(vm, Buffer.from(userData, 'base64')));
+  const restore = activeRestore(vm);
+  if (restore === undefined) return;
+  for (const disk of listPendingDisks(vm, restore))
+    if (listClaimNames(vm).includes(disk.volume)) await createClaim(context, previous, restore, disk);
+}
+
+async function createClaim(
+  context: StepContext,
+  previous: PlacedVm,
+  restore: Restore,
+  disk: RestoredDisk,
+): Promise<void> {
+  const { connection, vm, instance } = context;
+  // A quota that the claim has filled would refuse it before the API server finds the duplicate.
+  if ((await findClaim(context, disk.volume)) !== undefined) return;
+  const isSameDisk = ({ dataDisk }: Partial<RestoredDisk>): boolean => dataDisk === disk.dataDisk;
+  const lostName = listPlacedDisks(previous).find(isSameDisk)?.volume;
+  const lost = lostName === undefined ? undefined : (await findClaim(context, lostName))?.spec;
+  const recorded = instance.source?.backup?.status?.snapshot?.vm.claims.find(isSameDisk);
+  const volumeMode = vm.status.placement.machine?.dataDisks?.find(({ name }) => name === disk.dataDisk)?.volumeMode;
+  const requestMiB = Math.max(
+    toMiB(lost?.resources?.requests?.storage),
+    Math.ceil((recorded?.sizeBytes ?? 0) / 2 ** 20),
+  );
+  // The lost volume may have been larger than its claim asked for.
+  const diskMiB = (bytesOf(restore, disk) ?? 0) / 2 ** 20;
+  const storage = requestMiB >= diskMiB ? `${requestMiB}Mi` : `${claimGiBFor(diskMiB / 1024)}Gi`;
+  const { labels, annotations } = disk.dataDisk === undefined ? renderClaim(vm).metadata : {};
+  const claim = {
+    metadata: {
+      namespace: vm.metadata.namespace,
+      name: disk.volume,
+      labels,
+      annotations: { ...annotations, [RESTORE_OF_ANNOTATION]: restore.snapshot },
+    },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      storageClassName: (lost ?? recorded)?.storageClassName,
+      volumeMode,
+      resources: { requests: { storage } },
+    },
+  };
+  await ensure(connection.client, persistentVolumeClaims, claim);
+}
+
+/** Only the claims that an earlier attempt has created. Their annotation shows that no guest has written to them. */
+async function deleteUnusedClaims(context: StepContext, previous: PlacedVm): Promise<void> {
+  const prefix = instanceName(previous.metadata.name, previous.status.placement.instanceId);
+  for (const name of listClaimNames(previous)) {
+    if (!name.startsWith(prefix) || listClaimNames(context.vm).includes(name)) continue;
+    const { metadata } = (await findClaim(context, name)) ?? {};
+    if (metadata?.annotations?.[RESTORE_OF_ANNOTATION] !== undefined)
+      await remove(context.connection.client, persistentVolumeClaims, metadata, { uid: metadata.uid });
+  }
+}

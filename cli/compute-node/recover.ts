@@ -1,0 +1,162 @@
+/** `holdfast vm recover`. */
+import type { Command } from 'commander';
+import pLimit from 'p-limit';
+import { type AcceptedCommand, waitForOutcome } from '../../client/compute-node/commands.ts';
+import { listBackups, listVms } from '../../client/compute-node/read.ts';
+import { type Candidate, isOfNode, recoveryOutcome, toCandidate } from '../../client/compute-node/recovery.ts';
+import { describePhase, printable } from '../../client/compute-node/status-text.ts';
+import { parseRecoverCommandInput } from '../../core/compute-node/commands.ts';
+import { OUT_OF_SERVICE_TAINT } from '../../core/compute-node/names.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { withCluster } from '../cluster.ts';
+import { formatTable, formatTimeSince } from '../table.ts';
+import { parseVmName } from '../targets.ts';
+import { addRequestOptions, type RequestFlags, readTimeoutSeconds, sendRequest } from './request.ts';
+
+interface RecoverFlags extends RequestFlags {
+  node: string;
+  backup?: string;
+  dryRun?: boolean;
+  allNamespaces?: boolean;
+}
+
+const TIMEOUT_SECONDS = 3600;
+const MAX_CONCURRENT_REQUESTS = 8;
+const WARNING_CONDITIONS = ['PartlyRestored', 'ClaimReplaced'];
+
+const ACTIONS: Record<Candidate['action'], string> = {
+  restore: 'restore the disks that were on the node',
+  reattach: 'reattach its claims, if other nodes reach them all',
+  noBackup: 'none: it has no usable backup in a repository',
+  recovered: 'none: it is already recovered',
+};
+
+const HELP = `
+The node must be deleted, or be powered off and have the taint ${OUT_OF_SERVICE_TAINT}.
+A restored disk lacks the writes since its backup. Ctrl-C and --timeout end only the waiting.
+
+Examples:
+  holdfast vm recover --node node-1 --dry-run
+  holdfast vm recover --node node-1 -A
+  holdfast vm recover db-1 --node node-1 --backup db-1-monday`;
+
+export function addRecoverCommand(parent: Command): void {
+  const command = parent
+    .command('recover')
+    .description('Brings the VMs of a dead node back on other nodes, from their newest backups.')
+    .argument('[names...]', 'names of the ComputeNodes (default: all on the node)')
+    .requiredOption('--node <name>', 'the dead node')
+    .option('--backup <name>', 'for one named VM: use this backup instead of the newest')
+    .option('--dry-run', "show each VM's backup, and change nothing")
+    .option('-A, --all-namespaces', 'recover the VMs of all namespaces');
+  addRequestOptions(command, `${TIMEOUT_SECONDS}`)
+    .addHelpText('after', HELP)
+    .action((names: string[], flags: RecoverFlags) =>
+      runRecoverCommand(
+        names.map((name) => parseVmName(name)),
+        flags,
+      ),
+    );
+}
+
+function findUsageError(names: string[], { node, backup, allNamespaces }: RecoverFlags): string | undefined {
+  const input = parseRecoverCommandInput({ node, backup });
+  if (typeof input === 'string') return `--${input}`;
+  if (backup !== undefined && names.length !== 1) return '--backup needs the name of exactly one VM';
+  return allNamespaces && names.length > 0 ? '--all-namespaces cannot be used with the names of VMs' : undefined;
+}
+
+async function runRecoverCommand(names: string[], flags: RecoverFlags): Promise<void> {
+  const usageError = findUsageError(names, flags);
+  if (usageError !== undefined) throw new UserFacingError(usageError, { exitCode: 2 });
+  const timeoutSeconds = readTimeoutSeconds(flags) ?? TIMEOUT_SECONDS;
+  await withCluster(flags, async (client, namespace) => {
+    const candidates = await listCandidates(client, flags.allNamespaces ? undefined : namespace, names, flags);
+    process.stdout.write(`${formatCandidates(candidates, flags)}\n`);
+    const limit = pLimit(MAX_CONCURRENT_REQUESTS);
+    const failed = new Set(candidates.filter(({ action }) => action === 'noBackup'));
+    const recover = async (candidate: Candidate): Promise<void> => {
+      try {
+        const command = await limit(() => request(candidate, flags));
+        if (flags.wait) await follow(client, candidate.vm, command, { flags, timeoutSeconds });
+      } catch (error) {
+        process.stderr.write(`${nameOf(candidate.vm, flags)}: ${formatErrorLine(error)}\n`);
+        failed.add(candidate);
+      }
+    };
+    if (!flags.dryRun) await Promise.all(candidates.filter((each) => !failed.has(each)).map(recover));
+    if (failed.size === 0) return;
+    const list = [...failed].map(({ vm }) => nameOf(vm, flags)).sort();
+    throw new UserFacingError(`${flags.dryRun ? 'Cannot be' : 'Not'} recovered: ${list.join(', ')}`);
+  });
+}
+
+async function listCandidates(
+  client: KubernetesClient,
+  namespace: string | undefined,
+  names: string[],
+  { node, backup }: RecoverFlags,
+): Promise<Candidate[]> {
+  const [all, backups] = await Promise.all([listVms(client, { namespace }), listBackups(client, { namespace })]);
+  const vms = all.filter((vm) => isOfNode(vm, node) && (names.length === 0 || names.includes(vm.metadata.name)));
+  const missing = names.find((name) => !vms.some(({ metadata }) => metadata.name === name));
+  if (missing !== undefined || vms.length === 0)
+    throw new UserFacingError(
+      `Node ${node} has no ${missing ? `computenode/${missing}` : 'VM'}${namespace ? ` of namespace ${namespace}` : ''}`,
+    );
+  return vms.map((vm) => toCandidate(vm, node, backups, backup));
+}
+
+const nameOf = ({ metadata: { namespace, name } }: ComputeNode, { allNamespaces }: RecoverFlags): string =>
+  `computenode/${name}${allNamespaces ? ` in ${namespace}` : ''}`;
+
+function formatCandidates(candidates: readonly Candidate[], { allNamespaces }: RecoverFlags): string {
+  const first = allNamespaces ? 0 : 1;
+  const rows = candidates.map(({ vm: { metadata }, backup, action }) => {
+    const age = formatTimeSince(backup?.status?.snapshot?.takenAt, Date.now());
+    return [metadata.namespace ?? '', metadata.name, backup?.metadata.name ?? '', age, ACTIONS[action]].slice(first);
+  });
+  return formatTable(['NAMESPACE', 'NAME', 'BACKUP', 'BACKUP AGE', 'ACTION'].slice(first), rows);
+}
+
+async function request({ vm, backup, action }: Candidate, flags: RecoverFlags): Promise<AcceptedCommand<'recover'>> {
+  // Its guest may not have booted yet.
+  if (action === 'recovered')
+    return { name: 'recover', uid: vm.metadata.uid, sequence: vm.status?.recovery?.sequence ?? 0 };
+  const command = await sendRequest(flags, vm, 'recover', {
+    node: flags.node,
+    backup: backup?.metadata.name,
+    reason: flags.reason,
+  });
+  process.stdout.write(`${nameOf(vm, flags)} recover requested\n`);
+  return command;
+}
+
+async function follow(
+  client: KubernetesClient,
+  vm: ComputeNode,
+  command: AcceptedCommand<'recover'>,
+  { flags, timeoutSeconds }: { flags: RecoverFlags; timeoutSeconds: number },
+): Promise<void> {
+  const name = nameOf(vm, flags);
+  let shown: string | undefined;
+  const { status = {} } = await waitForOutcome(client, vm, {
+    failure: 'did not recover',
+    timeoutSeconds,
+    judge(current) {
+      const outcome = recoveryOutcome(current, command);
+      const message = printable(current.status?.message);
+      if (outcome === 'pending' && message && message !== shown) process.stdout.write(`${name}: ${message}\n`);
+      shown = message;
+      return outcome;
+    },
+    describe: (current) => `It is ${describePhase(current.status)}`,
+  });
+  const { recovery, placement, phase, conditions = [] } = status;
+  const data = recovery?.phase === 'Placed' && recovery.backup ? `from ${recovery.backup}` : 'with its own disks';
+  process.stdout.write(`${name} recovered ${data}, and is ${phase} on node ${placement?.node}\n`);
+  for (const { type, message } of conditions)
+    if (WARNING_CONDITIONS.includes(type)) process.stderr.write(`Warning: ${name}: ${printable(message)}\n`);
+}

@@ -1,0 +1,69 @@
+/** Chooses the backup for each VM of a dead node, and reads the outcome of `recover` from a ComputeNode's status. */
+import { isNodeLocal } from '../../core/compute-node/disks/disk.ts';
+import { isPlaced } from '../../core/compute-node/observation.ts';
+import { findNewestGoodBackup } from '../../core/compute-node/restic/listed.ts';
+import { activeRestore } from '../../core/compute-node/restore/record.ts';
+import { UserFacingError } from '../../core/errors.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
+import type { AcceptedCommand, CommandOutcome } from './commands.ts';
+import { describePhase } from './status-text.ts';
+
+export interface Candidate {
+  vm: ComputeNode;
+  backup?: ComputeNodeBackup;
+  /** `reattach` succeeds only if the controller finds that every claim has survived. Users cannot read volumes. */
+  action: 'restore' | 'reattach' | 'noBackup' | 'recovered';
+}
+
+/** Includes the VMs that have left the node, so that the command can be run again. */
+export const isOfNode = ({ status }: ComputeNode, node: string): boolean =>
+  status?.placement?.node === node || (status?.recovery?.node === node && status.recovery.phase !== 'Cancelled');
+
+/** @throws UserFacingError if `named` is not a good backup of this VM. */
+export function toCandidate(
+  vm: ComputeNode,
+  node: string,
+  backups: readonly ComputeNodeBackup[],
+  named?: string,
+): Candidate {
+  const { namespace, name } = vm.metadata;
+  const { placement, recovery, uuid } = vm.status ?? {};
+  if (placement?.node !== node && activeRestore(vm) === undefined) {
+    if (named === undefined || named === recovery?.backup) return { vm, action: 'recovered' };
+    throw new UserFacingError(
+      `--backup: computenode/${name} is already recovered. To get the data of ${named}, see holdfast vm restore`,
+    );
+  }
+  const find = (wanted?: string): ComputeNodeBackup | undefined =>
+    findNewestGoodBackup(
+      backups.filter(({ metadata }) => metadata.namespace === namespace && metadata.name === (wanted ?? metadata.name)),
+      { name, uuid },
+    );
+  // A second run must not undo the --backup of the first.
+  const chosen = recovery?.phase === 'Pending' ? recovery.backup : activeRestore(vm)?.backup;
+  const backup = named === undefined ? (find(chosen) ?? find()) : find(named);
+  if (backup !== undefined) return { vm, backup, action: 'restore' };
+  if (named !== undefined)
+    throw new UserFacingError(
+      `--backup: ${named} is not a usable backup of computenode/${name} in a repository. See holdfast get backups`,
+    );
+  return { vm, action: isPlaced(vm) && isNodeLocal(vm, vm.status.placement) ? 'noBackup' : 'reattach' };
+}
+
+export function recoveryOutcome(
+  vm: ComputeNode,
+  { uid, sequence }: Omit<AcceptedCommand<'recover'>, 'name'>,
+): CommandOutcome {
+  const { metadata, status = {} } = vm;
+  const { recovery, phase, power, placement } = status;
+  if (metadata.uid !== uid || metadata.deletionTimestamp !== undefined) return { failure: 'it was deleted' };
+  if (recovery === undefined) return { failure: 'its status has no field recovery. Upgrade the ComputeNode CRD' };
+  if (recovery.sequence > sequence) return { failure: 'a later request replaced this one' };
+  if (recovery.phase === 'Cancelled' && placement?.node === recovery.node)
+    return { failure: `node ${recovery.node} is no longer out of service, so the VM stays there` };
+  const hasLostNewNode = status.reason === 'NodeUnreachable' && placement?.node !== recovery.node;
+  if (phase === 'Failed' || phase === 'Lost' || hasLostNewNode) return { failure: `it is ${describePhase(status)}` };
+  const isSettled = power?.observedSequence === power?.sequence && (phase === 'Running' || phase === 'Stopped');
+  return isSettled ? 'done' : 'pending';
+}

@@ -1,0 +1,83 @@
+/** Which disks of a VM went with its node, and whether a backup can replace them. */
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { RestoredDisk } from '../../../crds/compute/restore.ts';
+import type { NodeSelectorTerm } from '../../../crds/kubernetes.ts';
+import { type Claim, isNodeLocal } from '../disks/disk.ts';
+import { CLAIMS_UNKNOWN } from '../disks/resolve.ts';
+import type { Cause, Instance, StoredVm } from '../observation.ts';
+import { findNewestGoodBackup, isGoodBackup } from '../restic/listed.ts';
+import { claimInUse } from './overrides.ts';
+import { activeRestore, bytesOf, fieldOf, listPlacedDisks } from './record.ts';
+
+/** The topology keys of local volumes, such as kubernetes.io/hostname, topology.topolvm.io/node and openebs.io/nodeid. */
+const NODE_KEY = /[./](hostname|node|nodename|nodeid)$/i;
+
+/** The Node and its labels may be gone. A zone that has no other node right now still has its volumes. */
+const isOneNode = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, node: string): boolean =>
+  [...matchExpressions, ...matchFields].some(
+    ({ key, operator, values }) =>
+      operator === 'In' && values?.length === 1 && (values[0] === node || NODE_KEY.test(key)),
+  );
+
+/** A claim that is no longer bound was deleted and created again, and is empty. */
+function isLost(claim: Claim | undefined, node: string): boolean {
+  if (claim === undefined || claim.isTerminating || claim.capacityMiB === undefined) return true;
+  const [term, ...others] = claim.nodeTerms ?? [];
+  return term !== undefined && others.length === 0 && isOneNode(term, node);
+}
+
+/** The disks of the placement that `vm.spec` still has, under the names that it gives them. */
+function listWantedDisks(vm: StoredVm): RestoredDisk[] {
+  return listPlacedDisks(vm).flatMap((disk) => {
+    if (disk.dataDisk === undefined) return disk;
+    const wanted = vm.spec.dataDisks?.find(({ claimName }) => claimInUse(vm, claimName) === disk.volume);
+    return wanted === undefined ? [] : { ...disk, dataDisk: wanted.name };
+  });
+}
+
+/** Returns the disks to restore, or why the VM cannot be recovered. `name` is that of the backup, if one was given. */
+export function findLostDisks(
+  vm: StoredVm,
+  { claims }: Pick<Instance, 'claims'>,
+  { name, backup }: { name?: string; backup?: ComputeNodeBackup },
+): RestoredDisk[] | Cause {
+  const { placement, uuid } = vm.status;
+  const isLocal = ({ dataDisk }: RestoredDisk): boolean => dataDisk === undefined && isNodeLocal(vm, placement);
+  const disks = listWantedDisks(vm);
+  if (claims === undefined && !disks.every(isLocal))
+    return { reason: 'ClaimsUnknown', message: `The disks cannot be checked: ${CLAIMS_UNKNOWN}` };
+  const lost = disks.filter(
+    (disk) =>
+      isLocal(disk) ||
+      isUnfinished(vm, disk) ||
+      isLost(
+        claims?.find((claim) => claim.name === disk.volume),
+        placement.node,
+      ),
+  );
+  if (lost.length === 0) return lost;
+  const subject = `backup: ComputeNodeBackup ${name}`;
+  const unusable = (message: string): Cause => ({ reason: 'BackupUnusable', message });
+  if (name === undefined)
+    return unusable(`backup: the VM needs one, because it has lost ${lost.map(fieldOf).join(', ')}`);
+  if (backup === undefined) return { reason: 'BackupNotFound', message: `${subject} does not exist` };
+  const snapshot = backup.status?.snapshot;
+  if (snapshot === undefined) return unusable(`${subject} is not a complete backup in a repository`);
+  if (!isGoodBackup(backup))
+    return unusable(`${subject} ${snapshot.problem ? `has the problem ${snapshot.problem}` : 'is being forgotten'}`);
+  if (findNewestGoodBackup([backup], { name: vm.metadata.name, uuid }) === undefined)
+    return unusable(
+      `${subject} is of another VM, ${snapshot.vm.namespace}/${snapshot.vm.name} with UUID ${snapshot.vm.uuid}`,
+    );
+  const missing = lost.filter((disk) => bytesOf(snapshot, disk) === undefined).map(fieldOf);
+  return missing.length === 0
+    ? lost
+    : unusable(`${subject} lacks ${missing.join(', ')}. To recover the VM without that data, remove it from the spec`);
+}
+
+/** A volume of an earlier attempt may be empty, or have a disk of another backup. */
+function isUnfinished(vm: StoredVm, disk: RestoredDisk): boolean {
+  const restore = activeRestore(vm);
+  if (restore === undefined || bytesOf(restore, disk) === undefined) return false;
+  return !restore.disks?.some(({ volume, isKept }) => isKept && volume === disk.volume);
+}

@@ -1,0 +1,171 @@
+/**
+ * The command `recover`, which takes a VM off a dead node. Nothing but its pod is touched until one status write gives it
+ * a new placement. Until the restore is complete no guest has run there, so the command can then be repeated without a fence.
+ */
+
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { ComputeNodeStatus } from '../../../crds/compute/compute-node-status.ts';
+import type { Recovery } from '../../../crds/compute/recovery.ts';
+import type { Condition } from '../../../crds/kubernetes.ts';
+import { conditionOf, isTerminating } from '../../pods/predicates.ts';
+import { findCondition } from '../../util/conditions.ts';
+import type { RecoverCommand } from '../commands.ts';
+import { isCopy } from '../disks/disk.ts';
+import { activeMigration } from '../migration/record.ts';
+import { OUT_OF_SERVICE_TAINT } from '../names.ts';
+import {
+  type Cause,
+  type Instance,
+  isPlaced,
+  type PlacedVm,
+  type StoredVm,
+  type Vm,
+  type VmObservation,
+} from '../observation.ts';
+import { findLostDisks } from './lost-disks.ts';
+import { listReplacedClaims } from './overrides.ts';
+import { activeRestore } from './record.ts';
+
+export const RECOVERY_STEPS = ['recoverVm', 'replaceVmObjects'] as const;
+
+const RECOVERING = { phase: 'Provisioning', reason: 'Recovering' } as const;
+
+export const isRecoveryPending = ({ status }: ComputeNode): boolean => status?.recovery?.phase === 'Pending';
+
+/** Returns the change of the status, or why the command is refused. Applying a command again changes nothing. */
+export function applyRecoverCommand(
+  vm: ComputeNode,
+  command: RecoverCommand,
+  instance: Instance | undefined,
+  backup: ComputeNodeBackup | undefined,
+): (ComputeNodeStatus & { recovery: Recovery }) | string {
+  const last = vm.status?.recovery;
+  if (last !== undefined && command.atMs <= Date.parse(last.lastCommandAt)) return { recovery: last };
+  if (isTerminating(vm)) return 'The ComputeNode is being deleted';
+  if (!isPlaced(vm) || vm.status.placement.state !== 'Bound' || isCopy(vm))
+    return 'The VM has no disk of its own on any node';
+  if (instance === undefined) return `Cluster ${vm.status.placement.cluster} does not respond`;
+  const { node, backup: name } = command;
+  const lastCommandAt = new Date(command.atMs).toISOString();
+  const isRepeated = last?.node === node && activeRestore(vm) !== undefined;
+  if (isRepeated && last.phase === 'Placed' && last.backup === name && !isStuck(vm, instance))
+    return { recovery: { ...last, lastCommandAt } };
+  const refusal = isRepeated ? undefined : findRefusal(vm, instance, node);
+  if (refusal !== undefined) return refusal;
+  const lost = findLostDisks(vm, instance, { name, backup });
+  if ('reason' in lost) return lost.message;
+  const recovery: Recovery = {
+    ...last,
+    sequence: (last?.sequence ?? 0) + 1,
+    node,
+    backup: name,
+    phase: 'Pending',
+    lastCommandAt,
+  };
+  // The sender must not take the failure of an earlier attempt for the outcome.
+  return { recovery, ...RECOVERING, message: `Leaving node ${vm.status.placement.node}`, stepError: undefined };
+}
+
+function isStuck({ status }: StoredVm, { pod, node, restorePod }: Instance): boolean {
+  const isUnschedulable = [pod, restorePod?.pod].some(
+    (each) => each && conditionOf(each, 'PodScheduled')?.status === 'False',
+  );
+  return (
+    node !== 'Ready' ||
+    isUnschedulable ||
+    (status.restore?.failure !== undefined && !restorePod?.report?.progress?.diskBytes)
+  );
+}
+
+function findRefusal(vm: StoredVm, instance: Instance, node: string): string | undefined {
+  const { placement, recovery } = vm.status;
+  if (placement.node !== node) return `node: the VM is on node ${placement.node}, not on ${node}`;
+  if (!instance.isFenced)
+    return `node: ${node} may still be running the VM. Power it off, wait until it is not ready, and have an administrator run: kubectl taint node ${node} ${OUT_OF_SERVICE_TAINT}=nodeshutdown:NoExecute`;
+  return recovery === undefined && activeRestore(vm)
+    ? 'The VM has never booted. Delete it, and restore its backup again'
+    : undefined;
+}
+
+/** Returns the new `status.recovery`. */
+export function advanceRecovery(vm: Vm, observation: VmObservation): Recovery | undefined {
+  const { recovery, placement } = vm.status;
+  if (recovery === undefined) return undefined;
+  const { ignoredNodeName: ignored } = recovery;
+  const isStillFenced = placement?.node === recovery.node && (observation.kind !== 'instance' || observation.isFenced);
+  const isCancelled = isRecoveryPending(vm) && (isTerminating(vm) || !(isStillFenced || activeRestore(vm)));
+  const replacedClaims = listReplacedClaims(vm);
+  return {
+    ...recovery,
+    phase: isCancelled ? 'Cancelled' : recovery.phase,
+    ignoredNodeName: ignored === vm.spec.placement?.nodeName && ignored !== placement?.node ? ignored : undefined,
+    replacedClaims: replacedClaims.length === 0 ? undefined : replacedClaims,
+  };
+}
+
+/** The target of a migration may have the newest data, so the migration's own steps go first until its other side is gone. */
+export const isLeavingDeadNode = (vm: PlacedVm): boolean =>
+  isRecoveryPending(vm) && (vm.status.migration?.peer ?? vm.status.migration?.standby) === undefined;
+
+/** Kubernetes removes a terminating pod from a fenced node. A kubelet that returns then has no pod to run. */
+export function nextRecoveryStep({ pod, restorePod }: Instance): 'deleteVmPod' | 'recoverVm' | undefined {
+  if (pod !== undefined) return isTerminating(pod) ? undefined : 'deleteVmPod';
+  return restorePod === undefined ? 'recoverVm' : undefined;
+}
+
+export function summarizeRecovery(
+  vm: Vm,
+  observation: VmObservation,
+): (Cause & { phase: 'Provisioning' | 'Failed' }) | undefined {
+  if (!isRecoveryPending(vm) || observation.kind !== 'instance') return undefined;
+  const { stepError, migration, placement } = vm.status;
+  if (stepError !== undefined) return { phase: 'Failed', reason: stepError.reason, message: stepError.message };
+  if (migration?.peer !== undefined) {
+    const message = `Waiting for node ${migration.peer.node} to end a move. If it is dead too, give it the taint ${OUT_OF_SERVICE_TAINT}, and run holdfast vm migrate --abort --force`;
+    return { ...RECOVERING, message };
+  }
+  if (observation.node === 'NotReady' && !observation.isFenced)
+    return {
+      ...RECOVERING,
+      message: `Waiting for node ${placement?.node}. If it is dead too, give it the taint ${OUT_OF_SERVICE_TAINT}`,
+    };
+  const pod = observation.pod ?? observation.restorePod?.pod;
+  return {
+    ...RECOVERING,
+    message: `Leaving node ${placement?.node}${pod ? `, once Kubernetes has removed pod ${pod.metadata.name}` : ''}`,
+  };
+}
+
+export function withRecoveryAdvice({ status }: Vm, observation: VmObservation, cause: Cause): Cause {
+  if (observation.kind !== 'instance' || status.placement?.state !== 'Bound') return cause;
+  return {
+    ...cause,
+    message: `${cause.message}. If it is lost, see holdfast vm recover --node ${status.placement.node}`,
+  };
+}
+
+const HALTED = 'Halted';
+
+export const isHalted = ({ status: { conditions, power } }: Vm): boolean =>
+  findCondition(conditions, HALTED) !== undefined && power.observedSequence === power.sequence;
+
+/** That a guest has powered itself off is stored with its disk. This condition remembers it if the disk is lost. */
+export function halted(vm: Vm, observation: VmObservation): Condition | undefined {
+  const { state, sequence } = vm.status.power;
+  // A migration also stops guests.
+  const isMigrating = (activeMigration(vm)?.phase ?? 'Pending') !== 'Pending';
+  const agent = observation.kind === 'instance' && !isMigrating ? observation.agent : undefined;
+  const isOff = agent?.sequence === sequence ? agent.state === 'stopped' && state === 'Running' : isHalted(vm);
+  const message = 'The guest stopped by itself, and stays off until the VM is started';
+  return isOff ? { type: HALTED, status: 'True', reason: HALTED, message } : undefined;
+}
+
+export function explainReplacedClaims(vm: Vm): Cause | undefined {
+  const pairs = listReplacedClaims(vm).map(({ name, replacement }) => `${replacement} instead of ${name}`);
+  if (pairs.length === 0) return undefined;
+  return {
+    reason: 'NodeLost',
+    message: `Since a node was lost, the VM uses PersistentVolumeClaim ${pairs.join(', ')}. Put the new name in its manifest before you create the VM again`,
+  };
+}
