@@ -3,8 +3,8 @@
  *
  * qemu 7.2 answers from the live disk when a request to the frozen disk runs from a cluster that the guest has changed
  * into one that it has not (`hbitmap_status` calls that range clean). This holds for reads and for block status, so
- * qemu-img and other NBD clients get wrong data without an error. This reader asks for one cluster at a time, and never
- * for the frozen disk's block status.
+ * qemu-img skips data that the guest has since zeroed, without an error. This reader asks for one cluster at a time, and
+ * never for the frozen disk's block status.
  */
 import { setMaxListeners } from 'node:events';
 import { type FileHandle, open } from 'node:fs/promises';

@@ -53,6 +53,33 @@ describeWith([...HOST_POD_PREREQUISITES, ROOT, OVMF], 'a snapshot', () => {
     await moved.expectDisk('root.qcow2', inState(target));
   });
 
+  test.each(['raw', 'qcow2'])(
+    'of a %s disk is exact while that is changed all over during the copy',
+    async (format) => {
+      const pod = await startPod();
+      const data = Array.from({ length: 64 }, (_, index): [number, number] => [index * MIB + 8192, 700_000]);
+      const before = writeDisk(join(pod.root, 'before'), 65 * MIB, ...data);
+      await run('qemu-img', ['convert', '-O', format, before, join(addDataDisk(pod, 'db'), `../root.${format}`)]);
+      const snapshot = await Snapshot.take(pod);
+      const tap = await QmpTap.insert(pod);
+      let count = 0;
+      const change = async () => {
+        for (; count < 300; count++)
+          await tap.requestIo(
+            `aio_write -q ${count % 2 ? '-z -u' : ''} ${((count * 7919) % 16_384) * 4}k ${(1 + (count % 50)) * 4}k`,
+          );
+      };
+      const read = async () => {
+        for (let isLast = false; !isLast; ) {
+          isLast = count === 300;
+          await snapshot.read();
+          await snapshot.expectDisk('data-db.qcow2', before);
+        }
+      };
+      await Promise.all([change(), read()]);
+    },
+  );
+
   test('is undone by the next agent, after whichever command one is killed', async () => {
     const pod = await startPod();
     pod.request('Running');
