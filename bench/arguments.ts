@@ -25,6 +25,7 @@ export const PARTS = [
   'placement',
   'vm',
   'migration',
+  'backup',
   'downtime',
 ] as const;
 export type Part = (typeof PARTS)[number];
@@ -60,6 +61,8 @@ export interface BenchArguments extends SpeedOptions {
   vmRounds: number;
   /** How many live moves the `migration` part makes on each side. */
   migrationRounds: number;
+  /** The data on each disk of the `backup` part. */
+  backupMiB: number;
   /** How often the `downtime` part repeats each update. */
   downtimeRounds: number;
   json: boolean;
@@ -87,9 +90,10 @@ step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTAC
                        placement  one VM placement among 1,000 nodes                       10 seconds
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
                        migration  a move of a VM against bare qemu; needs root too          3 minutes
+                       backup     a backup of a VM against bare restic                      3 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
   --contenders A,B   speed, growth: native, rolling, in-place (default: all for speed, the first two for growth)
-  --rounds N         speed, deployments, capacity, replicas: rounds; the report has their median and range (default 3)
+  --rounds N         speed, deployments, capacity, replicas, backup: rounds; the report has their median and range (default 3)
   --rows A,B         speed: what to measure (default: all)
                        create     create one large workload
                        roll       roll one large workload
@@ -123,6 +127,7 @@ step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTAC
   --vm-rounds N      vm: repetitions of each measurement (default 5)
   --migration-rounds N
                      migration: live moves on each side (default 3)
+  --backup-mib N     backup: MiB of data on the disk, up to 2048 (default 1024)
   --downtime-rounds N
                      downtime: repetitions of each update (default 3)
   --json             print JSON, with the CPU time of every process in every round; tables go to standard error
@@ -156,6 +161,7 @@ const OPTIONS = {
   'page-loads': { type: 'string', default: '1000' },
   'vm-rounds': { type: 'string', default: '5' },
   'migration-rounds': { type: 'string', default: '3' },
+  'backup-mib': { type: 'string', default: '1024' },
   'downtime-rounds': { type: 'string', default: '3' },
   json: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
@@ -199,6 +205,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     },
     vmRounds: readCount('--vm-rounds', values['vm-rounds'], 1),
     migrationRounds: readCount('--migration-rounds', values['migration-rounds'], 1),
+    backupMiB: readCount('--backup-mib', values['backup-mib'], 1, 2048),
     downtimeRounds: readCount('--downtime-rounds', values['downtime-rounds'], 1),
     json: values.json,
     help: values.help,

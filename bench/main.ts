@@ -8,6 +8,8 @@ import { checkPrerequisites, go, missingPrerequisites, type Prerequisite } from 
 import { REAL_NODE_PREREQUISITES } from '../devstack/real-nodes/prerequisites.ts';
 import { withVmOperator } from '../devstack/vm/operator.ts';
 import { type BenchArguments, HELP, type Part, readBenchArguments } from './arguments.ts';
+import { BACKUP_BENCH_PREREQUISITES, measureBackup } from './backup/measure.ts';
+import { type BackupResult, formatBackupReport } from './backup/report.ts';
 import { measureCapacity } from './capacity/measure.ts';
 import { formatCapacityReport } from './capacity/report.ts';
 import { withSimulatedCluster } from './cluster.ts';
@@ -108,6 +110,11 @@ async function runMigrationPart(options: BenchArguments, run: RunOptions): Promi
   );
 }
 
+async function runBackupPart(options: BenchArguments, run: RunOptions): Promise<BackupResult | undefined> {
+  if (!shouldRun('backup', BACKUP_BENCH_PREREQUISITES, options)) return undefined;
+  return measureBackup(options.rounds, options.backupMiB, run);
+}
+
 async function runDowntimePart(options: BenchArguments, run: RunOptions): Promise<DowntimeResult | undefined> {
   if (!shouldRun('downtime', [...REAL_NODE_PREREQUISITES, go('the game server')], options)) return undefined;
   const setup = { components: ['temporal'], realNodes: 1, audit: 'metadata', useClusterNetwork: true } as const;
@@ -148,6 +155,8 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
   if (vm) print(formatVmReport(vm));
   const migration = await runMigrationPart(options, run);
   if (migration) print(formatMigrationReport(migration));
+  const backup = await runBackupPart(options, run);
+  if (backup) print(formatBackupReport(backup));
   const downtime = await runDowntimePart(options, run);
   if (downtime) print(formatDowntimeReport(downtime));
   return {
@@ -164,6 +173,7 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
     placement,
     vm,
     migration,
+    backup,
     downtime,
   };
 }

@@ -21,7 +21,7 @@ const PROGRAMS: ProgramSelection = {
 };
 
 /** The agent is mostly idle, so it trades speed for memory: no optimizing compilers, and a small young generation. */
-const NODE_FLAGS = '--max-semi-space-size=1 --no-opt --no-maglev --no-sparkplug --v8-pool-size=1';
+export const NODE_FLAGS = '--max-semi-space-size=1 --no-opt --no-maglev --no-sparkplug --v8-pool-size=1';
 
 export const vmAgentImage: ImageDefinition = {
   async addFiles(root, signal) {
