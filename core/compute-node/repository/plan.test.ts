@@ -231,6 +231,15 @@ describe('removal', () => {
     expect(sim.task?.maintenance?.protect.toSorted()).toEqual([2, 3, 4].map(snapshotId));
   });
 
+  test('retention spares the backup of a recovery that waits for room', () => {
+    list();
+    addSchedule({ last: 1 });
+    takeNightly(1, 2, 3, 4);
+    addVm('waiting', {}, { recovery: { phase: 'Pending', backup: 'db-1' } });
+    findDamage(4).succeed({ damaged: [snapshotId(4)] });
+    expect(sim.task?.maintenance?.protect.toSorted()).toEqual([1, 3].map(snapshotId));
+  });
+
   test.each([
     [[2], { 'db-2': 'none' }],
     [[1], { 'db-1': 'none', 'db-2': 'SnapshotMissing' }],

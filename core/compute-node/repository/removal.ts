@@ -45,6 +45,7 @@ export function hashForgetRequests(observation: RepositoryObservation): string |
 export function listProtected(observation: RepositoryObservation): string[] {
   const { backups, vms } = observation;
   const images = new Set(vms.map(({ spec, status }) => (status?.bootCount ? undefined : spec.image?.backup)));
+  for (const { status } of vms) if (status?.recovery?.phase === 'Pending') images.add(status.recovery.backup);
   const awaited = backups
     .filter(({ metadata }) => images.has(metadata.name))
     .flatMap((each) => snapshotIdOf(each) ?? []);

@@ -1,4 +1,5 @@
 /** Restores on simulated nodes. The repository is never listed: the tests add its backups, and write the pods' reports. */
+
 import { randomUUID } from 'node:crypto';
 import { expect } from 'vitest';
 import { USER_DATA_KEY } from '../../../core/compute-node/names.ts';
@@ -12,6 +13,7 @@ import {
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeNodeBackups, pods, secrets } from '../../../kubernetes/resource-types.ts';
+import { eventually } from '../../support/eventually.ts';
 import { repositoryBackup } from '../../support/fixtures/repository-backup.ts';
 import type { ControlPlane } from './fixture.ts';
 
@@ -64,7 +66,7 @@ export async function createClaim(plane: ControlPlane, name: string, options: Vo
     resources: { requests: { storage: '2Gi' } },
   };
   await plane.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name, annotations }, spec });
-  await expect.poll(() => plane.get('pvc', name)).toMatchObject({ status: { phase: 'Bound' } });
+  await eventually(`claim ${name} is bound`, async () => (await plane.get('pvc', name)).status.phase === 'Bound');
 }
 
 const readSecret = async ({ client }: ControlPlane, name: string, key: string) =>
