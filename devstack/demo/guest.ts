@@ -9,14 +9,19 @@ import { createCommandRunner } from './environment.ts';
 
 export const VM_NAME = 'db';
 
-export async function createVm(stack: Devstack, spec?: object): Promise<GuestVm> {
-  const path = join(stack.dir, `${VM_NAME}.yaml`);
-  const manifest = stringify(guestManifest(VM_NAME, spec));
+/** Shows the manifest, applies it, and waits until the object is Ready. */
+export async function applyAndWait(stack: Devstack, resource: string, name: string, object: object): Promise<void> {
+  const path = join(stack.dir, `${name}.yaml`);
+  const manifest = stringify(object);
   await writeFile(path, manifest);
   console.log(`\n$ cat ${quoteShellArg(path)}\n${manifest.trimEnd()}`);
   const runCommand = createCommandRunner(stack);
   await runCommand('kubectl', 'apply', '-f', path);
-  await runCommand('kubectl', 'wait', `computenode/${VM_NAME}`, '--for=condition=Ready', '--timeout=3m');
+  await runCommand('kubectl', 'wait', `${resource}/${name}`, '--for=condition=Ready', '--timeout=10m');
+}
+
+export async function createVm(stack: Devstack, spec?: object): Promise<GuestVm> {
+  await applyAndWait(stack, 'computenode', VM_NAME, guestManifest(VM_NAME, spec));
   return new GuestVm(stack, VM_NAME);
 }
 

@@ -1,4 +1,4 @@
-/** npm run demo: runs a canary rollout or a release on a devstack, with a pause that the user resumes, or boots or moves a VM. */
+/** npm run demo: runs a canary rollout or a release on a devstack, with a pause that the user resumes, or boots, moves or recovers a VM. */
 import { parseArgs } from 'node:util';
 import { abortOnInterrupt } from '../interruption.ts';
 import { type Operator, type OperatorFlags, type OperatorOptions, withOperator } from '../operator.ts';
@@ -7,11 +7,12 @@ import { waitForEnter, withDashboard } from './dashboard.ts';
 import { runDeploymentDemo } from './deployment.ts';
 import type { DemoOperator } from './environment.ts';
 import { runMigrationDemo } from './migration.ts';
+import { runRecoveryDemo } from './recovery.ts';
 import { runReleaseDemo } from './release/scenario.ts';
 import { runLobbyDemo } from './scenario.ts';
 import { runVmDemo } from './vm.ts';
 
-const HELP = `Usage: npm run demo -- [deployment | release | vm | migration] [options]
+const HELP = `Usage: npm run demo -- [deployment | release | vm | migration | recovery] [options]
 
 Starts real servers and the operator, deploys a lobby of 20 pods, changes its image and shows the rollout. At the pause it
 waits for you to resume, in the dashboard or with a command. The first run downloads or builds the servers, which takes a few
@@ -28,6 +29,9 @@ back. That needs root, Debian on x86-64 and some packages, which it lists if the
 With "migration", it drains one of two real nodes while a guest there writes to its local disk, and checks that the guest
 has not rebooted and has lost no write. That has the same needs.
 
+With "recovery", it backs up a writing guest to a local S3 server, cuts the power of its node, and brings it back on another
+node. That has the same needs.
+
   --yes    do not wait for you, and exit with 0 when the demo completes
   --help   show this text
 `;
@@ -42,6 +46,8 @@ interface Demo {
 const OPT_IN = ['--deployments=opt-in'];
 const optIn = async (): Promise<OperatorFlags> => ({ install: OPT_IN, controller: OPT_IN });
 
+const withTwoNodes: Demo['start'] = (options, use) => withVmOperator({ ...options, realNodes: 2 }, use);
+
 const DEMOS = new Map<string, Demo>([
   ['', { start: withOperator, run: runLobbyDemo }],
   [
@@ -50,7 +56,8 @@ const DEMOS = new Map<string, Demo>([
   ],
   ['release', { start: withOperator, run: runReleaseDemo }],
   ['vm', { start: withVmOperator, run: runVmDemo }],
-  ['migration', { start: (options, use) => withVmOperator({ ...options, realNodes: 2 }, use), run: runMigrationDemo }],
+  ['migration', { start: withTwoNodes, run: runMigrationDemo }],
+  ['recovery', { start: withTwoNodes, run: runRecoveryDemo }],
 ]);
 
 async function main(): Promise<void> {
@@ -64,7 +71,7 @@ async function main(): Promise<void> {
   const demo = DEMOS.get(name);
   if (demo === undefined)
     throw new Error(
-      `there is no demo "${name}": use "deployment", "release", "vm", "migration", or no name for the rollout demo`,
+      `there is no demo "${name}": use "deployment", "release", "vm", "migration", "recovery", or no name for the rollout demo`,
     );
   const signal = abortOnInterrupt();
   await demo.start({ log, signal, userAgent: 'holdfast-demo' }, async (operator) => {

@@ -5,18 +5,22 @@ import { API_VERSION } from '../../crds/api.ts';
 import { Player } from '../../devstack/arena/client.ts';
 import { gameImage } from '../../devstack/arena/image.ts';
 import { gameWorkload } from '../../devstack/arena/workload.ts';
-import type { GuestVm } from '../../devstack/vm/guest-vm.ts';
+import { S3_PREREQUISITES } from '../../devstack/s3.ts';
+import { GuestVm } from '../../devstack/vm/guest-vm.ts';
 import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
+import { useS3 } from '../support/s3.ts';
 import { ARENA, readMatches, runWorkflowCommand, SYSTEM, startPausedCanary, useChart } from './chart.ts';
 import { podsOf } from './fixture.ts';
 import { bootVm, expectDataToSurvive, expectNoForbiddenWrites } from './vm/fixture.ts';
+import { backUpWhileCounting, bootWithDataDisk, createRepository, startCounting } from './vm/repository.ts';
 import { createBackup, expectBackupToEnd, expectMigration, NAT } from './vm/transfers.ts';
 
-describeWith(VM_PREREQUISITES, 'Holdfast installed with Helm', () => {
+describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed with Helm', () => {
   // A second replica would unpack the largest image once more. helm.full.test.ts has two.
   const cluster = useChart(2, { replicas: 1, execHooks: { enabled: true } });
+  const s3 = useS3();
   let booting: Promise<GuestVm> | undefined;
   const sharedVm = () => (booting ??= bootVm(cluster, 'shared', NAT));
 
@@ -92,6 +96,16 @@ describeWith(VM_PREREQUISITES, 'Holdfast installed with Helm', () => {
     await vm.run('echo after >/data/note && sync');
     const restored = await bootVm(cluster, 'restored', { image: { backup: 'monday' } });
     expect(await restored.run('cat /data/note')).toBe('before');
+  });
+
+  test.concurrent('a backup in a bucket restores both disks of a writing guest to one instant', async () => {
+    const [vm] = await Promise.all([bootWithDataDisk(cluster, 'counter'), createRepository(cluster, s3())]);
+    await startCounting(vm);
+    const expectInstant = await backUpWhileCounting(cluster, vm, 'whole');
+    await Promise.all([vm.delete(), cluster.holdfast('vm', 'restore', 'whole', '--name=copy')]);
+    const copy = new GuestVm(cluster.stack, 'copy');
+    await copy.waitForBoot();
+    await expectInstant(copy);
   });
 
   // The agent gives up a migration that pauses the guest for too long, so this one has the CPUs to itself.

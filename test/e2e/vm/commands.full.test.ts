@@ -28,6 +28,14 @@ describeWith(VM_PREREQUISITES, 'the migration demo', () => {
   });
 });
 
+describeWith(VM_PREREQUISITES, 'the recovery demo', () => {
+  test('brings the guest of a dead node back with its data', async () => {
+    const output = await node(['devstack/demo/main.ts', 'recovery', '--yes'], { DEVSTACK_KUBERNETES: '' });
+    expect(output).toMatch(/^Node: +(\S+) before, (?!\1)\S+ after\nUUID: +(\S+) before\n +\2 after$/m);
+    expect(output).toMatch(/^Writes: +(\d+) acknowledged before the backup, \1 on the disk$/m);
+  });
+});
+
 describeWith(VM_BENCH_PREREQUISITES, 'the VM benchmark', () => {
   test('measures both sides, and an idle VM adds no history', async () => {
     const { vm }: { vm: VmResult } = JSON.parse(await node(['bench/main.ts', '--parts=vm', '--vm-rounds=1', '--json']));

@@ -64,7 +64,7 @@ export async function expectRestore({ controller, kubectl, get, apply }: Fixture
 }
 
 /** Returns the name under which `holdfast get disks` lists the disk of an instance. */
-export function findDisk({ holdfast }: Fixture, instanceId: string): Promise<string> {
+export function findDisk({ holdfast }: Pick<Fixture, 'holdfast'>, instanceId: string): Promise<string> {
   const find = async () =>
     (await holdfast('get', 'disks')).split(/\s+/).find((word) => word.includes(instanceId.slice(0, 8)));
   return eventually('the disk is listed', find);

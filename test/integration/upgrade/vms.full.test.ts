@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { backupPodName } from '../../../core/compute-node/backup/names.ts';
 import { SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { run } from '../../../devstack/run.ts';
+import { S3_PREREQUISITES, type S3Server } from '../../../devstack/s3.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { publishVmImages, VM_IMAGES } from '../../../devstack/vm/images.ts';
@@ -11,11 +12,13 @@ import { VM_PREREQUISITES, vmInstallFlags, waitForNodeAgent } from '../../../dev
 import { computeNodeBackupId } from '../../../workflows/ids.ts';
 import { expectResize, expectRestore, expectReuse } from '../../e2e/vm/disk-scenarios.ts';
 import { bootVm, expectDataToSurvive, expectNoForbiddenWrites, waitForAgent } from '../../e2e/vm/fixture.ts';
+import { backUpWhileCounting, bootWithDataDisk, createRepository, startCounting } from '../../e2e/vm/repository.ts';
 import { createBackup, expectBackupToEnd, expectMigration, NAT, readBackup } from '../../e2e/vm/transfers.ts';
 import { type Release, releasesWith } from '../../replay/releases.ts';
 import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
+import { useS3 } from '../../support/s3.ts';
 import { checkOut, type Installation, withRelease } from './release.ts';
 import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
@@ -170,12 +173,38 @@ const backups: Scenario = async (installation, release) => {
   };
 };
 
-describeWith(VM_PREREQUISITES, 'an upgrade on two real nodes', () => {
+/** The guest, its qemu and its pod are still those of the release. */
+const backupToBucket =
+  (s3: S3Server): Scenario =>
+  async (installation, release) => {
+    const vm = await bootWithDataDisk(installation, 'counter');
+    const qemu = await vm.qemu();
+    return async () => {
+      await Promise.all([
+        waitForNewAgent(installation, vm),
+        createRepository(installation, s3, `vms/${release.version}`),
+      ]);
+      await startCounting(vm);
+      const expectInstant = await backUpWhileCounting(installation, vm, 'whole');
+      expect(await vm.qemu()).toEqual(qemu);
+      await vm.delete();
+      await installation.kubectl('delete', 'pvc/counter-data');
+      await installation.holdfast('vm', 'restore', 'whole');
+      await vm.waitForBoot();
+      await expectInstant(vm);
+      await vm.delete();
+    };
+  };
+
+describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'an upgrade on two real nodes', () => {
+  const s3 = useS3();
   test.each(releasesWith('computeNode'))('the VMs of $version keep running, and keep their data', async (release) => {
     const checkout = await checkOut(release);
     const prepare = (stack: Devstack) => prepareRelease(checkout, stack);
     // Backups and migrations came in the same release.
-    const transfers = release.workflowTypes.includes('computeNodeBackup') ? [migratedVm, backups] : [firstMigration];
+    const transfers = release.workflowTypes.includes('computeNodeBackup')
+      ? [migratedVm, backups, backupToBucket(s3())]
+      : [firstMigration];
     await withRelease(checkout, { realNodes: 2, components: ['temporal'], prepare }, async (installation) => {
       const { stack, kubectl } = installation;
       await waitForNodeAgent(stack, 2);

@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { describeWith } from '../../support/prerequisites.ts';
+import { alterByte } from '../../support/s3.ts';
 import {
   createDirectories,
   createDisk,
@@ -11,17 +12,12 @@ import {
   RESTIC_PREREQUISITES,
   succeeded,
   TestRepository,
-  useS3,
+  useRestic,
   wrapRestic,
 } from './restic-repository.ts';
 
 const NIGHTLY = { record: { schedule: 'nightly' } };
 const KEEP_ONE = [{ namespace: 'team', schedule: 'nightly', keep: { last: 1 } }];
-
-function alterByte(content: Buffer) {
-  content[content.length >> 1]! ^= 1;
-  return content;
-}
 
 /** Two backups of one VM that share no disk data. `pack` has data of the newer disk. */
 async function prepare() {
@@ -37,7 +33,7 @@ async function prepare() {
 }
 
 describeWith(RESTIC_PREREQUISITES, 'a damaged repository', () => {
-  useS3();
+  useRestic();
 
   test('an altered byte is never restored, and is reported until a backup has healed it', async () => {
     const { repository, newer, files, pack, known } = await prepare();

@@ -10,7 +10,7 @@ import {
   RESTIC_PREREQUISITES,
   succeeded,
   TestRepository,
-  useS3,
+  useRestic,
   wrapRestic,
 } from './restic-repository.ts';
 
@@ -19,7 +19,7 @@ const newFiles = async () => ({ 'root.qcow2': await createDisk() });
 const slowUploads = () => wrapRestic('exec "$restic" --limit-upload=8 "$@"');
 
 describeWith(RESTIC_PREREQUISITES, 'faults of restic tasks', () => {
-  useS3();
+  useRestic();
   let repository: TestRepository;
   let snapshot: string;
 

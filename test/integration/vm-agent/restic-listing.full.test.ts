@@ -1,10 +1,10 @@
 /** Listings in batches, and retention. */
 import { expect, test } from 'vitest';
 import { describeWith } from '../../support/prerequisites.ts';
-import { createFile, RESTIC_PREREQUISITES, TestRepository, useS3 } from './restic-repository.ts';
+import { createFile, RESTIC_PREREQUISITES, TestRepository, useRestic } from './restic-repository.ts';
 
 describeWith(RESTIC_PREREQUISITES, 'the List task', () => {
-  useS3();
+  useRestic();
   const backUp = (repository: TestRepository, day: number, vm = {}, record: object = { schedule: 'nightly' }) =>
     repository.backUp({ 'root.qcow2': createFile(`day ${day}`) }, { takenAt: `2026-03-0${day}T04:00:00Z`, vm, record });
 

@@ -1,10 +1,9 @@
 /** A repository on a real S3 server, and restic tasks that run on the host. Prepared files take the place of a VM. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
+import { beforeAll, expect, onTestFinished } from 'vitest';
 import {
   type Maintenance,
   type ResticDirectories,
@@ -15,10 +14,11 @@ import {
 import { buildBinaries } from '../../../devstack/build.ts';
 import { onPath } from '../../../devstack/prerequisites.ts';
 import { run } from '../../../devstack/run.ts';
-import { S3_PREREQUISITES, type S3Server, startS3 } from '../../../devstack/s3.ts';
+import { S3_PREREQUISITES, type S3Server } from '../../../devstack/s3.ts';
 import { TIME_LIMITS } from '../../../vm-agent/restic/stall.ts';
 import { runTask, type TaskOptions } from '../../../vm-agent/restic/task.ts';
 import { eventually } from '../../support/eventually.ts';
+import { alterObject, requestObject, useS3 } from '../../support/s3.ts';
 import { ROOT } from './small-storage.ts';
 
 export const RESTIC_PREREQUISITES = [
@@ -34,14 +34,11 @@ const PASSWORD = 'correct horse';
 let server: S3Server;
 let program: string;
 
-export function useS3() {
+export function useRestic() {
+  const s3 = useS3();
   beforeAll(async () => {
     program = (await buildBinaries(['restic'], () => {})).restic;
-    server = await startS3({ dir: mkdtempSync(join(tmpdir(), 'holdfast-s3-')) });
-  });
-  afterAll(async () => {
-    await server.stop();
-    rmSync(server.dir, { recursive: true });
+    server = s3();
   });
 }
 
@@ -179,9 +176,8 @@ export class TestRepository {
       .sort();
   }
 
-  /** Changes go through the S3 API, because MinIO would notice one in its files. */
   async alter(key: string, change: (content: Buffer) => Buffer) {
-    await this.#request(key, '--upload-file', createFile(change(await this.read(key))));
+    await alterObject(server, `${this.path}/${key}`, change);
   }
 
   async read(key: string) {
@@ -195,13 +191,7 @@ export class TestRepository {
   }
 
   #request(key: string, ...args: string[]) {
-    const { AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY } = server.credentials;
-    return run('curl', [
-      ...['--fail', '--no-progress-meter', '--noproxy', '*', '--header', 'x-amz-content-sha256: UNSIGNED-PAYLOAD'],
-      ...['--aws-sigv4', 'aws:amz:us-east-1:s3', '--user', `${AWS_ACCESS_KEY_ID}:${AWS_SECRET_ACCESS_KEY}`],
-      ...args,
-      server.url(`${this.path}/${key}`).replace('s3:', ''),
-    ]);
+    return requestObject(server, `${this.path}/${key}`, ...args);
   }
 }
 

@@ -17,7 +17,7 @@ import {
   succeeded,
   TestRepository,
   UUID,
-  useS3,
+  useRestic,
 } from './restic-repository.ts';
 import { mountSmallStorage } from './small-storage.ts';
 
@@ -27,7 +27,7 @@ const WITH_LOGS = { dataDisks: [{ name: 'logs', volumeMode: 'Filesystem' }] };
 const CLAIMS = [{ name: 'logs', dataDisk: 'logs', sizeBytes: DISK_BYTES, volumeMode: 'Filesystem', accessModes: [] }];
 
 describeWith(RESTIC_PREREQUISITES, 'restic tasks', () => {
-  useS3();
+  useRestic();
   const reports: string[] = [];
   let repository: TestRepository;
   let files: Record<'root.qcow2' | 'data-logs.qcow2' | 'uefi-variables.fd', string>;

@@ -1,0 +1,46 @@
+/** A real S3 server for one suite, and changes to its objects. */
+import { randomUUID } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll } from 'vitest';
+import { run } from '../../devstack/run.ts';
+import { type S3Server, startS3 } from '../../devstack/s3.ts';
+
+/** Call in a `describe` block. */
+export function useS3(): () => S3Server {
+  let dir: string;
+  let server: S3Server;
+  beforeAll(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'holdfast-s3-'));
+    server = await startS3({ dir });
+  });
+  afterAll(async () => {
+    await server?.stop();
+    rmSync(dir, { recursive: true });
+  });
+  return () => server;
+}
+
+export function requestObject(server: S3Server, key: string, ...args: string[]) {
+  const { AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY } = server.credentials;
+  return run('curl', [
+    ...['--fail', '--no-progress-meter', '--noproxy', '*', '--header', 'x-amz-content-sha256: UNSIGNED-PAYLOAD'],
+    ...['--aws-sigv4', 'aws:amz:us-east-1:s3', '--user', `${AWS_ACCESS_KEY_ID}:${AWS_SECRET_ACCESS_KEY}`],
+    ...args,
+    server.url(key).replace('s3:', ''),
+  ]);
+}
+
+/** Changes go through the S3 API, because MinIO would notice one in its files. */
+export async function alterObject(server: S3Server, key: string, change: (content: Buffer) => Buffer) {
+  const file = join(server.dir, randomUUID());
+  await requestObject(server, key, '--output', file);
+  writeFileSync(file, change(readFileSync(file)));
+  await requestObject(server, key, '--upload-file', file);
+}
+
+export function alterByte(content: Buffer) {
+  content[content.length >> 1]! ^= 1;
+  return content;
+}
