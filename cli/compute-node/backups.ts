@@ -5,7 +5,6 @@ import { requestForget, waitUntilForgotten } from '../../client/compute-node/for
 import { applyRestore, createRestoreJudge, planRestore, type RestorePlan } from '../../client/compute-node/restore.ts';
 import { describePhase, printable } from '../../client/compute-node/status-text.ts';
 import { toYaml } from '../../client/yaml.ts';
-import { RESTORE_OF_ANNOTATION } from '../../core/compute-node/restic/listed.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import { DNS_NAME_PATTERN } from '../../crds/api.ts';
 import type { BackupSnapshotStatus } from '../../crds/compute/backup-snapshot.ts';
@@ -31,10 +30,6 @@ interface RestoreFlags extends WaitFlags {
 }
 
 const TIMEOUT_SECONDS = 3600;
-
-/** The controller removes the annotation, but a GitOps tool would put it back. */
-const ANNOTATION_NOTE = `# Once the VM runs, remove the annotation ${RESTORE_OF_ANNOTATION} from this file.
-# It marks a claim as unused, so a later restore of this backup could overwrite it.`;
 
 const RESTORE_HELP = `
 Ctrl-C and --timeout end only the waiting: the restore continues.
@@ -88,7 +83,6 @@ async function runRestore(backup: string, flags: RestoreFlags): Promise<void> {
     (flags.dryRun ? process.stderr : process.stdout).write(describePlan(backup, plan));
     printWarnings(plan.warnings);
     if (flags.dryRun) {
-      if (plan.claims.length > 0) print(ANNOTATION_NOTE);
       process.stdout.write([...plan.claims, plan.vm].map(toYaml).join('---\n'));
       return;
     }

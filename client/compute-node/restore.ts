@@ -1,6 +1,6 @@
 /** Creates a VM again from a backup in a repository. It needs only permissions in the namespace, and no Temporal. */
 import { USED_BY_LABEL } from '../../core/compute-node/names.ts';
-import { isBeingForgotten, RESTORE_OF_ANNOTATION } from '../../core/compute-node/restic/listed.ts';
+import { awaitedSnapshotOf, isBeingForgotten } from '../../core/compute-node/restic/listed.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { BackupSnapshotStatus } from '../../crds/compute/backup-snapshot.ts';
@@ -104,8 +104,8 @@ function findClaimProblem(
   if (user !== undefined) return `is a disk of computenode/${user.metadata.name}`;
   if (existing === undefined) return undefined;
   if (isTerminating(existing)) return 'is still being deleted';
-  const { annotations, labels } = existing.metadata;
-  const isOwn = annotations?.[RESTORE_OF_ANNOTATION] === wanted.metadata.annotations?.[RESTORE_OF_ANNOTATION];
+  const { labels } = existing.metadata;
+  const isOwn = awaitedSnapshotOf(existing) === awaitedSnapshotOf(wanted);
   if (!isOwn || labels?.[USED_BY_LABEL] !== undefined) return 'already exists, and may have newer data than the backup';
   const { storageClassName } = existing.spec ?? {};
   if ((wanted.spec?.storageClassName ?? storageClassName) === storageClassName) return undefined;

@@ -7,7 +7,11 @@ import { CORDON_TAINT } from '../../../core/compute-node/names.ts';
 import type { Instance, PlacedVm } from '../../../core/compute-node/observation.ts';
 import { affinityTo } from '../../../core/compute-node/pod/node-affinity.ts';
 import { userTolerations } from '../../../core/compute-node/pod/vm-pod.ts';
-import { RESTORE_OF_ANNOTATION } from '../../../core/compute-node/restic/listed.ts';
+import {
+  awaitedSnapshotOf,
+  RESTORE_OF_ANNOTATION,
+  RESTORED_ANNOTATION,
+} from '../../../core/compute-node/restic/listed.ts';
 import { type ResticPodInput, taskSecretName } from '../../../core/compute-node/restic/pod.ts';
 import {
   DAMAGED,
@@ -129,7 +133,7 @@ export async function restoreDisks(context: StepContext, restore: Restore): Prom
 }
 
 const isCreatedFor = ({ snapshot }: Restore, claim: PersistentVolumeClaim | undefined): boolean =>
-  claim?.metadata.annotations?.[RESTORE_OF_ANNOTATION] === snapshot;
+  awaitedSnapshotOf(claim) === snapshot;
 
 /** Creates the VM's own Secret. That of `spec.userDataSecretRef` belongs to the user, and comes first if it exists. */
 export async function restoreUserData(context: StepContext, restore: Restore): Promise<void> {
@@ -201,7 +205,10 @@ export async function completeRestore(context: StepContext, restore: Restore): P
   for (const name of listClaimNames(vm)) {
     const claim = await findClaim(context, name);
     if (claim?.metadata.annotations?.[RESTORE_OF_ANNOTATION] === undefined) continue;
-    const patch = mergePatch({}, { metadata: { annotations: { [RESTORE_OF_ANNOTATION]: null } } });
+    const patch = mergePatch(
+      {},
+      { metadata: { annotations: { [RESTORE_OF_ANNOTATION]: null, [RESTORED_ANNOTATION]: 'true' } } },
+    );
     await connection.client.patch(persistentVolumeClaims, claim.metadata, patch);
   }
   const disks = restore.disks?.filter((disk) => includesDisk(listPlacedDisks(vm), disk));

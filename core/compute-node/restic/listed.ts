@@ -1,5 +1,6 @@
 /** The status of a backup that is in a repository. It is the same whether this cluster took the backup or only listed it. */
 import type { BackupStatus, ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { KEY_PREFIX } from '../names.ts';
 import type { ListedSnapshot } from './protocol.ts';
 import { ROOT_FILE, UEFI_FILE } from './record.ts';
@@ -10,6 +11,14 @@ export const SCHEDULE_LABEL = `${KEY_PREFIX}schedule`;
 export const FORGET_ANNOTATION = `${KEY_PREFIX}forget`;
 /** The snapshot ID, on a claim that was created to restore it. A restore overwrites only block volumes that have it. */
 export const RESTORE_OF_ANNOTATION = `${KEY_PREFIX}restore-of`;
+/** On a claim whose restore has ended. Removing the other annotation is not enough, because a GitOps tool would put it back. */
+export const RESTORED_ANNOTATION = `${KEY_PREFIX}restored`;
+
+/** The snapshot that a claim was created for, until a guest may have written to the claim. */
+export function awaitedSnapshotOf(claim: KubernetesObject | undefined): string | undefined {
+  const annotations = claim?.metadata.annotations ?? {};
+  return annotations[RESTORED_ANNOTATION] === undefined ? annotations[RESTORE_OF_ANNOTATION] : undefined;
+}
 
 export function toCompletedStatus({ id, record }: ListedSnapshot, completedAt: string = record.takenAt): BackupStatus {
   const { takenAt, vm, files } = record;

@@ -4,7 +4,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { USED_BY_LABEL } from '../../../core/compute-node/names.ts';
-import { FORGET_ANNOTATION, RESTORE_OF_ANNOTATION } from '../../../core/compute-node/restic/listed.ts';
+import {
+  FORGET_ANNOTATION,
+  RESTORE_OF_ANNOTATION,
+  RESTORED_ANNOTATION,
+} from '../../../core/compute-node/restic/listed.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -74,7 +78,12 @@ test('--dry-run prints only YAML, and only an unused claim of the same restore i
   const [claim, vm] = parseAllDocuments(await holdfast('vm restore monday --dry-run')).map((each) => each.toJS());
   expect(vm).toMatchObject({ kind: 'ComputeNode', spec: { uuid: UUID, image: { backup: 'monday' } } });
   expect(await listCreated()).toBe('');
-  for (const fields of [{ annotations: { [RESTORE_OF_ANNOTATION]: 'b' } }, { labels: { [USED_BY_LABEL]: UUID } }]) {
+  const reapplied = { annotations: { ...claim.metadata.annotations, [RESTORED_ANNOTATION]: 'true' } };
+  for (const fields of [
+    reapplied,
+    { annotations: { [RESTORE_OF_ANNOTATION]: 'b' } },
+    { labels: { [USED_BY_LABEL]: UUID } },
+  ]) {
     await admin.apply({ ...claim, metadata: { ...claim.metadata, ...fields } });
     await expect(holdfast('vm restore monday')).rejects.toThrow('persistentvolumeclaim/logs already exists');
   }

@@ -3,7 +3,7 @@ import { createCipheriv, randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { deliveredSequence } from '../../../core/compute-node/observation.ts';
 import { targetNodeOf } from '../../../core/compute-node/pod/node-affinity.ts';
-import { RESTORE_OF_ANNOTATION } from '../../../core/compute-node/restic/listed.ts';
+import { RESTORE_OF_ANNOTATION, RESTORED_ANNOTATION } from '../../../core/compute-node/restic/listed.ts';
 import { snapshotId } from '../../support/fixtures/repository-listings.ts';
 import { whenBackup } from './backup-fixture.ts';
 import { type ControlPlane, historyText, startControlPlane } from './fixture.ts';
@@ -33,7 +33,8 @@ test('a VM boots only after its restore, and says which disks are not from the b
   await Promise.all([
     createClaim(plane, 'files'),
     createClaim(plane, 'fresh', { volumeMode: 'Block', annotations }),
-    createClaim(plane, 'used', { volumeMode: 'Block' }),
+    // Git has put the annotation back after an earlier restore.
+    createClaim(plane, 'used', { volumeMode: 'Block', annotations: { ...annotations, [RESTORED_ANNOTATION]: 'true' } }),
   ]);
   await plane.createVm('copy', { image: { backup: 'db-1' }, dataDisks: disks('files', 'fresh', 'used') });
   await plane.whenStatus('copy', { phase: 'Pending', reason: 'BackupNotFound' });
@@ -57,7 +58,7 @@ test('a VM boots only after its restore, and says which disks are not from the b
   await plane.workflow('copy').terminate();
   await report({ state: 'succeeded', kept: ['data-files.qcow2'] });
   await plane.whenStatus('copy', { phase: 'Running', ...having('PartlyRestored', 'in files.*in used.*data-logs') });
-  expect((await plane.get('pvc', 'fresh')).metadata.annotations[RESTORE_OF_ANNOTATION]).toBeUndefined();
+  expect((await plane.get('pvc', 'fresh')).metadata.annotations[RESTORED_ANNOTATION]).toBe('true');
   expect(await listRestorePods(plane, 'copy')).toEqual([]);
   expect(await plane.whenEvent('copy', 'PartlyRestored')).toMatchObject({ type: 'Warning' });
   expect(await plane.whenEvent('copy', 'Restored')).toMatchObject({
