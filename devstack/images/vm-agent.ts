@@ -44,6 +44,8 @@ export const vmAgentImage: ImageDefinition = {
 async function addRestic(root: string, signal?: AbortSignal): Promise<void> {
   const { restic } = await buildBinaries(['restic'], log, { signal });
   copyFileSync(restic, join(root, 'usr/bin/restic'));
+  // The cache of binaries keeps only the program, so the checkout has a copy of its package's license.
+  cpSync(join(import.meta.dirname, 'restic-license.txt'), join(root, 'usr/share/doc/restic/copyright'));
   mkdirSync(join(root, 'etc/ssl/certs'), { recursive: true });
   writeFileSync(join(root, 'etc/ssl/certs/ca-certificates.crt'), `${rootCertificates.join('\n')}\n`);
 }
