@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { toUploadPod } from '../../core/compute-node/backup/upload-task.ts';
 import { GIB, MAC, snapshotOf, UUID } from '../../test/support/fixtures/backup-schedules.ts';
 import { computeNode } from '../../test/support/fixtures/compute-nodes.ts';
 import { createRestoreJudge } from './restore.ts';
@@ -30,6 +31,22 @@ test.each([
   const { vm } = buildRestoreObjects(SNAPSHOT, { ...REQUEST, ...request });
   expect(vm.spec).toEqual(specWith({ dataDisks: [{ name: 'logs', claimName }] }));
   expect(vm.metadata.labels).toEqual({ tier: 'db' });
+});
+
+test('a backup that was taken after a recovery restores the claim that the spec names', () => {
+  const status = {
+    placement: { machine: { dataDisks: [{ name: 'logs', claimName: 'recovered' }] } },
+    recovery: { replacedClaims: [{ name: 'logs', replacement: 'recovered' }] },
+  };
+  const { task } = toUploadPod({
+    backup: { metadata: { namespace: 'default', name: 'monday' }, spec: {}, status: {} },
+    repository: { spec: {} },
+    vm: { ...computeNode('db', KEPT), status },
+    claims: SNAPSHOT.vm.claims,
+  } as never);
+  const { vm, claims } = buildRestoreObjects({ ...SNAPSHOT, vm: task.record.vm }, REQUEST);
+  expect(vm.spec.dataDisks).toEqual(KEPT.dataDisks);
+  expect(claims).toMatchObject([{ metadata: { name: 'logs' } }]);
 });
 
 const ON_CLAIM = { storage: 'PersistentVolumeClaim' };

@@ -14,6 +14,7 @@ import type { NodeRuntime } from '../protocol.ts';
 import { SCHEDULE_LABEL } from '../restic/listed.ts';
 import type { ResticPodInput } from '../restic/pod.ts';
 import { type BackupTask, SNAPSHOT_SOURCE_ANNOTATION } from '../restic/protocol.ts';
+import { claimInSpec } from '../restore/overrides.ts';
 import type { SnapshotSource } from '../snapshot.ts';
 import { BACKUP_LABEL, backupPodName } from './names.ts';
 import { type Backup, findTransferVm, type ObservedVm } from './observation.ts';
@@ -53,9 +54,13 @@ export function toRecordedClaim(use: ClaimUse, { spec, status }: PersistentVolum
   return { ...use, sizeBytes: toMiB(size) * 2 ** 20, storageClassName, volumeMode, accessModes };
 }
 
-/** An edit of `spec.dataDisks` applies only at the next start. */
-function toManifest({ metadata, spec, status }: StoredVm): string {
-  const dataDisks = status.placement.machine?.dataDisks?.map(({ name, claimName }) => ({ name, claimName }));
+/** An edit of `spec.dataDisks` applies only at the next start. A claim that a recovery has replaced keeps its name in the spec. */
+function toManifest(vm: StoredVm): string {
+  const { metadata, spec, status } = vm;
+  const dataDisks = status.placement.machine?.dataDisks?.map(({ name, claimName }) => ({
+    name,
+    claimName: claimInSpec(vm, claimName),
+  }));
   return JSON.stringify({ labels: metadata.labels ?? {}, spec: { ...spec, dataDisks } });
 }
 
