@@ -1,6 +1,6 @@
 /** Removes stale locks, verifies, applies retention and frees space, in that order. */
 import type { Listing, Maintenance } from '../../core/compute-node/restic/protocol.ts';
-import { SNAPSHOT_TAG, scheduleTag } from '../../core/compute-node/restic/record.ts';
+import { SNAPSHOT_TAG, scheduleTag, uuidTag } from '../../core/compute-node/restic/record.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import { causeOf, messageOf, VmError } from '../failure.ts';
 import type { TaskContext } from './context.ts';
@@ -62,13 +62,15 @@ async function removeStaleLocks(restic: Restic, endedHostPrefix: string | undefi
 
 async function findExpired(restic: Restic, { retention, protect }: Maintenance): Promise<string[]> {
   const expired: Snapshot[] = [];
-  for (const { namespace, schedule, keep } of retention) {
+  for (const { namespace, schedule, uuids, keep } of retention) {
     const rules = KEEP_RULES.flatMap((rule) => (keep[rule] ? `--keep-${rule}=${keep[rule]}` : []));
     if (rules.length === 0) continue;
     const selection = [`--tag=${SNAPSHOT_TAG},${scheduleTag(schedule)}`, '--group-by=host,tags'];
     const output = await restic.run(['forget', '--dry-run', '--no-lock', ...selection, ...rules]);
-    const groups: { host: string; remove: Snapshot[] | null }[] = JSON.parse(output.trim() || '[]');
-    for (const { host, remove } of groups) if (host.startsWith(`${namespace}/`)) expired.push(...(remove ?? []));
+    const groups: { host: string; tags: string[]; remove: Snapshot[] | null }[] = JSON.parse(output.trim() || '[]');
+    const own = new Set(uuids.map(uuidTag));
+    for (const { host, tags, remove } of groups)
+      if (host.startsWith(`${namespace}/`) && tags.some((tag) => own.has(tag))) expired.push(...(remove ?? []));
   }
   return expired.map(({ id }) => id).filter((id) => !protect.includes(id));
 }

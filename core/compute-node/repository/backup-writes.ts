@@ -10,8 +10,8 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { isBeingForgotten, SCHEDULE_LABEL, toCompletedStatus } from '../restic/listed.ts';
 import type { ListedSnapshot, Listing } from '../restic/protocol.ts';
 import { shortId } from './names.ts';
-import { hasVm, isUnfinished, type Repository, type RepositoryObservation, snapshotIdOf } from './observation.ts';
-import { inferForgotten } from './removal.ts';
+import { isUnfinished, type Repository, type RepositoryObservation, snapshotIdOf } from './observation.ts';
+import { inferExpiredElsewhere, inferForgotten } from './removal.ts';
 
 type Problem = BackupSnapshotStatus['problem'];
 
@@ -31,7 +31,8 @@ export function listBackupWrites(
   return [...listChanges(repository, observation, listing), ...listAdditions(repository, observation, listing)];
 }
 
-function listForgotten(status: RepositoryStatus, observation: RepositoryObservation, listing: Listing): string[] {
+function listForgotten({ spec, status }: Repository, observation: RepositoryObservation, listing: Listing): string[] {
+  if (spec.readOnly) return inferExpiredElsewhere(observation, listing);
   const wasInterrupted = status.task?.retentionHash !== undefined && listing.maintenanceError !== undefined;
   if (!status.hasUnreportedRetention && !wasInterrupted) return listing.forgotten;
   return [...listing.forgotten, ...inferForgotten(observation, new Set(listing.missing))];
@@ -41,9 +42,11 @@ function listForgotten(status: RepositoryStatus, observation: RepositoryObservat
 export const listDamaged = (status: RepositoryStatus, listing: Listing): string[] =>
   listing.damaged?.map(shortId) ?? status.damaged ?? [];
 
-function listChanges({ status }: Repository, observation: RepositoryObservation, listing: Listing): BackupWrite[] {
-  const forgotten = new Set(listForgotten(status, observation, listing));
-  const missing = new Set(listing.missing);
+function listChanges(repository: Repository, observation: RepositoryObservation, listing: Listing): BackupWrite[] {
+  const { spec, status } = repository;
+  const forgotten = new Set(listForgotten(repository, observation, listing));
+  // A later page may have the snapshot that has replaced a missing one.
+  const missing = new Set(spec.readOnly && listing.hasMore ? [] : listing.missing);
   const added = new Set(listing.added.map(({ id }) => id));
   const damaged = new Set(listDamaged(status, listing));
   // Damage that a restore has found since the verification began may be newer than its result.
@@ -106,7 +109,9 @@ export function awaitsSnapshot(
   const { snapshot, transfer, startedAt } = backup.status ?? {};
   if (backup.spec.snapshot !== undefined) return snapshot === undefined && !isTerminating(backup);
   if (!isUnfinished(backup) || transfer !== undefined || startedAt !== undefined) return false;
-  return repository.status.listedAt === undefined || !hasVm(observation, backup);
+  const vm = observation.vms.find(({ metadata }) => metadata.name === backup.spec.computeNode);
+  // A VM that has booted has data that no earlier snapshot holds.
+  return vm === undefined || (repository.status.listedAt === undefined && !vm.status?.bootCount);
 }
 
 const hasNewerNamesake = (backups: readonly ComputeNodeBackup[], { record }: ListedSnapshot): boolean =>

@@ -9,8 +9,8 @@ import {
 import { RepositorySimulation, resticNode } from '../../../test/support/fixtures/repository-simulation.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { FORGET_ANNOTATION, SCHEDULE_LABEL, toCompletedStatus } from '../restic/listed.ts';
-import { RESTORES_LABEL } from '../restic/protocol.ts';
-import { listNames } from './backup-writes.ts';
+import { type Listing, RESTORES_LABEL } from '../restic/protocol.ts';
+import { listBackupWrites, listNames } from './backup-writes.ts';
 import { LOCK_EXPIRY_MS } from './locks.ts';
 import { VERIFY_ANNOTATION } from './names.ts';
 import { HOUR_MS, MINUTE_MS } from './observation.ts';
@@ -44,7 +44,11 @@ function addBackup(name: string, status: object = {}, labels = {}) {
 function takeNightly(...days: number[]) {
   for (const day of days) {
     sim.bucket.push(listedSnapshot(day, { schedule: 'nightly' }));
-    addBackup(`db-${day}`, toCompletedStatus(listedSnapshot(day)), { [SCHEDULE_LABEL]: 'nightly' });
+    addBackup(
+      `db-${day}`,
+      { ...toCompletedStatus(listedSnapshot(day)), startedAt: sim.now },
+      { [SCHEDULE_LABEL]: 'nightly' },
+    );
   }
 }
 
@@ -85,7 +89,7 @@ describe('listing', () => {
       repositoryId: REPOSITORY_ID,
       known: [2, 9].map(snapshotId),
     });
-    expect(sim.succeed().status).toMatchObject({ phase: 'Ready', snapshots: 2, unreadable: [snapshotId(9)] });
+    expect(sim.succeed().status).toMatchObject({ phase: 'Ready', snapshots: 3, unreadable: [snapshotId(9)] });
     expect(sim.run(HOUR_MS - 1).pods).toEqual([]);
     expect(sim.run().succeed({ unreadable: [snapshotId(9)] }).notified).toEqual(['UnreadableSnapshots']);
     expect(condition('SnapshotsReadable')?.status).toBe('False');
@@ -113,6 +117,19 @@ describe('listing', () => {
   ])('fails on %j', (listing, reason) => {
     expect(list(1).run(HOUR_MS).succeed(listing).status).toMatchObject({ phase: 'Failed', reason, task: undefined });
     expect(problems()).toEqual({ 'db-1': 'none' });
+  });
+
+  test.each(['RepositoryNotFound', 'RepositoryChanged'])('%s names the way out', (reason) => {
+    expect(list(1).run(HOUR_MS).fail(reason).status.message).toContain('delete this ComputeBackupRepository');
+  });
+
+  test('counts a new backup at once, and a removed one only after a listing', () => {
+    expect(list().status.snapshots).toBe(0);
+    takeNightly(1, 2);
+    expect(sim.run().status).toMatchObject({ snapshots: 2, task: undefined });
+    sim.backups.pop();
+    expect(sim.run().status.snapshots).toBe(2);
+    expect(list().status.snapshots).toBe(0);
   });
 
   test('fails if the objects are refused for a minute', () => {
@@ -162,12 +179,13 @@ describe('objects', () => {
 
   test.each([
     { isFirst: true, hasVm: true, status: {}, adopts: true },
+    { isFirst: true, hasVm: true, bootCount: 1, status: {}, adopts: false },
     { isFirst: false, hasVm: false, status: {}, adopts: true },
     { isFirst: false, hasVm: true, status: {}, adopts: false },
     { isFirst: true, hasVm: false, status: { phase: 'Failed' }, adopts: false },
-  ])('an object with a recorded name: %j', ({ isFirst, hasVm, status, adopts }) => {
+  ])('an object with a recorded name: %j', ({ isFirst, hasVm, bootCount, status, adopts }) => {
     if (!isFirst) list().run();
-    if (hasVm) addVm('db');
+    if (hasVm) addVm('db', {}, { bootCount });
     addBackup('monday', status);
     const record = { backup: 'monday' };
     sim.bucket = [
@@ -207,7 +225,7 @@ describe('removal', () => {
     for (const day of [2, 3]) {
       takeNightly(day);
       expect(sim.run().task?.maintenance?.retention).toEqual([
-        { namespace: 'default', schedule: 'nightly', keep: { last: 1 } },
+        { namespace: 'default', schedule: 'nightly', uuids: ['db-uuid'], keep: { last: 1 } },
       ]);
       expect(sim.succeed({ forgotten: [snapshotId(day - 1)] }).task).toBeUndefined();
     }
@@ -250,6 +268,37 @@ describe('removal', () => {
     sim.run().succeed().kill().bucket = days.map((day) => listedSnapshot(day));
     sim.succeed();
     expect(problems()).toEqual(want);
+  });
+
+  test('retention leaves out the VMs whose backups were only listed or adopted', () => {
+    addSchedule({ last: 1 });
+    sim.bucket = [1, 2].map((day) => listedSnapshot(day, { schedule: 'nightly' }, { uuid: 'production' }));
+    addBackup('db-2', {}, { [SCHEDULE_LABEL]: 'nightly' });
+    takeNightly(3);
+    expect(sim.run().succeed().task?.maintenance?.retention).toMatchObject([{ uuids: ['db-uuid'] }]);
+  });
+
+  test.each([
+    ['a newer one', listedSnapshot(3, { schedule: 'nightly' }), 'delete'],
+    ['an older one', listedSnapshot(1, { schedule: 'nightly' }), 'setProblem'],
+    ['one of another schedule', listedSnapshot(3, { schedule: 'weekly' }), 'setProblem'],
+    ['one of another VM', listedSnapshot(3, { schedule: 'nightly' }, { uuid: 'other' }), 'setProblem'],
+  ])('with readOnly, a snapshot is replaced by %s', (_, snapshot, kind) => {
+    changeSpec({ readOnly: true }).succeed();
+    const task = list(2).run(HOUR_MS).task!;
+    const writesFor = (listing: Listing) => listBackupWrites({ ...sim.repository, status: sim.status }, sim, listing);
+    expect(writesFor(listingOf(task, [], { hasMore: true }))).toEqual([]);
+    expect(writesFor(listingOf(task, [snapshot]))).toMatchObject([{ kind }, { kind: 'create' }]);
+  });
+
+  test('with readOnly, an expired backup stays while a VM needs it', () => {
+    changeSpec({ readOnly: true }).succeed();
+    addVm('copy', { image: { backup: 'db-1' } });
+    list(1, 2, 3);
+    list(3).vms = [];
+    expect(problems()).toEqual({ 'db-1': 'SnapshotMissing', 'db-3': 'none' });
+    list(3);
+    expect(problems()).toEqual({ 'db-3': 'none' });
   });
 
   test('readOnly ends maintenance, and starts none', () => {

@@ -1,6 +1,8 @@
 /** Computes a ComputeBackupRepository's status and next step. The status must be stored before the step runs. */
 import type { ComputeBackupRepository, RepositoryStatus } from '../../../crds/compute/compute-backup-repository.ts';
+import { isTerminating } from '../../pods/predicates.ts';
 import { stampConditions } from '../../util/conditions.ts';
+import { isBeingForgotten } from '../restic/listed.ts';
 import { advanceTask, hasBegun } from './advance.ts';
 import { withoutFailures } from './failures.ts';
 import { LOCK_EXPIRY_MS } from './locks.ts';
@@ -35,6 +37,7 @@ export function planRepository(
   if (!hasPod) status = chooseTask(having(status), observation, options);
   const step = nextStep(status, observation);
   status = { ...status, stepError: status.stepError?.step === step ? status.stepError : undefined };
+  status = { ...status, snapshots: countSnapshots(status, observation) };
   const summary = summarize(having(status), observation, options);
   const conditions = stampConditions(stored, listConditions(having(status), summary), options.nowMs);
   return { step, status: { ...status, ...summary, conditions, observedGeneration: stored.metadata.generation } };
@@ -50,6 +53,20 @@ function dropOutdated(repository: Repository, nowMs: number): RepositoryStatus {
   // An annotation that comes with the manifest was meant for the cluster that is being rebuilt.
   if (status.conditions === undefined) status = { ...status, verifyRequest: findVerifyRequest(repository) };
   return status;
+}
+
+/** Adds the backups since the last listing. Only a listing lowers the count, because deleting an object keeps its snapshot. */
+function countSnapshots(
+  { snapshots, unreadable = [] }: RepositoryStatus,
+  { backups }: RepositoryObservation,
+): number | undefined {
+  if (snapshots === undefined) return undefined;
+  const ids = backups
+    .filter((backup) => !isTerminating(backup) && !isBeingForgotten(backup))
+    .flatMap(({ status: { snapshot } = {} }) =>
+      snapshot && snapshot.problem !== 'SnapshotMissing' ? snapshot.id : [],
+    );
+  return Math.max(snapshots, new Set([...ids, ...unreadable]).size);
 }
 
 function nextStep(status: RepositoryStatus, { pods }: RepositoryObservation): RepositoryStep | undefined {

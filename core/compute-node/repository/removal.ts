@@ -1,18 +1,17 @@
 /** Which snapshots a `Prune` removes, and which it must keep. */
 import type { BackupSnapshotStatus } from '../../../crds/compute/backup-snapshot.ts';
-import type { ComputeBackupSchedule } from '../../../crds/compute/compute-backup-schedule.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { shortHash } from '../../util/hash.ts';
 import { isBeingForgotten, isGoodBackup, SCHEDULE_LABEL } from '../restic/listed.ts';
-import type { Maintenance } from '../restic/protocol.ts';
+import type { Listing, Maintenance } from '../restic/protocol.ts';
 import { type RepositoryObservation, snapshotIdOf } from './observation.ts';
 
 const snapshotsOf = (backups: readonly ComputeNodeBackup[]): BackupSnapshotStatus[] =>
   backups.flatMap(({ status }) => status?.snapshot ?? []);
 
-const vmKeyOf = ({ vm }: BackupSnapshotStatus): string => `${vm.namespace}/${vm.name}/${vm.uuid}`;
+const vmKeyOf = ({ vm }: Pick<BackupSnapshotStatus, 'vm'>): string => `${vm.namespace}/${vm.name}/${vm.uuid}`;
 
 function indexNewest(snapshots: readonly BackupSnapshotStatus[]): Map<string, BackupSnapshotStatus> {
   const sorted = snapshots.toSorted(
@@ -42,24 +41,32 @@ export function hashForgetRequests(observation: RepositoryObservation): string |
   return ids.length === 0 ? undefined : shortHash(ids.join());
 }
 
-export function listProtected(observation: RepositoryObservation): string[] {
+function listNeededByVms(observation: RepositoryObservation): string[] {
   const { backups, vms } = observation;
   const images = new Set(vms.map(({ spec, status }) => (status?.bootCount ? undefined : spec.image?.backup)));
   for (const { status } of vms) if (status?.recovery?.phase === 'Pending') images.add(status.recovery.backup);
   const awaited = backups
     .filter(({ metadata }) => images.has(metadata.name))
     .flatMap((each) => snapshotIdOf(each) ?? []);
-  return [...new Set([...listNewestGood(backups), ...listBeingRestored(observation), ...awaited])];
+  return [...listBeingRestored(observation), ...awaited];
 }
 
-/** A schedule counts once it has taken a backup itself, so a rebuilt cluster does not begin by removing data. */
+export const listProtected = (observation: RepositoryObservation): string[] => [
+  ...new Set([...listNewestGood(observation.backups), ...listNeededByVms(observation)]),
+];
+
+/**
+ * A schedule expires only the backups of VMs that it has backed up itself. Another cluster can have a schedule of the same
+ * name, and a rebuilt cluster must not begin by removing data.
+ */
 export function listRetention(observation: RepositoryObservation): Maintenance['retention'] {
-  const applies = ({ metadata, spec }: ComputeBackupSchedule): boolean =>
-    Object.keys(spec.keep ?? {}).length > 0 &&
-    backupsOf(observation, metadata.name).some((backup) => backup.spec.snapshot === undefined && isGoodBackup(backup));
   return observation.schedules
-    .filter(applies)
-    .map(({ metadata: { namespace = '', name }, spec: { keep = {} } }) => ({ namespace, schedule: name, keep }))
+    .flatMap(({ metadata: { namespace = '', name }, spec: { keep = {} } }) => {
+      // A backup that was listed or adopted has no `startedAt`.
+      const taken = backupsOf(observation, name).filter((each) => each.status?.startedAt && isGoodBackup(each));
+      const uuids = [...new Set(snapshotsOf(taken).map(({ vm }) => vm.uuid))].sort();
+      return Object.keys(keep).length > 0 && uuids.length > 0 ? { namespace, schedule: name, uuids, keep } : [];
+    })
     .sort((a, b) => a.schedule.localeCompare(b.schedule));
 }
 
@@ -78,15 +85,37 @@ export function hashRetention(observation: RepositoryObservation): string | unde
  */
 export function inferForgotten(observation: RepositoryObservation, missing: ReadonlySet<string>): string[] {
   const kept = new Set(listProtected(observation));
-  return listRetention(observation).flatMap(({ namespace, schedule }) => {
+  return listRetention(observation).flatMap(({ namespace, schedule, uuids }) => {
     const snapshots = snapshotsOf(backupsOf(observation, schedule)).filter(
-      ({ vm, problem }) => vm.namespace === namespace && problem !== 'SnapshotMissing',
+      ({ vm, problem }) => vm.namespace === namespace && uuids.includes(vm.uuid) && problem !== 'SnapshotMissing',
     );
     const newest = indexNewest(snapshots.filter(({ id }) => !missing.has(id)));
     const isSuperseded = (snapshot: BackupSnapshotStatus): boolean =>
       Date.parse(snapshot.takenAt) < Date.parse(newest.get(vmKeyOf(snapshot))?.takenAt ?? '');
     return snapshots
       .filter((each) => missing.has(each.id) && !kept.has(each.id) && isSuperseded(each))
+      .map(({ id }) => id);
+  });
+}
+
+/**
+ * For a read-only repository: the missing snapshots that have a newer one of their VM and schedule, and so count as expired
+ * by the cluster that writes. One that a VM needs keeps its object, which explains why that VM does not start.
+ */
+export function inferExpiredElsewhere(observation: RepositoryObservation, listing: Listing): string[] {
+  const missing = new Set(listing.missing);
+  const kept = new Set([...listNeededByVms(observation), ...listing.added.map(({ id }) => id)]);
+  const known = observation.backups.flatMap(({ metadata, status: { snapshot } = {} }) => {
+    const schedule = metadata.labels?.[SCHEDULE_LABEL];
+    if (snapshot === undefined || schedule === undefined) return [];
+    return { ...snapshot, schedule, isMissing: missing.has(snapshot.id) || snapshot.problem === 'SnapshotMissing' };
+  });
+  const added = listing.added.map(({ id, record }) => ({ ...record, id, isMissing: false }));
+  const groups = Map.groupBy([...known, ...added], (each) => `${vmKeyOf(each)}/${each.schedule ?? ''}`);
+  return [...groups.values()].flatMap((group) => {
+    const newestMs = Math.max(...group.flatMap(({ isMissing, takenAt }) => (isMissing ? [] : Date.parse(takenAt))));
+    return group
+      .filter(({ id, isMissing, takenAt }) => isMissing && !kept.has(id) && Date.parse(takenAt) < newestMs)
       .map(({ id }) => id);
   });
 }

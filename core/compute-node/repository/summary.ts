@@ -22,9 +22,20 @@ const SUBJECTS: Record<TaskFailure['kind'], string> = {
   Verify: 'Verification',
 };
 
+/** No retry brings back a lost bucket, because a known repository is never initialized again. */
+const REMEDIES: Record<string, string> = {
+  RepositoryNotFound:
+    'Check spec.url. If the data is lost, delete this ComputeBackupRepository and its ComputeNodeBackups, and create it again without spec.readOnly',
+  RepositoryChanged:
+    'Check spec.url. To use the other repository, delete this ComputeBackupRepository and create it again',
+};
+
 const describeFailure = ({ kind, reason, message }: TaskFailure): Cause => ({
   reason,
-  message: truncateText(`${SUBJECTS[kind]} failed, and is retried: ${message}`, MAX_MESSAGE_LENGTH),
+  message: truncateText(
+    `${SUBJECTS[kind]} failed, and is retried: ${[message, REMEDIES[reason]].filter(Boolean).join('. ')}`,
+    MAX_MESSAGE_LENGTH,
+  ),
 });
 
 const describeDamage = (ids: string[]): Cause => ({

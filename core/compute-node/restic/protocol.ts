@@ -95,8 +95,8 @@ export interface Maintenance {
   endedHostPrefix?: string;
   /** Snapshots that a user has asked to remove. */
   forget: string[];
-  /** Applies only to the VMs of `namespace`. */
-  retention: { namespace: string; schedule: string; keep: Retention }[];
+  /** Applies only to the VMs of `namespace` that have one of `uuids`. */
+  retention: { namespace: string; schedule: string; uuids: string[]; keep: Retention }[];
   /** Snapshots that retention must keep. */
   protect: string[];
   /** Prunes even if this task forgets nothing: an earlier prune may have failed, or a killed backup left data. */

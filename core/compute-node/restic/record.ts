@@ -32,12 +32,13 @@ export interface SnapshotRecord {
 }
 
 export const SNAPSHOT_TAG = 'holdfast';
+export const uuidTag = (uuid: string): string => `uuid=${uuid}`;
 export const scheduleTag = (schedule: string): string => `schedule=${schedule}`;
 export const snapshotHost = ({ namespace, name }: RecordedVm): string => `${namespace}/${name}`;
 
 /** Retention groups by host and tags, so a new VM never displaces the backups of an earlier one of its name. */
 export const snapshotTags = ({ vm, schedule }: Pick<SnapshotRecord, 'vm' | 'schedule'>): string[] => [
   SNAPSHOT_TAG,
-  `uuid=${vm.uuid}`,
+  uuidTag(vm.uuid),
   ...(schedule === undefined ? [] : [scheduleTag(schedule)]),
 ];

@@ -107,6 +107,8 @@ test('damage and missing snapshots show on their backups until they are gone', a
 });
 
 test('a prune that loses its pod is unlocked, and what it removed does not count as lost', async () => {
+  const takenHere = JSON.stringify({ status: { startedAt: '2025-01-02T00:00:00Z' } });
+  await east.kubectl('patch', 'computenodebackup/db-2', '--subresource=status', '--type=merge', '-p', takenHere);
   await east.kubectl('label', 'computenodebackup/db-2', `${SCHEDULE_LABEL}=nightly`);
   await apply('ComputeBackupSchedule', 'nightly', { repository: 'offsite', cron: '0 4 * * *', keep: { last: 1 } });
   const prune = await whenTask('Prune');

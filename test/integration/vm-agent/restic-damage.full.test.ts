@@ -12,12 +12,13 @@ import {
   RESTIC_PREREQUISITES,
   succeeded,
   TestRepository,
+  UUID,
   useRestic,
   wrapRestic,
 } from './restic-repository.ts';
 
 const NIGHTLY = { record: { schedule: 'nightly' } };
-const KEEP_ONE = [{ namespace: 'team', schedule: 'nightly', keep: { last: 1 } }];
+const KEEP_ONE = [{ namespace: 'team', schedule: 'nightly', uuids: [UUID], keep: { last: 1 } }];
 
 /** Two backups of one VM that share no disk data. `pack` has data of the newer disk. */
 async function prepare() {

@@ -1,7 +1,7 @@
 /** Listings in batches, and retention. */
 import { expect, test } from 'vitest';
 import { describeWith } from '../../support/prerequisites.ts';
-import { createFile, RESTIC_PREREQUISITES, TestRepository, useRestic } from './restic-repository.ts';
+import { createFile, RESTIC_PREREQUISITES, TestRepository, UUID, useRestic } from './restic-repository.ts';
 
 describeWith(RESTIC_PREREQUISITES, 'the List task', () => {
   useRestic();
@@ -23,18 +23,25 @@ describeWith(RESTIC_PREREQUISITES, 'the List task', () => {
     expect(rest.unreadable).toHaveLength(2);
   });
 
-  test('retention removes only unprotected backups of its schedule and namespace', async () => {
+  test('retention removes only unprotected backups of its schedule, namespace and VMs', async () => {
     const repository = await TestRepository.create();
     const beingRestored = await backUp(repository, 2);
     const expired = await backUp(repository, 3);
     const known = [
       ...[beingRestored, expired, await backUp(repository, 4)],
       await backUp(repository, 1, { uuid: 'earlier-vm' }),
+      await backUp(repository, 1, { uuid: 'of-another-cluster' }),
+      await backUp(repository, 2, { uuid: 'of-another-cluster' }),
       await backUp(repository, 1, {}, {}),
       await backUp(repository, 1, { namespace: 'team-b' }),
       await backUp(repository, 2, { namespace: 'team-b' }),
     ];
-    const rule = (keep: object, schedule = 'nightly') => ({ namespace: 'team', schedule, keep });
+    const rule = (keep: object, schedule = 'nightly') => ({
+      namespace: 'team',
+      schedule,
+      uuids: [UUID, 'earlier-vm'],
+      keep,
+    });
     const [objects, packs] = [repository.objects(), repository.objects('data')];
     const idle = await repository.maintain(known, { retention: [rule({}), rule({ last: 1 }, 'unused')] });
     expect(idle.maintenanceError).toBeUndefined();
@@ -45,7 +52,7 @@ describeWith(RESTIC_PREREQUISITES, 'the List task', () => {
       protect: [beingRestored],
       forget: [gone],
     });
-    expect(listing).toMatchObject({ total: 6, forgotten: [gone, expired], missing: [], maintenanceError: undefined });
+    expect(listing).toMatchObject({ total: 8, forgotten: [gone, expired], missing: [], maintenanceError: undefined });
     expect(repository.objects('data').length).toBeLessThan(packs.length);
   });
 });
