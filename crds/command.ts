@@ -69,7 +69,7 @@ const specShape = z.object({
     .boolean()
     .optional()
     .describe(
-      'For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there.',
+      'For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there. For `recover`: confirms that the machine of a deleted Node is off.',
     ),
   notAfter: timestamp
     .optional()
@@ -145,7 +145,7 @@ const specSchema = withRules(specShape, [
   onlyForVerbs('node', ['migrate', 'recover']),
   onlyForVerbs('restart', ['migrate']),
   onlyForVerbs('backup', ['recover']),
-  onlyForVerbs('force', ['abortMigration']),
+  onlyForVerbs('force', ['abortMigration', 'recover']),
 ]);
 
 const runId = z.string().max(64);

@@ -7,6 +7,7 @@ import { type Candidate, isOfNode, recoveryOutcome, toCandidate } from '../../cl
 import { describePhase, printable } from '../../client/compute-node/status-text.ts';
 import { parseRecoverCommandInput } from '../../core/compute-node/commands.ts';
 import { OUT_OF_SERVICE_TAINT } from '../../core/compute-node/names.ts';
+import { explainUnusedBackup } from '../../core/compute-node/restore/summary.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -18,6 +19,7 @@ import { addRequestOptions, type RequestFlags, readTimeoutSeconds, sendRequest }
 interface RecoverFlags extends RequestFlags {
   node: string;
   backup?: string;
+  force?: boolean;
   dryRun?: boolean;
   allNamespaces?: boolean;
 }
@@ -34,7 +36,9 @@ const ACTIONS: Record<Candidate['action'], string> = {
 };
 
 const HELP = `
-The node must be deleted, or be powered off and have the taint ${OUT_OF_SERVICE_TAINT}.
+The node must be powered off and have the taint ${OUT_OF_SERVICE_TAINT}.
+Deleting a Node does not stop its guests: make sure that the machine is off, and then use --force.
+Only disks that are tied to the node are restored, even with --backup. For others, see vm restore --name.
 A restored disk lacks the writes since its backup. Ctrl-C and --timeout end only the waiting.
 
 Examples:
@@ -49,6 +53,7 @@ export function addRecoverCommand(parent: Command): void {
     .argument('[names...]', 'names of the ComputeNodes (default: all on the node)')
     .requiredOption('--node <name>', 'the dead node')
     .option('--backup <name>', 'for one named VM: use this backup instead of the newest')
+    .option('--force', 'for a deleted Node: confirm that its machine is off')
     .option('--dry-run', "show each VM's backup, and change nothing")
     .option('-A, --all-namespaces', 'recover the VMs of all namespaces');
   addRequestOptions(command, `${TIMEOUT_SECONDS}`)
@@ -75,12 +80,13 @@ async function runRecoverCommand(names: string[], flags: RecoverFlags): Promise<
   await withCluster(flags, async (client, namespace) => {
     const candidates = await listCandidates(client, flags.allNamespaces ? undefined : namespace, names, flags);
     process.stdout.write(`${formatCandidates(candidates, flags)}\n`);
+    for (const candidate of candidates) warnOfSkippedBackup(candidate, flags);
     const limit = pLimit(MAX_CONCURRENT_REQUESTS);
     const failed = new Set(candidates.filter(({ action }) => action === 'noBackup'));
     const recover = async (candidate: Candidate): Promise<void> => {
       try {
         const command = await limit(() => request(candidate, flags));
-        if (flags.wait) await follow(client, candidate.vm, command, { flags, timeoutSeconds });
+        if (flags.wait) await follow(client, candidate, command, { flags, timeoutSeconds });
       } catch (error) {
         process.stderr.write(`${nameOf(candidate.vm, flags)}: ${formatErrorLine(error)}\n`);
         failed.add(candidate);
@@ -121,6 +127,14 @@ function formatCandidates(candidates: readonly Candidate[], { allNamespaces }: R
   return formatTable(['NAMESPACE', 'NAME', 'BACKUP', 'BACKUP AGE', 'ACTION'].slice(first), rows);
 }
 
+function warnOfSkippedBackup({ vm, skipped }: Candidate, flags: RecoverFlags): void {
+  if (skipped === undefined) return;
+  const { metadata, status } = skipped;
+  process.stderr.write(
+    `Warning: ${nameOf(vm, flags)}: the newer backup ${metadata.name} is skipped, because it is not Ready: ${printable(status?.message)}\n`,
+  );
+}
+
 async function request({ vm, backup, action }: Candidate, flags: RecoverFlags): Promise<AcceptedCommand<'recover'>> {
   // Its guest may not have booted yet.
   if (action === 'recovered')
@@ -128,6 +142,7 @@ async function request({ vm, backup, action }: Candidate, flags: RecoverFlags): 
   const command = await sendRequest(flags, vm, 'recover', {
     node: flags.node,
     backup: backup?.metadata.name,
+    force: flags.force,
     reason: flags.reason,
   });
   process.stdout.write(`${nameOf(vm, flags)} recover requested\n`);
@@ -136,7 +151,7 @@ async function request({ vm, backup, action }: Candidate, flags: RecoverFlags): 
 
 async function follow(
   client: KubernetesClient,
-  vm: ComputeNode,
+  { vm, backup }: Candidate,
   command: AcceptedCommand<'recover'>,
   { flags, timeoutSeconds }: { flags: RecoverFlags; timeoutSeconds: number },
 ): Promise<void> {
@@ -157,6 +172,8 @@ async function follow(
   const { recovery, placement, phase, conditions = [] } = status;
   const data = recovery?.phase === 'Placed' && recovery.backup ? `from ${recovery.backup}` : 'with its own disks';
   process.stdout.write(`${name} recovered ${data}, and is ${phase} on node ${placement?.node}\n`);
+  if (backup !== undefined && recovery?.phase === 'Placed' && recovery.backup === undefined)
+    process.stderr.write(`Warning: ${name}: ${explainUnusedBackup(backup.metadata.name).message}\n`);
   for (const { type, message } of conditions)
     if (WARNING_CONDITIONS.includes(type)) process.stderr.write(`Warning: ${name}: ${printable(message)}\n`);
 }

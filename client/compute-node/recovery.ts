@@ -12,6 +12,8 @@ import { describePhase } from './status-text.ts';
 export interface Candidate {
   vm: ComputeNode;
   backup?: ComputeNodeBackup;
+  /** A newer backup that is not Ready. */
+  skipped?: ComputeNodeBackup;
   /** `reattach` succeeds only if the controller finds that every claim has survived. Users cannot read volumes. */
   action: 'restore' | 'reattach' | 'noBackup' | 'recovered';
 }
@@ -19,6 +21,8 @@ export interface Candidate {
 /** Includes the VMs that have left the node, so that the command can be run again. */
 export const isOfNode = ({ status }: ComputeNode, node: string): boolean =>
   status?.placement?.node === node || (status?.recovery?.node === node && status.recovery.phase !== 'Cancelled');
+
+const isReady = ({ status }: ComputeNodeBackup): boolean => status?.phase === 'Completed';
 
 /** @throws UserFacingError if `named` is not a good backup of this VM. */
 export function toCandidate(
@@ -35,19 +39,24 @@ export function toCandidate(
       `--backup: computenode/${name} is already recovered. To get the data of ${named}, see holdfast vm restore`,
     );
   }
-  const find = (wanted?: string): ComputeNodeBackup | undefined =>
+  const find = (wanted?: string, among = backups): ComputeNodeBackup | undefined =>
     findNewestGoodBackup(
-      backups.filter(({ metadata }) => metadata.namespace === namespace && metadata.name === (wanted ?? metadata.name)),
+      among.filter(({ metadata }) => metadata.namespace === namespace && metadata.name === (wanted ?? metadata.name)),
       { name, uuid },
     );
   // A second run must not undo the --backup of the first.
   const chosen = recovery?.phase === 'Pending' ? recovery.backup : activeRestore(vm)?.backup;
-  const backup = named === undefined ? (find(chosen) ?? find()) : find(named);
+  const wanted = named ?? chosen;
+  const backup = wanted === undefined ? undefined : find(wanted);
   if (backup !== undefined) return { vm, backup, action: 'restore' };
   if (named !== undefined)
     throw new UserFacingError(
       `--backup: ${named} is not a usable backup of computenode/${name} in a repository. See holdfast get backups`,
     );
+  const newest = find();
+  const ready = find(undefined, backups.filter(isReady));
+  if (newest && ready && !isReady(newest)) return { vm, backup: ready, skipped: newest, action: 'restore' };
+  if (newest !== undefined) return { vm, backup: newest, action: 'restore' };
   return { vm, action: isPlaced(vm) && isNodeLocal(vm, vm.status.placement) ? 'noBackup' : 'reattach' };
 }
 

@@ -43,6 +43,8 @@ export interface RecoverCommandInput extends Pick<PowerCommandInput, 'by' | 'rea
   node: string;
   /** Required if a disk was on that node. */
   backup?: string;
+  /** Confirms that the machine is off. Required if its Node is deleted. */
+  force?: boolean;
 }
 
 export interface RecoverCommand extends RecoverCommandInput {
@@ -95,12 +97,13 @@ export function parseMigrationCommandInput(name: MigrationCommandName, value: un
 export function parseRecoverCommandInput(value: unknown): RecoverCommandInput | string {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     return 'The input must be an object such as {"node":"node-1","backup":"db-monday"}';
-  const { node, backup, by, reason, ...rest } = value as Record<string, unknown>;
+  const { node, backup, force, by, reason, ...rest } = value as Record<string, unknown>;
   const [unknown] = Object.keys(rest);
-  if (unknown !== undefined) return `Unknown field "${toText(unknown)}": use node, backup, by or reason`;
+  if (unknown !== undefined) return `Unknown field "${toText(unknown)}": use node, backup, force, by or reason`;
   if (!isObjectName(node)) return 'node must be the name of the dead node';
   if (backup !== undefined && !isObjectName(backup)) return 'backup must be the name of a ComputeNodeBackup';
-  return { node, backup, by: toText(by), reason: toText(reason) };
+  if (force !== undefined && typeof force !== 'boolean') return 'force must be true or false';
+  return { node, backup, force, by: toText(by), reason: toText(reason) };
 }
 
 const isObjectName = (value: unknown): value is string =>

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { claimGiBFor } from '../../../core/compute-node/disks/claim-size.ts';
 import { isNodeLocal } from '../../../core/compute-node/disks/disk.ts';
 import { listClaimNames } from '../../../core/compute-node/disks/protection.ts';
-import { instanceName, USER_DATA_KEY } from '../../../core/compute-node/names.ts';
+import { instanceName, USED_BY_LABEL, USER_DATA_KEY } from '../../../core/compute-node/names.ts';
 import type { Cause, PlacedVm } from '../../../core/compute-node/observation.ts';
 import { withoutChange } from '../../../core/compute-node/placement/change.ts';
 import { place } from '../../../core/compute-node/placement/place.ts';
@@ -18,12 +18,15 @@ import {
   listPendingDisks,
   listPlacedDisks,
 } from '../../../core/compute-node/restore/record.ts';
+import { explainUnusedBackup } from '../../../core/compute-node/restore/summary.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Recovery } from '../../../crds/compute/recovery.ts';
 import type { Restore, RestoredDisk } from '../../../crds/compute/restore.ts';
+import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
+import { mergePatch } from '../../../kubernetes/patches.ts';
 import { persistentVolumeClaims, secrets } from '../../../kubernetes/resource-types.ts';
 import { readPlacementInput } from '../inventory.ts';
 import { reportKeptDisk } from '../kept-disk.ts';
@@ -77,6 +80,8 @@ async function tryPlacement(
   await writeStatus(ports, vm, toRecoveredStatus(vm, plan, allocation, identity));
   const message = `Placed on node ${allocation.node} of cluster ${allocation.cluster}, after the loss of node ${recovery.node}`;
   recordVmEvent(ports, vm, 'Normal', { reason: 'Placed', message });
+  if (recovery.backup !== undefined && lost.length === 0)
+    recordVmEvent(ports, vm, 'Normal', explainUnusedBackup(recovery.backup));
   return undefined;
 }
 
@@ -128,11 +133,11 @@ async function createClaim(
   if ((await findClaim(context, disk.volume)) !== undefined) return;
   const isSameDisk = ({ dataDisk }: Partial<RestoredDisk>): boolean => dataDisk === disk.dataDisk;
   const lostName = listPlacedDisks(previous).find(isSameDisk)?.volume;
-  const lost = lostName === undefined ? undefined : (await findClaim(context, lostName))?.spec;
+  const lost = lostName === undefined ? undefined : await findClaim(context, lostName);
   const recorded = instance.source?.backup?.status?.snapshot?.vm.claims.find(isSameDisk);
   const volumeMode = vm.status.placement.machine?.dataDisks?.find(({ name }) => name === disk.dataDisk)?.volumeMode;
   const requestMiB = Math.max(
-    toMiB(lost?.resources?.requests?.storage),
+    toMiB(lost?.spec?.resources?.requests?.storage),
     Math.ceil((recorded?.sizeBytes ?? 0) / 2 ** 20),
   );
   // The lost volume may have been larger than its claim asked for.
@@ -148,12 +153,27 @@ async function createClaim(
     },
     spec: {
       accessModes: ['ReadWriteOnce'],
-      storageClassName: (lost ?? recorded)?.storageClassName,
+      storageClassName: (lost?.spec ?? recorded ?? (disk.dataDisk === undefined ? vm.spec.root : undefined))
+        ?.storageClassName,
       volumeMode,
       resources: { requests: { storage } },
     },
   };
-  await ensure(connection.client, persistentVolumeClaims, claim);
+  try {
+    await ensure(connection.client, persistentVolumeClaims, claim);
+  } catch (error) {
+    if (!isApiError(error, 'forbidden') || lost === undefined || listClaimNames(vm).includes(lost.metadata.name))
+      throw error;
+    // The lost claim may fill a quota, and nobody can delete it while it has the label.
+    if (lost.metadata.labels?.[USED_BY_LABEL] === previous.status.placement.instanceId) {
+      const patch = mergePatch(lost.metadata, { metadata: { labels: { [USED_BY_LABEL]: null } } });
+      await connection.client.patch(persistentVolumeClaims, lost.metadata, patch);
+    }
+    throw new StepError({
+      reason: 'RequestRejected',
+      message: `The replacement of the lost PersistentVolumeClaim ${lostName} was refused. If a quota is full, raise it, or give up the lost data with "kubectl delete -n ${vm.metadata.namespace} pvc ${lostName}": ${error.message}`,
+    });
+  }
 }
 
 /** Only the claims that an earlier attempt has created. Their annotation shows that no guest has written to them. */

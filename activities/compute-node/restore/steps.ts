@@ -23,6 +23,7 @@ import {
 import { failTask } from '../../../core/compute-node/restore/advance.ts';
 import {
   bytesOf,
+  fieldOf,
   includesDisk,
   listPendingDisks,
   listPlacedDisks,
@@ -43,6 +44,7 @@ import {
 import type { ClusterConnection } from '../clusters/connection.ts';
 import { findUserData } from '../inputs.ts';
 import type { VmPorts } from '../ports.ts';
+import { StepError } from '../provider.ts';
 import { prepareNamespace } from '../qemu/namespace.ts';
 import { instanceMetadata, renderSecret } from '../qemu/objects.ts';
 import { ensure, whenCached } from '../qemu/writes.ts';
@@ -108,7 +110,7 @@ export async function restoreDisks(context: StepContext, restore: Restore): Prom
   for (const disk of listPendingDisks(vm, restore)) {
     // The pod would take what this restore has written for another disk as its own.
     const hasOtherDisk = restore.disks?.some(({ volume }) => volume === disk.volume);
-    const isKept = hasOtherDisk || (isBlock(disk) && !isCreatedFor(restore, await findClaim(context, disk.volume)));
+    const isKept = hasOtherDisk || (isBlock(disk) && (await keepsBlockVolume(context, restore, disk)));
     disks.push(isKept ? { ...disk, isKept } : disk);
   }
   const written = disks.filter(({ isKept }) => !isKept);
@@ -132,8 +134,18 @@ export async function restoreDisks(context: StepContext, restore: Restore): Prom
   });
 }
 
-const isCreatedFor = ({ snapshot }: Restore, claim: PersistentVolumeClaim | undefined): boolean =>
-  awaitedSnapshotOf(claim) === snapshot;
+/** @throws StepError until the user has chosen, because nothing shows whether a block volume is empty. */
+async function keepsBlockVolume(context: StepContext, { snapshot }: Restore, disk: RestoredDisk): Promise<boolean> {
+  const { metadata, status } = context.vm;
+  const claim = await findClaim(context, disk.volume);
+  if (awaitedSnapshotOf(claim) === snapshot) return false;
+  if (status.recovery !== undefined || claim?.metadata.annotations?.[RESTORED_ANNOTATION] !== undefined) return true;
+  const annotate = `kubectl annotate --overwrite -n ${metadata.namespace} pvc ${disk.volume}`;
+  throw new StepError({
+    reason: 'BlockVolumeUndecided',
+    message: `${fieldOf(disk)} is a block volume, which may have data. To overwrite it, run "${annotate} ${RESTORE_OF_ANNOTATION}=${snapshot}". To keep it, run "${annotate} ${RESTORED_ANNOTATION}=true"`,
+  });
+}
 
 /** Creates the VM's own Secret. That of `spec.userDataSecretRef` belongs to the user, and comes first if it exists. */
 export async function restoreUserData(context: StepContext, restore: Restore): Promise<void> {

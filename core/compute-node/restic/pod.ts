@@ -2,7 +2,7 @@
 import type { AttachedDisk } from '../../../crds/compute/allocation.ts';
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { Container, Pod } from '../../../crds/kubernetes.ts';
-import type { LimitRange } from '../../../crds/limit-range.ts';
+import type { LimitRange, ResourceName } from '../../../crds/limit-range.ts';
 import { TRANSFER_ANNOTATION } from '../backup/names.ts';
 import type { DiskRef } from '../disks/disk.ts';
 import { AGENT_ACCOUNT } from '../names.ts';
@@ -115,6 +115,11 @@ export function renderResticPod(input: ResticPodInput, limitRanges: readonly Lim
 function resticContainer(input: ResticPodInput, limitRanges: readonly LimitRange[]): Container {
   const cpu = fitAmounts(CPU_MILLIS, boundsOf(limitRanges, 'cpu'));
   const memory = fitAmounts(MEMORY_MIB, boundsOf(limitRanges, 'memory'));
+  // The VM may fill its node, and what is reserved for its guest is idle. An omitted request would default to the limit.
+  if (input.task.kind === 'Restore' || input.task.kind === 'UserData') {
+    if (allowsZeroRequest(limitRanges, 'cpu')) cpu.request = 0;
+    if (allowsZeroRequest(limitRanges, 'memory')) memory.request = 0;
+  }
   return {
     ...CONTAINER_DEFAULTS,
     name: 'restic',
@@ -138,6 +143,11 @@ function resticContainer(input: ResticPodInput, limitRanges: readonly LimitRange
     volumeDevices: dataDiskDevices(input),
   };
 }
+
+const allowsZeroRequest = (limitRanges: readonly LimitRange[], name: ResourceName): boolean =>
+  limitRanges
+    .flatMap(({ spec }) => spec?.limits ?? [])
+    .every(({ min, maxLimitRequestRatio }) => (min?.[name] ?? maxLimitRequestRatio?.[name]) === undefined);
 
 function fitAmounts(amounts: typeof MEMORY_MIB, bounds: Bounds): { request: number; limit: number } {
   const request = Math.max(amounts.request, bounds.minRequest);

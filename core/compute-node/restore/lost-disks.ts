@@ -19,7 +19,10 @@ const isOneNode = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm
       operator === 'In' && values?.length === 1 && (values[0] === node || NODE_KEY.test(key)),
   );
 
-/** A claim that is no longer bound was deleted and created again, and is empty. */
+/**
+ * A claim that is no longer bound was deleted and created again, and is empty. A hostPath volume without node affinity
+ * survives: it may be a shared mount, whose data is newer than any backup.
+ */
 function isLost(claim: Claim | undefined, node: string): boolean {
   if (claim === undefined || claim.isTerminating || claim.capacityMiB === undefined) return true;
   const [term, ...others] = claim.nodeTerms ?? [];

@@ -11,7 +11,7 @@ import { planVm } from '../plan.ts';
 import { findLostDisks } from './lost-disks.ts';
 import { toRecoveredStatus } from './new-placement.ts';
 import { claimInUse, wantedNodeOf } from './overrides.ts';
-import { applyRecoverCommand } from './recover.ts';
+import { applyRecoverCommand, explainReplacedClaims } from './recover.ts';
 
 const DEAD = { node: 'NotReady', isFenced: true, pod: undefined, agent: undefined } as const;
 const BACKUP = repositoryBackup(1, ['data'], { uuid: 'u' });
@@ -42,7 +42,8 @@ test.for<[unknown, string]>([
   [undefined, 'must be an object'],
   [{ backup: 'b' }, 'node must be'],
   [{ node: 'n', backup: 1 }, 'backup must be'],
-  [{ node: 'n', force: true }, 'Unknown field "force"'],
+  [{ node: 'n', restart: true }, 'Unknown field "restart"'],
+  [{ node: 'n', force: 'no' }, 'force must be'],
 ])('the input %j is refused', ([input, message]) => {
   expect(parseRecoverCommandInput(input)).toContain(message);
 });
@@ -140,4 +141,19 @@ test.for([
   for (const observed of [instance, { ...instance, ...DEAD }])
     Object.assign(vm.status, planVm(vm, observed, OPTIONS).status);
   expect(recovered({ vm, instance }).status.power).toMatchObject({ state: expected, sequence: 2 });
+});
+
+test('a deleted Node needs force, which does not replace the taint of one that exists', () => {
+  const { vm, instance } = onDeadNode({ instance: { node: 'Missing' } });
+  const forced = { ...COMMAND, force: true };
+  expect(applyRecoverCommand(vm, COMMAND, instance, BACKUP)).toMatch(/machine is off.*--force/);
+  expect(applyRecoverCommand(vm, forced, instance, BACKUP)).toMatchObject({ recovery: { phase: 'Pending' } });
+  expect(applyRecoverCommand(vm, forced, { ...instance, node: 'NotReady', isFenced: false }, BACKUP)).toContain(
+    'taint',
+  );
+});
+
+test('a replaced root claim asks for no edit of the existing VM', () => {
+  const vm = recovered(onDeadNode({ spec: { root: { claimName: 'c' } }, placement: { claimName: 'c' } }));
+  expect(explainReplacedClaims(vm)?.message).toMatch(/instead of c.*needs no edit.*next create/);
 });

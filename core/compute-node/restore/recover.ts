@@ -51,7 +51,7 @@ export function applyRecoverCommand(
   const isRepeated = last?.node === node && activeRestore(vm) !== undefined;
   if (isRepeated && last.phase === 'Placed' && last.backup === name && !isStuck(vm, instance))
     return { recovery: { ...last, lastCommandAt } };
-  const refusal = isRepeated ? undefined : findRefusal(vm, instance, node);
+  const refusal = isRepeated ? undefined : findRefusal(vm, instance, command);
   if (refusal !== undefined) return refusal;
   const lost = findLostDisks(vm, instance, { name, backup });
   if ('reason' in lost) return lost.message;
@@ -78,9 +78,11 @@ function isStuck({ status }: StoredVm, { pod, node, restorePod }: Instance): boo
   );
 }
 
-function findRefusal(vm: StoredVm, instance: Instance, node: string): string | undefined {
+function findRefusal(vm: StoredVm, instance: Instance, { node, force }: RecoverCommand): string | undefined {
   const { placement, recovery } = vm.status;
   if (placement.node !== node) return `node: the VM is on node ${placement.node}, not on ${node}`;
+  if (instance.node === 'Missing' && !force)
+    return `force: Node ${node} is deleted, but that does not stop its guests. Make sure that the machine is off, and then use --force`;
   if (!instance.isFenced)
     return `node: ${node} may still be running the VM. Power it off, wait until it is not ready, and have an administrator run: kubectl taint node ${node} ${OUT_OF_SERVICE_TAINT}=nodeshutdown:NoExecute`;
   return recovery === undefined && activeRestore(vm)
@@ -166,6 +168,6 @@ export function explainReplacedClaims(vm: Vm): Cause | undefined {
   if (pairs.length === 0) return undefined;
   return {
     reason: 'NodeLost',
-    message: `Since a node was lost, the VM uses PersistentVolumeClaim ${pairs.join(', ')}. Put the new name in its manifest before you create the VM again`,
+    message: `Since a node was lost, the VM uses PersistentVolumeClaim ${pairs.join(', ')}. This VM needs no edit, and spec.root.claimName is immutable. Use the new name when you next create the VM`,
   };
 }

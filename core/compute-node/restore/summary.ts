@@ -57,6 +57,14 @@ export function describeResult(restore: Restore): string {
   return `Restored ${fields?.join(', ') || 'no disk'} from ${describeSource(restore)}`;
 }
 
+const adviseCopy = (backup: string): string =>
+  `If the data of a claim is gone, restore a copy with holdfast vm restore ${backup} --name NEW_NAME`;
+
+export const explainUnusedBackup = (backup: string): Cause => ({
+  reason: 'BackupNotUsed',
+  message: `ComputeNodeBackup ${backup} was not used, because no volume is tied to the dead node. ${adviseCopy(backup)}`,
+});
+
 /** How the VM differed from its backup when the restore ended. */
 export function explainPartialRestore({ status: { restore } }: Vm): Cause | undefined {
   if (restore?.completedAt === undefined) return undefined;
@@ -67,7 +75,7 @@ export function explainPartialRestore({ status: { restore } }: Vm): Cause | unde
     .filter((name) => name !== UEFI_FILE && !disks.some((disk) => fileOf(disk) === name));
   const parts = [
     kept.length > 0 &&
-      `These disks kept their data, which may be newer than ComputeNodeBackup ${backup} of ${takenAt}: ${kept.join(', ')}`,
+      `These disks kept their data, which may be newer than ComputeNodeBackup ${backup} of ${takenAt}: ${kept.join(', ')}. ${adviseCopy(backup)}`,
     unlisted.length > 0 &&
       `These disks of ComputeNodeBackup ${backup} were not restored, because spec.dataDisks did not list them: ${unlisted.join(', ')}`,
   ].filter(Boolean);

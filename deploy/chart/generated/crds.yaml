@@ -8692,8 +8692,8 @@ spec:
                   message: The field backup applies only to a ComputeNode, with the verb recover.
                   reason: FieldValueInvalid
                   fieldPath: .backup
-                - rule: '!has(self.force) || self.verb in ["abortMigration"]'
-                  message: The field force applies only to a ComputeNode, with the verb abortMigration.
+                - rule: '!has(self.force) || self.verb in ["abortMigration","recover"]'
+                  message: The field force applies only to a ComputeNode, with the verb abortMigration or recover.
                   reason: FieldValueInvalid
                   fieldPath: .force
               properties:
@@ -8806,7 +8806,7 @@ spec:
                   description: "For `migrate`: reboots a running guest once instead of moving it live. Also needs the RBAC verb `restart`."
                   type: boolean
                 force:
-                  description: "For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there."
+                  description: "For `abortMigration`: takes the disk back from a target whose node is fenced, and loses any writes there. For `recover`: confirms that the machine of a deleted Node is off."
                   type: boolean
                 notAfter:
                   description: The Command expires at this time, if that is earlier than 60 seconds after its creation. Required without `metadata.generateName`, because a GitOps tool may create a named Command again.

@@ -165,3 +165,29 @@ test('the old node pulls nothing back, and a new pod gets the new claim', async 
   await plane.deleteVms('db');
   expect(await listClaims()).toMatch(new RegExp(`/local\n.*/shared\n.*/${claimName}\n`, 's'));
 });
+
+test('a deleted Node needs --force, an unused backup is reported, and a lost claim can make room in a quota', async () => {
+  await Promise.all([createClaim(plane, 'tight', { node: 'node-1' }), createVolume(plane, 'network')]);
+  const placement = { nodeName: 'node-1' };
+  await plane.createVm('tight', { placement, dataDisks: [{ name: 'data', claimName: 'tight' }] });
+  await plane.createVm('intact', {
+    placement,
+    root: { storage: 'PersistentVolumeClaim', sizeGiB: 1, storageClassName: 'network' },
+  });
+  for (const [index, name] of ['tight', 'intact'].entries())
+    await addBackup(plane, 5 + index, ['data'], { name, uuid: (await plane.whenStatus(name, RUNNING)).uuid });
+  const key = 'tight.storageclass.storage.k8s.io/persistentvolumeclaims';
+  await plane.kubectl('create', 'quota', 'claims', `--hard=${key}=1`);
+  const full = JSON.stringify({ status: { hard: { [key]: '1' }, used: { [key]: '1' } } });
+  await plane.kubectl('patch', 'quota', 'claims', '--subresource=status', '--type=merge', `--patch=${full}`);
+  await plane.kubectl('delete', 'node', 'node-1');
+  await plane.whenStatus('intact', { phase: expect.stringMatching(/Lost|Unknown/) });
+  // The pod garbage collector would wait for 40 s.
+  await plane.kubectl('delete', 'pods', '--field-selector=spec.nodeName=node-1', '--force');
+  expect((await recover('intact --node node-1')).stderr).toContain('Make sure that the machine is off');
+  const { stderr } = await recover('intact tight --node node-1 --force');
+  expect(stderr).toMatch(/intact: .* was not used.*vm restore \S+ --name/);
+  expect(stderr).toContain('kubectl delete -n default pvc tight');
+  await plane.kubectl('delete', 'pvc', 'tight', '--wait=false');
+  await expect.poll(listClaims).toMatch(/vm-tight-\w+-data/);
+});

@@ -112,3 +112,21 @@ test('a restore follows a change of dataDisks, and ends with its VM', async () =
   await plane.deleteVms('edited');
   expect(await listRestorePods(plane, 'edited')).toEqual([]);
 });
+
+test('a block claim without an annotation holds the restore until the user has chosen', async () => {
+  const names = ['empty', 'full'];
+  await Promise.all([
+    addBackup(plane, 5, names),
+    ...names.map((name) => createClaim(plane, name, { volumeMode: 'Block' })),
+  ]);
+  await plane.createVm('own', { image: { backup: 'db-5' }, dataDisks: disks(...names) });
+  for (const [choice, name] of names.entries()) {
+    const { message } = await plane.whenStatus('own', {
+      reason: 'BlockVolumeUndecided',
+      message: expect.stringContaining(`pvc ${name}`),
+    });
+    await expectNoRequest('own');
+    await plane.kubectl(...message!.match(/annotate [^"]+/g)![choice]!.split(' '));
+  }
+  expect((await whenTask(plane, 'own')).task.dataDisks).toMatchObject([{ name: 'empty' }]);
+});
