@@ -6,6 +6,7 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ownerOf } from '../../core/compute-node/disks/disk.ts';
+import { withNewTarget } from '../../core/compute-node/migration/reattach.ts';
 import type { PlacedVm, Vm } from '../../core/compute-node/observation.ts';
 import { withoutChange } from '../../core/compute-node/placement/change.ts';
 import { place, stillFits } from '../../core/compute-node/placement/place.ts';
@@ -44,8 +45,9 @@ export async function reserve(ports: VmPorts, stored: Vm, restoreTo?: string): P
   const uuid = vm.spec.uuid ?? result.diskOwner?.uuid ?? vm.status.uuid;
   const mac = vm.spec.network.mac ?? result.diskOwner?.mac ?? vm.status.mac;
   const diskAliases = result.diskOwner?.aliases ?? vm.status.diskAliases;
+  const migration = withNewTarget(vm, placement.node);
   const cleared = { proposedPlacement: undefined, nextPlacement: undefined };
-  await writeStatus(ports, vm, { ...vm.status, ...cleared, placement, uuid, mac, diskAliases });
+  await writeStatus(ports, vm, { ...vm.status, ...cleared, placement, uuid, mac, diskAliases, migration });
   recordVmEvent(ports, vm, 'Normal', {
     reason: 'Placed',
     message: `Placed on node ${placement.node} of cluster ${placement.cluster}`,

@@ -14,7 +14,7 @@ import { importedSizeGiB } from './disks/growth.ts';
 import { recordChange } from './machine-change.ts';
 import { countsAsFailure } from './migration/abort.ts';
 import { advanceMigration } from './migration/advance.ts';
-import { advanceReattachment } from './migration/reattach.ts';
+import { advanceReattachment, needsNewTarget } from './migration/reattach.ts';
 import { isReattaching } from './migration/record.ts';
 import { type InitializedStatus, type Instance, isPlaced, type Vm, type VmObservation } from './observation.ts';
 import { summarize, toOpenStackStatus } from './phase.ts';
@@ -116,9 +116,10 @@ function recordMigration(vm: Vm, observation: VmObservation, options: PlanOption
   const migration = (isReattaching(vm) ? advanceReattachment : advanceMigration)(vm, observation, options);
   const hasFailed =
     migration?.phase === 'Refused' && status.migration?.phase !== 'Refused' && countsAsFailure(migration);
-  const failedNodes = hasFailed
-    ? addFailedNode(status, `${status.placement.cluster}/${migration.targetNode}`)
-    : status.failedNodes;
+  const failedNodes =
+    hasFailed || needsNewTarget(vm, observation, migration)
+      ? addFailedNode(status, `${status.placement.cluster}/${migration?.targetNode}`)
+      : status.failedNodes;
   return { ...status, migration, failedNodes };
 }
 

@@ -9,7 +9,7 @@ import { listClaimPatches } from './disks/protection.ts';
 import { isPodOutdated, needsReservation } from './machine-change.ts';
 import { awaitsRollBack } from './migration/advance.ts';
 import { isAlive, isReceiver, isReplacingReceiver } from './migration/peer.ts';
-import { isDetached, isDetaching, nextStandbyStep } from './migration/reattach.ts';
+import { isDetached, isDetaching, nextDetachedStep, nextStandbyStep } from './migration/reattach.ts';
 import { activeMigration, isUndecided, keepsClaim } from './migration/record.ts';
 import { isHeldByCordon, MIGRATION_STEPS, needsTarget, nextReleaseStep, nextTransferStep } from './migration/steps.ts';
 import { ABANDON_ANNOTATION, FINALIZER, RESTORE_ANNOTATION } from './names.ts';
@@ -62,7 +62,8 @@ export function nextStep(vm: Vm, observation: VmObservation, nowMs: number): Ste
 
 function nextInstanceStep(vm: PlacedVm, instance: Instance, nowMs: number): Step | undefined {
   const { pod, peer } = instance;
-  if (isDetaching(vm)) return isDetached(vm, instance) ? 'adoptVmTarget' : nextRemovalStep(vm, instance, true, nowMs);
+  if (isDetaching(vm))
+    return isDetached(vm, instance) ? nextDetachedStep(vm, instance) : nextRemovalStep(vm, instance, true, nowMs);
   if (isUndecided(vm.status.migration) && !keepsClaim(vm)) return nextTransferStep(vm, instance, nowMs);
   const isLeaving = isTerminating(vm) || vm.status.placement.state === 'Releasing';
   const isSettled = !isLeaving && (pod === undefined || isAlive(pod));

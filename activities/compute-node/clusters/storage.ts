@@ -35,7 +35,7 @@ export class StorageCache implements ClusterStorage {
       usedBy: ({ metadata }) => [metadata.labels?.[USED_BY_LABEL] ?? []].flat(),
       backup: ({ metadata: { namespace, labels } }) =>
         labels?.[BACKUP_LABEL] ? [`${namespace}/${labels[BACKUP_LABEL]}`] : [],
-      diskName: (claim) => managedDisksOf(claim).flatMap(namesOf),
+      diskName: (claim) => namedDisksOf(claim).flatMap(namesOf),
       diskOwner: (claim) => ownerKeys(managedDisksOf(claim)),
     },
   });
@@ -88,7 +88,7 @@ export class StorageCache implements ClusterStorage {
       .byIndex('diskName', name)
       .flatMap(reportedDisksOf)
       .filter(({ node, isOffline }) => !isOffline || this.#pods.byIndex('runtime', node).length === 0);
-    const onClaims = this.claims.byIndex('diskName', name).flatMap(managedDisksOf);
+    const onClaims = this.claims.byIndex('diskName', name).flatMap(namedDisksOf);
     return [...local, ...onClaims].filter((disk) => namesOf(disk).includes(name));
   }
 
@@ -133,8 +133,14 @@ const namesOf = ({ name, owner }: Disk): string[] => [...new Set([name, ...(owne
 const isManaged = ({ metadata: { labels = {} } }: PersistentVolumeClaim): boolean =>
   labels[NAME_LABEL] !== undefined && labels[INSTANCE_LABEL] !== undefined;
 
-function managedDisksOf(claim: PersistentVolumeClaim): Disk[] {
-  if (!isManaged(claim) || isTerminating(claim)) return [];
+const managedDisksOf = (claim: PersistentVolumeClaim): Disk[] => (isManaged(claim) ? disksOf(claim) : []);
+
+/** The replacement of a data disk's claim has an alias, although it is no root disk. */
+const namedDisksOf = (claim: PersistentVolumeClaim): Disk[] =>
+  isManaged(claim) || readClaimOwner(claim)?.aliases !== undefined ? disksOf(claim) : [];
+
+function disksOf(claim: PersistentVolumeClaim): Disk[] {
+  if (isTerminating(claim)) return [];
   const { namespace = '', name, labels = {} } = claim.metadata;
   // A backup can be restored into another namespace, and the claims of 0.2 have no annotation.
   const owner = { name: labels[NAME_LABEL] ?? '', ...readClaimOwner(claim), namespace };

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { claimGiBFor } from '../../../core/compute-node/disks/claim-size.ts';
 import { isNodeLocal } from '../../../core/compute-node/disks/disk.ts';
-import { listClaimNames } from '../../../core/compute-node/disks/protection.ts';
+import { listClaimNames, replacementMarks } from '../../../core/compute-node/disks/protection.ts';
 import { instanceName, USED_BY_LABEL, USER_DATA_KEY } from '../../../core/compute-node/names.ts';
 import type { Cause, PlacedVm } from '../../../core/compute-node/observation.ts';
 import { withoutChange } from '../../../core/compute-node/placement/change.ts';
@@ -143,7 +143,8 @@ async function createClaim(
   // The lost volume may have been larger than its claim asked for.
   const diskMiB = (bytesOf(restore, disk) ?? 0) / 2 ** 20;
   const storage = requestMiB >= diskMiB ? `${requestMiB}Mi` : `${claimGiBFor(diskMiB / 1024)}Gi`;
-  const { labels, annotations } = disk.dataDisk === undefined ? renderClaim(vm).metadata : {};
+  const { labels, annotations } =
+    disk.dataDisk === undefined ? renderClaim(vm).metadata : replacementMarks(vm, disk.volume);
   const claim = {
     metadata: {
       namespace: vm.metadata.namespace,

@@ -22,10 +22,18 @@ const [OLD, NEW] = [disk(1), disk(2, [idOf(1)])];
 const offline = (each: typeof OLD) => ({ ...each, isOffline: true });
 const FINDS_NEW = { allocation: { node: 'n2', diskId: NEW.name } };
 
-test.for<[string, (typeof OLD)[], object, string?]>([
+test.for<[string, (typeof OLD)[], object, string?, string?]>([
   ['its copy', [NEW], FINDS_NEW],
   ['both disks', [OLD, NEW], { reason: 'DiskAmbiguous', message: expect.stringContaining(`${NEW.name} on node n2`) }],
-  ['both disks and a nodeName', [OLD, NEW], FINDS_NEW, 'n2'],
+  [
+    'the nodeName from before a recovery',
+    [OLD, NEW],
+    { reason: 'DiskAmbiguous', message: expect.stringContaining(`put ${NEW.name} in`) },
+    'n1',
+  ],
+  ['two replacements and a nodeName', [NEW, disk(3, [OLD.name])], { reason: 'DiskAmbiguous' }, 'n2'],
+  ['the nodeName of another VM', [OLD, NEW], { allocation: { diskId: OLD.name } }, 'n1', 'rescue'],
+  ['a copied directory and a nodeName', [OLD, { ...OLD, node: 'n2' }], { allocation: { node: 'n2' } }, 'n2'],
   ['the old disk offline', [offline(OLD), NEW], FINDS_NEW],
   ['the new disk offline', [OLD, offline(NEW)], { reason: 'DiskAmbiguous' }],
   ['only an offline disk', [offline(NEW)], { reason: 'DiskNotFound', message: expect.stringContaining('node n2') }],
@@ -34,12 +42,38 @@ test.for<[string, (typeof OLD)[], object, string?]>([
     [{ ...NEW, owner: { ...NEW.owner, namespace: 'other' } }],
     { reason: 'DiskNotFound' },
   ],
-])('the old name of a disk, with %s', ([, disks, expected, nodeName]) => {
+])('the old name of a disk, with %s', ([, disks, expected, nodeName, vmName = 'db']) => {
   const cluster = clusterInventory('a', { nodes: [nodeInventory('n1'), nodeInventory('n2')] });
   cluster.storage.findDisks = () => disks;
   cluster.storage.findLocalDisks = (id) => disks.filter(({ name }) => name === id);
-  const vm = computeNode('db', { root: { disk: OLD.name }, placement: { nodeName } });
+  const vm = computeNode(vmName, { root: { disk: OLD.name }, placement: { nodeName } });
   expect(place(placementInput(vm, { clusters: [cluster] }))).toMatchObject(expected);
+});
+
+test('a replaced root claim is refused only to the VM that had it', () => {
+  const recovered = withPlacement(computeNode('db', { root: { claimName: 'old' } }), { claimName: 'new' });
+  const owner = { ...OWNER, aliases: listAliases(recovered, recovered.status!.placement!) };
+  const cluster = clusterInventory('a', { nodes: [nodeInventory('n1')] });
+  cluster.storage.findDisks = (name) =>
+    name === 'new' || owner.aliases?.includes(name)
+      ? [{ name: 'new', claimName: 'new', namespace: 'default', owner }]
+      : [];
+  cluster.storage = { ...cluster.storage, isKnown: true };
+  cluster.storage.findClaim = (_, name) => ({
+    name,
+    volumeMode: 'Filesystem',
+    isTerminating: false,
+    isManaged: false,
+    requestMiB: 1024,
+  });
+  const create = (name: string, claimName: string) =>
+    place(placementInput(computeNode(name, { root: { claimName } }), { clusters: [cluster] }));
+  expect(create('db', 'old')).toMatchObject({
+    reason: 'DiskAmbiguous',
+    message: expect.stringContaining('replaced by new'),
+  });
+  expect(create('db', 'new')).toMatchObject({ allocation: { claimName: 'new' } });
+  expect(create('rescue', 'old')).toMatchObject({ allocation: { claimName: 'old' } });
 });
 
 test('a disk keeps the name in the spec, and as many earlier ones as fit', () => {

@@ -57,6 +57,10 @@ export const ownerOf = ({ metadata }: ComputeNode): string => `${metadata.namesp
 export const usesExistingDisk = ({ spec: { root } }: ComputeNode): boolean =>
   (root.disk ?? root.claimName) !== undefined;
 
+/** A restore gives a stopped VM its disk without a boot. */
+export const hasNoDiskYet = (vm: ComputeNode): boolean =>
+  !vm.status?.bootCount && vm.status?.restore?.completedAt === undefined && !usesExistingDisk(vm);
+
 export function rootDiskOf({ metadata: { namespace = '', name }, spec }: ComputeNode, placement: Placement): DiskRef {
   const { diskId, claimName, instanceId } = placement;
   if (claimName !== undefined) return { namespace, claimName };

@@ -4,6 +4,7 @@ import { canonicalJson } from '../../util/canonical-json.ts';
 import { DISK_OWNER_ANNOTATION, USED_BY_LABEL } from '../names.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import type { DiskOwner } from '../protocol.ts';
+import { claimInSpec } from '../restore/overrides.ts';
 import { listAliases } from './aliases.ts';
 import { type Claim, listDisksOf, rootDiskOf } from './disk.ts';
 
@@ -27,6 +28,16 @@ export const rootClaimMarks = (vm: PlacedVm): Record<'labels' | 'annotations', R
   labels: { [USED_BY_LABEL]: vm.status.placement.instanceId },
   annotations: { [DISK_OWNER_ANNOTATION]: canonicalJson(toOwner(vm)) },
 });
+
+/** For the claim that replaces a lost data disk's, so that its name in the spec outlives the status. */
+export function replacementMarks(
+  vm: PlacedVm,
+  claimName: string,
+): { labels?: undefined; annotations: Record<string, string> } {
+  const { namespace = '', name } = vm.metadata;
+  const owner: DiskOwner = { namespace, name, aliases: [claimInSpec(vm, claimName)] };
+  return { annotations: { [DISK_OWNER_ANNOTATION]: canonicalJson(owner) } };
+}
 
 export function listClaimPatches(vm: PlacedVm, { claims = [], pod }: Instance): ClaimPatch[] {
   const { placement } = vm.status;

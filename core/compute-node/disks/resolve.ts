@@ -11,16 +11,16 @@ import { isUuid } from '../pod/layout.ts';
 import { DISK_MISSING, type DiskOwner } from '../protocol.ts';
 import { claimInUse } from '../restore/overrides.ts';
 import { isRestorePodOf } from '../restore/record.ts';
-import { chooseDisk, listNamedDisks, nameWithNode } from './aliases.ts';
+import { chooseDisk, listNamedDisks, nameWithNode, rejectReplacedClaim } from './aliases.ts';
 import { diskSizeFor } from './claim-size.ts';
 import {
   type Claim,
   type DiskRef,
   type DiskRejection,
   type FindHolder,
+  hasNoDiskYet,
   isNodeLocal,
   rootDiskOf,
-  usesExistingDisk,
 } from './disk.ts';
 
 /** A disk that limits the VM to some nodes. */
@@ -58,7 +58,8 @@ export function resolveDisks(context: Context): ResolvedDisks | DiskRejection {
     const field = `spec.dataDisks[${index}].claimName`;
     if (claimName === rootClaim)
       return { reason: 'DiskInUse', message: `${field}: PersistentVolumeClaim ${claimName} has the root disk` };
-    const claim = resolveClaim(context, field, claimName);
+    const claim =
+      rejectReplacedClaim(vm, context.cluster.storage, field, claimName) ?? resolveClaim(context, field, claimName);
     if ('reason' in claim) return claim;
     const { volumeMode, requestMiB } = claim;
     const size = volumeMode === 'Filesystem' && { sizeMiB: diskSizeFor(requestMiB) };
@@ -77,9 +78,8 @@ function resolveRoot(context: Context): RootResult {
   if (context.isMigrating) return keepsClaim(vm) ? resolveNewRoot(context) : { root: {}, found: [] };
   const root = { diskId: placement.diskId, claimName: placement.claimName };
   const isSameCluster = placement.clusterUid === cluster.uid;
-  const hasNoDiskYet = !vm.status?.bootCount && !usesExistingDisk(vm);
   const cannotTell = isSameCluster && (isNodeLocal(vm, placement) || !cluster.storage.isKnown);
-  if (hasNoDiskYet || cannotTell) return { root, found: [] };
+  if (hasNoDiskYet(vm) || cannotTell) return { root, found: [] };
   const { diskId, claimName } = rootDiskOf(vm, placement);
   const result =
     diskId === undefined
@@ -92,7 +92,10 @@ function resolveRoot(context: Context): RootResult {
 function resolveNewRoot(context: Context): RootResult {
   const { disk, claimName } = context.vm.spec.root;
   if (claimName !== undefined)
-    return resolveRootClaim(context, 'spec.root.claimName', claimInUse(context.vm, claimName));
+    return (
+      rejectReplacedClaim(context.vm, context.cluster.storage, 'spec.root.claimName', claimName) ??
+      resolveRootClaim(context, 'spec.root.claimName', claimInUse(context.vm, claimName))
+    );
   if (disk === undefined) return { root: {}, found: [] };
   const field = 'spec.root.disk';
   const disks = listNamedDisks(context.vm, context.cluster.storage);

@@ -1,7 +1,7 @@
 /** Why a VM cannot migrate at all, cannot migrate live, or cannot migrate yet. */
 import type { CordonPolicy } from '../../../crds/compute/migration.ts';
 import { restartsSidecars } from '../../pods/kubelet-features.ts';
-import { usesExistingDisk } from '../disks/disk.ts';
+import { hasNoDiskYet } from '../disks/disk.ts';
 import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { usesHostCpu } from '../placement/cpu.ts';
 import { isAlive } from './peer.ts';
@@ -12,7 +12,7 @@ export const cordonPolicyOf = ({ spec }: Vm, { isBeingRemoved }: Pick<Instance, 
   spec.migration?.onCordon ?? (isBeingRemoved ? 'LiveOrRestart' : 'Stay');
 
 export function findMigrationBlocker(vm: Vm): Cause | undefined {
-  if (vm.status.bootCount === 0 && vm.status.power.state === 'Stopped' && !usesExistingDisk(vm))
+  if (vm.status.power.state === 'Stopped' && hasNoDiskYet(vm))
     return { reason: 'NoDisk', message: 'The VM has never booted, so it has no disk to move' };
   return undefined;
 }

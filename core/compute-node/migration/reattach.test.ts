@@ -100,6 +100,8 @@ test.for<Case>([
     { ...FAILED, instance: { standby: { node: 'Missing' } } },
     { phase: 'Refused', step: 'releaseVmPeer' },
   ],
+  ['is placed again without a way back', ['Switching', 'Aborting'], noPod({ standby: DOWN }), { step: 'placeVm' }],
+  ['stays where the guest may have run', ['Yielded', 'Aborting'], noPod({ standby: DOWN }), { phase: 'Refused' }],
   [
     'ends with the VM',
     ['Yielded'],

@@ -6,7 +6,7 @@ import type { Migration } from '../../../crds/compute/migration.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { findTerminatingClaim } from '../disks/protection.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
-import { type Cause, type Instance, isPoweredOff, type PlacedVm } from '../observation.ts';
+import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { DISK_MISSING, type PowerStatus } from '../protocol.ts';
 import { type Clock, DELETED, findSlowStart, findWithdrawal, nodeNotReady, TARGET_CORDONED } from './abort.ts';
 import { fail, withCause, withShortMessage } from './advance.ts';
@@ -102,8 +102,8 @@ function findTargetFailure(vm: PlacedVm, target: Instance, migration: Migration,
 }
 
 function advanceAbort(vm: PlacedVm, instance: Instance, migration: Migration, nowMs: number): Migration {
-  const { standby } = instance;
-  const canReturn = standby?.node === 'Ready' && !standby.isBeingRemoved && !findTerminatingClaim(vm, instance);
+  if (needsNewTarget(vm, instance, migration)) return migration;
+  const canReturn = hasWayBack(instance) && !findTerminatingClaim(vm, instance);
   if (!isOnTarget(vm) || !canReturn) return enterPhase(migration, 'Refused', nowMs);
   if (!isUnaccountedFor(instance)) return migration;
   const { reason, message } = nodeNotReady(migration.targetNode);
@@ -111,14 +111,43 @@ function advanceAbort(vm: PlacedVm, instance: Instance, migration: Migration, no
   return withCause(migration, { reason, message: `${message}. ${advice}` });
 }
 
+const hasWayBack = ({ standby }: Instance): boolean => standby?.node === 'Ready' && !standby.isBeingRemoved;
+
+const mayHaveRunOnTarget = (migration: Migration | undefined): boolean =>
+  migration?.transitions.some(({ phase }) => phase === 'Yielded') === true;
+
+/** True if the VM cannot return, and its pod was never scheduled on the target, which other pods may have filled. */
+export function needsNewTarget(vm: PlacedVm, instance: Instance, migration: Migration | undefined): boolean {
+  if (migration?.phase !== 'Aborting' || !isOnTarget(vm) || hasWayBack(instance)) return false;
+  // Every node would refuse the pod too, and a recovery waits for the migration to end.
+  if (migration.reason === 'PodRefused' || vm.status.recovery?.phase === 'Pending') return false;
+  return (
+    !mayHaveRunOnTarget(migration) && instance.pod?.spec.nodeName === undefined && !findTerminatingClaim(vm, instance)
+  );
+}
+
+/** `status.migration` once the VM is placed on `targetNode`. Repeated attempts must not lengthen the transitions. */
+export function withNewTarget(vm: Vm, targetNode: string): Migration | undefined {
+  const { migration } = vm.status;
+  if (migration?.phase !== 'Aborting' || !isReattaching(vm)) return migration;
+  return {
+    ...withCause(migration, undefined),
+    phase: 'Switching',
+    transitions: migration.transitions.slice(0, -1),
+    targetNode,
+  };
+}
+
 /** True while the VM has to give up its node for the standby. At other times it takes the usual steps. */
 export const isDetaching = (vm: PlacedVm): boolean =>
   isReattaching(vm) && vm.status.migration?.phase === (isOnTarget(vm) ? 'Aborting' : 'Switching');
 
 export function isDetached({ status }: PlacedVm, instance: Instance): boolean {
-  const mayHaveRunOnTarget = status.migration?.transitions.some(({ phase }) => phase === 'Yielded');
-  return instance.pod === undefined && !(mayHaveRunOnTarget && isUnaccountedFor(instance));
+  return instance.pod === undefined && !(mayHaveRunOnTarget(status.migration) && isUnaccountedFor(instance));
 }
+
+export const nextDetachedStep = (vm: PlacedVm, instance: Instance): 'placeVm' | 'adoptVmTarget' =>
+  needsNewTarget(vm, instance, vm.status.migration) ? 'placeVm' : 'adoptVmTarget';
 
 export const nextStandbyStep = ({ status: { migration } }: PlacedVm): 'releaseVmPeer' | undefined =>
   migration?.standby === undefined || isUndecided(migration) ? undefined : 'releaseVmPeer';

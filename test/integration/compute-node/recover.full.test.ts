@@ -166,6 +166,15 @@ test('the old node pulls nothing back, and a new pod gets the new claim', async 
   expect(await listClaims()).toMatch(new RegExp(`/local\n.*/shared\n.*/${claimName}\n`, 's'));
 });
 
+test('a VM that is created again gets its replaced claim only once the user says so', async () => {
+  await plane.createVm('db', { dataDisks: [{ name: 'local', claimName: 'local' }] });
+  const { message } = await plane.whenStatus('db', { reason: 'DiskAmbiguous' });
+  const [, annotation, claims] = /remove the annotation (\S+) from (.*)/.exec(message!)!;
+  await plane.kubectl('annotate', 'pvc', ...claims!.split(' and '), `${annotation}-`);
+  await plane.whenStatus('db', { ...RUNNING, placement: { node: 'node-1' } });
+  await plane.deleteVms('db');
+});
+
 test('a deleted Node needs --force, an unused backup is reported, and a lost claim can make room in a quota', async () => {
   await Promise.all([createClaim(plane, 'tight', { node: 'node-1' }), createVolume(plane, 'network')]);
   const placement = { nodeName: 'node-1' };

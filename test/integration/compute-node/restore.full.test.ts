@@ -130,3 +130,19 @@ test('a block claim without an annotation holds the restore until the user has c
   }
   expect((await whenTask(plane, 'own')).task.dataDisks).toMatchObject([{ name: 'empty' }]);
 });
+
+test('a restored VM that has never booted warns of the removal of its node, and leaves it', async () => {
+  await addBackup(plane, 9, []);
+  await plane.createVm('cold', { image: { backup: 'db-9' }, powerState: 'Stopped', placement: { nodeName: 'node-1' } });
+  await (await whenTask(plane, 'cold')).report({ state: 'succeeded' });
+  await plane.whenStatus('cold', { phase: 'Stopped' });
+  await plane.kubectl('taint', 'node', 'node-1', 'karpenter.sh/disrupted:NoSchedule');
+  await plane.whenStatus('cold', having('DiskAtRisk', 'spec.placement.nodeName'));
+  await plane.patchVm('cold', { placement: null });
+  await plane.whenStatus('cold', {
+    phase: 'Stopped',
+    bootCount: 0,
+    placement: { node: 'node-2' },
+    migration: { phase: 'Completed' },
+  });
+});
