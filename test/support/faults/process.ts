@@ -69,6 +69,8 @@ export class ControllerProcess {
     } catch (cause) {
       // The poll would otherwise run on into the tests of later files.
       hasFailed = true;
+      // A fixture that fails to start has nobody to stop it.
+      await this.kill();
       await ready.catch(() => undefined);
       throw new Error(`the controller did not become ready: ${(cause as Error).message}\n${this.tail()}`, { cause });
     }
