@@ -8,7 +8,6 @@ import { createInterface } from 'node:readline';
 import { type BackupTask, type ResticReport, SOURCE_FILE, TASK_FILE } from '../../core/compute-node/restic/protocol.ts';
 import type { RecordedClaim } from '../../crds/compute/backup-snapshot.ts';
 import { buildBinaries } from '../../devstack/build.ts';
-import { NODE_FLAGS } from '../../devstack/images/vm-agent.ts';
 import { onPath, type Prerequisite } from '../../devstack/prerequisites.ts';
 import { run } from '../../devstack/run.ts';
 import { S3_PREREQUISITES, startS3 } from '../../devstack/s3.ts';
@@ -72,7 +71,7 @@ async function timeBackup(vm: HostVm, { dir, url, keys, program, signal }: Repos
   for (const [file, text] of Object.entries({ ...keys, [TASK_FILE]: JSON.stringify(task) }))
     writeFileSync(join(dir, file), text);
   const options = { program, directories: { secret: dir, podInfo: dir, temporary: dir, stage: dir } };
-  const args = [...NODE_FLAGS.split(' '), join(import.meta.dirname, 'restic-process.ts'), JSON.stringify(options)];
+  const args = [join(import.meta.dirname, 'restic-process.ts'), JSON.stringify(options)];
   const pod = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   const firstSeenMs = new Map<string | undefined, number>();
   try {

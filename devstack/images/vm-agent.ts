@@ -21,7 +21,13 @@ const PROGRAMS: ProgramSelection = {
 };
 
 /** The agent is mostly idle, so it trades speed for memory: no optimizing compilers, and a small young generation. */
-export const NODE_FLAGS = '--max-semi-space-size=1 --no-opt --no-maglev --no-sparkplug --v8-pool-size=1';
+const NODE_FLAGS = '--max-semi-space-size=1 --no-opt --no-maglev --no-sparkplug --v8-pool-size=1';
+
+/** A restic pod copies whole disks, so it needs the speed. */
+const ENTRYPOINT_SCRIPT = `#!/bin/sh
+if [ "$1" = restic-task ]; then flags=; else flags='${NODE_FLAGS}'; fi
+exec node $flags ${CODE_DIRECTORY}/vm-agent/main.js "$@"
+`;
 
 export const vmAgentImage: ImageDefinition = {
   async addFiles(root, signal) {
@@ -33,8 +39,7 @@ export const vmAgentImage: ImageDefinition = {
     await run(process.execPath, compile, { cwd: CHECKOUT, signal });
     for (const file of SCRIPTS) cpSync(join(CHECKOUT, file), join(code, file));
     writeFileSync(join(code, 'package.json'), '{"type":"module"}\n');
-    const script = `#!/bin/sh\nexec node ${NODE_FLAGS} ${CODE_DIRECTORY}/vm-agent/main.js "$@"\n`;
-    writeFileSync(join(root, AGENT_COMMAND), script, { mode: 0o755 });
+    writeFileSync(join(root, AGENT_COMMAND), ENTRYPOINT_SCRIPT, { mode: 0o755 });
   },
   entrypoint: [AGENT_COMMAND],
   labels: { 'org.opencontainers.image.title': 'vm-agent', 'org.opencontainers.image.version': readVersion() },
