@@ -1,4 +1,5 @@
 /** The programs that a stack runs, and where each comes from. Versions are set here and in go.mod. */
+import { join } from 'node:path';
 import { findProgram } from './run.ts';
 
 export const BINARY_NAMES = [
@@ -21,6 +22,10 @@ export const BINARY_NAMES = [
   'kube-scheduler',
   'kubelet',
   'kube-proxy',
+  'argocd',
+  'source-controller',
+  'kustomize-controller',
+  'helm-controller',
 ] as const;
 export type BinaryName = (typeof BINARY_NAMES)[number];
 
@@ -28,7 +33,7 @@ export type BinarySource =
   | { kind: 'conda'; spec: string }
   /** For a program that needs the libraries and data files of its environment. */
   | { kind: 'conda-environment'; spec: string }
-  | { kind: 'go-build'; moduleDir: string; package: string; linkerFlags: string }
+  | { kind: 'go-build'; moduleDir: string; package: string; linkerFlags: string; flags?: readonly string[] }
   | { kind: 'go-install'; package: string; flags?: readonly string[] }
   | { kind: 'pypi'; requirement: string }
   | { kind: 'debian'; package: string };
@@ -107,12 +112,29 @@ export function binarySources(kubernetes: KubernetesVersion): Record<BinaryName,
     'kube-scheduler': component('kube-scheduler'),
     kubelet: component('kubelet'),
     'kube-proxy': component('kube-proxy'),
+    // One program, which is also each of Argo CD's servers.
+    argocd: conda('argocd-cli=3.4.3'),
+    'source-controller': fromFlux('source-controller'),
+    'kustomize-controller': fromFlux('kustomize-controller'),
+    'helm-controller': fromFlux('helm-controller'),
   };
 }
 
+/** Without optimizations and debug information a program compiles much sooner, and it is fast enough for tests. */
+const UNOPTIMIZED = '-gcflags=all=-N -l -dwarf=false';
+
+export const FLUX_MODULE: string = join(import.meta.dirname, 'gitops', 'flux');
+
+const fromFlux = (name: string): BinarySource => ({
+  kind: 'go-build',
+  moduleDir: FLUX_MODULE,
+  package: `github.com/fluxcd/${name}`,
+  linkerFlags: '-s -w',
+  flags: [UNOPTIMIZED],
+});
+
 function fromTemporalServer(path: string): BinarySource {
-  // Without optimizations and debug information it compiles much sooner, and it is fast enough for tests.
-  const flags = ['-tags=disable_grpc_modules', '-gcflags=all=-N -l -dwarf=false'];
+  const flags = ['-tags=disable_grpc_modules', UNOPTIMIZED];
   return { kind: 'go-install', package: `go.temporal.io/server/${path}@v1.31.0`, flags };
 }
 

@@ -54,7 +54,8 @@ export async function fetchProgram({ name, source }: Program, scratch: string, s
       return output;
     }
     case 'go-build': {
-      const args = ['build', '-trimpath', '-ldflags', source.linkerFlags, '-o', output, source.package];
+      const flags = ['-trimpath', '-ldflags', source.linkerFlags, ...(source.flags ?? [])];
+      const args = ['build', ...flags, '-o', output, source.package];
       await run('go', args, { cwd: source.moduleDir, env: goEnv, signal });
       return output;
     }
