@@ -23,6 +23,8 @@ export const REVISION_HASH_LABEL = 'controller.kubernetes.io/hash';
 
 /** The manifest of the last client-side `kubectl apply`, as JSON. */
 export const LAST_APPLIED_ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration';
+/** On a workload: why its template was changed. It is copied to the revision of that template. */
+export const CHANGE_CAUSE_ANNOTATION = 'kubernetes.io/change-cause';
 export const HELM_RELEASE_ANNOTATION = 'meta.helm.sh/release-name';
 
 export const IN_PLACE_STATE_ANNOTATION = 'inplace-update-state';

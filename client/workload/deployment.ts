@@ -11,6 +11,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { deployments, imageLoaders, type ObjectRef, replicaSets } from '../../kubernetes/resource-types.ts';
 import { describeDeprecation } from '../deployment/convert.ts';
+import { readChangeCause } from '../revisions/change-cause.ts';
 import type { LoadedWorkload, WorkloadAdapter } from './adapter.ts';
 import { findStableSet, listOwnedSets, ownedSets } from './deployment-sets.ts';
 import type { HistoryEntry, WorkloadView } from './view.ts';
@@ -50,6 +51,7 @@ export const toHistoryEntry = (set: ReplicaSet): HistoryEntry => ({
   template: withoutHash(set.spec.template),
   pods: set.status?.replicas ?? 0,
   ready: set.status?.readyReplicas ?? 0,
+  changeCause: readChangeCause(set),
   outcome: outcomeOf(set),
 });
 

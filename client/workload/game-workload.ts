@@ -11,6 +11,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { controllerRevisions, pods as podType, type ResourceType } from '../../kubernetes/resource-types.ts';
+import { readChangeCause } from '../revisions/change-cause.ts';
 import type { WorkloadAdapter } from './adapter.ts';
 import type { HistoryEntry, RevisionCount } from './view.ts';
 
@@ -58,10 +59,18 @@ async function listRevisions(client: KubernetesClient, workload: GameWorkload): 
 
 export function toHistoryEntries(revisions: ControllerRevision[], counts: RevisionCount[]): HistoryEntry[] {
   const summaries = new Map(revisions.map((revision) => [revision.metadata.name, parseRolloutResult(revision)]));
+  const causes = new Map(revisions.map((revision) => [revision.metadata.name, readChangeCause(revision)]));
   return toRevisions(revisions).map((revision): HistoryEntry => {
     const { pods, ready } = counts.find(({ name }) => name === revision.name) ?? { pods: 0, ready: 0 };
     const result = summaries.get(revision.name);
-    return { ...revision, pods, ready, ...(result === undefined ? {} : { outcome: result.outcome, result }) };
+    const changeCause = causes.get(revision.name);
+    return {
+      ...revision,
+      pods,
+      ready,
+      changeCause,
+      ...(result === undefined ? {} : { outcome: result.outcome, result }),
+    };
   });
 }
 

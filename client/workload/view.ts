@@ -51,6 +51,8 @@ export interface RevisionCount {
 }
 
 export interface HistoryEntry extends RecordedRevision, RevisionCount {
+  /** From the annotation `kubernetes.io/change-cause`, as one line of at most 200 characters. */
+  changeCause?: string;
   /** How the last rollout to this revision ended. Absent if none has, or it was not recorded. */
   outcome?: RolloutResult['outcome'];
   /** The details of that rollout. Deployments do not store them. */
