@@ -1,0 +1,50 @@
+/**
+ * Says what a metric queries. Pages get pasted into chats, so this leaves out each place where people write
+ * credentials: a URL's user and query string, headers, bodies and the arguments of a command.
+ */
+import { type Renderer, TemplateError, templateRenderer } from '../../core/hooks/template.ts';
+import { truncateText } from '../../core/util/truncate.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
+import type { Metric } from '../../crds/metric.ts';
+import type { MetricProvider } from '../../crds/provider.ts';
+import { printable } from '../compute-node/status-text.ts';
+
+const MAX_LENGTH = 1_000;
+
+/** One line of plain text with the run's arguments filled in, such as `GET http://10.0.0.7/status, reading {.players}`. */
+export function describeQuery({ spec }: Pick<HookRun, 'spec'>, { provider }: Pick<Metric, 'provider'>): string {
+  const args = new Map((spec.args ?? []).flatMap(({ name, value }) => (value === undefined ? [] : [[name, value]])));
+  try {
+    const text = describeProvider(provider, templateRenderer(args), args);
+    return truncateText(printable(text).replace(/\s+/g, ' '), MAX_LENGTH);
+  } catch (error) {
+    if (error instanceof TemplateError) return 'nothing, because an {{ args.NAME }} tag cannot be filled in';
+    throw error;
+  }
+}
+
+function describeProvider(provider: MetricProvider, render: Renderer, args: ReadonlyMap<string, string>): string {
+  const { web, prometheus, kubernetes, exec, job } = provider;
+  const name = args.get('PodName') ?? '';
+  if (web) {
+    const request = `${web.method ?? 'GET'} ${withoutCredentials(render.url(web.url))}`;
+    return web.jsonPath ? `${request}, reading ${web.jsonPath}` : request;
+  }
+  if (prometheus)
+    return `${render(prometheus.query ?? '')} at ${withoutCredentials(render.url(prometheus.address ?? ''))}`;
+  if (kubernetes) {
+    const paths = kubernetes.fields.map(({ path }) => path).join(', ');
+    return `${kubernetes.function} ${paths} of ${args.get('Kind') || 'Pod'} ${name}`;
+  }
+  if (exec) {
+    const [program = '', ...rest] = exec.command ?? [];
+    return `exec ${render(program)}${rest.length === 0 ? '' : ' …'} in Pod ${name}`;
+  }
+  return `a Job that runs ${job?.spec.template.spec?.containers?.map(({ image }) => image).join(', ')}`;
+}
+
+function withoutCredentials(text: string): string {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url?.protocol !== 'http:' && url?.protocol !== 'https:') return 'an invalid URL';
+  return `${url.origin}${url.pathname}${url.search === '' ? '' : '?…'}`;
+}
