@@ -92,7 +92,7 @@ describe('progress reports', () => {
           {
             name: 'm',
             phase: 'Running',
-            last: { phase: 'Failed', message: 'successCondition does not hold' },
+            last: { phase: 'Failed', message: 'm is 12, must be above 30' },
           },
         ],
       },
@@ -119,14 +119,14 @@ describe('progress reports', () => {
     });
   });
 
-  it('never includes measured values', async () => {
-    fixture.responses = ['12345678'];
-    fixture.given([{ successCondition: 'asInt(result) < 5', interval: '1h', successfulLimit: 1 }]);
+  it('never includes measured text', async () => {
+    fixture.responses = ['"player-12345678"'];
+    fixture.given([{ successCondition: 'result == "nobody"', interval: '1h', successfulLimit: 1 }]);
     const progress = await fixture.measure({ shown: unreported });
     expect(progress).toMatchObject({ outcome: { phase: 'Running' } });
     expect(JSON.stringify(progress)).not.toContain('12345678');
     fixture.lastHeartbeat = undefined;
-    fixture.given([{ successCondition: 'asInt(result) < 5' }]);
+    fixture.given([{ successCondition: 'result == "nobody"' }]);
     const result = await fixture.measure();
     expect(result).toMatchObject({ outcome: { phase: 'Failed' } });
     expect(JSON.stringify(result)).not.toContain('12345678');

@@ -36,7 +36,7 @@ export function buildHookRunResult(run: HookRun): FinishedHookRun {
   };
 }
 
-/** Reports phases, counts and messages. Measured values must stay out of the workflow history. */
+/** Reports phases, counts and messages. Of the measured values, only a number in a message enters the workflow history. */
 export function buildMetricProgress(status: HookRunStatus | undefined): MetricProgress[] {
   return (status?.metricResults ?? []).slice(0, MAX_REPORTED_METRICS).map((result) => {
     const { name, phase } = result;

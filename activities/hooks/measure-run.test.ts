@@ -41,11 +41,11 @@ describe('an attempt', () => {
     fixture.responses = ['12'];
     fixture.given([{}]);
     expect(await fixture.measure()).toMatchObject({
-      outcome: { phase: 'Failed', message: 'metric m failed: successCondition does not hold' },
+      outcome: { phase: 'Failed', message: 'm is 12, must be above 30' },
     });
     expect(fixture.events()).toEqual([
-      'Warning Failed metric m: Failed, failed: successCondition does not hold',
-      'Warning Failed hook run: Failed, metric m failed: successCondition does not hold',
+      'Warning Failed metric m: Failed, m is 12, must be above 30',
+      'Warning Failed hook run: Failed, m is 12, must be above 30',
     ]);
   });
 

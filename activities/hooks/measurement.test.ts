@@ -37,7 +37,7 @@ async function measure(conditions: { successCondition?: string; failureCondition
 describe('only conditions see the unredacted value', () => {
   it.each<[string, object, string, string]>([
     ['successCondition', { successCondition: `result == "${TOKEN}"` }, 'Successful', ''],
-    ['successCondition', { successCondition: 'result == ""' }, 'Failed', 'successCondition does not hold'],
+    ['successCondition', { successCondition: 'result == ""' }, 'Failed', 'm does not satisfy `result == ""`'],
     [
       'successCondition',
       { successCondition: 'asInt(result) > 1' },
@@ -86,4 +86,10 @@ describe('an internal error', () => {
   it('is not recorded if the measurement was aborted', async () => {
     await expect(measureWithBug(AbortSignal.abort(new Error('aborted'))).made).rejects.toThrow('aborted');
   });
+});
+
+it('does not quote a number that is a Secret, in any form', async () => {
+  fixture.secrets.game = { token: '0071234.5678' };
+  const measurement = await measure({ successCondition: 'asFloat(result) < 5' });
+  expect(measurement).toMatchObject({ value: '***', message: 'm does not satisfy `asFloat(result) < 5`' });
 });

@@ -63,14 +63,16 @@ async function measure(
     const resumeAt = new Date(nowMs + againInMs).toISOString();
     return { phase: 'Running', message: pending, resumeAt, ...(startedAt !== undefined && { startedAt }) };
   }
-  const { phase, message } = evaluate(metric, result);
   const displayValue = formatValue(result);
+  const redactedValue = displayValue && secrets.redact(displayValue);
+  // A message can round or reformat a number, which redaction would then miss.
+  const { phase, message } = evaluate(metric, result, redactedValue !== displayValue);
   return {
     phase,
     startedAt: ('startedAt' in result && result.startedAt) || calledAt,
     finishedAt: new Date(nowMs).toISOString(),
     ...(message !== undefined && { message: truncateText(secrets.redact(message), MAX_MESSAGE_LENGTH) }),
-    ...(displayValue !== undefined && { value: truncateText(secrets.redact(displayValue), MAX_VALUE_LENGTH) }),
+    ...(redactedValue !== undefined && { value: truncateText(redactedValue, MAX_VALUE_LENGTH) }),
   };
 }
 
@@ -78,7 +80,7 @@ async function tryProvider({ provider }: Metric, context: ProviderContext): Prom
   try {
     return await callProvider(provider, context);
   } catch (error) {
-    if (error instanceof ProviderError) return { phase: 'Error', message: `${error.field}: ${error.message}` };
+    if (error instanceof ProviderError) return { phase: 'Error', message: error.describe() };
     if (error instanceof TemplateError) return { phase: 'Error', message: error.message };
     throw error;
   }
@@ -86,9 +88,9 @@ async function tryProvider({ provider }: Metric, context: ProviderContext): Prom
 
 type FinishedResult = Exclude<ProviderResult, { pending: string }>;
 
-function evaluate(metric: Metric, result: FinishedResult): Assessment {
+function evaluate(metric: Metric, result: FinishedResult, isSecret: boolean): Assessment {
   if ('phase' in result) return { phase: result.phase, message: result.message };
-  const { phase, message } = evaluateConditions(metric, result.value);
+  const { phase, message } = evaluateConditions(metric, result.value, isSecret);
   return { phase, message: [message, result.note].filter(Boolean).join('; ') || undefined };
 }
 

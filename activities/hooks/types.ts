@@ -1,4 +1,4 @@
-/** Payloads between the HookRun workflow and its activities. They never contain arguments or measured values. */
+/** Payloads between the HookRun workflow and its activities. They never contain arguments or measured text. */
 import type { HookPhase } from '../../crds/hook-phase.ts';
 
 export interface HookRunRequest {

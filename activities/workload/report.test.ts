@@ -24,6 +24,6 @@ it('gives the event of a pause its summary and position, for Notifiers', () => {
   expect(event.metadata.annotations).toEqual({
     'holdfast.dev/revision': status.updateRevision,
     'holdfast.dev/step': '1',
-    'holdfast.dev/summary': 'Step 1 of 6 is paused and waits for a user',
+    'holdfast.dev/summary': 'Step 1 is paused and waits for a user',
   });
 });

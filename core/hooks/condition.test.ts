@@ -50,3 +50,42 @@ describe('evaluateConditions (S: successCondition, F: failureCondition)', () => 
     expect(message).toBe('successCondition: > cannot compare a string with a number, use asInt or asFloat (column 8)');
   });
 });
+
+describe('the message of a missed condition', () => {
+  it.each<['successCondition' | 'failureCondition', string, Value, string]>([
+    ['successCondition', 'result[0] < 1.5', [7.300000001], 'is 7.3, must be below 1.5'],
+    ['successCondition', '1.5 >= asFloat(result)', '1.500001', 'is 1.500001, must be at most 1.5'],
+    ['successCondition', 'asInt(result) == 0', '123456', 'is 123456, must be 0'],
+    ['successCondition', 'result == "0"', '12', 'is 12, must be 0'],
+    ['successCondition', 'result == "0"', '0.0', 'is 0, must satisfy `result == "0"`'],
+    ['successCondition', 'result > -5 && result < 5', -7, 'is -7, must be above -5'],
+    ['successCondition', 'len(result) > 0 && result[0] < 5', [7], 'is 7, must be below 5'],
+    [
+      'successCondition',
+      'len(result) > 0 && result[0] < 5',
+      [],
+      'is [], must satisfy `len(result) > 0 && result[0] < 5`',
+    ],
+    ['successCondition', 'result < 1 ||\n result > 9', 5, 'is 5, must satisfy `result < 1 || result > 9`'],
+    ['successCondition', 'all(result, # < 1.5)', [0.2, 7.3], 'is [0.2, 7.3], must satisfy `all(result, # < 1.5)`'],
+    ['successCondition', 'all(result, # < 1)', [1, 2, 3, 4, 5, 6], 'does not satisfy `all(result, # < 1)`'],
+    ['successCondition', 'result == "over"', 'private text', 'does not satisfy `result == "over"`'],
+    ['failureCondition', 'result >= 1.5', Number.POSITIVE_INFINITY, 'is Infinity, must be below 1.5'],
+    ['failureCondition', 'result < 1 || result > 9', 12, 'is 12, must be at most 9'],
+    ['failureCondition', 'result == 0', 0, 'is 0, must not be 0'],
+    ['failureCondition', 'result % 2 == 0', 4, 'is 4, must not satisfy `result % 2 == 0`'],
+    ['failureCondition', 'result != "ok"', 'private text', 'meets the failureCondition `result != "ok"`'],
+  ])('%s %j for %j', (field, source, result, want) => {
+    expect(evaluateConditions({ name: 'rate', [field]: source }, result)).toEqual({
+      phase: 'Failed',
+      message: `rate ${want}`,
+    });
+  });
+
+  it('says why a measurement is inconclusive', () => {
+    const metric = { name: 'rate', successCondition: 'result < 1', failureCondition: 'result > 5' };
+    expect(evaluateConditions(metric, 3).message).toBe(
+      'rate is 3, must be below 1; inconclusive, as failureCondition is false too',
+    );
+  });
+});

@@ -111,7 +111,7 @@ describe('a metric', () => {
     for (let index = 0; index < 5; index += 1) {
       result = applyMeasurement(metric, result, { ...measured('E'), message: 'connection refused' });
     }
-    expect(result?.message).toBe('could not be measured 5 times in a row: connection refused');
+    expect(result?.message).toBe('could not be measured: connection refused; 5 errors in a row');
     const once = applyMeasurement(metricOf({ consecutiveErrorLimit: 0 }), undefined, measured('E'));
     expect(once.message).toBe('could not be measured');
   });

@@ -4,6 +4,7 @@ import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { Measurement, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { truncateText } from '../util/truncate.ts';
+import { startsWithMetric } from './condition-text.ts';
 import { DEFAULT_KEPT_MEASUREMENTS } from './kept-measurements.ts';
 import { type MetricRules, resolveMetricRules } from './metric-defaults.ts';
 import { isTerminal } from './phases.ts';
@@ -44,7 +45,7 @@ export function applyMeasurement(
 ): MetricResult {
   if (result !== undefined && isTerminal(result.phase)) return result;
   const counters = updateCounters(result, measurement.phase);
-  const { phase, message } = computePhase(resolveMetricRules(metric), counters, measurement);
+  const { phase, message } = computePhase(metric, counters, measurement);
   const measurements = trimMeasurements([...finishedMeasurements(result), measurement], kept);
   return { name: metric.name, phase, ...counters, ...(message !== undefined && { message }), measurements };
 }
@@ -110,32 +111,35 @@ interface PhaseResult {
 }
 
 /** Order matters: the first matching rule decides the phase. */
-function computePhase(rules: MetricRules, counters: Counters, last: FinishedMeasurement): PhaseResult {
+function computePhase(metric: Metric, counters: Counters, last: FinishedMeasurement): PhaseResult {
+  const rules = resolveMetricRules(metric);
   const { failed, inconclusive, successful, consecutiveError, consecutiveSuccessful } = counters;
-  if (failed > rules.failureLimit) return terminalResult('Failed', formatTimes(failed, 'failed'), last);
+  const end = (phase: HookPhase, verb: string, count: number, what: string): PhaseResult => {
+    const cause = describeLast(metric.name, verb, last);
+    return { phase, message: count === 1 ? cause : `${cause}; ${count} ${what}` };
+  };
+  if (failed > rules.failureLimit) return end('Failed', 'failed', failed, 'failed measurements');
   if (successful >= rules.successes) return { phase: 'Successful' };
   if (inconclusive > rules.inconclusiveLimit)
-    return terminalResult('Inconclusive', formatTimes(inconclusive, 'was inconclusive'), last);
-  if (consecutiveError > rules.consecutiveErrorLimit) {
-    const suffix = consecutiveError === 1 ? '' : ' in a row';
-    return terminalResult('Error', `${formatTimes(consecutiveError, 'could not be measured')}${suffix}`, last);
-  }
+    return end('Inconclusive', 'was inconclusive', inconclusive, 'inconclusive measurements');
+  if (consecutiveError > rules.consecutiveErrorLimit)
+    return end('Error', 'could not be measured', consecutiveError, 'errors in a row');
   if (consecutiveSuccessful >= rules.consecutiveSuccesses) return { phase: 'Successful' };
   const tries = counters.count + (rules.exhaustedResult === 'Successful' ? counters.error : 0);
-  if (tries >= rules.count) return countReached(rules, tries, successful);
-  return { phase: 'Running' };
+  if (tries < rules.count) return { phase: 'Running' };
+  if (!requiresSuccesses(rules)) return { phase: 'Successful' };
+  const tooFew = `measured ${tries} times with ${successful} successes, too few`;
+  const hasCause = last.phase !== 'Successful' && Boolean(last.message);
+  return {
+    phase: rules.exhaustedResult,
+    message: hasCause ? `${describeLast(metric.name, 'did not succeed', last)}; ${tooFew}` : tooFew,
+  };
 }
 
-function countReached(rules: MetricRules, tries: number, successful: number): PhaseResult {
-  const requiresSuccesses = Number.isFinite(rules.successes) || Number.isFinite(rules.consecutiveSuccesses);
-  if (rules.mode !== 'counted' || !requiresSuccesses) return { phase: 'Successful' };
-  return { phase: rules.exhaustedResult, message: `measured ${tries} times with ${successful} successes, too few` };
-}
+const requiresSuccesses = ({ mode, successes, consecutiveSuccesses }: MetricRules): boolean =>
+  mode === 'counted' && (Number.isFinite(successes) || Number.isFinite(consecutiveSuccesses));
 
-function terminalResult(phase: HookPhase, summary: string, { message }: FinishedMeasurement): PhaseResult {
-  return { phase, message: message === undefined || message === '' ? summary : `${summary}: ${message}` };
-}
-
-function formatTimes(count: number, summary: string): string {
-  return count === 1 ? summary : `${summary} ${count} times`;
+function describeLast(name: string, verb: string, { message = '' }: FinishedMeasurement): string {
+  if (message === '') return verb;
+  return startsWithMetric(name, message) ? message : `${verb}: ${message}`;
 }

@@ -270,3 +270,20 @@ describe('planMeasurements', () => {
     expect(plan(run, measurements, second)).toEqual(want);
   });
 });
+
+describe('the message of a run starts with the missed condition', () => {
+  const at = new Date(0).toISOString();
+  const measurement = { phase: 'Failed', message: 'players is 12, must be 0', startedAt: at, finishedAt: at } as const;
+
+  it.each([
+    [{ count: 3, failureLimit: 1 }, 0, '2 failed measurements'],
+    [{ count: 2, successfulLimit: 1 }, 0, 'measured 2 times with 0 successes, too few'],
+    [{ successfulLimit: 1 }, 0, 'measured 2 times so far'],
+    [{ successfulLimit: 1 }, 60_000, 'not finished within activeDeadlineSeconds 60'],
+  ])('%j after %i ms', (limits, nowMs, rest) => {
+    const players = { name: 'players', interval: '1s', provider: { web: { url: 'http://game/' } }, ...limits };
+    const twice = addMeasurement(addMeasurement(beginRun(undefined, 0), players, measurement), players, measurement);
+    const { message } = settleRun({ metrics: [players], activeDeadlineSeconds: 60 }, twice, nowMs);
+    expect(message).toBe(`players is 12, must be 0; ${rest}`);
+  });
+});

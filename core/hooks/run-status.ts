@@ -3,6 +3,7 @@
 import type { HookRunSpec, HookRunStatus, Measurement, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { truncateText } from '../util/truncate.ts';
+import { startsWithMetric } from './condition-text.ts';
 import { DEFAULT_KEPT_MEASUREMENTS } from './kept-measurements.ts';
 import {
   applyMeasurement,
@@ -156,7 +157,11 @@ function stopMetric(status: HookRunStatus, name: string, stop: Stop): HookRunSta
   const hasBegun =
     result !== undefined && (countMeasurements(result) > 0 || findRunningMeasurement(result) !== undefined);
   if (!hasBegun) return replaceResult(status, { name, phase: stop.whenUnstarted, message });
-  return replaceResult(status, { ...result, phase: stop.phase, message, measurements: finishedMeasurements(result) });
+  const measurements = finishedMeasurements(result);
+  // At the deadline, the last measurement says what the metric was still waiting for.
+  const last = (stop.phase === 'Error' && measurements.at(-1)?.message) || '';
+  const cause = startsWithMetric(name, last) ? `${last}; ${message}` : `${message}${last && `: ${last}`}`;
+  return replaceResult(status, { ...result, phase: stop.phase, message: cause, measurements });
 }
 
 function replaceResult(status: HookRunStatus, result: MetricResult): HookRunStatus {
@@ -172,13 +177,16 @@ function runMessage(spec: HookRunSpec, status: HookRunStatus): string | undefine
   const primary = findPrimaryResult(spec, status);
   if (primary === undefined) return undefined;
   if (primary.phase === 'Successful') return '';
-  return `metric ${primary.name} ${primary.message ?? describeProgress(primary)}`;
+  const message = primary.message ?? describeProgress(primary);
+  return startsWithMetric(primary.name, message) ? message : `metric ${primary.name} ${message}`;
 }
 
-function describeProgress({ measurements = [], ...result }: MetricResult): string {
-  const last = measurements.at(-1);
-  const detail = last?.message ? `: ${last.message}` : '';
-  return `was measured ${countMeasurements(result as MetricResult)} times, last ${last?.phase ?? 'unknown'}${detail}`;
+function describeProgress(result: MetricResult): string {
+  const { phase = 'unknown', message = '' } = result.measurements?.at(-1) ?? {};
+  const count = countMeasurements(result);
+  const measured = count === 1 ? 'measured once' : `measured ${count} times`;
+  if (startsWithMetric(result.name, message)) return `${message}; ${measured} so far`;
+  return `was ${measured}, last ${phase}${message === '' ? '' : `: ${message}`}`;
 }
 
 function toTimestamp(ms: number): string {

@@ -133,7 +133,7 @@ describe('failures', () => {
     const stages = [stageOf('a'), stageOf('b', { hook, onFailure: 'abort' }), stageOf('c')];
     const release = new ReleaseScenario(stages, ['a-1', 'b-1', 'b-2', 'c-1']).settle().finishAll().finishHook('Failed');
     expect([release.named('Failed'), release.named('Waiting')]).toEqual([['b-1', 'b-2'], ['c-1']]);
-    expect(release.message).toMatch(/aborted in stage b.*is Failed: value 3/);
+    expect(release.message).toMatch(/aborted in stage b.*failed: value 3 \(HookRun \S+ is Failed\)/);
     expect(release.events.filter((reason) => /Fail|Abort/.test(reason))).toEqual(['ReleaseAborted']);
   });
 

@@ -59,7 +59,7 @@ export function recordHookResult(draft: Draft, stage: StageDraft): void {
     return;
   }
   const failure = describeHookFailure(status.hookRun, phase, message);
-  if (failure !== undefined) status.hookFailure ??= formatStatusMessage(`HookRun ${failure}`).replace(/\.$/, '');
+  if (failure !== undefined) status.hookFailure ??= formatStatusMessage(failure).replace(/\.$/, '');
 }
 
 /** The name is stored before the HookRun is created. One that is deleted before it has a result runs again. */

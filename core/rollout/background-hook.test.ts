@@ -65,7 +65,9 @@ describe('a failure', () => {
     const rollout = start({ onFailure: 'abort' });
     prepare(rollout);
     expect(fail(rollout).allowance).toEqual({ revision: 'lobby-old', partition: 0, paused: false });
-    expect(rollout.state.view.abortedBecause).toBe('background hook errors failed: background-1 is Failed: value 3');
+    expect(rollout.state.view.abortedBecause).toBe(
+      'background hook errors failed: value 3 (HookRun background-1 is Failed)',
+    );
   });
 
   test.each(STATES)('pauses during %s, and nothing but a command ends that', (_name, prepare) => {
@@ -79,7 +81,7 @@ describe('a failure', () => {
       stepIndex,
       pause: { reason: 'PausedByStepBasedHook' },
       message: expect.stringContaining(
-        'background hook errors failed: background-1 is Failed: value 3; run the hook again',
+        'background hook errors failed: value 3 (HookRun background-1 is Failed); run the hook again',
       ),
     });
   });

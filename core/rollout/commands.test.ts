@@ -79,7 +79,8 @@ const TABLE: [string, () => RolloutScenario, Record<RolloutCommand, string>][] =
     'after a failed hook',
     afterFailedHook,
     {
-      pause: 'rejected: Already paused. Step 4 is paused since 2026-01-01T00:01:02Z because run-4-1 is Failed: value 3',
+      pause:
+        'rejected: Already paused. Step 4 is paused since 2026-01-01T00:01:02Z because value 3 (HookRun run-4-1 is Failed)',
       resume: '5 partition',
       skip: '5 partition',
       retry: '4 hook',

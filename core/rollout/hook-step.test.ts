@@ -14,25 +14,31 @@ const request = { stepIndex: 0, attempt: 1 };
 const run: HookRunResponse = { hookRun: 'run-0-1' };
 
 describe('a hook step', () => {
-  test.each(['Failed', 'Error', 'Inconclusive', 'Terminated', 'Gone'])('%s pauses with the reason', (phase) => {
+  test.each(['Failed', 'Error', 'Inconclusive', 'Terminated'])('%s pauses with the reason', (phase) => {
     const rollout = new RolloutScenario(STEPS).finishHook(phase, 'value 3');
     expect(rollout.state.view).toMatchObject({ phase: 'Paused', pause: { reason: 'PausedByStepBasedHook' } });
-    expect(rollout.state.view.message).toContain(`because run-0-1 is ${phase}: value 3`);
+    expect(rollout.state.view.message).toContain(`because value 3 (HookRun run-0-1 is ${phase})`);
+  });
+
+  test('pauses if the HookRun is deleted', () => {
+    const { view } = new RolloutScenario(STEPS).finishHook('Gone').state;
+    expect(view).toMatchObject({ phase: 'Paused', pause: { reason: 'PausedByStepBasedHook' } });
+    expect(view.summary).toBe('Step 0 is paused because HookRun run-0-1 was deleted before it finished');
   });
 
   test('drops the final period of the HookRun message in the pause message', () => {
     const rollout = new RolloutScenario(STEPS).finishHook('Failed', 'Value 3.');
-    expect(rollout.state.view.message).toContain('because run-0-1 is Failed: Value 3; run');
+    expect(rollout.state.view.message).toContain('because Value 3 (HookRun run-0-1 is Failed); run');
   });
 
-  test.each(['Failed', 'Error', 'Gone'])('%s aborts with the reason if onFailure is abort', (phase) => {
+  test.each(['Failed', 'Error'])('%s aborts with the reason if onFailure is abort', (phase) => {
     const rollout = new RolloutScenario([{ hook: { templateName: 'check' }, onFailure: 'abort' }, { partition: 1 }]);
     rollout.finishHook(phase, 'value 3');
     expect(rollout.allowance).toEqual({ revision: 'lobby-old', partition: 0, paused: false });
     expect(rollout.state.view).toMatchObject({
       phase: 'Aborted',
-      abortedBecause: `run-0-1 is ${phase}: value 3 at step 0`,
-      message: expect.stringMatching(/^Aborted because run-0-1 is .*: pods are returning to lobby-old/),
+      abortedBecause: `value 3 (HookRun run-0-1 is ${phase}) at step 0`,
+      message: expect.stringMatching(/^Aborted because value 3 .*: pods are returning to lobby-old/),
     });
     expect(rollout.state.log.at(-1)).toMatchObject({ what: 'back to lobby-old', by: 'onFailure: abort' });
     expect(rollout.send('retry')).toContain('Started again at step 0');

@@ -1,4 +1,5 @@
 /** Tracks the hook of a canary step, with one HookRun per attempt. Mutates the state. */
+import { truncateText } from '../util/truncate.ts';
 import { ALL_OLD, resetReached } from './allowance.ts';
 import type { RolloutState, StepHook } from './state.ts';
 import { closeEntry, openEntry } from './step-log.ts';
@@ -12,6 +13,9 @@ const FAILED_PHASES: ReadonlySet<string> = new Set([
   'Skipped',
   'Gone',
 ]);
+
+/** Leaves room for the HookRun's name in a stored message. */
+const MAX_CAUSE_LENGTH = 380;
 
 /** Name of a hook attempt in the step log. */
 export function hookEntry(state: RolloutState, attempt: number): string {
@@ -58,11 +62,13 @@ export function recordHookResult(state: RolloutState, phase: string, message: st
   if (failure !== undefined) failHook(state, failure, nowMs);
 }
 
-/** Undefined unless the phase is a failure. */
+/** Starts with the cause, which the long name of a HookRun would push out of sight. Undefined unless the phase is a failure. */
 export function describeHookFailure(hookRun: string | undefined, phase: string, message?: string): string | undefined {
   if (!FAILED_PHASES.has(phase)) return undefined;
-  const run = hookRun ?? 'the HookRun';
-  return message ? `${run} is ${phase}: ${message}` : `${run} is ${phase}`;
+  const run = hookRun === undefined ? 'the HookRun' : `HookRun ${hookRun}`;
+  if (phase === 'Gone') return `${run} was deleted before it finished`;
+  if (!message) return `${run} is ${phase}`;
+  return `${truncateText(message.replace(/\.$/, ''), MAX_CAUSE_LENGTH)} (${run} is ${phase})`;
 }
 
 /** The HookRun could not be created or did not succeed. */

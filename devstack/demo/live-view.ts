@@ -74,5 +74,4 @@ function formatRolloutState(rollout: RolloutOverview['rollout']): string {
 }
 
 /** Drops the resume instructions from a pause message, because the demo prints its own. */
-const formatCurrentStep = ({ view }: RolloutReport): string =>
-  `step ${view.stepIndex} of ${view.stepCount} | ${view.message.split(';')[0]}`;
+const formatCurrentStep = ({ view }: RolloutReport): string => `step ${view.stepIndex} | ${view.message.split(';')[0]}`;

@@ -58,14 +58,14 @@ describe('TLS', () => {
   it('rejects an unknown CA even after another metric trusted it for the same host', async () => {
     expect(await measure(goodPort, { ca: authority.cert })).toEqual({ value: 'fine' });
     const problem = await catchProviderError(measure(goodPort));
-    expect(problem).toContain(`provider.web.url: GET https://127.0.0.1:${goodPort}/: the certificate is not trusted (`);
+    expect(problem).toMatch(/^the certificate is not trusted \(\w+\) \(provider\.web\.url: GET https:/);
   });
 
   it('describes certificate errors', async () => {
     const tls = { ca: authority.cert };
-    expect(await catchProviderError(measure(expiredPort, tls))).toMatch(/the certificate has expired$/);
+    expect(await catchProviderError(measure(expiredPort, tls))).toMatch(/^the certificate has expired /);
     expect(await measure(expiredPort, { insecureSkipVerify: true })).toEqual({ value: 'fine' });
-    expect(await catchProviderError(measure(goodPort, tls, '127.0.0.2'))).toMatch(/the connection is refused$/);
+    expect(await catchProviderError(measure(goodPort, tls, '127.0.0.2'))).toMatch(/^the connection is refused /);
   });
 
   it.each<[ProviderTls, string]>([
@@ -94,7 +94,7 @@ describe('addresses', () => {
     const strict = new ProviderFixture({ deny: ['127.0.0.0/8', '::1'], allow: [] });
     const problem = await catchProviderError(measureWeb({ url: `https://localhost:${goodPort}/` }, strict.context()));
     expect(problem).toMatch(
-      /the host resolves to (127\.0\.0\.1|::1), which hooks may not access \(--hook-deny, --hook-allow\)$/,
+      /the host resolves to (127\.0\.0\.1|::1), which hooks may not access \(--hook-deny, --hook-allow\) \(provider/,
     );
     await strict.close();
   });
@@ -106,7 +106,7 @@ describe('addresses', () => {
     const agents = new HookAgents({ lookUp: () => Promise.reject(Object.assign(new Error(code), { code })) });
     const { ports, ...context } = fixture.context();
     const measuring = measureWeb({ url: 'http://game.example/' }, { ...context, ports: { ...ports, agents } });
-    expect(await catchProviderError(measuring)).toBe(`provider.web.url: GET http://game.example/: ${message}`);
+    expect(await catchProviderError(measuring)).toBe(`${message} (provider.web.url: GET http://game.example/)`);
     await agents.close();
   });
 
@@ -116,7 +116,7 @@ describe('addresses', () => {
     const url = `https://game.example:${goodPort}/`;
     const measuring = measureWeb({ url, tls: { ca: authority.cert } }, { ...context, ports: { ...ports, agents } });
     expect(await catchProviderError(measuring)).toBe(
-      `provider.web.url: GET ${url}: the certificate is for another host`,
+      `the certificate is for another host (provider.web.url: GET ${url})`,
     );
     await agents.close();
   });
@@ -200,7 +200,7 @@ describe('connections', () => {
     requestCount = 0;
     const problem = await catchProviderError(measureWeb({ url, method: 'POST' }, fixture.context()));
     expect([problem, requestCount]).toEqual([
-      `provider.web.url: POST ${url}: the connection was closed before the response was complete`,
+      `the connection was closed before the response was complete (provider.web.url: POST ${url})`,
       1,
     ]);
   });

@@ -47,9 +47,16 @@ export async function sendProviderRequest(
   }
 }
 
+/** The reason comes before the URL, so that a table that cuts the message keeps it. */
+class RequestError extends ProviderError {
+  override describe(): string {
+    return this.message;
+  }
+}
+
 /** The message includes the method, host and path, but never the query string or credentials. */
 export function buildRequestError(field: string, { method, url }: HookHttpRequest, reason: string): ProviderError {
-  return new ProviderError(field, `${method} ${url.origin}${url.pathname}: ${reason}`);
+  return new RequestError(field, `${reason} (${field}: ${method} ${url.origin}${url.pathname})`);
 }
 
 /** @throws ProviderError */

@@ -63,7 +63,7 @@ describe('requests', () => {
     await measure({ address: `${origin}/tenant//?x=1#y` });
     expect(lastRequest.url).toBe('/tenant/api/v1/query?x=1');
     const many = `http://127.0.0.1:1${'/'.repeat(500_000)}x`;
-    expect(await catchProviderError(measure({ address: '{{ args.many }}' }, { many }))).toContain('/x/api/v1/query: ');
+    expect(await catchProviderError(measure({ address: '{{ args.many }}' }, { many }))).toContain('/x/api/v1/query)');
   });
 
   const headers = [
@@ -84,12 +84,12 @@ describe('requests', () => {
     expect(lastRequest.url).toBe(`/refuses-post-${status}/api/v1/query?org=7&query=a%26b&timeout=30s`);
     expect(lastRequest.headers['x-scope-orgid']).toBe('games');
     nextResponse = { status, text: '' };
-    expect(await catchProviderError(measure({ address }))).toMatch(new RegExp(`: GET [^?]*: HTTP status ${status}$`));
+    expect(await catchProviderError(measure({ address }))).toMatch(new RegExp(`^HTTP status ${status} .*: GET [^?]*$`));
   });
 
   it('does not repeat the query after another status', async () => {
     const problem = await catchProviderError(measure({ address: `${origin}/refuses-post-403` }));
-    expect(problem).toMatch(/: POST .*: HTTP status 403$/);
+    expect(problem).toMatch(/^HTTP status 403 .*: POST /);
   });
 
   it('a bearer token and basic auth come from Secrets', async () => {
@@ -167,7 +167,7 @@ describe('error messages', () => {
     ['null', { text: 'null' }, 'the response is not from Prometheus (text/x-test)'],
     ['nothing', { text: '' }, 'the response is not from Prometheus (text/x-test)'],
     ['unauthorized', { status: 401, text: 'who are you, t0ken?' }, `${address}`],
-    ['a proxy with no upstream', { status: 503, text: 'no upstream' }, '/api/v1/query: HTTP status 503'],
+    ['a proxy with no upstream', { status: 503, text: 'no upstream' }, `HTTP status 503 (${address}`],
     ['a matrix', success('matrix', []), `${query}the query returned a matrix, only scalar and vector are supported`],
     ['a string', success('string', [1, 'x']), 'returned a string, only'],
     ['no data', { text: '{"status":"success"}' }, 'returned nothing, only'],

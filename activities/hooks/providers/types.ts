@@ -33,6 +33,11 @@ export class ProviderError extends Error {
     super(message);
     this.field = field;
   }
+
+  /** The message of the measurement. */
+  describe(): string {
+    return `${this.field}: ${this.message}`;
+  }
 }
 
 export interface MeasuredRun {

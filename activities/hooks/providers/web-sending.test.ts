@@ -90,12 +90,12 @@ describe('requests', () => {
 
   it('rejects a Secret that is not a valid header value without revealing it', async () => {
     const problem = await catchProviderError(measure({ headers: header('game', 'broken') }));
-    expect(problem).toBe(`provider.web.url: GET ${origin}/: a header cannot be sent`);
+    expect(problem).toBe(`a header cannot be sent (provider.web.url: GET ${origin}/)`);
   });
 
   it('redacts a Secret echoed in the content type before truncating', async () => {
     const problem = await catchProviderError(measure({ url: `${origin}/echo`, headers: header('game', 'token') }));
-    expect(problem).toMatch(/the response is not JSON \(x{50}\*\*\*\)$/);
+    expect(problem).toMatch(/the response is not JSON \(x{50}\*\*\*\) \(provider/);
   });
 
   it('a redirect of a POST is not followed', async () => {
@@ -118,6 +118,6 @@ describe('statuses', () => {
 
   it('reports a status outside expectedStatuses as an Error, even 200', async () => {
     const problem = await catchProviderError(measure({ expectedStatuses: [202] }));
-    expect(problem).toBe(`provider.web.url: GET ${origin}/: HTTP status 200`);
+    expect(problem).toBe(`HTTP status 200 (provider.web.url: GET ${origin}/)`);
   });
 });

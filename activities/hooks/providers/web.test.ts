@@ -139,7 +139,7 @@ describe('error messages', () => {
     ['/nowhere', 'a redirect without a valid target'],
   ];
   it.each(table)('%s', async (path, message) => {
-    const want = `provider.web.url: GET ${origin}${path}: ${message}`;
+    const want = `${message} (provider.web.url: GET ${origin}${path})`;
     expect(await catchProviderError(measure({ url: `${origin}${path}` }))).toBe(want);
   });
 
@@ -149,7 +149,7 @@ describe('error messages', () => {
   });
 
   it.each(['/silent', '/endless'])('%s times out', async (path) => {
-    const want = `provider.web.url: GET ${origin}${path}: no response within 5 s`;
+    const want = `no response within 5 s (provider.web.url: GET ${origin}${path})`;
     expect(await measureUntilTimeout(`${origin}${path}`, once(server, 'request'))).toBe(want);
   });
 
@@ -158,7 +158,7 @@ describe('error messages', () => {
     await new Promise<void>((resolve) => closed.listen(0, '127.0.0.1', resolve));
     const { port } = closed.address() as AddressInfo;
     await new Promise((resolve) => closed.close(resolve));
-    const want = `provider.web.url: GET http://127.0.0.1:${port}/: the connection is refused`;
+    const want = `the connection is refused (provider.web.url: GET http://127.0.0.1:${port}/)`;
     expect(await catchProviderError(measure({ url: `http://127.0.0.1:${port}` }))).toBe(want);
   });
 
@@ -173,7 +173,7 @@ describe('error messages', () => {
   ])('a server %s', async (_title, scheme, serve) => {
     const slow = createTcpServer(serve);
     const url = `${scheme}://127.0.0.1:${await listenForTest(slow)}`;
-    const want = `provider.web.url: GET ${url}/: no response within 5 s`;
+    const want = `no response within 5 s (provider.web.url: GET ${url}/)`;
     expect(await measureUntilTimeout(url, once(slow, 'connection'))).toBe(want);
   });
 
@@ -181,14 +181,14 @@ describe('error messages', () => {
     const slow = createTcpServer(drip('HTTP/1.1 503 Busy\r\ntransfer-encoding: chunked\r\n\r\n', '1\r\n \r\n'));
     const url = `http://127.0.0.1:${await listenForTest(slow)}`;
     const problem = await measureUntilTimeout(url, once(slow, 'connection'));
-    expect(problem).toBe(`provider.web.url: GET ${url}/: HTTP status 503`);
+    expect(problem).toBe(`HTTP status 503 (provider.web.url: GET ${url}/)`);
   });
 
   it('a server that does not use HTTP', async () => {
     const odd = createTcpServer((socket) => socket.resume().end('220 mail.example ESMTP\r\n'));
     await new Promise<void>((resolve) => odd.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(odd.address() as AddressInfo).port}`;
-    expect(await catchProviderError(measure({ url }))).toBe(`provider.web.url: GET ${url}/: the response is not HTTP`);
+    expect(await catchProviderError(measure({ url }))).toBe(`the response is not HTTP (provider.web.url: GET ${url}/)`);
     await new Promise((resolve) => odd.close(resolve));
   });
 
@@ -206,7 +206,7 @@ describe('error messages', () => {
   it('a header that cannot be sent', async () => {
     const headers = [{ key: 'x y', value: 'v' }];
     expect(await catchProviderError(measure({ headers }))).toBe(
-      `provider.web.url: GET ${origin}/age: a header cannot be sent`,
+      `a header cannot be sent (provider.web.url: GET ${origin}/age)`,
     );
   });
 });

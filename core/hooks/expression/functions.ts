@@ -81,7 +81,7 @@ function numberPredicate(name: string, test: (value: number) => boolean): Langua
       : { problem: `${name} needs a number, not ${typeName(value)}, use asFloat` };
 }
 
-/** Describes a string by length only, because measured values must not reach workflow histories. */
+/** Describes a string by length only, because measured text must not reach workflow histories. */
 function describeString(text: string): string {
   if (text === '') return 'an empty string';
   return text.length === 1 ? 'a string of 1 character' : `a string of ${countCharacters(text)} characters`;

@@ -173,7 +173,7 @@ function describeRolloutPause(
   view: RolloutView,
   { reason, startedAtMs, endsAtMs }: NonNullable<RolloutView['pause']>,
 ): Required<RolloutText> {
-  const { stepIndex, stepCount, temporalNamespace } = view;
+  const { stepIndex, temporalNamespace } = view;
   const resumeHint = formatResumeOptions(workload, updateRevision, view);
   // Only the rollout knows the cause of these pauses. Its hint is replaced with full commands.
   const { summary, cause } = readViewText(view);
@@ -187,7 +187,7 @@ function describeRolloutPause(
     });
     return { ...text, hint: `run the hook again with ${retry}, or skip it with ${resumeHint}` };
   }
-  const subject = `Step ${stepIndex} of ${stepCount} is paused`;
+  const subject = `Step ${stepIndex} is paused`;
   const end = endsAtMs === undefined ? 'and waits for a user' : `until ${formatRfc3339(endsAtMs)}`;
   return {
     summary: `${subject} ${end}`,

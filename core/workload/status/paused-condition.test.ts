@@ -8,7 +8,7 @@ describe('the Paused condition', () => {
   it('lists only the applicable resume commands and the annotation value', () => {
     const message = messageOf(makeInput(ROLLOUT_DUE, { view: paused('PausedByCanaryPauseStep') }));
     expect(message).toBe(
-      'Step 1 of 6 is paused since 2026-11-30T05:59:00Z and waits for a user; resume with ' +
+      'Step 1 is paused since 2026-11-30T05:59:00Z and waits for a user; resume with ' +
         '`temporal workflow signal -w gamedeployment/games/lobby/rollout --name resume --input \'{"revision":"lobby-new","step":1}\'`, ' +
         '`holdfast resume gamedeployment/lobby -n games --revision lobby-new --step 1` or the annotation holdfast.dev/resume: lobby-new/1.',
     );

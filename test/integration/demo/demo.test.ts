@@ -83,7 +83,7 @@ afterEach(async () => {
 
 /** Pods at the new revision when the step began, as the live view showed them. */
 function newPodsAt(demo: Demo, step: number): number {
-  const line = demo.lines.find((each) => each.includes(`step ${step} of 5`)) ?? '';
+  const line = demo.lines.find((each) => each.includes(`step ${step} |`)) ?? '';
   return Number(/new (\d+)/.exec(line)?.[1]);
 }
 
@@ -155,7 +155,7 @@ if (IS_FULL) {
     await demo.waitForLine('The canary is paused');
     const command = (await demo.waitForLine('npm run -s holdfast -- resume')).trim();
     await runInShell(command);
-    await demo.waitForLine('step 3 of 5');
+    await demo.waitForLine('step 3 |');
     const manifest = /\S*hooktemplates.yaml/.exec(await demo.waitForLine('$ kubectl apply'))?.[0] ?? '';
     const dashboardUrl = await demo.waitForUrl('Dashboard: ');
     demo.interrupt();

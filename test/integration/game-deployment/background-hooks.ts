@@ -23,7 +23,9 @@ export const backgroundHooks: WorkloadScenarios = {
     const pod = (await ns.pods()).find((each) => imageOf(each) === 'game:2')!;
     rates.set(`${ns.name}/lobby`, revisionOf(pod), 0.5);
     const message = await ns.untilReason('lobby', 'Progressing', 'RolloutAborted');
-    expect(message).toMatch(/because background hook error-rate failed: .* is Failed: metric errors failed 2 times/);
+    expect(message).toMatch(
+      /because background hook error-rate failed: errors is 0\.5, must be .*; 2 failed measurements \(HookRun /,
+    );
     await ns.untilPods({ 'game:1': 2 });
   },
 };

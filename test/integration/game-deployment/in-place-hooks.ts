@@ -59,7 +59,7 @@ const WITH_POST_UPDATE_HOOK: HookOverrides = { postInplaceUpdateStrategy: hook('
 /** Waits until the post-update hook of every updated pod has failed and no update is in progress. */
 async function untilBlocked(ns: GameNamespace<GameWorkload>): Promise<GameWorkload> {
   const message = await ns.untilReason('lobby', 'Degraded', 'PostInplaceHookFailed');
-  expect(message).toMatch(/HookRun postinplace-\S+ of pod lobby-\S+ ended Failed.*send retry or skip/);
+  expect(message).toMatch(/Pod lobby-\S+: .* \(HookRun postinplace-\S+ ended Failed.*send retry or skip/);
   const blocked = await ns.until(
     'updates in progress have finished',
     'lobby',

@@ -35,7 +35,7 @@ export const preDeleteHooks: WorkloadScenarios = {
     const { setResponse } = await createLobby(ns);
     await ns.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
     const message = await ns.untilReason('lobby', 'Degraded', 'GateFailed');
-    expect(message).toMatch(/HookRun predelete-\S+ of pod lobby-\S+ ended Failed.*send retry or skip/);
+    expect(message).toMatch(/Pod lobby-\S+: .* \(HookRun predelete-\S+ ended Failed.*send retry or skip/);
     await ns.untilReason('lobby', 'Ready', 'GateFailed');
     expect(await ns.pods()).toHaveLength(3);
     const { status } = await ns.workload('lobby');

@@ -43,7 +43,7 @@ const tlsFor = ({ name }: ServerFault) =>
 const HTTP_PROVIDERS: {
   provider: string;
   build: (origin: string, fault: ServerFault) => MetricProvider;
-  errorPrefix: (origin: string) => string;
+  errorSuffix: (origin: string) => string;
 }[] = [
   {
     provider: 'web',
@@ -51,7 +51,7 @@ const HTTP_PROVIDERS: {
       const headers = [{ key: 'X-Token', valueFrom: { secretKeyRef: token } }];
       return { web: { url, headers, jsonPath: '{$.age}', ...timeoutFor(fault), ...tlsFor(fault) } };
     },
-    errorPrefix: (origin) => `provider.web.url: GET ${origin}/: `,
+    errorSuffix: (origin) => ` (provider.web.url: GET ${origin}/)`,
   },
   {
     provider: 'prometheus',
@@ -59,7 +59,7 @@ const HTTP_PROVIDERS: {
       const fields = { query: 'up', bearerTokenSecret: token, ...timeoutFor(fault) };
       return { prometheus: { address, ...fields, ...tlsFor(fault) } };
     },
-    errorPrefix: (origin) => `provider.prometheus.address: POST ${origin}/api/v1/query: `,
+    errorSuffix: (origin) => ` (provider.prometheus.address: POST ${origin}/api/v1/query)`,
   },
 ];
 
@@ -93,7 +93,7 @@ describe('a misbehaving server', () => {
       const { phase, message, metricResults } = ended.get(runNameOf(testCase))?.status ?? {};
       expect(phase).toBe('Error');
       const measurementMessage = metricResults?.[0]?.measurements?.[0]?.message ?? '';
-      expect(measurementMessage.startsWith(testCase.errorPrefix(servers.originOf(testCase.fault)))).toBe(true);
+      expect(measurementMessage.endsWith(testCase.errorSuffix(servers.originOf(testCase.fault)))).toBe(true);
       expect(measurementMessage).toContain(testCase.fault.errorText);
       expect(message).toBe(`metric m could not be measured: ${measurementMessage}`);
     },

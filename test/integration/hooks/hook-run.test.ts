@@ -60,7 +60,7 @@ describe('the result of a HookRun', () => {
     const handle = await fixture.start('fails', { metrics: [metric('/fails')] });
     expect(await handle.result()).toMatchObject({
       phase: 'Failed',
-      message: 'metric webtest failed: successCondition does not hold',
+      message: 'webtest is 12, must be above 30',
     });
     expect((await fixture.read('fails')).status?.metricResults?.[0]?.measurements?.[0]?.value).toBe('12');
     await fixture.replay(handle);
@@ -98,7 +98,7 @@ describe('user actions', () => {
       () => fixture.temporal('workflow', 'describe', '-w', handle.workflowId),
       { until: (text) => text.includes('the next is at') },
     );
-    expect(described).toContain('was measured 1 times, last Failed');
+    expect(described).toContain('webtest is 12, must be above 30; measured once so far');
     expect(await fixture.temporal('workflow', 'metadata', '-w', handle.workflowId)).toContain(
       '| webtest | Running | 1 |',
     );
@@ -181,7 +181,7 @@ describe('user actions', () => {
       'the activity is still waiting',
       () => fixture.temporal('workflow', 'describe', '-w', handle.workflowId),
       {
-        until: (text) => text.includes('was measured 1 times'),
+        until: (text) => text.includes('measured once so far'),
       },
     );
     expect(fixture.target.requestCount('/resyncs')).toBe(1);

@@ -77,15 +77,15 @@ describe('errors', () => {
     const address = `https://127.0.0.1:${cluster.stack.ports.apiserver}`;
     const tls = { insecureSkipVerify: true };
     const other = await measure('up', {}, { address, tls });
-    expect(other.message).toBe(`provider.prometheus.address: POST ${address}/api/v1/query: HTTP status 403`);
+    expect(other.message).toBe(`HTTP status 403 (provider.prometheus.address: POST ${address}/api/v1/query)`);
     const unknown = await measure('up', {}, { address });
-    expect(unknown.message).toMatch(/: the certificate is not trusted \(\w+\)$/);
+    expect(unknown.message).toMatch(/^the certificate is not trusted \(\w+\) /);
   });
 
   test('fails while Prometheus is down and recovers after it restarts', async () => {
     const server = cluster.stack.process('prometheus');
     await server.kill();
-    expect((await measure('up')).message).toMatch(/: the connection is refused$/);
+    expect((await measure('up')).message).toMatch(/^the connection is refused /);
     await server.start();
     expect((await measure('vector(1)')).phase).toBe('Successful');
   });

@@ -50,7 +50,7 @@ describe('authenticates', () => {
 });
 
 describe('returns Error without leaking Secrets', () => {
-  const errorPrefix = (address: string) => `provider.prometheus.address: POST ${address}/api/v1/query: `;
+  const errorSuffix = (address: string) => `(provider.prometheus.address: POST ${address}/api/v1/query)`;
   const measureError = async (fields: Partial<PrometheusProvider>) => {
     const measurement = await measure(fields);
     expect(measurement.phase).toBe('Error');
@@ -59,7 +59,7 @@ describe('returns Error without leaking Secrets', () => {
   };
 
   test('a wrong or missing password', async () => {
-    const want = `${errorPrefix(prometheus.address)}HTTP status 401`;
+    const want = `HTTP status 401 ${errorSuffix(prometheus.address)}`;
     expect(await measureError({ tls: ca, basicAuth: basicAuth('other') })).toBe(want);
     expect(await measureError({ tls: ca })).toBe(want);
   });
@@ -67,17 +67,17 @@ describe('returns Error without leaking Secrets', () => {
   test('a wrong token that the server echoes', async () => {
     const address = prometheus.proxyAddress;
     const message = await measureError({ address, tls: ca, bearerTokenSecret: key('wrong-token') });
-    expect(message).toBe(`${errorPrefix(address)}HTTP status 401`);
+    expect(message).toBe(`HTTP status 401 ${errorSuffix(address)}`);
   });
 
   test('an unknown CA', async () => {
     const message = await measureError({ basicAuth: basicAuth() });
-    expect(message).toMatch(/: the certificate is not trusted \(\w+\)$/);
+    expect(message).toMatch(/^the certificate is not trusted \(\w+\) /);
   });
 
   test('plain HTTP to a TLS server', async () => {
     const address = prometheus.address.replace('https', 'http');
-    expect(await measureError({ address, basicAuth: basicAuth() })).toBe(`${errorPrefix(address)}HTTP status 400`);
+    expect(await measureError({ address, basicAuth: basicAuth() })).toBe(`HTTP status 400 ${errorSuffix(address)}`);
   });
 
   test('a certificate that has expired', async () => {
@@ -85,7 +85,7 @@ describe('returns Error without leaking Secrets', () => {
     const expired = makeCertificate({ name: 'expired', issuer, notAfter: new Date(Date.now() - 60_000) });
     prometheus.useCertificate(expired);
     const message = await measureError({ tls: { ca: issuer.cert }, basicAuth: basicAuth() });
-    expect(message).toBe(`${errorPrefix(prometheus.address)}the certificate has expired`);
+    expect(message).toBe(`the certificate has expired ${errorSuffix(prometheus.address)}`);
   });
 });
 
@@ -107,7 +107,7 @@ describe('warnings and timeouts', () => {
   test('includes the warning in Failed and Inconclusive measurements', async () => {
     const failed = await measure('sum(up) or vector(1)', { successCondition: 'result[0] > 1' });
     expect(failed).toMatchObject({ phase: 'Failed', message: warning });
-    expect(failed.message).toMatch(/^successCondition does not hold; /);
+    expect(failed.message).toMatch(/^\S+ is 1, must be above 1; /);
     const empty = await measure('up');
     expect(empty).toMatchObject({ phase: 'Inconclusive', value: '[]', message: warning });
     expect(empty.message).toMatch(/^the query returned no series; /);
@@ -116,6 +116,6 @@ describe('warnings and timeouts', () => {
   test('ends a slow query with Error at its timeout', async () => {
     const measurement = await measure('sum(sum_over_time(vector(1)[30h:1ms]))', {}, { timeoutSeconds: 1 });
     expect(measurement).toMatchObject({ phase: 'Error' });
-    expect(measurement.message).toMatch(/no response within 1 s$|Prometheus rejected the query: /);
+    expect(measurement.message).toMatch(/^no response within 1 s |Prometheus rejected the query: /);
   });
 });

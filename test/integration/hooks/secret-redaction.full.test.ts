@@ -73,7 +73,7 @@ test('reveals Secret values only to the target server', async () => {
   const outputs = [run, events, described, history, fixture.workerOutput.join('')];
   // Guard against a vacuous pass: the echo must be present in redacted form.
   expect(run).toContain('***');
-  expect(history).toContain('metric failing failed 2 times');
+  expect(history).toMatch(/failing does not satisfy .*; 2 failed measurements/);
   expect([received.some((text) => text.includes(TOKEN)), received.some((text) => text.includes('Basic '))]).toEqual([
     true,
     true,

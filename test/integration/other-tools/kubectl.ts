@@ -115,7 +115,7 @@ export const kubectlScenarios: Record<string, KindScenario> = {
     await rollOutToPause(ns);
     const wide = await ns.kubectl('get', kind.resource, 'lobby', '-o', 'wide');
     expect(wide).toMatch(/PHASE +STEP +AVAILABLE +STATE +MESSAGE/);
-    expect(wide).toMatch(/ RolloutPaused +1 +3 +PausedByCanaryPauseStep +Step 1 of 3 is paused since/);
+    expect(wide).toMatch(/ RolloutPaused +1 +3 +PausedByCanaryPauseStep +Step 1 is paused since/);
     const narrow = await ns.kubectl('get', kind.resource, 'lobby');
     expect(narrow).not.toContain('STATE');
   },

@@ -41,7 +41,7 @@ describe('a canary', () => {
       async () => (await rollout.waitForStep(4, 'Progressing')).view.hookRun,
     );
     await rollout.handle.signal(finished, { hookRun: running, phase: 'Failed', message: 'error rate 7 %' });
-    expect((await rollout.waitForStep(4)).view.message).toContain('run-4-1 is Failed: error rate 7 %');
+    expect((await rollout.waitForStep(4)).view.message).toContain('error rate 7 % (HookRun run-4-1 is Failed)');
     const response = await rollout.executeUpdate('retry', { by: 'ana', step: 4 });
     expect(response).toContain('Retrying hook check of step 4, attempt 2');
     await eventually('the second HookRun is reported', async () => (await rollout.report()).view.hookRun === 'run-4-2');

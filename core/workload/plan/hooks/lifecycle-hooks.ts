@@ -226,8 +226,8 @@ export const buildMoveBase = ({ name, uid, resourceVersion }: PodView, reason: s
 
 /** Returns the first part of a hook failure message. */
 export function describeHookFailure(pod: string, hookRun: string, { phase, message }: FailedHook): string {
-  const detail = message === '' ? '' : `: ${message.replace(/\.$/, '')}`;
-  return `HookRun ${hookRun} of pod ${pod} ended ${phase}${detail}`;
+  if (message === '') return `HookRun ${hookRun} of pod ${pod} ended ${phase}`;
+  return `Pod ${pod}: ${message.replace(/\.$/, '')} (HookRun ${hookRun} ended ${phase})`;
 }
 
 /** Lists the user's options after a hook failure, with an example command. */
