@@ -4,6 +4,7 @@ import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { readVersion } from '../workers/version.ts';
 import { addAdmissionCommand } from './admission.ts';
 import { addArgoCdConfigCommand } from './argocd-config.ts';
+import { rejectForeignCommand } from './command-hints.ts';
 import { addCompletionCommand, COMPLETE_COMMAND, printCandidates } from './completion/command.ts';
 import { addVmCommand } from './compute-node/command.ts';
 import { addControllerCommand } from './controller.ts';
@@ -62,6 +63,10 @@ export async function runCommand(argv: readonly string[]): Promise<void> {
   const command = program.commands.find((each) => each.name() === argv[2]);
   if (command?.options.some(({ long }) => long === '--version')) program.enablePositionalOptions();
   try {
+    rejectForeignCommand(
+      argv.slice(2),
+      program.commands.map((each) => each.name()),
+    );
     // An unfinished command line must not be parsed, or its flags would take effect.
     if (argv[2] === COMPLETE_COMMAND) await printCandidates(program, argv.slice(3));
     else await program.parseAsync(argv);

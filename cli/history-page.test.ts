@@ -7,23 +7,37 @@ const NOW = Date.parse('2030-01-01T01:00:00Z');
 
 test('lists revisions with pod counts, rollout outcomes and the users who sent commands', () => {
   expect(renderHistory(aHistory(), NOW).text).toBe(
-    `REVISION   NAME      AGE   PODS   READY   ROLE             OUTCOME     BY
-1          lobby-a   60m   0      0
-2          lobby-b   60m   0      0                        Completed   ana, ben
-3          lobby-c   60m   3      3       stable, update`,
+    `REVISION   NAME      AGE   PODS   READY   ROLE             OUTCOME     BY         IMAGES
+1          lobby-a   60m   0      0                                               game:1
+2          lobby-b   60m   0      0                        Completed   ana, ben   game:2
+3          lobby-c   60m   3      3       stable, update                          game:3`,
   );
 });
 
 test('takes the state of a rollout in progress from the status', () => {
   const [, first, second] = renderHistory(aMidRolloutHistory(), NOW).text.split('\n');
-  expect(first).toMatch(/^1 +lobby-a +60m +2 +2 +stable$/);
-  expect(second).toMatch(/^2 +lobby-b +60m +1 +1 +update +Paused at step 1 of 2$/);
+  expect(first).toMatch(/^1 +lobby-a +60m +2 +2 +stable +game:1$/);
+  expect(second).toMatch(/^2 +lobby-b +60m +1 +1 +update +Paused at step 1.* game:2$/);
 });
 
 test('has no BY column for a Deployment', () => {
   const history = aHistory();
   const { text } = renderHistory({ ...history, workload: { ...history.workload, kind: 'Deployment' } }, NOW);
-  expect(text).toMatch(/ OUTCOME\n1 .*\n2 .* Completed\n/);
+  expect(text).toMatch(/ OUTCOME +IMAGES\n1 .*\n2 .* Completed +game:2\n/);
+});
+
+test('marks a repeated change cause, and moves causes below their rows in a narrow terminal', () => {
+  const history = aHistory();
+  const entries = history.entries.map((entry) => (entry.number === 1 ? entry : { ...entry, changeCause: 'new map' }));
+  const { text, data } = renderHistory({ ...history, entries }, NOW, [], 90);
+  expect(text).toMatch(
+    /game:1\n2 .* game:2\n {4}change-cause: new map\n3 .* game:3\n {4}change-cause: \(same as lobby-b\) new map$/,
+  );
+  expect(data).toMatchObject([
+    { images: ['game:1'], changeCause: null },
+    { changeCause: 'new map' },
+    { changeCause: 'new map' },
+  ]);
 });
 
 test('includes the step log in structured output', () => {

@@ -3,28 +3,33 @@
 import type { AppliedCommand } from '../client/commands/applied.ts';
 import { diffLines } from '../client/revisions/diff.ts';
 import { formatHistoryEntry, getRevisionRoles, type History } from '../client/revisions/history.ts';
+import { summarizeRevision } from '../client/revisions/summary.ts';
 import { formatWorkloadName, type HistoryEntry } from '../client/workload/view.ts';
 import { toYaml } from '../client/yaml.ts';
 import type { RolloutResult } from '../core/rollout/types.ts';
 import { renderAppliedCommands } from './applied-commands.ts';
 import { formatRolloutColumn } from './lists.ts';
 import type { CliOutput } from './output.ts';
+import { getSummaryHeadings, SUMMARY_OVERFLOW, toSummaryCells } from './revision-columns.ts';
 import { formatTable, formatTimeSince } from './table.ts';
 
 /** Renders one row per revision, newest last, like `kubectl rollout history`. */
-export function renderHistory(history: History, nowMs: number, commands: readonly AppliedCommand[] = []): CliOutput {
+export function renderHistory(
+  history: History,
+  nowMs: number,
+  commands: readonly AppliedCommand[] = [],
+  width = Number.POSITIVE_INFINITY,
+): CliOutput {
   const { workload, entries } = history;
-  const rows = entries.map((entry) => [
-    ...[
-      String(entry.number),
-      entry.name,
-      formatTimeSince(entry.createdAt, nowMs),
-      String(entry.pods),
-      String(entry.ready),
-    ],
-    ...[getRevisionRoles(history, entry).join(', '), ...getOutcomeCells(history, entry)],
-  ]);
   // A ReplicaSet does not store who sent commands.
+  const outcomeHeadings = workload.kind === 'Deployment' ? ['OUTCOME'] : ['OUTCOME', 'BY'];
+  const summaries = entries.map((entry) => summarizeRevision(entries, entry));
+  const rows = entries.map((entry, index) => [
+    ...[String(entry.number), entry.name, formatTimeSince(entry.createdAt, nowMs)],
+    ...[String(entry.pods), String(entry.ready), getRevisionRoles(history, entry).join(', ')],
+    ...getOutcomeCells(history, entry).slice(0, outcomeHeadings.length),
+    ...toSummaryCells(summaries[index] ?? {}),
+  ]);
   const head = [
     'REVISION',
     'NAME',
@@ -32,11 +37,11 @@ export function renderHistory(history: History, nowMs: number, commands: readonl
     'PODS',
     'READY',
     'ROLE',
-    'OUTCOME',
-    ...(workload.kind === 'Deployment' ? [] : ['BY']),
+    ...outcomeHeadings,
+    ...getSummaryHeadings(summaries),
   ];
-  const cells = rows.map((row) => row.slice(0, head.length));
-  const text = rows.length === 0 ? `${formatWorkloadName(workload)} has no revision yet.` : formatTable(head, cells);
+  const table = formatTable(head, rows, { width, overflow: SUMMARY_OVERFLOW });
+  const text = rows.length === 0 ? `${formatWorkloadName(workload)} has no revision yet.` : table;
   const data = entries.map((entry) => ({
     ...toOutputData(history, entry),
     commands: commands.filter(({ revision }) => revision === entry.name),
@@ -60,9 +65,10 @@ const diffToSpec = ({ template }: HistoryEntry, { workload }: History): string =
   diffLines(toYaml(template), toYaml(workload.spec.template));
 
 function toOutputData(history: History, entry: HistoryEntry): object {
-  const { name, number, createdAt, pods, ready, outcome = null, result = null } = entry;
+  const { name, number, createdAt, pods, ready, outcome = null, result = null, changeCause = null } = entry;
+  const { images } = summarizeRevision(history.entries, entry);
   const roles = getRevisionRoles(history, entry);
-  return { revision: number, name, createdAt, pods, ready, roles, outcome, rollout: result };
+  return { revision: number, name, createdAt, pods, ready, roles, outcome, rollout: result, images, changeCause };
 }
 
 /**

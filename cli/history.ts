@@ -21,13 +21,14 @@ interface HistoryFlags extends NamespaceFlags, OutputFlags {
 
 const EXAMPLES = `
 Examples:
-  holdfast history gd/lobby                      list revisions with pod counts, outcomes and users
-  holdfast history deploy/web                    list ReplicaSets with pod counts and outcomes
+  holdfast history gd/lobby                      list revisions with pod counts, outcomes, images and causes
+  holdfast history deploy/web                    list the ReplicaSets of a Deployment in the same way
   holdfast history gsts/arena --revision 2       show the template of revision 2
   holdfast history gd/lobby --revision 2 --diff  compare revision 2 with spec.template
   holdfast history gd/lobby -o json              print JSON, including the step log of each rollout
   holdfast history release/shards                list the versions of a Release, and its log
 
+CHANGE-CAUSE is the workload's annotation kubernetes.io/change-cause. Set it with each edit of the template, or just after.
 The names under VERIFIED USER are those of Commands. BY repeats the step log, whose names anyone with access to Temporal can choose.
 A Deployment stores no step log, and no outcome of a rollout that Holdfast did not run.
 In the log of a Release, VERIFIED is yes if a Command proves the name, and unknown if that Command is no longer kept.`;
@@ -59,7 +60,7 @@ function readRevisions(target: Omit<WorkloadKey, 'namespace'>, flags: HistoryFla
   return withCluster(flags, async (client, namespace) => {
     const found = await readHistory(client, { ...target, namespace });
     return revision === undefined
-      ? renderHistory(found, Date.now(), await listAppliedCommands(client, found.workload))
+      ? renderHistory(found, Date.now(), await listAppliedCommands(client, found.workload), listWidth())
       : renderRevision(found, findEntry(found, revision), diff);
   });
 }

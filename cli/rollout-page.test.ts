@@ -70,6 +70,16 @@ r2         2      2       update
 To resume:
   holdfast resume gamedeployment/lobby -n games --revision r2 --step 1`;
 
+test('names the images and the cause of each revision, including an update that has no pods yet', () => {
+  const revisions = [{ name: 'r1', pods: 5, ready: 5, images: ['game:1', 'proxy:7'] }];
+  const revisionWithoutPods = { name: 'r2', pods: 0, ready: 0, images: ['game:2'], changeCause: 'new map' };
+  expect(renderRollout({ ...overview({ from: 'nothing' }), revisions, revisionWithoutPods }, NOW)).toContain(
+    `REVISION   PODS   READY   ROLE     IMAGES            CHANGE-CAUSE
+r1         5      5       stable   game:1, proxy:7
+r2         0      0       update   game:2            new map`,
+  );
+});
+
 test('shows the steps, pods, wait reason and resume commands of a paused rollout', () => {
   const rollout = { from: 'run', report, startedAt: '2030-01-01T00:05:00Z' } as const;
   expect(renderRollout(overview(rollout), NOW)).toBe(PAUSED);

@@ -18,6 +18,7 @@ import type { Condition } from '../crds/kubernetes.ts';
 import type { RolloutReport } from '../workflows/rollout/query.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from './applied-commands.ts';
 import { formatUpdatedReplicas } from './lists.ts';
+import { getSummaryHeadings, SUMMARY_OVERFLOW, toSummaryCells } from './revision-columns.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
 import { formatTable, formatTimeSince } from './table.ts';
 import { formatProgressBar, wrapText } from './terminal.ts';
@@ -188,7 +189,7 @@ function renderStepLog(log: StepLogEntry[], nowMs: number, width: number): strin
 }
 
 function renderRevisions(overview: RolloutOverview, width: number): string {
-  const { workload, revisions } = overview;
+  const { workload, revisions, revisionWithoutPods } = overview;
   if (revisions.length === 0) return 'No pods.';
   const target = getRolloutTarget(overview);
   const role = ({ name }: RevisionCount): string => {
@@ -197,8 +198,16 @@ function renderRevisions(overview: RolloutOverview, width: number): string {
   };
   const { pods: updated = 0, ready: updatedReady = 0 } = revisions.find(({ name }) => name === target) ?? {};
   const bar = formatProgressBar({ desired: workload.spec.replicas ?? 1, updated, updatedReady });
-  const rows = revisions.map((count) => [count.name, String(count.pods), String(count.ready), role(count)]);
-  return `${bar}\n${formatTable(['REVISION', 'PODS', 'READY', 'ROLE'], rows, { width, overflow: ['ROLE'] })}`;
+  const listed = revisionWithoutPods === undefined ? revisions : [...revisions, revisionWithoutPods];
+  const rows = listed.map((each) => [
+    each.name,
+    String(each.pods),
+    String(each.ready),
+    role(each),
+    ...toSummaryCells(each),
+  ]);
+  const headings = ['REVISION', 'PODS', 'READY', 'ROLE', ...getSummaryHeadings(listed)];
+  return `${bar}\n${formatTable(headings, rows, { width, overflow: [...SUMMARY_OVERFLOW, 'ROLE'] })}`;
 }
 
 /** Renders a workload's conditions for `holdfast get`. A message is printed only if it adds something to the page. */

@@ -16,6 +16,7 @@ import type { JsonPatchOperation } from '../../kubernetes/patches.ts';
 import { COMMAND_TARGETS } from '../../kubernetes/resource-types.ts';
 import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
 import { OperationError } from '../errors.ts';
+import { removeChangeCause } from '../revisions/change-cause.ts';
 import { releaseFields } from '../workload/release-fields.ts';
 import { readMemberHistories } from './member-histories.ts';
 import { readRelease } from './read.ts';
@@ -155,6 +156,7 @@ async function write({ client, object, ...edit }: Edit, dryRun: boolean): Promis
     { op: 'replace', path: '/metadata/resourceVersion', value: resourceVersion },
     { op: 'add', path: '/metadata/annotations', value: { ...annotations, ...edit.annotations } },
     ...edit.operations,
+    ...(edit.operations.length > 0 ? removeChangeCause(before) : []),
   ];
   const after = await client.patch(type, object.metadata, { kind: 'json', operations }, { dryRun });
   return dryRun ? [] : await releaseFields(client, type, { before, after });

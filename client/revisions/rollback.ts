@@ -10,6 +10,7 @@ import type { Patch } from '../../kubernetes/patches.ts';
 import { adapterOf, readWorkload } from '../workload/adapters.ts';
 import { releaseFields } from '../workload/release-fields.ts';
 import { formatWorkloadName, type HistoryEntry, type WorkloadKey } from '../workload/view.ts';
+import { removeChangeCause } from './change-cause.ts';
 import { type History, readHistory } from './history.ts';
 import { chooseRollbackTarget, describeRollback, warnAboutTarget } from './rollback-choice.ts';
 
@@ -59,6 +60,7 @@ async function patchTemplate(
       { op: 'test', path: '/metadata/uid', value: uid },
       { op: 'test', path: '/metadata/generation', value: generation },
       { op: 'replace', path: '/spec/template', value: template },
+      ...removeChangeCause(workload),
     ],
   };
   try {

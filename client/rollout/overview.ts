@@ -5,14 +5,16 @@ import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
 import { ROLLOUT_SUMMARY_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
 import { controllerRevisions } from '../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../workflows/ids.ts';
 import type { RolloutReport } from '../../workflows/rollout/query.ts';
 import { type AppliedCommand, listAppliedCommands } from '../commands/applied.ts';
 import { findOtherCluster } from '../commands/other-cluster.ts';
 import type { TemporalOrError } from '../connections.ts';
+import { type RevisionSummary, summarizeRevision } from '../revisions/summary.ts';
 import { readWorkload } from '../workload/adapters.ts';
-import type { RevisionCount, WorkloadKey, WorkloadView } from '../workload/view.ts';
+import type { HistoryEntry, RevisionCount, WorkloadKey, WorkloadView } from '../workload/view.ts';
 
 /** The rollout state, tagged with its source. Printed as is by `holdfast get -o json`, so the names must not change. */
 export type RolloutLookup =
@@ -22,10 +24,16 @@ export type RolloutLookup =
   | { from: 'status'; why: string }
   | { from: 'nothing' };
 
+/** The summary is absent if the revision was deleted, or the user may not list revisions. */
+export type DescribedRevision = RevisionCount & Partial<RevisionSummary>;
+
 export interface RolloutOverview {
   workload: WorkloadView;
   deprecation?: string;
-  revisions: RevisionCount[];
+  /** Omits revisions without pods. */
+  revisions: DescribedRevision[];
+  /** The revision that the rollout leads to, while it has no pods. */
+  revisionWithoutPods?: DescribedRevision;
   rollout: RolloutLookup;
   commands?: AppliedCommand[];
   /** Absent if the namespace is `default` or unknown. */
@@ -44,16 +52,28 @@ export async function readRolloutOverview(
   temporal: TemporalOrError,
   key: WorkloadKey,
 ): Promise<RolloutOverview> {
-  const { workload, deprecation, countPods } = await readWorkload(client, key);
-  const [revisions, commands, rollout] = await Promise.all([
+  const { workload, deprecation, countPods, listRevisions } = await readWorkload(client, key);
+  const [counts, entries, commands, rollout] = await Promise.all([
     countPods(),
+    listRevisions().catch((error: unknown): HistoryEntry[] => {
+      if (isApiError(error, 'forbidden')) return [];
+      throw error;
+    }),
     listAppliedCommands(client, workload),
     typeof temporal === 'string'
       ? readWithoutTemporal(client, workload, temporal)
       : readRollout(temporal, client, workload),
   ]);
   const temporalNamespace = typeof temporal === 'string' ? undefined : temporal.options.namespace;
-  return { workload, deprecation, revisions, rollout, commands, temporalNamespace };
+  const describe = (count: RevisionCount): DescribedRevision => {
+    const entry = entries.find(({ name }) => name === count.name);
+    return { ...count, ...(entry && summarizeRevision(entries, entry)) };
+  };
+  const name = getRolloutTarget({ workload, rollout });
+  const lacksPods = name !== '' && !counts.some((count) => count.name === name);
+  const revisionWithoutPods = lacksPods ? describe({ name, pods: 0, ready: 0 }) : undefined;
+  const revisions = counts.map(describe);
+  return { workload, deprecation, revisions, revisionWithoutPods, rollout, commands, temporalNamespace };
 }
 
 /** Reads the latest run of the rollout workflow: its state if it is running, its result if it has completed. */

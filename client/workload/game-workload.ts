@@ -21,11 +21,13 @@ export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): Wor
     list: async (client, namespace) => (await client.list(type, { namespace })).items,
     async read(client, key) {
       const workload = restoreBarePauses(await client.get(type, key));
+      let counts: Promise<RevisionCount[]> | undefined;
+      const countOnce = (): Promise<RevisionCount[]> => (counts ??= countPods(client, workload));
       return {
         workload,
         judgeRollout: () => judgeGameWorkload(workload),
-        countPods: () => countPods(client, workload),
-        listRevisions: () => listRevisions(client, workload),
+        countPods: countOnce,
+        listRevisions: async () => toHistoryEntries(await listRevisions(client, workload), await countOnce()),
       };
     },
   };
@@ -49,12 +51,11 @@ export function countByRevision(pods: Pod[]): RevisionCount[] {
   return [...counts.values()].sort((left, right) => left.name.localeCompare(right.name));
 }
 
-async function listRevisions(client: KubernetesClient, workload: GameWorkload): Promise<HistoryEntry[]> {
+async function listRevisions(client: KubernetesClient, workload: GameWorkload): Promise<ControllerRevision[]> {
   const { namespace, uid } = workload.metadata;
   // Filter by owner, because the labels of older revisions may not match the current selector.
   const { items } = await client.list(controllerRevisions, { namespace });
-  const owned = items.filter((revision) => isControlledBy(revision, uid));
-  return toHistoryEntries(owned, await countPods(client, workload));
+  return items.filter((revision) => isControlledBy(revision, uid));
 }
 
 export function toHistoryEntries(revisions: ControllerRevision[], counts: RevisionCount[]): HistoryEntry[] {

@@ -2,9 +2,11 @@
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { RESTARTED_AT } from '../../core/pods/in-place/diff.ts';
 import { formatRfc3339, parseTimestampMs } from '../../core/util/timestamps.ts';
+import { CHANGE_CAUSE_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { type JsonPatchOperation, mergePatch, type Patch } from '../../kubernetes/patches.ts';
 import { describeAdmission } from '../release/membership.ts';
+import { removeChangeCause } from '../revisions/change-cause.ts';
 import { adapterOf, pausedPathOf, readWorkload } from './adapters.ts';
 import { releaseFields } from './release-fields.ts';
 import { formatWorkloadName, type WorkloadKey, type WorkloadView } from './view.ts';
@@ -82,6 +84,7 @@ export function setImages(workload: WorkloadView, images: ReadonlyMap<string, st
     operations.push({ op: 'test', path: `${path}/name`, value: name }, { op: 'add', path: `${path}/image`, value });
     changes.push(`${name}: ${image ?? 'no image'} → ${value}`);
   }
+  operations.push(...removeChangeCause(workload));
   return changes.length === 0 ? { changes } : { patch: { kind: 'json', operations }, changes };
 }
 
@@ -90,5 +93,11 @@ export function requestRestart({ metadata, spec }: WorkloadView, nowMs: number):
   const previousMs = parseTimestampMs(spec.template.metadata?.annotations?.[RESTARTED_AT]) || 0;
   const time = formatRfc3339(Math.max(nowMs, previousMs + 1_000));
   const template = { metadata: { annotations: { [RESTARTED_AT]: time } } };
-  return { patch: mergePatch({ uid: metadata.uid }, { spec: { template } }), changes: [`${RESTARTED_AT}: ${time}`] };
+  // See `removeChangeCause`.
+  const hasCause = metadata.annotations?.[CHANGE_CAUSE_ANNOTATION] !== undefined;
+  const body = {
+    ...(hasCause && { metadata: { annotations: { [CHANGE_CAUSE_ANNOTATION]: null } } }),
+    spec: { template },
+  };
+  return { patch: mergePatch({ uid: metadata.uid }, body), changes: [`${RESTARTED_AT}: ${time}`] };
 }

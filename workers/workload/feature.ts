@@ -16,6 +16,7 @@ import type { Feature, FeatureContext, TaskQueueOptions, Temporal } from '../fea
 import { OutageMode } from '../outage/mode.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { createRolloutRuns } from '../temporal/rollout-runs.ts';
+import { copyChangeCauses } from './change-causes.ts';
 import { createWorkloadController } from './controller.ts';
 
 /** Time for a wave of writes to finish at shutdown. An unfinished wave is retried on another worker. */
@@ -39,6 +40,7 @@ export function setUpWorkloads({ config, ports, temporalHealth }: FeatureContext
     leaderTasks: [
       warnAboutBareSelectors(ports.recorder, ports.stores.gameDeployments),
       warnAboutBareSelectors(ports.recorder, ports.stores.gameStatefulSets),
+      copyChangeCauses(ports),
       () => outageMode.lead(),
     ],
     workers: (temporal) => listQueues(portsFor(temporal), temporal.checkpointed, config),

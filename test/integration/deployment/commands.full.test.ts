@@ -157,7 +157,7 @@ describe('commands for Deployments', () => {
     await cluster.holdfast('status', target);
     await prints(
       ['history', target],
-      /OUTCOME\n1 .* Completed\n2 .* Aborted\n3 .* stable, update +Completed\n\nCOMMAND/,
+      /OUTCOME +IMAGES\n1 .* Completed +web:1\n2 .* Aborted +web:2\n3 .* stable, update +Completed +web:3\n\nCOMMAND/,
     );
     expect(await run('rollback', target, '--to-revision=2', '--dry-run')).toContain(
       'holdfast: warning: the last rollout to revision 2 did not complete: its outcome is Aborted',

@@ -26,11 +26,11 @@ async function expectFailure(ns: GameNamespace, ...args: string[]): Promise<stri
 
 const generationOf = async (ns: GameNamespace) => (await ns.workload('lobby')).metadata.generation;
 
-/** Returns the rows of `holdfast history` without name and age: revision, pods, ready, role, outcome and user. */
+/** Returns the rows of `holdfast history` without name, age and image: revision, pods, ready, role, outcome and user. */
 async function getHistoryRows(ns: GameNamespace): Promise<string[]> {
   const text = await expectSuccess(ns, 'history', 'gd/lobby');
   const rows = text.trimEnd().split('\n').slice(1);
-  return rows.map((row) => row.replace(/^(\d+) +\S+ +\S+ +/, '$1 ').replaceAll(/ {2,}/g, ' | '));
+  return rows.map((row) => row.replace(/^(\d+) +\S+ +\S+ +(.*?) +game:\d$/, '$1 $2').replaceAll(/ {2,}/g, ' | '));
 }
 
 export const rollbacks: WorkloadScenarios = {

@@ -1,0 +1,22 @@
+/** Decides which revision gets a workload's change cause. */
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { ControllerRevision } from '../../crds/kubernetes.ts';
+import { CHANGE_CAUSE_ANNOTATION } from '../well-known-keys.ts';
+import { equalTemplates } from './normalize-template.ts';
+import { templateOf } from './revisions.ts';
+
+/**
+ * Returns the newest revision if it has the workload's template but another cause. A reused revision gets the cause only
+ * after it is renumbered, because an earlier write would make that one conflict, and delay the rollout.
+ */
+export function findMissingChangeCause(
+  { metadata, spec }: GameWorkload,
+  revisions: readonly ControllerRevision[],
+): { revision: ControllerRevision; cause: string } | undefined {
+  const cause = metadata.annotations?.[CHANGE_CAUSE_ANNOTATION];
+  if (cause === undefined) return undefined;
+  const revision = revisions.toSorted((left, right) => left.revision - right.revision).at(-1);
+  if (revision === undefined || revision.metadata.annotations?.[CHANGE_CAUSE_ANNOTATION] === cause) return undefined;
+  const template = templateOf(revision);
+  return template !== null && equalTemplates(template, spec.template) ? { revision, cause } : undefined;
+}
