@@ -1,15 +1,18 @@
-/** `holdfast get`: describes one rollout or release, or lists objects, once or continuously (`--watch`). */
+/** `holdfast get`: lists the fleet or one kind, or describes one object, once or continuously (`--watch`). */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
+import { FLEET_KINDS, readFleet } from '../client/fleet/read.ts';
 import { findMembership } from '../client/release/membership.ts';
 import { readReleaseOverview } from '../client/release/overview.ts';
 import { readRolloutOverview } from '../client/rollout/overview.ts';
 import { isWorkloadKind } from '../client/workload/adapters.ts';
 import type { WorkloadKey } from '../client/workload/view.ts';
-import { formatErrorLine } from '../core/errors.ts';
+import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { ReleaseKey } from '../core/release/types.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
+import { isApiError } from '../kubernetes/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
+import { renderFleet } from './fleet-page.ts';
 import { readList } from './lists.ts';
 import {
   addClusterOptions,
@@ -23,19 +26,23 @@ import { addOutputOption, type CliOutput, type Format, formatOutput, type Output
 import { renderRelease } from './release/page.ts';
 import { renderRollout } from './rollout-page.ts';
 import { Screen } from './screen.ts';
-import { parseTarget } from './targets.ts';
+import { parseFleetKinds, parseTarget } from './targets.ts';
 import { optionalTemporalConnector } from './temporal.ts';
-import { terminalWidth } from './terminal.ts';
+import { listWidth, terminalWidth } from './terminal.ts';
 
 interface GetFlags extends NamespaceFlags, TemporalFlags, OutputFlags {
   watch?: boolean;
   allNamespaces?: boolean;
+  selector?: string;
 }
 
 const POLL_INTERVAL_MS = 1_000;
 
 const EXAMPLES = `
 Examples:
+  holdfast get                             list workloads, Releases and VMs, those that need a person first
+  holdfast get -l team=core                the same, by label
+  holdfast get gd,gsts -n games            the same, for some kinds in one namespace
   holdfast get gd/lobby                    show the steps, pods and conditions of a rollout
   holdfast get gamedeployment lobby -w     watch the same rollout
   holdfast get gamedeployments -A          list GameDeployments in all namespaces
@@ -57,30 +64,59 @@ export function addGetCommand(program: Command): void {
   const command = program
     .command('get')
     .description(
-      'Shows the rollout of a workload, the stages of a Release, the measurements of a HookRun or the state of a VM or a disk. Without a name, lists all objects of the kind.',
+      'Shows the rollout of a workload, the stages of a Release, the measurements of a HookRun or the state of a VM or a disk. Without a name, lists all objects of the kind. Without a kind, lists the fleet of all namespaces that you can read, trouble first.',
     )
     .argument(
-      '<kind[/name]>',
+      '[kind[/name]]',
       'gamedeployment (gd), gamestatefulset (gsts), deployment (deploy), release, hookrun (hook, hr), imageloader, computenode (vm), computedisk (disk), computenodebackup (backup), computebackuprepository (repository) or computebackupschedule (schedule), optionally followed by /<name>',
     )
     .argument('[name]', 'name of the object, if the first argument is only a kind')
     .option('-w, --watch', 'keep running and refresh the output when it changes')
     .option('-A, --all-namespaces', 'list objects in all namespaces')
+    .option('-l, --selector <labels>', 'list only objects that match this label selector, such as team=core')
     .addHelpText('after', EXAMPLES);
   addTemporalOptions(addClusterOptions(addNamespaceOption(addOutputOption(command)))).action(
-    (kind: string, name: string | undefined, flags: GetFlags) => get(toTargetArgs(kind, name), flags),
+    (kind: string | undefined, name: string | undefined, flags: GetFlags) =>
+      name === undefined && (kind === undefined || kind === 'all' || kind.includes(','))
+        ? getFleet(kind, flags)
+        : get(toTargetArgs(kind ?? '', name), flags),
   );
+}
+
+/** With kinds, the namespace is chosen as by kubectl. Without, trouble elsewhere must not go unseen. */
+async function getFleet(kindsArg: string | undefined, flags: GetFlags): Promise<void> {
+  const format = readFormat(flags);
+  const kinds = kindsArg === undefined || kindsArg === 'all' ? FLEET_KINDS : parseFleetKinds(kindsArg);
+  await withCluster(flags, async (client, ownNamespace) => {
+    const read = async (namespace: string | undefined): Promise<CliOutput> => {
+      const fleet = await readFleet(client, kinds, { namespace, labelSelector: flags.selector });
+      return renderFleet(fleet, namespace, { nowMs: Date.now(), width: listWidth() });
+    };
+    const readWidest = (): Promise<CliOutput> =>
+      read(undefined).catch((error: unknown) => {
+        if (isApiError(error, 'forbidden')) return read(ownNamespace);
+        throw error;
+      });
+    const isBare = kindsArg === undefined && flags.namespace === undefined;
+    await show(
+      () => (flags.allNamespaces ? read(undefined) : isBare ? readWidest() : read(ownNamespace)),
+      flags,
+      format,
+    );
+  });
 }
 
 async function get(args: string[], flags: GetFlags): Promise<void> {
   const format = readFormat(flags);
   const target = parseTarget(args);
+  if (target.name !== undefined && flags.selector !== undefined)
+    throw new UserFacingError('--selector cannot be combined with a name', { exitCode: 2 });
   await withCluster(flags, async (client, namespace) => {
     const scope = flags.allNamespaces === true ? undefined : namespace;
     const { kind, name } = target;
     if (isWorkloadKind(kind) && name !== undefined) await showRollout(client, { kind, namespace, name }, flags, format);
     else if (kind === 'Release' && name !== undefined) await showRelease(client, { namespace, name }, flags, format);
-    else await show(() => readList(client, target, scope), flags, format);
+    else await show(() => readList(client, target, { namespace: scope, labelSelector: flags.selector }), flags, format);
   });
 }
 

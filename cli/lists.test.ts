@@ -27,7 +27,7 @@ const cluster = (): FakeCluster => {
 };
 
 test('lists each HookRun with its current metric, last value and next measurement', async () => {
-  const { text, data } = await readList(cluster(), { kind: 'HookRun' }, 'default');
+  const { text, data } = await readList(cluster(), { kind: 'HookRun' }, { namespace: 'default' });
   const [head, ...lines] = text.split('\n').map((line) => line.replaceAll(/ {2,}/g, '  '));
   expect(head).toBe('NAME  TYPE  PHASE  METRIC  VALUE  MEASURED  NEXT  MESSAGE  AGE');
   expect(lines.toSorted()).toEqual([
@@ -38,7 +38,7 @@ test('lists each HookRun with its current metric, last value and next measuremen
 });
 
 test('includes the measurements of a named HookRun', async () => {
-  const { text } = await readList(cluster(), { kind: 'HookRun', name: 'polls' }, 'default');
+  const { text } = await readList(cluster(), { kind: 'HookRun', name: 'polls' }, { namespace: 'default' });
   expect(text).toContain('METRIC    PHASE');
 });
 

@@ -1,11 +1,13 @@
 /** Lists the objects of one kind as a table. */
 import { listAppliedCommands } from '../client/commands/applied.ts';
 import { listBackups, listDisks, listRepositories, listSchedules, listVms } from '../client/compute-node/read.ts';
+import { printable } from '../client/compute-node/status-text.ts';
 import { listHookRuns, listImageLoaders, type ObjectQuery } from '../client/objects.ts';
 import { listReleases } from '../client/release/read.ts';
 import { listWorkloads } from '../client/workload/adapters.ts';
 import type { WorkloadStatusView, WorkloadView } from '../client/workload/view.ts';
 import { countMeasurements } from '../core/hooks/metric-result.ts';
+import { isFailure, readAttention } from '../core/outcome/attention.ts';
 import { REPLICA_FAILURE } from '../core/outcome/deployment.ts';
 import { hasOpenRollout } from '../core/rollout/release-gate.ts';
 import { findCondition } from '../core/util/conditions.ts';
@@ -24,8 +26,8 @@ import type { ComputeDisk } from '../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../crds/compute/compute-node.ts';
 import type { HookRun } from '../crds/hook-run.ts';
 import type { ImageLoader } from '../crds/image-loader.ts';
-import type { KubernetesObject } from '../crds/kubernetes.ts';
-import type { KubernetesClient } from '../kubernetes/client.ts';
+import type { Condition, KubernetesObject } from '../crds/kubernetes.ts';
+import type { KubernetesClient, Selection } from '../kubernetes/client.ts';
 import { renderAppliedCommands } from './applied-commands.ts';
 import { backupColumns, repositoryColumns, scheduleColumns } from './compute-node/backup-columns.ts';
 import { diskColumns, renderDisk } from './compute-node/disk-page.ts';
@@ -39,6 +41,7 @@ import { listWidth } from './terminal.ts';
 
 /** The columns that move below their row if a list is wider than the terminal. */
 const OVERFLOW_COLUMNS = [
+  'ATTENTION',
   'MESSAGE',
   'VALUE',
   'TYPE',
@@ -54,15 +57,15 @@ const OVERFLOW_COLUMNS = [
 ];
 
 /**
- * Lists all objects of the kind, or only the named one. A named workload or Release has its own page instead. An undefined
- * `namespace` means all namespaces.
+ * Lists all objects of the kind, or only the named one. A named workload or Release has its own page instead.
  */
 export async function readList(
   client: KubernetesClient,
   { kind, name }: Target,
-  namespace: string | undefined,
+  selection: Selection,
 ): Promise<CliOutput> {
-  const query = { namespace, name };
+  const { namespace } = selection;
+  const query = { ...selection, name };
   switch (kind) {
     case COMPUTE_NODE.kind:
       return await renderComputeNodes(client, await listVms(client, query), query);
@@ -81,7 +84,7 @@ export async function readList(
     case HOOK_RUN.kind:
       return appendMeasurements(renderList(await listHookRuns(client, query), hookRunColumns, namespace), name);
     default:
-      return renderList(await listWorkloads(client, kind, namespace), workloadColumns, namespace);
+      return renderList(await listWorkloads(client, kind, selection), workloadColumns, namespace);
   }
 }
 
@@ -126,11 +129,12 @@ export function formatRolloutColumn({ spec, status }: WorkloadView): string {
   const stalled = findCondition(conditions, 'Stalled', 'True');
   if (stalled) return stalled.reason ?? 'Stalled';
   if (conditions.some(({ type }) => type === REPLICA_FAILURE)) return REPLICA_FAILURE;
+  const attention = readAttention(conditions);
+  if (attention !== undefined && isFailure(attention)) return attention.reason;
   if (!hasOpenRollout(status)) return status?.moving === true ? 'Moving' : 'Done';
   if (status?.prewarm?.phase === 'Pulling') return `Prewarming ${status.prewarm.succeeded}/${status.prewarm.desired}`;
   if (conditions.some(({ reason }) => reason === 'PausedByRelease')) return 'PausedByRelease';
-  const { length } = spec.updateStrategy?.canary?.steps ?? [];
-  const step = length === 0 ? '' : ` at step ${status?.currentStepIndex ?? 0} of ${length}`;
+  const step = spec.updateStrategy?.canary?.steps?.length ? ` at step ${status?.currentStepIndex ?? 0}` : '';
   const isPaused = (status?.pauseConditions ?? []).length > 0 || spec.updateStrategy?.paused === true;
   return `${isPaused ? 'Paused' : 'Progressing'}${step}`;
 }
@@ -156,10 +160,18 @@ const hookRunColumns: Columns<HookRun> = {
   AGE: ({ metadata }, nowMs) => formatTimeSince(metadata.creationTimestamp, nowMs),
 };
 
+const describeAttention = ({ status }: KubernetesObject & { status?: { conditions?: Condition[] } }): string => {
+  const attention = readAttention(status?.conditions);
+  return attention ? printable(`${attention.reason}: ${attention.message}`) : '';
+};
+
 function renderList<T extends KubernetesObject>(items: T[], columns: Columns<T>, namespace: string | undefined) {
   const nowMs = Date.now();
-  const allColumns =
-    namespace === undefined ? { NAMESPACE: ({ metadata }: T) => metadata.namespace ?? '', ...columns } : columns;
+  const allColumns: Columns<T> = {
+    ...(namespace === undefined && { NAMESPACE: ({ metadata }) => metadata.namespace ?? '' }),
+    ...columns,
+    ...(items.some(describeAttention) && { ATTENTION: describeAttention }),
+  };
   const rows = items.map((item) => Object.values(allColumns).map((column) => column(item, nowMs)));
   const fit = { width: listWidth(), overflow: OVERFLOW_COLUMNS };
   const emptyMessage = namespace === undefined ? 'None found.' : `None found in namespace ${namespace}.`;

@@ -1,8 +1,10 @@
 /** Renders a workload and its rollout for `holdfast get`. */
 import { printable } from '../client/compute-node/status-text.ts';
+import { describeTrouble } from '../client/fleet/verdict.ts';
 import { findMembership } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import type { RevisionCount } from '../client/workload/view.ts';
+import { withoutAttention } from '../core/outcome/attention.ts';
 import { readViewText } from '../core/outcome/legacy.ts';
 import { HALTED_ROLLOUT_REASONS } from '../core/outcome/outcome.ts';
 import { findWait } from '../core/outcome/waiting.ts';
@@ -42,6 +44,7 @@ export function renderRollout(overview: RolloutOverview, nowMs: number, width: n
   const wrap = (...lines: string[]): string => lines.map((line) => wrapText(line, width, '', '  ')).join('\n');
   return [
     wrap(renderWorkloadHeader(overview), ...renderMembership(overview)),
+    wrap(describeTrouble(overview.workload.status?.conditions)),
     wrap(overview.deprecation ?? ''),
     wrap(...renderRolloutHeader(overview, nowMs)),
     wrap(renderPrewarm(overview)),
@@ -212,7 +215,7 @@ function renderRevisions(overview: RolloutOverview, width: number): string {
 
 /** Renders a workload's conditions for `holdfast get`. A message is printed only if it adds something to the page. */
 function renderConditions(overview: RolloutOverview, width: number): string {
-  const conditions = overview.workload.status?.conditions ?? [];
+  const conditions = withoutAttention(overview.workload.status?.conditions);
   const seen = new Set<string>();
   const rows = conditions.map((condition) => {
     const { type, status, reason = '', message = '' } = condition;

@@ -1,6 +1,8 @@
 /** Parses object references on the command line: `gamedeployment/lobby`, `gd lobby`, `hookruns`. */
 
 import { type BackupKind, isBackupKind } from '../client/compute-node/backup-readiness.ts';
+import { FLEET_KINDS } from '../client/fleet/read.ts';
+import type { TargetKind } from '../client/fleet/types.ts';
 import type { ObjectKind } from '../client/objects.ts';
 import { isWorkloadKind } from '../client/workload/adapters.ts';
 import type { WorkloadKind } from '../client/workload/view.ts';
@@ -61,6 +63,19 @@ export function parseTarget(args: readonly string[]): Target {
       exitCode: 2,
     });
   return name === undefined ? { kind: known.kind } : { kind: known.kind, name };
+}
+
+/** Parses `gd,gsts`. @throws UserFacingError with exit code 2 unless each is a kind of the fleet, without a name. */
+export function parseFleetKinds(arg: string): TargetKind[] {
+  const kinds = arg.split(',').map((each) => {
+    const { kind, name } = parseTarget([each]);
+    const known = FLEET_KINDS.find((candidate) => candidate === kind);
+    if (known !== undefined && name === undefined) return known;
+    throw new UserFacingError(`"${each}" cannot be listed together with other kinds: use \`holdfast get ${each}\``, {
+      exitCode: 2,
+    });
+  });
+  return [...new Set(kinds)];
 }
 
 const withArticle = (kind: ObjectKind): string => `${kind === IMAGE_LOADER.kind ? 'An' : 'A'} ${kind}`;

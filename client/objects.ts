@@ -36,15 +36,17 @@ export type ObjectKind = WorkloadKind | keyof typeof OTHER_TYPES;
 export interface ObjectQuery {
   namespace?: string;
   name?: string;
+  labelSelector?: string;
 }
 
 /** @throws UserFacingError if a name is given and no object has it. */
 export async function listObjects<T extends KubernetesObject>(
   client: KubernetesClient,
   type: ResourceType<T>,
-  { namespace, name }: ObjectQuery,
+  { namespace, name, labelSelector }: ObjectQuery,
 ): Promise<T[]> {
-  const { items } = await client.list(type, { namespace, ...(name && { fieldSelector: `metadata.name=${name}` }) });
+  const fieldSelector = name ? `metadata.name=${name}` : undefined;
+  const { items } = await client.list(type, { namespace, labelSelector, fieldSelector });
   const scope = namespace === undefined ? 'any namespace' : `namespace ${namespace}`;
   if (items.length === 0 && name !== undefined) {
     throw new UserFacingError(`There is no ${type.kind.toLowerCase()}/${name} in ${scope}`);

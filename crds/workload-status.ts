@@ -153,6 +153,11 @@ export const workloadStatusFields = {
     .describe('Number of pods that are selected for deletion or update and are waiting for a lifecycle hook.'),
   updatingReplicas: count.optional().describe('Number of pods with an in-place update in progress.'),
   unavailableReplicas: count.optional().describe('`spec.replicas` minus `availableReplicas`, but at least 0.'),
+  images: z
+    .array(z.string().max(1024))
+    .max(32)
+    .optional()
+    .describe('The images of the containers of all active pods, whatever their revision. At most 32 are listed.'),
   moving: z.boolean().optional().describe('True while the controller is creating, updating or deleting pods.'),
   updateStrategy: effectiveStrategySchema
     .optional()

@@ -1,8 +1,10 @@
 /** Writes a ComputeNode's status and its events. */
+import { hasOwnEvent } from '../../core/compute-node/attention.ts';
 import { FAIL_ACTION, isNewFailure, isWarningPhase } from '../../core/compute-node/event-actions.ts';
 import { TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import type { Cause } from '../../core/compute-node/observation.ts';
 import { deservesWarningEvent } from '../../core/compute-node/warnings.ts';
+import { readAttention } from '../../core/outcome/attention.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { MIGRATION_REASON_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
@@ -49,6 +51,9 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
     if (isNew && (cause !== stepError?.reason || type === 'DrainBlocked'))
       recordVmEvent(ports, vm, 'Warning', { reason: type, message: text });
   }
+  const attention = readAttention(status.conditions);
+  if (attention && attention.reason !== readAttention(before.conditions)?.reason && !hasOwnEvent(status, attention))
+    recordVmEvent(ports, vm, 'Warning', { ...attention, action: FAIL_ACTION });
   recordMigration(ports, vm, status.migration);
   const result = power?.restart?.result ?? 'Pending';
   if (

@@ -107,6 +107,7 @@ export function buildObservation(
     reached: plan.reached && isRecorded,
     blockers: plan.blockers.slice(0, MAX_BLOCKERS),
     ...(hooks === undefined ? {} : { hooks }),
+    ...(plan.trouble && { trouble: plan.trouble }),
     inTransition: plan.inTransition,
     ...(isCreatedInFull(input, plan.counts) ? { createdInFull: true as const } : {}),
     isQuiet,

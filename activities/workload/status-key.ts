@@ -6,9 +6,9 @@ import type { ObservedState } from './plan-input.ts';
 
 export function buildStatusKeyInput(
   { workload, input }: Pick<ObservedState, 'workload' | 'input'>,
-  { counts, blockers }: Plan,
+  { counts, blockers, trouble }: Plan,
 ): StatusKeyInput {
   const { generation = 0 } = workload.metadata;
   const hooks = hashHookConditions(input.pods, input.hookRuns);
-  return { generation, counts, blockers, ...(hooks === undefined ? {} : { hooks }) };
+  return { generation, counts, blockers, trouble, ...(hooks === undefined ? {} : { hooks }) };
 }

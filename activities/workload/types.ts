@@ -3,6 +3,7 @@
  * Workflow histories store them, so field names must not change.
  */
 
+import type { Attention } from '../../core/outcome/attention.ts';
 import type { ResumePoint, RolloutView, Safeguards, SkipReason, Step } from '../../core/rollout/types.ts';
 import type {
   Allowance,
@@ -152,6 +153,7 @@ export interface WorkloadObservation {
   isQuiet: boolean;
   /** When to observe again even if nothing changes, in epoch milliseconds. */
   lookAgainAtMs?: number;
+  trouble?: Attention;
   replacesFailed: number;
   /** The unresolved writes and issued names from the request that this observation did not resolve. */
   unresolved: UnresolvedWrite[];

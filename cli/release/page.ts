@@ -1,5 +1,6 @@
 /** Renders a Release for `holdfast get`. */
 import { printable } from '../../client/compute-node/status-text.ts';
+import { describeTrouble } from '../../client/fleet/verdict.ts';
 import { describeRollback, type ReleaseOutcome, sumCounts } from '../../client/release/outcome.ts';
 import type { ReleaseOverview } from '../../client/release/overview.ts';
 import { describeSkipped } from '../../core/release/text.ts';
@@ -32,7 +33,11 @@ export function renderRelease(overview: ReleaseOverview, { nowMs, width, tempora
       .map((line) => wrapText(printable(line), width, '', '  '))
       .join('\n');
   return [
-    wrap(renderHeader(release, nowMs), ...describeWaits(describeOutcome(outcome), release, nowMs)),
+    wrap(
+      renderHeader(release, nowMs),
+      describeTrouble(release.status?.conditions),
+      ...describeWaits(describeOutcome(outcome), release, nowMs),
+    ),
     [outcome.counts && formatMemberBar(outcome.counts), renderStages(release, nowMs, width)].filter(Boolean).join('\n'),
     wrap(...describeDetails(overview)),
     renderUnavailableClusters(release, width),

@@ -4,6 +4,7 @@ import { offerReleaseCommands } from '../../core/outcome/commands.ts';
 import { hasCurrentFields, parseReleaseWait } from '../../core/outcome/legacy.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
 import { listWaits } from '../../core/outcome/waiting.ts';
+import { waitsForUser } from '../../core/release/attention.ts';
 import type { ReleaseReason } from '../../core/release/reasons.ts';
 import { staysReleased } from '../../core/release/revisions.ts';
 import type { RolloutCommand } from '../../core/rollout/types.ts';
@@ -95,10 +96,7 @@ export function judgeRelease({ metadata, status = {} }: Release): ReleaseOutcome
   if (ready.status === 'True') return { state: 'completed', ...details };
   if (current?.some(({ type, status: value }) => type === 'Stalled' && value === 'True'))
     return { state: 'failed', ...details };
-  const isTimed = stages[step]?.pauseEndTime !== undefined;
-  const waitsForUser =
-    reason === 'PausedByUser' || reason === 'PausedByMember' || (reason === 'PausedByStage' && !isTimed);
-  return { state: waitsForUser ? 'paused' : 'progressing', ...details };
+  return { state: waitsForUser(reason, stages[step]?.pauseEndTime) ? 'paused' : 'progressing', ...details };
 }
 
 export function sumCounts(stages: readonly StageStatus[]): MemberCounts {

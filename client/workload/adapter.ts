@@ -1,14 +1,13 @@
 /** What differs between the kinds of workloads. The operations are written once, against these interfaces. */
 
 import type { RolloutOutcome } from '../../core/outcome/outcome.ts';
-import type { KubernetesClient } from '../../kubernetes/client.ts';
+import type { KubernetesClient, Selection } from '../../kubernetes/client.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
 import type { HistoryEntry, RevisionCount, WorkloadKey, WorkloadView } from './view.ts';
 
 export interface WorkloadAdapter {
   type: ResourceType;
-  /** An undefined `namespace` means all namespaces. */
-  list(client: KubernetesClient, namespace: string | undefined): Promise<WorkloadView[]>;
+  list(client: KubernetesClient, selection: Selection): Promise<WorkloadView[]>;
   read(client: KubernetesClient, key: WorkloadKey): Promise<LoadedWorkload>;
 }
 

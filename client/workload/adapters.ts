@@ -2,7 +2,7 @@
 
 import { UserFacingError } from '../../core/errors.ts';
 import { ROLLOUT_TARGETS } from '../../core/rollout/target.ts';
-import type { KubernetesClient } from '../../kubernetes/client.ts';
+import type { KubernetesClient, Selection } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { gameDeployments, gameStatefulSets } from '../../kubernetes/resource-types.ts';
 import type { LoadedWorkload, WorkloadAdapter } from './adapter.ts';
@@ -22,12 +22,11 @@ export const isWorkloadKind = (kind: string): kind is WorkloadKind => Object.has
 
 export const pausedPathOf = ({ kind }: WorkloadView): string => ROLLOUT_TARGETS[kind].paths.paused;
 
-/** An undefined `namespace` means all namespaces. */
 export const listWorkloads = (
   client: KubernetesClient,
   kind: WorkloadKind,
-  namespace: string | undefined,
-): Promise<WorkloadView[]> => adapterOf(kind).list(client, namespace);
+  selection: Selection,
+): Promise<WorkloadView[]> => adapterOf(kind).list(client, selection);
 
 /** @throws UserFacingError if the workload does not exist. */
 export async function readWorkload(client: KubernetesClient, key: WorkloadKey): Promise<LoadedWorkload> {

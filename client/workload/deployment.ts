@@ -5,9 +5,10 @@ import { findNewReplicaSet, outcomeOf, revisionOf, withoutHash } from '../../cor
 import { failedLoaderName, RECORD_CONDITION, readRecord } from '../../core/deployment/rollout-record.ts';
 import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
 import { findReplicaFailure, judgeDeployment, REPLICA_FAILURE } from '../../core/outcome/deployment.ts';
+import { listImages } from '../../core/pods/images.ts';
 import { toReleaseStatus } from '../../core/rollout/release-gate.ts';
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
-import type { KubernetesClient } from '../../kubernetes/client.ts';
+import type { KubernetesClient, Selection } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { deployments, imageLoaders, type ObjectRef, replicaSets } from '../../kubernetes/resource-types.ts';
 import { describeDeprecation } from '../deployment/convert.ts';
@@ -36,10 +37,10 @@ async function readDeployment(client: KubernetesClient, ref: ObjectRef): Promise
   };
 }
 
-async function listDeployments(client: KubernetesClient, namespace: string | undefined): Promise<WorkloadView[]> {
+async function listDeployments(client: KubernetesClient, selection: Selection): Promise<WorkloadView[]> {
   const [{ items }, sets] = await Promise.all([
-    client.list(deployments, { namespace }),
-    client.list(replicaSets, { namespace }),
+    client.list(deployments, selection),
+    client.list(replicaSets, { namespace: selection.namespace }),
   ]);
   return await Promise.all(items.map((deployment) => toDeploymentView(deployment, ownedSets(deployment, sets.items))));
 }
@@ -64,6 +65,7 @@ export async function toDeploymentView(deployment: Deployment, sets: ReplicaSet[
   const { phase, stepIndex, pause, release } = record?.last?.view ?? {};
   const updateRevision = findNewReplicaSet(deployment, sets)?.metadata.name ?? record?.to;
   const { waiting, commands } = readDeploymentWaiting(deployment);
+  const images = listImages(sets.filter((set) => set.status?.replicas).map((set) => set.spec.template));
   const updateStrategy = {
     paused: isPausedByUser(deployment),
     canary:
@@ -82,6 +84,7 @@ export async function toDeploymentView(deployment: Deployment, sets: ReplicaSet[
       conditions: listConditions(deployment, sets),
       currentRevision: (phase === 'Completed' ? record?.to : record?.from) ?? findStableSet(sets)?.metadata.name,
       updateRevision,
+      images: images.length > 0 ? images : undefined,
       waiting: waiting.length > 0 ? waiting : undefined,
       commands,
       currentStepIndex: stepIndex,

@@ -18,7 +18,7 @@ import type { HistoryEntry, RevisionCount } from './view.ts';
 export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): WorkloadAdapter {
   return {
     type,
-    list: async (client, namespace) => (await client.list(type, { namespace })).items,
+    list: async (client, selection) => (await client.list(type, selection)).items,
     async read(client, key) {
       const workload = restoreBarePauses(await client.get(type, key));
       let counts: Promise<RevisionCount[]> | undefined;

@@ -38,6 +38,7 @@ type StatusField =
   | 'release'
   | 'waiting'
   | 'commands'
+  | 'images'
   | 'moving';
 
 export interface WorkloadStatusView extends Pick<GameWorkloadStatus, StatusField> {

@@ -14,10 +14,12 @@ interface Phase {
 const WARNING_PHASES: ReadonlySet<string> = new Set(['Failed', 'Lost', 'Unknown']);
 const CRASH_REASONS: ReadonlySet<string> = new Set(['Crashed', 'GuestPanicked']);
 
+export const isCrash = (reason = ''): boolean => CRASH_REASONS.has(reason);
+
 export const isWarningPhase = (phase = ''): boolean => WARNING_PHASES.has(phase);
 
 /** A VM keeps the reason of a crash until it runs again, so only the change that brings the reason counts. */
 export function isNewFailure(before: Phase, { phase, reason = '' }: Phase): boolean {
   if (isWarningPhase(phase)) return true;
-  return CRASH_REASONS.has(reason) && before.reason !== reason && before.phase !== 'Failed';
+  return isCrash(reason) && before.reason !== reason && before.phase !== 'Failed';
 }

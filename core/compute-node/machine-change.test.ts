@@ -34,7 +34,9 @@ function resized(changes: Changes) {
 function plan({ vm, instance }: ReturnType<typeof scenario>) {
   const { status, step } = planVm(vm, instance, OPTIONS);
   expect(planVm({ ...vm, status }, instance, OPTIONS)).toEqual({ status, step });
-  const conditions = status.conditions?.slice(3).filter(({ type }) => type !== 'LiveMigratable' && type !== 'Halted');
+  const conditions = status.conditions
+    ?.slice(3)
+    .filter(({ type }) => !['LiveMigratable', 'Halted', 'NeedsAttention'].includes(type));
   return { status, step, reasons: conditions?.map(({ reason }) => reason) };
 }
 

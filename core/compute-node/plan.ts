@@ -6,6 +6,7 @@ import { isReady } from '../pods/predicates.ts';
 import { stampConditions } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
 import { guestAddressOf } from './attachment.ts';
+import { judgeAttention } from './attention.ts';
 import { recordActiveCopy } from './backup/active-copy.ts';
 import { backupToRestore } from './backup/restored-vm.ts';
 import { listConditions } from './conditions.ts';
@@ -59,6 +60,8 @@ export function planVm(stored: ComputeNode, observation: VmObservation, options:
   const { phase, reason, message } = summarize(vm, observation, nowMs);
   const summary = { phase, reason, message: message && truncateText(message, MAX_MESSAGE_LENGTH) };
   const conditions = stampConditions(stored, listConditions(vm, observation, summary), nowMs);
+  const attention = judgeAttention(vm, summary, conditions, nowMs);
+  if (attention !== undefined) conditions.push(attention);
   return { step, status: { ...vm.status, ...summary, conditions, openstackStatus: toOpenStackStatus(phase, vm) } };
 }
 

@@ -6,6 +6,7 @@ import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import type { DeploymentCondition, DeploymentStatus } from '../../crds/deployment.ts';
 import { revisionLabelValue } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
+import { withoutAttention } from '../outcome/attention.ts';
 import { isTerminating } from '../pods/predicates.ts';
 import { matchesLabelSelector } from '../util/label-selector.ts';
 import { hasController, isControlledBy } from '../util/ownership.ts';
@@ -108,7 +109,10 @@ function planRecord({ deployment, form, record, isRecordNew, input }: Snapshot):
   // The native controller may have reported the refused ReplicaSet, or taken the revision, without starting the deadline.
   const isOutdated = ({ type }: DeploymentCondition): boolean =>
     type === 'Progressing' && form === 'annotation' && isRecordNew;
-  const kept = conditionsOf(deployment).filter((condition) => !isOutdated(condition));
+  // The verdict was about the previous template.
+  const kept = (isRecordNew ? withoutAttention(conditionsOf(deployment)) : conditionsOf(deployment)).filter(
+    (condition) => !isOutdated(condition),
+  );
   const conditions = withRecord(kept, isRecordNew ? record : undefined, input.nowMs);
   const events = isRecordNew && record ? [describeStart(record)] : [];
   return { type: 'write-status', status: { ...deployment.status, conditions }, events };

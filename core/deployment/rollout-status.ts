@@ -1,5 +1,6 @@
 /** The conditions that Holdfast adds to a Deployment in both modes: `Paused`, `Stalled` and the rollout record. */
 import type { DeploymentCondition } from '../../crds/deployment.ts';
+import { NEEDS_ATTENTION } from '../outcome/attention.ts';
 import { isPausedByRelease } from '../rollout/release-gate.ts';
 import { findCondition } from '../util/conditions.ts';
 import type { EventNote } from '../workload/state.ts';
@@ -14,7 +15,7 @@ import type { Snapshot } from './snapshot.ts';
 import type { Problem } from './types.ts';
 
 const EVENT_TYPES = { Paused: 'Normal', Stalled: 'Warning' } as const;
-export const OWN_CONDITIONS: readonly string[] = [RECORD_CONDITION, ...Object.keys(EVENT_TYPES)];
+export const OWN_CONDITIONS: readonly string[] = [RECORD_CONDITION, NEEDS_ATTENTION, ...Object.keys(EVENT_TYPES)];
 
 export const SCALED_TO_ZERO: Problem = {
   reason: 'ScaledToZero',

@@ -2,6 +2,7 @@
 import type { DeploymentStatus } from '../../crds/deployment.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition } from '../util/conditions.ts';
+import { findStoredPodTrouble, withAttention } from './attention.ts';
 import { conditionsOf, withCondition } from './conditions.ts';
 import {
   computeNativeStatus,
@@ -26,10 +27,15 @@ interface StatusPlan {
 export function planStatus(snapshot: Snapshot): StatusPlan {
   const isOwner = ownsStatus(snapshot);
   const base = isOwner ? computeNativeStatus(snapshot) : amendNativeStatus(snapshot);
-  const { conditions, events, recheckAtMs } = withRolloutStatus(snapshot, base.conditions ?? []);
+  const { recheckAtMs, ...rollout } = withRolloutStatus(snapshot, base.conditions ?? []);
+  const { deployment, sets, input } = snapshot;
+  const next = { ...deployment, status: { ...base, conditions: rollout.conditions } };
+  const verdict = withAttention(next, sets, findStoredPodTrouble(next, sets), input.nowMs);
+  const { conditions } = verdict;
+  const events = [...rollout.events, ...verdict.events];
   const status = { ...base, conditions: conditions.length > 0 ? conditions : undefined };
   const revision = isOwner ? findRevisionChange(snapshot) : undefined;
-  const isChanged = revision !== undefined || canonicalJson(status) !== canonicalJson(snapshot.deployment.status ?? {});
+  const isChanged = revision !== undefined || canonicalJson(status) !== canonicalJson(deployment.status ?? {});
   return {
     status,
     writeStatus: isChanged ? { type: 'write-status', status, revision, events } : undefined,

@@ -8,6 +8,8 @@ import { COMPLETE_ACTION, FAIL_ACTION } from '../compute-node/event-actions.ts';
 import { countsAsFailure } from '../compute-node/migration/abort.ts';
 import { ABORTED } from '../compute-node/migration/record.ts';
 import { parseMigrationReason } from '../outcome/legacy.ts';
+import { POD_TROUBLE_REASONS } from '../pods/trouble.ts';
+import { MEMBERS_STUCK } from '../release/attention.ts';
 import { PHASE_BY_REASON } from '../release/reasons.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { MIGRATION_REASON_ANNOTATION } from '../well-known-keys.ts';
@@ -40,9 +42,12 @@ const FAILED: Rule = { event: 'Failed' };
 const RECURRING: Rule = { event: 'Failed', isRecurring: true };
 const RETRYABLE: Rule = { event: 'Failed', verb: 'retry' };
 const RESUMABLE: Rule = { event: 'Paused', verb: 'resume' };
+const HELD: Rule = { event: 'Paused' };
 const COMPLETED: Rule = { event: 'Completed' };
 
 const ROLLOUT_RULES: Rules = {
+  ...Object.fromEntries(POD_TROUBLE_REASONS.map((reason) => [reason, RECURRING])),
+  PodCreateFailed: RECURRING,
   PausedByUser: RESUMABLE,
   PausedByCanaryPauseStep: RESUMABLE,
   PausedByLostRun: RESUMABLE,
@@ -56,7 +61,9 @@ const ROLLOUT_RULES: Rules = {
 
 const GAME_WORKLOAD_RULES: Rules = {
   ...ROLLOUT_RULES,
-  PartitionReached: { event: 'Paused' },
+  PartitionReached: HELD,
+  WaitsForDeletion: HELD,
+  Suspended: HELD,
   PausedByStepBasedHook: RETRYABLE,
   GateFailed: RETRYABLE,
   PostInplaceHookFailed: RETRYABLE,
@@ -68,14 +75,17 @@ const GAME_WORKLOAD_RULES: Rules = {
   ResizeFailed: FAILED,
   FailedScale: FAILED,
   RevisionMissing: FAILED,
-  PodCreateFailed: RECURRING,
+  MoveRefused: RECURRING,
+  PodTerminating: RECURRING,
+  NameTooLong: RECURRING,
   RevisionRefused: RECURRING,
   WorkflowTaskFailed: RECURRING,
 };
 
 const DEPLOYMENT_RULES: Rules = {
   ...ROLLOUT_RULES,
-  ScaledToZero: { event: 'Paused' },
+  ScaledToZero: HELD,
+  DeploymentPaused: HELD,
   HookFailed: RETRYABLE,
   InvalidCanaryAnnotation: FAILED,
   InvalidRevision: FAILED,
@@ -92,7 +102,8 @@ const RELEASE_RULES: Rules = {
   PausedByUser: RESUMABLE,
   PausedByStage: RESUMABLE,
   PausedByMember: RESUMABLE,
-  WaitingForWindow: { event: 'Paused' },
+  WaitingForWindow: HELD,
+  [MEMBERS_STUCK]: RECURRING,
   HookFailed: RETRYABLE,
   MembersFailed: RETRYABLE,
   MemberReverted: { event: 'Failed', verb: 'rollback' },
@@ -108,6 +119,7 @@ const VM_RULES: Rules = {
   DrainBlocked: FAILED,
   ChangeBlocked: FAILED,
   DiskAtRisk: FAILED,
+  DuplicatePod: FAILED,
 };
 
 const lookUp = <T>(table: Readonly<Record<string, T>>, key = ''): T | undefined =>

@@ -1,8 +1,10 @@
 /** Builds the message for an occurrence from the event and the object that it is about. */
 import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
 import { SCHEDULE_LABEL } from '../compute-node/restic/listed.ts';
+import { readAttention } from '../outcome/attention.ts';
 import { parseReleaseWait, parseSummary } from '../outcome/legacy.ts';
 import { boundCommand, holdfastCommand } from '../rollout/command-text.ts';
+import { findCondition } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
 import type { Occurrence } from './classify.ts';
@@ -35,9 +37,14 @@ export function buildNotification(occurrence: Occurrence, object: Subject): Noti
     message: truncateText(summarize(occurrence), MAX_MESSAGE_LENGTH),
     ...findPosition(occurrence),
     release: release || undefined,
+    needsAttention: needsAttention(object) || undefined,
     command: suggestCommand(occurrence, object),
   };
 }
+
+/** The backup kinds have no verdict of their own. */
+const needsAttention = ({ status }: Subject): boolean =>
+  (readAttention(status?.conditions) ?? findCondition(status?.conditions, 'Stalled', 'True')) !== undefined;
 
 /** Leaves out the hints of the event, so that `suggestCommand` alone decides what a message suggests. */
 function summarize({ subject: { kind }, message, summary }: Occurrence): string {

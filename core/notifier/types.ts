@@ -43,6 +43,8 @@ export interface Notification {
   rollback?: true;
   /** The Release that the object is a member of. */
   release?: string;
+  /** The object's verdict when the message was built. */
+  needsAttention?: true;
   /** What a user would run next. */
   command?: string;
 }

@@ -2,10 +2,10 @@
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { toSteps } from '../rollout/steps-hash.ts';
-import { INTENDED_WAITS } from '../workload/status/reasons.ts';
 import { resumeToken } from '../workload/status/resume-hint.ts';
 import { readWaits } from '../workload/status/waiting.ts';
 import { isSuspended } from '../workload/suspension.ts';
+import { DECISION_REASONS } from './attention.ts';
 import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from './outcome.ts';
 import { findWait, toSummary } from './waiting.ts';
 
@@ -35,6 +35,6 @@ export function judgeGameWorkload(workload: GameWorkload): RolloutOutcome {
 function waitsForUser({ metadata, spec, status = {} }: GameWorkload, reason: string): boolean {
   // Annotations do not change the generation, so the status can lag behind them.
   if (reason === 'Suspended') return isSuspended(metadata);
-  if (reason !== 'PausedByCanaryPauseStep') return INTENDED_WAITS.includes(reason);
+  if (reason !== 'PausedByCanaryPauseStep') return reason === 'PausedByRelease' || DECISION_REASONS.includes(reason);
   return toSteps(spec)[status.currentStepIndex ?? 0]?.pause?.durationSeconds === undefined;
 }

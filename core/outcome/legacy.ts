@@ -21,9 +21,12 @@ export function hasCurrentFields(status: WaitingStatus): boolean {
 }
 
 /** Missing fields alone cause no write. Under an old CRD that write would repeat without end. */
-export function isStatusStored(stored: WaitingStatus = {}, next: WaitingStatus): boolean {
-  const expected = lacksFields(stored) ? { ...next, waiting: undefined, commands: undefined } : next;
-  return canonicalJson(stored) === canonicalJson(expected);
+export function isStatusStored(stored: WaitingStatus & { images?: string[] } = {}, next: WaitingStatus): boolean {
+  const pruned = {
+    ...(lacksFields(stored) && { waiting: undefined, commands: undefined }),
+    ...(stored.images === undefined && { images: undefined }),
+  };
+  return canonicalJson(stored) === canonicalJson({ ...next, ...pruned });
 }
 
 const RESUME_HINT = /; (?:resume with|retry runs|to go on without it,) .*$/s;

@@ -10,6 +10,7 @@ import { buildReplicaSet } from '../deployment/new-replica-set.ts';
 import { findNewReplicaSet, isActive, outcomeOf } from '../deployment/replica-sets.ts';
 import { readRecord } from '../deployment/rollout-record.ts';
 import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
+import { isFailure, readAttention } from '../outcome/attention.ts';
 import { judgeDeployment } from '../outcome/deployment.ts';
 import { judgeGameWorkload } from '../outcome/game-workload.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../outcome/outcome.ts';
@@ -27,7 +28,9 @@ export function toMember(cluster: string, objects: MemberObjects): Member {
   const version = annotations?.[MEMBER_VERSION_ANNOTATION];
   const createdAtMs = Date.parse(object.metadata.creationTimestamp ?? '');
   const identity = { id, cluster, kind: object.kind, name, uid, generation, createdAtMs };
-  return { ...identity, labels, version, images: listImages(object), lastCommand, ...judge(objects) };
+  const attention = readAttention(object.status?.conditions);
+  const trouble = attention && isFailure(attention) ? { trouble: attention.message } : undefined;
+  return { ...identity, labels, version, images: listImages(object), lastCommand, ...trouble, ...judge(objects) };
 }
 
 /** The part of a revision's name that `status.revisions` stores. */

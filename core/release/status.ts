@@ -8,6 +8,7 @@ import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition, stampConditions } from '../util/conditions.ts';
 import type { StatusEvent } from '../workload/status/events.ts';
 import { listUpdating } from './admission.ts';
+import { judgeAttention } from './attention.ts';
 import {
   announce,
   clustersOf,
@@ -64,6 +65,7 @@ export function finishStatus(draft: Draft, wait: Wait): ReleaseStatus {
   status.waiting = listWaits(status.conditions, () => ({ summary: summarizeWait(wait), verbs: wait.verbs }));
   status.commands = offerReleaseCommands(status);
   announceWait(draft, wait, carried);
+  status.conditions.push(...judgeAttention(draft, wait, carried));
   const revisions = listRecords(draft);
   return { ...omitEmptyLists(status), ...(revisions && { revisions }) };
 }

@@ -78,6 +78,8 @@ export interface Judgment {
   hadFailed?: boolean;
   /** Why it has failed, is paused or is unmanaged, or the upgrade that a VM waits for. It changes only when that cause does. */
   cause?: string;
+  /** The message of its verdict, if that is a failure. It may still be `Updating`. */
+  trouble?: string;
   /** When an `Updating` VM counts as failed. A workload reports its own progress deadline. */
   deadline?: { atMs: number; cause: string };
   /** It needs pods, and none is available. */

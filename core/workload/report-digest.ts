@@ -1,5 +1,5 @@
 /** A digest of the inputs of the status, used to skip redundant writes. */
-import type { Blocker, Counts } from './plan/types.ts';
+import type { Blocker, Counts, Plan } from './plan/types.ts';
 import type { WorkloadState } from './state.ts';
 
 interface StatusObservation {
@@ -10,6 +10,7 @@ interface StatusObservation {
   blockers: Blocker[];
   hooks?: string;
   excessRevisions?: number;
+  trouble?: Plan['trouble'];
 }
 
 /**
@@ -18,8 +19,8 @@ interface StatusObservation {
  */
 export function reportDigest(state: WorkloadState, observation: StatusObservation, isMoving: boolean): string {
   const { stableRevision, updateRevision, invalid, rollout, notices, collisionCount, pauseWriteError } = state;
-  const { generation, counts, partition, reached, blockers, hooks, excessRevisions } = observation;
-  const observed = { generation, counts, partition, reached, blockers, hooks, excessRevisions };
+  const { generation, counts, partition, reached, blockers, hooks, excessRevisions, trouble } = observation;
+  const observed = { generation, counts, partition, reached, blockers, hooks, excessRevisions, trouble };
   const own = {
     stableRevision,
     updateRevision,

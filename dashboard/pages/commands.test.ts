@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import { fromGameWorkload } from '../../client/fleet/rollout.ts';
 import type { StatusInput } from '../../core/workload/status/assessment.ts';
 import { computeStatus } from '../../core/workload/status/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -6,7 +7,6 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { makeInput, makeView, paused, ROLLOUT_DUE } from '../../test/support/fixtures/status.ts';
 import { sendCommand } from './commands.ts';
 import { listActions } from './workload/actions.ts';
-import { fromGameWorkload } from './workload/rollout.ts';
 
 const canary = { steps: [{ partition: 3 }, { hook: { templateName: 'check' }, pause: {} }] };
 

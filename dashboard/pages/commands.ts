@@ -5,6 +5,10 @@
  */
 import { z } from 'zod';
 import { submitCommand } from '../../client/commands/submit.ts';
+import { toReleaseRow } from '../../client/fleet/release-row.ts';
+import { fromDeployment, fromGameWorkload } from '../../client/fleet/rollout.ts';
+import { toVmRow } from '../../client/fleet/vm-row.ts';
+import { toWorkloadRow } from '../../client/fleet/workload-row.ts';
 import { listOwnedSets } from '../../client/workload/deployment-sets.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import { parseSummary } from '../../core/outcome/legacy.ts';
@@ -19,13 +23,9 @@ import type { Reply } from '../protocol/api.ts';
 import type { Action, Row, TargetKey } from '../protocol/pages.ts';
 import { parseTarget } from './input.ts';
 import { listReleaseActions } from './release/actions.ts';
-import { toReleaseRow } from './release/row.ts';
 import { trimOf } from './trim.ts';
 import { listVmActions } from './vm/actions.ts';
-import { toVmRow } from './vm/row.ts';
 import { listActions } from './workload/actions.ts';
-import { fromDeployment, fromGameWorkload } from './workload/rollout.ts';
-import { toWorkloadRow } from './workload/row.ts';
 
 const bodySchema = z.strictObject({
   target: z.unknown(),
@@ -82,10 +82,10 @@ async function readOffer(client: KubernetesClient, { kind, namespace, name }: Ta
   if (object === undefined) return undefined;
   const { uid } = object.metadata;
   if (object.kind === 'Release') return { uid, row: toReleaseRow(object), actions: listReleaseActions(object) };
-  if (object.kind === 'ComputeNode') return { uid, row: toVmRow(object, Date.now()), actions: listVmActions(object) };
+  if (object.kind === 'ComputeNode') return { uid, row: toVmRow(object), actions: listVmActions(object) };
   const rollout =
     object.kind === 'Deployment'
       ? await fromDeployment(object, await listOwnedSets(client, object))
       : fromGameWorkload(object);
-  return { uid, row: toWorkloadRow(rollout, Date.now()), actions: listActions(rollout) };
+  return { uid, row: toWorkloadRow(rollout), actions: listActions(rollout) };
 }

@@ -1,5 +1,7 @@
 /** The CLI and the dashboard decide by the fields of a status, and get the same from one that lacks them. */
 import { describe, expect, test } from 'vitest';
+import { fromDeployment, fromGameWorkload } from '../../client/fleet/rollout.ts';
+import { toWorkloadRow } from '../../client/fleet/workload-row.ts';
 import { judgeRelease, readReleaseWait } from '../../client/release/outcome.ts';
 import { isStatusStored } from '../../core/outcome/legacy.ts';
 import type { WaitingStatus } from '../../core/outcome/waiting.ts';
@@ -14,8 +16,6 @@ import { ReleaseScenario, stageOf } from '../../test/support/fixtures/release.ts
 import { makeInput, makeView, NOW_MS, paused, ROLLOUT_DUE } from '../../test/support/fixtures/status.ts';
 import { listReleaseActions } from './release/actions.ts';
 import { listActions } from './workload/actions.ts';
-import { fromDeployment, fromGameWorkload } from './workload/rollout.ts';
-import { toWorkloadRow } from './workload/row.ts';
 
 const MISLEADING = 'Creating the initial pods: CrashLoopBackOff; restart them yourself with `holdfast skip it`.';
 
@@ -60,11 +60,12 @@ describe.each([
   const workload = stored(input);
   const decide = (object: GameWorkload) => {
     const rollout = fromGameWorkload(object);
+    const row = toWorkloadRow(rollout);
     return [
       rollout.outcome,
       rollout.open,
       listActions(rollout),
-      toWorkloadRow(rollout, NOW_MS),
+      { ...row, status: { ...row.status, message: undefined } },
       toFirstSeenTimes(rollout.waits),
     ];
   };

@@ -1,14 +1,10 @@
 /** What each page shows. Times are ISO 8601. */
+import type { Badge, ProgressCount, Row, Status, TargetKey, TargetKind, Tone } from '../../client/fleet/types.ts';
 import type { CommandSpec } from '../../crds/command.ts';
 
-export const TARGET_KINDS = ['GameDeployment', 'GameStatefulSet', 'Deployment', 'Release', 'ComputeNode'] as const;
-export type TargetKind = (typeof TARGET_KINDS)[number];
+export type { Badge, ProgressCount, Row, Status, TargetKey, TargetKind, Tone };
 
-export interface TargetKey {
-  kind: TargetKind;
-  namespace: string;
-  name: string;
-}
+export const TARGET_KINDS = ['GameDeployment', 'GameStatefulSet', 'Deployment', 'Release', 'ComputeNode'] as const;
 
 export interface PageState {
   user?: string;
@@ -30,38 +26,8 @@ export interface ProblemPage {
 /** A part of a page that needs objects of its own, which may be slow to read or forbidden. */
 export type Section<T> = { state: 'loading' } | { state: 'refused'; message: string } | { state: 'ready'; data: T };
 
-/** In order of urgency. The first two need a person. */
-export const TONES = ['failed', 'waiting', 'progressing', 'queued', 'healthy', 'idle'] as const;
-export type Tone = (typeof TONES)[number];
-
-export interface Badge {
-  tone: Tone;
-  label: string;
-}
-
-export interface Status extends Badge {
-  message: string;
-  since?: string;
-  /** The wait ends by itself at this time. */
-  until?: string;
-}
-
-export interface ProgressCount {
-  done: number;
-  total: number;
-  /** Such as `updated`. */
-  unit: string;
-}
-
-export interface Row extends TargetKey {
-  status: Status;
-  /** Such as `Step 2`, or the stage of a Release. */
-  position?: string;
-  progress?: ProgressCount;
-  /** The images of a workload, the version of a Release or the size of a VM. */
-  detail: string;
-  release?: string;
-}
+/** In order of urgency. The browser cannot load client/fleet/verdict.ts, which has the same list. */
+export const TONES: readonly Tone[] = ['failed', 'waiting', 'progressing', 'queued', 'healthy', 'idle'];
 
 export interface FleetPage {
   type: 'fleet';

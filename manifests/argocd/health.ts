@@ -4,7 +4,8 @@
  */
 import { GUEST_NOT_READY } from '../../core/compute-node/guest-readiness.ts';
 import { SCALED_TO_ZERO } from '../../core/deployment/rollout-status.ts';
-import { INTENDED_WAITS } from '../../core/workload/status/reasons.ts';
+import { DECISION_REASONS, NEEDS_ATTENTION } from '../../core/outcome/attention.ts';
+import { OUTAGE_CONDITION } from '../../core/workload/outage/status.ts';
 import { lua, OBJECT_HELPERS, toLuaSet } from './lua.ts';
 
 const HELPERS = lua`
@@ -20,17 +21,24 @@ const UNLESS_STALE = lua`
   end
 `;
 
-const UNLESS_STALLED = lua`
+/** `Stalled` stands in for the verdict on the other kinds, and under a controller before 0.4.0. */
+const UNLESS_ATTENTION = lua`
+  local decisions = ${toLuaSet(DECISION_REASONS)}
+  local attention = conditions.${NEEDS_ATTENTION}
+  if attention and attention.status == "True" then
+    return health(decisions[attention.reason] and "Suspended" or "Degraded", attention)
+  end
   if conditions.Stalled and conditions.Stalled.status == "True" then
     return health("Degraded", conditions.Stalled)
   end
 `;
 
 /** `codeIfNotReady` is a Lua expression that may use `ready.reason`. */
-const byReadyCondition = (codeIfNotReady: string): string => lua`
+const byReadyCondition = (codeIfNotReady: string, first = ''): string => lua`
   ${HELPERS}
+  ${first}
   ${UNLESS_STALE}
-  ${UNLESS_STALLED}
+  ${UNLESS_ATTENTION}
   local ready = conditions.Ready
   if ready == nil then
     return { status = "Progressing", message = "Waiting for the Ready condition" }
@@ -41,13 +49,25 @@ const byReadyCondition = (codeIfNotReady: string): string => lua`
   return health(${codeIfNotReady}, ready)
 `;
 
-export const GAME_WORKLOAD_HEALTH: string = lua`
-  local waits = ${toLuaSet(INTENDED_WAITS)}
-  ${byReadyCondition('waits[ready.reason] and "Suspended" or "Progressing"')}
+/**
+ * The Release reports on the version. A member that waited too would keep a Release in a later wave from being applied,
+ * and a sync from failing when that Release is aborted.
+ */
+const AS_WAITING_MEMBER = '((conditions.Available or {}).status == "True" and "Healthy" or "Progressing")';
+
+/** No controller observes a new spec during an outage, so this comes first. */
+const UNLESS_OUTAGE = lua`
+  if conditions.${OUTAGE_CONDITION} then
+    return health("Suspended", conditions.${OUTAGE_CONDITION})
+  end
 `;
 
-/** The phase Paused covers a user's pause, a stage's pause and a closed window. */
-export const RELEASE_HEALTH: string = byReadyCondition('status.phase == "Paused" and "Suspended" or "Progressing"');
+export const GAME_WORKLOAD_HEALTH: string = byReadyCondition(
+  `ready.reason == "PausedByRelease" and ${AS_WAITING_MEMBER} or "Progressing"`,
+  UNLESS_OUTAGE,
+);
+
+export const RELEASE_HEALTH: string = byReadyCondition('"Progressing"');
 
 export const IMAGE_LOADER_HEALTH: string = byReadyCondition('"Progressing"');
 
@@ -69,19 +89,15 @@ export const DEPLOYMENT_HEALTH: string = lua`
   ${HELPERS}
   local isOptedIn = (obj.metadata.annotations or {})["holdfast.dev/canary"] ~= nil
   local isPausedForm = isOptedIn and obj.spec.paused and (obj.spec.strategy or {}).type == "Recreate"
-  local suspended = { status = "Suspended", message = "spec.paused is true" }
   if obj.spec.paused and not isOptedIn then
-    return suspended
+    return { status = "Suspended", message = "spec.paused is true" }
   end
   ${UNLESS_STALE}
-  ${UNLESS_STALLED}
-  if obj.spec.paused and not isPausedForm then
-    return suspended
-  end
+  ${UNLESS_ATTENTION}
   local pause = conditions.Paused
   if pause and pause.status == "True" then
-    local exceptions = { Prewarming = "Progressing", ${SCALED_TO_ZERO.reason} = "Healthy" }
-    return health(exceptions[pause.reason] or "Suspended", pause)
+    local exceptions = { PausedByRelease = ${AS_WAITING_MEMBER}, ${SCALED_TO_ZERO.reason} = "Healthy" }
+    return health(exceptions[pause.reason] or "Progressing", pause)
   end
   local progress = conditions.Progressing
   if progress and progress.reason == "ProgressDeadlineExceeded" and not isPausedForm then
@@ -121,6 +137,7 @@ export const HOOK_TEMPLATE_HEALTH = 'return { status = "Healthy" }';
 export const COMPUTE_NODE_HEALTH: string = lua`
   ${HELPERS}
   ${UNLESS_STALE}
+  ${UNLESS_ATTENTION}
   if status.phase == "Running" then
     return health(status.reason == "${GUEST_NOT_READY}" and "Progressing" or "Healthy", status)
   end
@@ -130,11 +147,7 @@ export const COMPUTE_NODE_HEALTH: string = lua`
   if status.phase ~= "Stopped" then
     return health("Progressing", status)
   end
-  if obj.spec.powerState == "Stopped" then
-    return health("Healthy", status)
-  end
-  local hasCrashed = status.reason == "Crashed" or status.reason == "GuestPanicked"
-  return health(hasCrashed and "Degraded" or "Suspended", status)
+  return health(obj.spec.powerState == "Stopped" and "Healthy" or "Suspended", status)
 `;
 
 export const COMMAND_HEALTH: string = lua`

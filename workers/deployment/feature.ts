@@ -20,6 +20,7 @@ import { runBootstrap } from './bootstrap.ts';
 import type { DeploymentConfig } from './config.ts';
 import { createDeploymentController } from './controller.ts';
 import { NativeControllerDetector } from './native-controller.ts';
+import { startPodCheck } from './pod-check.ts';
 import { PolicyCheck } from './policy-check.ts';
 import { runScaleOut } from './scale-out.ts';
 
@@ -68,6 +69,7 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
             (signal) => runBootstrap(ports, { namespaces, isTemporalDown }, signal),
             (signal) => runScaleOut(ports, { namespaces, isInOutageMode }, signal),
           ],
+    leaderTasks: [() => startPodCheck(ports)],
     workers: ({ client }) => [
       {
         taskQueue: DEPLOYMENT_QUEUE,

@@ -46,6 +46,7 @@ test.each(['postgres12', 'postgres12_pgx', 'mysql8'])('sets Stalled once, in the
   expect(workload.status?.conditions).toMatchObject([
     { type: 'Ready', status: 'False', reason: 'NameTooLong' },
     { type: 'Stalled', status: 'True', reason: 'NameTooLong' },
+    { type: 'NeedsAttention', status: 'True', reason: 'NameTooLong' },
   ]);
 });
 

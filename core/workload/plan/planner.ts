@@ -35,6 +35,7 @@ import type { PodView } from './pod-view.ts';
 import { getResizeDeadlinesMs } from './resize.ts';
 import { planScaleIn, planTerminalDeletes } from './scale-in.ts';
 import type { PlanSnapshot } from './snapshot.ts';
+import { findTrouble } from './trouble.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from './unresolved-writes.ts';
 import { getUpdateFailureBlockers } from './update-failures.ts';
@@ -84,6 +85,11 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPlan
   const onDelete = snapshot.isOnDelete ? getOnDeleteBlockers(snapshot, kind.getPodsBeyondPartition(snapshot)) : [];
   const creation = snapshot.isFrozen ? { blockers: [], endsMs: [] } : checkCreationDeadline(snapshot, unavailable);
   const hasPendingHooks = snapshot.marked.length > 0 || snapshot.awaitingPostUpdateHook.length > 0;
+  const reached =
+    !snapshot.prewarm.isHolding &&
+    !decision.moves.some(isAdoption) &&
+    kind.isAllowanceReached(snapshot, decision.moves);
+  const { trouble, recheckAtMs = 0 } = findTrouble(snapshot, decision.blockers, reached);
   return {
     moves: addPostUpdateMarks(snapshot, decision.moves),
     retired: decision.retired,
@@ -91,10 +97,8 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPlan
     podCount: snapshot.views.length,
     podsInFlight: countPodsInFlight(snapshot.views, input.nowMs),
     resolved: { replicas, partition, maxUnavailable, maxSurge },
-    reached:
-      !snapshot.prewarm.isHolding &&
-      !decision.moves.some(isAdoption) &&
-      kind.isAllowanceReached(snapshot, decision.moves),
+    reached,
+    ...(trouble && { trouble }),
     blockers: summarizeBlockers([
       ...getUpdateFailureBlockers(snapshot),
       ...creation.blockers,
@@ -107,6 +111,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPlan
       unavailable.length > 0 || hasPendingHooks || decision.extras.isWaiting || snapshot.resizing.length > 0,
     replacesFailed: decision.replacesFailed,
     lookAgainAtMs: getNextDeadlineMs(snapshot, [
+      recheckAtMs,
       ...decision.extras.deadlinesMs,
       ...kind.getCreateRetryTimesMs(snapshot),
       ...creation.endsMs,

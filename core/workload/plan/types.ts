@@ -1,10 +1,12 @@
 /** The planner's input and output types. Pod templates stay inside activities and never enter workflow history. */
+
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
 import type { ControllerRevision, IntOrString, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { LifecycleHookType } from '../../hooks/names.ts';
+import type { Attention } from '../../outcome/attention.ts';
 
 /**
  * How far the rollout lets pods be updated. The rollout workflow sets it and the workload workflow enforces it. A
@@ -298,6 +300,8 @@ export interface Plan {
    */
   reached: boolean;
   blockers: Blocker[];
+  /** A wait for pods that is unlikely to end without a person. */
+  trouble?: Attention;
   /** Pods are starting, restarting or terminating, or hooks are running. */
   inTransition: boolean;
   /** The number of terminal pods that this plan deletes. Deleting any increases the `failures` backoff. */

@@ -77,6 +77,7 @@ export interface StatusKeyInput {
   blockers: Blocker[];
   /** A key for the state of the pods' lifecycle hooks. Absent if no pod is waiting for a hook. */
   hooks?: string;
+  trouble?: Plan['trouble'];
 }
 
 /** Two plans with the same key produce the same status. */
@@ -85,11 +86,13 @@ export function computeStatusKey({
   counts: { perRevision: _, ...counts },
   blockers,
   hooks,
+  trouble,
 }: StatusKeyInput): string {
   const messages = blockers
     .slice(0, MAX_BLOCKERS)
     .map(({ reason, message }) => `${reason}: ${message.slice(0, KEY_MESSAGE_LENGTH)}`);
-  return JSON.stringify([generation, counts, messages, ...(hooks === undefined ? [] : [hooks])]);
+  const optional = [hooks, trouble?.message.slice(0, KEY_MESSAGE_LENGTH)].filter((part) => part !== undefined);
+  return JSON.stringify([generation, counts, messages, ...optional]);
 }
 
 /** Identifies blockers by their reasons only, so that a different pod name or timestamp causes no new notification. */

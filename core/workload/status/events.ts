@@ -1,6 +1,8 @@
 /** Derives Kubernetes events from status changes, so that `kubectl describe` shows the progress of a rollout. */
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import { isFailure, NEEDS_ATTENTION } from '../../outcome/attention.ts';
+import { POD_TROUBLE_REASONS } from '../../pods/trouble.ts';
 
 export interface StatusEvent {
   type: 'Normal' | 'Warning';
@@ -41,7 +43,7 @@ export function computeStatusEvents(
     ),
     ...(isRecovery ? [] : progressChanged(before.Progressing, after.Progressing, hadRollout)),
     ...becameTrue(before.Degraded, after.Degraded),
-    ...revisionMissing(before.Stalled, after.Stalled),
+    ...attentionChanged(before[NEEDS_ATTENTION], after[NEEDS_ATTENTION]),
   ];
   return all.filter(({ message }, index) => all.findIndex((other) => other.message === message) === index);
 }
@@ -132,6 +134,17 @@ function progressChanged(
 const becameTrue = (before: Condition | undefined, after: Condition | undefined): StatusEvent[] =>
   after?.status === 'True' && hasChanged(before, after) ? event('Warning', after.reason ?? '', after.message) : [];
 
-/** RevisionMissing is the only Stalled reason that does not get an event from another condition. */
-const revisionMissing = (before: Condition | undefined, after: Condition | undefined): StatusEvent[] =>
-  after?.reason === 'RevisionMissing' ? becameTrue(before, after) : [];
+/** The reasons that get no event from another condition. */
+const ATTENTION_EVENTS: readonly string[] = [
+  ...POD_TROUBLE_REASONS,
+  'PodTerminating',
+  'RevisionMissing',
+  'WaitsForDeletion',
+  'Suspended',
+];
+
+function attentionChanged(before: Condition | undefined, after: Condition | undefined): StatusEvent[] {
+  const { reason = '', message } = after ?? {};
+  if (reason === before?.reason || !ATTENTION_EVENTS.includes(reason)) return [];
+  return event(isFailure({ reason }) ? 'Warning' : 'Normal', reason, message);
+}

@@ -51,14 +51,3 @@ export const READY_REASONS: ReadonlySet<string> = new Set([
     NAME_TOO_LONG,
   ],
 ]);
-
-/** Reasons for Ready=False that last until a user acts. */
-export const INTENDED_WAITS: readonly string[] = [
-  'PausedByCanaryPauseStep',
-  'PausedByUser',
-  'PausedByLostRun',
-  'PausedByRelease',
-  'PartitionReached',
-  'WaitsForDeletion',
-  'Suspended',
-];

@@ -5,6 +5,7 @@
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { findCondition } from '../../util/conditions.ts';
+import { withAttention } from './attention.ts';
 import { toCondition } from './conditions.ts';
 import { withWaiting } from './waiting.ts';
 
@@ -47,7 +48,7 @@ export function withStalledConditions(
 export function stalledStatus(workload: GameWorkload, finding: Finding, nowMs: number): GameWorkloadStatus {
   const { metadata, status } = workload;
   const conditions = withStalledConditions(status?.conditions ?? [], finding, metadata.generation ?? 0, nowMs);
-  return withWaiting(workload, { ...status, conditions });
+  return withAttention(workload, withWaiting(workload, { ...status, conditions }), nowMs);
 }
 
 /**

@@ -5,6 +5,8 @@
 import type { GameStatefulSetStatus } from '../../../crds/game-stateful-set.ts';
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import { listImages } from '../../pods/images.ts';
+import { isActive } from '../../pods/predicates.ts';
 import { assessPrewarm } from '../../prewarm/hold.ts';
 import { toReleaseStatus } from '../../rollout/release-gate.ts';
 import { hashSteps, stepsOf } from '../../rollout/steps-hash.ts';
@@ -15,6 +17,7 @@ import { isGameStatefulSet } from '../kinds.ts';
 import { findOutageCondition } from '../outage/status.ts';
 import { isCreatedInFull } from '../plan/create-batch.ts';
 import { assessWorkload, isOpenView, isRolloutDue, type StatusInput } from './assessment.ts';
+import { withAttention } from './attention.ts';
 import { computeConditions, computeWaitDetails } from './conditions.ts';
 import { hookConditions } from './hook-conditions.ts';
 import { withWaiting } from './waiting.ts';
@@ -40,6 +43,7 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
     observedGeneration: generation,
     ...countsOf(input),
     ...statefulSetCountsOf(input),
+    images: listImages(input.planInput.pods.filter(isActive)),
     moving: input.moving,
     updateStrategy: strategyOf(input),
     createdInFull: isCreatedInFull(input.planInput, input.plan.counts),
@@ -55,7 +59,8 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
     consumedResume: mergeConsumedResumes(input),
     ...hookConditions(input.planInput.pods, input.planInput.hookRuns, previous),
   });
-  return withWaiting(workload, status, (condition) => computeWaitDetails(assessment, condition));
+  const described = withWaiting(workload, status, (condition) => computeWaitDetails(assessment, condition));
+  return withAttention(workload, described, nowMs, input.plan.trouble);
 }
 
 /** Timestamps are compared too. They change only together with the state that they describe. */

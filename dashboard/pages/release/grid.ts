@@ -1,23 +1,22 @@
 /** A Release by stage and cluster. The members of other clusters are known only from the Release's status. */
 import { printable } from '../../../client/compute-node/status-text.ts';
+import { toWords, urgencyOf } from '../../../client/fleet/verdict.ts';
 import { clustersOf, isInStage, skipKey } from '../../../core/release/draft.ts';
 import { LOCAL_CLUSTER } from '../../../crds/release/constants.ts';
 import type { Release } from '../../../crds/release/release.ts';
 import type { Stage } from '../../../crds/release/stage.ts';
 import type { MemberCounts, StageStatus } from '../../../crds/release/status.ts';
 import { formatDuration } from '../../protocol/duration.ts';
-import type { Badge, GridCell, StageRow } from '../../protocol/pages.ts';
-import { toWords, urgencyOf } from '../badges.ts';
-import type { LabeledRow } from '../fleet.ts';
+import type { Badge, GridCell, Row, StageRow } from '../../protocol/pages.ts';
 
 const MAX_TILES = 24;
 const NO_MEMBERS: MemberCounts = { members: 0, updated: 0, updating: 0, failed: 0 };
 const { compare } = new Intl.Collator('en', { numeric: true });
 
 /** `badge` is that of the whole release, and so of its current stage. */
-export function toStageRows(release: Release, badge: Badge, local: LabeledRow[]): StageRow[] {
+export function toStageRows(release: Release, badge: Badge, local: Row[]): StageRow[] {
   const { spec, status = {} } = release;
-  const byStage = Map.groupBy(local, ({ labels }) =>
+  const byStage = Map.groupBy(local, ({ labels = {} }) =>
     spec.stages.find((stage) => isInStage(stage, { cluster: LOCAL_CLUSTER, labels })),
   );
   // After an edit of the version, the status is still about the previous one.
@@ -73,10 +72,9 @@ function judgeCounts({ members, updated, updating, failed }: MemberCounts): Badg
 }
 
 /** The most urgent members, in name order, so that tiles keep their places. */
-function toTiles(members: LabeledRow[]): GridCell['tiles'] {
+function toTiles(members: Row[]): GridCell['tiles'] {
   return members
-    .map(({ row }) => row)
-    .sort((a, b) => urgencyOf(a.status) - urgencyOf(b.status) || compare(a.name, b.name))
+    .toSorted((a, b) => urgencyOf(a.status) - urgencyOf(b.status) || compare(a.name, b.name))
     .slice(0, MAX_TILES)
     .sort((a, b) => compare(a.name, b.name))
     .map(({ kind, namespace, name, status: { tone, label } }) => ({

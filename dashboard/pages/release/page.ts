@@ -1,6 +1,7 @@
 /** The page of a Release. */
 import { selectApplied } from '../../../client/commands/applied.ts';
 import { printable } from '../../../client/compute-node/status-text.ts';
+import { toReleaseRow } from '../../../client/fleet/release-row.ts';
 import { type LogEntry, toReleaseHistory } from '../../../client/release/history.ts';
 import { describeRollback } from '../../../client/release/outcome.ts';
 import { clustersOf } from '../../../core/release/draft.ts';
@@ -29,7 +30,6 @@ import {
 import type { Sources } from '../sources.ts';
 import { listReleaseActions } from './actions.ts';
 import { toStageRows } from './grid.ts';
-import { toReleaseRow } from './row.ts';
 
 const SHOWN_SKIPS = 10;
 

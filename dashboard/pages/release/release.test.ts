@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { toReleaseRow } from '../../../client/fleet/release-row.ts';
 import type { RolloutCommand } from '../../../core/rollout/types.ts';
 import { ReleaseScenario, stageOf } from '../../../test/support/fixtures/release.ts';
 import { listReleaseActions } from './actions.ts';
 import { toStageRows } from './grid.ts';
-import { toReleaseRow } from './row.ts';
 
 const start = (fields = {}) => new ReleaseScenario([stageOf('a', fields), stageOf('b')], ['a-1', 'b-1']).settle();
 const after = (release: ReleaseScenario, verb: RolloutCommand) => {
@@ -41,7 +41,7 @@ const SITUATIONS: [string, () => ReleaseScenario, string, string[]][] = [
   [
     'without its HookTemplate',
     () => start({ hook: { templateName: 'gone' } }),
-    'waiting Blocked',
+    'progressing Blocked',
     ['skip', 'pause', 'promote', 'abort'],
   ],
   ['aborted', () => after(start(), 'abort'), 'failed Aborted', ['retry', 'pause']],

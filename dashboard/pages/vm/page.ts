@@ -7,6 +7,7 @@ import {
   describeRoute,
 } from '../../../client/compute-node/migration-text.ts';
 import { describeCause } from '../../../client/compute-node/status-text.ts';
+import { percentOf, toVmRow } from '../../../client/fleet/vm-row.ts';
 import { hasEnded } from '../../../core/compute-node/migration/record.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
@@ -29,7 +30,6 @@ import {
 } from '../object-page.ts';
 import type { Sources } from '../sources.ts';
 import { listVmActions } from './actions.ts';
-import { percentOf, toVmRow } from './row.ts';
 
 export function buildVmPage(sources: Sources, key: TargetKey, context: PageContext): VmPage | ProblemPage | undefined {
   const found = readTarget(sources, computeNodes, key);
@@ -37,7 +37,7 @@ export function buildVmPage(sources: Sources, key: TargetKey, context: PageConte
   const vm = found.object;
   const { uid } = vm.metadata;
   return {
-    ...toVmRow(vm, sources.nowMs),
+    ...toVmRow(vm),
     type: 'vm',
     uid: uid ?? '',
     ...offerActions(sources, key, listVmActions(vm)),

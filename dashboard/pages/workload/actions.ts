@@ -1,9 +1,9 @@
 /** The commands that apply to a rollout now. Each is bound to its step and revision, so a stale click does nothing. */
 
+import { findOutcomeWait, type OpenRollout, type Rollout } from '../../../client/fleet/rollout.ts';
 import { POD_HOOK_FAILURES } from '../../../core/outcome/commands.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import type { Action } from '../../protocol/pages.ts';
-import { findOutcomeWait, type OpenRollout, type Rollout } from './rollout.ts';
 
 const PAUSE: Action = { verb: 'pause', label: 'Pause' };
 const RESUME: Action = { verb: 'resume', label: 'Resume', emphasis: 'primary', unlessFailed: true };

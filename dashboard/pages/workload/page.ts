@@ -1,6 +1,8 @@
 /** The page of a GameDeployment, GameStatefulSet or Deployment. */
 import { filterApplied } from '../../../client/commands/applied.ts';
 import { describeDeprecation } from '../../../client/deployment/convert.ts';
+import { fromDeployment, fromGameWorkload, type Rollout } from '../../../client/fleet/rollout.ts';
+import { toWorkloadRow } from '../../../client/fleet/workload-row.ts';
 import { toHistoryEntry } from '../../../client/workload/deployment.ts';
 import { ownedSets } from '../../../client/workload/deployment-sets.ts';
 import { toHistoryEntries } from '../../../client/workload/game-workload.ts';
@@ -41,8 +43,6 @@ import type { Sources } from '../sources.ts';
 import { listActions } from './actions.ts';
 import { toPods } from './pods.ts';
 import { findRole, toRevisions } from './revisions.ts';
-import { fromDeployment, fromGameWorkload, type Rollout } from './rollout.ts';
-import { toWorkloadRow } from './row.ts';
 import { toStepRows } from './steps.ts';
 
 /** What differs between the kinds. */
@@ -73,7 +73,7 @@ export async function buildWorkloadPage(
     status: podHooks,
     nowMs: sources.nowMs,
   };
-  const row = toWorkloadRow(rollout, sources.nowMs);
+  const row = toWorkloadRow(rollout);
   const awaited = rollout.open?.pause
     ? undefined
     : itemsOf(runs).find((run) => run.metadata.name === rollout.open?.hookRun);

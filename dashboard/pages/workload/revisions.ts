@@ -1,5 +1,7 @@
 /** The earlier rollouts of a workload, and what the latest one changes. */
 import { printable } from '../../../client/compute-node/status-text.ts';
+import type { Rollout } from '../../../client/fleet/rollout.ts';
+import { listImages } from '../../../client/fleet/workload-row.ts';
 import { diffLines } from '../../../client/revisions/diff.ts';
 import { type History, toHistory } from '../../../client/revisions/history.ts';
 import type { HistoryEntry } from '../../../client/workload/view.ts';
@@ -10,8 +12,6 @@ import type { Command } from '../../../crds/command.ts';
 import type { Activity, RevisionRole, RevisionRow, Revisions } from '../../protocol/pages.ts';
 import { badgeOf } from '../badges.ts';
 import { toActivity } from '../object-page.ts';
-import type { Rollout } from './rollout.ts';
-import { listImages } from './row.ts';
 
 export function findRole({ workload: { status = {} } }: Rollout, revision: string): RevisionRole {
   if (revision === status.currentRevision) return 'stable';

@@ -1,5 +1,7 @@
 /** The canary steps, with the position of the rollout. */
 
+import type { Rollout } from '../../../client/fleet/rollout.ts';
+import { findSince } from '../../../client/fleet/verdict.ts';
 import { revisionLabelValue } from '../../../core/hooks/names.ts';
 import type { Step } from '../../../core/rollout/types.ts';
 import { CANARY_STEP_LABEL, WORKLOAD_REVISION_LABEL } from '../../../core/well-known-keys.ts';
@@ -7,9 +9,7 @@ import type { Command } from '../../../crds/command.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import { formatDuration } from '../../protocol/duration.ts';
 import type { StepRow } from '../../protocol/pages.ts';
-import { findSince } from '../badges.ts';
 import { toActivity } from '../object-page.ts';
-import type { Rollout } from './rollout.ts';
 
 /** `commands` are the applied ones, oldest first. `runs` are the workload's own. */
 export function toStepRows(rollout: Rollout, commands: readonly Command[], runs: readonly HookRun[]): StepRow[] {

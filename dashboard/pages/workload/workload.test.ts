@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { fromGameWorkload, type Rollout } from '../../../client/fleet/rollout.ts';
+import { toWorkloadRow } from '../../../client/fleet/workload-row.ts';
 import type { StatusInput } from '../../../core/workload/status/assessment.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
@@ -9,8 +11,6 @@ import { makeInput, makeView, NOW_MS, paused, ROLLOUT_DUE } from '../../../test/
 import { trimOf } from '../trim.ts';
 import { listActions } from './actions.ts';
 import { toPods } from './pods.ts';
-import { fromGameWorkload, type Rollout } from './rollout.ts';
-import { toWorkloadRow } from './row.ts';
 import { toStepRows } from './steps.ts';
 
 const canary = { steps: [{ partition: 3 }, { pause: {} }, { pause: { duration: 600 } }] };
@@ -41,7 +41,7 @@ test.each([
   ['waiting for a Release', rolloutOf(queued), 'queued Queued', ['skip 0?', 'abort 0?']],
   ['scaling in past a failed hook', rolloutOf(null, gateFailed), 'failed Hook failed', ['retry ', 'skip ?']],
 ])('a workload that is %s has its state and its buttons', (_, rollout, state, buttons) => {
-  const { status } = toWorkloadRow(rollout, NOW_MS);
+  const { status } = toWorkloadRow(rollout);
   expect(`${status.tone} ${status.label}`).toBe(state);
   const actions = listActions(rollout);
   expect(actions.map(({ verb, step = '', consequence }) => `${verb} ${step}${consequence ? '?' : ''}`)).toEqual(
@@ -50,14 +50,8 @@ test.each([
   for (const { revision } of actions) expect(revision).toBe(rollout.open && 'lobby-new');
 });
 
-test('a container that cannot start needs a person at once', () => {
-  const blockers = [{ reason: 'PodsNotReady', message: 'Any words', containerReason: 'ImagePullBackOff' }];
-  const { status } = toWorkloadRow(rolloutOf(makeView(), { ...ROLLOUT_DUE, ...({ blockers } as object) }), NOW_MS);
-  expect(status).toMatchObject({ tone: 'failed', label: 'Pods failing' });
-});
-
 test('a timed pause has its start and its end', () => {
-  const { since = '', until = '' } = toWorkloadRow(rolloutOf(timed), NOW_MS).status;
+  const { since = '', until = '' } = toWorkloadRow(rolloutOf(timed)).status;
   expect([Date.parse(since) - NOW_MS, Date.parse(until) - NOW_MS]).toEqual([-60_000, 540_000]);
 });
 
@@ -65,12 +59,6 @@ test('only abort is offered while the status is about an earlier spec', () => {
   const { workload } = rolloutOf(paused('PausedByCanaryPauseStep'));
   const edited = { ...workload, metadata: { ...workload.metadata, generation: 8 } } as GameWorkload;
   expect(listActions(fromGameWorkload(edited)).map(({ verb }) => verb)).toEqual(['abort']);
-});
-
-test('a workload that stays unavailable needs a person', () => {
-  const rollout = rolloutOf(null, { counts: { ready: 0, available: 0 } });
-  const tones = [0, 120_000].map((ms) => toWorkloadRow(rollout, NOW_MS + ms).status.tone);
-  expect(tones).toEqual(['progressing', 'failed']);
 });
 
 test('all pods are counted, and those in trouble are listed first', () => {
@@ -112,13 +100,6 @@ test.each([
 test('a return to the stable revision can be paused and resumed', () => {
   expect(labelsOf(rolloutOf(makeView({ stepIndex: 3 }), {}))).toEqual(['Pause']);
   expect(labelsOf(rolloutOf(paused('PausedByUser'), {}))).toEqual(['Resume']);
-});
-
-test('a wait does not hide pods that are down', () => {
-  const labelAfter = (ms: number, view: StatusInput['view'], counts: object) =>
-    toWorkloadRow(rolloutOf(view, { ...ROLLOUT_DUE, counts }), NOW_MS + ms).status.label;
-  expect(labelAfter(120_000, queued, { ready: 0, available: 0 })).toBe('Unavailable');
-  expect(labelAfter(0, timed, { updated: 2, updatedReady: 1 })).toBe('Pods not ready');
 });
 
 test('a step is done only if it is known to have run', () => {

@@ -753,6 +753,13 @@ spec:
                   minimum: 0
                   maximum: 2147483647
                   format: int32
+                images:
+                  description: The images of the containers of all active pods, whatever their revision. At most 32 are listed.
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 1024
                 moving:
                   description: True while the controller is creating, updating or deleting pods.
                   type: boolean
@@ -1939,6 +1946,13 @@ spec:
                   minimum: 0
                   maximum: 2147483647
                   format: int32
+                images:
+                  description: The images of the containers of all active pods, whatever their revision. At most 32 are listed.
+                  maxItems: 32
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 1024
                 moving:
                   description: True while the controller is creating, updating or deleting pods.
                   type: boolean

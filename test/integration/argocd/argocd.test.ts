@@ -1,5 +1,6 @@
 /** Checks the health checks and actions for Argo CD. live.shared.full.test.ts runs them on the objects of a real cluster. */
 import { describe, expect, it } from 'vitest';
+import { isFailure, readAttention } from '../../../core/outcome/attention.ts';
 import { offerReleaseCommands, offerRolloutCommands } from '../../../core/outcome/commands.ts';
 import { ROLLOUT_COMMANDS } from '../../../core/rollout/types.ts';
 import { readWaits } from '../../../core/workload/status/waiting.ts';
@@ -56,8 +57,6 @@ describe('health', () => {
     ['one with unavailable pods', plain({ availableReplicas: 2 }), 'Progressing'],
     ['one past its deadline', plain(LATE), 'Degraded'],
     ['one that is paused', plain(STALE, PAUSED_FORM), 'Suspended'],
-    ['a canary at a pause', canary(having('Paused:PausedByCanaryPauseStep')), 'Suspended'],
-    ['a canary under spec.paused', canary({}, { paused: true }), 'Suspended'],
     ['a canary that prewarms', canary(having('Paused:Prewarming')), 'Progressing'],
     ['a canary at zero replicas', canary(having('Paused:ScaledToZero', 'RolloutState:Paused')), 'Healthy'],
     ['a canary with a failed hook', canary(having('Paused:PausedByStepBasedHook', 'Stalled:HookFailed')), 'Degraded'],
@@ -66,15 +65,20 @@ describe('health', () => {
     ['the paused form at rest, with an old deadline', canary(LATE, PAUSED_FORM), 'Healthy'],
     ['the paused form with a new template', canary({ updatedReplicas: 0 }, PAUSED_FORM), 'Progressing'],
     ['the paused form after an abort', canary(having('Stalled:RolloutAborted'), PAUSED_FORM), 'Degraded'],
-    ['a game workload at a pause', build('GameDeployment', having('Ready:PausedByCanaryPauseStep')), 'Suspended'],
-    ['one held by its partition', build('GameStatefulSet', having('Ready:PartitionReached')), 'Suspended'],
     ['one that is not observed', build('GameDeployment', { ...STALE, ...having('Ready:Ready') }), 'Progressing'],
-    ['a member that waits for its Release', build('GameDeployment', having('Ready:PausedByRelease')), 'Suspended'],
-    ['a Deployment that does', canary(having('Paused:PausedByRelease', 'RolloutState:Progressing')), 'Suspended'],
+    [
+      'a member that waits for its Release',
+      build('GameDeployment', having('Ready:PausedByRelease', 'Available:Yes')),
+      'Healthy',
+    ],
+    ['one without its pods', build('GameDeployment', having('Ready:PausedByRelease')), 'Progressing'],
+    [
+      'a workload in outage mode',
+      build('GameDeployment', { ...STALE, ...having('OutageMode:TemporalUnavailable') }),
+      'Suspended',
+    ],
+    ['a Deployment that waits for its Release', canary(having('Paused:PausedByRelease', 'Available:Yes')), 'Healthy'],
     ['a Release that moves', releaseAt('UpdatingMembers'), 'Progressing'],
-    ['a frozen one', releaseAt('PausedByUser'), 'Suspended'],
-    ["one at a stage's pause", releaseAt('PausedByStage'), 'Suspended'],
-    ['one that waits for a window', releaseAt('WaitingForWindow'), 'Suspended'],
     ['one that is blocked', releaseAt('VersionMismatch'), 'Progressing'],
     ['one that stays blocked', releaseAt('ClusterUnreachable', { isStalled: true }), 'Degraded'],
     ['a halted one', releaseAt('HookFailed'), 'Degraded'],
@@ -95,7 +99,6 @@ describe('health', () => {
     ['a starting VM', build('ComputeNode', { phase: 'Starting' }), 'Progressing'],
     ['a VM that its spec stops', build('ComputeNode', { phase: 'Stopped' }, { powerState: 'Stopped' }), 'Healthy'],
     ['a VM that a command stopped', build('ComputeNode', { phase: 'Stopped', reason: 'Requested' }), 'Suspended'],
-    ['a crashed VM', build('ComputeNode', { phase: 'Stopped', reason: 'Crashed' }), 'Degraded'],
     ['a lost VM', build('ComputeNode', { phase: 'Lost' }), 'Degraded'],
     ['a completed backup', build('ComputeNodeBackup', having('Ready:Ready')), 'Healthy'],
     ['a backup that is being taken', build('ComputeNodeBackup', having('Ready:Copying')), 'Progressing'],
@@ -131,8 +134,9 @@ describe('health', () => {
       const pruned = { ...workload.status, waiting: undefined, commands: undefined };
       expect(readWaits({ ...workload, status: pruned }), text).toEqual(workload.status?.waiting ?? []);
       const isStalled = workload.status?.conditions?.some(({ type }) => type === 'Stalled');
-      const wanted = isStalled ? ['Degraded'] : isDone ? ['Healthy'] : ['Progressing', 'Suspended'];
-      expect(wanted, text).toContain(results[index]?.status);
+      const attention = readAttention(workload.status?.conditions);
+      const wanted = attention ? (isFailure(attention) ? 'Degraded' : 'Suspended') : isDone ? 'Healthy' : 'Progressing';
+      expect(results[index]?.status, text).toBe(isStalled ? 'Degraded' : wanted);
     }
   });
 });

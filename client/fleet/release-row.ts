@@ -1,11 +1,12 @@
 /** Sums up a Release in one row. */
-import { printable } from '../../../client/compute-node/status-text.ts';
-import { judgeRelease, type ReleaseOutcome } from '../../../client/release/outcome.ts';
-import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
-import type { Release } from '../../../crds/release/release.ts';
-import type { ReleaseStatus, StageStatus } from '../../../crds/release/status.ts';
-import type { Badge, Row } from '../../protocol/pages.ts';
-import { findSince, toWords } from '../badges.ts';
+
+import { NOT_OBSERVED } from '../../core/outcome/outcome.ts';
+import type { Release } from '../../crds/release/release.ts';
+import type { ReleaseStatus, StageStatus } from '../../crds/release/status.ts';
+import { printable } from '../compute-node/status-text.ts';
+import { judgeRelease, type ReleaseOutcome } from '../release/outcome.ts';
+import type { Badge, Row } from './types.ts';
+import { findSince, readVerdict } from './verdict.ts';
 
 const WAITS: Readonly<Record<string, Badge>> = {
   [NOT_OBSERVED.reason]: { tone: 'progressing', label: 'Pending' },
@@ -21,17 +22,15 @@ export function toReleaseRow(release: Release): Row {
   const { metadata, spec, status = {} } = release;
   const outcome = judgeRelease(release);
   const stage = findCurrentStatus(release);
-  const waitSince = ['Stalled', 'Blocked', 'Paused'].flatMap(
-    (type) => findSince(status.conditions, type, 'True') ?? [],
-  );
+  const waitSince = ['Blocked', 'Paused'].flatMap((type) => findSince(status.conditions, type, 'True') ?? []);
   const ends: Record<string, string | undefined> = {
     PausedByStage: stage?.pauseEndTime,
     WaitingForWindow: stage?.nextWindowTime,
   };
   return {
-    ...{ kind: 'Release', namespace: metadata.namespace ?? '', name: metadata.name },
-    status: {
-      ...judge(outcome, status),
+    ...{ kind: 'Release', namespace: metadata.namespace ?? '', name: metadata.name, labels: metadata.labels },
+    status: readVerdict(status.conditions, outcome) ?? {
+      ...describeWait(outcome, status),
       message: printable(outcome.message),
       since: outcome.state === 'completed' ? undefined : (waitSince[0] ?? stage?.startTime ?? status.startTime),
       until: ends[outcome.reason],
@@ -42,14 +41,8 @@ export function toReleaseRow(release: Release): Row {
   };
 }
 
-function judge({ state, reason }: ReleaseOutcome, { phase, rollback }: ReleaseStatus): Badge {
+function describeWait({ state, reason }: ReleaseOutcome, { phase, rollback }: ReleaseStatus): Badge {
   if (state === 'completed') return { tone: 'healthy', label: 'Completed' };
-  if (state === 'failed') return { tone: 'failed', label: reason === 'ReleaseAborted' ? 'Aborted' : toWords(reason) };
-  if (state === 'paused') return { tone: 'waiting', label: 'Paused' };
-  return (
-    WAITS[reason] ??
-    (phase === 'Blocked'
-      ? { tone: 'waiting', label: 'Blocked' }
-      : { tone: 'progressing', label: rollback ? 'Rolling back' : 'Updating' })
-  );
+  const label = phase === 'Blocked' ? 'Blocked' : rollback ? 'Rolling back' : 'Updating';
+  return WAITS[reason] ?? { tone: 'progressing', label };
 }

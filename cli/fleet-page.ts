@@ -1,0 +1,47 @@
+/** Renders the fleet for `holdfast get`. */
+import type { Fleet } from '../client/fleet/read.ts';
+import type { Row } from '../client/fleet/types.ts';
+import { needsPerson } from '../client/fleet/verdict.ts';
+import type { CliOutput } from './output.ts';
+import { type Columns, formatTable, formatTimeSince } from './table.ts';
+
+const COLUMNS: Columns<Row> = {
+  NAMESPACE: ({ namespace }) => namespace,
+  NAME: ({ kind, name }) => `${kind.toLowerCase()}/${name}`,
+  STATE: ({ status }) => status.label,
+  SINCE: ({ status }, nowMs) => formatTimeSince(status.since, nowMs),
+  PROGRESS: ({ progress, position }) => [position, progress && formatProgress(progress)].filter(Boolean).join(', '),
+  RUNS: ({ detail }) => detail,
+  MESSAGE: ({ status }) => (status.tone === 'healthy' || status.tone === 'idle' ? '' : status.message),
+};
+
+const formatProgress = ({ done, total, unit }: NonNullable<Row['progress']>): string =>
+  unit === '%' ? `${done}%` : `${done}/${total} ${unit}`;
+
+/** An undefined `namespace` means all namespaces. */
+export function renderFleet(
+  { rows, forbiddenKinds }: Fleet,
+  namespace: string | undefined,
+  { nowMs, width }: { nowMs: number; width: number },
+): CliOutput {
+  const columns = Object.entries(COLUMNS).filter(([heading]) => heading !== 'NAMESPACE' || namespace === undefined);
+  const table = formatTable(
+    columns.map(([heading]) => heading),
+    rows.map((row) => columns.map(([, cell]) => cell(row, nowMs))),
+    { width, overflow: ['MESSAGE', 'RUNS', 'PROGRESS'] },
+  );
+  const scope = namespace === undefined ? 'all namespaces' : `namespace ${namespace}`;
+  const count = rows.filter(({ status }) => needsPerson(status)).length;
+  const summary =
+    rows.length === 0
+      ? `Found nothing in ${scope}.`
+      : `${table}\n\n${count} of ${rows.length} in ${scope} ${count === 1 ? 'needs' : 'need'} a person.`;
+  const omitted = forbiddenKinds.length === 0 ? '' : ` You may not list: ${forbiddenKinds.join(', ')}.`;
+  return { text: `${summary}${omitted}`, data: { namespace, items: rows.map(toItem), forbiddenKinds } };
+}
+
+/** Printed by `-o json`, so the names must not change. */
+function toItem({ kind, namespace, name, status, images, release }: Row): object {
+  const { label: state, reason, message, since } = status;
+  return { kind, namespace, name, needsAttention: needsPerson(status), state, reason, message, since, images, release };
+}

@@ -1,0 +1,46 @@
+/** One object of the fleet, as the dashboard and `holdfast get` show it. Times are ISO 8601. */
+
+export type TargetKind = 'GameDeployment' | 'GameStatefulSet' | 'Deployment' | 'Release' | 'ComputeNode';
+
+export interface TargetKey {
+  kind: TargetKind;
+  namespace: string;
+  name: string;
+}
+
+/** `failed` and `waiting` need a person. */
+export type Tone = 'failed' | 'waiting' | 'progressing' | 'queued' | 'healthy' | 'idle';
+
+export interface Badge {
+  tone: Tone;
+  label: string;
+}
+
+export interface Status extends Badge {
+  /** Why it needs a person, as its condition `NeedsAttention` says. Absent if it needs none. */
+  reason?: string;
+  message: string;
+  since?: string;
+  /** The wait ends by itself at this time. */
+  until?: string;
+}
+
+export interface ProgressCount {
+  done: number;
+  total: number;
+  /** Such as `updated`. */
+  unit: string;
+}
+
+export interface Row extends TargetKey {
+  status: Status;
+  /** Such as `Step 2`, or the stage of a Release. */
+  position?: string;
+  progress?: ProgressCount;
+  /** The images of a workload, the version of a Release or the size of a VM. */
+  detail: string;
+  /** Those of a workload's pods, which differ from its template's during a rollout and after an abort. */
+  images?: string[];
+  labels?: Record<string, string>;
+  release?: string;
+}

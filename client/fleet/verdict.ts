@@ -1,0 +1,76 @@
+/** Turns the controller's verdict into the status of a row. Nothing else makes a row need a person. */
+import { type Attention, chooseAttention, isFailure, readAttention } from '../../core/outcome/attention.ts';
+import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
+import { toSummary } from '../../core/outcome/waiting.ts';
+import { findCondition } from '../../core/util/conditions.ts';
+import type { Condition } from '../../crds/kubernetes.ts';
+import { printable } from '../compute-node/status-text.ts';
+import type { Badge, Row, Status, Tone } from './types.ts';
+
+/** In order of urgency. */
+export const TONES: readonly Tone[] = ['failed', 'waiting', 'progressing', 'queued', 'healthy', 'idle'];
+
+/** Any other reason is its own label. */
+const LABELS: Readonly<Record<string, string>> = {
+  RolloutAborted: 'Aborted',
+  ReleaseAborted: 'Aborted',
+  PausedByStepBasedHook: 'Hook failed',
+  GateFailed: 'Hook failed',
+  PostInplaceHookFailed: 'Hook failed',
+  ProgressDeadlineExceeded: 'Past deadline',
+  PodCreateFailed: 'Pods refused',
+  MoveRefused: 'Update refused',
+  PodsUnschedulable: 'Unschedulable',
+  PausedByCanaryPauseStep: 'Paused',
+  PausedByUser: 'Paused',
+  PausedByLostRun: 'Paused',
+  PausedByStage: 'Paused',
+  PausedByMember: 'Paused',
+  DeploymentPaused: 'Paused',
+};
+
+/** `HookFailed` becomes `Hook failed`. */
+export const toWords = (reason: string): string =>
+  reason.replace(/(?<=[a-z])[A-Z](?=[a-z])/g, (letter) => ` ${letter.toLowerCase()}`);
+
+/** When the condition of this type last changed, if it has this status. */
+export const findSince = (conditions: readonly Condition[] = [], type: string, status: string): string | undefined =>
+  findCondition(conditions, type, status)?.lastTransitionTime ?? undefined;
+
+/** Controllers before 0.4.0 write no verdict, so their status gets the one that follows from its `outcome`. */
+export function readVerdict(
+  conditions: readonly Condition[] | undefined,
+  outcome: Pick<RolloutOutcome, 'state' | 'reason' | 'message'>,
+): Status | undefined {
+  // The verdict is then about an earlier spec.
+  if (outcome.reason === NOT_OBSERVED.reason) return undefined;
+  const attention: (Attention & { since?: string }) | undefined = readAttention(conditions) ?? chooseAttention(outcome);
+  if (attention === undefined) return undefined;
+  const reason = printable(attention.reason);
+  return {
+    tone: isFailure(attention) ? 'failed' : 'waiting',
+    label: Object.hasOwn(LABELS, reason) ? (LABELS[reason] ?? '') : toWords(reason),
+    reason,
+    message: printable(toSummary(attention.message)),
+    since: attention.since ?? findSince(conditions, 'Stalled', 'True') ?? findSince(conditions, 'Paused', 'True'),
+  };
+}
+
+/** For the page of one object, which explains a pause or `Stalled` by itself. Empty for any other verdict than trouble. */
+export function describeTrouble(conditions: readonly Condition[] | undefined): string {
+  const attention = readAttention(conditions);
+  if (attention === undefined || !isFailure(attention) || findCondition(conditions, 'Stalled', 'True')) return '';
+  return printable(`Needs a person: ${toSummary(attention.message)} (${attention.reason})`);
+}
+
+export const needsPerson = ({ tone }: Badge): boolean => tone === 'failed' || tone === 'waiting';
+
+export const urgencyOf = ({ tone }: Badge): number => TONES.indexOf(tone);
+
+const { compare } = new Intl.Collator('en', { numeric: true });
+
+export const troubleFirst = (a: Row, b: Row): number =>
+  urgencyOf(a.status) - urgencyOf(b.status) ||
+  Number(b.kind === 'Release') - Number(a.kind === 'Release') ||
+  compare(a.namespace, b.namespace) ||
+  compare(a.name, b.name);

@@ -1,0 +1,78 @@
+/** Sums up a workload in one row. */
+import { SCALED_TO_ZERO } from '../../core/deployment/rollout-status.ts';
+import { NOT_OBSERVED } from '../../core/outcome/outcome.ts';
+import { listImages as listPodImages } from '../../core/pods/images.ts';
+import { findCondition } from '../../core/util/conditions.ts';
+import { OUTAGE_CONDITION } from '../../core/workload/outage/status.ts';
+import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { printable } from '../compute-node/status-text.ts';
+import { findMembership } from '../release/membership.ts';
+import type { Rollout } from './rollout.ts';
+import type { Badge, ProgressCount, Row, Status } from './types.ts';
+import { findSince, readVerdict } from './verdict.ts';
+
+export function toWorkloadRow(rollout: Rollout): Row {
+  const { workload, open, steps } = rollout;
+  const { kind, metadata, spec, status } = workload;
+  const isAtStep = open?.step !== undefined && !open.isAborted && status?.release?.gate !== 'Waiting';
+  // A workload without pods has no images in its status, nor has one that is unchanged since 0.3.0.
+  const images = (status?.images ?? listPodImages([spec.template])).map((image) => printable(image));
+  return {
+    ...{ kind, namespace: metadata.namespace ?? '', name: metadata.name, labels: metadata.labels },
+    status: toStatus(rollout),
+    position: isAtStep ? describePosition(open.step ?? 0, steps.length) : undefined,
+    progress: spec.replicas === 0 ? undefined : toProgress(rollout),
+    detail: images.join(', '),
+    images,
+    release: findMembership(workload)?.name,
+  };
+}
+
+const describePosition = (step: number, count: number): string => (step < count ? `Step ${step}` : 'Final update');
+
+export const listImages = ({ spec }: PodTemplateSpec): string =>
+  printable(spec?.containers?.map(({ image }) => image).join(', '));
+
+function toProgress({ workload: { spec, status = {} }, open, outcome }: Rollout): ProgressCount {
+  const total = spec.replicas ?? 1;
+  if (open === undefined || open.isAborted) return { done: status.readyReplicas ?? 0, total, unit: 'ready' };
+  return { done: outcome.pods?.updatedReady ?? 0, total, unit: 'updated' };
+}
+
+const SCALED_DOWN: Badge = { tone: 'idle', label: 'Scaled to zero' };
+
+function toStatus(rollout: Rollout): Status {
+  const { workload, outcome, open } = rollout;
+  const { conditions } = workload.status ?? {};
+  const message = printable(outcome.message);
+  if (workload.metadata.deletionTimestamp !== undefined)
+    return { tone: 'idle', label: 'Deleting', message: 'The workload is being deleted' };
+  // The leader writes this condition alone, because the workflow that would write a verdict cannot run.
+  const outage = findCondition(conditions, OUTAGE_CONDITION);
+  if (outage !== undefined)
+    return {
+      ...{ tone: 'waiting', label: 'Outage mode', reason: outage.reason },
+      message: printable(outage.message),
+      since: outage.lastTransitionTime ?? undefined,
+    };
+  const verdict = readVerdict(conditions, outcome);
+  if (verdict !== undefined) return verdict;
+  if (outcome.state === 'completed')
+    return { ...(workload.spec.replicas === 0 ? SCALED_DOWN : { tone: 'healthy', label: 'Healthy' }), message };
+  const waitSince = findSince(conditions, 'Paused', 'True') ?? findSince(conditions, 'Ready', 'False');
+  const { since = waitSince, until } = open?.pause ?? {};
+  return { ...describeWait(rollout), message, since, until };
+}
+
+function describeWait({ workload, open, outcome: { reason } }: Rollout): Badge {
+  if (reason === SCALED_TO_ZERO.reason) return SCALED_DOWN;
+  if (reason === 'PausedByRelease')
+    return { tone: 'queued', label: findMembership(workload)?.gate === 'Updated' ? 'Updated' : 'Queued' };
+  const progressing = (label: string): Badge => ({ tone: 'progressing', label });
+  if (reason === NOT_OBSERVED.reason) return progressing('Pending');
+  if (open?.pause?.until !== undefined) return progressing('Timed pause');
+  if (open?.hookRun !== undefined && open.pause === undefined) return progressing('Running hook');
+  if (workload.status?.conditions?.some((each) => each.reason === 'Prewarming')) return progressing('Pulling images');
+  if (reason === 'GateWaiting') return progressing('Waiting for hooks');
+  return progressing(open === undefined ? 'Not ready' : 'Updating');
+}

@@ -1,0 +1,72 @@
+/**
+ * The verdict on a Deployment that has a canary. The planner sees no pods, so workers/deployment/pod-check.ts finds their
+ * trouble, and the planner keeps that finding while it can still be true.
+ */
+import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
+import {
+  type Attention,
+  chooseAttention,
+  NEEDS_ATTENTION,
+  readAttention,
+  toAttentionCondition,
+  withoutAttention,
+} from '../outcome/attention.ts';
+import { findReplicaFailure, judgeDeployment } from '../outcome/deployment.ts';
+import { POD_TROUBLE_REASONS } from '../pods/trouble.ts';
+import { findCondition } from '../util/conditions.ts';
+import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
+import type { EventNote } from '../workload/state.ts';
+import { conditionsOf } from './conditions.ts';
+import { hasCanaryAnnotation } from './forms.ts';
+import { findNewReplicaSet, sizeOf } from './replica-sets.ts';
+import { readRecord } from './rollout-record.ts';
+
+/** Every other reason already has the event of `Paused` or `Stalled`. */
+const EVENT_TYPES: Partial<Record<string, EventNote['type']>> = {
+  ...Object.fromEntries([...POD_TROUBLE_REASONS, 'PodCreateFailed'].map((reason) => [reason, 'Warning'])),
+  DeploymentPaused: 'Normal',
+};
+
+/** The ReplicaSets that lack ready pods, apart from those whose pods are being replaced. */
+export function listUnreadySets(deployment: Deployment, sets: ReplicaSet[]): ReplicaSet[] {
+  const unready = sets.filter((set) => (set.status?.readyReplicas ?? 0) < sizeOf(set));
+  if (unready.length === 0 || findCondition(conditionsOf(deployment), 'Paused', 'True') !== undefined) return unready;
+  const newSet = findNewReplicaSet(deployment, sets);
+  return unready.filter((set) => set === newSet);
+}
+
+export function findStoredPodTrouble(deployment: Deployment, sets: ReplicaSet[]): Attention | undefined {
+  const stored = readAttention(conditionsOf(deployment));
+  if (stored === undefined || !POD_TROUBLE_REASONS.includes(stored.reason)) return undefined;
+  const foundAtMs = parseTimestampMs(findCondition(conditionsOf(deployment), NEEDS_ATTENTION)?.lastUpdateTime);
+  const existed = ({ metadata }: ReplicaSet): boolean => !(parseTimestampMs(metadata.creationTimestamp) > foundAtMs);
+  return listUnreadySets(deployment, sets).some(existed) ? stored : undefined;
+}
+
+/** `deployment` has the status that is about to be written. */
+export function withAttention(
+  deployment: Deployment,
+  sets: ReplicaSet[],
+  podTrouble: Attention | undefined,
+  nowMs: number,
+): { conditions: DeploymentCondition[]; events: EventNote[] } {
+  const conditions = conditionsOf(deployment);
+  const attention = hasCanaryAnnotation(deployment) ? findAttention(deployment, sets, podTrouble) : undefined;
+  if (attention === undefined) return { conditions: withoutAttention(conditions), events: [] };
+  const next = toAttentionCondition(attention, conditions, nowMs);
+  const stored = findCondition(conditions, NEEDS_ATTENTION);
+  if (stored?.reason === next.reason && stored?.message === next.message) return { conditions, events: [] };
+  const type = stored?.reason === next.reason ? undefined : EVENT_TYPES[attention.reason];
+  return {
+    conditions: [...withoutAttention(conditions), { ...next, lastUpdateTime: formatRfc3339(nowMs) }],
+    events: type === undefined ? [] : [{ type, reason: attention.reason, message: next.message ?? '' }],
+  };
+}
+
+function findAttention(deployment: Deployment, sets: ReplicaSet[], podTrouble?: Attention): Attention | undefined {
+  const outcome = judgeDeployment(deployment, sets);
+  if (outcome.reason === 'PausedByRelease' && readRecord(deployment)?.last?.view.release?.deletedAtMs !== undefined)
+    return { reason: 'ReleaseDeleted', message: outcome.message };
+  const refusal = findReplicaFailure(listUnreadySets(deployment, sets));
+  return chooseAttention(outcome, refusal ? { reason: 'PodCreateFailed', message: refusal.message ?? '' } : podTrouble);
+}

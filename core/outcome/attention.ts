@@ -1,0 +1,63 @@
+/**
+ * The one verdict on whether an object needs a person. Each controller writes it as a condition, and the dashboard, the
+ * CLI, Notifiers and Argo CD only read it. See docs/adr/0042-one-verdict.md.
+ */
+import type { Condition } from '../../crds/kubernetes.ts';
+import { findCondition } from '../util/conditions.ts';
+import { formatRfc3339 } from '../util/timestamps.ts';
+import { formatStatusMessage } from '../workload/status/message.ts';
+import type { RolloutOutcome } from './outcome.ts';
+
+export const NEEDS_ATTENTION = 'NeedsAttention';
+
+export interface Attention {
+  reason: string;
+  /** The cause, without the ways to continue. */
+  message: string;
+}
+
+/** Someone has asked for these waits, and a person ends them. Every other reason is a failure. */
+export const DECISION_REASONS: readonly string[] = [
+  'PausedByCanaryPauseStep',
+  'PausedByUser',
+  'PausedByLostRun',
+  'PausedByStage',
+  'PausedByMember',
+  'DeploymentPaused',
+  'PartitionReached',
+  'WaitsForDeletion',
+  'Suspended',
+];
+
+export const isFailure = ({ reason }: Pick<Attention, 'reason'>): boolean => !DECISION_REASONS.includes(reason);
+
+export function readAttention(conditions: readonly Condition[] = []): (Attention & { since?: string }) | undefined {
+  const { reason, message = '', lastTransitionTime } = findCondition(conditions, NEEDS_ATTENTION, 'True') ?? {};
+  return reason === undefined ? undefined : { reason, message, since: lastTransitionTime ?? undefined };
+}
+
+/**
+ * `trouble` is what Holdfast keeps waiting for, although it is unlikely to end by itself. It comes before a pause, because
+ * nobody should resume a canary whose pods fail.
+ */
+export function chooseAttention(
+  { state, reason, message }: Pick<RolloutOutcome, 'state' | 'reason' | 'message'>,
+  trouble?: Attention,
+): Attention | undefined {
+  if (state === 'failed') return { reason, message };
+  return trouble ?? (state === 'paused' && DECISION_REASONS.includes(reason) ? { reason, message } : undefined);
+}
+
+/** A new reason is a new verdict, so it also renews `lastTransitionTime`. */
+export function toAttentionCondition(
+  { reason, message }: Attention,
+  previous: readonly Condition[] | undefined,
+  nowMs: number,
+): Condition {
+  const stored = readAttention(previous);
+  const lastTransitionTime = (stored?.reason === reason && stored.since) || formatRfc3339(nowMs);
+  return { type: NEEDS_ATTENTION, status: 'True', reason, message: formatStatusMessage(message), lastTransitionTime };
+}
+
+export const withoutAttention = <C extends Condition>(conditions: readonly C[] = []): C[] =>
+  conditions.filter(({ type }) => type !== NEEDS_ATTENTION);

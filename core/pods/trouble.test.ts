@@ -1,0 +1,99 @@
+import { describe, expect, test } from 'vitest';
+import type { ContainerStatus } from '../../crds/kubernetes.ts';
+import { plan } from '../../test/support/fixtures/plans.ts';
+import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { toAttentionCondition } from '../outcome/attention.ts';
+import { MOVE_ANNOTATION } from '../well-known-keys.ts';
+import { findPodTrouble } from './trouble.ts';
+
+const unready = (container: Partial<ContainerStatus> = {}, name = 'p', revision = 'new') =>
+  aPod(revision, name)
+    .notReady(0)
+    .with((pod) => Object.assign(pod.status!.containerStatuses![0]!, { ready: false }, container));
+const waiting = (reason: string, message?: string) => ({ state: { waiting: { reason, message } } });
+const CRASHED = {
+  ...waiting('CrashLoopBackOff', 'back-off 40s'),
+  lastState: { terminated: { exitCode: 137, reason: 'OOMKilled' } },
+};
+const unscheduled = () =>
+  aPod('new', 'p')
+    .notReady(0)
+    .node(undefined)
+    .condition({ type: 'PodScheduled', status: 'False', message: 'Insufficient cpu', lastTransitionTime: iso(NOW) });
+const slowStarter = unready({ state: { running: { startedAt: iso(NOW) } } }).with((pod) => {
+  pod.spec.containers[0]!.startupProbe = { failureThreshold: 30, periodSeconds: 10 };
+});
+
+test.each([
+  [
+    unready(waiting('ImagePullBackOff', 'not found')),
+    30,
+    'PodsFailing',
+    'ImagePullBackOff in container game of pod p: not found',
+  ],
+  [
+    unready(CRASHED),
+    30,
+    'PodsFailing',
+    'CrashLoopBackOff in container game of pod p: it exited with code 137 (OOMKilled)',
+  ],
+  [unscheduled(), 120, 'PodsUnschedulable', 'Pod p cannot be scheduled: Insufficient cpu'],
+  [unready(), 120, 'PodsNotReady', 'Pod p is not ready'],
+  [unready({ state: { running: { startedAt: iso(NOW + 200_000) } } }), 320, 'PodsNotReady', 'Pod p is not ready'],
+  [slowStarter, 420, 'PodsNotReady', 'Pod p is not ready'],
+  [unready(waiting('ContainerCreating')), 600, 'PodsNotReady', 'Pod p has not started: ContainerCreating'],
+])('pod %# is trouble after %2$i s', (pod, seconds, reason, message) => {
+  const dueAtMs = NOW + 1000 * seconds;
+  expect(findPodTrouble([pod.build()], [], dueAtMs - 1)).toEqual({ recheckAtMs: dueAtMs });
+  expect(findPodTrouble([pod.build()], [], dueAtMs)).toEqual({ trouble: { reason, message } });
+});
+
+test('the same pod is named in any order, and a failing one comes first', () => {
+  const pods = [unready({}, 'a'), unready(CRASHED, 'c'), unready(CRASHED, 'b')].map((pod) => pod.build());
+  for (const each of [pods, pods.toReversed()])
+    expect(findPodTrouble(each, [], NOW + 600_000).trouble?.message).toContain('of pod b:');
+});
+
+test('a verdict outlasts the attempt between two back-offs, but not its pod', () => {
+  const { trouble } = findPodTrouble([unready(CRASHED).build()], [], NOW + 30_000);
+  const stored = [toAttentionCondition(trouble!, [], NOW + 30_000)];
+  for (const attempt of [{ restartCount: 3 }, waiting('ErrImagePull')]) {
+    expect(findPodTrouble([unready(attempt).build()], stored, NOW + 80_000)).toEqual({ trouble });
+    expect(findPodTrouble([unready(attempt).notReady(-40_000).build()], stored, NOW + 80_000).trouble).toBeUndefined();
+  }
+});
+
+describe('in the plan of a game workload', () => {
+  const crashing = (revision: string) => unready(CRASHED, 'p', revision);
+  const planWith = (pod: ReturnType<typeof aPod>, changes: object = {}) =>
+    plan({
+      spec: { replicas: 2 },
+      pods: [aPod('old', 'a').build(), pod.build()],
+      stableRevision: 'old',
+      updateRevision: 'new',
+      allowance: { revision: 'new', partition: 1, paused: false },
+      nowMs: NOW + 60_000,
+      ...changes,
+    });
+
+  test('the time at which a pod becomes trouble is a deadline', () =>
+    expect(planWith(crashing('new'), { nowMs: NOW + 20_000 }).lookAgainAtMs).toBe(NOW + 30_000));
+
+  test('a failing canary is trouble, until it is reverted', () => {
+    expect(planWith(crashing('new')).trouble?.reason).toBe('PodsFailing');
+    expect(planWith(crashing('new'), { updateRevision: 'old', allowance: null }).trouble).toBeUndefined();
+  });
+
+  test('a failing stable pod is no trouble of the fix, unless a pause keeps it', () => {
+    expect(planWith(crashing('old')).trouble).toBeUndefined();
+    const pods = [aPod('new', 'a').build(), crashing('old').build()];
+    expect(planWith(crashing('old'), { pods }).trouble?.reason).toBe('PodsFailing');
+  });
+
+  test('a draining pod is no trouble', () => {
+    const mark = JSON.stringify({ kind: 'delete', attempt: 'a', hookRun: 'h' });
+    const nowMs = NOW + 600_000;
+    expect(planWith(unready(), { nowMs }).trouble?.reason).toBe('PodsNotReady');
+    expect(planWith(unready().annotated({ [MOVE_ANNOTATION]: mark }), { nowMs }).trouble).toBeUndefined();
+  });
+});

@@ -1,0 +1,115 @@
+/** Decides when pods that are not ready need a person. Game workloads and Deployments use the same rules. */
+import type { Condition, Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
+import { type Attention, readAttention } from '../outcome/attention.ts';
+import { toSummary } from '../outcome/waiting.ts';
+import { fieldsOf } from '../util/plain-json.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
+import { truncateText } from '../util/truncate.ts';
+import { conditionOf, FAILURE_WAITING_REASONS, isActive, isReady, isScheduled } from './predicates.ts';
+
+export const POD_TROUBLE_REASONS: readonly string[] = ['PodsFailing', 'PodsUnschedulable', 'PodsNotReady'];
+
+/** A Secret or a database that arrives in the same commit can be a few seconds late. */
+const FAILING_AFTER_MS = 30_000;
+export const STUCK_AFTER_MS = 120_000;
+/** Pulling a large image, or running init containers, takes minutes. This is the default progress deadline. */
+const STARTING_AFTER_MS = 600_000;
+const MAX_DETAIL_LENGTH = 400;
+
+export interface PodTrouble {
+  trouble?: Attention;
+  /** When `trouble` may change without a change of any pod. */
+  recheckAtMs?: number;
+}
+
+interface Suspect extends Attention {
+  name: string;
+  dueAtMs: number;
+}
+
+/** Names one pod, and no count or time, so that the message changes only with its cause. `stored` are the owner's conditions. */
+export function findPodTrouble(
+  pods: readonly Pod[],
+  stored: readonly Condition[] | undefined,
+  nowMs: number,
+): PodTrouble {
+  let first: Suspect | undefined;
+  let recheckAtMs: number | undefined;
+  const previous = readAttention(stored);
+  for (const pod of pods) {
+    if (!isActive(pod) || isReady(pod)) continue;
+    const suspect = { ...examine(pod, previous), name: pod.metadata.name };
+    if (suspect.dueAtMs > nowMs) recheckAtMs = Math.min(recheckAtMs ?? suspect.dueAtMs, suspect.dueAtMs);
+    else if (first === undefined || compare(suspect, first) < 0) first = suspect;
+  }
+  return first ? { trouble: { reason: first.reason, message: toSummary(first.message) } } : { recheckAtMs };
+}
+
+const compare = (left: Suspect, right: Suspect): number =>
+  POD_TROUBLE_REASONS.indexOf(left.reason) - POD_TROUBLE_REASONS.indexOf(right.reason) ||
+  left.dueAtMs - right.dueAtMs ||
+  (left.name < right.name ? -1 : 1);
+
+function examine(pod: Pod, previous: ReturnType<typeof readAttention>): Omit<Suspect, 'name'> {
+  const { name, creationTimestamp } = pod.metadata;
+  const condition = conditionOf(pod, isScheduled(pod) ? 'Ready' : 'PodScheduled');
+  const sinceMs = parseTimestampMs(condition?.lastTransitionTime ?? creationTimestamp) || 0;
+  if (!isScheduled(pod)) {
+    const message = withDetail(`Pod ${name} cannot be scheduled`, condition?.message);
+    return { reason: 'PodsUnschedulable', message, dueAtMs: sinceMs + STUCK_AFTER_MS };
+  }
+  const containers = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
+  const failing = containers.find(isBackingOff);
+  const failsAtMs = sinceMs + FAILING_AFTER_MS;
+  if (failing !== undefined)
+    return { reason: 'PodsFailing', message: describeFailure(pod, failing), dueAtMs: failsAtMs };
+  // Between two back-offs the kubelet tries again, and the verdict must not flap.
+  const wasFailing = previous?.reason === 'PodsFailing' && sinceMs < parseTimestampMs(previous.since);
+  if (wasFailing && containers.some(isRetrying)) return { ...previous, dueAtMs: failsAtMs };
+  return { reason: 'PodsNotReady', ...examineUnready(pod, sinceMs) };
+}
+
+/** One failed pull is no back-off yet. */
+const isBackingOff = ({ state }: ContainerStatus): boolean =>
+  FAILURE_WAITING_REASONS.has(state?.waiting?.reason ?? '') && state?.waiting?.reason !== 'ErrImagePull';
+
+const isRetrying = ({ ready, restartCount, state }: ContainerStatus): boolean =>
+  !ready && (restartCount > 0 || state?.waiting?.reason === 'ErrImagePull');
+
+function describeFailure({ metadata }: Pod, { name, state, lastState }: ContainerStatus): string {
+  const { reason, message } = state?.waiting ?? {};
+  const { exitCode, reason: exitReason = 'Error' } = lastState?.terminated ?? {};
+  // The kubelet's message for a crash loop has only the current back-off.
+  const exit = exitCode === undefined ? undefined : `it exited with code ${exitCode} (${exitReason})`;
+  return withDetail(
+    `${reason} in container ${name} of pod ${metadata.name}`,
+    reason === 'CrashLoopBackOff' ? exit : message,
+  );
+}
+
+function examineUnready(pod: Pod, sinceMs: number): Pick<Suspect, 'message' | 'dueAtMs'> {
+  const { name } = pod.metadata;
+  const { containerStatuses: containers = [], phase } = pod.status ?? {};
+  const waiting = containers.find(({ state }) => state?.waiting !== undefined);
+  if (waiting !== undefined || phase !== 'Running')
+    return {
+      message: withDetail(`Pod ${name} has not started`, waiting?.state?.waiting?.reason),
+      dueAtMs: sinceMs + STARTING_AFTER_MS,
+    };
+  const startsMs = containers.map(({ state }) => parseTimestampMs(state?.running?.startedAt) || 0);
+  const allowedMs = 1000 * Math.max(0, ...pod.spec.containers.map(startupSecondsOf));
+  return {
+    message: withDetail(`Pod ${name} is not ready`, conditionOf(pod, 'Ready')?.message),
+    dueAtMs: Math.max(sinceMs, Math.max(0, ...startsMs) + allowedMs) + STUCK_AFTER_MS,
+  };
+}
+
+/** How long the probes of a container say that its start may take. */
+function startupSecondsOf({ startupProbe, readinessProbe }: Container): number {
+  const read = (probe: unknown, field: string): number => Number(fieldsOf(probe)[field] ?? 0);
+  const attempts = read(startupProbe, 'failureThreshold') * read(startupProbe, 'periodSeconds');
+  return Math.max(read(startupProbe, 'initialDelaySeconds') + attempts, read(readinessProbe, 'initialDelaySeconds'));
+}
+
+const withDetail = (text: string, detail: string | undefined): string =>
+  detail ? `${text}: ${truncateText(detail, MAX_DETAIL_LENGTH)}` : text;

@@ -1,0 +1,22 @@
+/** Adds the verdict to a game workload's status. */
+import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
+import { type Attention, chooseAttention, toAttentionCondition, withoutAttention } from '../../outcome/attention.ts';
+import { judgeGameWorkload } from '../../outcome/game-workload.ts';
+
+/** `next` is complete otherwise. */
+export function withAttention(
+  workload: GameWorkload,
+  next: GameWorkloadStatus,
+  nowMs: number,
+  trouble?: Attention,
+): GameWorkloadStatus {
+  const outcome = judgeGameWorkload({ ...workload, status: next } as GameWorkload);
+  const isLeftWaiting = outcome.reason === 'PausedByRelease' && next.release?.deletionTime !== undefined;
+  const attention = isLeftWaiting ? { ...outcome, reason: 'ReleaseDeleted' } : chooseAttention(outcome, trouble);
+  const conditions = withoutAttention(next.conditions);
+  if (attention !== undefined) {
+    const condition = toAttentionCondition(attention, workload.status?.conditions, nowMs);
+    conditions.push({ ...condition, observedGeneration: workload.metadata.generation ?? 0 });
+  }
+  return { ...next, conditions };
+}
