@@ -9,6 +9,7 @@ test.each([
   ['list rollouts', "unknown command 'list': use `holdfast get`"],
   ['rollout undo gd/lobby', "unknown command 'rollout': use `holdfast rollback`"],
   ['rollout status gd/lobby', "unknown command 'rollout': use `holdfast status`"],
+  ['promote gd/lobby --full', '`holdfast promote` always skips all remaining steps'],
   ['rollout', "unknown command 'rollout': the commands need no prefix"],
 ])('%s', (line, message) => {
   expect(() => rejectForeignCommand(line.split(' '), commands)).toThrow(message);

@@ -56,9 +56,9 @@ const PAUSED = `GameDeployment games/lobby: 5 of 5 ready, 2 updated; generation 
 Rollout 4: r1 → r2, Paused for 4m
 Step 1 waits for a user
 
-    STEP   WHAT          STATE    SINCE   BY
-✔   0      partition 3   done     4m
-▶   1      pause         paused   4m
+    STEP   WHAT                          STATE    SINCE   BY
+✔   0      partition 3 (pods left old)   done     4m
+▶   1      pause                         paused   4m
 ·   2      hook drain
 ·   3      pause 5s
 
@@ -107,6 +107,25 @@ To roll all pods back:
   holdfast abort gamedeployment/lobby -n games`);
 });
 
+test('marks the step of a failed hook, and points to its HookRun', () => {
+  const startedAt = '2030-01-01T00:06:00Z';
+  const pause = { reason: 'PausedByStepBasedHook', startedAtMs: NOW } as const;
+  const view = { ...report.view, stepIndex: 2, hookRun: 'canary-r2-2', pause };
+  const log = [
+    { step: 2, what: 'hook drain', startedAt, outcome: 'failed' as const },
+    { step: 2, what: 'pause', startedAt },
+  ];
+  const page = renderRollout(overview({ from: 'run', report: { ...report, view, log }, startedAt }), NOW);
+  expect(page).toMatch(/^✘ +2 +hook drain +failed/m);
+  expect(page).toContain('\n  holdfast get hookrun/canary-r2-2 -n games\n');
+});
+
+test('shows the time that a pause has left, and a reason as plain text', () => {
+  const pause = { ...report.view.pause!, endsAtMs: NOW + 360_000 };
+  expect(pageOf({ ...report.view, pause })).toContain('Paused for 4m, 6m left');
+  expect(pageOf({ ...report.view, summary: 'Paused by ana (final\u001b[2J)' })).toContain('Paused by ana (final [2J)');
+});
+
 test('suggests only a spec edit if the spec pauses the rollout', () => {
   const view = { ...report.view, pause: { reason: 'PausedByUser' as const, startedAtMs: NOW } };
   const given = overview({ from: 'run', report: { ...report, view }, startedAt: '2030-01-01T00:05:00Z' });
@@ -122,7 +141,7 @@ test('suggests a new template for an aborted rollout, and only then retry', () =
   const { pause: _, ...view } = report.view;
   expect(pageOf({ ...view, phase: 'Aborted' })).toMatch(/^✘ +1 +pause +aborted/m);
   expect(pageOf({ ...view, phase: 'Aborted' })).toMatch(
-    /fix or revert the template.\nIf it was not at fault, .*\n {2}holdfast retry .* --revision r2 --step 1$/,
+    /fix or revert the template.*\n {2}holdfast rollback gamedeployment\/lobby -n games\nIf it was not at fault, .*\n {2}holdfast retry .* --revision r2 --step 1$/,
   );
 });
 

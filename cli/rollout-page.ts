@@ -41,7 +41,8 @@ const ROLLOUT_REASONS: ReadonlySet<string> = new Set([
 
 /** Lines are at most `width` long, unless one name is longer. The result has no trailing newline. */
 export function renderRollout(overview: RolloutOverview, nowMs: number, width: number): string {
-  const wrap = (...lines: string[]): string => lines.map((line) => wrapText(line, width, '', '  ')).join('\n');
+  const wrap = (...lines: string[]): string =>
+    lines.map((line) => wrapText(printable(line), width, '', '  ')).join('\n');
   return [
     wrap(renderWorkloadHeader(overview), ...renderMembership(overview)),
     wrap(describeTrouble(overview.workload.status?.conditions)),
@@ -108,7 +109,11 @@ function renderRolloutHeader({ workload, rollout }: RolloutOverview, nowMs: numb
 }
 
 function describePhase({ view, log }: RolloutReport, runStartedAt: string, nowMs: number): string {
-  if (view.pause) return `${view.phase} for ${formatAge(view.pause.startedAtMs, nowMs)}`;
+  if (view.pause) {
+    const { startedAtMs, endsAtMs = 0 } = view.pause;
+    const left = endsAtMs > nowMs ? `, ${formatAge(nowMs, endsAtMs)} left` : '';
+    return `${view.phase} for ${formatAge(startedAtMs, nowMs)}${left}`;
+  }
   // An abort opens the last entry. The first entry is older than the run after a continue-as-new.
   if (view.phase === 'Aborted') return `Aborted ${formatTimeSince(log.at(-1)?.startedAt ?? runStartedAt, nowMs)} ago`;
   return `${view.phase}, started ${formatTimeSince(log[0]?.startedAt ?? runStartedAt, nowMs)} ago`;
@@ -170,12 +175,14 @@ function buildStepRow(step: Step, position: number, { index, pause, isAborted, l
   if (pause === undefined)
     return ['▶', String(position), description, 'now', formatTimeSince(entries[0]?.startedAt, nowMs), by];
   const pausedFor = Number.isNaN(pause.startedAtMs) ? '' : formatAge(pause.startedAtMs, nowMs);
+  if (entries.findLast(({ outcome }) => outcome !== undefined)?.outcome === 'failed')
+    return ['✘', String(position), description, 'failed', pausedFor, by];
   return ['▶', String(position), description, 'paused', pausedFor, by];
 }
 
 function describeStep({ partition, hook, pause }: Step): string {
   const parts = [];
-  if (partition !== undefined) parts.push(`partition ${partition}`);
+  if (partition !== undefined) parts.push(`partition ${partition} (pods left old)`);
   if (hook) parts.push(`hook ${hook.templateName}`);
   if (pause) parts.push(pause.durationSeconds === undefined ? 'pause' : `pause ${pause.durationSeconds}s`);
   return parts.join(', ');
@@ -201,7 +208,8 @@ function renderRevisions(overview: RolloutOverview, width: number): string {
   };
   const { pods: updated = 0, ready: updatedReady = 0 } = revisions.find(({ name }) => name === target) ?? {};
   const bar = formatProgressBar({ desired: workload.spec.replicas ?? 1, updated, updatedReady });
-  const listed = revisionWithoutPods === undefined ? revisions : [...revisions, revisionWithoutPods];
+  const all = revisionWithoutPods === undefined ? revisions : [...revisions, revisionWithoutPods];
+  const listed = all.toSorted((left, right) => Number(left.name === target) - Number(right.name === target));
   const rows = listed.map((each) => [
     each.name,
     String(each.pods),

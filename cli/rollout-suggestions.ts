@@ -3,7 +3,8 @@
 import { findMembership, getReleaseCommand } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import { pausedPathOf } from '../client/workload/adapters.ts';
-import { boundCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
+import { isPausedByBackgroundHook } from '../core/rollout/background-hook.ts';
+import { boundCommand, holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
 import { RESUME_ANNOTATION } from '../core/well-known-keys.ts';
 import { resumeToken } from '../core/workload/status/resume-hint.ts';
 import { wrapCommand, wrapText } from './terminal.ts';
@@ -24,11 +25,15 @@ export function renderSuggestions(state: RolloutState, width: number): string {
       ...temporalNamespaceFlags(temporalNamespace),
     );
   const skipsSteps = rollout.from === 'run' && rollout.report.view.skipReason !== undefined;
+  const membership = findMembership(workload, rollout);
   if (isAborted) {
     const title = `If it was not at fault, to start again${skipsSteps ? '' : ' at step 0'}:`;
-    return `To go on, fix or revert the template.\n${suggest(title, holdfast('retry'))}`;
+    // A member goes back with its Release.
+    const revert = membership
+      ? ''
+      : ` Without GitOps, this reverts it:\n${wrapCommand(holdfastCommand('rollback', workload), width)}`;
+    return `To go on, fix or revert the template.${revert}\n${suggest(title, holdfast('retry'))}`;
   }
-  const membership = findMembership(workload, rollout);
   if (membership?.waiting) {
     const skip = suggest('To go on without the Release:', holdfast('skip'));
     const get = suggest('To see what the Release waits for:', getReleaseCommand(membership.name, workload));
@@ -43,7 +48,10 @@ export function renderSuggestions(state: RolloutState, width: number): string {
   const canCommand = rollout.from === 'run' || (state.commands ?? []).length > 0;
   const pass = (name: string): string => (canCommand ? holdfast(name) : annotateCommand(state, step));
   if (pauseReason !== 'PausedByStepBasedHook') return suggest('To resume:', pass('resume'));
+  const hookRun = findFailedHookRun(state);
+  const get = `holdfast get hookrun/${hookRun} -n ${workload.metadata.namespace}`;
   return [
+    ...(hookRun === undefined ? [] : [suggest("To see the hook's query and measurements:", get)]),
     suggest('To run the hook again:', holdfast('retry')),
     suggest('To continue without it:', pass('skip')),
     suggest('To roll all pods back:', holdfast('abort')),
@@ -58,6 +66,12 @@ function readPosition({ workload, rollout }: RolloutState): { isAborted: boolean
   const { conditions = [], pauseConditions = [], currentStepIndex = 0 } = workload.status ?? {};
   const isAborted = conditions.some(({ reason }) => reason === 'RolloutAborted');
   return { isAborted, pauseReason: pauseConditions[0]?.reason, step: currentStepIndex };
+}
+
+function findFailedHookRun({ rollout }: RolloutState): string | undefined {
+  if (rollout.from !== 'run') return undefined;
+  const { view } = rollout.report;
+  return isPausedByBackgroundHook(view) ? view.backgroundHook?.hookRun : view.hookRun;
 }
 
 function annotateCommand(state: RolloutState, step: number): string {

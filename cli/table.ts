@@ -1,4 +1,5 @@
 /** Formats tables and ages in the style of kubectl. */
+import { printable } from '../client/compute-node/status-text.ts';
 import { formatAge } from '../core/util/age.ts';
 import { wrapText } from './terminal.ts';
 
@@ -17,10 +18,10 @@ type Rows = readonly (readonly string[])[];
 
 const OVERFLOW_INDENT = '    ';
 
-/** Whitespace in cells is collapsed, so that each row stays on one line. */
+/** Whitespace and control characters in cells are collapsed, so that each row is one line of plain text. */
 export function formatTable(headings: readonly string[], rows: Rows, fit?: TableFit): string {
   const table = [headings, ...rows].map((cells) =>
-    headings.map((_, column) => (cells[column] ?? '').replace(/\s+/g, ' ').trim()),
+    headings.map((_, column) => printable(cells[column]).replace(/\s+/g, ' ')),
   );
   let lines = alignColumns(table);
   if (fit === undefined) return lines.join('\n');

@@ -33,7 +33,10 @@ describe('progressDeadlineSeconds', () => {
 
   test('counts again when the spec allows more than was reached', () => {
     const rollout = new RolloutScenario([], { progressDeadlineSeconds: 60 }).reach(8).advanceTime(1000);
-    expect([isExceeded(rollout), rollout.state.view.message]).toEqual([false, 'Held by spec partition 8']);
+    expect([isExceeded(rollout), rollout.state.view.message]).toEqual([
+      false,
+      'spec.updateStrategy.partition keeps 8 of the pods at an older revision',
+    ]);
     rollout.reopen();
     expect(isExceeded(rollout.advanceTime(59))).toBe(false);
     expect(rollout.state.view.message).not.toContain('Held');

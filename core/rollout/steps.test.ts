@@ -151,7 +151,7 @@ describe('completion', () => {
     expect(rollout.allowance?.partition).toBe('spec');
     rollout.reach(3);
     expect(rollout.result).toBeUndefined();
-    expect(rollout.state.view.message).toBe('Held by spec partition 3');
+    expect(rollout.state.view.message).toBe('spec.updateStrategy.partition keeps 3 of the pods at an older revision');
     rollout.reach(0);
     expect(rollout.result?.outcome).toBe('Completed');
     expect(rollout.sent.at(-1)?.view.phase).toBe('Completed');
@@ -162,7 +162,7 @@ describe('completion', () => {
     ['gamestatefulset', 'spec.updateStrategy.rollingUpdate.partition'],
   ])('the message of a %s names its partition field', (kind, field) => {
     const rollout = new RolloutScenario([], { workload: `${kind}/default/lobby` });
-    expect(rollout.state.view.message).toBe(`Updating pods to lobby-new as far as ${field} allows`);
+    expect(rollout.state.view.message).toBe('Updating pods to lobby-new');
     expect(rollout.currentWait?.summary).toBe(`as far as ${field} allows`);
   });
 

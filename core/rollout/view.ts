@@ -171,9 +171,10 @@ function describeWait(state: RolloutState): string {
 }
 
 function describeFinalUpdate(state: RolloutState): string {
-  if (state.reached && state.reached.partition !== 0) return `Held by spec partition ${state.reached.partition}`;
-  if (state.allowance.partition === 'spec')
-    return `Updating pods to ${state.toRevision} as far as ${targetOf(state).paths.partition} allows`;
+  if (state.reached && state.reached.partition !== 0)
+    return `${targetOf(state).paths.partition} keeps ${state.reached.partition} of the pods at an older revision`;
+  // The rollout does not know whether the spec has a partition. Most have none.
+  if (state.allowance.partition === 'spec') return `Updating pods to ${state.toRevision}`;
   return `Updating all pods to ${state.toRevision}`;
 }
 

@@ -144,7 +144,7 @@ describe.concurrent.each(['GameDeployment', 'GameStatefulSet', 'Deployment'] as 
     const { metadata } = await web.hasRun(2, 'Running');
     await operator.kubectl('delete', 'hookrun', metadata.name);
     await web.reports(`${metadata.name} was deleted before it finished`);
-    expect(await web.send('get')).toMatch(/background\s+hook.*is\s+Gone.*To run the hook again:/s);
+    expect(await web.send('get')).toMatch(/background\s+hook.*was\s+deleted.*To run the hook again:/s);
     await web.send('skip');
     await web.send('resume');
     await web.isDone();

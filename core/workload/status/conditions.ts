@@ -151,13 +151,15 @@ const findCreationFailure = ({ blockers }: WorkloadAssessment): Finding | null =
 
 function describeAbort({ isAborted, workload, updateRevision, view }: WorkloadAssessment): Finding | null {
   if (!isAborted) return null;
-  const cause = view?.abortedBecause === undefined ? '' : ` because ${view.abortedBecause}`;
   const retry = formatCommandHint(workload, 'retry', {
     revision: updateRevision,
     step: view?.stepIndex,
     temporalNamespace: view?.temporalNamespace,
   });
-  const summary = `The rollout to ${updateRevision} was aborted${cause} and pods return to the stable revision`;
+  const summary =
+    view?.abortedBecause === undefined
+      ? `The rollout to ${updateRevision} was aborted and pods return to the stable revision`
+      : `Aborted because ${view.abortedBecause}: pods return from ${updateRevision} to the stable revision`;
   return {
     reason: 'RolloutAborted',
     message: `${summary}; ${formatAbortHint(retry)}`,

@@ -42,7 +42,7 @@ function testCommands(cluster: SharedOperator, start: Start) {
     const app = await start('abort', { steps: [{ partition: 0, pause: {} }] }, { replicas: 4 });
     await app.hasCondition(...PAUSE);
     expect(await cluster.holdfast('get', 'deploy/abort')).toMatch(
-      /partition 0, pause +paused[\s\S]*holdfast resume deployment\/abort/,
+      /partition 0 \(pods left old\), pause +paused[\s\S]*holdfast resume deployment\/abort/,
     );
     await cluster.holdfast('abort', 'deployment/abort');
     await app.hasPods('web:1=4/4');

@@ -124,7 +124,7 @@ export const commands: WorkloadScenarios = {
     await ns.setImage('lobby', 'game:2');
     const message = await ns.untilReason('lobby', 'Progressing', 'RolloutAborted');
     expect(message).toMatch(
-      /was aborted because \S+ is \S+, must .* \(HookRun canary-\S+ is Failed\) at step 1 and pods return to the stable revision/,
+      /^Aborted because \S+ is \S+, must .* \(HookRun canary-\S+ is Failed\) at step 1: pods return from \S+ to the stable revision/,
     );
     await ns.untilPods({ 'game:1': 3 });
     await ns.untilEvent('RolloutAborted');

@@ -94,7 +94,7 @@ describe('other workflows', () => {
     const rollout = await start('held', [], { alone: true });
     await rollout.startWorkload(3);
     await eventually('the rollout is held', () => rollout.report(), {
-      until: ({ view }) => view.message === 'Held by spec partition 3',
+      until: ({ view }) => view.message === 'spec.updateStrategy.partition keeps 3 of the pods at an older revision',
     });
     await rollout.workload.signal(editSignal, 0);
     expect((await rollout.handle.result()).outcome).toBe('Completed');
