@@ -12,7 +12,13 @@ type Kind = 'GameDeployment' | 'GameStatefulSet' | 'Deployment';
 const HUGE = { resources: { requests: { cpu: '4000' } } };
 
 function aWorkload(name: string, kind: Kind, version: string, container: object = {}) {
-  const object = aMember(name, { release: 'r', ring: 'all', version, kind, spec: { replicas: 2, updateStrategy: undefined } });
+  const object = aMember(name, {
+    release: 'r',
+    ring: 'all',
+    version,
+    kind,
+    spec: { replicas: 2, updateStrategy: undefined },
+  });
   Object.assign(object.spec.template.spec.containers[0]!, container);
   const labels = name === 'member' ? object.metadata.labels : { team: name };
   return { ...object, metadata: { ...object.metadata, labels } };
@@ -41,14 +47,26 @@ test('rollouts that cannot go on need a person, in the fleet, the lists, the pag
 
   await operator.apply(fleetAt('2', true));
   await untilRelease(operator, 'r', 'UpdatingMembers');
-  const stuck = ['r MembersStuck', 'huge PodsUnschedulable', 'login PodsFailing', 'member PodsUnschedulable', 'shard PodsUnschedulable'];
+  const stuck = [
+    'r MembersStuck',
+    'huge PodsUnschedulable',
+    'login PodsFailing',
+    'member PodsUnschedulable',
+    'shard PodsUnschedulable',
+  ];
   await expect.poll(readStates, { interval: 2_000 }).toEqual([...stuck, 'fine Healthy']);
   const sent = () => receiver.requests.map(({ body }) => JSON.parse(body).data);
   await expect
-    .poll(() => sent().map(({ object, reason, needsAttention }) => needsAttention && `${object.name} ${reason}`).sort())
+    .poll(() =>
+      sent()
+        .map(({ object, reason, needsAttention }) => needsAttention && `${object.name} ${reason}`)
+        .sort(),
+    )
     .toEqual(stuck.toSorted());
 
-  expect(await operator.holdfast('get', 'gd')).toMatch(/huge .* PodsUnschedulable .*cannot be scheduled: .*Insufficient cpu/);
+  expect(await operator.holdfast('get', 'gd')).toMatch(
+    /huge .* PodsUnschedulable .*cannot be scheduled: .*Insufficient cpu/,
+  );
   expect(await operator.holdfast('get', 'deploy/login')).toMatch(/ImagePullBackOff in container game of pod\s+login-/);
   expect(await operator.holdfast('get', 'release/r')).toMatch(/Stuck at gamedeployment\/member: Pod\s+member-/);
   expect(await readFleet('-l', 'team=login')).toMatchObject([{ name: 'login', images: ['game:1', 'game:404'] }]);

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import { FLEET_KINDS, readFleet } from '../client/fleet/read.ts';
+import { computeStatus } from '../core/workload/status/status.ts';
+import type { KubernetesClient } from '../kubernetes/client.ts';
+import { ApiError } from '../kubernetes/errors.ts';
+import { aPod } from '../test/support/fixtures/pods.ts';
+import { makeInput, makeView, NOW_MS, ROLLOUT_DUE } from '../test/support/fixtures/status.ts';
+import { renderFleet } from './fleet-page.ts';
+import { parseFleetKinds } from './targets.ts';
+
+function aWorkload(name: string, input: ReturnType<typeof makeInput>) {
+  const { workload } = input.planInput;
+  return { ...workload, metadata: { ...workload.metadata, name }, status: computeStatus(input) };
+}
+
+const aborted = makeInput(
+  { planInput: { ...ROLLOUT_DUE.planInput, pods: [aPod('old').build()] } },
+  { view: makeView({ phase: 'Aborted' }) },
+);
+const WORKLOADS = [aWorkload('a', makeInput()), aWorkload('z', aborted)];
+
+/** `answers` are by kind. Any other kind is not installed. */
+const clientOf = (answers: Record<string, object[] | 'forbidden'>) =>
+  ({
+    async list({ kind }: { kind: string }) {
+      const answer = answers[kind] ?? 'notFound';
+      if (Array.isArray(answer)) return { items: answer };
+      throw new ApiError('No', { reason: answer, sent: true });
+    },
+  }) as unknown as KubernetesClient;
+
+test('trouble comes first, with the images of the pods, and what is forbidden is named', async () => {
+  const fleet = await readFleet(clientOf({ GameDeployment: WORKLOADS, Release: 'forbidden' }), FLEET_KINDS, {});
+  const { text } = renderFleet(fleet, undefined, { nowMs: NOW_MS + 60_000, width: Number.POSITIVE_INFINITY });
+  expect(text.split('\n').map((line) => line.replaceAll(/ {2,}/g, '|'))).toEqual([
+    'NAMESPACE|NAME|STATE|SINCE|PROGRESS|RUNS|MESSAGE',
+    expect.stringMatching(/^games\|gamedeployment\/z\|Aborted\|60s\|5\/5 ready\|game:old\|The rollout to/),
+    'games|gamedeployment/a|Healthy|5/5 ready|game:1',
+    '',
+    '1 of 2 in all namespaces needs a person. You may not list: Release.',
+  ]);
+});
+
+test('a user who may list nothing gets the refusal, and no empty fleet', () =>
+  expect(readFleet(clientOf({ GameDeployment: 'forbidden' }), FLEET_KINDS, {})).rejects.toMatchObject({
+    reason: 'forbidden',
+  }));
+
+test('only the kinds of the fleet can be listed together', () => {
+  expect(parseFleetKinds('gd,vm,gamedeployments')).toEqual(['GameDeployment', 'ComputeNode']);
+  for (const arg of ['gd,hooks', 'gd/a,gd/b']) expect(() => parseFleetKinds(arg)).toThrow('cannot be listed together');
+});
