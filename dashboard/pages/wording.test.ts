@@ -94,7 +94,7 @@ test('a partial status keeps the waits of the conditions that it leaves alone', 
   );
   expect(waiting).toMatchObject([
     { reason: 'RevisionRefused', conditions: ['Stalled', 'Ready'], summary: 'No' },
-    { conditions: ['Paused', 'Progressing'], summary: 'Step 1 of 6 is paused and waits for a user', verbs: ['resume'] },
+    { conditions: ['Paused', 'Progressing'], summary: 'Step 1 is paused and waits for a user', verbs: ['resume'] },
   ]);
 });
 

@@ -157,7 +157,7 @@ describe('a paused rollout', () => {
 
   test('get lists the workload with its rollout state', async () => {
     const { stdout } = await installation.holdfast(['get', 'gamedeployments', '-A']);
-    expect(stdout).toMatch(/^default +lobby +3 +1 +3 +3 +Paused at step 1 of 4 /m);
+    expect(stdout).toMatch(/^default +lobby +3 +1 +3 +3 +Paused at step 1 /m);
     expect((await installation.holdfast(['get', 'hookruns'])).stdout).toBe('None found in namespace default.\n');
   });
 

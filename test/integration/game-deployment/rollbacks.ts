@@ -38,7 +38,7 @@ export const rollbacks: WorkloadScenarios = {
     const ns = await fixture.namespace('rollback-canary');
     await createPausedCanary(ns);
     const before = uidsAndRestartsOf(await ns.pods());
-    expect(await getHistoryRows(ns)).toEqual(['1 2 | 2 | stable', '2 1 | 1 | update | Paused at step 1 of 2']);
+    expect(await getHistoryRows(ns)).toEqual(['1 2 | 2 | stable', '2 1 | 1 | update | Paused at step 1']);
     const generation = await generationOf(ns);
     const dryRunOutput = await expectSuccess(ns, 'rollback', 'gd/lobby', '--dry-run');
     expect(dryRunOutput).toMatch(/^gamedeployment\/lobby would roll back to revision 1 \(lobby-\w+, stable\)\.$/m);

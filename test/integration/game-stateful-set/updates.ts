@@ -66,7 +66,7 @@ export const updates: WorkloadScenarios = {
     expect(page.stdout).toMatch(/^GameStatefulSet \S+\/lobby: 3 of 3 ready, 1 updated/);
     expect(page.stdout).toMatch(/▶\s+1\s+.*paused/);
     const table = await fixture.holdfast(['get', 'gamestatefulsets', '-n', ns.name]);
-    expect(table.stdout).toMatch(/lobby\s+3\s+1\s+3\s+3\s+Paused at step 1 of 4/);
+    expect(table.stdout).toMatch(/lobby\s+3\s+1\s+3\s+3\s+Paused at step 1/);
     const wrongKind = await fixture.holdfast(['resume', 'gamedeployment/lobby', '-n', ns.name]);
     expect(wrongKind).toMatchObject({ code: 1, stderr: expect.stringContaining('No rollout of gamedeployment/lobby') });
     const resumed = await fixture.holdfast(['resume', 'gsts/lobby', '-n', ns.name, '--step', '1', '--by', 'ana']);

@@ -108,7 +108,7 @@ test('polls another metric while the Job runs, and deletes the Job when that met
   await waitForJob('parallel-job');
   expect(await handle.result()).toMatchObject({
     phase: 'Failed',
-    message: expect.stringContaining('metric players failed'),
+    message: expect.stringContaining('players is 12, must be above 30'),
   });
   expect(await jobsOf('parallel-job')).toEqual([]);
   expect(fixture.target.requestCount('/parallel')).toBe(5);
