@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { diffLines } from '../client/revisions/diff.ts';
 import { formatHistoryEntry } from '../client/revisions/history.ts';
 import { rollBack } from '../client/revisions/rollback.ts';
+import { warnAboutGitOps } from '../client/workload/gitops.ts';
 import { formatWorkloadName } from '../client/workload/view.ts';
 import { toYaml } from '../client/yaml.ts';
 import { UserFacingError } from '../core/errors.ts';
@@ -72,6 +73,6 @@ async function rollback(args: string[], { toRevision, dryRun = false, ...flags }
     const head = `${formatWorkloadName(history.workload)} ${action} to revision ${formatHistoryEntry(history, target)}.`;
     const difference = dryRun ? ['', diffLines(toYaml(history.workload.spec.template), toYaml(target.template))] : [];
     process.stdout.write([head, ...effects, ...difference, ''].join('\n'));
-    printWarnings(warnings);
+    printWarnings([...warnings, ...warnAboutGitOps(history.workload)]);
   });
 }

@@ -14,6 +14,7 @@ import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { admissionPolicies, deployments, type ObjectRef } from '../../kubernetes/resource-types.ts';
 import { findStableSet, listOwnedSets } from '../workload/deployment-sets.ts';
+import { warnAboutGitOps } from '../workload/gitops.ts';
 import { releaseFields } from '../workload/release-fields.ts';
 
 export interface ConvertResult {
@@ -42,7 +43,8 @@ export async function convertDeployment(client: KubernetesClient, ref: ObjectRef
     const { resourceVersion } = before.metadata;
     try {
       const after = await client.patch(deployments, ref, mergePatch({ resourceVersion }, CONVERSION));
-      return { isChanged: true, warnings: await releaseFields(client, deployments, { before, after }) };
+      const conflicts = await releaseFields(client, deployments, { before, after });
+      return { isChanged: true, warnings: [...conflicts, ...warnAboutGitOps(before)] };
     } catch (cause) {
       if (!isApiError(cause, 'conflict') || attempt === MAX_ATTEMPTS) throw refuse(formatErrorLine(cause), cause);
     }

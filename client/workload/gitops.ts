@@ -19,6 +19,12 @@ export function describeGitOpsOwner(object: KubernetesObject): string | undefine
   return `Flux HelmRelease ${helmRelease} manages this object, and undoes the edit at its next upgrade, or sooner with drift detection. ${ADVICE}`;
 }
 
+/** For the `warnings` of an edit. */
+export function warnAboutGitOps(object: KubernetesObject): string[] {
+  const warning = describeGitOpsOwner(object);
+  return warning === undefined ? [] : [warning];
+}
+
 const isLeftAloneByFlux = (object: KubernetesObject): boolean =>
   hasFluxOption(object, 'reconcile', 'disabled') ||
   ['ignore', 'ifnotpresent'].some((policy) => hasFluxOption(object, 'ssa', policy));

@@ -8,6 +8,7 @@ import { type JsonPatchOperation, mergePatch, type Patch } from '../../kubernete
 import { describeAdmission } from '../release/membership.ts';
 import { removeChangeCause } from '../revisions/change-cause.ts';
 import { adapterOf, pausedPathOf, readWorkload } from './adapters.ts';
+import { warnAboutGitOps } from './gitops.ts';
 import { releaseFields } from './release-fields.ts';
 import { formatWorkloadName, type WorkloadKey, type WorkloadView } from './view.ts';
 
@@ -16,6 +17,7 @@ export interface TemplateEdit {
   patch?: Patch;
   /** One line per change. */
   changes: string[];
+  warnings?: string[];
 }
 
 export interface EditResult {
@@ -38,16 +40,16 @@ export async function editTemplate(
   { dryRun }: { dryRun: boolean },
 ): Promise<EditResult> {
   const { workload } = await readWorkload(client, key);
-  const { patch, changes } = edit(workload);
+  const { patch, changes, warnings = [] } = edit(workload);
   if (patch === undefined) return { workload, changes, holds: [], warnings: [] };
   const { type } = adapterOf(key.kind);
   const after = await client.patch(type, workload.metadata, patch, { dryRun }).catch((cause: unknown) => {
     throw new UserFacingError(`${formatWorkloadName(workload)} was not changed: ${formatErrorLine(cause)}`, { cause });
   });
-  const warnings = dryRun ? [] : await releaseFields(client, type, { before: workload, after });
+  const conflicts = dryRun ? [] : await releaseFields(client, type, { before: workload, after });
   const { currentRevision, updateRevision } = workload.status ?? {};
   const holds = [...describeHolds(workload), ...describeAdmission(workload, currentRevision !== updateRevision)];
-  return { workload, changes, holds, warnings };
+  return { workload, changes, holds, warnings: [...conflicts, ...warnings] };
 }
 
 function describeHolds(workload: WorkloadView): string[] {
@@ -85,10 +87,14 @@ export function setImages(workload: WorkloadView, images: ReadonlyMap<string, st
     changes.push(`${name}: ${image ?? 'no image'} → ${value}`);
   }
   operations.push(...removeChangeCause(workload));
-  return changes.length === 0 ? { changes } : { patch: { kind: 'json', operations }, changes };
+  if (changes.length === 0) return { changes };
+  return { patch: { kind: 'json', operations }, changes, warnings: warnAboutGitOps(workload) };
 }
 
-/** Only a later time requests a restart, so this also steps past a time from the same second or from a fast clock. */
+/**
+ * Only a later time requests a restart, so this also steps past a time from the same second or from a fast clock.
+ * No manifest has the timestamp, so Flux and Argo CD leave it alone.
+ */
 export function requestRestart({ metadata, spec }: WorkloadView, nowMs: number): TemplateEdit {
   const previousMs = parseTimestampMs(spec.template.metadata?.annotations?.[RESTARTED_AT]) || 0;
   const time = formatRfc3339(Math.max(nowMs, previousMs + 1_000));
