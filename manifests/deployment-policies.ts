@@ -101,6 +101,13 @@ export const unpausePolicyObjects = (): KubernetesObject[] =>
     ],
   });
 
+/** A Flux Kustomization removes what a field manager named `kubectl*` has added, unless it is told to merge. */
+const IS_UNDONE_BY_FLUX = [
+  'object.metadata.?labels[?"kustomize.toolkit.fluxcd.io/name"].hasValue()',
+  `${annotationOf('object', 'kustomize.toolkit.fluxcd.io/ssa')}.orValue("").lowerAscii() != "merge"`,
+  'has(request.options.fieldManager) && request.options.fieldManager.startsWith("kubectl")',
+].join(' && ');
+
 /** Warns at apply, without the admission server. */
 export const warningPolicyObjects = (): KubernetesObject[] =>
   policyObjects(
@@ -124,6 +131,10 @@ export const warningPolicyObjects = (): KubernetesObject[] =>
         refuse(
           `oldObject != null && ${hasAnnotation('oldObject')} && !${hasAnnotation('object')} && (${hadCondition(RECORD_CONDITION)} || object.spec.template != oldObject.spec.template)`,
           `This update removes the annotation ${CANARY_ANNOTATION}, so all pods now get the current template without steps, also if its rollout was aborted.`,
+        ),
+        refuse(
+          `oldObject != null && !${hasAnnotation('oldObject')} && ${hasAnnotation('object')} && ${IS_UNDONE_BY_FLUX}`,
+          `Flux removes the annotation ${CANARY_ANNOTATION} at its next reconciliation, and a new template then reaches all pods without steps. Add the annotation in Git.`,
         ),
       ],
     },

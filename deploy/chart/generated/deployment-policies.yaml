@@ -131,6 +131,9 @@ objects:
         - expression: '!(oldObject != null && oldObject.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && !object.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && (oldObject.status.?conditions.orValue([]).exists(each, each.type in ["RolloutState"]) || object.spec.template != oldObject.spec.template))'
           message: This update removes the annotation holdfast.dev/canary, so all pods now get the current template without steps, also if its rollout was aborted.
           reason: Forbidden
+        - expression: '!(oldObject != null && !oldObject.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && object.?metadata.?annotations[?"holdfast.dev/canary"].hasValue() && object.metadata.?labels[?"kustomize.toolkit.fluxcd.io/name"].hasValue() && object.?metadata.?annotations[?"kustomize.toolkit.fluxcd.io/ssa"].orValue("").lowerAscii() != "merge" && has(request.options.fieldManager) && request.options.fieldManager.startsWith("kubectl"))'
+          message: Flux removes the annotation holdfast.dev/canary at its next reconciliation, and a new template then reaches all pods without steps. Add the annotation in Git.
+          reason: Forbidden
   - apiVersion: admissionregistration.k8s.io/v1
     kind: ValidatingAdmissionPolicyBinding
     metadata:
