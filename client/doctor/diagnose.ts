@@ -5,6 +5,7 @@ import type { DoctorContext } from './context.ts';
 import { checkController, checkVersions, findLeader } from './controller.ts';
 import { type CrdPair, checkCrds, readCrds } from './crds.ts';
 import { type CheckResult, type Finding, runChecks, skipped } from './findings.ts';
+import { checkFlux } from './flux.ts';
 import { checkNodeAgents } from './node-agents.ts';
 import { checkNodes } from './nodes.ts';
 import { checkPermissions } from './permissions.ts';
@@ -40,6 +41,7 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
     versions: async () => checkVersions(context, await leader, await readableCrds()),
     temporal: () => withTemporal((temporal) => checkTemporal(context, temporal)),
     nodes: () => checkNodes(context),
+    flux: () => checkFlux(context),
     ...vms,
   });
 }

@@ -1,8 +1,10 @@
 /** Builds the missing programs before the first integration test, so that no test's deadline has to allow for a cold cache. */
 
 import { join } from 'node:path';
+import type { TestProject } from 'vitest/node';
 import { type BinaryName, NEWEST_KUBERNETES } from '../../devstack/binaries.ts';
 import { buildBinaries } from '../../devstack/build.ts';
+import { FLUX_BINARIES } from '../../devstack/gitops/flux.ts';
 import { go, missingPrerequisites, onPath } from '../../devstack/prerequisites.ts';
 import { REAL_NODE_BINARIES, REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { COMPONENT_NAMES } from '../../devstack/servers.ts';
@@ -11,7 +13,7 @@ import { buildArgoCdLua } from '../integration/argocd/argocd.ts';
 import { buildKstatus } from '../integration/kstatus/kstatus.ts';
 
 /** Also sets the variables that reach every test and the commands that it starts. */
-export async function preparePrograms(): Promise<void> {
+export async function preparePrograms(testFiles: string[] = []): Promise<void> {
   // Only the full tier compiles Kubernetes. The others use the devstack's default version.
   if (process.env.TEST_TIER === 'full') process.env.DEVSTACK_KUBERNETES ||= NEWEST_KUBERNETES;
   // The controller's watch-lists need a current etcd.
@@ -23,6 +25,7 @@ export async function preparePrograms(): Promise<void> {
   const hasRealNodes = missingPrerequisites(REAL_NODE_PREREQUISITES).length === 0;
   const wanted: BinaryName[] = [...COMPONENT_NAMES, 'kubectl', 'helm', ...(hasRealNodes ? REAL_NODE_BINARIES : [])];
   if (process.env.TEST_TIER === 'full' && POSTGRES_PREREQUISITE.isMet()) wanted.push(...POSTGRES_BINARIES);
+  if (testFiles.some((path) => path.includes('/test/integration/flux/'))) wanted.push(...FLUX_BINARIES);
   const prerequisites = [go('the kstatus and Argo CD tests'), onPath('git', 'the npm package test')];
   const log = (line: string): void => console.error(`devstack: ${line}`);
   await buildBinaries(wanted, log, { prerequisites });
@@ -31,8 +34,8 @@ export async function preparePrograms(): Promise<void> {
 }
 
 /** The first global setup of each vitest project that uses servers. */
-export async function setup(): Promise<void> {
-  await preparePrograms();
+export async function setup(project?: TestProject): Promise<void> {
+  await preparePrograms(project?.vitest.state.getPaths());
   // Dozens of Go programs share the cores, and idle threads of each would spin. Set after the build, which wants all cores.
   process.env.GOMAXPROCS ??= '1';
 }
