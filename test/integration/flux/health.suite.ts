@@ -1,5 +1,6 @@
 /** What Flux reports while it waits for Holdfast's kinds, and what its timeouts do. */
 import { expect } from 'vitest';
+import { aPassingHook } from '../plan/fixture.ts';
 import { untilRelease } from '../release/fixture.ts';
 import {
   type App,
@@ -82,6 +83,7 @@ export function testHealth(flux: Flux): void {
     expect((await app.readFlux('kustomization')).status.lastAppliedRevision).toBeUndefined();
   });
 
+  testOtherKinds(flux);
   testReleases(flux);
   testHelmTimeouts(flux);
 }
@@ -90,6 +92,44 @@ async function untilFailed(app: App, commit: string, object: string, kind: FluxK
   await until(async () =>
     expect(await app.untilReady(kind, commit, 'False')).toContain(`stalled resources: [${object}`),
   );
+}
+
+function testOtherKinds(flux: Flux): void {
+  const anObject = (group: string, kind: string, spec: object) => ({
+    apiVersion: `${group}/v1alpha1`,
+    kind,
+    metadata: { name: 'app' },
+    spec,
+  });
+
+  appTest(flux, 'a HookTemplate, an ImageLoader and a Notifier are healthy once they work', async (app) => {
+    const objects = [
+      aPassingHook('check'),
+      anObject('tkex.tencent.com', 'ImageLoader', {
+        images: ['game:2'],
+      }),
+      anObject('holdfast.dev', 'Notifier', { format: 'Slack', secretName: 'webhook' }),
+    ];
+    await app.commit(asFolder(objects));
+    await app.apply(aKustomization(app.namespace, { wait: true }));
+    await until(() => app.get('notifier/app'));
+    await app.waitFor('notifier/app', 'Ready=False');
+    expect((await app.readFlux('kustomization')).status.lastAppliedRevision).toBeUndefined();
+
+    // Nothing in this namespace causes a notification.
+    const stringData = { url: (await app.readFlux('gitrepository')).spec.url };
+    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'webhook' }, stringData };
+    await app.untilReady('kustomization', await app.commit(asFolder([...objects, secret])));
+    await app.waitFor('notifier/app', 'Ready');
+    await app.waitFor('imageloader/app', 'Ready');
+  });
+
+  appTest(flux, 'a backup schedule that can never run fails its Kustomization', async (app) => {
+    const spec = { repository: 'offsite', cron: '0 4 * * *', timeZone: 'Europe/Atlantis' };
+    const commit = await app.commit(asFolder([anObject('compute.holdfast.dev', 'ComputeBackupSchedule', spec)]));
+    await app.apply(aKustomization(app.namespace, { wait: true }));
+    await untilFailed(app, commit, 'ComputeBackupSchedule');
+  });
 }
 
 function testReleases(flux: Flux): void {
