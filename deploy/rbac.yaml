@@ -81,6 +81,7 @@ rules:
       - list
       - watch
       - create
+      - patch
   - apiGroups:
       - batch
     resources:

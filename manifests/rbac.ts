@@ -68,8 +68,8 @@ export const RULES: PolicyRule[] = [
   ),
   rule('', ['pods'], [...WATCH, 'create', 'patch', 'delete']),
   rule('', ['pods/status', 'pods/resize'], ['patch']),
-  // The controller creates claims but never changes or deletes them.
-  rule('', ['persistentvolumeclaims'], [...WATCH, 'create']),
+  // The controller never deletes a claim. It patches only the annotations that keep Argo CD from pruning one.
+  rule('', ['persistentvolumeclaims'], [...WATCH, 'create', 'patch']),
   // For hooks: the Jobs of the job provider, their logs, and the Secrets that a HookTemplate references.
   rule('batch', ['jobs'], ['get', 'list', 'create', 'patch', 'delete']),
   rule('', ['pods/log'], ['get']),

@@ -3,6 +3,7 @@
  * to other controllers. Each function must accept its own result.
  */
 
+import { ARGO_CD_PREFIX } from '../core/argocd/prune-protection.ts';
 import { findCondition } from '../core/util/conditions.ts';
 import { controllerOf } from '../core/util/ownership.ts';
 import { NODE_DELETION_COST_ANNOTATION } from '../core/well-known-keys.ts';
@@ -44,7 +45,10 @@ export function trimReplicaSet(set: ReplicaSet): ReplicaSet {
   return owner === undefined || owner.kind === 'Deployment' ? set : ({ metadata: ownedIdentityOf(set) } as ReplicaSet);
 }
 
-export const trimClaim = (claim: KubernetesObject): KubernetesObject => ({ metadata: identityOf(claim) });
+export function trimClaim(claim: KubernetesObject): KubernetesObject {
+  const kept = Object.entries(claim.metadata.annotations ?? {}).filter(([key]) => key.startsWith(ARGO_CD_PREFIX));
+  return { metadata: { ...identityOf(claim), ...(kept.length > 0 && { annotations: Object.fromEntries(kept) }) } };
+}
 
 /** Keeps all labels and taints, because an ImageLoader can select and tolerate any of them. */
 export function trimNode({ metadata, spec, status }: Node): Node {

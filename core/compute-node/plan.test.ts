@@ -157,6 +157,14 @@ test("podLabels are added and removed, and cannot replace Holdfast's labels", ()
   expect(metadataPatch(vm, { pod })?.metadata?.labels).toEqual({ old: null, added: 'c' });
 });
 
+test('a running pod with podLabels gets the annotations that keep Argo CD from pruning it', () => {
+  const { vm, pod } = scenario({ spec: { podLabels: { 'app.kubernetes.io/instance': 'shop' } } });
+  const key = 'argocd.argoproj.io/sync-options';
+  expect(pod.metadata.annotations?.[key]).toBe('Prune=false,Delete=false');
+  delete pod.metadata.annotations?.[key];
+  expect(metadataPatch(vm, { pod })?.metadata?.annotations).toEqual({ [key]: 'Prune=false,Delete=false' });
+});
+
 test('an upgrade that a webhook maps to the same image does not block a start', () => {
   const { vm, pod, instance } = scenario({ runtime: { vmImage: 'qemu:2' }, agent: STOPPED });
   Object.assign(pod.metadata.annotations ?? {}, imagePatch(instance)?.metadata?.annotations);

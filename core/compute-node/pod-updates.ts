@@ -1,6 +1,7 @@
 /** The strategic merge patches that keep a VM's pod up to date. Each function returns undefined if nothing differs. */
 
 import type { Container, Pod } from '../../crds/kubernetes.ts';
+import { pruneProtectionFor } from '../argocd/prune-protection.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { restartsSidecars } from '../pods/kubelet-features.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
@@ -40,7 +41,10 @@ function userLabels({ spec }: Vm): { labels: Record<string, string>; annotations
   const labels = Object.fromEntries(
     Object.entries(spec.podLabels ?? {}).filter(([key]) => !key.startsWith(KEY_PREFIX)),
   );
-  return { labels, annotations: { [LABEL_KEYS_ANNOTATION]: Object.keys(labels).sort().join(',') } };
+  const keys = Object.keys(labels).sort();
+  // The pod has no owner, and one of these may be the label that Argo CD tracks by.
+  const protection = keys.length > 0 ? pruneProtectionFor() : {};
+  return { labels, annotations: { ...protection, [LABEL_KEYS_ANNOTATION]: keys.join(',') } };
 }
 
 /** Adds what the patches below expect to find on a new pod. */

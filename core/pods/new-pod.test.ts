@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
+import { pruneProtectionFor } from '../argocd/prune-protection.ts';
 import type { Revision } from '../workload/plan/types.ts';
 import { newPod } from './new-pod.ts';
 import { newClaim } from './volume-claims.ts';
@@ -123,7 +124,12 @@ describe('newPod for a GameStatefulSet', () => {
     expect(newClaim(set, 'lobby-0', 'data-lobby-0')).toEqual({
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
-      metadata: { name: 'data-lobby-0', namespace: 'default', labels: { tier: 'fast', app: 'lobby' }, annotations: {} },
+      metadata: {
+        name: 'data-lobby-0',
+        namespace: 'default',
+        labels: { tier: 'fast', app: 'lobby' },
+        annotations: pruneProtectionFor(),
+      },
       spec: { storageClassName: 'ssd' },
     });
     expect(newClaim(set, 'lobby-0', 'other-lobby-0')).toBeUndefined();

@@ -1,10 +1,11 @@
 /**
  * The PersistentVolumeClaims of a GameStatefulSet. They are created before the pod that mounts them. They have no owner
- * and are never updated or deleted, so that a recreated pod keeps its data.
+ * and are never deleted, so that a recreated pod keeps its data.
  */
 import type { ClaimTemplate } from '../../crds/claim-template.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
-import type { KubernetesObject, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import type { KubernetesObject, ObjectMeta, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import { pruneProtectionFor } from '../argocd/prune-protection.ts';
 import { ordinalOf } from './ordinals.ts';
 
 export interface PersistentVolumeClaim extends KubernetesObject {
@@ -37,7 +38,7 @@ export const isClaimOf = (set: GameStatefulSet, name: string): boolean =>
 export function newClaim(set: GameStatefulSet, pod: string, name: string): PersistentVolumeClaim | undefined {
   const template = templatesOf(set).find((candidate) => claimName(candidate, pod) === name);
   if (template === undefined) return undefined;
-  const { labels, annotations } = template.metadata as { labels?: object; annotations?: object };
+  const { labels, annotations } = template.metadata as Pick<ObjectMeta, 'labels' | 'annotations'>;
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
@@ -45,7 +46,7 @@ export function newClaim(set: GameStatefulSet, pod: string, name: string): Persi
       name,
       namespace: set.metadata.namespace,
       labels: { ...labels, ...set.spec.selector.matchLabels },
-      annotations: { ...annotations },
+      annotations: { ...annotations, ...pruneProtectionFor(annotations) },
     },
     spec: structuredClone(template.spec),
   };

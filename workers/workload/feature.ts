@@ -17,6 +17,7 @@ import { OutageMode } from '../outage/mode.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { createRolloutRuns } from '../temporal/rollout-runs.ts';
 import { copyChangeCauses } from './change-causes.ts';
+import { protectClaims } from './claim-protection.ts';
 import { createWorkloadController } from './controller.ts';
 
 /** Time for a wave of writes to finish at shutdown. An unfinished wave is retried on another worker. */
@@ -41,6 +42,7 @@ export function setUpWorkloads({ config, ports, temporalHealth }: FeatureContext
       warnAboutBareSelectors(ports.recorder, ports.stores.gameDeployments),
       warnAboutBareSelectors(ports.recorder, ports.stores.gameStatefulSets),
       copyChangeCauses(ports),
+      protectClaims(ports),
       () => outageMode.lead(),
     ],
     workers: (temporal) => listQueues(portsFor(temporal), temporal.checkpointed, config),

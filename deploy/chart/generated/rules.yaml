@@ -66,6 +66,7 @@ controller:
       - list
       - watch
       - create
+      - patch
   - apiGroups:
       - batch
     resources:
