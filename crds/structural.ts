@@ -94,7 +94,8 @@ function convert(node: ZodNode, path: string): StructuralSchema {
   if (node.anyOf !== undefined) return intOrString(node, node.anyOf, path);
   const result: StructuralSchema = withIntegerFormat(copyKeywords(node, path));
   if (node.items !== undefined) result.items = convert(node.items, `${path}[]`);
-  if (node.properties !== undefined) {
+  // The API server drops an empty map, which Argo CD would report as drift.
+  if (node.properties !== undefined && Object.keys(node.properties).length > 0) {
     result.properties = mapValues(node.properties, (child, name) => convert(child, `${path}.${name}`));
   }
   return { ...result, ...convertAdditionalProperties(node, path) };

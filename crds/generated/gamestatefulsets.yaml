@@ -301,7 +301,6 @@ spec:
                       spec:
                         type: object
                         description: A standard PersistentVolumeClaimSpec.
-                        properties: {}
                         x-kubernetes-preserve-unknown-fields: true
                     x-kubernetes-preserve-unknown-fields: true
                 serviceName:

@@ -1422,7 +1422,6 @@ spec:
                       spec:
                         type: object
                         description: A standard PersistentVolumeClaimSpec.
-                        properties: {}
                         x-kubernetes-preserve-unknown-fields: true
                     x-kubernetes-preserve-unknown-fields: true
                 serviceName:
