@@ -3,7 +3,9 @@ import { Command, CommanderError } from 'commander';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { readVersion } from '../workers/version.ts';
 import { addAdmissionCommand } from './admission.ts';
+import { addAdmissionCertificateCommand } from './admission-certificate.ts';
 import { addArgoCdConfigCommand } from './argocd-config.ts';
+import { addArgoCdWatcherCommand } from './argocd-watcher.ts';
 import { rejectForeignCommand } from './command-hints.ts';
 import { addCompletionCommand, COMPLETE_COMMAND, printCandidates } from './completion/command.ts';
 import { addVmCommand } from './compute-node/command.ts';
@@ -37,6 +39,7 @@ export function buildProgram(): Command {
     .exitOverride();
   addControllerCommand(program);
   addAdmissionCommand(program);
+  addAdmissionCertificateCommand(program);
   addInstallCommand(program);
   addDoctorCommand(program);
   addGetCommand(program);
@@ -50,6 +53,7 @@ export function buildProgram(): Command {
   addVmCommand(program);
   addDashboardCommand(program);
   addArgoCdConfigCommand(program);
+  addArgoCdWatcherCommand(program);
   addCompletionCommand(program);
   return program;
 }

@@ -138,6 +138,7 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   vm: vm.partial().optional(),
   admission: admission.partial().optional(),
   dashboard: dashboard.partial().optional(),
+  argoCd: z.strictObject({ namespace: text.regex(/^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)?$/).optional() }).optional(),
   deployments: z
     .strictObject({
       mode: z.enum(['none', 'opt-in', 'replace']),

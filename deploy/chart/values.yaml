@@ -119,7 +119,6 @@ admission:
     enabled: true
   tls:
     # A TLS Secret for holdfast-admission.<namespace>.svc. If empty, the chart generates one and keeps it on upgrades.
-    # Set it with Argo CD or `helm template`, which would generate a new one each time.
     secretName: ""
     # With secretName, set one of these: the CA in PEM, or the cert-manager Certificate that writes the Secret.
     caBundle: ""
@@ -136,6 +135,11 @@ dashboard:
   temporalUiUrl: ""
   # If empty, requests of 100m CPU and 256Mi, and a limit of 1Gi.
   resources: {}
+
+argoCd:
+  # The namespace of Argo CD's Applications. If set, a pod ends syncs that wait for a rollout once a newer commit
+  # supersedes them. Needs Kubernetes 1.30. See docs/guides/argo-cd.md.
+  namespace: ""
 
 # For the controller's pods. The requests suit a trial; start with 1 CPU and 1Gi in production.
 resources:

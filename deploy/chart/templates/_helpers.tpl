@@ -73,3 +73,13 @@ securityContext: {{ toJson (.Values.podSecurityContext | default dict) }}
 {{- if or .tls.enabled .tls.serverName .tls.ca.secretName .tls.clientCertificate.secretName .apiKey.secretName }}true{{ end }}
 {{- end }}
 {{- end }}
+
+{{/* A CEL expression. Takes an expression for a list of two maps, and the keys in which they may differ. */}}
+{{- define "holdfast.differsOnlyIn" -}}
+{{ first . }}.all(a, {{ first . }}.all(b, a.all(key, key in {{ toJson (last .) }} || (key in b && a[key] == b[key]))))
+{{- end }}
+
+{{/* Not empty under Argo CD and `helm template`, where `lookup` finds nothing. */}}
+{{- define "holdfast.isOffline" -}}
+{{- if not (lookup "v1" "Namespace" "" "kube-system") }}true{{ end }}
+{{- end }}

@@ -3,13 +3,11 @@
 {{- if $plugins }}
 {{- $tls := .Values.admission.tls | default dict }}
 {{- $caBundle := $tls.caBundle | default "" | b64enc }}
-{{- if not $tls.secretName }}
+{{- $kept := include "holdfast.keptCertificate" . }}
+{{- if not (or $tls.secretName $kept) }}
   {{- $data := (lookup "v1" "Secret" .Release.Namespace "holdfast-admission").data | default dict }}
   {{- if not (hasKey $data "ca.crt") }}
-    {{- $ca := genCA "holdfast-admission-ca" 3650 }}
-    {{- $host := printf "holdfast-admission.%s.svc" .Release.Namespace }}
-    {{- $serving := genSignedCert "holdfast-admission" nil (list $host) 3650 $ca }}
-    {{- $data = dict "ca.crt" (b64enc $ca.Cert) "tls.crt" (b64enc $serving.Cert) "tls.key" (b64enc $serving.Key) }}
+    {{- $data = include "holdfast.newAdmissionCertificate" . | fromJson }}
   {{- end }}
   {{- $caBundle = get $data "ca.crt" }}
 apiVersion: v1
@@ -30,6 +28,10 @@ metadata:
   annotations:
     # AKS would add to each namespaceSelector and then own it, which fails the next server-side apply.
     admissions.enforcer/disabled: "true"
+    {{- if $kept }}
+    # Before the Job that sets the caBundle.
+    argocd.argoproj.io/sync-wave: "-2"
+    {{- end }}
     {{- with $tls.certManagerCertificate }}
     cert-manager.io/inject-ca-from: {{ printf "%s/%s" $.Release.Namespace . | quote }}
     {{- end }}

@@ -100,7 +100,7 @@ spec:
       volumes:
         - name: admission-tls
           secret:
-            secretName: {{ ($admission.tls).secretName | default "holdfast-admission" | quote }}
+            secretName: {{ ($admission.tls).secretName | default (include "holdfast.keptCertificate" .) | default "holdfast-admission" | quote }}
 {{- if .Values.podDisruptionBudget.enabled }}
 ---
 apiVersion: policy/v1

@@ -1,0 +1,110 @@
+{{- /* Needs no other template, so that a cluster that runs only Argo CD can apply it with `helm template --show-only`. */}}
+{{- with (.Values.argoCd).namespace }}
+{{- $name := "holdfast-argocd-watcher" }}
+{{- if semverCompare "<1.30.0-0" $.Capabilities.KubeVersion.Version }}
+  {{- fail "argoCd.namespace needs Kubernetes 1.30 or newer" }}
+{{- end }}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name }}
+  {{- include "holdfast.metadata" $ | nindent 2 }}
+---
+# Whoever may patch an Application can deploy anything that Argo CD can. This leaves only the watcher's own writes.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "holdfast.labels" $ | nindent 4 }}
+spec:
+  matchConstraints:
+    resourceRules:
+      - { operations: [UPDATE], apiGroups: [argoproj.io], apiVersions: ["*"], resources: [applications] }
+  matchConditions:
+    - name: user-is-the-watcher
+      expression: request.userInfo.username == 'system:serviceaccount:{{ $.Release.Namespace }}:{{ $name }}'
+  variables:
+    - name: versions
+      expression: "[dyn(oldObject), dyn(object)]"
+    - name: states
+      expression: variables.versions.map(v, v.?status.?operationState.orValue({}))
+  validations:
+    {{- range $path, $changeable := dict
+      "v" (list "metadata" "status")
+      "v.metadata" (list "annotations" "generation" "managedFields")
+      "v.metadata.?annotations.orValue({})" (list "argocd.argoproj.io/refresh")
+      "v.?status.orValue({})" (list "operationState") }}
+    - expression: {{ include "holdfast.differsOnlyIn" (list (printf "variables.versions.map(v, %s)" $path) $changeable) | quote }}
+      message: the watcher may only refresh an Application and end its sync
+    {{- end }}
+    - expression: >-
+        variables.states[0] == variables.states[1] ||
+        (has(object.operation)
+          ? variables.states[1].phase == 'Terminating' && {{ include "holdfast.differsOnlyIn" (list "variables.states" (list "phase")) }}
+          : size(variables.states[1]) == 0)
+      message: the watcher may only refresh an Application and end its sync
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "holdfast.labels" $ | nindent 4 }}
+spec:
+  policyName: {{ $name }}
+  validationActions: [Deny]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}
+  namespace: {{ quote . }}
+  labels:
+    {{- include "holdfast.labels" $ | nindent 4 }}
+rules:
+  - { apiGroups: [argoproj.io], resources: [applications], verbs: [get, list, watch, patch] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}
+  namespace: {{ quote . }}
+  labels:
+    {{- include "holdfast.labels" $ | nindent 4 }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
+subjects:
+  - { kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote $.Release.Namespace }} }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $name }}
+  {{- include "holdfast.metadata" $ | nindent 2 }}
+spec:
+  replicas: 1
+  selector:
+    matchLabels:
+      {{- include "holdfast.selector" "argocd-watcher" | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- merge (include "holdfast.selector" "argocd-watcher" | fromYaml) ($.Values.podLabels | default dict) | toYaml | nindent 8 }}
+      {{- with $.Values.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
+    spec:
+      serviceAccountName: {{ $name }}
+      {{- include "holdfast.pod" $ | nindent 6 }}
+      {{- with ($.Values.affinity).nodeAffinity }}
+      affinity:
+        nodeAffinity: {{ toJson . }}
+      {{- end }}
+      containers:
+        - name: watcher
+          {{- include "holdfast.container" (merge (dict) $.Values.image (dict "tag" $.Chart.AppVersion)) | nindent 10 }}
+          args: [argocd-watcher, {{ printf "--namespace=%s" . | quote }}]
+          resources:
+            requests: { cpu: 20m, memory: 128Mi }
+            limits: { memory: 1Gi }
+{{- end }}
