@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { TestProject } from 'vitest/node';
 import { type BinaryName, NEWEST_KUBERNETES } from '../../devstack/binaries.ts';
 import { buildBinaries } from '../../devstack/build.ts';
+import { ARGO_CD_BINARIES, ARGO_CD_PREREQUISITES } from '../../devstack/gitops/argo-cd.ts';
 import { FLUX_BINARIES } from '../../devstack/gitops/flux.ts';
 import { go, missingPrerequisites, onPath } from '../../devstack/prerequisites.ts';
 import { REAL_NODE_BINARIES, REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
@@ -26,6 +27,8 @@ export async function preparePrograms(testFiles: string[] = []): Promise<void> {
   const wanted: BinaryName[] = [...COMPONENT_NAMES, 'kubectl', 'helm', ...(hasRealNodes ? REAL_NODE_BINARIES : [])];
   if (process.env.TEST_TIER === 'full' && POSTGRES_PREREQUISITE.isMet()) wanted.push(...POSTGRES_BINARIES);
   if (testFiles.some((path) => path.includes('/test/integration/flux/'))) wanted.push(...FLUX_BINARIES);
+  const runsArgoCd = testFiles.some((path) => /\/test\/integration\/argocd\/\w+\.full\./.test(path));
+  if (runsArgoCd && missingPrerequisites(ARGO_CD_PREREQUISITES).length === 0) wanted.push(...ARGO_CD_BINARIES);
   const prerequisites = [go('the kstatus and Argo CD tests'), onPath('git', 'the npm package test')];
   const log = (line: string): void => console.error(`devstack: ${line}`);
   await buildBinaries(wanted, log, { prerequisites });

@@ -1,0 +1,116 @@
+/** Holdfast's chart as an application of Argo CD, which renders it without access to the cluster. kwok runs no container. */
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { aroundAll, beforeAll, expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { ARGO_CD_PREREQUISITES } from '../../../devstack/gitops/argo-cd.ts';
+import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
+import { commandsFor, ROOT } from '../../support/commands.ts';
+import { eventually } from '../../support/eventually.ts';
+import { describeWith } from '../../support/prerequisites.ts';
+import { IMAGE } from '../install/render-chart.ts';
+import { createApplication, type TestApplication } from './application.ts';
+import { useArgoCd } from './fixture.ts';
+
+const CHART = join(ROOT, 'deploy', 'chart');
+const CHART_FILES = Object.fromEntries(
+  readdirSync(CHART, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .map((path) => [relative(CHART, path), readFileSync(path, 'utf8')]),
+);
+
+const TEMPORAL = { temporal: { address: 'temporal.example:7233' } };
+const REPLACE = { deployments: { mode: 'replace' } };
+const ADMISSION = { admission: { enabled: true } };
+
+const KEPT = 'holdfast-admission-kept';
+const JOB = 'holdfast-admission-certificate';
+
+/** Does what the Job's pod would, with its arguments, its volume and its ServiceAccount. */
+async function runCertificateJob(stack: Devstack, app: TestApplication) {
+  const { spec } = await eventually(
+    'the Job has a pod',
+    async () => (await app.get('pods', `--selector=job-name=${JOB}`)).items[0],
+  );
+  const [{ args, volumeMounts }] = spec.containers;
+  const dir = mkdtempSync(join(stack.dir, 'offered-'));
+  const { data } = await app.get(`secret/${spec.volumes[0].secret.secretName}`);
+  for (const [key, value] of Object.entries<string>(data)) writeFileSync(join(dir, key), value, 'base64');
+  const kubeconfig = join(dir, 'kubeconfig');
+  writeFileSync(kubeconfig, readFileSync(stack.kubeconfig));
+  const token = (await app.kubectl('create', 'token', spec.serviceAccountName)).trim();
+  await app.kubectl('config', 'set-credentials', 'devstack', `--token=${token}`, `--kubeconfig=${kubeconfig}`);
+  const mounted = args.map((arg: string) => (arg === volumeMounts[0].mountPath ? dir : arg));
+  await commandsFor(stack.env).holdfast(...mounted, `--kubeconfig=${kubeconfig}`);
+  const [{ metadata }] = (await app.get('pods', `--selector=job-name=${JOB}`)).items;
+  await app.kubectl('patch', `pod/${metadata.name}`, '--subresource=status', '-p', '{"status":{"phase":"Succeeded"}}');
+  return data;
+}
+
+describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
+  const cluster = {} as { stack: Devstack };
+  aroundAll(async (runSuite) => {
+    cluster.stack = await startDevstack({
+      components: ['kube-controller-manager', 'kube-scheduler', 'kwok'],
+      nodes: 2,
+    });
+    await runSuite().finally(() => cluster.stack.stop());
+  });
+  const argo = useArgoCd(cluster);
+  let app: TestApplication;
+  const commit = (values: object) =>
+    app.commitFiles({ ...CHART_FILES, 'own.yaml': stringify({ image: IMAGE, ...values }) });
+  const listWorkloads = async () => (await app.kubectl('get', 'deployments,statefulsets', '--output=name')).trim();
+  beforeAll(async () => {
+    const source = { path: '.', helm: { valueFiles: ['own.yaml'] } };
+    app = await createApplication(argo, 'holdfast-system', { source, syncPolicy: { retry: { limit: 0 } } });
+    const revision = await commit({ ...TEMPORAL, ...REPLACE });
+    await app.hasStatus({ sync: { status: 'Synced', revision }, operationState: { phase: 'Succeeded' } });
+  });
+
+  test.each([
+    ['temporal.address', REPLACE, 'temporal.address is empty'],
+    ['deployments.mode', TEMPORAL, 'runs with deployments.mode=replace'],
+  ])('a commit that drops %s is refused before anything changes', async (_, values, message) => {
+    await app.hasSync(await commit(values), 'Failed', { message: expect.stringContaining(message) });
+    expect(await listWorkloads()).toBe('statefulset.apps/holdfast');
+  });
+
+  test('it is applied once the ConfigMap is deleted', async () => {
+    await app.kubectl('delete', 'configmap/holdfast-settings');
+    await app.isHealthyAt(await commit({ ...TEMPORAL, argoCd: { namespace: 'argocd' } }));
+    expect(await listWorkloads()).toBe('deployment.apps/holdfast\ndeployment.apps/holdfast-argocd-watcher');
+  });
+
+  test('the admission server keeps its first certificate, also for a new webhook, and shows no drift', async () => {
+    const first = await commit({ ...TEMPORAL, ...ADMISSION });
+    const offered = await runCertificateJob(cluster.stack, app);
+    await app.isHealthyAt(first);
+    await eventually(
+      'the Job and its role are gone',
+      async () => !(await app.kubectl('get', 'pods,clusterroles')).includes(JOB),
+    );
+
+    const second = await commit({ ...TEMPORAL, ...ADMISSION, deployments: { mode: 'opt-in' } });
+    expect(await runCertificateJob(cluster.stack, app)).not.toEqual(offered);
+    await app.isHealthyAt(second);
+    expect((await app.get(`secret/${KEPT}`)).data).toEqual(offered);
+    const { volumes } = (await app.get('deployment/holdfast-admission')).spec.template.spec;
+    expect(volumes).toMatchObject([{ secret: { secretName: KEPT } }]);
+    const { webhooks } = await app.get('validatingwebhookconfiguration/holdfast');
+    expect(webhooks).toMatchObject(Array(4).fill({ clientConfig: { caBundle: offered['ca.crt'] } }));
+  });
+
+  test('no other part of the chart shows drift', async () => {
+    const vm = { enabled: true, agentImage: IMAGE, runtimeImage: IMAGE };
+    const dashboard = { enabled: true, publicUrl: 'https://holdfast.example.com' };
+    const flags = { deleteProtection: true, writePaused: true, networkPolicy: { enabled: true } };
+    const values = { vm, dashboard, ...flags, deployments: { mode: 'opt-in' } };
+    await app.hasSync(await commit(values), 'Failed');
+    await app.kubectl('delete', 'configmap/holdfast-settings');
+    const revision = await commit(values);
+    await app.hasSync(revision, 'Succeeded');
+    await app.hasStatus({ sync: { status: 'Synced', revision } });
+  });
+});
