@@ -55,8 +55,11 @@ function parseHttpUrl(text: string): URL {
 
 function parsePublicUrl(text: string): URL {
   const url = parseHttpUrl(text);
-  if (url.pathname === '/') return url;
-  throw new InvalidArgumentError('Expected a URL without a path: the dashboard needs a host name of its own.');
+  // The path is written into the page's HTML.
+  if (/^(\/[\w.~-]+)*\/?$/.test(url.pathname)) return url;
+  throw new InvalidArgumentError(
+    'Expected a path of letters, digits and the characters - . _ ~ between single slashes.',
+  );
 }
 
 async function serveLocally(flags: DashboardFlags): Promise<void> {
@@ -78,10 +81,11 @@ async function serveLocally(flags: DashboardFlags): Promise<void> {
 async function serveShared(flags: DashboardFlags, publicUrl: URL): Promise<void> {
   const { createSharedAccess } = await import('../dashboard/server/shared-access.ts');
   const access = createSharedAccess(publicUrl, await findApiServer(flags), process.env);
+  const basePath = publicUrl.pathname.replace(/\/$/, '');
   await serve(
     flags,
-    { access, healthPath: HEALTH_PATH },
-    (port) => `Listening on port ${port} for ${publicUrl.origin}`,
+    { access, basePath, healthPath: HEALTH_PATH },
+    (port) => `Listening on port ${port} for ${publicUrl.origin}${basePath}`,
   );
 }
 
@@ -105,7 +109,7 @@ async function requireKubeconfig(flags: DashboardFlags): Promise<KubeConfig> {
 /** Prints the line that `announce` returns, and runs until a stop signal. */
 async function serve(
   flags: DashboardFlags,
-  { cluster, ...mode }: Pick<DashboardOptions, 'host' | 'access' | 'healthPath'> & { cluster?: string },
+  { cluster, ...mode }: Pick<DashboardOptions, 'host' | 'access' | 'basePath' | 'healthPath'> & { cluster?: string },
   announce: (port: number) => string,
 ): Promise<void> {
   const { findAssetsFolder } = await import('../dashboard/server/assets-folder.ts');

@@ -26,7 +26,7 @@ test('two builds at once leave one folder', () => {
 });
 
 test('the first page has under 150 KB of compressed JavaScript, without the terminal', () => {
-  const scripts = [...read('index.html').matchAll(/"(\/assets\/[^"]+\.js)"/g)].map(([, path]) => read(path!));
+  const scripts = [...read('index.html').matchAll(/"\.(\/assets\/[^"]+\.js)"/g)].map(([, path]) => read(path!));
   expect(scripts).not.toEqual([]);
   expect(scripts.reduce((sum, script) => sum + gzipSync(script).length, 0)).toBeLessThan(150_000);
   expect(scripts.some((script) => script.includes('xterm-viewport'))).toBe(false);
@@ -35,7 +35,8 @@ test('the first page has under 150 KB of compressed JavaScript, without the term
 test('index.html has no inline script or style, and refers only to hashed files', () => {
   const html = read('index.html');
   expect(html).not.toMatch(/<script(?![^>]* src=)|<style| style=/);
-  for (const [, url] of html.matchAll(/ (?:src|href)="([^"]*)"/g)) expect(url).toMatch(/^\/assets\/.+-[\w-]{8}\.\w+$/);
+  for (const [, url] of html.matchAll(/ (?:src|href)="([^"]*)"/g))
+    expect(url).toMatch(/^\.\/assets\/.+-[\w-]{8}\.\w+$/);
 });
 
 test('ships the licenses of the bundled libraries, and no source maps', () => {

@@ -12,7 +12,8 @@ if (outDir === undefined) throw new Error('usage: build.ts OUTPUT_FOLDER');
 process.env.NODE_ENV = 'production';
 await build({
   root: join(import.meta.dirname, 'web'),
-  base: '/',
+  // The server may be given a path to serve under.
+  base: './',
   configFile: false,
   envDir: false,
   publicDir: false,

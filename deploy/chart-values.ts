@@ -86,7 +86,7 @@ const admission = z.strictObject({
 
 const dashboard = z.strictObject({
   enabled: flag,
-  publicUrl: text.regex(/^(https?:\/\/[^\s/?#@]+\/?)?$/),
+  publicUrl: text.regex(/^(https?:\/\/[^\s/?#@]+(\/[\w.~-]+)*\/?)?$/),
   temporalUiUrl: text.regex(/^(https?:\/\/[^\s/?#@]+(\/[^\s?#]*)?)?$/),
   resources: object,
 });

@@ -134,7 +134,8 @@ function describeApiserver({
     '--authorization-mode=RBAC',
     `--service-cluster-ip-range=${SERVICE_CIDR}`,
     '--allow-privileged',
-    '--kubelet-preferred-address-types=InternalIP',
+    // kwok's nodes have only a made-up InternalIP, which a request for a log must not be sent to.
+    `--kubelet-preferred-address-types=${realNodes > 0 ? 'InternalIP' : 'ExternalIP'}`,
     `--audit-policy-file=${auditPolicyPath(dir)}`,
     `--audit-log-path=${auditLogPath(dir)}`,
     // Disable rotation, so that readers tailing the file miss no events.

@@ -84,6 +84,8 @@ export interface LogOptions extends CallOptions {
   container: string;
   tailLines: number;
   limitBytes: number;
+  /** The log of the run before the last restart. */
+  previous?: boolean;
 }
 
 export interface WatchOptions extends Selection {
@@ -260,9 +262,9 @@ class HttpKubernetesClient implements KubernetesClient {
     return response.kind === 'Status' ? undefined : response;
   }
 
-  readLog(pod: ObjectRef, { container, tailLines, limitBytes, ...options }: LogOptions): Promise<string> {
+  readLog(pod: ObjectRef, { container, tailLines, limitBytes, previous, ...options }: LogOptions): Promise<string> {
     const limits = { tailLines: String(tailLines), limitBytes: String(limitBytes) };
-    const query = new URLSearchParams({ container, ...limits });
+    const query = new URLSearchParams({ container, ...limits, ...(previous && { previous: 'true' }) });
     return this.#restClient.sendForText({ method: 'GET', path: objectPath(pods, pod, 'log'), query }, options);
   }
 

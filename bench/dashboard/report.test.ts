@@ -13,7 +13,7 @@ test('compares each page with the list of its own objects', () => {
   });
   expect(report.split('\n').map((line) => line.trim().replaceAll(/ {2,}/g, ' | '))).toEqual(
     expect.arrayContaining([
-      'fleet of 1000 workloads | 600 | 650 | 2000 | 200 | 3.00',
+      'fleet of 1000 workloads | 600 | 650 | 1000 | 200 | 3.00',
       'workload of 10000 pods: status | 300 | 350 | 2000 | 1200 | 0.25',
       'workload of 10000 pods: pods | 1800 | 1850 | 2000 | 1200 | 1.50',
       'change of one of those pods | 250 | 300 | 1000',

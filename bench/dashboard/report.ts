@@ -4,6 +4,7 @@ import type { DashboardResult } from './measure.ts';
 import type { MemorySample } from './page-loads.ts';
 import { type Duration, ROUNDS } from './timings.ts';
 
+const FLEET_AIM_MS = 1_000;
 const PAGE_AIM_MS = 2_000;
 const CHANGE_AIM_MS = 1_000;
 
@@ -11,7 +12,7 @@ export function formatDashboardReport({ size, fleet, workload, memory }: Dashboa
   const times = formatTable(
     ['UNTIL ON SCREEN', 'MEDIAN MS', 'MAX MS', 'AIM', 'PLAIN LIST MS', 'RATIO'],
     [
-      formatTimeRow(`fleet of ${size.workloads} workloads`, fleet.shown, PAGE_AIM_MS, fleet.list),
+      formatTimeRow(`fleet of ${size.workloads} workloads`, fleet.shown, FLEET_AIM_MS, fleet.list),
       formatTimeRow(`workload of ${size.pods} pods: status`, workload.status, PAGE_AIM_MS, workload.list),
       formatTimeRow(`workload of ${size.pods} pods: pods`, workload.pods, PAGE_AIM_MS, workload.list),
       formatTimeRow('change of a workload in the fleet', fleet.change, CHANGE_AIM_MS),

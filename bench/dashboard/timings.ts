@@ -4,7 +4,7 @@ import type { Dashboard } from '../../devstack/dashboard.ts';
 import type { Operator } from '../../devstack/operator.ts';
 import { collectionPath, gameDeployments, pods } from '../../kubernetes/resource-types.ts';
 import { median } from '../statistics.ts';
-import { imagePatch, NAMESPACE } from '../workloads.ts';
+import { NAMESPACE } from '../workloads.ts';
 import { type DashboardSize, LARGE, podName } from './objects.ts';
 import { fleetRows, podCounts, textWithCount, waitUntilShown, workloadPath } from './screen.ts';
 
@@ -43,9 +43,11 @@ export async function timeFleet(session: Session): Promise<FleetTimings> {
     const shownMs = (await waitUntilShown(fleetRows(page), textWithCount(main, size.workloads))) - startedAt;
     const scriptBytes = await page.evaluate<number>(SCRIPT_BYTES);
     const image = `bench/changed:${round}`;
-    const patch = { kind: 'json', operations: imagePatch(image) } as const;
+    const patch = { kind: 'merge', body: { status: { images: [image] } } } as const;
     const writtenAt = performance.now();
-    await cluster.patch(gameDeployments, { namespace: NAMESPACE, name: 'workload-0' }, patch);
+    await cluster.patch(gameDeployments, { namespace: NAMESPACE, name: 'workload-0' }, patch, {
+      subresource: 'status',
+    });
     const changeMs = (await waitUntilShown(fleetRows(page).getByText(image))) - writtenAt;
     return { shownMs, changeMs, scriptBytes, listMs: await timeList(session, collectionPath(gameDeployments)) };
   });

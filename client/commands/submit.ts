@@ -16,6 +16,9 @@ export type CommandRequest = Omit<CommandSpec, 'user' | 'notAfter'> & { namespac
 /** Kubernetes did not take the command. It has had no effect and will have none, so it may be sent another way. */
 export class NotSubmittedError extends UserFacingError {}
 
+/** The command may have acted, or may still act. */
+export class NoResultError extends UserFacingError {}
+
 /** The API server is unreachable, or rejects the credentials. */
 export class NoApiServerError extends NotSubmittedError {}
 
@@ -56,7 +59,7 @@ export async function submitCommand(
   const { status = {} } = command ?? {};
   if (status.phase === 'Applied') return status;
   if (status.reason === NOT_VERIFIED) throw new NotSubmittedError(printable(status.message));
-  throw new UserFacingError(
+  throw new (command && isFinished(command) ? UserFacingError : NoResultError)(
     printable(status.message) ||
       `No result for ${request.verb} yet, and it may still take effect: see \`kubectl get commands.holdfast.dev ${name} -n ${namespace} -o wide\``,
   );
@@ -79,7 +82,7 @@ async function createCommand(client: KubernetesClient, { namespace, ...request }
   } catch (cause) {
     const problem = formatErrorLine(cause);
     if (isOutcomeUnknown(cause))
-      throw new UserFacingError(`The Command may have been created, and may still take effect: ${problem}`, { cause });
+      throw new NoResultError(`The Command may have been created, and may still take effect: ${problem}`, { cause });
     const hint = isApiError(cause, 'notFound') ? ' (the namespace or the Command CRD is missing)' : '';
     throw new NotSubmittedError(`The Command was not created${hint}: ${problem}`, { cause });
   }
@@ -97,7 +100,7 @@ async function waitForResult(
     const command = await client.get(commands, metadata).catch((cause: unknown) => {
       if (isApiServerOutage(cause)) return undefined;
       const message = `Command ${metadata.name} was created, but its result cannot be read: ${formatErrorLine(cause)}`;
-      throw new UserFacingError(message, { cause });
+      throw new NoResultError(message, { cause });
     });
     if ((command && isFinished(command)) || performance.now() >= deadline) return command;
   }

@@ -1,10 +1,9 @@
 /** Sums up a workload in one row. */
 import { SCALED_TO_ZERO } from '../../core/deployment/rollout-status.ts';
 import { NOT_OBSERVED } from '../../core/outcome/outcome.ts';
-import { listImages as listPodImages } from '../../core/pods/images.ts';
+import { listImages } from '../../core/pods/images.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import { OUTAGE_CONDITION } from '../../core/workload/outage/status.ts';
-import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { printable } from '../compute-node/status-text.ts';
 import { findMembership } from '../release/membership.ts';
 import type { Rollout } from './rollout.ts';
@@ -16,7 +15,7 @@ export function toWorkloadRow(rollout: Rollout): Row {
   const { kind, metadata, spec, status } = workload;
   const isAtStep = open?.step !== undefined && !open.isAborted && status?.release?.gate !== 'Waiting';
   // A workload without pods has no images in its status, nor has one that is unchanged since 0.3.0.
-  const images = (status?.images ?? listPodImages([spec.template])).map((image) => printable(image));
+  const images = (status?.images ?? listImages([spec.template])).map((image) => printable(image));
   return {
     ...{ kind, namespace: metadata.namespace ?? '', name: metadata.name, labels: metadata.labels },
     status: toStatus(rollout),
@@ -29,9 +28,6 @@ export function toWorkloadRow(rollout: Rollout): Row {
 }
 
 const describePosition = (step: number, count: number): string => (step < count ? `Step ${step}` : 'Final update');
-
-export const listImages = ({ spec }: PodTemplateSpec): string =>
-  printable(spec?.containers?.map(({ image }) => image).join(', '));
 
 function toProgress({ workload: { spec, status = {} }, open, outcome }: Rollout): ProgressCount {
   const total = spec.replicas ?? 1;

@@ -18,6 +18,8 @@ export interface RollbackOptions {
   /** A revision number or name. See `chooseRollbackTarget` for the default. */
   toRevision?: string;
   dryRun: boolean;
+  /** Sees what is about to be written, and can throw to prevent that. */
+  beforeWrite?: (planned: RollbackResult) => void;
 }
 
 export interface RollbackResult {
@@ -33,11 +35,12 @@ export interface RollbackResult {
 export async function rollBack(
   client: KubernetesClient,
   key: WorkloadKey,
-  { toRevision, dryRun }: RollbackOptions,
+  { toRevision, dryRun, beforeWrite }: RollbackOptions,
 ): Promise<RollbackResult> {
   const history = await readHistory(client, key);
   const target = chooseRollbackTarget(history, toRevision);
   const effects = describeRollback(history, target);
+  beforeWrite?.({ history, target, effects, warnings: warnAboutTarget(history, target) });
   const after = await patchTemplate(client, key, history, target, dryRun);
   const conflicts = dryRun
     ? []

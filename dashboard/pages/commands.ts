@@ -21,11 +21,12 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { COMMAND_TARGETS } from '../../kubernetes/resource-types.ts';
 import type { Reply } from '../protocol/api.ts';
 import type { Action, Row, TargetKey } from '../protocol/pages.ts';
-import { parseTarget } from './input.ts';
+import { parseBody, parseTarget } from './input.ts';
 import { listReleaseActions } from './release/actions.ts';
 import { trimOf } from './trim.ts';
 import { listVmActions } from './vm/actions.ts';
 import { listActions } from './workload/actions.ts';
+import { describeSpec } from './workload/spec-text.ts';
 
 const bodySchema = z.strictObject({
   target: z.unknown(),
@@ -38,23 +39,20 @@ interface Offer {
   uid: string | undefined;
   row: Row;
   actions: Action[];
+  /** The revision or version that the actions are bound to. */
+  subject?: string;
 }
 
 /** Waits for the result. @throws UserFacingError if the body is invalid or the command is not applied, or ApiError. */
 export async function sendCommand(client: KubernetesClient, body: unknown): Promise<Reply> {
-  const parsed = bodySchema.safeParse(body);
-  if (!parsed.success) {
-    const [issue] = parsed.error.issues;
-    throw new UserFacingError(`${issue?.path.join('.') || 'The request'}: ${issue?.message}`);
-  }
-  const { uid, action: pressed, reason } = parsed.data;
-  const key = parseTarget(parsed.data.target);
+  const { target: given, uid, action: pressed, reason } = parseBody(bodySchema, body);
+  const key = parseTarget(given);
   const { namespace, ...target } = key;
   const offer = await readOffer(client, key);
   if (offer?.uid !== uid) throw new UserFacingError(`The ${key.kind} on screen has been deleted, so nothing was sent`);
   const action = offer.actions.find((each) => canonicalJson(each) === canonicalJson(pressed));
   if (action === undefined) {
-    const now = [offer.row.status.label, offer.row.position].filter(Boolean).join(', ');
+    const now = [offer.row.status.label, offer.row.position, offer.subject].filter(Boolean).join(', ');
     throw new UserFacingError(
       `The ${key.kind} has changed since the button was shown, so nothing was sent. Now: ${now}`,
     );
@@ -81,11 +79,22 @@ async function readOffer(client: KubernetesClient, { kind, namespace, name }: Ta
   const object = items[0] as Release | ComputeNode | Deployment | GameWorkload | undefined;
   if (object === undefined) return undefined;
   const { uid } = object.metadata;
-  if (object.kind === 'Release') return { uid, row: toReleaseRow(object), actions: listReleaseActions(object) };
+  if (object.kind === 'Release')
+    return {
+      uid,
+      row: toReleaseRow(object),
+      actions: listReleaseActions(object),
+      subject: `version ${object.spec.version}`,
+    };
   if (object.kind === 'ComputeNode') return { uid, row: toVmRow(object), actions: listVmActions(object) };
   const rollout =
     object.kind === 'Deployment'
       ? await fromDeployment(object, await listOwnedSets(client, object))
       : fromGameWorkload(object);
-  return { uid, row: toWorkloadRow(rollout), actions: listActions(rollout) };
+  return {
+    uid,
+    row: toWorkloadRow(rollout),
+    actions: listActions(rollout),
+    subject: describeSpec(rollout.workload),
+  };
 }

@@ -49,9 +49,18 @@ async function listRows(sources: Sources, kind: TargetKind, selection: Selection
   const listing = sources.list(COMMAND_TARGETS[kind] as ResourceType<FleetObject>, selection);
   if (listing.state !== 'ready') return listing;
   const objects = listing.data.filter(isInFleet);
-  if (kind !== 'Deployment' || objects.length === 0) return { state: 'ready', data: await toRows(objects) };
+  if (kind !== 'Deployment' || objects.length === 0) return { state: 'ready', data: await toCachedRows(objects) };
   const sets = sources.list(replicaSets, { namespace: selection.namespace });
   return sets.state === 'ready' ? { state: 'ready', data: await toRows(objects, sets.data) } : sets;
+}
+
+/** Cached objects keep their identity while they are unchanged. Their rows then do too, so a patch need not compare them. */
+const knownRows = new WeakMap<FleetObject, Row>();
+
+async function toCachedRows(objects: FleetObject[]): Promise<Row[]> {
+  const changed = objects.filter((object) => !knownRows.has(object));
+  for (const [index, row] of (await toRows(changed)).entries()) knownRows.set(changed[index]!, row);
+  return objects.map((object) => knownRows.get(object)!);
 }
 
 const describeNoAccess = (namespace: string | undefined): ProblemPage => ({

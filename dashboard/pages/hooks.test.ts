@@ -8,7 +8,7 @@ function plot(successCondition: string, values: (string | undefined)[], uid = 'o
   const measurements = values.map((value) => ({ phase: 'Successful', finishedAt: '2030-01-01T00:00:00Z', value }));
   const run = {
     metadata: { name: 'run', ownerReferences: [{ uid, controller: true }] },
-    spec: { metrics: [{ name: 'm', successCondition }] },
+    spec: { metrics: [{ name: 'm', successCondition, provider: {} }] },
     status: { metricResults: [{ name: 'm', phase: 'Running', measurements: [...measurements, { phase: 'Running' }] }] },
   } as HookRun;
   return toHookCards([run], OWNER)[0]?.metrics[0];

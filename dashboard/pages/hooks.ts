@@ -1,5 +1,6 @@
 /** HookRuns as cards with a plot for each metric. */
 import { printable } from '../../client/compute-node/status-text.ts';
+import { describeQuery } from '../../client/hooks/query.ts';
 import { isBackgroundRun } from '../../core/hooks/background.ts';
 import { countMeasurements } from '../../core/hooks/metric-result.ts';
 import { getLifecycleHookType } from '../../core/hooks/new-hook-run.ts';
@@ -62,7 +63,10 @@ function toCard({ metadata, spec, status = {} }: HookRun, title: string): HookCa
     badge: badgeOf(status.phase ?? 'Pending'),
     message: printable(status.message) || undefined,
     startedAt: status.startedAt,
-    metrics: spec.metrics.map((metric) => toPlot(metric, resultOf(metric))),
+    metrics: spec.metrics.map((metric) => ({
+      ...toPlot(metric, resultOf(metric)),
+      query: describeQuery({ spec }, metric),
+    })),
   };
 }
 

@@ -1,9 +1,17 @@
 /** Validates what a browser sends. Names go into paths and selectors, so they must be valid Kubernetes names. */
+import type { z } from 'zod';
 import { UserFacingError } from '../../core/errors.ts';
 import { isRevisionName } from '../../core/util/label-syntax.ts';
 import { fieldsOf } from '../../core/util/plain-json.ts';
 import { isDnsLabel } from '../../crds/primitives.ts';
 import { TARGET_KINDS, type TargetKey } from '../protocol/pages.ts';
+
+export function parseBody<T>(schema: z.ZodType<T>, body: unknown): T {
+  const parsed = schema.safeParse(body);
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
+  throw new UserFacingError(`${issue?.path.join('.') || 'The request'}: ${issue?.message}`);
+}
 
 export function parseNamespace(value: unknown): string {
   if (typeof value === 'string' && value.length <= 63 && isDnsLabel(value)) return value;

@@ -9,6 +9,7 @@ import type {
   Action,
   Activity,
   ConditionRow,
+  Edit,
   Fact,
   ObjectPage,
   ProblemPage,
@@ -43,22 +44,26 @@ export const itemsOf = <T>(section: Section<T[]>): T[] => (section.state === 're
 export const isAllowed = (sources: Sources, attributes: ResourceAttributes): boolean | undefined =>
   sources.ask(JSON.stringify(attributes), (client) => canI(client, attributes));
 
-/** Keeps the actions that the Command policy would accept from this user. */
+/** Keeps the actions that the Command policy would accept from this user, and the edits if the user may patch. */
 export function offerActions(
   sources: Sources,
   { kind, namespace, name }: TargetKey,
   actions: Action[],
-): Pick<ObjectPage, 'actions' | 'isReadOnly'> {
+  edits: Edit[] = [],
+): Pick<ObjectPage, 'actions' | 'edits' | 'mayEdit' | 'isReadOnly'> {
   const { group, plural: resource } = COMMAND_TARGETS[kind];
   const mayCreate = isAllowed(sources, { verb: 'create', group: commands.group, resource: commands.plural, namespace });
   const answers = actions.map(({ verb }) => {
     const hasVerb = isAllowed(sources, { verb, group, resource, namespace, name });
     return mayCreate && hasVerb;
   });
+  const mayEdit = isAllowed(sources, { verb: 'patch', group, resource, namespace, name });
   // Buttons appear together, so that none moves under the pointer.
-  if (answers.includes(undefined)) return {};
+  if (answers.includes(undefined) || mayEdit === undefined) return {};
   const allowed = actions.filter((_, index) => answers[index]);
-  return { actions: allowed, isReadOnly: actions.length > 0 && allowed.length === 0 };
+  const allowedEdits = mayEdit ? edits : [];
+  const isReadOnly = actions.length + edits.length > 0 && allowed.length + allowedEdits.length === 0;
+  return { actions: allowed, edits: allowedEdits, mayEdit, isReadOnly };
 }
 
 export const listCommands = (sources: Sources, { metadata: { namespace, uid } }: KubernetesObject): Listing<Command> =>

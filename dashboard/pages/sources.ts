@@ -147,6 +147,8 @@ export class PageSources implements Sources {
       void watch.stop();
       this.#sources.delete(key);
     }
+    // An answer that is still asked for has been renewed by now. Each crash of a container leaves a log behind.
+    for (const [key, { renewAtMs }] of this.#answers) if (this.nowMs > renewAtMs + RENEW_MS) this.#answers.delete(key);
   }
 }
 

@@ -16,6 +16,7 @@ import { buildWorkloadPage } from './workload/page.ts';
 type Page = (sources: Sources) => Content | undefined | Promise<Content | undefined>;
 
 const MIN_INTERVAL_MS = 50;
+const LOADING_INTERVAL_MS = 10;
 /** After a build, the stream rests this many times as long, so that a busy page cannot take a whole core. */
 const REST_FACTOR = 4;
 const HEALTH_INTERVAL_MS = 1_000;
@@ -65,7 +66,11 @@ async function* follow({ client, cluster }: PageContext, page: Page, signal: Abo
       const startedAt = performance.now();
       const next = isDue ? await build() : { ...state, outage: sources.findOutage() };
       const patch = createPatch(state, next);
-      const restMs = Math.max(MIN_INTERVAL_MS, REST_FACTOR * (performance.now() - startedAt));
+      // Someone waits for a page that is still loading, and only a few builds precede it.
+      const restMs =
+        next.content === undefined
+          ? LOADING_INTERVAL_MS
+          : Math.max(MIN_INTERVAL_MS, REST_FACTOR * (performance.now() - startedAt));
       state = next;
       if (patch === undefined && !hasChanged) continue;
       if (patch !== undefined) yield { type: 'patch', patch };

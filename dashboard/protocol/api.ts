@@ -1,10 +1,12 @@
 /** The endpoints of the dashboard's server. The page ships with the server, so none of this is a public interface. */
-import type { Action, PageState, TargetKey } from './pages.ts';
+import type { Action, Edit, Fact, PageState, TargetKey } from './pages.ts';
 
 /** GET, with `namespace` for the fleet, or `kind`, `namespace` and `name` for one object. Sends `PageEvent`s. */
 export const STREAM_PATH = '/api/stream';
 /** POST a `CommandBody`. The response is a `Reply`, also for an error. */
 export const COMMANDS_PATH = '/api/commands';
+/** POST an `EditBody`. The response is an `EditReply`. */
+export const EDITS_PATH = '/api/edits';
 /** A WebSocket, with `namespace` and `name`. */
 export const CONSOLE_PATH = '/api/console';
 
@@ -31,4 +33,23 @@ export interface CommandBody {
 
 export interface Reply {
   message: string;
+}
+
+export interface EditBody extends Pick<CommandBody, 'target' | 'uid'>, Pick<Edit, 'verb' | 'toRevision'> {
+  /** That of the preview which the user has confirmed. Without it, nothing is written and the reply has the preview. */
+  fingerprint?: string;
+}
+
+export interface EditPreview {
+  facts: Fact[];
+  effects: string[];
+  diff?: string;
+  warnings: string[];
+  /** Does the same in a terminal. */
+  command: string;
+  fingerprint: string;
+}
+
+export interface EditReply extends Reply {
+  preview?: EditPreview;
 }

@@ -53,6 +53,43 @@ export interface Action {
   consequence?: string;
 }
 
+/** A button that changes the spec, instead of sending a command. */
+export interface Edit {
+  verb: 'rollback' | 'restart';
+  label: string;
+  /** Defaults to the choice of `holdfast rollback`. */
+  toRevision?: string;
+  emphasis?: 'primary';
+}
+
+export interface LogTail {
+  text: string;
+  /** The size limit has cut off the end. */
+  isCut: boolean;
+}
+
+export interface TroubledPod {
+  name: string;
+  node?: string;
+  reason: string;
+  /** The kubelet's or the scheduler's, if it has given one. */
+  message: string;
+  /** The number of other pods with the same trouble. */
+  others: number;
+  container?: { name: string; image: string; restarts: number; exit?: string };
+  /** Absent if the container has not started. */
+  log?: Section<LogTail>;
+  isPreviousLog: boolean;
+}
+
+export interface WarningRow {
+  object: string;
+  reason: string;
+  message: string;
+  count: number;
+  time: string;
+}
+
 export interface Fact {
   label: string;
   value: string;
@@ -79,10 +116,17 @@ export interface ObjectPage extends Row {
   uid: string;
   /** Only those that the user may send. Absent until that is known. */
   actions?: Action[];
-  /** The user may send none of the commands that apply now. */
+  /** Empty unless the user may patch the object. Known together with `actions`. */
+  edits?: Edit[];
+  mayEdit?: boolean;
+  /** What the commands are about, for their confirmations. */
+  subject?: Fact[];
+  /** The user may use none of the buttons that apply now. */
   isReadOnly?: boolean;
   facts: Fact[];
   conditions: ConditionRow[];
+  /** Newest first. */
+  warnings: Section<WarningRow[]>;
   /** Newest first. */
   activity: Section<Activity[]>;
   workflow: { id: string; url?: string };
@@ -107,6 +151,8 @@ export interface PodRow {
   revision: string;
   state: PodState;
   detail?: string;
+  /** Of its running containers. */
+  images: string[];
   node?: string;
   restarts: number;
   createdAt?: string;
@@ -114,7 +160,7 @@ export interface PodRow {
 
 export interface Pods {
   total: number;
-  revisions: { name: string; role: RevisionRole; counts: Partial<Record<PodState, number>> }[];
+  revisions: { name: string; role: RevisionRole; images: string[]; counts: Partial<Record<PodState, number>> }[];
   /** The most urgent ones. */
   pods: PodRow[];
 }
@@ -130,6 +176,8 @@ export interface Point {
 export interface MetricPlot {
   name: string;
   badge: Badge;
+  /** What the provider was asked, without credentials. */
+  query?: string;
   /** Such as `Succeeds if result < 0.05`. */
   rules: string[];
   /** The bounds of those conditions that compare the result with a number. */
@@ -151,7 +199,10 @@ export interface RevisionRow {
   name: string;
   number: number;
   role: RevisionRole;
-  images: string;
+  images: string[];
+  changeCause?: string;
+  /** Its template differs from the spec's. */
+  isRestorable: boolean;
   createdAt: string;
   outcome?: Badge;
   startedAt?: string;
@@ -170,6 +221,7 @@ export interface WorkloadPage extends ObjectPage {
   /** The last one is the update of the remaining pods. Empty without canary steps. */
   steps: StepRow[];
   backgroundHook?: string;
+  troubledPods: TroubledPod[];
   pods: Section<Pods>;
   hooks: Section<HookCard[]>;
   revisions: Section<Revisions>;
@@ -200,6 +252,10 @@ export interface ReleasePage extends ObjectPage {
   type: 'release';
   clusters: string[];
   stages: StageRow[];
+  /** The most urgent of the members in this cluster that need a person. */
+  stuck: (TargetKey & { status: Status })[];
+  /** Can exceed the length of `stuck`. */
+  stuckCount: number;
   leftOut: { object: string; reason: string; message: string }[];
   /** Can exceed the length of `leftOut`. */
   leftOutCount: number;
@@ -226,6 +282,7 @@ export interface BackupRow {
 
 export interface VmPage extends ObjectPage {
   type: 'vm';
+  troubledPods: TroubledPod[];
   migration?: MigrationCard;
   backups: Section<BackupRow[]>;
   console: 'available' | 'forbidden' | 'notRunning';

@@ -1,8 +1,9 @@
 /** The headers of every response, and JSON replies. */
 import { type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { NoResultError, NotSubmittedError } from '../../client/commands/submit.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
+import { isApiError, isOutcomeUnknown } from '../../kubernetes/errors.ts';
 import type { Reply } from '../protocol/api.ts';
 
 /** A refusal with its own status code. */
@@ -49,7 +50,13 @@ export interface Failure extends Reply {
 
 export function describeFailure(error: unknown): Failure {
   if (error instanceof HttpError) return { status: error.status, message: error.message };
-  if (error instanceof UserFacingError) return { status: 400, message: error.message };
+  if (error instanceof UserFacingError) {
+    // The page reads 504 as a request that may still act.
+    const isWriteLost =
+      !(error instanceof NotSubmittedError) && isApiError(error.cause) && isOutcomeUnknown(error.cause);
+    const isUnanswered = isWriteLost || error instanceof NoResultError;
+    return { status: isUnanswered ? 504 : 400, message: error.message };
+  }
   if (!isApiError(error)) return { status: 500, message: `The dashboard failed: ${formatErrorLine(error)}` };
   const { status = 502, message } = error;
   return { status: status >= 400 && status < 500 ? status : 502, message };

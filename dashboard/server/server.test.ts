@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { ask, consoleStatus, startLocalDashboard, TOKEN } from '../../test/support/dashboard-server.ts';
-import { COMMANDS_PATH, STREAM_PATH, TOKEN_PROTOCOL_PREFIX } from '../protocol/api.ts';
+import { COMMANDS_PATH, EDITS_PATH, STREAM_PATH, TOKEN_PROTOCOL_PREFIX } from '../protocol/api.ts';
 import { CONSOLE_PROTOCOL } from '../protocol/console.ts';
 
 const BEARER = { authorization: `Bearer ${TOKEN}` };
+const VM = { kind: 'ComputeNode', namespace: 'games', name: 'db' };
 const JSON_TYPE = { 'content-type': 'application/json' };
 
 type Headers = Record<string, string | undefined>;
@@ -23,6 +24,7 @@ describe('access', () => {
   test.each<[string, (port: number) => Headers]>([
     ['its own address', () => ({})],
     ['localhost', (port) => ({ host: `localhost:${port}`, origin: `http://localhost:${port}` })],
+    ['a proxy that adds large cookies', () => ({ cookie: 'c'.repeat(60_000) })],
     ['a forwarded port', () => ({ host: 'localhost:9000', origin: 'http://localhost:9000' })],
   ])('the token is accepted at %s', async (_name, change) => {
     expect(await statusesWith(change)).toEqual([400, 400, 101]);
@@ -112,6 +114,8 @@ test.each([
   ['POST', COMMANDS_PATH, '{', JSON_TYPE, 400, 'not valid JSON'],
   ['POST', COMMANDS_PATH, ' '.repeat(20_000), JSON_TYPE, 413, 'larger than 16384 bytes'],
   ['POST', COMMANDS_PATH, '{}', {}, 415, 'Content-Type'],
+  ['POST', EDITS_PATH, '{"target":{},"uid":"u","verb":"delete"}', JSON_TYPE, 400, 'verb: Invalid option'],
+  ['POST', EDITS_PATH, JSON.stringify({ target: VM, uid: 'u', verb: 'rollback' }), JSON_TYPE, 400, 'does not apply'],
   ['GET', COMMANDS_PATH, undefined, {}, 405, 'must be POST'],
   ['POST', '/', '{}', {}, 405, 'must be GET'],
   ['GET', '/api/v1/secrets', undefined, {}, 404, 'no such endpoint'],

@@ -7,8 +7,9 @@ import { setImmediate } from 'node:timers/promises';
 import { WebSocketServer } from 'ws';
 import { sendCommand } from '../pages/commands.ts';
 import type { PageContext } from '../pages/context.ts';
+import { sendEdit } from '../pages/edits/request.ts';
 import { streamPage } from '../pages/stream.ts';
-import { COMMANDS_PATH, CONSOLE_PATH, STREAM_PATH } from '../protocol/api.ts';
+import { COMMANDS_PATH, CONSOLE_PATH, EDITS_PATH, type Reply, STREAM_PATH } from '../protocol/api.ts';
 import { CONSOLE_PROTOCOL, MAX_INPUT_BYTES } from '../protocol/console.ts';
 import { type Access, type Caller, checkHostAndOrigin } from './access.ts';
 import { bridgeConsole, endConsole } from './console.ts';
@@ -18,6 +19,8 @@ import { type StaticFiles, serveStaticFile } from './static-files.ts';
 import { StreamLimit } from './stream-limit.ts';
 
 const MAX_BODY_BYTES = 16 * 1024;
+/** A login proxy sends its session cookies beside the token, and both grow with the user's groups. */
+const MAX_HEADER_BYTES = 64 * 1024;
 
 export interface DashboardOptions {
   /** Defaults to all interfaces. */
@@ -27,6 +30,8 @@ export interface DashboardOptions {
   access: Access;
   /** Answers probes, which know neither the public host nor a token. */
   healthPath?: string;
+  /** What every other path starts with, such as `/holdfast`. It has no final slash. */
+  basePath?: string;
   files: StaticFiles;
   page: Omit<PageContext, 'client'>;
   /** Called for a fault of the dashboard itself. */
@@ -42,7 +47,7 @@ export interface DashboardServer {
 interface ServerState extends DashboardOptions {
   streams: StreamLimit;
   webSockets: WebSocketServer;
-  /** An interrupted one could leave a Command behind that acts much later. */
+  /** An interrupted one could leave a Command behind that acts much later, or half of a rollback. */
   commands: Set<Promise<void>>;
 }
 
@@ -55,7 +60,7 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
     handleProtocols: (offered) => offered.has(CONSOLE_PROTOCOL) && CONSOLE_PROTOCOL,
   });
   const state: ServerState = { ...options, streams: new StreamLimit(), webSockets, commands: new Set() };
-  const server = createServer((request, response) => {
+  const server = createServer({ maxHeaderSize: MAX_HEADER_BYTES }, (request, response) => {
     response.setHeaders(COMMON_HEADERS);
     handleRequest(state, request, response).catch((error: unknown) => {
       const { status, message } = reportFailure(state, error);
@@ -99,10 +104,10 @@ async function handleRequest(state: ServerState, request: IncomingMessage, respo
     return;
   }
   checkHostAndOrigin(state.access, request);
-  const { pathname, searchParams } = parseUrl(request);
+  const { pathname, searchParams } = parseUrl(request, state.basePath);
   if (!pathname.startsWith('/api/')) {
     requireMethod(request, response, 'GET', 'HEAD');
-    serveStaticFile(state.files, pathname, request, response);
+    serveStaticFile(state, pathname, request, response);
     return;
   }
   const ended = new AbortController();
@@ -112,22 +117,18 @@ async function handleRequest(state: ServerState, request: IncomingMessage, respo
     if (pathname === STREAM_PATH) {
       requireMethod(request, response, 'GET');
       await serveStream(state, caller, searchParams, response, ended);
-    } else if (pathname === COMMANDS_PATH) {
+    } else if (pathname === COMMANDS_PATH || pathname === EDITS_PATH) {
       requireMethod(request, response, 'POST');
-      await serveCommand(state, caller, await readJsonBody(request), response);
+      const send = pathname === EDITS_PATH ? sendEdit : sendCommand;
+      await serveCommand(state, send(caller.client, await readJsonBody(request)), response);
     } else throw new HttpError(404, 'There is no such endpoint');
   } finally {
     await caller.release();
   }
 }
 
-async function serveCommand(
-  { commands }: ServerState,
-  { client }: Caller,
-  body: unknown,
-  response: ServerResponse,
-): Promise<void> {
-  const command = sendCommand(client, body).then((reply) => sendReply(response, 200, reply));
+async function serveCommand({ commands }: ServerState, sent: Promise<Reply>, response: ServerResponse): Promise<void> {
+  const command = sent.then((reply) => sendReply(response, 200, reply));
   commands.add(command);
   await command.finally(() => commands.delete(command));
 }
@@ -158,7 +159,7 @@ async function handleUpgrade(
 ): Promise<void> {
   const { access, streams, webSockets } = state;
   checkHostAndOrigin(access, request);
-  const { pathname, searchParams } = parseUrl(request);
+  const { pathname, searchParams } = parseUrl(request, state.basePath);
   const closed = new Promise((resolve) => socket.once('close', resolve));
   const caller = await access.authenticate(request);
   try {
@@ -176,10 +177,14 @@ async function handleUpgrade(
   }
 }
 
-function parseUrl({ url = '' }: IncomingMessage): URL {
+/** The result has no `basePath`. */
+function parseUrl({ url = '' }: IncomingMessage, basePath = ''): Pick<URL, 'pathname' | 'searchParams'> {
   // An absolute URL would name a host of its own.
   if (!url.startsWith('/')) throw new HttpError(400, 'The request target must be a path');
-  return new URL(`http://dashboard${url}`);
+  const { pathname, searchParams } = new URL(`http://dashboard${url}`);
+  if (!`${pathname}/`.startsWith(`${basePath}/`))
+    throw new HttpError(404, `The path must start with ${basePath}. The login proxy must pass it on`);
+  return { pathname: pathname.slice(basePath.length), searchParams };
 }
 
 function requireMethod({ method = '' }: IncomingMessage, response: ServerResponse, ...allowed: string[]): void {

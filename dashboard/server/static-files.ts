@@ -31,13 +31,13 @@ export async function loadStaticFiles(folder: string): Promise<StaticFiles> {
 
 /** Every path outside `/assets/` gets the page, which does its own routing. @throws HttpError */
 export function serveStaticFile(
-  files: StaticFiles,
+  { files, basePath = '' }: { files: StaticFiles; basePath?: string },
   path: string,
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
   if (path.startsWith(ASSETS_PATH)) serveAsset(files, path, request, response);
-  else servePage(files, response);
+  else servePage(files, basePath, response);
 }
 
 function serveAsset({ assets }: StaticFiles, path: string, request: IncomingMessage, response: ServerResponse): void {
@@ -57,7 +57,7 @@ function serveAsset({ assets }: StaticFiles, path: string, request: IncomingMess
 }
 
 /** The terminal of the serial console creates `<style>` elements, which get the nonce, and `style` attributes. */
-function servePage({ indexHtml }: StaticFiles, response: ServerResponse): void {
+function servePage({ indexHtml }: StaticFiles, basePath: string, response: ServerResponse): void {
   const nonce = randomBytes(16).toString('base64');
   const policy = [
     "default-src 'none'",
@@ -71,5 +71,9 @@ function servePage({ indexHtml }: StaticFiles, response: ServerResponse): void {
     "frame-ancestors 'none'",
   ];
   response.writeHead(200, { 'content-security-policy': policy.join('; '), 'content-type': 'text/html; charset=utf-8' });
-  response.end(indexHtml.replace('</head>', `<meta name="style-nonce" nonce="${nonce}"></head>`));
+  const tags = `<meta name="style-nonce" nonce="${nonce}"><meta name="base-path" content="${basePath}">`;
+  // The build refers to its files by relative paths, and the page is served at any depth.
+  response.end(
+    indexHtml.replaceAll(`".${ASSETS_PATH}`, `"${basePath}${ASSETS_PATH}`).replace('</head>', `${tags}</head>`),
+  );
 }

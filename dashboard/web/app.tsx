@@ -6,7 +6,7 @@ import { type LivePage, useLivePage } from './live-page.ts';
 import { ObjectFallback } from './object/frame.tsx';
 import { Empty } from './parts/empty.tsx';
 import { ReleaseView } from './release/release.tsx';
-import { type Route, useRoute } from './routes.ts';
+import { fleetUrl, type Route, useRoute } from './routes.ts';
 import { ConnectionBanner, Header, SignInNeeded } from './shell.tsx';
 import { VmView } from './vm/vm.tsx';
 import { WorkloadView } from './workload/workload.tsx';
@@ -48,7 +48,7 @@ function View({ route, page }: { route: Route; page: LivePage }): JSX.Element {
   if (route.page === 'unknown') {
     return (
       <Empty title="There is no such page" isPage>
-        <a href="/">Go to the fleet</a>
+        <a href={fleetUrl()}>Go to the fleet</a>
       </Empty>
     );
   }

@@ -1,5 +1,6 @@
 /** Reads one stream of server-sent events. `EventSource` can neither send a token nor tell why it has failed. */
 import { HEARTBEAT_MS, type PageEvent, type Reply, STREAM_PATH } from '../protocol/api.ts';
+import { BASE_PATH } from './base-path.ts';
 import { authorizationHeaders } from './session.ts';
 
 const SILENCE_LIMIT_MS = 2.5 * HEARTBEAT_MS;
@@ -28,7 +29,7 @@ export async function readEvents(
   };
   restartTimer();
   try {
-    const response = await fetch(`${STREAM_PATH}?${query}`, {
+    const response = await fetch(`${BASE_PATH}${STREAM_PATH}?${query}`, {
       headers: authorizationHeaders(),
       signal: AbortSignal.any([signal, silence.signal]),
       // A login proxy redirects once its session has ended.
@@ -56,7 +57,7 @@ async function toError(response: Response): Promise<Error> {
 }
 
 /** A proxy's error is not JSON. */
-export async function readMessage(response: Response): Promise<string> {
+async function readMessage(response: Response): Promise<string> {
   const reply = (await response.json().catch(() => undefined)) as Partial<Reply> | undefined;
   return reply?.message ?? `The server answered with status ${response.status}`;
 }

@@ -1,29 +1,35 @@
 /** The URL holds the page and its filters, so that every view can be bookmarked and shared. */
 import { useEffect, useState } from 'preact/hooks';
 import { TARGET_KINDS, type TargetKey } from '../protocol/pages.ts';
+import { BASE_PATH } from './base-path.ts';
 
 export interface FleetFilter {
   namespace?: string;
   search?: string;
   kind?: string;
+  group?: string;
 }
 
 export type Route = { page: 'fleet'; filter: FleetFilter } | { page: 'object'; key: TargetKey } | { page: 'unknown' };
 
 export const objectUrl = ({ kind, namespace, name }: TargetKey): string =>
-  `/ns/${encodeURIComponent(namespace)}/${kind.toLowerCase()}/${encodeURIComponent(name)}`;
+  `${BASE_PATH}/ns/${encodeURIComponent(namespace)}/${kind.toLowerCase()}/${encodeURIComponent(name)}`;
 
-export function fleetUrl({ namespace, search, kind }: FleetFilter): string {
-  const entries = Object.entries({ namespace, kind, q: search }).filter(
+export function fleetUrl({ namespace, search, kind, group }: FleetFilter = {}): string {
+  const entries = Object.entries({ namespace, kind, group, q: search }).filter(
     (entry): entry is [string, string] => !!entry[1],
   );
-  return entries.length === 0 ? '/' : `/?${new URLSearchParams(entries)}`;
+  return `${BASE_PATH}/${entries.length === 0 ? '' : `?${new URLSearchParams(entries)}`}`;
 }
 
-function parseRoute({ pathname, searchParams }: URL): Route {
+function parseRoute({ pathname: fullPath, searchParams }: URL): Route {
+  const pathname = fullPath.slice(BASE_PATH.length) || '/';
   const read = (name: string): string | undefined => searchParams.get(name) || undefined;
   if (pathname === '/')
-    return { page: 'fleet', filter: { namespace: read('namespace'), search: read('q'), kind: read('kind') } };
+    return {
+      page: 'fleet',
+      filter: { namespace: read('namespace'), search: read('q'), kind: read('kind'), group: read('group') },
+    };
   const [, namespace, kindName, name] = /^\/ns\/([^/]+)\/([^/]+)\/([^/]+)\/?$/.exec(pathname) ?? [];
   const kind = TARGET_KINDS.find((each) => each.toLowerCase() === kindName);
   return kind && namespace && name ? { page: 'object', key: { kind, namespace, name } } : { page: 'unknown' };

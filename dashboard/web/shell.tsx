@@ -7,6 +7,8 @@ import logo from './logo.svg';
 import { Empty } from './parts/empty.tsx';
 import { Icon } from './parts/icon.tsx';
 import { Message } from './parts/message.tsx';
+import { formatTime } from './parts/time.tsx';
+import { fleetUrl } from './routes.ts';
 import { readSetting, writeSetting } from './session.ts';
 
 const THEME_KEY = 'holdfast.theme';
@@ -15,7 +17,7 @@ export function Header({ page }: { page: LivePage }): JSX.Element {
   const { tone, label } = describeConnection(page);
   return (
     <header class="top">
-      <a class="brand" href="/">
+      <a class="brand" href={fleetUrl()}>
         <img src={logo} alt="" width={26} height={26} />
         Holdfast
       </a>
@@ -73,7 +75,9 @@ export function ConnectionBanner({ page: { connection, outage, content } }: { pa
       <Icon name="failed" />
       <p>
         <strong>
-          {isLost ? `Connection to the dashboard lost at ${new Date(connection.sinceMs).toLocaleTimeString()}` : outage}
+          {isLost
+            ? `Connection to the dashboard lost at ${formatTime(new Date(connection.sinceMs).toISOString())}`
+            : outage}
           .
         </strong>{' '}
         {isLost && connection.cause && `${connection.cause}. `}

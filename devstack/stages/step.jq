@@ -6,7 +6,9 @@ def action($container; $status):
   ($status.state.waiting.reason // "") as $waiting
   | ($status.state.running != null) as $runs
   | ($container.image | is_unpullable) as $unpullable
-  | if $unpullable and $runs then "stop"
+  # Only a test reports a crash loop, and it lasts until the pod is replaced.
+  | if $waiting == "CrashLoopBackOff" then "none"
+    elif $unpullable and $runs then "stop"
     elif $unpullable and $waiting == "ErrImagePull" then "back-off"
     elif $unpullable and $waiting == "ImagePullBackOff" then "none"
     elif $runs and ($status.containerID // "" | endswith("#" + $container.image) | not) then "stop"

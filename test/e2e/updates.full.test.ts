@@ -2,6 +2,7 @@
 
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { describeWith } from '../support/prerequisites.ts';
+import { testCrashLog } from './crash-log.suite.ts';
 import { testExecHooks } from './exec-hooks.suite.ts';
 import { describeGames, useRealNodes } from './fixture.ts';
 import { testGameServer } from './game-server.suite.ts';
@@ -19,4 +20,5 @@ describeWith(REAL_NODE_PREREQUISITES, 'on a real node', () => {
   describeGames('the hot patch loader', cluster, testLoader);
   describeGames('a hot patch', cluster, testHotPatches);
   describeGames('an exec hook', cluster, testExecHooks);
+  describeGames('the dashboard', cluster, testCrashLog);
 });

@@ -28,7 +28,7 @@ interface RawRequest {
 }
 
 /** Closes when the test ends, and fails the test if the server reported a fault of its own. */
-export async function serveForTest(access: Access): Promise<DashboardServer> {
+export async function serveForTest(access: Access, basePath?: string): Promise<DashboardServer> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-page-'));
   mkdirSync(join(folder, 'assets'));
   writeFileSync(join(folder, 'index.html'), '<head></head>');
@@ -38,7 +38,7 @@ export async function serveForTest(access: Access): Promise<DashboardServer> {
   rmSync(folder, { recursive: true });
   const faults: unknown[] = [];
   const onError = (error: unknown): void => void faults.push(error);
-  const server = await startDashboard({ host: '127.0.0.1', port: 0, access, files, page: {}, onError });
+  const server = await startDashboard({ host: '127.0.0.1', port: 0, access, basePath, files, page: {}, onError });
   onTestFinished(async () => {
     await server.close();
     expect(faults).toEqual([]);

@@ -15,9 +15,16 @@ const SKIP_PURPOSES: Partial<Record<string, string>> = {
 const OVERRIDES: Partial<Record<string, string[]>> = { ReleaseAborted: ['retry'], MemberReverted: ['skip'] };
 
 const RETRY_CONSEQUENCES: Partial<Record<string, string>> = {
-  ReleaseAborted: 'The aborted stage is updated again.',
+  ReleaseAborted:
+    'This ships the aborted version again, from the aborted stage on. To get rid of it, roll back instead.',
   MemberAborted: 'The members get the template again that an earlier version aborted.',
   NewVersionNeeded: 'The stages run again under the same version, with the edited members.',
+};
+
+const FREEZE: Action = {
+  verb: 'pause',
+  label: 'Freeze',
+  consequence: 'No further member begins its update, also for later versions, until someone unfreezes the Release.',
 };
 
 export function listReleaseActions(release: Release): Action[] {
@@ -28,7 +35,7 @@ export function listReleaseActions(release: Release): Action[] {
   const { verbs = [], step, stage } = commands ?? {};
   const actions = wait === undefined ? [] : listRemedies(outcome, wait);
   // `resume` ends a freeze before anything else, also while a failure hides it.
-  if (verbs.includes('pause')) actions.push({ verb: 'pause', label: 'Freeze' });
+  if (verbs.includes('pause')) actions.push(FREEZE);
   else if (outcome.reason !== 'PausedByUser') actions.push({ verb: 'resume', label: 'Unfreeze' });
   actions.push(...listEndings(release).filter(({ verb }) => verbs.includes(verb)));
   const isHalted = status.phase === 'Halted';
@@ -50,6 +57,7 @@ function listRemedies({ actions }: ReleaseOutcome, { reason, summary, verbs = []
     }
     if (verb === 'retry') {
       const consequence = RETRY_CONSEQUENCES[reason];
+      if (reason === 'ReleaseAborted') return { verb, label: 'Retry this version', emphasis: 'danger', consequence };
       return { verb, label: 'Retry', emphasis: consequence ? undefined : 'primary', consequence };
     }
     if (verb !== 'resume') return [];

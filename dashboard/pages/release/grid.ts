@@ -59,9 +59,12 @@ function toCell(
     .filter((slot) => slot.cluster === cluster)
     .slice(0, MAX_TILES)
     .map(({ member }) => ({ name: member.slice(member.lastIndexOf('/') + 1), badge: UPDATING }));
-  return { ...counts, tiles: [...tiles, ...admitted], badge: judgeCounts(counts) };
+  // The Release counts a member as updating for as long as it waits for it.
+  const isStuck = failed === 0 && tiles.some(({ badge }) => badge.tone === 'failed');
+  return { ...counts, tiles: [...tiles, ...admitted], badge: isStuck ? STUCK : judgeCounts(counts) };
 }
 
+const STUCK: Badge = { tone: 'failed', label: 'In trouble' };
 const UPDATING: Badge = { tone: 'progressing', label: 'Updating' };
 
 function judgeCounts({ members, updated, updating, failed }: MemberCounts): Badge {

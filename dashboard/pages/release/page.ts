@@ -1,7 +1,9 @@
 /** The page of a Release. */
+
 import { selectApplied } from '../../../client/commands/applied.ts';
 import { printable } from '../../../client/compute-node/status-text.ts';
 import { toReleaseRow } from '../../../client/fleet/release-row.ts';
+import { needsPerson, urgencyOf } from '../../../client/fleet/verdict.ts';
 import { type LogEntry, toReleaseHistory } from '../../../client/release/history.ts';
 import { describeRollback } from '../../../client/release/outcome.ts';
 import { clustersOf } from '../../../core/release/draft.ts';
@@ -12,9 +14,11 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import { LOCAL_CLUSTER } from '../../../crds/release/constants.ts';
 import { hookRuns, releases } from '../../../kubernetes/resource-types.ts';
 import { releaseId } from '../../../workflows/ids.ts';
-import type { Activity, ProblemPage, ReleasePage, TargetKey } from '../../protocol/pages.ts';
+import type { Activity, ProblemPage, ReleasePage, Row, TargetKey } from '../../protocol/pages.ts';
 import { badgeOf } from '../badges.ts';
 import type { PageContext } from '../context.ts';
+import { listWarnings } from '../diagnosis/warnings.ts';
+import { listReleaseEdits } from '../edits/offers.ts';
 import { listMemberKinds } from '../fleet.ts';
 import { toHookCards } from '../hooks.ts';
 import {
@@ -32,6 +36,7 @@ import { listReleaseActions } from './actions.ts';
 import { toStageRows } from './grid.ts';
 
 const SHOWN_SKIPS = 10;
+const SHOWN_STUCK = 10;
 
 export async function buildReleasePage(
   sources: Sources,
@@ -55,11 +60,13 @@ export async function buildReleasePage(
   const { versions, log } = toReleaseHistory(found.object, applied);
   const row = toReleaseRow(found.object);
   const { tone, label } = row.status;
+  const members = listings.flatMap((listing) => itemsOf(listing));
   return {
     ...row,
     type: 'release',
     uid: metadata.uid ?? '',
-    ...offerActions(sources, key, listReleaseActions(found.object)),
+    ...offerActions(sources, key, listReleaseActions(found.object), listReleaseEdits(found.object)),
+    subject: toFacts({ Version: spec.version }),
     facts: toFacts({
       Version: spec.version,
       Rollback: describeRollback(status),
@@ -68,14 +75,12 @@ export async function buildReleasePage(
       Skipped: status.skipped && truncateList(status.skipped.map(describeSkipped), SHOWN_SKIPS),
     }),
     conditions: toConditionRows(status.conditions),
+    warnings: listWarnings(sources, namespace, [found.object]),
     activity: { state: 'ready', data: log.toReversed().map(fromLogEntry) },
     workflow: linkWorkflow(context, releaseId(key)),
     clusters,
-    stages: toStageRows(
-      found.object,
-      { tone, label },
-      listings.flatMap((listing) => itemsOf(listing)),
-    ),
+    stages: toStageRows(found.object, { tone, label }, members),
+    ...listStuck(members),
     leftOut: (status.leftOut ?? []).map((entry) => ({ ...entry, message: printable(entry.message) })),
     leftOutCount: status.leftOutCount ?? 0,
     hooks: mapSection(runs, (all) => toHookCards(all, found.object, titleOf)),
@@ -83,6 +88,15 @@ export async function buildReleasePage(
       ...{ version: `${printable(version)}${rollback ? ' (rollback)' : ''}`, outcome: badgeOf(outcome) },
       ...{ startedAt: startTime, endedAt: endTime },
     })),
+  };
+}
+
+function listStuck(members: Row[]): Pick<ReleasePage, 'stuck' | 'stuckCount'> {
+  const stuck = members.filter(({ status }) => needsPerson(status));
+  stuck.sort((a, b) => urgencyOf(a.status) - urgencyOf(b.status) || a.name.localeCompare(b.name));
+  return {
+    stuck: stuck.slice(0, SHOWN_STUCK).map(({ kind, namespace, name, status }) => ({ kind, namespace, name, status })),
+    stuckCount: stuck.length,
   };
 }
 

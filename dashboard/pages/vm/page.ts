@@ -1,4 +1,5 @@
 /** The page of a VM. */
+
 import { filterApplied } from '../../../client/commands/applied.ts';
 import { describeVm } from '../../../client/compute-node/fields.ts';
 import {
@@ -7,18 +8,24 @@ import {
   describeRoute,
 } from '../../../client/compute-node/migration-text.ts';
 import { describeCause } from '../../../client/compute-node/status-text.ts';
+import { needsPerson } from '../../../client/fleet/verdict.ts';
 import { percentOf, toVmRow } from '../../../client/fleet/vm-row.ts';
 import { hasEnded } from '../../../core/compute-node/migration/record.ts';
+import { INSTANCE_LABEL } from '../../../core/compute-node/names.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { MIGRATION_PHASES, type Migration } from '../../../crds/compute/migration.ts';
-import { computeNodeBackups, computeNodes } from '../../../kubernetes/resource-types.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { computeNodeBackups, computeNodes, pods } from '../../../kubernetes/resource-types.ts';
 import { computeNodeId } from '../../../workflows/ids.ts';
 import type { BackupRow, MigrationCard, ProblemPage, TargetKey, VmPage } from '../../protocol/pages.ts';
 import { badgeOf } from '../badges.ts';
 import type { PageContext } from '../context.ts';
+import { listTroubledPods } from '../diagnosis/troubled-pods.ts';
+import { listWarnings } from '../diagnosis/warnings.ts';
 import {
   isAllowed,
+  itemsOf,
   linkWorkflow,
   listCommands,
   mapSection,
@@ -36,13 +43,18 @@ export function buildVmPage(sources: Sources, key: TargetKey, context: PageConte
   if (found === undefined || 'type' in found) return found;
   const vm = found.object;
   const { uid } = vm.metadata;
+  const row = toVmRow(vm);
+  const ownPods = listOwnPods(sources, vm);
   return {
-    ...toVmRow(vm),
+    ...row,
     type: 'vm',
     uid: uid ?? '',
     ...offerActions(sources, key, listVmActions(vm)),
     facts: toFacts(describeVm(vm)),
     conditions: toConditionRows(vm.status?.conditions),
+    warnings: listWarnings(sources, key.namespace, [vm, ...ownPods]),
+    // The pod of a VM is also not ready while its guest is stopped, or its image downloads.
+    troubledPods: needsPerson(row.status) ? listTroubledPods(sources, ownPods) : [],
     activity: mapSection(listCommands(sources, vm), (all) => filterApplied(all, uid).toReversed().map(toActivity)),
     workflow: linkWorkflow(context, computeNodeId(key)),
     migration: vm.status?.migration && toMigrationCard(vm.status.migration),
@@ -54,6 +66,13 @@ export function buildVmPage(sources: Sources, key: TargetKey, context: PageConte
     ),
     console: judgeConsole(sources, vm),
   };
+}
+
+/** Empty for a VM in another cluster. */
+function listOwnPods(sources: Sources, { metadata: { namespace }, status }: ComputeNode): Pod[] {
+  const instanceId = status?.placement?.instanceId;
+  if (instanceId === undefined) return [];
+  return itemsOf(sources.list(pods, { namespace, labelSelector: `${INSTANCE_LABEL}=${instanceId}` }));
 }
 
 function judgeConsole(sources: Sources, { metadata: { namespace }, status = {} }: ComputeNode): VmPage['console'] {

@@ -5,7 +5,11 @@ import { POD_HOOK_FAILURES } from '../../../core/outcome/commands.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import type { Action } from '../../protocol/pages.ts';
 
-const PAUSE: Action = { verb: 'pause', label: 'Pause' };
+const PAUSE: Action = {
+  verb: 'pause',
+  label: 'Pause',
+  consequence: 'No more pods are updated until someone resumes the rollout.',
+};
 const RESUME: Action = { verb: 'resume', label: 'Resume', emphasis: 'primary', unlessFailed: true };
 
 export function listActions(rollout: Rollout): Action[] {
@@ -18,8 +22,8 @@ export function listActions(rollout: Rollout): Action[] {
 function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {
   const { revision, step } = open;
   if (open.isAborted) {
-    const consequence = `The aborted rollout to ${revision} starts again from its first step.`;
-    return [{ verb: 'retry', label: 'Retry', revision, step, consequence }];
+    const consequence = `This ships the aborted revision ${revision} again, from its first step. Do that only if its template was not at fault. To get rid of it, roll back instead.`;
+    return [{ verb: 'retry', label: 'Retry this version', emphasis: 'danger', revision, step, consequence }];
   }
   const hasFailed = hasFailedStepHook(open) || POD_HOOK_FAILURES.includes(rollout.outcome.reason);
   const actions = [
@@ -28,8 +32,8 @@ function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {
     ...listEndings(rollout, open, hasFailed),
   ];
   return actions.map((action) => ({
-    // With a step, `retry` would not reach failed image pulls.
-    ...{ ...action, revision, step: action.label === 'Retry pulls' ? undefined : step },
+    // With a step, `retry` would not reach failed image pulls. A pause is also wanted if the next step has begun.
+    ...{ ...action, revision, step: action.label === 'Retry pulls' || action.verb === 'pause' ? undefined : step },
     unlessFailed: hasFailed ? undefined : action.unlessFailed,
   }));
 }
@@ -92,7 +96,7 @@ function listEndings({ workload, steps }: Rollout, open: OpenRollout, hasFailed:
     verb: 'abort',
     label: 'Abort',
     emphasis: 'danger',
-    consequence: `Updated pods return to ${currentRevision}, which may restart them. The spec does not change.`,
+    consequence: `Updated pods return to ${currentRevision}, which may restart them. The spec keeps the new template until you roll back.`,
   };
   return step !== undefined && step < steps.length && release?.gate !== 'Waiting' ? [promote, abort] : [abort];
 }

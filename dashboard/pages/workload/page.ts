@@ -14,7 +14,7 @@ import { isControlledBy } from '../../../core/util/ownership.ts';
 import { HOOK_RUN_TYPE_LABEL, MEMBER_VERSION_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
-import type { Pod } from '../../../crds/kubernetes.ts';
+import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import {
   controllerRevisions,
   deployments,
@@ -25,8 +25,11 @@ import {
   replicaSets,
 } from '../../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../../workflows/ids.ts';
-import type { ProblemPage, Section, WorkloadPage } from '../../protocol/pages.ts';
+import type { Fact, Pods, ProblemPage, Section, WorkloadPage } from '../../protocol/pages.ts';
 import type { PageContext } from '../context.ts';
+import { listTroubledPods } from '../diagnosis/troubled-pods.ts';
+import { listWarnings } from '../diagnosis/warnings.ts';
+import { listWorkloadEdits } from '../edits/offers.ts';
 import { toHookCards } from '../hooks.ts';
 import {
   itemsOf,
@@ -43,12 +46,15 @@ import type { Sources } from '../sources.ts';
 import { listActions } from './actions.ts';
 import { toPods } from './pods.ts';
 import { findRole, toRevisions } from './revisions.ts';
+import { describeRevision, imagesOf } from './spec-text.ts';
 import { toStepRows } from './steps.ts';
 
 /** What differs between the kinds. */
 interface Loaded {
   rollout: Rollout;
   entries: Section<HistoryEntry[]>;
+  /** Those of a Deployment. */
+  sets: KubernetesObject[];
   findRevision(pod: Pod): string | undefined;
   /** Only a game workload has hooks for single pods. */
   podHooks: Partial<GameWorkloadStatus>;
@@ -67,12 +73,12 @@ export async function buildWorkloadPage(
   const applied = mapSection(listCommands(sources, rollout.workload), (all) => filterApplied(all, metadata.uid));
   const runs = listHookRuns(sources, key.namespace, podHooks);
   const selection = { namespace: key.namespace, labelSelector: formatLabelSelector(spec.selector) };
-  const podContext = {
-    findRevision,
-    roleOf: findRole.bind(undefined, rollout),
-    status: podHooks,
-    nowMs: sources.nowMs,
-  };
+  const ownPods = mapSection(sources.list(pods, selection), (all) => all.filter(findRevision));
+  const roleOf = findRole.bind(undefined, rollout);
+  const podSection = mapSection(ownPods, (all) =>
+    toPods(all, { findRevision, roleOf, status: podHooks, nowMs: sources.nowMs }),
+  );
+  const ownRuns = itemsOf(runs).filter((run) => isControlledBy(run, metadata.uid));
   const row = toWorkloadRow(rollout);
   const awaited = rollout.open?.pause
     ? undefined
@@ -82,27 +88,48 @@ export async function buildWorkloadPage(
     type: 'workload',
     uid: metadata.uid ?? '',
     status: { ...row.status, since: awaited?.status?.startedAt ?? row.status.since },
-    ...offerActions(sources, key, listActions(rollout)),
-    facts: toFacts({
-      Images: row.detail,
-      Replicas: `${status.readyReplicas ?? 0} ready of ${spec.replicas ?? 1}`,
-      ...loaded.facts,
-      Version: metadata.annotations?.[MEMBER_VERSION_ANNOTATION],
-      Prewarm: status.prewarm && `${status.prewarm.phase}, ${describePulls(status.prewarm)}`,
-    }),
+    // Buttons appear together, and Roll back depends on the revisions.
+    ...(entries.state !== 'loading' &&
+      offerActions(sources, key, listActions(rollout), listWorkloadEdits(rollout, itemsOf(entries), row.status.tone))),
+    subject: describeSubject(rollout, itemsOf(entries)),
+    facts: listFacts(loaded, podSection),
+    warnings: listWarnings(sources, key.namespace, [rollout.workload, ...loaded.sets, ...itemsOf(ownPods)]),
     conditions: toConditionRows(status.conditions),
     activity: mapSection(applied, (all) => all.toReversed().map(toActivity)),
     workflow: linkWorkflow(context, rolloutId(key)),
-    steps: toStepRows(
-      rollout,
-      itemsOf(applied),
-      itemsOf(runs).filter((run) => isControlledBy(run, metadata.uid)),
-    ),
+    steps: toStepRows(rollout, itemsOf(applied), ownRuns),
     backgroundHook: rollout.backgroundHook,
-    pods: mapSection(sources.list(pods, selection), (all) => toPods(all, podContext)),
+    troubledPods: listTroubledPods(sources, itemsOf(ownPods)),
+    pods: podSection,
     hooks: mapSection(runs, (all) => toHookCards(all, rollout.workload)),
     revisions: mapSection(entries, (all) => toRevisions(rollout, all, itemsOf(applied))),
   };
+}
+
+function listFacts({ rollout, entries, facts }: Loaded, podSection: Section<Pods>): Fact[] {
+  const { metadata, spec, status = {} } = rollout.workload;
+  const running = podSection.state === 'ready' ? podSection.data.revisions.flatMap(({ images }) => images) : undefined;
+  return toFacts({
+    Running: running && ([...new Set(running)].join(', ') || 'No container runs'),
+    Template: imagesOf(spec.template).join(', '),
+    'Change cause': itemsOf(entries).find(({ name }) => name === status.updateRevision)?.changeCause,
+    Replicas: `${status.readyReplicas ?? 0} ready of ${spec.replicas ?? 1}`,
+    ...facts,
+    Version: metadata.annotations?.[MEMBER_VERSION_ANNOTATION],
+    Prewarm: status.prewarm && `${status.prewarm.phase}, ${describePulls(status.prewarm)}`,
+  });
+}
+
+function describeSubject({ workload: { spec, status = {} }, open }: Rollout, entries: HistoryEntry[]): Fact[] {
+  if (open === undefined) return [];
+  const [update, stable] = [open.revision, status.currentRevision].map((wanted) =>
+    entries.find(({ name }) => name === wanted),
+  );
+  return toFacts({
+    Update: describeRevision(open.revision, update?.template ?? spec.template),
+    'Change cause': update?.changeCause,
+    Stable: stable && describeRevision(stable.name, stable.template),
+  });
 }
 
 function loadGameWorkload(sources: Sources, key: WorkloadKey): Loaded | ProblemPage | undefined {
@@ -124,6 +151,7 @@ function loadGameWorkload(sources: Sources, key: WorkloadKey): Loaded | ProblemP
         [],
       ),
     ),
+    sets: [],
     findRevision: (pod) => (isControlledBy(pod, metadata.uid) ? revisionOf(pod) : undefined),
     podHooks: status,
     facts: {
@@ -146,6 +174,7 @@ async function loadDeployment(sources: Sources, key: WorkloadKey): Promise<Loade
   return {
     rollout: await fromDeployment(deployment, sets),
     entries: { state: 'ready', data: sets.map(toHistoryEntry) },
+    sets,
     findRevision: (pod) => sets.find(({ metadata }) => isControlledBy(pod, metadata.uid))?.metadata.name,
     podHooks: {},
     facts: { Strategy: deployment.spec.strategy?.type, Deprecated: describeDeprecation(deployment) },

@@ -13,8 +13,10 @@ import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { PodHookCondition } from '../../../crds/workload-status.ts';
 import { POD_STATES, type PodRow, type Pods, type RevisionRole } from '../../protocol/pages.ts';
+import { listRunningImages } from '../running-images.ts';
 
 const MAX_LISTED = 100;
+const MAX_IMAGES = 20;
 const ROLE_ORDER: readonly RevisionRole[] = ['update', 'stable', 'old'];
 const { compare } = new Intl.Collator('en', { numeric: true });
 
@@ -33,7 +35,15 @@ export function toPods(all: readonly Pod[], { findRevision, roleOf, status, nowM
     if (revision === undefined) return [];
     const { name, creationTimestamp: createdAt } = pod.metadata;
     const restarts = (pod.status?.containerStatuses ?? []).reduce((sum, each) => sum + (each.restartCount ?? 0), 0);
-    return { name, revision, ...judgePod(pod, hooks.get(name), nowMs), node: pod.spec.nodeName, restarts, createdAt };
+    return {
+      name,
+      revision,
+      ...judgePod(pod, hooks.get(name), nowMs),
+      images: listRunningImages(pod),
+      node: pod.spec.nodeName,
+      restarts,
+      createdAt,
+    };
   });
   const byRevision = [...Map.groupBy(rows, ({ revision }) => revision)];
   const rank = (revision: string): number => ROLE_ORDER.indexOf(roleOf(revision));
@@ -41,7 +51,8 @@ export function toPods(all: readonly Pod[], { findRevision, roleOf, status, nowM
     .sort(([a], [b]) => rank(a) - rank(b) || compare(a, b))
     .map(([name, pods]) => {
       const counts = [...Map.groupBy(pods, ({ state }) => state)].map(([state, { length }]) => [state, length]);
-      return { name, role: roleOf(name), counts: Object.fromEntries(counts) };
+      const images = [...new Set(pods.flatMap((pod) => pod.images))].sort().slice(0, MAX_IMAGES);
+      return { name, role: roleOf(name), images, counts: Object.fromEntries(counts) };
     });
   // Comparing by length first keeps ordinals in order, and is much faster than a collator.
   rows.sort(

@@ -1,7 +1,6 @@
 /** The earlier rollouts of a workload, and what the latest one changes. */
 import { printable } from '../../../client/compute-node/status-text.ts';
 import type { Rollout } from '../../../client/fleet/rollout.ts';
-import { listImages } from '../../../client/fleet/workload-row.ts';
 import { diffLines } from '../../../client/revisions/diff.ts';
 import { type History, toHistory } from '../../../client/revisions/history.ts';
 import type { HistoryEntry } from '../../../client/workload/view.ts';
@@ -12,6 +11,7 @@ import type { Command } from '../../../crds/command.ts';
 import type { Activity, RevisionRole, RevisionRow, Revisions } from '../../protocol/pages.ts';
 import { badgeOf } from '../badges.ts';
 import { toActivity } from '../object-page.ts';
+import { imagesOf } from './spec-text.ts';
 
 export function findRole({ workload: { status = {} } }: Rollout, revision: string): RevisionRole {
   if (revision === status.currentRevision) return 'stable';
@@ -20,14 +20,17 @@ export function findRole({ workload: { status = {} } }: Rollout, revision: strin
 
 /** `commands` are the applied ones, oldest first. */
 export function toRevisions(rollout: Rollout, entries: HistoryEntry[], commands: readonly Command[]): Revisions {
+  const history = toHistory(rollout.workload, entries);
   return {
-    history: entries.toReversed().map((entry) => toRow(rollout, entry, commands)),
-    diff: findDiff(toHistory(rollout.workload, entries)),
+    history: entries
+      .toReversed()
+      .map((entry) => ({ ...toRow(rollout, entry, commands), isRestorable: entry !== history.update })),
+    diff: findDiff(history),
   };
 }
 
-function toRow(rollout: Rollout, entry: HistoryEntry, commands: readonly Command[]): RevisionRow {
-  const { name, number, createdAt, template } = entry;
+function toRow(rollout: Rollout, entry: HistoryEntry, commands: readonly Command[]): Omit<RevisionRow, 'isRestorable'> {
+  const { name, number, createdAt, template, changeCause } = entry;
   const isOpen = name === rollout.open?.revision;
   // The stored result of an open rollout's revision is that of an earlier rollout.
   const { result, outcome } = isOpen
@@ -37,7 +40,7 @@ function toRow(rollout: Rollout, entry: HistoryEntry, commands: readonly Command
   // The summary is an annotation, which anyone who may edit the revision can change.
   const log = itemsOf(result?.steps).filter(isLogEntry);
   return {
-    ...{ name, number, createdAt, role: findRole(rollout, name), images: listImages(template) },
+    ...{ name, number, createdAt, role: findRole(rollout, name), images: imagesOf(template), changeCause },
     outcome: typeof outcome === 'string' ? badgeOf(outcome) : undefined,
     startedAt: result?.startedAt,
     endedAt: result?.endedAt,

@@ -27,10 +27,10 @@ const gateFailed = { blockers: [{ reason: 'GateFailed', message: 'A hook has fai
 
 test.each([
   ['steady', rolloutOf(null, {}), 'healthy Healthy', []],
-  ['updating', rolloutOf(makeView()), 'progressing Updating', ['pause 0', 'promote 0?', 'abort 0?']],
-  ['past its steps', rolloutOf(makeView({ stepIndex: 3 })), 'progressing Updating', ['pause 3', 'abort 3?']],
+  ['updating', rolloutOf(makeView()), 'progressing Updating', ['pause ?', 'promote 0?', 'abort 0?']],
+  ['past its steps', rolloutOf(makeView({ stepIndex: 3 })), 'progressing Updating', ['pause ?', 'abort 3?']],
   ['paused', rolloutOf(paused('PausedByCanaryPauseStep')), 'waiting Paused', ['resume 1', 'promote 1?', 'abort 1?']],
-  ['in a timed pause', rolloutOf(timed), 'progressing Timed pause', ['resume 2', 'pause 2', 'promote 2?', 'abort 2?']],
+  ['in a timed pause', rolloutOf(timed), 'progressing Timed pause', ['resume 2', 'pause ?', 'promote 2?', 'abort 2?']],
   [
     'stopped by its hook',
     rolloutOf(paused('PausedByStepBasedHook')),

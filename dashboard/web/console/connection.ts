@@ -2,6 +2,7 @@
 import type { Terminal } from '@xterm/xterm';
 import { CONSOLE_PATH, TOKEN_PROTOCOL_PREFIX } from '../../protocol/api.ts';
 import { CONSOLE_PROTOCOL, type ConsoleEvent, MAX_INPUT_BYTES } from '../../protocol/console.ts';
+import { BASE_PATH } from '../base-path.ts';
 import { readToken } from '../session.ts';
 
 export interface ConsoleStatus {
@@ -63,7 +64,7 @@ function openSocket(vm: { namespace: string; name: string }): WebSocket {
   const token = readToken();
   const protocols = [CONSOLE_PROTOCOL, ...(token === undefined ? [] : [`${TOKEN_PROTOCOL_PREFIX}${token}`])];
   const origin = location.origin.replace(/^http/, 'ws');
-  const socket = new WebSocket(`${origin}${CONSOLE_PATH}?${new URLSearchParams(vm)}`, protocols);
+  const socket = new WebSocket(`${origin}${BASE_PATH}${CONSOLE_PATH}?${new URLSearchParams(vm)}`, protocols);
   socket.binaryType = 'arraybuffer';
   return socket;
 }

@@ -24,7 +24,7 @@ export function Filters({ filter, rows, defaultNamespace }: FiltersProps): JSX.E
         <Icon name="search" />
         <input
           type="search"
-          placeholder="Name, image or state"
+          placeholder="Name, image, cause or key=value"
           value={filter.search ?? ''}
           maxLength={200}
           onInput={({ currentTarget }) => change({ search: currentTarget.value }, true)}

@@ -48,6 +48,7 @@ function describeScope({ namespace, isNarrowed }: FleetPage, count: number): str
 
 function Results({ fleet, rows, filter }: { fleet: FleetPage; rows: Row[]; filter: FleetFilter }): JSX.Element {
   const groups = useMemo(() => selectRows(rows, filter), [rows, filter.search, filter.kind]);
+  const shown = groups.filter(({ id }) => id === (filter.group ?? id));
   const hidden = fleet.forbiddenKinds.length > 0 && (
     <p class="notice tone-idle">
       Not shown, because you may not list and watch them: {fleet.forbiddenKinds.join(', ')}.
@@ -64,15 +65,9 @@ function Results({ fleet, rows, filter }: { fleet: FleetPage; rows: Row[]; filte
   return (
     <>
       {hidden}
-      <ul class="summary" aria-label="Summary">
-        {groups.map(({ title, tone, rows: { length } }) => (
-          <li key={title} class={`tone-${length === 0 ? 'idle' : tone}`}>
-            <strong>{length.toLocaleString()}</strong>
-            <span>{title}</span>
-          </li>
-        ))}
-      </ul>
-      {groups.map((group) => group.rows.length > 0 && <GroupTable key={group.title} group={group} />)}
+      <Counters groups={groups} filter={filter} />
+      {shown.map((group) => group.rows.length > 0 && <GroupTable key={group.id} group={group} />)}
+      {shown.every((group) => group.rows.length === 0) && <NoMatch filter={filter} />}
       <p class="keys">
         <kbd>/</kbd> search <kbd>↑</kbd>
         <kbd>↓</kbd> move between rows <kbd>Enter</kbd> open
@@ -80,6 +75,24 @@ function Results({ fleet, rows, filter }: { fleet: FleetPage; rows: Row[]; filte
     </>
   );
 }
+
+/** A counter shows only its group, and a second click shows all again. */
+const Counters = ({ groups, filter }: { groups: Group[]; filter: FleetFilter }): JSX.Element => (
+  <ul class="summary" aria-label="Summary">
+    {groups.map(({ id, title, tone, rows: { length } }) => (
+      <li key={id}>
+        <a
+          class={`tone-${length === 0 ? 'idle' : tone}`}
+          href={fleetUrl({ ...filter, group: filter.group === id ? undefined : id })}
+          aria-current={filter.group === id}
+          title={filter.group === id ? 'Show all groups' : 'Show only this group'}
+        >
+          <strong>{length.toLocaleString()}</strong> <span>{title}</span>
+        </a>
+      </li>
+    ))}
+  </ul>
+);
 
 function GroupTable({ group: { title, tone, rows } }: { group: Group }): JSX.Element {
   const [limit, setLimit] = useState(PAGE_SIZE);
@@ -112,13 +125,16 @@ const NoWorkloads = ({ namespace }: { namespace: string | undefined }): JSX.Elem
       GameDeployments, GameStatefulSets, Releases and VMs appear as soon as they are applied. So do Deployments with the
       annotation <code>holdfast.dev/canary</code>.
     </p>
-    {namespace !== undefined && <a href="/">Show all namespaces</a>}
+    {namespace !== undefined && <a href={fleetUrl()}>Show all namespaces</a>}
   </Empty>
 );
 
 const NoMatch = ({ filter: { namespace } }: { filter: FleetFilter }): JSX.Element => (
   <Empty title="Nothing matches">
-    <p>The search covers names, namespaces, kinds, states, images and Releases.</p>
-    <a href={fleetUrl({ namespace })}>Clear the search and the kind</a>
+    <p>
+      The search covers names, namespaces, kinds, states, messages, running images, Releases, and labels as{' '}
+      <code>key=value</code>.
+    </p>
+    <a href={fleetUrl({ namespace })}>Clear the filters</a>
   </Empty>
 );

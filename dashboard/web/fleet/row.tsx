@@ -3,6 +3,7 @@ import { useMemo } from 'preact/hooks';
 import type { Row } from '../../protocol/pages.ts';
 import { ProgressBar, StateBadge } from '../parts/badge.tsx';
 import { Message } from '../parts/message.tsx';
+import { shortenImage } from '../parts/shorten-image.ts';
 import { Elapsed, Remaining } from '../parts/time.tsx';
 import { objectUrl } from '../routes.ts';
 
@@ -10,12 +11,13 @@ import { objectUrl } from '../routes.ts';
 export const FleetRow = ({ row }: { row: Row }): JSX.Element => useMemo(() => <Cells row={row} />, [row]);
 
 function Cells({ row }: { row: Row }): JSX.Element {
-  const { kind, namespace, name, status, position, progress, detail, release } = row;
+  const { kind, namespace, name, status, position, progress, detail, images, release } = row;
   const isSteady = status.tone === 'healthy' || status.tone === 'idle';
   return (
     <tr class={`tone-${status.tone}`}>
       <th scope="row">
-        <a class="row-link" href={objectUrl(row)}>
+        {/* The link covers the row, so its tooltip has all that the cells cut off. */}
+        <a class="row-link" href={objectUrl(row)} title={[status.message, ...(images ?? [])].join('\n')}>
           {name}
         </a>
         <span class="secondary">
@@ -33,8 +35,8 @@ function Cells({ row }: { row: Row }): JSX.Element {
             <Message text={status.message} />
           </span>
         )}
-        <span class="secondary">
-          {detail}
+        <span class="secondary row-detail">
+          {images?.map(shortenImage).join(', ') ?? detail}
           {release && ` · Release ${release}`}
         </span>
       </td>

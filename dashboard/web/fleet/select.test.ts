@@ -29,3 +29,24 @@ test('every word of the search must match, as text and in any case', () => {
   expect(select({ search: 'shards', kind: 'ComputeNode' }).flat()).toEqual(['db']);
   expect(select({ search: '.*' }).flat()).toEqual([]);
 });
+
+test('a label matches as a whole, and messages, reasons and images in part', () => {
+  const status = {
+    tone: 'failed',
+    label: 'Pods refused',
+    reason: 'PodCreateFailed',
+    message: 'exceeded quota',
+  } as const;
+  const rows = [
+    row('a', 'healthy', { labels: { team: 'core' }, images: ['game:1', 'game:7'] }),
+    row('b', 'failed', { labels: { team: 'core-ops' }, status }),
+  ];
+  const find = (search: string) => selectRows(rows, { search }).flatMap((group) => group.rows.map(({ name }) => name));
+  expect(['team=core', 'team=', 'quota', 'podcreate', 'game:7'].map(find)).toEqual([
+    ['a'],
+    ['b', 'a'],
+    ['b'],
+    ['b'],
+    ['a'],
+  ]);
+});

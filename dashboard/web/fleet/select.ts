@@ -3,15 +3,17 @@ import { type Row, TONES, type Tone } from '../../protocol/pages.ts';
 import type { FleetFilter } from '../routes.ts';
 
 export interface Group {
+  /** In the URL. */
+  id: string;
   title: string;
   tone: Tone;
   rows: Row[];
 }
 
-const GROUPS: readonly { title: string; tones: readonly [Tone, ...Tone[]] }[] = [
-  { title: 'Needs a person', tones: ['waiting', 'failed'] },
-  { title: 'In progress', tones: ['progressing', 'queued'] },
-  { title: 'Steady', tones: ['healthy', 'idle'] },
+const GROUPS: readonly { id: string; title: string; tones: readonly [Tone, ...Tone[]] }[] = [
+  { id: 'attention', title: 'Needs a person', tones: ['waiting', 'failed'] },
+  { id: 'progress', title: 'In progress', tones: ['progressing', 'queued'] },
+  { id: 'steady', title: 'Steady', tones: ['healthy', 'idle'] },
 ];
 
 const { compare } = new Intl.Collator('en', { numeric: true });
@@ -20,13 +22,25 @@ const { compare } = new Intl.Collator('en', { numeric: true });
 export function selectRows(rows: readonly Row[], { search = '', kind }: FleetFilter): Group[] {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
   const matches = (row: Row): boolean => {
-    const text = `${row.namespace}/${row.name} ${row.kind} ${row.status.label} ${row.detail} ${row.release ?? ''}`;
-    return words.every((word) => text.toLowerCase().includes(word));
+    if (words.length === 0) return true;
+    const labels = Object.entries(row.labels ?? {}).map(([key, value]) => `${key}=${value}`.toLowerCase());
+    const { label, reason = '', message } = row.status;
+    const kindName = row.kind === 'ComputeNode' ? 'ComputeNode VM' : row.kind;
+    const fields = [`${row.namespace}/${row.name}`, kindName, label, reason, message, row.detail, row.release ?? ''];
+    const text = [...fields, ...(row.images ?? []), ...labels].join(' ').toLowerCase();
+    // As in a selector, `team=core` does not match `team=core-ops`. A word that ends in `=` is still being typed.
+    const isSelector = (word: string): boolean => /^[^=]+=[^=]+$/.test(word);
+    return words.every((word) => (isSelector(word) ? labels.includes(word) : text.includes(word)));
   };
   const sorted = rows.filter((row) => (!kind || row.kind === kind) && matches(row)).sort(inOrder);
-  return GROUPS.map(({ title, tones }) => {
+  return GROUPS.map(({ id, title, tones }) => {
     const inGroup = sorted.filter(({ status }) => tones.includes(status.tone));
-    return { title, tone: tones.includes('failed') ? (inGroup[0]?.status.tone ?? 'idle') : tones[0], rows: inGroup };
+    return {
+      id,
+      title,
+      tone: tones.includes('failed') ? (inGroup[0]?.status.tone ?? 'idle') : tones[0],
+      rows: inGroup,
+    };
   });
 }
 

@@ -1,114 +1,88 @@
-/** The command buttons. A command keeps the meaning that was on screen when its button was pressed. */
+/** The buttons that act on an object. A command keeps the meaning that was on screen when its button was pressed. */
 import type { JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
-import { COMMANDS_PATH, type CommandBody } from '../../protocol/api.ts';
-import type { Action, ObjectPage } from '../../protocol/pages.ts';
-import { readMessage } from '../events.ts';
-import { Icon } from '../parts/icon.tsx';
-import { Message } from '../parts/message.tsx';
-import { authorizationHeaders } from '../session.ts';
+import { useRef, useState } from 'preact/hooks';
+import { COMMANDS_PATH, type CommandBody, EDITS_PATH, type EditBody } from '../../protocol/api.ts';
+import type { Action, Edit, ObjectPage } from '../../protocol/pages.ts';
 import { Confirmation } from './confirmation.tsx';
+import { EditDialog } from './edit-dialog.tsx';
+import { post } from './post.ts';
+import { type Report, Toast } from './toast.tsx';
 
-const SUCCESS_SHOWN_MS = 10_000;
+type Offer = { action: Action } | { edit: Edit };
 
-interface Result {
-  isApplied: boolean;
-  title: string;
-  message: string;
+export interface Controls {
+  /** Draws a button. Any part of the page can, and they share one dialog and one request at a time. */
+  button(offer: Offer, text?: string): JSX.Element;
+  /** The open dialog, and the last result. */
+  overlay: JSX.Element;
 }
 
-export function Actions({ page, isLive }: { page: ObjectPage; isLive: boolean }): JSX.Element {
-  const [asking, setAsking] = useState<Action>();
-  const [sending, setSending] = useState<Action>();
-  const [result, setResult] = useState<Result>();
-  // After a reconnect, the buttons stay until the permissions are known again, and so keep the focus.
-  const offered = useRef<Action[]>([]);
-  offered.current = page.actions ?? offered.current;
-  const send = async (action: Action, reason?: string): Promise<void> => {
+export function useControls(page: ObjectPage, isLive: boolean): Controls {
+  const [asking, setAsking] = useState<Offer>();
+  const [sending, setSending] = useState<string>();
+  const [report, setReport] = useState<Report>();
+  const { kind, namespace, name, uid } = page;
+  const send = async (label: string, path: string, body: CommandBody | EditBody): Promise<void> => {
     setAsking(undefined);
-    setResult(undefined);
-    setSending(action);
-    setResult(await post(page, action, reason));
+    setReport(undefined);
+    setSending(label);
+    setReport({ label, ...(await post(path, body)) });
     setSending(undefined);
   };
+  const command = (action: Action, reason?: string): void =>
+    void send(action.label, COMMANDS_PATH, { target: { kind, namespace, name }, uid, action, reason });
   // Not `disabled`, which would take the focus away.
   const isOff = !isLive || page.actions === undefined || sending !== undefined;
-  const press = (action: Action, { detail: clicks }: MouseEvent): void => {
+  const press = (offer: Offer, { detail: clicks }: MouseEvent): void => {
     // The second click of a double click could land on the button of the next step.
     if (clicks > 1 || isOff) return;
-    if (action.consequence === undefined) void send(action);
-    else setAsking(action);
+    if ('action' in offer && offer.action.consequence === undefined) command(offer.action);
+    else setAsking(offer);
   };
+  const button = (offer: Offer, text?: string): JSX.Element => {
+    const { label, emphasis = '' } = 'action' in offer ? offer.action : offer.edit;
+    return (
+      <button
+        key={JSON.stringify(offer)}
+        type="button"
+        class={`button ${emphasis}`}
+        aria-disabled={isOff}
+        aria-busy={sending === label}
+        onClick={(event) => press(offer, event)}
+      >
+        {text ?? label}
+      </button>
+    );
+  };
+  const shared = { page, isLive, onCancel: (): void => setAsking(undefined) };
+  const overlay = (
+    <>
+      {asking && 'action' in asking && (
+        <Confirmation {...shared} {...asking} onConfirm={(reason) => command(asking.action, reason)} />
+      )}
+      {asking && 'edit' in asking && (
+        <EditDialog {...shared} {...asking} onConfirm={(body) => void send(asking.edit.label, EDITS_PATH, body)} />
+      )}
+      {report && <Toast report={report} onClose={() => setReport(undefined)} />}
+    </>
+  );
+  return { button, overlay };
+}
+
+export function Actions({ page, controls }: { page: ObjectPage; controls: Controls }): JSX.Element {
+  // After a reconnect, the buttons stay until the permissions are known again, and so keep the focus.
+  const offered = useRef(page);
+  if (page.actions !== undefined) offered.current = page;
+  const { actions = [], edits = [] } = offered.current;
+  const toButtons = (isPrimary: boolean): JSX.Element[] =>
+    edits.filter(({ emphasis }) => (emphasis === 'primary') === isPrimary).map((edit) => controls.button({ edit }));
   return (
     <>
       <div class="actions">
-        {page.isReadOnly && <span class="secondary">Read-only: you may not send commands here</span>}
-        {offered.current.map((action) => (
-          <button
-            key={JSON.stringify(action)}
-            type="button"
-            class={`button ${action.emphasis ?? ''}`}
-            aria-disabled={isOff}
-            aria-busy={sending?.verb === action.verb}
-            onClick={(event) => press(action, event)}
-          >
-            {action.label}
-          </button>
-        ))}
+        {page.isReadOnly && <span class="secondary">Read-only: you may not act on this {page.kind}</span>}
+        {[...toButtons(true), ...actions.map((action) => controls.button({ action })), ...toButtons(false)]}
       </div>
-      {asking && (
-        <Confirmation
-          {...{ action: asking, target: page, isLive }}
-          onConfirm={(reason) => void send(asking, reason)}
-          onCancel={() => setAsking(undefined)}
-        />
-      )}
-      {result && <Toast result={result} onClose={() => setResult(undefined)} />}
+      {controls.overlay}
     </>
-  );
-}
-
-async function post({ kind, namespace, name, uid }: ObjectPage, action: Action, reason?: string): Promise<Result> {
-  const { label } = action;
-  const body: CommandBody = { target: { kind, namespace, name }, uid, action, reason };
-  try {
-    const response = await fetch(COMMANDS_PATH, {
-      method: 'POST',
-      headers: { ...authorizationHeaders(), 'content-type': 'application/json' },
-      body: JSON.stringify(body),
-      redirect: 'error',
-    });
-    const title = `${label}: ${response.ok ? 'applied' : 'failed'}`;
-    return { isApplied: response.ok, title, message: await readMessage(response) };
-  } catch {
-    const message =
-      'The connection was lost, and the command may have been applied. Check the page before you repeat it';
-    return { isApplied: false, title: `${label}: no answer`, message };
-  }
-}
-
-/** A failure stays until it is dismissed. */
-function Toast({ result, onClose }: { result: Result; onClose(): void }): JSX.Element {
-  const { isApplied, title, message } = result;
-  const element = useRef<HTMLDivElement>(null);
-  useEffect(() => {
-    // The pressed button may be gone, which would send the keyboard back to the top of the page.
-    if (document.activeElement === document.body) element.current?.closest('section')?.focus({ preventScroll: true });
-    const timer = isApplied ? setTimeout(onClose, SUCCESS_SHOWN_MS) : undefined;
-    return () => clearTimeout(timer);
-  }, [result]);
-  const tone = isApplied ? 'healthy' : 'failed';
-  return (
-    <div ref={element} class={`notice toast tone-${tone}`} role={isApplied ? 'status' : 'alert'}>
-      <Icon name={tone} />
-      <p>
-        <strong>{title}</strong>
-        <br />
-        <Message text={message} />
-      </p>
-      <button type="button" class="icon-button" aria-label="Dismiss" onClick={onClose}>
-        <Icon name="close" />
-      </button>
-    </div>
   );
 }

@@ -14,7 +14,9 @@ export function ActivityCard({ activity }: { activity: Section<Activity[]> }): J
       <Loaded section={activity}>
         {(entries) => (
           <>
-            {entries.length === 0 && <Hint>Nobody has sent a command yet.</Hint>}
+            {entries.length === 0 && (
+              <Hint>No commands, such as pause or abort, are recorded. Edits of the spec are not listed here.</Hint>
+            )}
             <Timeline entries={showsAll ? entries : entries.slice(0, SHOWN_AT_FIRST)} />
             {entries.length > SHOWN_AT_FIRST && (
               <button type="button" class="button more" onClick={() => setShowsAll(!showsAll)}>

@@ -1,63 +1,39 @@
 import type { JSX } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
-import type { Action, TargetKey } from '../../protocol/pages.ts';
+import { useRef } from 'preact/hooks';
+import type { Action, ObjectPage } from '../../protocol/pages.ts';
+import { Facts } from '../parts/facts.tsx';
 import { Message } from '../parts/message.tsx';
+import { Dialog } from './dialog.tsx';
 
 interface ConfirmationProps {
   action: Action;
-  target: TargetKey;
+  page: ObjectPage;
   isLive: boolean;
   onConfirm(reason: string | undefined): void;
   onCancel(): void;
 }
 
-export function Confirmation({ action, target, isLive, onConfirm, onCancel }: ConfirmationProps): JSX.Element {
-  const dialog = useRef<HTMLDialogElement>(null);
+export function Confirmation({ action, page, isLive, onConfirm, onCancel }: ConfirmationProps): JSX.Element {
   const reason = useRef<HTMLInputElement>(null);
-  const cancel = useRef<HTMLButtonElement>(null);
-  useLayoutEffect(() => {
-    dialog.current?.showModal();
-    // A key that is still held down must not confirm.
-    cancel.current?.focus();
-  }, []);
-  const confirm = (event: Event): void => {
-    event.preventDefault();
-    onConfirm(reason.current?.value.trim() || undefined);
-  };
-  const { label, consequence, step, emphasis } = action;
-  const position = step === undefined ? '' : `, at ${target.kind === 'Release' ? 'stage' : 'step'} ${step}`;
+  // The command is bound to what was on screen at the click, so the dialog must not follow the page.
+  const { subject = [] } = useRef(page).current;
+  const { label, consequence, step, stage, emphasis } = action;
+  const position = stage !== undefined ? `, at stage ${stage}` : step !== undefined ? `, at step ${step}` : '';
   return (
-    <dialog
-      ref={dialog}
-      class="dialog"
-      aria-labelledby="dialog-title"
-      aria-describedby="dialog-text"
-      onClose={onCancel}
+    <Dialog
+      {...{ target: page, position, onCancel }}
+      title={`${label.includes(' ') ? `${label} for` : label} ${page.name}?`}
+      confirm={{ label, isDanger: emphasis === 'danger', isOff: !isLive }}
+      onConfirm={() => onConfirm(reason.current?.value.trim() || undefined)}
     >
-      <form onSubmit={confirm}>
-        <h2 id="dialog-title">
-          {label.includes(' ') ? `${label} for` : label} {target.name}?
-        </h2>
-        <p class="secondary">
-          {target.kind} in {target.namespace}
-          {position}
-        </p>
-        <p id="dialog-text">
-          <Message text={consequence ?? ''} />
-        </p>
-        <label class="field">
-          <span>Reason (optional)</span>
-          <input ref={reason} maxLength={1024} autoComplete="off" placeholder="Recorded with your name" />
-        </label>
-        <div class="actions">
-          <button ref={cancel} type="button" class="button" onClick={() => dialog.current?.close()}>
-            Cancel
-          </button>
-          <button type="submit" class={`button primary ${emphasis === 'danger' ? 'danger' : ''}`} disabled={!isLive}>
-            {label}
-          </button>
-        </div>
-      </form>
-    </dialog>
+      <p id="dialog-text">
+        <Message text={consequence ?? ''} />
+      </p>
+      {subject.length > 0 && <Facts facts={subject} />}
+      <label class="field">
+        <span>Reason (optional)</span>
+        <input ref={reason} maxLength={1024} autoComplete="off" placeholder="Recorded with your name" />
+      </label>
+    </Dialog>
   );
 }

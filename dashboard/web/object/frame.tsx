@@ -4,11 +4,12 @@ import type { ObjectPage, ProblemPage, TargetKey } from '../../protocol/pages.ts
 import { ProgressBar } from '../parts/badge.tsx';
 import { Card } from '../parts/card.tsx';
 import { Empty, Loading } from '../parts/empty.tsx';
+import { Facts } from '../parts/facts.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Message } from '../parts/message.tsx';
 import { Elapsed, Remaining } from '../parts/time.tsx';
 import { fleetUrl, objectUrl } from '../routes.ts';
-import { Actions } from './actions.tsx';
+import { Actions, type Controls } from './actions.tsx';
 
 export interface ViewProps<Page extends ObjectPage> {
   page: Page;
@@ -16,14 +17,19 @@ export interface ViewProps<Page extends ObjectPage> {
   isLive: boolean;
 }
 
-interface FrameProps extends ViewProps<ObjectPage> {
+interface StateProps {
+  page: ObjectPage;
+  controls: Controls;
+}
+
+interface FrameProps extends StateProps {
   /** Spans both columns. */
   wide?: ComponentChildren;
   side?: ComponentChildren;
   children: ComponentChildren;
 }
 
-export const Frame = ({ page, isLive, wide, side, children }: FrameProps): JSX.Element => (
+export const Frame = ({ page, controls, wide, side, children }: FrameProps): JSX.Element => (
   <>
     <Heading target={page}>
       {page.workflow.url && (
@@ -33,7 +39,7 @@ export const Frame = ({ page, isLive, wide, side, children }: FrameProps): JSX.E
         </a>
       )}
     </Heading>
-    <State page={page} isLive={isLive} />
+    <State page={page} controls={controls} />
     {wide}
     <div class="columns">
       <div class="column">{children}</div>
@@ -60,7 +66,7 @@ export const ObjectFallback = ({ target, problem }: { target: TargetKey; problem
     ) : (
       <Empty title={PROBLEM_TITLES[problem.reason]}>
         <p>{problem.message}.</p>
-        <a href="/">Go to the fleet</a>
+        <a href={fleetUrl()}>Go to the fleet</a>
       </Empty>
     )}
   </>
@@ -72,7 +78,7 @@ function Heading({ target, children }: { target: TargetKey; children?: Component
     <div class="page-head">
       <div>
         <nav class="breadcrumbs" aria-label="Breadcrumbs">
-          <a href="/">Fleet</a>
+          <a href={fleetUrl()}>Fleet</a>
           <a href={fleetUrl({ namespace })}>{namespace}</a>
           <span>{kind}</span>
         </nav>
@@ -83,7 +89,7 @@ function Heading({ target, children }: { target: TargetKey; children?: Component
   );
 }
 
-function State({ page, isLive }: ViewProps<ObjectPage>): JSX.Element {
+function State({ page, controls }: StateProps): JSX.Element {
   const { status, position, progress } = page;
   const isSteady = status.tone === 'healthy' || status.tone === 'idle';
   return (
@@ -111,7 +117,7 @@ function State({ page, isLive }: ViewProps<ObjectPage>): JSX.Element {
         </p>
         {progress && <ProgressBar progress={progress} tone={status.tone} />}
       </div>
-      <Actions page={page} isLive={isLive} />
+      <Actions page={page} controls={controls} />
     </section>
   );
 }
@@ -120,7 +126,7 @@ function Details({ page }: { page: ObjectPage }): JSX.Element {
   const { facts, release, namespace, workflow, conditions } = page;
   return (
     <Card title="Details">
-      <dl class="facts">
+      <Facts facts={[...facts, { label: 'Workflow ID', value: workflow.id }]}>
         {release && (
           <div>
             <dt>Release</dt>
@@ -129,13 +135,7 @@ function Details({ page }: { page: ObjectPage }): JSX.Element {
             </dd>
           </div>
         )}
-        {[...facts, { label: 'Workflow ID', value: workflow.id }].map(({ label, value }) => (
-          <div key={label}>
-            <dt>{label}</dt>
-            <dd>{value}</dd>
-          </div>
-        ))}
-      </dl>
+      </Facts>
       {conditions.length > 0 && (
         <details class="fold">
           <summary>Conditions</summary>

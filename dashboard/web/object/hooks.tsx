@@ -49,7 +49,7 @@ const Run = ({ run, isOpen }: { run: HookCard; isOpen: boolean }): JSX.Element =
 );
 
 function Metric({ metric }: { metric: MetricPlot }): JSX.Element {
-  const { name, badge, rules, points, measured } = metric;
+  const { name, badge, query, rules, points, measured } = metric;
   const shown = points.length < measured ? `Last ${points.length} of ${measured}` : String(points.length);
   return (
     <div class="metric">
@@ -58,6 +58,11 @@ function Metric({ metric }: { metric: MetricPlot }): JSX.Element {
         <StateBadge badge={badge} />
         <span class="metric-value">{points.at(-1)?.number ?? points.at(-1)?.value}</span>
       </div>
+      {query && (
+        <p class="secondary">
+          Query: <code>{query}</code>
+        </p>
+      )}
       <p class="secondary">
         <Message text={rules.join('. ')} />
       </p>

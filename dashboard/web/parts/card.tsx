@@ -2,6 +2,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useId } from 'preact/hooks';
 import type { Section } from '../../protocol/pages.ts';
 import { Loading } from './empty.tsx';
+import { Message } from './message.tsx';
 
 interface CardProps {
   title: string;
@@ -27,7 +28,13 @@ export const Hint = ({ children }: { children: ComponentChildren }): JSX.Element
 
 export function Loaded<T>({ section, children }: { section: Section<T>; children(data: T): JSX.Element }): JSX.Element {
   if (section.state === 'ready') return children(section.data);
-  return section.state === 'loading' ? <Loading /> : <Hint>Not available: {section.message}</Hint>;
+  return section.state === 'loading' ? (
+    <Loading />
+  ) : (
+    <Hint>
+      Not available: <Message text={section.message} />
+    </Hint>
+  );
 }
 
 /** The keyboard can scroll only what has the focus. */

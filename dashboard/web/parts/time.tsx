@@ -18,8 +18,9 @@ export function Elapsed({ time, suffix = '' }: { time: string | undefined; suffi
 export const Ago = ({ time }: { time: string | undefined }): JSX.Element => <Elapsed time={time} suffix=" ago" />;
 export const Remaining = ({ time }: { time: string }): JSX.Element => <Elapsed time={time} suffix=" left" />;
 
-const DATE_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'medium' });
-const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium' });
+/** The long style names the zone. The CLI prints UTC, and the next person may be elsewhere. */
+const DATE_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'long' });
+const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'long' });
 
 const formatDateTime = (ms: number): string => DATE_TIME.format(ms);
 

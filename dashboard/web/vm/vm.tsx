@@ -1,6 +1,8 @@
 import type { JSX } from 'preact';
 import type { BackupRow, MigrationCard, Section, VmPage } from '../../protocol/pages.ts';
+import { useControls } from '../object/actions.tsx';
 import { ActivityCard } from '../object/activity.tsx';
+import { TroubledPods, Warnings } from '../object/diagnosis.tsx';
 import { Frame, type ViewProps } from '../object/frame.tsx';
 import { ProgressBar, StateBadge } from '../parts/badge.tsx';
 import { Card, Hint, Loaded } from '../parts/card.tsx';
@@ -10,14 +12,17 @@ import { ConsoleCard } from './console-card.tsx';
 
 export const VmView = ({ page, isLive }: ViewProps<VmPage>): JSX.Element => (
   <Frame
-    {...{ page, isLive }}
+    page={page}
+    controls={useControls(page, isLive)}
     wide={
       <>
+        <TroubledPods pods={page.troubledPods} />
         {page.migration && <Migration migration={page.migration} />}
         <ConsoleCard page={page} />
       </>
     }
   >
+    <Warnings warnings={page.warnings} />
     <Backups backups={page.backups} />
     <ActivityCard activity={page.activity} />
   </Frame>

@@ -3,6 +3,7 @@ import { POD_STATES, type PodState, type Pods, type Section, type Tone } from '.
 import { StateBadge } from '../parts/badge.tsx';
 import { Card, Hint, Loaded } from '../parts/card.tsx';
 import { Icon } from '../parts/icon.tsx';
+import { Images } from '../parts/images.tsx';
 import { Table } from '../parts/table.tsx';
 import { Elapsed } from '../parts/time.tsx';
 
@@ -40,7 +41,7 @@ export const PodsCard = ({ pods }: { pods: Section<Pods> }): JSX.Element => (
 );
 
 function Revision({ revision, total }: { revision: Pods['revisions'][number]; total: number }): JSX.Element {
-  const { name, role, counts } = revision;
+  const { name, role, images, counts } = revision;
   const states = POD_STATES.toReversed().flatMap((state) => (counts[state] ? { state, count: counts[state] } : []));
   return (
     <li>
@@ -56,6 +57,15 @@ function Revision({ revision, total }: { revision: Pods['revisions'][number]; to
           ))}
         </span>
       </div>
+      <p class="secondary revision-images">
+        {images.length === 0 ? (
+          'No container runs'
+        ) : (
+          <>
+            Runs <Images images={images} />
+          </>
+        )}
+      </p>
       <div class={total <= MAX_TILES ? 'pod-tiles' : 'pod-bar'} aria-hidden="true">
         {states.flatMap(({ state, count }) =>
           total <= MAX_TILES ? (
@@ -76,15 +86,18 @@ function Revision({ revision, total }: { revision: Pods['revisions'][number]; to
 const PodTable = ({ pods: { pods, total } }: { pods: Pods }): JSX.Element => (
   <details class="fold" open={pods[0]?.state === 'Failing'}>
     <summary>{pods.length < total ? `The ${pods.length} pods that most need a look` : 'All pods'}</summary>
-    <Table label="Pod list" headings={['Pod', 'State', 'Revision', 'Restarts', 'Node', 'Age']}>
-      {pods.map(({ name, state, detail, revision, restarts, node, createdAt }) => (
+    <Table label="Pod list" headings={['Pod', 'State', 'Runs', 'Restarts', 'Node', 'Age']}>
+      {pods.map(({ name, state, detail, images, revision, restarts, node, createdAt }) => (
         <tr key={name}>
           <th scope="row">{name}</th>
           <td>
             <StateBadge badge={{ tone: TONES[state], label: state }} />
             {detail && <span class="secondary">{detail}</span>}
           </td>
-          <td>{revision}</td>
+          <td>
+            {images.length === 0 ? 'Nothing' : <Images images={images} />}
+            <span class="secondary">{revision}</span>
+          </td>
           <td>{restarts}</td>
           <td>{node}</td>
           <td>

@@ -1,25 +1,38 @@
 import type { JSX } from 'preact';
 import type { WorkloadPage } from '../../protocol/pages.ts';
+import { useControls } from '../object/actions.tsx';
 import { ActivityCard } from '../object/activity.tsx';
+import { TroubledPods, Warnings } from '../object/diagnosis.tsx';
 import { Frame, type ViewProps } from '../object/frame.tsx';
 import { Hooks } from '../object/hooks.tsx';
 import { PodsCard } from './pods.tsx';
 import { Diff, History } from './revisions.tsx';
 import { Steps } from './steps.tsx';
 
-export const WorkloadView = ({ page, isLive }: ViewProps<WorkloadPage>): JSX.Element => (
-  <Frame
-    {...{ page, isLive }}
-    wide={page.steps.length > 0 && <Steps page={page} />}
-    side={
-      <>
-        <Diff revisions={page.revisions} />
-        <ActivityCard activity={page.activity} />
-      </>
-    }
-  >
-    <PodsCard pods={page.pods} />
-    <Hooks hooks={page.hooks} />
-    <History revisions={page.revisions} />
-  </Frame>
-);
+export function WorkloadView({ page, isLive }: ViewProps<WorkloadPage>): JSX.Element {
+  const controls = useControls(page, isLive);
+  const hooks = <Hooks key="hooks" hooks={page.hooks} />;
+  const pods = <PodsCard key="pods" pods={page.pods} />;
+  const hasFailedHook = page.hooks.state === 'ready' && page.hooks.data[0]?.badge.tone === 'failed';
+  return (
+    <Frame
+      {...{ page, controls }}
+      wide={
+        <>
+          <TroubledPods pods={page.troubledPods} />
+          {page.steps.length > 0 && <Steps page={page} />}
+        </>
+      }
+      side={
+        <>
+          <Diff revisions={page.revisions} />
+          <ActivityCard activity={page.activity} />
+        </>
+      }
+    >
+      {hasFailedHook && page.status.tone === 'failed' ? [hooks, pods] : [pods, hooks]}
+      <Warnings warnings={page.warnings} />
+      <History revisions={page.revisions} controls={page.mayEdit ? controls : undefined} />
+    </Frame>
+  );
+}

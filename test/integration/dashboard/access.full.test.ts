@@ -61,7 +61,7 @@ test.each([
   ['--context=other', 'has no context "other"'],
   ['--port=65536', 'Expected a port'],
   ['--temporal-ui-url=javascript:void(0)', 'Expected an http or https URL'],
-  ['--public-url=https://example.com/holdfast', 'Expected a URL without a path'],
+  ['--public-url=https://example.com/hold fast', 'Expected a path of letters'],
 ])('%s is refused', async (flag, message) => {
   await expect(cluster.holdfast('dashboard', flag)).rejects.toThrow(message);
 });

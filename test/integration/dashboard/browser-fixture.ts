@@ -7,7 +7,7 @@ import { parse } from 'yaml';
 import { launchChromium } from '../../../devstack/chromium.ts';
 import { type Dashboard, startDashboard } from '../../../devstack/dashboard.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
-import type { PolicyRule } from '../../../manifests/rbac.ts';
+import { type PolicyRule, rule } from '../../../manifests/rbac.ts';
 import { type OpenPage, openPage } from '../../support/browser.ts';
 import { commandsFor } from '../../support/commands.ts';
 import { listOf } from '../release/fixture.ts';
@@ -24,7 +24,10 @@ export interface Access {
 
 /** Listed one by one, because the aggregation into `view` and `edit` takes a moment. */
 export const VIEWER: Access = { roles: ['system:aggregate-to-view', 'holdfast-view'] };
-export const EDITOR: Access = { roles: ['system:aggregate-to-view', 'holdfast-view', 'holdfast-edit'] };
+export const EDITOR: Access = {
+  roles: ['system:aggregate-to-view', 'holdfast-view', 'holdfast-edit'],
+  rules: [rule('apps', ['deployments'], ['patch'])],
+};
 
 export interface User {
   /** As the API server knows it. */

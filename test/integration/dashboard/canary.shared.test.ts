@@ -40,7 +40,7 @@ describeWith([CHROMIUM], 'a canary in the dashboard', () => {
     expect(await findSeriousViolations(page)).toEqual([]);
     await row.click();
     await untilText(region(page, 'State'), /Paused Step 0 .*1 of 2 updated/);
-    await untilText(region(page, 'Pods'), /stable 1 ready/);
+    await untilText(region(page, 'Pods'), /stable 1 ready Runs game:1/);
     await untilText(region(page, 'Template diff'), /- .*game:1.*\+ .*game:2/);
 
     await button(page, 'Resume').click();
@@ -71,8 +71,12 @@ describeWith([CHROMIUM], 'a canary in the dashboard', () => {
     await button(page, 'Promote').click();
     await cluster.setImage('gamedeployment/stale', 'game:3');
     await untilText(page.getByRole('main'), /Paused Step 0 .*game:3/);
+    await untilText(page.getByRole('dialog'), /Update stale-\w+ \(game:2\) Stable stale-\w+ \(game:1\)/);
     await button(page.getByRole('dialog'), 'Promote').click();
-    await untilText(page.getByRole('alert'), /Promote: failed .*has changed .*nothing was sent/);
+    await untilText(
+      page.getByRole('alert'),
+      /Promote: failed .*has changed .*nothing was sent. Now: .*revision stale-\w+ \(game:3\)/,
+    );
 
     // Someone else resumes while the click is on its way.
     await page.route('**/api/commands', async (route) => {

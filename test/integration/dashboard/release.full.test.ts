@@ -8,7 +8,7 @@ import { bindMemberRole, createMemberAccount, kubeconfigSecret } from '../releas
 import { aMember, aRelease, listOf, readImages, ringStage, serveCheck, untilRelease } from '../release/fixture.ts';
 import { createUser, EDITOR, useDashboards } from './browser-fixture.ts';
 import { COMPONENTS } from './canaries.ts';
-import { button, expectAccessible, link, region, untilButtons, untilText } from './page-parts.ts';
+import { button, confirm, expectAccessible, link, region, untilButtons, untilText } from './page-parts.ts';
 
 const STAGES = [
   ringStage('test', { hook: { templateName: 'check' }, pause: null }),
@@ -49,7 +49,16 @@ describeWith([CHROMIUM], 'a Release in the dashboard', () => {
     await untilText(cell(2, 0), /Queued 0 of 1 updated world/);
     await untilText(cell(2, 1), 'Queued 0 of 2 updated');
     await untilText(region(page, 'Hooks'), 'Stage test Successful');
-    await untilButtons(page, ['Resume', 'Freeze', 'Promote', 'Abort']);
+    await untilButtons(page, ['Resume', 'Freeze', 'Promote', 'Abort', 'Roll back']);
+    await button(page, 'Roll back').click();
+    await untilText(
+      page.getByRole('dialog'),
+      /other clusters \(eu\).*holdfast rollback release\/shards -n default --cluster-context/,
+    );
+    await button(page, 'Cancel').click();
+    await confirm(page, 'Freeze', 'a tournament');
+    await untilText(region(page, 'State'), 'a tournament');
+    await button(page, 'Unfreeze').click();
     await expectAccessible(page);
 
     await grid.getByRole('link', { name: 'world' }).click();

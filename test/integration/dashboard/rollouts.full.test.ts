@@ -75,11 +75,11 @@ describeWith([CHROMIUM], 'rollouts in the dashboard', () => {
     await untilText(region(page, 'State'), /^Aborted/);
     await untilText(region(page, 'Activity'), `Abort at step 0 by ${editor.user} too many errors`);
     await expectAccessible(page);
-    await confirm(page, 'Retry');
+    await confirm(page, 'Retry this version');
     await untilText(region(page, 'State'), 'Paused Step 0');
     await confirm(page, 'Promote');
     await untilText(region(page, 'State'), /^Healthy/);
-    await untilText(region(page, 'History'), /Revision 2 stable Completed game:2/);
+    await untilText(region(page, 'History'), /Revision 2 stable Completed .*ago game:2/);
     await untilText(region(page, 'History'), `promoted by ${editor.user}`);
     expect(await textOf(region(page, 'History'))).not.toContain('unverified');
     expect(await listCommands(cluster, 'asked')).toEqual(['abort Applied', 'promote Applied', 'retry Applied']);
@@ -139,7 +139,7 @@ describeWith([CHROMIUM], 'rollouts in the dashboard', () => {
     await cluster.apply(await serveErrors([...Array(14).fill(0.01), '<b>down</b>', 0.4, 0.02]));
     await startCanary(cluster, 'hooked', { steps: [{ partition: 1, hook: { templateName: 'errors' } }] });
     const { page, problems } = await editor.open(pathOf('hooked'));
-    await untilButtons(page, ['Retry hook', 'Skip hook', 'Promote', 'Abort']);
+    await untilButtons(page, ['Retry hook', 'Skip hook', 'Promote', 'Abort', 'Roll back']);
     await page.getByRole('img', { name: 'Plot of rate: 14 Successful, 1 Error, 1 Failed' }).waitFor();
     await untilText(region(page, 'Hooks'), /Succeeds if asFloat\(result\) < 0.05 .*Limit 0.05/);
     await expectAccessible(page);
@@ -150,6 +150,20 @@ describeWith([CHROMIUM], 'rollouts in the dashboard', () => {
     await page.getByRole('img', { name: 'Plot of rate: 20 Successful' }).waitFor();
     await untilText(region(page, 'State'), /^Healthy/);
     expect(problems).toEqual(NO_PROBLEMS);
+  });
+
+  test('a pause takes a reason, times name their zone, and a gateway timeout is no failure', async () => {
+    await startCanary(cluster, 'held', { steps: [{ partition: 1, pause: { duration: 3600 } }] });
+    const { page } = await editor.open(pathOf('held'), { timezoneId: 'Asia/Tokyo', locale: 'en-US' });
+    await untilText(region(page, 'State'), /\d:\d\d [AP]M GMT\+9/);
+    await page.route('**/api/commands', (route) => route.fulfill({ status: 504, body: '<h1>Timeout</h1>' }), {
+      times: 1,
+    });
+    await confirm(page, 'Pause');
+    await untilText(page.getByRole('alert'), /^Pause: no answer It may still act/);
+    await confirm(page, 'Pause', 'the database is slow');
+    await untilText(region(page, 'State'), 'the database is slow');
+    await untilText(region(page, 'Activity'), `Pause by ${editor.user} the database is slow`);
   });
 
   test('a pause without a value is shown as a pause', async () => {

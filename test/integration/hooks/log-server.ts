@@ -26,7 +26,7 @@ export class LogServer {
     await new Promise<void>((resolve) => server.#server.listen(0, '127.0.0.1', resolve));
     const { port: Port } = server.#server.address() as AddressInfo;
     const status = {
-      addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
+      addresses: [{ type: 'ExternalIP', address: '127.0.0.1' }],
       daemonEndpoints: { kubeletEndpoint: { Port } },
     };
     await api('POST', '/api/v1/nodes', { apiVersion: 'v1', kind: 'Node', metadata: { name: server.nodeName }, status });

@@ -158,7 +158,7 @@ describe('rendering', () => {
     [{ hookKinds: ['deployments'] }, '/hookKinds/0'],
     [{ hookKinds: ['secrets.v1=Secret'] }, 'hookKinds may not include Secrets'],
     [{ dashboard: { enabled: true } }, 'dashboard.publicUrl is required'],
-    [{ dashboard: { publicUrl: 'https://example.com/holdfast' } }, '/dashboard/publicUrl'],
+    [{ dashboard: { publicUrl: 'https://example.com/?holdfast' } }, '/dashboard/publicUrl'],
     [{ deleteProtection: true }, 'deleteProtection needs Kubernetes 1.30'],
   ])('%j is rejected', async (values, message) => {
     await expect(renderChart(cluster, values, '--kube-version=1.29.4-eks-1')).rejects.toThrow(message);

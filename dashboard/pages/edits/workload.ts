@@ -1,0 +1,68 @@
+/** `holdfast rollback` and `holdfast restart` for the page. Each returns the message of its success. */
+import { diffLines } from '../../../client/revisions/diff.ts';
+import { rollBack } from '../../../client/revisions/rollback.ts';
+import { describeGitOpsOwner } from '../../../client/workload/gitops.ts';
+import { editTemplate, requestRestart, type TemplateEdit } from '../../../client/workload/template-edits.ts';
+import type { HistoryEntry, WorkloadKey, WorkloadView } from '../../../client/workload/view.ts';
+import { toYaml } from '../../../client/yaml.ts';
+import { holdfastCommand } from '../../../core/rollout/command-text.ts';
+import type { KubernetesClient } from '../../../kubernetes/client.ts';
+import { describeRevision, describeSpec } from '../workload/spec-text.ts';
+import { type EditOptions, toSentences } from './check.ts';
+
+const ONLY_THE_SPEC = 'All pods already run this revision, so only the spec changes.';
+
+const runsOnly = (entries: HistoryEntry[], target: HistoryEntry): boolean =>
+  target.pods > 0 && entries.every((each) => each === target || each.pods === 0);
+
+const warnAboutGitOps = (workload: WorkloadView): string[] => [describeGitOpsOwner(workload) ?? []].flat();
+
+export async function rollBackWorkload(
+  client: KubernetesClient,
+  key: WorkloadKey,
+  toRevision: string | undefined,
+  { check, dryRun }: EditOptions,
+): Promise<string> {
+  const { target, warnings } = await rollBack(client, key, {
+    toRevision,
+    dryRun,
+    beforeWrite: ({ history: { workload, stable, entries }, target, effects, warnings }) =>
+      check(workload, {
+        // Only a return to the stable revision goes without steps.
+        basis: [workload.spec.template, target.template, target.name === stable?.name],
+        now: describeSpec(workload),
+        facts: [
+          { label: 'From', value: describeSpec(workload) },
+          { label: 'To', value: describeRevision(`revision ${target.number}, ${target.name}`, target.template) },
+          ...(target.changeCause ? [{ label: 'Change cause', value: target.changeCause }] : []),
+        ],
+        effects: target.name === stable?.name && runsOnly(entries, target) ? [ONLY_THE_SPEC] : effects,
+        diff: diffLines(toYaml(workload.spec.template), toYaml(target.template)),
+        warnings: [...new Set([...warnings, ...warnAboutGitOps(workload)])],
+        command: holdfastCommand('rollback', workload, `--to-revision ${target.name}`),
+      }),
+  });
+  return toSentences(`The spec has the template of revision ${target.name} again`, ...warnings);
+}
+
+export async function restartWorkload(
+  client: KubernetesClient,
+  key: WorkloadKey,
+  { check, dryRun }: EditOptions,
+): Promise<string> {
+  const edit = (workload: WorkloadView): TemplateEdit => {
+    check(workload, {
+      basis: workload.spec.template,
+      now: describeSpec(workload),
+      facts: [{ label: 'Template', value: describeSpec(workload) }],
+      effects: [
+        'A rollout recreates all pods, also under an in-place strategy. Its steps, hooks and maxUnavailable apply.',
+      ],
+      warnings: warnAboutGitOps(workload),
+      command: holdfastCommand('restart', workload),
+    });
+    return requestRestart(workload, Date.now());
+  };
+  const { holds, warnings } = await editTemplate(client, key, edit, { dryRun });
+  return toSentences('The template has a new restart time', ...holds, ...warnings);
+}

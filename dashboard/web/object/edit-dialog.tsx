@@ -1,0 +1,68 @@
+/** Shows the dry run of Roll back or Restart. The confirmation is bound to that preview. */
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { EDITS_PATH, type EditBody, type EditPreview } from '../../protocol/api.ts';
+import type { Edit, ObjectPage } from '../../protocol/pages.ts';
+import { DiffLines } from '../parts/diff.tsx';
+import { Loading } from '../parts/empty.tsx';
+import { Facts } from '../parts/facts.tsx';
+import { Icon } from '../parts/icon.tsx';
+import { Message } from '../parts/message.tsx';
+import { Dialog } from './dialog.tsx';
+import { post, type Result } from './post.ts';
+
+interface EditDialogProps {
+  edit: Edit;
+  page: ObjectPage;
+  isLive: boolean;
+  onConfirm(body: EditBody): void;
+  onCancel(): void;
+}
+
+export function EditDialog({ edit, page, isLive, onConfirm, onCancel }: EditDialogProps): JSX.Element {
+  const { kind, namespace, name, uid } = page;
+  const { verb, label, toRevision } = edit;
+  const body: EditBody = { target: { kind, namespace, name }, uid, verb, toRevision };
+  const [result, setResult] = useState<Result>();
+  useEffect(() => void post(EDITS_PATH, body).then(setResult), []);
+  const preview = result?.preview;
+  return (
+    <Dialog
+      {...{ title: `${label} ${name}?`, target: page, onCancel, isWide: true }}
+      confirm={{ label, isOff: !isLive || preview === undefined }}
+      onConfirm={() => preview && onConfirm({ ...body, fingerprint: preview.fingerprint })}
+    >
+      <div id="dialog-text" class="stack" aria-live="polite">
+        {result === undefined && <Loading />}
+        {result && (preview ? <Preview preview={preview} /> : <Notice tone="failed" text={result.message} />)}
+      </div>
+    </Dialog>
+  );
+}
+
+const Preview = ({ preview: { facts, effects, diff, warnings, command } }: { preview: EditPreview }): JSX.Element => (
+  <>
+    {warnings.map((text) => (
+      <Notice key={text} tone="waiting" text={text} />
+    ))}
+    <Facts facts={facts} />
+    {effects.map((text) => (
+      <p key={text}>
+        <Message text={text} />
+      </p>
+    ))}
+    {diff && <DiffLines text={diff} />}
+    <p class="secondary">
+      In a terminal: <code>{command}</code>
+    </p>
+  </>
+);
+
+const Notice = ({ tone, text }: { tone: 'failed' | 'waiting'; text: string }): JSX.Element => (
+  <div class={`notice tone-${tone}`}>
+    <Icon name={tone === 'waiting' ? 'warning' : tone} />
+    <p>
+      <Message text={text} />
+    </p>
+  </div>
+);

@@ -1,0 +1,30 @@
+/** The dashboard's view of a crash loop, from a real kubelet. */
+import { expect, test } from 'vitest';
+import { DEFAULT_BUSYBOX_IMAGE } from '../../core/pods/busybox.ts';
+import { streamPage } from '../../dashboard/pages/stream.ts';
+import { applyPatch } from '../../dashboard/protocol/merge-patch.ts';
+import type { PageState, TroubledPod } from '../../dashboard/protocol/pages.ts';
+import { gameWorkload } from '../../devstack/arena/workload.ts';
+import type { RealNodes } from './fixture.ts';
+
+export function testCrashLog(cluster: RealNodes): void {
+  test('a page has the exit code and the last log lines of a crashing container', async ({ signal }) => {
+    const command = ['sh', '-c', 'seq 100; echo "the world is corrupt"; exit 3'];
+    await cluster.apply(gameWorkload('crashing', { container: { image: DEFAULT_BUSYBOX_IMAGE, command } }));
+    const query = new URLSearchParams({ kind: 'GameDeployment', namespace: 'default', name: 'crashing' });
+    let state: PageState = {};
+    let pod: TroubledPod | undefined;
+    for await (const event of streamPage({ client: cluster.cluster }, query, signal)) {
+      state = event.type === 'snapshot' ? event.state : (applyPatch(state, event.patch) as PageState);
+      pod = state.content?.type === 'workload' ? state.content.troubledPods[0] : undefined;
+      if (pod?.reason === 'CrashLoopBackOff' && pod.log?.state === 'ready') break;
+    }
+    const lines = [...Array.from({ length: 39 }, (_, index) => index + 62), 'the world is corrupt'];
+    expect(pod).toMatchObject({
+      message: expect.stringContaining('restarting failed container'),
+      container: { name: 'game', exit: 'Exit code 3 (Error)' },
+      isPreviousLog: true,
+      log: { data: { text: lines.join('\n') } },
+    });
+  });
+}
