@@ -6,10 +6,9 @@ import { isComplete } from '../../../core/deployment/native-status.ts';
 import { availableOf, lowestRevisionFirst, sizeOf, sumOf } from '../../../core/deployment/replica-sets.ts';
 import type { Deployment, ReplicaSet } from '../../../crds/deployment.ts';
 import type { Operator } from '../../../devstack/operator.ts';
-import type { KubernetesClient } from '../../../kubernetes/client.ts';
+import type { KubernetesClient, Selection } from '../../../kubernetes/client.ts';
 import { deployments, events, pods, replicaSets } from '../../../kubernetes/resource-types.ts';
 import { eventually } from '../../support/eventually.ts';
-import { HANG_LIMIT_MS } from '../../support/hang-limit.ts';
 import { useOperator } from '../../support/operator.ts';
 import type { SharedOperator } from '../../support/shared-operator.ts';
 import { getHealth, type Health } from '../argocd/argocd.ts';
@@ -96,28 +95,40 @@ export function observe(client: KubernetesClient, name: string, namespace = 'def
         client.list(events, { namespace, fieldSelector: `involvedObject.name=${name},reason=${reason}` });
       return await eventually(`${name} has the event ${reason}`, async () => (await list()).items[0]);
     },
-    /** Returns a function that replays the ReplicaSets' changes since now, and returns the extremes of their sums. */
-    async trackBudget() {
-      const { items, resourceVersion } = await client.list(replicaSets, selection);
-      return async () => {
-        const latest = Math.max(...(await sets()).map(({ metadata }) => Number(metadata.resourceVersion)));
-        const current = new Map(items.map((set) => [set.metadata.name, set]));
-        const extremes = { maxTotal: 0, minAvailable: Number.POSITIVE_INFINITY };
-        const options = {
-          ...selection,
-          resourceVersion,
-          timeoutSeconds: 600,
-          signal: AbortSignal.timeout(HANG_LIMIT_MS),
-        };
-        for await (const event of client.watch(replicaSets, options)) {
-          if (event.type !== 'ADDED' && event.type !== 'MODIFIED') continue;
-          const all = [...current.set(event.object.metadata.name, event.object).values()];
-          extremes.maxTotal = Math.max(extremes.maxTotal, sumOf(all, sizeOf));
-          extremes.minAvailable = Math.min(extremes.minAvailable, sumOf(all, availableOf));
-          if (Number(event.object.metadata.resourceVersion) >= latest) return extremes;
-        }
-        throw new Error(`the watch of the ReplicaSets of ${name} ended early`);
-      };
-    },
+    trackBudget: () => trackBudget(client, selection, sets),
+  };
+}
+
+/**
+ * Returns a function that gives the extremes of the ReplicaSets' sums since now. The watch starts at once, because the API
+ * server keeps past changes for little more than a minute. An unread one ends with its client.
+ */
+async function trackBudget(client: KubernetesClient, selection: Selection, sets: () => Promise<ReplicaSet[]>) {
+  const { items, resourceVersion } = await client.list(replicaSets, selection);
+  const current = new Map(items.map((set) => [set.metadata.name, set]));
+  const extremes = { maxTotal: 0, minAvailable: Number.POSITIVE_INFINITY };
+  const stopped = new AbortController();
+  let seen = 0;
+  let failure: unknown;
+  const follow = async () => {
+    const options = { ...selection, resourceVersion, timeoutSeconds: 3_600, signal: stopped.signal };
+    for await (const event of client.watch(replicaSets, options)) {
+      if (event.type !== 'ADDED' && event.type !== 'MODIFIED') continue;
+      const all = [...current.set(event.object.metadata.name, event.object).values()];
+      extremes.maxTotal = Math.max(extremes.maxTotal, sumOf(all, sizeOf));
+      extremes.minAvailable = Math.min(extremes.minAvailable, sumOf(all, availableOf));
+      seen = Number(event.object.metadata.resourceVersion);
+    }
+    throw new Error('the watch of the ReplicaSets ended early');
+  };
+  follow().catch((error: unknown) => (failure = error));
+  return async () => {
+    const latest = Math.max(...(await sets()).map(({ metadata }) => Number(metadata.resourceVersion)));
+    await eventually('the watch has the last change', () => seen >= latest || failure !== undefined, {
+      until: Boolean,
+    });
+    stopped.abort();
+    if (seen < latest) throw failure;
+    return extremes;
   };
 }
