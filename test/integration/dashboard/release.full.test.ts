@@ -79,6 +79,7 @@ describeWith([CHROMIUM], 'a Release in the dashboard', () => {
     await deploy('3');
     await untilText(cell(2, 1), /Secret missing .*Secret eu does not exist/);
     await expectAccessible(page);
-    expect(problems).toEqual(NO_PROBLEMS);
+    // Chromium logs the refusal of the rollback's preview.
+    expect(problems).toEqual({ ...NO_PROBLEMS, consoleErrors: [expect.stringContaining('status of 400')] });
   });
 });
