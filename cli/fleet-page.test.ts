@@ -19,11 +19,11 @@ const aborted = makeInput(
 );
 const WORKLOADS = [aWorkload('a', makeInput()), aWorkload('z', aborted)];
 
-/** `answers` are by kind. Any other kind is not installed. */
+/** `answers` are by kind, or by `<namespace>/<kind>`. Any other kind is not installed. */
 const clientOf = (answers: Record<string, object[] | 'forbidden'>) =>
   ({
-    async list({ kind }: { kind: string }) {
-      const answer = answers[kind] ?? 'notFound';
+    async list({ kind }: { kind: string }, { namespace }: { namespace?: string }) {
+      const answer = answers[`${namespace}/${kind}`] ?? answers[kind] ?? 'notFound';
       if (Array.isArray(answer)) return { items: answer };
       throw new ApiError('No', { reason: answer, sent: true });
     },
@@ -31,7 +31,7 @@ const clientOf = (answers: Record<string, object[] | 'forbidden'>) =>
 
 test('trouble comes first, with the images of the pods, and what is forbidden is named', async () => {
   const fleet = await readFleet(clientOf({ GameDeployment: WORKLOADS, Release: 'forbidden' }), FLEET_KINDS, {});
-  const { text } = renderFleet(fleet, undefined, { nowMs: NOW_MS + 60_000, width: Number.POSITIVE_INFINITY });
+  const { text } = renderFleet(fleet, { nowMs: NOW_MS + 60_000, width: Number.POSITIVE_INFINITY });
   expect(text.split('\n').map((line) => line.replaceAll(/ {2,}/g, '|'))).toEqual([
     'NAMESPACE|NAME|STATE|SINCE|PROGRESS|RUNS|MESSAGE',
     expect.stringMatching(/^games\|gamedeployment\/z\|Aborted\|60s\|5\/5 ready\|game:old\|The rollout to/),
@@ -45,6 +45,18 @@ test('a user who may list nothing gets the refusal, and no empty fleet', () =>
   expect(readFleet(clientOf({ GameDeployment: 'forbidden' }), FLEET_KINDS, {})).rejects.toMatchObject({
     reason: 'forbidden',
   }));
+
+test("a kind that is forbidden in all namespaces is read in the user's own", async () => {
+  const own = { GameDeployment: 'forbidden', 'games/GameDeployment': WORKLOADS } as const;
+  const summarize = async (answers: Parameters<typeof clientOf>[0]) => {
+    const fleet = await readFleet(clientOf(answers), FLEET_KINDS, {}, 'games');
+    return renderFleet(fleet, { nowMs: NOW_MS, width: 200 }).text.split('\n').at(-1);
+  };
+  expect(await summarize(own)).toBe('1 of 2 in namespace games needs a person.');
+  expect(await summarize({ ...own, Deployment: [] })).toBe(
+    '1 of 2 in all namespaces needs a person. Listed only in namespace games: GameDeployment.',
+  );
+});
 
 test('only the kinds of the fleet can be listed together', () => {
   expect(parseFleetKinds('gd,vm,gamedeployments')).toEqual(['GameDeployment', 'ComputeNode']);

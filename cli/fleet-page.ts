@@ -18,10 +18,8 @@ const COLUMNS: Columns<Row> = {
 const formatProgress = ({ done, total, unit }: NonNullable<Row['progress']>): string =>
   unit === '%' ? `${done}%` : `${done}/${total} ${unit}`;
 
-/** An undefined `namespace` means all namespaces. */
 export function renderFleet(
-  { rows, forbiddenKinds }: Fleet,
-  namespace: string | undefined,
+  { rows, namespace, narrowed, forbiddenKinds }: Fleet,
   { nowMs, width }: { nowMs: number; width: number },
 ): CliOutput {
   const columns = Object.entries(COLUMNS).filter(([heading]) => heading !== 'NAMESPACE' || namespace === undefined);
@@ -37,7 +35,9 @@ export function renderFleet(
       ? `Found nothing in ${scope}.`
       : `${table}\n\n${count} of ${rows.length} in ${scope} ${count === 1 ? 'needs' : 'need'} a person.`;
   const omitted = forbiddenKinds.length === 0 ? '' : ` You may not list: ${forbiddenKinds.join(', ')}.`;
-  return { text: `${summary}${omitted}`, data: { namespace, items: rows.map(toItem), forbiddenKinds } };
+  const partial = narrowed ? ` Listed only in namespace ${narrowed.namespace}: ${narrowed.kinds.join(', ')}.` : '';
+  const data = { namespace, items: rows.map(toItem), narrowed, forbiddenKinds };
+  return { text: `${summary}${partial}${omitted}`, data };
 }
 
 /** Printed by `-o json`, so the names must not change. */

@@ -10,7 +10,6 @@ import type { WorkloadKey } from '../client/workload/view.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { ReleaseKey } from '../core/release/types.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
-import { isApiError } from '../kubernetes/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { renderFleet } from './fleet-page.ts';
 import { readList } from './lists.ts';
@@ -88,21 +87,14 @@ async function getFleet(kindsArg: string | undefined, flags: GetFlags): Promise<
   const format = readFormat(flags);
   const kinds = kindsArg === undefined || kindsArg === 'all' ? FLEET_KINDS : parseFleetKinds(kindsArg);
   await withCluster(flags, async (client, ownNamespace) => {
-    const read = async (namespace: string | undefined): Promise<CliOutput> => {
-      const fleet = await readFleet(client, kinds, { namespace, labelSelector: flags.selector });
-      return renderFleet(fleet, namespace, { nowMs: Date.now(), width: listWidth() });
+    const isBare = kindsArg === undefined && flags.namespace === undefined && !flags.allNamespaces;
+    const namespace = isBare || flags.allNamespaces ? undefined : ownNamespace;
+    const read = async (): Promise<CliOutput> => {
+      const selection = { namespace, labelSelector: flags.selector };
+      const fleet = await readFleet(client, kinds, selection, isBare ? ownNamespace : undefined);
+      return renderFleet(fleet, { nowMs: Date.now(), width: listWidth() });
     };
-    const readWidest = (): Promise<CliOutput> =>
-      read(undefined).catch((error: unknown) => {
-        if (isApiError(error, 'forbidden')) return read(ownNamespace);
-        throw error;
-      });
-    const isBare = kindsArg === undefined && flags.namespace === undefined;
-    await show(
-      () => (flags.allNamespaces ? read(undefined) : isBare ? readWidest() : read(ownNamespace)),
-      flags,
-      format,
-    );
+    await show(read, flags, format);
   });
 }
 

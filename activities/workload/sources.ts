@@ -145,7 +145,12 @@ export function summarizeNodes(stores: Stores, pods: Pod[]): Record<string, Node
 
 export const summarizeClaims = (claims: KubernetesObject[]): Record<string, ClaimSummary> =>
   Object.fromEntries(
-    claims.map(({ metadata }) => [metadata.name, { isTerminating: metadata.deletionTimestamp !== undefined }]),
+    claims.map(({ metadata: { name, deletionTimestamp } }) => [
+      name,
+      deletionTimestamp === undefined
+        ? { isTerminating: false }
+        : { isTerminating: true, deletedAtMs: Date.parse(deletionTimestamp) },
+    ]),
   );
 
 export function hookTemplatesOf(stores: Stores, namespace: string): Record<string, HookTemplate> {

@@ -17,21 +17,45 @@ export const FLEET_KINDS: readonly TargetKind[] = [
 export interface Fleet {
   /** Trouble first. */
   rows: Row[];
+  /** Absent if any kind was read in all namespaces. */
+  namespace?: string;
+  /** Of a fleet of all namespaces: the kinds that the user may list only in the fallback one. */
+  narrowed?: { kinds: TargetKind[]; namespace: string };
   forbiddenKinds: TargetKind[];
 }
 
-/** Leaves out the kinds that are not installed. @throws ApiError if the user may list none of the others. */
+/**
+ * Leaves out the kinds that are not installed. A forbidden kind is read in the namespace `fallback` instead.
+ * @throws ApiError if the user may list no kind.
+ */
 export async function readFleet(
   client: KubernetesClient,
   kinds: readonly TargetKind[],
   selection: Selection,
+  fallback?: string,
 ): Promise<Fleet> {
-  const results = await Promise.all(kinds.map((kind) => readKind(client, kind, selection)));
-  const refusal = results.find((result) => isApiError(result, 'forbidden'));
-  if (refusal !== undefined && !results.some(Array.isArray)) throw refusal;
+  const results = await Promise.all(
+    kinds.map(async (kind) => {
+      const first = await readKind(client, kind, selection);
+      const isNarrowed = fallback !== undefined && isApiError(first, 'forbidden');
+      const result = isNarrowed ? await readKind(client, kind, { ...selection, namespace: fallback }) : first;
+      return { kind, isNarrowed, rows: Array.isArray(result) ? result : undefined, result };
+    }),
+  );
+  const read = results.filter(({ rows }) => rows !== undefined);
+  const forbidden = results.filter(({ result }) => isApiError(result, 'forbidden'));
+  if (read.length === 0 && forbidden[0] !== undefined) throw forbidden[0].result;
+  const narrowed = read.filter(({ isNarrowed }) => isNarrowed).map(({ kind }) => kind);
+  const scope =
+    fallback === undefined || narrowed.length === 0
+      ? { namespace: selection.namespace }
+      : narrowed.length === read.length
+        ? { namespace: fallback }
+        : { narrowed: { kinds: narrowed, namespace: fallback } };
   return {
-    rows: results.flatMap((result) => (Array.isArray(result) ? result : [])).sort(troubleFirst),
-    forbiddenKinds: kinds.filter((_, index) => isApiError(results[index], 'forbidden')),
+    ...scope,
+    rows: read.flatMap(({ rows = [] }) => rows).sort(troubleFirst),
+    forbiddenKinds: forbidden.map(({ kind }) => kind),
   };
 }
 

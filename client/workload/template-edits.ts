@@ -2,7 +2,6 @@
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { RESTARTED_AT } from '../../core/pods/in-place/diff.ts';
 import { formatRfc3339, parseTimestampMs } from '../../core/util/timestamps.ts';
-import { CHANGE_CAUSE_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { type JsonPatchOperation, mergePatch, type Patch } from '../../kubernetes/patches.ts';
 import { describeAdmission } from '../release/membership.ts';
@@ -93,17 +92,11 @@ export function setImages(workload: WorkloadView, images: ReadonlyMap<string, st
 
 /**
  * Only a later time requests a restart, so this also steps past a time from the same second or from a fast clock.
- * No manifest has the timestamp, so Flux and Argo CD leave it alone.
+ * No manifest has the timestamp, so Flux and Argo CD leave it alone. They would restore a removed change cause, so that stays.
  */
 export function requestRestart({ metadata, spec }: WorkloadView, nowMs: number): TemplateEdit {
   const previousMs = parseTimestampMs(spec.template.metadata?.annotations?.[RESTARTED_AT]) || 0;
   const time = formatRfc3339(Math.max(nowMs, previousMs + 1_000));
   const template = { metadata: { annotations: { [RESTARTED_AT]: time } } };
-  // See `removeChangeCause`.
-  const hasCause = metadata.annotations?.[CHANGE_CAUSE_ANNOTATION] !== undefined;
-  const body = {
-    ...(hasCause && { metadata: { annotations: { [CHANGE_CAUSE_ANNOTATION]: null } } }),
-    spec: { template },
-  };
-  return { patch: mergePatch({ uid: metadata.uid }, body), changes: [`${RESTARTED_AT}: ${time}`] };
+  return { patch: mergePatch({ uid: metadata.uid }, { spec: { template } }), changes: [`${RESTARTED_AT}: ${time}`] };
 }

@@ -3,6 +3,7 @@
  * trouble, and the planner keeps that finding while it can still be true.
  */
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
 import {
   type Attention,
   chooseAttention,
@@ -12,8 +13,10 @@ import {
   withoutAttention,
 } from '../outcome/attention.ts';
 import { findReplicaFailure, judgeDeployment } from '../outcome/deployment.ts';
-import { POD_TROUBLE_REASONS } from '../pods/trouble.ts';
+import { isTerminal } from '../pods/predicates.ts';
+import { describeFailedPods, findPodTrouble, POD_TROUBLE_REASONS, REPEATED_FAILURES } from '../pods/trouble.ts';
 import { findCondition } from '../util/conditions.ts';
+import { isControlledBy } from '../util/ownership.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import type { EventNote } from '../workload/state.ts';
 import { conditionsOf } from './conditions.ts';
@@ -21,18 +24,44 @@ import { hasCanaryAnnotation } from './forms.ts';
 import { findNewReplicaSet, sizeOf } from './replica-sets.ts';
 import { readRecord } from './rollout-record.ts';
 
+const RECENT_FAILURE_MS = 600_000;
+
 /** Every other reason already has the event of `Paused` or `Stalled`. */
 const EVENT_TYPES: Partial<Record<string, EventNote['type']>> = {
   ...Object.fromEntries([...POD_TROUBLE_REASONS, 'PodCreateFailed'].map((reason) => [reason, 'Warning'])),
   DeploymentPaused: 'Normal',
 };
 
-/** The ReplicaSets that lack ready pods, apart from those whose pods are being replaced. */
-export function listUnreadySets(deployment: Deployment, sets: ReplicaSet[]): ReplicaSet[] {
-  const unready = sets.filter((set) => (set.status?.readyReplicas ?? 0) < sizeOf(set));
-  if (unready.length === 0 || findCondition(conditionsOf(deployment), 'Paused', 'True') !== undefined) return unready;
+/**
+ * The ReplicaSets whose pods may be in trouble, apart from those that are being replaced. A pod in a crash loop can be
+ * ready for a moment, so ready pods count as long as the verdict is `PodsFailing`.
+ */
+export function listSuspectSets(deployment: Deployment, sets: ReplicaSet[]): ReplicaSet[] {
+  const conditions = conditionsOf(deployment);
+  const isFailing = readAttention(conditions)?.reason === 'PodsFailing';
+  const suspects = sets.filter((set) => (isFailing ? 0 : (set.status?.readyReplicas ?? 0)) < sizeOf(set));
+  const pause = findCondition(conditions, 'Paused', 'True');
+  if (suspects.length === 0 || (pause !== undefined && pause.reason !== 'Prewarming')) return suspects;
   const newSet = findNewReplicaSet(deployment, sets);
-  return unready.filter((set) => set === newSet);
+  return suspects.filter((set) => set === newSet);
+}
+
+/** `pods` are those that the Deployment selects. */
+export function judgePods(
+  deployment: Deployment,
+  sets: ReplicaSet[],
+  pods: Pod[],
+  nowMs: number,
+): Attention | undefined {
+  const suspects = listSuspectSets(deployment, sets);
+  const own = pods.filter((pod) => suspects.some((set) => isControlledBy(pod, set.metadata.uid)));
+  // A ReplicaSet replaces its Failed pods at once, and leaves them behind.
+  const failed = own.filter(
+    (pod) => isTerminal(pod) && nowMs - parseTimestampMs(pod.metadata.creationTimestamp) < RECENT_FAILURE_MS,
+  );
+  const isShort = suspects.some((set) => (set.status?.readyReplicas ?? 0) < sizeOf(set));
+  if (failed[0] !== undefined && failed.length >= REPEATED_FAILURES && isShort) return describeFailedPods(failed[0]);
+  return findPodTrouble(own, conditionsOf(deployment), nowMs).trouble;
 }
 
 export function findStoredPodTrouble(deployment: Deployment, sets: ReplicaSet[]): Attention | undefined {
@@ -40,7 +69,7 @@ export function findStoredPodTrouble(deployment: Deployment, sets: ReplicaSet[])
   if (stored === undefined || !POD_TROUBLE_REASONS.includes(stored.reason)) return undefined;
   const foundAtMs = parseTimestampMs(findCondition(conditionsOf(deployment), NEEDS_ATTENTION)?.lastUpdateTime);
   const existed = ({ metadata }: ReplicaSet): boolean => !(parseTimestampMs(metadata.creationTimestamp) > foundAtMs);
-  return listUnreadySets(deployment, sets).some(existed) ? stored : undefined;
+  return listSuspectSets(deployment, sets).some(existed) ? stored : undefined;
 }
 
 /** `deployment` has the status that is about to be written. */
@@ -67,6 +96,6 @@ function findAttention(deployment: Deployment, sets: ReplicaSet[], podTrouble?: 
   const outcome = judgeDeployment(deployment, sets);
   if (outcome.reason === 'PausedByRelease' && readRecord(deployment)?.last?.view.release?.deletedAtMs !== undefined)
     return { reason: 'ReleaseDeleted', message: outcome.message };
-  const refusal = findReplicaFailure(listUnreadySets(deployment, sets));
+  const refusal = findReplicaFailure(listSuspectSets(deployment, sets));
   return chooseAttention(outcome, refusal ? { reason: 'PodCreateFailed', message: refusal.message ?? '' } : podTrouble);
 }

@@ -1,9 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import type { ContainerStatus } from '../../crds/kubernetes.ts';
+import { SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
 import { plan } from '../../test/support/fixtures/plans.ts';
-import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { aPod, iso, NOW, planInput } from '../../test/support/fixtures/pods.ts';
+import { judgePods } from '../deployment/attention.ts';
 import { toAttentionCondition } from '../outcome/attention.ts';
-import { MOVE_ANNOTATION } from '../well-known-keys.ts';
+import { IN_PLACE_STATE_ANNOTATION, MOVE_ANNOTATION } from '../well-known-keys.ts';
+import { buildPlanSnapshot } from '../workload/plan/snapshot.ts';
+import { findTrouble } from '../workload/plan/trouble.ts';
 import { findPodTrouble } from './trouble.ts';
 
 const unready = (container: Partial<ContainerStatus> = {}, name = 'p', revision = 'new') =>
@@ -63,6 +67,49 @@ test('a verdict outlasts the attempt between two back-offs, but not its pod', ()
   }
 });
 
+const FAILING = [toAttentionCondition({ reason: 'PodsFailing', message: 'A crash loop' }, [], NOW - 60_000)];
+const crashedRun = { terminated: { exitCode: 1, startedAt: iso(NOW - 20_000), finishedAt: iso(NOW - 10_000) } };
+const restarted = { restartCount: 4, lastState: crashedRun, state: { running: { startedAt: iso(NOW) } } };
+
+test('a crash loop stays a verdict until the pod has run for two minutes', () => {
+  const pod = unready(restarted).readyFor(0).build();
+  const trouble = { reason: 'PodsFailing', message: 'A crash loop' };
+  expect(findPodTrouble([pod], FAILING, NOW + 119_000)).toEqual({ trouble, recheckAtMs: NOW + 120_000 });
+  expect(findPodTrouble([pod], FAILING, NOW + 120_000).trouble).toBeUndefined();
+  expect(findPodTrouble([pod], [], NOW).trouble).toBeUndefined();
+});
+
+test('an in-place update gives a failing pod a fresh start', () => {
+  const state = JSON.stringify({ revision: 'new', updateTimestamp: iso(NOW - 5_000) });
+  for (const container of [restarted, { ...CRASHED, lastState: crashedRun }]) {
+    const pod = unready(container).notReady(300_000);
+    expect(findPodTrouble([pod.build()], FAILING, NOW).trouble?.reason).toBe('PodsFailing');
+    pod.annotated({ [IN_PLACE_STATE_ANNOTATION]: state });
+    expect(findPodTrouble([pod.build()], FAILING, NOW).trouble).toBeUndefined();
+  }
+});
+
+const rejected = (name: string) =>
+  aPod('new', name).with((pod) =>
+    Object.assign(pod.status!, { phase: 'Failed', reason: 'OutOfcpu', message: 'No room' }),
+  );
+const REJECTED = { reason: 'PodsFailing', message: 'Pods keep ending as OutOfcpu: No room' };
+
+test("a Deployment's pods that the kubelet keeps rejecting are trouble", () => {
+  const { deployment, sets } = new SimulatedDeployment({}, [[10, 9]], {});
+  const ownerReferences = [
+    { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 's', uid: sets[0]!.metadata.uid!, controller: true },
+  ];
+  const pods = ['a', 'b', 'c'].map((name) =>
+    rejected(name)
+      .with(({ metadata }) => Object.assign(metadata, { ownerReferences, creationTimestamp: iso(NOW) }))
+      .build(),
+  );
+  expect(judgePods(deployment, sets, pods, NOW)).toEqual(REJECTED);
+  expect(judgePods(deployment, sets, pods.slice(1), NOW)).toBeUndefined();
+  expect(judgePods(deployment, sets, pods, NOW + 600_000)).toBeUndefined();
+});
+
 describe('in the plan of a game workload', () => {
   const crashing = (revision: string) => unready(CRASHED, 'p', revision);
   const planWith = (pod: ReturnType<typeof aPod>, changes: object = {}) =>
@@ -88,6 +135,33 @@ describe('in the plan of a game workload', () => {
     expect(planWith(crashing('old')).trouble).toBeUndefined();
     const pods = [aPod('new', 'a').build(), crashing('old').build()];
     expect(planWith(crashing('old'), { pods }).trouble?.reason).toBe('PodsFailing');
+  });
+
+  test('pods that the kubelet keeps rejecting are trouble', () => {
+    const troubleAfter = (count: number) =>
+      planWith(rejected('p'), { failures: { count, untilMs: NOW + 70_000 } }).trouble;
+    expect([troubleAfter(2), troubleAfter(3)]).toEqual([undefined, REJECTED]);
+  });
+
+  test.each([
+    ['WaitsForIndex', { pod: 'p' }],
+    ['PodTerminating', { pod: 'p' }],
+    ['ClaimTerminating', { pod: 'other', deletedAtMs: NOW }],
+  ] as const)('%s is trouble once the deletion is two minutes overdue', (reason, fields) => {
+    const pods = [
+      aPod('new', 'p')
+        .with(({ metadata }) => Object.assign(metadata, { deletionTimestamp: iso(NOW) }))
+        .build(),
+    ];
+    const limits = { limits: { replicas: 1, maxUnavailable: 1, minReadySeconds: 0 }, partition: undefined } as never;
+    const at = (nowMs: number) =>
+      findTrouble(
+        buildPlanSnapshot(planInput({ pods, nowMs }), limits),
+        [{ reason, message: 'Waits', ...fields }],
+        false,
+      );
+    expect(at(NOW + 119_000)).toEqual({ recheckAtMs: NOW + 120_000 });
+    expect(at(NOW + 120_000)).toEqual({ trouble: { reason, message: 'Waits' } });
   });
 
   test('a draining pod is no trouble', () => {

@@ -5,15 +5,20 @@ import { toSummary } from '../outcome/waiting.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { truncateText } from '../util/truncate.ts';
+import { imagePatchOf } from './in-place/state.ts';
 import { conditionOf, FAILURE_WAITING_REASONS, isActive, isReady, isScheduled } from './predicates.ts';
 
 export const POD_TROUBLE_REASONS: readonly string[] = ['PodsFailing', 'PodsUnschedulable', 'PodsNotReady'];
+/** A new pod waits for a pod or a claim that does not go away. */
+export const DELETION_TROUBLE_REASONS: readonly string[] = ['PodTerminating', 'ClaimTerminating', 'WaitsForIndex'];
 
 /** A Secret or a database that arrives in the same commit can be a few seconds late. */
 const FAILING_AFTER_MS = 30_000;
 export const STUCK_AFTER_MS = 120_000;
 /** Pulling a large image, or running init containers, takes minutes. This is the default progress deadline. */
 const STARTING_AFTER_MS = 600_000;
+/** One evicted pod is simply replaced. */
+export const REPEATED_FAILURES = 3;
 const MAX_DETAIL_LENGTH = 400;
 
 export interface PodTrouble {
@@ -42,7 +47,34 @@ export function findPodTrouble(
     if (suspect.dueAtMs > nowMs) recheckAtMs = Math.min(recheckAtMs ?? suspect.dueAtMs, suspect.dueAtMs);
     else if (first === undefined || compare(suspect, first) < 0) first = suspect;
   }
-  return first ? { trouble: { reason: first.reason, message: toSummary(first.message) } } : { recheckAtMs };
+  if (first?.reason !== 'PodsFailing' && previous?.reason === 'PodsFailing') {
+    // A pod in a crash loop can be ready between its crashes, and nobody should resume its canary then.
+    const calmAtMs = pods.reduce((latest, pod) => Math.max(latest, lastCrashAtMs(pod)), 0) + STUCK_AFTER_MS;
+    if (calmAtMs > nowMs) return { trouble: toTrouble(previous), recheckAtMs: calmAtMs };
+  }
+  return first ? { trouble: toTrouble(first) } : { recheckAtMs };
+}
+
+const toTrouble = ({ reason, message }: Attention): Attention => ({ reason, message: toSummary(message) });
+
+/** For pods that the kubelet rejects or evicts. It names none, because each replacement has another name. */
+export const describeFailedPods = ({ status }: Pod): Attention =>
+  toTrouble({
+    reason: 'PodsFailing',
+    message: withDetail(`Pods keep ending as ${status?.reason ?? status?.phase}`, status?.message),
+  });
+
+/** What a pod did before an in-place update says nothing about its new image. */
+const updatedAtMs = (pod: Pod): number => parseTimestampMs(imagePatchOf(pod)?.updateTimestamp) || 0;
+
+/** The start of the latest container that follows a crash of the current image, or 0. */
+function lastCrashAtMs(pod: Pod): number {
+  const times = (isActive(pod) ? (pod.status?.containerStatuses ?? []) : []).map(({ state, lastState }) => {
+    const crash = state?.terminated ?? lastState?.terminated;
+    if (crash === undefined || !(parseTimestampMs(crash.startedAt) > updatedAtMs(pod))) return 0;
+    return parseTimestampMs(state?.running?.startedAt ?? crash.finishedAt) || 0;
+  });
+  return Math.max(0, ...times);
 }
 
 const compare = (left: Suspect, right: Suspect): number =>
@@ -53,7 +85,7 @@ const compare = (left: Suspect, right: Suspect): number =>
 function examine(pod: Pod, previous: ReturnType<typeof readAttention>): Omit<Suspect, 'name'> {
   const { name, creationTimestamp } = pod.metadata;
   const condition = conditionOf(pod, isScheduled(pod) ? 'Ready' : 'PodScheduled');
-  const sinceMs = parseTimestampMs(condition?.lastTransitionTime ?? creationTimestamp) || 0;
+  const sinceMs = Math.max(parseTimestampMs(condition?.lastTransitionTime ?? creationTimestamp) || 0, updatedAtMs(pod));
   if (!isScheduled(pod)) {
     const message = withDetail(`Pod ${name} cannot be scheduled`, condition?.message);
     return { reason: 'PodsUnschedulable', message, dueAtMs: sinceMs + STUCK_AFTER_MS };

@@ -5,14 +5,12 @@
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import { patchStatus } from '../../activities/deployment/status.ts';
 import { CONTROLLER_INDEX } from '../../activities/ports.ts';
-import { listUnreadySets, withAttention } from '../../core/deployment/attention.ts';
+import { judgePods, listSuspectSets, withAttention } from '../../core/deployment/attention.ts';
 import { conditionsOf } from '../../core/deployment/conditions.ts';
 import { hasCanaryAnnotation } from '../../core/deployment/forms.ts';
 import { formatErrorLine } from '../../core/errors.ts';
-import { findPodTrouble } from '../../core/pods/trouble.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
-import { isControlledBy } from '../../core/util/ownership.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import { pause } from '../../kubernetes/deadline.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -43,7 +41,7 @@ async function scanRepeatedly(ports: DeploymentPorts, signal: AbortSignal): Prom
     for (const deployment of ports.deployments.list().filter(hasCanaryAnnotation)) {
       const { uid, namespace, name } = deployment.metadata;
       const sets = [...ports.replicaSets.byIndex(CONTROLLER_INDEX, uid ?? '')];
-      if (listUnreadySets(deployment, sets).length === 0) continue;
+      if (listSuspectSets(deployment, sets).length === 0) continue;
       const schedule = schedules.get(uid);
       next.set(uid, schedule ?? { dueAtMs: 0, intervalMs: SCAN_INTERVAL_MS / 2 });
       if (schedule === undefined || ports.nowMs() < schedule.dueAtMs) continue;
@@ -70,9 +68,7 @@ async function checkPods(
   const { metadata, spec, status } = deployment;
   const selection = { namespace: metadata.namespace, labelSelector: formatLabelSelector(spec.selector) };
   const { items } = await ports.client.list(pods, { ...selection, mayBeStale: true, signal });
-  const unready = listUnreadySets(deployment, sets);
-  const own = items.filter((pod) => unready.some((set) => isControlledBy(pod, set.metadata.uid)));
-  const { trouble } = findPodTrouble(own, conditionsOf(deployment), ports.nowMs());
+  const trouble = judgePods(deployment, sets, items, ports.nowMs());
   const { conditions, events } = withAttention(deployment, sets, trouble, ports.nowMs());
   if (canonicalJson(conditions) === canonicalJson(conditionsOf(deployment))) return;
   await patchStatus(ports, deployment, { status: { ...status, conditions } }, signal);

@@ -1,8 +1,34 @@
 /** Finds what a plan keeps waiting for, although it is unlikely to end without a person. */
-import { findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../pods/trouble.ts';
+import { readAttention } from '../../outcome/attention.ts';
+import {
+  describeFailedPods,
+  findPodTrouble,
+  type PodTrouble,
+  REPEATED_FAILURES,
+  STUCK_AFTER_MS,
+} from '../../pods/trouble.ts';
+import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker } from './types.ts';
+
+export function findTrouble(snapshot: PlanSnapshot, blockers: readonly Blocker[], isReached: boolean): PodTrouble {
+  const refusal = blockers.find(({ reason }) => reason === 'PodCreateFailed' || reason === 'MoveRefused');
+  if (refusal !== undefined) return { trouble: { reason: refusal.reason, message: refusal.message } };
+  const found = [...blockers.flatMap((blocker) => checkDeletion(snapshot, blocker)), checkPods(snapshot, isReached)];
+  const times = found.flatMap(({ recheckAtMs }) => recheckAtMs ?? []);
+  return found.find(({ trouble }) => trouble) ?? (times.length > 0 ? { recheckAtMs: Math.min(...times) } : {});
+}
+
+/** A new pod that waits for a deletion does not exist, so no check of pods finds it. */
+function checkDeletion({ views, input }: PlanSnapshot, { reason, message, pod, deletedAtMs }: Blocker): PodTrouble[] {
+  const isForPod = reason === 'PodTerminating' || reason === 'WaitsForIndex';
+  // The deletion timestamp of a pod is the end of its grace period.
+  const timestamp = isForPod ? views.find(({ name }) => name === pod)?.pod.metadata.deletionTimestamp : undefined;
+  const dueAtMs = (deletedAtMs ?? parseTimestampMs(timestamp)) + STUCK_AFTER_MS;
+  if (Number.isNaN(dueAtMs)) return [];
+  return [dueAtMs <= input.nowMs ? { trouble: { reason, message } } : { recheckAtMs: dueAtMs }];
+}
 
 /** A draining pod may refuse traffic on purpose, and during an in-place update Holdfast itself keeps a pod unready. */
 const isTakenOut = ({ mark, stage: { stage }, pod }: PodView): boolean =>
@@ -10,22 +36,16 @@ const isTakenOut = ({ mark, stage: { stage }, pod }: PodView): boolean =>
   stage === 'grace' ||
   (stage !== 'none' && pod.status?.containerStatuses?.every(({ ready }) => ready) === true);
 
-export function findTrouble(snapshot: PlanSnapshot, blockers: readonly Blocker[], isReached: boolean): PodTrouble {
-  const { input, unavailable, target } = snapshot;
-  const refusal = blockers.find(({ reason }) => reason === 'PodCreateFailed' || reason === 'MoveRefused');
-  if (refusal !== undefined) return { trouble: { reason: refusal.reason, message: refusal.message } };
-  // Only a pod that has outlived its grace period has a time.
-  const overdue = blockers.find(({ reason, hasTime }) => reason === 'PodTerminating' && hasTime);
-  const overdueAtMs = (overdue?.sinceMs ?? Number.POSITIVE_INFINITY) + STUCK_AFTER_MS;
-  if (overdue !== undefined && overdueAtMs <= input.nowMs)
-    return { trouble: { reason: overdue.reason, message: overdue.message } };
+function checkPods({ input, active, unavailable, terminal, target }: PlanSnapshot, isReached: boolean): PodTrouble {
   const wanted = input.allowance === null ? input.updateRevision : target;
   // A failing pod that is about to be replaced must not make the fix look failed. One on a lost node holds up that fix.
   const isKept = (view: PodView): boolean =>
     view.revision === wanted || isReached || (view.isScheduled && !view.isNodeReady);
-  const pods = unavailable.filter((view) => isKept(view) && !isTakenOut(view)).map(({ pod }) => pod);
-  const found = findPodTrouble(pods, input.workload.status?.conditions, input.nowMs);
-  return overdue === undefined
-    ? found
-    : { ...found, recheckAtMs: Math.min(overdueAtMs, found.recheckAtMs ?? overdueAtMs) };
+  const failed = (input.failures?.count ?? 0) >= REPEATED_FAILURES ? terminal.find(isKept) : undefined;
+  if (failed !== undefined) return { trouble: describeFailedPods(failed.pod) };
+  const { conditions } = input.workload.status ?? {};
+  // Ready pods can only prolong a verdict, so a healthy workload's plan does not read them.
+  const candidates = readAttention(conditions)?.reason === 'PodsFailing' ? active : unavailable;
+  const pods = candidates.filter((view) => isKept(view) && !isTakenOut(view)).map(({ pod }) => pod);
+  return findPodTrouble(pods, conditions, input.nowMs);
 }

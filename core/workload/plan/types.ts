@@ -135,6 +135,7 @@ export interface UnresolvedWrite {
 /** The PersistentVolumeClaim fields that the planner uses. A missing claim has no entry. */
 export interface ClaimSummary {
   isTerminating: boolean;
+  deletedAtMs?: number;
 }
 
 /** A pod whose create was issued, but which has not been observed yet. */
@@ -277,6 +278,8 @@ export interface Blocker {
   sinceMs?: number;
   /** The message has a time of its own, so `sinceMs` is not appended. */
   hasTime?: true;
+  /** When the claim that the pod waits for was deleted. */
+  deletedAtMs?: number;
   /** Why a container of the pod cannot run. */
   containerReason?: string;
   /** The blocker is informational and does not stop progress. */

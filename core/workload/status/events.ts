@@ -2,7 +2,7 @@
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { isFailure, NEEDS_ATTENTION } from '../../outcome/attention.ts';
-import { POD_TROUBLE_REASONS } from '../../pods/trouble.ts';
+import { DELETION_TROUBLE_REASONS, POD_TROUBLE_REASONS } from '../../pods/trouble.ts';
 
 export interface StatusEvent {
   type: 'Normal' | 'Warning';
@@ -137,7 +137,7 @@ const becameTrue = (before: Condition | undefined, after: Condition | undefined)
 /** The reasons that get no event from another condition. */
 const ATTENTION_EVENTS: readonly string[] = [
   ...POD_TROUBLE_REASONS,
-  'PodTerminating',
+  ...DELETION_TROUBLE_REASONS,
   'RevisionMissing',
   'WaitsForDeletion',
   'Suspended',

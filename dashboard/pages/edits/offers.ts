@@ -6,6 +6,7 @@ import { toHistory } from '../../../client/revisions/history.ts';
 import { chooseRollbackTarget } from '../../../client/revisions/rollback-choice.ts';
 import type { HistoryEntry } from '../../../client/workload/view.ts';
 import { UserFacingError } from '../../../core/errors.ts';
+import { hasReleaseLabel } from '../../../core/release/label.ts';
 import type { Release } from '../../../crds/release/release.ts';
 import type { Edit, Tone } from '../../protocol/pages.ts';
 
@@ -18,7 +19,8 @@ export function listWorkloadEdits({ workload, open }: Rollout, entries: HistoryE
   // During a rollout, a restart would ship the new template, also an aborted one.
   if (open === undefined) return hasTarget ? [ROLL_BACK, RESTART] : [RESTART];
   if (!hasTarget || tone !== 'failed') return [];
-  return [open.isAborted ? { ...ROLL_BACK, emphasis: 'primary' } : ROLL_BACK];
+  // A member goes back with its Release.
+  return [open.isAborted && !hasReleaseLabel(workload) ? { ...ROLL_BACK, emphasis: 'primary' } : ROLL_BACK];
 }
 
 export function listReleaseEdits(release: Release): Edit[] {

@@ -1,7 +1,8 @@
 /** `holdfast rollback` and `holdfast restart` for the page. Each returns the message of its success. */
+import { findMembership } from '../../../client/release/membership.ts';
 import { diffLines } from '../../../client/revisions/diff.ts';
 import { rollBack } from '../../../client/revisions/rollback.ts';
-import { describeGitOpsOwner } from '../../../client/workload/gitops.ts';
+import { warnAboutGitOps } from '../../../client/workload/gitops.ts';
 import { editTemplate, requestRestart, type TemplateEdit } from '../../../client/workload/template-edits.ts';
 import type { HistoryEntry, WorkloadKey, WorkloadView } from '../../../client/workload/view.ts';
 import { toYaml } from '../../../client/yaml.ts';
@@ -15,7 +16,13 @@ const ONLY_THE_SPEC = 'All pods already run this revision, so only the spec chan
 const runsOnly = (entries: HistoryEntry[], target: HistoryEntry): boolean =>
   target.pods > 0 && entries.every((each) => each === target || each.pods === 0);
 
-const warnAboutGitOps = (workload: WorkloadView): string[] => [describeGitOpsOwner(workload) ?? []].flat();
+function warnAboutRelease(workload: WorkloadView): string[] {
+  const { name, deleted } = findMembership(workload) ?? {};
+  if (name === undefined || deleted) return [];
+  return [
+    `Release ${name} halts when one member goes back. To take the version back everywhere, roll back that Release.`,
+  ];
+}
 
 export async function rollBackWorkload(
   client: KubernetesClient,
@@ -38,7 +45,7 @@ export async function rollBackWorkload(
         ],
         effects: target.name === stable?.name && runsOnly(entries, target) ? [ONLY_THE_SPEC] : effects,
         diff: diffLines(toYaml(workload.spec.template), toYaml(target.template)),
-        warnings: [...new Set([...warnings, ...warnAboutGitOps(workload)])],
+        warnings: [...new Set([...warnAboutRelease(workload), ...warnings, ...warnAboutGitOps(workload)])],
         command: holdfastCommand('rollback', workload, `--to-revision ${target.name}`),
       }),
   });
@@ -58,7 +65,7 @@ export async function restartWorkload(
       effects: [
         'A rollout recreates all pods, also under an in-place strategy. Its steps, hooks and maxUnavailable apply.',
       ],
-      warnings: warnAboutGitOps(workload),
+      warnings: [],
       command: holdfastCommand('restart', workload),
     });
     return requestRestart(workload, Date.now());

@@ -104,7 +104,6 @@ describe('a Deployment', () => {
   ])('that %s', async (_, create, reason) => expect(await judge(create())).toBe(reason));
 
   test.each([
-    ['its pods are ready', (simulation: SimulatedDeployment) => simulation.settle()],
     ['it is reverted', (simulation: SimulatedDeployment) => simulation.setImage(1).run()],
     ['it gets another template', (simulation: SimulatedDeployment) => simulation.setImage(3).run()],
   ])('keeps the trouble of its pods until %s', async (_, end) => {

@@ -54,5 +54,5 @@ test('each revision has the cause of the edit that led to it', async () => {
   );
 
   await cluster.holdfast('restart', 'gd/lobby');
-  await expectCauses('game:1 first', 'game:2 again', 'game:3 again', 'game:3 null');
+  await expectCauses('game:1 first', 'game:2 again', 'game:3 again', 'game:3 again');
 });

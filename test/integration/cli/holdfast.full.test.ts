@@ -129,7 +129,9 @@ describe('a paused rollout', () => {
 
   test('Argo CD shows it as Suspended, and offers to resume it', async () => {
     const lobby = JSON.parse(await installation.kubectl(['get', 'gd/lobby', '-o', 'json']));
-    expect(await getHealth(lobby)).toEqual([{ status: 'Suspended', message: expect.stringContaining('resume') }]);
+    expect(await getHealth(lobby)).toEqual([
+      { status: 'Suspended', message: expect.stringContaining('waits for a user') },
+    ]);
     expect(await listEnabledActions(lobby)).toContain('holdfast-resume');
   });
 

@@ -139,9 +139,10 @@ function findTerminatingClaim({ input }: StatefulSetSnapshot, { name }: Slot): s
   return claimNames(input.workload, name).find((claim) => input.claims?.[claim]?.isTerminating);
 }
 
-function buildClaimBlocker(slot: Slot, claim: string): Blocker {
+function buildClaimBlocker({ input }: StatefulSetSnapshot, slot: Slot, claim: string): Blocker {
   const message = `Pod ${slot.name} is waiting for PersistentVolumeClaim ${claim} to finish terminating.`;
-  return { reason: 'ClaimTerminating', message, pod: slot.name };
+  const { deletedAtMs } = input.claims?.[claim] ?? {};
+  return { reason: 'ClaimTerminating', message, pod: slot.name, ...(deletedAtMs && { deletedAtMs }) };
 }
 
 function buildNameConflictBlocker({ name, ordinal }: Slot): Blocker {
@@ -170,7 +171,7 @@ export function planStatefulSetCreates(snapshot: StatefulSetSnapshot, scaleIn: M
   const conflicts = toFill.filter(({ name }) => taken.has(name)).map(buildNameConflictBlocker);
   const waiting = slots.flatMap((slot): Blocker[] => {
     const claim = findTerminatingClaim(snapshot, slot);
-    return claim === undefined ? [] : [buildClaimBlocker(slot, claim)];
+    return claim === undefined ? [] : [buildClaimBlocker(snapshot, slot, claim)];
   });
   const free = slots.filter((slot) => findTerminatingClaim(snapshot, slot) === undefined);
   const stableSlots = getStableSlots(snapshot, free);
