@@ -129,7 +129,7 @@ admission:
 # The dashboard for a team, behind your login proxy. It has no permissions of its own. See docs/guides/dashboard.md.
 dashboard:
   enabled: false
-  # Required. The address that browsers use, without a path, for example https://holdfast.example.com.
+  # Required. The address that browsers use, for example https://holdfast.example.com.
   publicUrl: ""
   # The address of the Temporal UI, for links to workflow histories.
   temporalUiUrl: ""
