@@ -20,4 +20,6 @@ test.for([
   expect(judgeFluxController(deployment)).toMatchObject(
     missing.map((gate) => ({ status: 'warning', fix: expect.stringContaining(`--feature-gates=${gate}=true`) })),
   );
+  for (const finding of judgeFluxController(deployment))
+    expect(finding).toMatchObject({ fix: expect.stringContaining(`needs ${name} 1.`) });
 });

@@ -8,6 +8,9 @@ import { type Finding, orOk, warning } from './findings.ts';
 const COMPONENT_LABEL = 'app.kubernetes.io/component';
 const FLAG = '--feature-gates';
 
+/** The first versions that know all their gates. Flux exits on an unknown one. */
+const MINIMUM_VERSIONS: Record<string, string> = { 'kustomize-controller': '1.7', 'helm-controller': '1.5.2' };
+
 const GATES = [
   {
     name: 'CancelHealthCheckOnNewRevision',
@@ -36,7 +39,8 @@ export function judgeFluxController({ metadata, spec }: Deployment): Finding[] {
     ({ name, consequence }) =>
       warning(
         `deployment/${metadata.name} -n ${metadata.namespace} lacks the feature gate ${name}: ${consequence}`,
-        `Add ${FLAG}=${name}=true to its arguments, with a patch in Flux's own kustomization.yaml.`,
+        `Add ${FLAG}=${name}=true to its arguments, with a patch in Flux's own kustomization.yaml. ` +
+          `That needs ${component} ${MINIMUM_VERSIONS[component]} or newer: an older one may exit on the gate.`,
       ),
   );
 }
