@@ -10,6 +10,8 @@ import { builtIn } from './resources.ts';
 
 const CONFIGURATION = 'holdfast';
 const SERVICE = 'holdfast-admission';
+const KEPT_SECRET = 'holdfast-admission-kept';
+const RUN_JOB = 'sync the whole application in Argo CD, or apply the output of `helm template` again';
 const TLS_VOLUME = 'admission-tls';
 
 interface ServiceRef {
@@ -77,7 +79,8 @@ export async function checkCertificate(context: DoctorContext, webhooks: Webhook
   if (service === undefined) return [];
   if (webhooks.some(({ clientConfig }) => !clientConfig.caBundle)) {
     const fix =
-      'Set admission.tls.caBundle, or check that cert-manager has issued admission.tls.certManagerCertificate.';
+      `If the chart generates the certificate, ${RUN_JOB}. ` +
+      'Otherwise set admission.tls.caBundle, or check that cert-manager has issued admission.tls.certManagerCertificate.';
     return [problem('A webhook has no caBundle, so the API server does not trust the admission server', fix)];
   }
   const { namespace } = service;
@@ -89,10 +92,11 @@ export async function checkCertificate(context: DoctorContext, webhooks: Webhook
   const fault = findCertificateFault({ chain: decode(certificate), caBundle: decode(caBundle), host }, context.nowMs);
   const subject = `The certificate in the Secret ${namespace}/${name}`;
   if (fault === undefined) return [ok(`${subject} is valid`)];
-  const fix =
-    name === SERVICE
-      ? `Delete the Secret, so that the chart generates another. ${describeReinstall(context.installation)}`
-      : `Issue a certificate for ${host}, from the CA in the webhooks' caBundle.`;
+  const fixes = new Map([
+    [SERVICE, `Delete the Secret, so that the chart generates another. ${describeReinstall(context.installation)}`],
+    [KEPT_SECRET, `Delete the Secret, and ${SERVICE} if it exists. Then ${RUN_JOB}.`],
+  ]);
+  const fix = fixes.get(name) ?? `Issue a certificate for ${host}, from the CA in the webhooks' caBundle.`;
   return [{ status: fault.status, message: `${subject} ${fault.message}`, fix }];
 }
 

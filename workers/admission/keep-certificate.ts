@@ -17,21 +17,40 @@ const webhookConfigurations: ResourceType<KubernetesObject & { webhooks?: { name
 };
 
 const KEYS = ['ca.crt', 'tls.crt', 'tls.key'];
+const JOB_ANNOTATION = 'holdfast.dev/certificate-job';
+/** The Secret of a Helm release, or of any installation before 0.4.0. */
+const EARLIER_SECRET = 'holdfast-admission';
 
-/** Creates the Secret from the files in `dir` unless it exists, and makes Holdfast's webhooks trust its CA. */
-export async function keepCertificate(client: KubernetesClient, ref: ObjectRef, dir: string): Promise<void> {
-  const secret = (await findObject(client, secrets, ref)) ?? (await client.create(secrets, await readOffer(ref, dir)));
+/** Creates the Secret unless it exists, and makes Holdfast's webhooks trust its CA. */
+export async function keepCertificate(
+  client: KubernetesClient,
+  ref: ObjectRef,
+  dir: string,
+  job: string,
+): Promise<void> {
+  const secret = (await findObject(client, secrets, ref)) ?? (await createSecret(client, ref, dir));
   const caBundle = secret.data?.['ca.crt'];
   if (!caBundle) throw new UserFacingError(`secret/${ref.name} has no ca.crt. Delete it to get a new certificate`);
   const { metadata, webhooks = [] } = await client.get(webhookConfigurations, { name: 'holdfast' });
+  // `kubectl apply` creates the Job first, and could add a webhook after this patch. The Job's pod restarts.
+  if (metadata.annotations?.[JOB_ANNOTATION] !== job)
+    throw new UserFacingError(`The webhook configuration that belongs to job/${job} has not been applied`);
   const body = { webhooks: webhooks.map(({ name }) => ({ name, clientConfig: { caBundle } })) };
   await client.patch(webhookConfigurations, metadata, strategicPatch(metadata, body));
 }
 
-async function readOffer(metadata: ObjectRef, dir: string): Promise<Secret & { type: string }> {
+/** Prefers the certificate that the admission server's pods already serve. */
+async function createSecret(client: KubernetesClient, metadata: ObjectRef, dir: string): Promise<Secret> {
+  const earlier = (await findObject(client, secrets, { ...metadata, name: EARLIER_SECRET }))?.data;
+  const data = earlier && KEYS.every((key) => earlier[key]) ? earlier : await readOffer(dir);
+  const secret = { apiVersion: 'v1', kind: 'Secret', type: 'kubernetes.io/tls', metadata, data };
+  return await client.create(secrets, secret);
+}
+
+async function readOffer(dir: string): Promise<Record<string, string>> {
   try {
     const entries = await Promise.all(KEYS.map(async (key) => [key, await readFile(join(dir, key), 'base64')]));
-    return { apiVersion: 'v1', kind: 'Secret', type: 'kubernetes.io/tls', metadata, data: Object.fromEntries(entries) };
+    return Object.fromEntries(entries);
   } catch (cause) {
     throw new UserFacingError(`Cannot read ${KEYS.join(', ')} from ${dir}: ${formatErrorLine(cause)}`, { cause });
   }

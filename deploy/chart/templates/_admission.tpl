@@ -65,3 +65,8 @@ autoscalers run there.
 holdfast-admission-kept
 {{- end }}
 {{- end }}
+
+{{/* The Job's name follows its inputs, because `kubectl apply` can neither change a Job nor run it again. */}}
+{{- define "holdfast.certificateJob" -}}
+holdfast-admission-certificate-{{ list .Values .Chart.Version .Chart.AppVersion | toJson | sha256sum | trunc 8 }}
+{{- end }}

@@ -4,7 +4,6 @@ mounted it. So the rendered one is only an offer, and a Job keeps the first. Arg
 after the sync.
 */}}
 {{- define "holdfast.certificateHook" -}}
-name: holdfast-admission-certificate
 annotations:
   argocd.argoproj.io/hook: Sync
   argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookSucceeded
@@ -14,7 +13,8 @@ labels:
 {{- end }}
 {{- with $kept := include "holdfast.keptCertificate" . }}
 {{- $name := "holdfast-admission-certificate" }}
-{{- $hook := include "holdfast.certificateHook" $ | nindent 2 }}
+{{- $job := include "holdfast.certificateJob" $ }}
+{{- $hook := printf "name: %s\n%s" $name (include "holdfast.certificateHook" $) | nindent 2 }}
 {{- $namespace := quote $.Release.Namespace }}
 apiVersion: v1
 kind: Secret
@@ -34,7 +34,7 @@ metadata: {{- $hook }}
   namespace: {{ $namespace }}
 rules:
   - { apiGroups: [""], resources: [secrets], verbs: [create] }
-  - { apiGroups: [""], resources: [secrets], verbs: [get], resourceNames: [{{ $kept }}] }
+  - { apiGroups: [""], resources: [secrets], verbs: [get], resourceNames: [{{ $kept }}, holdfast-admission] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -59,19 +59,20 @@ subjects:
 ---
 apiVersion: batch/v1
 kind: Job
-metadata: {{- $hook }}
+metadata:
+  name: {{ $job }}
+  {{- include "holdfast.certificateHook" $ | nindent 2 }}
   namespace: {{ $namespace }}
 spec:
   activeDeadlineSeconds: 600
-  # For `kubectl apply`, which cannot change a Job.
+  # For `kubectl apply`, which deletes nothing.
   ttlSecondsAfterFinished: 60
   template:
+    # A service mesh's sidecar would keep the Job from completing.
     metadata:
       labels:
-        {{- merge (include "holdfast.selector" "admission-certificate" | fromYaml) ($.Values.podLabels | default dict) | toYaml | nindent 8 }}
-      {{- with $.Values.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
+        {{- merge (include "holdfast.selector" "admission-certificate" | fromYaml) (dict "sidecar.istio.io/inject" "false") ($.Values.podLabels | default dict) | toYaml | nindent 8 }}
+      annotations: {{ merge (dict "linkerd.io/inject" "disabled" "sidecar.istio.io/inject" "false") ($.Values.podAnnotations | default dict) | toJson }}
     spec:
       restartPolicy: OnFailure
       serviceAccountName: {{ $name }}
@@ -83,7 +84,7 @@ spec:
       containers:
         - name: certificate
           {{- include "holdfast.container" (merge (dict) $.Values.image (dict "tag" $.Chart.AppVersion)) | nindent 10 }}
-          args: [admission-certificate, {{ $kept }}, /etc/offered-tls, --namespace, {{ $namespace }}]
+          args: [admission-certificate, {{ $kept }}, /etc/offered-tls, {{ $job }}, --namespace, {{ $namespace }}]
           resources:
             requests: { cpu: 50m, memory: 128Mi }
             limits: { memory: 512Mi }

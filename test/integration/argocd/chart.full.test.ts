@@ -1,13 +1,14 @@
 /** Holdfast's chart as an application of Argo CD, which renders it without access to the cluster. kwok runs no container. */
-import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { aroundAll, beforeAll, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { ARGO_CD_PREREQUISITES } from '../../../devstack/gitops/argo-cd.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
-import { commandsFor, ROOT } from '../../support/commands.ts';
+import { ROOT } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
+import { runCertificateCommand } from '../admission/certificate-job.ts';
 import { IMAGE } from '../install/render-chart.ts';
 import { createApplication, type TestApplication } from './application.ts';
 import { useArgoCd } from './fixture.ts';
@@ -27,23 +28,12 @@ const ADMISSION = { admission: { enabled: true } };
 const KEPT = 'holdfast-admission-kept';
 const JOB = 'holdfast-admission-certificate';
 
-/** Does what the Job's pod would, with its arguments, its volume and its ServiceAccount. */
 async function runCertificateJob(stack: Devstack, app: TestApplication) {
-  const { spec } = await eventually(
+  const { metadata, spec } = await eventually(
     'the Job has a pod',
-    async () => (await app.get('pods', `--selector=job-name=${JOB}`)).items[0],
+    async () => (await app.get('pods', '--selector=app.kubernetes.io/component=admission-certificate')).items[0],
   );
-  const [{ args, volumeMounts }] = spec.containers;
-  const dir = mkdtempSync(join(stack.dir, 'offered-'));
-  const { data } = await app.get(`secret/${spec.volumes[0].secret.secretName}`);
-  for (const [key, value] of Object.entries<string>(data)) writeFileSync(join(dir, key), value, 'base64');
-  const kubeconfig = join(dir, 'kubeconfig');
-  writeFileSync(kubeconfig, readFileSync(stack.kubeconfig));
-  const token = (await app.kubectl('create', 'token', spec.serviceAccountName)).trim();
-  await app.kubectl('config', 'set-credentials', 'devstack', `--token=${token}`, `--kubeconfig=${kubeconfig}`);
-  const mounted = args.map((arg: string) => (arg === volumeMounts[0].mountPath ? dir : arg));
-  await commandsFor(stack.env).holdfast(...mounted, `--kubeconfig=${kubeconfig}`);
-  const [{ metadata }] = (await app.get('pods', `--selector=job-name=${JOB}`)).items;
+  const data = await runCertificateCommand(stack, app.name, spec);
   await app.kubectl('patch', `pod/${metadata.name}`, '--subresource=status', '-p', '{"status":{"phase":"Succeeded"}}');
   return data;
 }
