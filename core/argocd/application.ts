@@ -36,13 +36,18 @@ export interface Sources {
 }
 
 export interface Application extends KubernetesObject {
-  spec?: { syncPolicy?: { automated?: { enabled?: boolean; prune?: boolean } | null } };
+  spec?: { syncPolicy?: { automated?: { enabled?: boolean; prune?: boolean } | null; syncOptions?: string[] } };
   /** Present until the sync has ended. */
-  operation?: object;
+  operation?: { sync?: { syncOptions?: string[] }; retry?: { refresh?: boolean } };
   status?: {
     sync?: Revisions & { status?: string; comparedTo?: Sources };
     resources?: ComparedResource[];
     conditions?: { type: string }[];
-    operationState?: { phase?: string; syncResult?: Revisions & Sources & { resources?: TaskResult[] } };
+    operationState?: {
+      phase?: string;
+      /** Also set while a running sync waits for its next attempt. */
+      finishedAt?: string;
+      syncResult?: Revisions & Sources & { resources?: TaskResult[] };
+    };
   };
 }

@@ -5,11 +5,16 @@ import { chooseIntervention } from './superseded-sync.ts';
 const LOBBY = { group: 'tkex.tencent.com', kind: 'GameDeployment', namespace: 'shop', name: 'lobby' };
 const RULES = { kind: 'ConfigMap', namespace: 'shop', name: 'rules' };
 const WAITING: TaskResult = { ...LOBBY, status: 'Synced', hookPhase: 'Running' };
+const FAILED: TaskResult = { ...WAITING, hookPhase: 'Failed' };
 const APPLIED: TaskResult = { ...RULES, group: '', status: 'Synced', hookPhase: 'Succeeded' };
 const SOURCE = { path: 'shop' };
 
 interface Case {
   automated?: object | null;
+  policyOptions?: string[];
+  operationOptions?: string[];
+  refresh?: boolean;
+  finishedAt?: string;
   phase?: string;
   tasks?: TaskResult[];
   /** What differs from Git. */
@@ -22,18 +27,21 @@ interface Case {
 /** By default, the sync of `bad` waits for the lobby, which the commit `revert` changes. */
 function build(fields: Case): Application {
   const { automated = { prune: true }, phase = 'Running', tasks = [WAITING], changed = LOBBY } = fields;
-  const { revision = 'revert', source = SOURCE, conditions } = fields;
+  const { revision = 'revert', source = SOURCE, conditions, refresh, finishedAt } = fields;
   const resources = [
     { ...changed, status: 'OutOfSync' },
     ...(changed.name === 'lobby' ? [] : [{ ...LOBBY, status: 'Synced' }]),
   ];
   return {
     metadata: { name: 'shop' },
-    spec: { syncPolicy: { automated } },
-    operation: phase === 'Running' || phase === 'Terminating' ? {} : undefined,
+    spec: { syncPolicy: { automated, syncOptions: fields.policyOptions } },
+    operation:
+      phase === 'Running' || phase === 'Terminating'
+        ? { sync: { syncOptions: fields.operationOptions }, retry: { refresh } }
+        : undefined,
     status: {
       sync: { status: 'OutOfSync', revision, comparedTo: { source } },
-      operationState: { phase, syncResult: { revision: 'bad', source: SOURCE, resources: tasks } },
+      operationState: { phase, finishedAt, syncResult: { revision: 'bad', source: SOURCE, resources: tasks } },
       resources,
       conditions,
     },
@@ -41,14 +49,21 @@ function build(fields: Case): Application {
 }
 
 const PRUNED = { ...RULES, requiresPruning: true };
+const CHANGED_ONLY = ['ApplyOutOfSyncOnly=true'];
 const SYNC_ERROR = [{ type: 'SyncError' }];
 
 test.each<[string, Case]>([
   ['a revert', {}],
-  ['a revert during the backoff after a failure', { tasks: [{ ...WAITING, hookPhase: 'Failed' }] }],
+  ['a revert during the backoff after a failure', { tasks: [FAILED] }],
+  [
+    'a revert during the backoff of retry.refresh',
+    { tasks: [FAILED], refresh: true, finishedAt: '2030-01-01T00:00:00Z' },
+  ],
+  ['a revert while an attempt of retry.refresh waits', { tasks: [FAILED, { ...WAITING, name: 'api' }], refresh: true }],
   ['other Helm values at the same commit', { revision: 'bad', source: { ...SOURCE, helm: {} } }],
   ['a new resource in the wave that waits', { changed: RULES }],
   ['the removal of what the sync has applied', { changed: PRUNED, tasks: [WAITING, APPLIED] }],
+  ['a revert with ApplyOutOfSyncOnly', { policyOptions: CHANGED_ONLY, tasks: [WAITING, APPLIED] }],
   ['a revert after a hook has ended', { tasks: [WAITING, { ...APPLIED, hookType: 'PreSync' }] }],
 ])('%s terminates the sync', (_, fields) => {
   expect(chooseIntervention(build(fields))).toBe('terminate');
@@ -63,6 +78,11 @@ test.each<[string, Case]>([
   ['for a removal that Argo CD would not prune', { changed: PRUNED, tasks: [WAITING, APPLIED], automated: {} }],
   ['while a hook runs', { tasks: [WAITING, { ...RULES, hookType: 'Sync', hookPhase: 'Running' }] }],
   ['that waits for another kind', { tasks: [{ ...WAITING, group: 'apps', kind: 'StatefulSet' }] }],
+  ['if its policy would omit the workload from the next', { changed: RULES, policyOptions: CHANGED_ONLY }],
+  ['if only the operation has that option', { changed: RULES, operationOptions: CHANGED_ONLY }],
+  ['if the next would omit one of two', { tasks: [WAITING, { ...WAITING, name: 'api' }], policyOptions: CHANGED_ONLY }],
+  ['while a retry applies the newer commit', { tasks: [FAILED], refresh: true }],
+  ['while it does so after a failed apply', { tasks: [WAITING, { ...RULES, status: 'SyncFailed' }], refresh: true }],
   ['that is terminating', { phase: 'Terminating' }],
   ['that has failed, while Argo CD starts the next', { phase: 'Failed' }],
   ['that has failed at the latest commit', { phase: 'Failed', conditions: SYNC_ERROR, revision: 'bad' }],

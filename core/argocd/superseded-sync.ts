@@ -30,6 +30,7 @@ function isSuperseded(application: Application): boolean {
   // Terminating would delete the hook, which may be halfway through a database migration.
   if (tasks.some(({ hookType, hookPhase }) => hookType && hookPhase === 'Running')) return false;
   if (describeInput(result) === describeInput({ ...sync, ...sync.comparedTo })) return false;
+  if (nextSyncSkipsWait(application, tasks) || isRetryingWithLatest(application, tasks)) return false;
   return changesReachedWave(application, tasks, automated.prune === true);
 }
 
@@ -46,6 +47,23 @@ const holdsSync = ({ group, kind, hookType, hookPhase }: TaskResult): boolean =>
 
 const keyOf = ({ group = '', kind, namespace = '', name }: ResourceId): string =>
   [group, kind, namespace, name].join('/');
+
+/**
+ * An attempt shows the result of the failed one until its first step has ended. With `retry.refresh`, that step applies
+ * the newer commit, so no other sync would follow a termination and run the hooks.
+ */
+function isRetryingWithLatest({ operation, status }: Application, tasks: TaskResult[]): boolean {
+  if (!operation?.retry?.refresh || status?.operationState?.finishedAt) return false;
+  return tasks.some((task) => task.status === 'SyncFailed') || !tasks.some((task) => task.hookPhase === 'Running');
+}
+
+/** With this option, a sync omits an unchanged workload, so later waves and hooks would not wait for its canary. */
+function nextSyncSkipsWait({ spec, operation, status }: Application, tasks: TaskResult[]): boolean {
+  const options = [...(spec?.syncPolicy?.syncOptions ?? []), ...(operation?.sync?.syncOptions ?? [])];
+  if (!options.includes('ApplyOutOfSyncOnly=true')) return false;
+  const changed = new Set(status?.resources?.filter((each) => each.status === 'OutOfSync').map(keyOf));
+  return tasks.some((task) => holdsSync(task) && !changed.has(keyOf(task)));
+}
 
 /**
  * Later waves and pending prunes are out of sync at any commit, so they are no sign of a change. What counts here also

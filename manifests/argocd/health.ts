@@ -49,12 +49,6 @@ const byReadyCondition = (codeIfNotReady: string, first = ''): string => lua`
   return health(${codeIfNotReady}, ready)
 `;
 
-/**
- * The Release reports on the version. A member that waited too would keep a Release in a later wave from being applied,
- * and a sync from failing when that Release is aborted.
- */
-const AS_WAITING_MEMBER = '((conditions.Available or {}).status == "True" and "Healthy" or "Progressing")';
-
 /** No controller observes a new spec during an outage, so this comes first. */
 const UNLESS_OUTAGE = lua`
   if conditions.${OUTAGE_CONDITION} then
@@ -62,10 +56,11 @@ const UNLESS_OUTAGE = lua`
   end
 `;
 
-export const GAME_WORKLOAD_HEALTH: string = byReadyCondition(
-  `ready.reason == "PausedByRelease" and ${AS_WAITING_MEMBER} or "Progressing"`,
-  UNLESS_OUTAGE,
-);
+/**
+ * A member that waits for its Release is Progressing. The Release can be in another application, where it holds back
+ * neither the member's PostSync hooks nor the pruning of what its pods still use.
+ */
+export const GAME_WORKLOAD_HEALTH: string = byReadyCondition('"Progressing"', UNLESS_OUTAGE);
 
 export const RELEASE_HEALTH: string = byReadyCondition('"Progressing"');
 
@@ -96,8 +91,7 @@ export const DEPLOYMENT_HEALTH: string = lua`
   ${UNLESS_ATTENTION}
   local pause = conditions.Paused
   if pause and pause.status == "True" then
-    local exceptions = { PausedByRelease = ${AS_WAITING_MEMBER}, ${SCALED_TO_ZERO.reason} = "Healthy" }
-    return health(exceptions[pause.reason] or "Progressing", pause)
+    return health(pause.reason == "${SCALED_TO_ZERO.reason}" and "Healthy" or "Progressing", pause)
   end
   local progress = conditions.Progressing
   if progress and progress.reason == "ProgressDeadlineExceeded" and not isPausedForm then

@@ -1,6 +1,7 @@
 /** An Argo CD Application with a Git repository and a namespace of its own. */
 import { expect } from 'vitest';
 import { stringify } from 'yaml';
+import { REFRESH_ANNOTATION } from '../../../core/argocd/application.ts';
 import { ARGO_CD_NAMESPACE } from '../../../devstack/gitops/argo-cd-objects.ts';
 import type { GitServer } from '../../../devstack/gitops/git-server.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
@@ -47,7 +48,7 @@ export async function createApplication(argo: ArgoCdFixture, name: string, optio
 
   /** Asks for a refresh, as the webhook of a Git host does. */
   async function announce(revision: string): Promise<string> {
-    if (isCreated) await patch({ metadata: { annotations: { 'argocd.argoproj.io/refresh': 'normal' } } });
+    if (isCreated) await patch({ metadata: { annotations: { [REFRESH_ANNOTATION]: 'normal' } } });
     else await stack.api('POST', APPLICATIONS, buildApplication(name, repository.url, options));
     isCreated = true;
     return revision;
@@ -62,6 +63,12 @@ export async function createApplication(argo: ArgoCdFixture, name: string, optio
     read: () => read(path),
     patch,
     hasStatus,
+    /** Returns once Argo CD has compared the application again. */
+    async refresh() {
+      await patch({ metadata: { annotations: { [REFRESH_ANNOTATION]: 'normal' } } });
+      const isDone = async () => !(await read(path)).metadata.annotations?.[REFRESH_ANNOTATION];
+      await eventually('Argo CD has refreshed the application', isDone);
+    },
     kubectl: (...args: string[]) => commands.kubectl(...args, `--namespace=${name}`),
     get: (...args: string[]) => commands.get(...args, `--namespace=${name}`),
     holdfast: (...args: string[]) => commands.holdfast(...args, `--namespace=${name}`),

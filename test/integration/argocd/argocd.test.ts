@@ -69,15 +69,18 @@ describe('health', () => {
     [
       'a member that waits for its Release',
       build('GameDeployment', having('Ready:PausedByRelease', 'Available:Yes')),
-      'Healthy',
+      'Progressing',
     ],
-    ['one without its pods', build('GameDeployment', having('Ready:PausedByRelease')), 'Progressing'],
     [
       'a workload in outage mode',
       build('GameDeployment', { ...STALE, ...having('OutageMode:TemporalUnavailable') }),
       'Suspended',
     ],
-    ['a Deployment that waits for its Release', canary(having('Paused:PausedByRelease', 'Available:Yes')), 'Healthy'],
+    [
+      'a Deployment that waits for its Release',
+      canary(having('Paused:PausedByRelease', 'Available:Yes')),
+      'Progressing',
+    ],
     ['a Release that moves', releaseAt('UpdatingMembers'), 'Progressing'],
     ['one that is blocked', releaseAt('VersionMismatch'), 'Progressing'],
     ['one that stays blocked', releaseAt('ClusterUnreachable', { isStalled: true }), 'Degraded'],

@@ -16,13 +16,6 @@ export function testDrift(argo: ArgoCdFixture) {
   testIgnoredFields(argo);
 }
 
-/** Returns once Argo CD has compared the application again. */
-async function refresh(app: TestApplication) {
-  await app.patch({ metadata: { annotations: { 'argocd.argoproj.io/refresh': 'normal' } } });
-  const isDone = async () => !(await app.read()).metadata.annotations?.['argocd.argoproj.io/refresh'];
-  await eventually('Argo CD has refreshed the application', isDone);
-}
-
 function testSelfHeal(argo: ArgoCdFixture) {
   test('self-heal leaves an abort alone, and undoes a rollback', async () => {
     const app = await createApplication(argo, 'self-heal');
@@ -31,7 +24,7 @@ function testSelfHeal(argo: ArgoCdFixture) {
     await app.hasImages(CANARY);
     await app.holdfast('abort', 'gamedeployment/lobby');
     await app.hasImages(STABLE);
-    await refresh(app);
+    await app.refresh();
     await app.hasStatus({ sync: { status: 'Synced' }, health: { status: 'Degraded' } });
 
     await app.holdfast('rollback', 'gamedeployment/lobby');

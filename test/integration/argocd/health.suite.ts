@@ -2,7 +2,9 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { Condition } from '../../../crds/kubernetes.ts';
 import { run } from '../../../devstack/run.ts';
+import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { backupAt, nightly, offsite } from '../../support/fixtures/backup-schedules.ts';
 import { PAUSED_FORM } from '../../support/fixtures/deployments.ts';
@@ -111,38 +113,80 @@ function testDeployments(argo: ArgoCdFixture) {
   });
 }
 
-function testReleases(argo: ArgoCdFixture) {
-  test.for([
-    { name: 'one-wave', waves: [0, 0, 0] },
-    { name: 'several-waves', waves: [0, 1, 2] },
-  ])(
-    'later waves and PostSync hooks wait for a whole Release: $name',
-    async ({ name, waves: [first = 0, second = 0, last = 0] }) => {
-      const app = await createApplication(argo, name);
-      const manifests = (version: string, stage?: object) => {
-        const { release, test, live } = aReleaseWithMembers(version, stage);
-        return [inWave(first, test), inWave(second, live), inWave(last, release), aPostSyncHook(version)];
-      };
-      await app.isHealthyAt(await app.commit(manifests('1')));
-      const revision = await app.commit(manifests('2', { pause: {} }));
-      await app.hasHealth('Release/shards', 'Suspended');
-      await app.hasHealth('GameDeployment/live', 'Healthy');
-      await app.hasImages({ test: 'game:2', live: 'game:1' });
-      expect((await app.get('configmap/announced')).data.version).toBe('1');
-      await app.holdfast('resume', 'release/shards');
-      await app.isHealthyAt(revision);
-      await app.hasImages({ test: 'game:2', live: 'game:2' });
-      expect((await app.get('configmap/announced')).data.version).toBe('2');
+const inNamespace = (namespace: string, object: { metadata: object }) => ({
+  ...object,
+  metadata: { ...object.metadata, namespace },
+});
 
-      const rollback = app.holdfast('rollback', 'release/shards', '--version=2');
-      await expect(rollback).rejects.toThrow('Nothing was written');
-      await app.commit(manifests('3', { pause: {} }));
-      await app.hasImages({ test: 'game:3', live: 'game:2' });
-      await app.hasHealth('Release/shards', 'Suspended');
-      await app.isHealthyAt(await app.revert());
-      await app.hasImages({ test: 'game:2', live: 'game:2' });
-    },
-  );
+/** Compares the message too, because a status that is older than the spec is also Progressing. */
+async function isHeldByRelease(app: TestApplication, name: string) {
+  await eventually(`Argo CD shows that ${name} waits for its Release`, async () => {
+    const { conditions = [] } = (await app.get(`gamedeployment/${name}`)).status ?? {};
+    const ready = (conditions as Condition[]).find(({ type }) => type === 'Ready');
+    const { health } = (await app.tree()).find((node) => node.kind === 'GameDeployment' && node.name === name) ?? {};
+    return ready?.reason === 'PausedByRelease' && health?.status === 'Progressing' && health.message === ready.message;
+  });
+}
+
+function testReleases(argo: ArgoCdFixture) {
+  const announced = async (app: TestApplication) => (await app.get('configmap/announced')).data.version;
+  const inWaves = ([first = 0, second = 0, last = 0]: number[], version: string, stage?: object) => {
+    const { release, test, live } = aReleaseWithMembers(version, stage);
+    return [inWave(first, test), inWave(second, live), inWave(last, release), aPostSyncHook(version)];
+  };
+
+  test('PostSync hooks wait for a whole Release in one wave', async () => {
+    const app = await createApplication(argo, 'one-wave');
+    await app.isHealthyAt(await app.commit(inWaves([], '1')));
+    const revision = await app.commit(inWaves([], '2', { pause: {} }));
+    await app.hasHealth('Release/shards', 'Suspended');
+    await app.hasHealth('GameDeployment/live', 'Progressing');
+    await app.hasImages({ test: 'game:2', live: 'game:1' });
+    expect(await announced(app)).toBe('1');
+    await app.holdfast('resume', 'release/shards');
+    await app.isHealthyAt(revision);
+    await app.hasImages({ test: 'game:2', live: 'game:2' });
+    expect(await announced(app)).toBe('2');
+
+    const rollback = app.holdfast('rollback', 'release/shards', '--version=2');
+    await expect(rollback).rejects.toThrow('Nothing was written');
+    await app.commit(inWaves([], '3', { pause: {} }));
+    await app.hasImages({ test: 'game:3', live: 'game:2' });
+    await app.hasHealth('Release/shards', 'Suspended');
+    await app.isHealthyAt(await app.revert());
+    await app.hasImages({ test: 'game:2', live: 'game:2' });
+  });
+
+  test.for([0, 2])('a Release in several waves waits, until a commit puts it in wave %i', async (wave) => {
+    const app = await createApplication(argo, `several-waves-${wave}`);
+    await app.isHealthyAt(await app.commit(inWaves([], '1')));
+    const stuck = await app.commit(inWaves([0, 1, 2], '2'));
+    await isHeldByRelease(app, 'test');
+    await app.hasSync(stuck, 'Running');
+    expect((await app.get('release/shards')).spec.version).toBe('1');
+    await app.isHealthyAt(await app.commit(inWaves([wave, wave, wave], '2')));
+    await app.hasImages({ test: 'game:2', live: 'game:2' });
+    expect(await announced(app)).toBe('2');
+  });
+
+  test('the PostSync hooks of members wait for a Release that is not in their application', async () => {
+    const app = await createApplication(argo, 'release-elsewhere');
+    const commit = (version: string) => {
+      const { test, live } = aReleaseWithMembers(version);
+      return app.commit([test, live, aPostSyncHook(version)]);
+    };
+    const applyRelease = (version: string) =>
+      commandsFor(argo.stack.env, app.name).apply(inNamespace(app.name, aReleaseWithMembers(version).release));
+    await applyRelease('1');
+    await app.isHealthyAt(await commit('1'));
+    const revision = await commit('2');
+    for (const member of ['test', 'live']) await isHeldByRelease(app, member);
+    await app.hasSync(revision, 'Running');
+    expect(await announced(app)).toBe('1');
+    await applyRelease('2');
+    await app.isHealthyAt(revision);
+    expect(await announced(app)).toBe('2');
+  });
 
   test('a Release in an earlier wave than its members waits for them', async () => {
     const app = await createApplication(argo, 'release-first');

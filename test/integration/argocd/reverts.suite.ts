@@ -3,8 +3,17 @@ import { expect, test } from 'vitest';
 import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { type ApplicationOptions, type ArgoCdFixture, createApplication, type TestApplication } from './application.ts';
-import { WATCHER } from './fixture.ts';
-import { aConfigMap, aLobby, annotated, aPostSyncHook, aReleaseWithMembers, inWave } from './manifests.ts';
+import { readGuideObjects, WATCHER } from './fixture.ts';
+import {
+  aConfigMap,
+  aLobby,
+  annotated,
+  aPostSyncHook,
+  aReleaseWithMembers,
+  aWeb,
+  inWave,
+  PAUSED_CANARY,
+} from './manifests.ts';
 
 const STABLE = { lobby: 'game:1 game:1' };
 const CANARY = { lobby: 'game:1 game:2' };
@@ -24,6 +33,8 @@ export function testReverts(argo: ArgoCdFixture) {
   }
 
   testWaits(argo, startCanary);
+  testWaves(argo);
+  testRetries(startCanary);
   testApplicationForms(startCanary);
   testSyncsThatStay(argo, startCanary);
 }
@@ -64,9 +75,9 @@ function testWaits(argo: ArgoCdFixture, startCanary: StartCanary) {
     await revertsTo(app, STABLE);
   });
 
-  test('an aborted canary, while Argo CD waits to retry the bad commit', async () => {
-    const syncPolicy = { retry: { limit: 5, backoff: { duration: '1h', maxDuration: '1h' } } };
-    const { app, bad } = await startCanary('aborted', withHook, { syncPolicy });
+  test.for([false, true])('an aborted canary, while Argo CD waits to retry, with refresh: %s', async (refresh) => {
+    const syncPolicy = { retry: { limit: 5, refresh, backoff: { duration: '1h', maxDuration: '1h' } } };
+    const { app, bad } = await startCanary(`aborted-${refresh}`, withHook, { syncPolicy });
     await app.holdfast('abort', 'gamedeployment/lobby');
     await app.hasSync(bad, 'Running', { retryCount: 1 });
     await revertsTo(app, STABLE);
@@ -102,6 +113,50 @@ function testWaits(argo: ArgoCdFixture, startCanary: StartCanary) {
     await app.hasHealth('Release/shards', 'Degraded');
     await app.hasSync(bad, 'Running');
     await revertsTo(app, { test: 'game:1', live: 'game:1' });
+  });
+}
+
+function testWaves(argo: ArgoCdFixture) {
+  test('a canary behind an earlier wave that has completed, and has a rollbackWindow', async () => {
+    const app = await createApplication(argo, 'two-canaries');
+    const manifests = (version: string) => [
+      aWeb(version, { steps: PAUSED_CANARY, rollbackWindow: { revisions: 1 } }),
+      inWave(1, aLobby(version, TIMED)),
+      aPostSyncHook(version),
+    ];
+    await app.isHealthyAt(await app.commit(manifests('1')));
+    await app.commit(manifests('2'));
+    await app.hasHealth('Deployment/web', 'Suspended');
+    await app.holdfast('resume', 'deployment/web');
+    await app.hasImages({ web: 'web:2 web:2', ...CANARY });
+    await revertsTo(app, { web: 'web:1 web:1', ...STABLE });
+  });
+}
+
+function testRetries(startCanary: StartCanary) {
+  /** The guide's policy, with a shorter backoff. Returns after more retries than Argo CD makes by default. */
+  async function keepFailing(name: string) {
+    const [{ spec }] = readGuideObjects('Application');
+    const retry = { ...spec.syncPolicy.retry, backoff: { maxDuration: '2s' } };
+    const { app, bad } = await startCanary(name, withHook, { syncPolicy: { ...spec.syncPolicy, retry } });
+    await app.holdfast('abort', 'gamedeployment/lobby');
+    await eventually('the sixth retry', async () => (await app.read()).status.operationState.retryCount > 5);
+    expect(await announced(app)).toBe('1');
+    return { app, bad };
+  }
+
+  test("the guide's retries run the PostSync hook of a rollout that recovers late", async () => {
+    const { app, bad } = await keepFailing('late-recovery');
+    await app.holdfast('retry', 'gamedeployment/lobby');
+    await app.hasHealth('GameDeployment/lobby', 'Suspended');
+    await app.holdfast('resume', 'gamedeployment/lobby');
+    await app.isHealthyAt(bad);
+    expect(await announced(app)).toBe('2');
+  });
+
+  test("the guide's retries give way to a revert", async () => {
+    const { app } = await keepFailing('late-revert');
+    await revertsTo(app, STABLE);
   });
 }
 
@@ -151,6 +206,21 @@ function testSyncsThatStay(argo: ArgoCdFixture, startCanary: StartCanary) {
     await app.holdfast('resume', 'gamedeployment/lobby');
     await app.hasSync(bad, 'Succeeded');
     expect(await announced(app)).toBe('2');
+  });
+
+  test('with ApplyOutOfSyncOnly, only a commit that changes the paused workload ends its sync', async () => {
+    const manifests = (version: string, rules = version) => [...withHook(version), aConfigMap('rules', { rules })];
+    const syncPolicy = { syncOptions: ['ApplyOutOfSyncOnly=true'] };
+    const { app, bad } = await startCanary('changed-only', manifests, { syncPolicy });
+    await app.hasHealth('GameDeployment/lobby', 'Suspended');
+    const revision = await app.commit(manifests('2', 'edited'));
+    await app.hasStatus({ sync: { status: 'OutOfSync', revision } });
+    // The watcher would have acted after one refresh.
+    for (let count = 0; count < 2; count++) await app.refresh();
+    expect((await app.read()).status.operationState).toMatchObject({ phase: 'Running', syncResult: { revision: bad } });
+    await app.isHealthyAt(await app.commit(manifests('1')));
+    await app.hasImages(STABLE);
+    expect(await announced(app)).toBe('1');
   });
 
   test('a running hook ends first', async () => {

@@ -93,7 +93,7 @@ test.each(MEMBERS)('%s says that it waits for its Release', async (member) => {
   expect(page).toMatch(suggestions);
   expect(await holdfast(`restart ${member} --dry-run`)).toContain('waits until release/shards admits it');
   expect(await holdfast(`rollback ${member} --dry-run`)).toMatch(/^0: (?!.*release\/)/);
-  expect(await healthOf(member)).toBe('Suspended InProgress');
+  expect(await healthOf(member)).toBe('Progressing InProgress');
 });
 
 test("status stops at a stage's pause, and its suggestion needs no Temporal", async () => {
@@ -106,7 +106,7 @@ test("status stops at a stage's pause, and its suggestion needs no Temporal", as
     /gate: Updated .* holdfast skip gamedeployment\/lobby -n default .*--revision /,
   );
   expect(await healthOf('release/shards')).toBe('Suspended InProgress');
-  expect(await healthOf('gd/lobby')).toBe('Suspended InProgress');
+  expect(await healthOf('gd/lobby')).toBe('Progressing InProgress');
   expect(await holdfast('resume release/shards --step 1')).toMatch(/^1: /);
   expect(await operator.holdfast('get release/shards')).toMatchObject({ code: 0 });
   expect(await operator.holdfast('resume release/shards --step 0 --reason fine')).toMatchObject({
