@@ -33,7 +33,7 @@ test('trouble comes first, with the images of the pods, and what is forbidden is
   const fleet = await readFleet(clientOf({ GameDeployment: WORKLOADS, Release: 'forbidden' }), FLEET_KINDS, {});
   const { text } = renderFleet(fleet, { nowMs: NOW_MS + 60_000, width: Number.POSITIVE_INFINITY });
   expect(text.split('\n').map((line) => line.replaceAll(/ {2,}/g, '|'))).toEqual([
-    'NAMESPACE|NAME|STATE|SINCE|PROGRESS|RUNS|MESSAGE',
+    'NAMESPACE|NAME|STATE|SINCE|PROGRESS|DETAIL|MESSAGE',
     expect.stringMatching(/^games\|gamedeployment\/z\|Aborted\|60s\|5\/5 ready\|game:old\|The rollout to/),
     'games|gamedeployment/a|Healthy|5/5 ready|game:1',
     '',

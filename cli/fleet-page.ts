@@ -11,7 +11,7 @@ const COLUMNS: Columns<Row> = {
   STATE: ({ status }) => status.label,
   SINCE: ({ status }, nowMs) => formatTimeSince(status.since, nowMs),
   PROGRESS: ({ progress, position }) => [position, progress && formatProgress(progress)].filter(Boolean).join(', '),
-  RUNS: ({ detail }) => detail,
+  DETAIL: ({ detail }) => detail,
   MESSAGE: ({ status }) => (status.tone === 'healthy' || status.tone === 'idle' ? '' : status.message),
 };
 
@@ -26,7 +26,7 @@ export function renderFleet(
   const table = formatTable(
     columns.map(([heading]) => heading),
     rows.map((row) => columns.map(([, cell]) => cell(row, nowMs))),
-    { width, overflow: ['MESSAGE', 'RUNS', 'PROGRESS'] },
+    { width, overflow: ['MESSAGE', 'DETAIL', 'PROGRESS'] },
   );
   const scope = namespace === undefined ? 'all namespaces' : `namespace ${namespace}`;
   const count = rows.filter(({ status }) => needsPerson(status)).length;

@@ -56,11 +56,16 @@ export function readVerdict(
   };
 }
 
-/** For the page of one object, which explains a pause or `Stalled` by itself. Empty for any other verdict than trouble. */
-export function describeTrouble(conditions: readonly Condition[] | undefined): string {
+/** The verdict, if it is a failure that has not stalled the object. No other condition then reports it. */
+export function findTrouble(conditions: readonly Condition[] | undefined): Attention | undefined {
   const attention = readAttention(conditions);
-  if (attention === undefined || !isFailure(attention) || findCondition(conditions, 'Stalled', 'True')) return '';
-  return printable(`Needs a person: ${toSummary(attention.message)} (${attention.reason})`);
+  return attention && isFailure(attention) && !findCondition(conditions, 'Stalled', 'True') ? attention : undefined;
+}
+
+/** A line for the page of one object. Empty without trouble. */
+export function describeTrouble(conditions: readonly Condition[] | undefined): string {
+  const trouble = findTrouble(conditions);
+  return trouble ? printable(`Needs a person: ${toSummary(trouble.message)} (${trouble.reason})`) : '';
 }
 
 export const needsPerson = ({ tone }: Badge): boolean => tone === 'failed' || tone === 'waiting';

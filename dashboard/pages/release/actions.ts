@@ -3,6 +3,7 @@ import { isAbortFaster, judgeRelease, type ReleaseOutcome, readReleaseWait } fro
 import type { Release } from '../../../crds/release/release.ts';
 import type { StatusWait } from '../../../crds/waiting.ts';
 import type { Action } from '../../protocol/pages.ts';
+import { warnDespiteTrouble } from '../despite-trouble.ts';
 
 /** `holdfast get` lists no commands for these: a hook needs nobody, and the other messages have their own hints. */
 const SKIP_PURPOSES: Partial<Record<string, string>> = {
@@ -39,7 +40,7 @@ export function listReleaseActions(release: Release): Action[] {
   else if (outcome.reason !== 'PausedByUser') actions.push({ verb: 'resume', label: 'Unfreeze' });
   actions.push(...listEndings(release).filter(({ verb }) => verbs.includes(verb)));
   const isHalted = status.phase === 'Halted';
-  return actions.map((action) => ({
+  return warnDespiteTrouble(actions, status.conditions).map((action) => ({
     ...action,
     revision: spec.version,
     // A freeze is wanted all the more if the next stage has just begun.

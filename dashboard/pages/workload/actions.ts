@@ -4,6 +4,7 @@ import { findOutcomeWait, type OpenRollout, type Rollout } from '../../../client
 import { POD_HOOK_FAILURES } from '../../../core/outcome/commands.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import type { Action } from '../../protocol/pages.ts';
+import { warnDespiteTrouble } from '../despite-trouble.ts';
 
 const PAUSE: Action = {
   verb: 'pause',
@@ -16,7 +17,8 @@ export function listActions(rollout: Rollout): Action[] {
   const { open, outcome } = rollout;
   const actions = open === undefined ? listRepairs(rollout) : listRolloutActions(rollout, open);
   // The status may then be about the previous template. An autoscaler causes this too, and must not hide `abort`.
-  return outcome.reason === NOT_OBSERVED.reason ? actions.filter(({ verb }) => verb === 'abort') : actions;
+  if (outcome.reason === NOT_OBSERVED.reason) return actions.filter(({ verb }) => verb === 'abort');
+  return warnDespiteTrouble(actions, rollout.workload.status?.conditions);
 }
 
 function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {

@@ -50,6 +50,22 @@ test.each([
   for (const { revision } of actions) expect(revision).toBe(rollout.open && 'lobby-new');
 });
 
+test('resuming a canary whose pods fail is not the obvious button, and asks first', () => {
+  const input = makeInput(
+    { ...ROLLOUT_DUE, spec: { updateStrategy: { canary } } },
+    { view: paused('PausedByCanaryPauseStep') },
+  );
+  input.plan.trouble = { reason: 'PodsFailing', message: 'A crash loop' };
+  const [resume] = listActions(
+    fromGameWorkload({ ...input.planInput.workload, status: computeStatus(input) } as GameWorkload),
+  );
+  expect(resume).toMatchObject({
+    verb: 'resume',
+    emphasis: undefined,
+    consequence: expect.stringContaining('in trouble'),
+  });
+});
+
 test('a timed pause has its start and its end', () => {
   const { since = '', until = '' } = toWorkloadRow(rolloutOf(timed)).status;
   expect([Date.parse(since) - NOW_MS, Date.parse(until) - NOW_MS]).toEqual([-60_000, 540_000]);
