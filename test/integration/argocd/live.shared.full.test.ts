@@ -16,7 +16,8 @@ describe('Argo CD', () => {
   const cluster = useSharedOperator('deployments,replicasets,hookruns');
 
   beforeAll(async () => {
-    const [, rbac = ''] = /```yaml\n(.*?)```/s.exec(readFileSync(join(ROOT, 'docs/guides/argo-cd.md'), 'utf8')) ?? [];
+    const guide = readFileSync(join(ROOT, 'docs/guides/argo-cd.md'), 'utf8');
+    const [, rbac = ''] = /```yaml\n(apiVersion: rbac.*?)```/s.exec(guide) ?? [];
     for (const document of parseAllDocuments(rbac)) await cluster.apply(document.toJS());
   });
 
