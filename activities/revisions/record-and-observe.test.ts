@@ -44,6 +44,7 @@ describe('when the API server rejects the revision', () => {
       'Available=True Enough',
       'Ready=False RevisionRefused',
       'Stalled=True RevisionRefused',
+      'NeedsAttention=True RevisionRefused',
     ]);
     expect(currentStatus()).toMatchObject({ replicas: 2 });
     expect(currentStatus()?.conditions?.at(-1)?.message).toMatch(
@@ -100,7 +101,7 @@ describe('the status while the revision is rejected', () => {
     const { conditions, waiting, commands, ...rest } = (await recordRejected()) ?? {};
     expect([waiting?.[0]?.reason, commands?.step]).toEqual([conditions?.at(-1)?.reason, 1]);
     expect(rest).toEqual({ ...status, observedGeneration: 2, replicas: 2, currentStepIndex: 1 });
-    expect(conditions?.map(({ observedGeneration }) => observedGeneration)).toEqual([1, 2, 2]);
+    expect(conditions?.map(({ observedGeneration }) => observedGeneration)).toEqual([1, 2, 2, 2]);
   });
 
   it('does not cause the new template to be recorded under the old updateRevision name', async () => {

@@ -93,13 +93,15 @@ describeWith([CHROMIUM], 'six objects that are stuck for six reasons', () => {
   });
 
   test('`holdfast get` names the same six causes', async () => {
-    const { items }: { items: { name: string; reason?: string }[] } = JSON.parse(
+    const { items }: { items: { namespace: string; name: string; reason?: string }[] } = JSON.parse(
       await cluster.holdfast('get', '-o', 'json'),
     );
-    expect(items.map(({ name, reason }) => [name, reason])).toEqual(
+    // A bare `get` also lists the namespaces of the other tests.
+    const own = items.filter((item) => item.namespace === namespace);
+    expect(own.map(({ name, reason }) => [name, reason])).toEqual(
       [...STUCK, ...HEALTHY].map((name) => [name, CAUSES[name]?.reason]),
     );
-    const lines = (await cluster.holdfast('get')).split('\n').slice(1);
+    const lines = (await cluster.holdfast('get')).split('\n').filter((line) => line.startsWith(`${namespace} `));
     for (const [index, [name, { message }]] of Object.entries(CAUSES).entries())
       expect(lines[index]).toMatch(new RegExp(`/${name} .*${message.source}`));
   });

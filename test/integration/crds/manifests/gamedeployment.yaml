@@ -106,6 +106,7 @@ status:
   unavailableReplicas: 3
   moving: true
   createdInFull: true
+  images: ["game:1", "game:2"]
   updateStrategy: { type: InplaceUpdate, partition: 16, maxUnavailable: 5, maxSurge: 1 }
   currentRevision: lobby-5d9755c8cc
   updateRevision: lobby-65bb57b6b5

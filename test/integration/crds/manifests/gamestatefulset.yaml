@@ -103,6 +103,7 @@ status:
   unavailableReplicas: 0
   moving: false
   createdInFull: true
+  images: ["game:1", "game:2"]
   updateStrategy: { type: RollingUpdate, partition: 1, maxUnavailable: 1, maxSurge: 5 }
   currentRevision: world-5d9755c8cc
   updateRevision: world-65bb57b6b5
