@@ -15,19 +15,25 @@ import type { Blocker } from './types.ts';
 export function findTrouble(snapshot: PlanSnapshot, blockers: readonly Blocker[], isReached: boolean): PodTrouble {
   const refusal = blockers.find(({ reason }) => reason === 'PodCreateFailed' || reason === 'MoveRefused');
   if (refusal !== undefined) return { trouble: { reason: refusal.reason, message: refusal.message } };
-  const found = [...blockers.flatMap((blocker) => checkDeletion(snapshot, blocker)), checkPods(snapshot, isReached)];
+  const found = [...checkDeletions(snapshot, blockers), checkPods(snapshot, isReached)];
   const times = found.flatMap(({ recheckAtMs }) => recheckAtMs ?? []);
   return found.find(({ trouble }) => trouble) ?? (times.length > 0 ? { recheckAtMs: Math.min(...times) } : {});
 }
 
+const waitsForPod = ({ reason }: Blocker): boolean => reason === 'PodTerminating' || reason === 'WaitsForIndex';
+
 /** A new pod that waits for a deletion does not exist, so no check of pods finds it. */
-function checkDeletion({ views, input }: PlanSnapshot, { reason, message, pod, deletedAtMs }: Blocker): PodTrouble[] {
-  const isForPod = reason === 'PodTerminating' || reason === 'WaitsForIndex';
+function checkDeletions({ views, input }: PlanSnapshot, blockers: readonly Blocker[]): PodTrouble[] {
+  const terminating = blockers.some(waitsForPod) ? views.filter(({ isTerminating }) => isTerminating) : [];
   // The deletion timestamp of a pod is the end of its grace period.
-  const timestamp = isForPod ? views.find(({ name }) => name === pod)?.pod.metadata.deletionTimestamp : undefined;
-  const dueAtMs = (deletedAtMs ?? parseTimestampMs(timestamp)) + STUCK_AFTER_MS;
-  if (Number.isNaN(dueAtMs)) return [];
-  return [dueAtMs <= input.nowMs ? { trouble: { reason, message } } : { recheckAtMs: dueAtMs }];
+  const deadlines = new Map(terminating.map(({ name, pod }) => [name, pod.metadata.deletionTimestamp]));
+  return blockers.flatMap((blocker): PodTrouble[] => {
+    const { reason, message, pod = '', deletedAtMs } = blocker;
+    const deadline = waitsForPod(blocker) ? deadlines.get(pod) : undefined;
+    const dueAtMs = (deletedAtMs ?? parseTimestampMs(deadline)) + STUCK_AFTER_MS;
+    if (Number.isNaN(dueAtMs)) return [];
+    return [dueAtMs <= input.nowMs ? { trouble: { reason, message } } : { recheckAtMs: dueAtMs }];
+  });
 }
 
 /** A draining pod may refuse traffic on purpose, and during an in-place update Holdfast itself keeps a pod unready. */
