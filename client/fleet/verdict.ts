@@ -57,14 +57,14 @@ export function readVerdict(
 }
 
 /** The verdict, if it is a failure that has not stalled the object. No other condition then reports it. */
-export function findTrouble(conditions: readonly Condition[] | undefined): Attention | undefined {
+export function readTrouble(conditions: readonly Condition[] | undefined): Attention | undefined {
   const attention = readAttention(conditions);
   return attention && isFailure(attention) && !findCondition(conditions, 'Stalled', 'True') ? attention : undefined;
 }
 
 /** A line for the page of one object. Empty without trouble. */
 export function describeTrouble(conditions: readonly Condition[] | undefined): string {
-  const trouble = findTrouble(conditions);
+  const trouble = readTrouble(conditions);
   return trouble ? printable(`Needs a person: ${toSummary(trouble.message)} (${trouble.reason})`) : '';
 }
 

@@ -6,7 +6,7 @@ import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import type { DeploymentCondition, DeploymentStatus } from '../../crds/deployment.ts';
 import { revisionLabelValue } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
-import { withoutAttention } from '../outcome/attention.ts';
+import { NEEDS_ATTENTION } from '../outcome/attention.ts';
 import { isTerminating } from '../pods/predicates.ts';
 import { matchesLabelSelector } from '../util/label-selector.ts';
 import { hasController, isControlledBy } from '../util/ownership.ts';
@@ -106,13 +106,11 @@ function planClaim({ deployment, replicaSets }: DeploymentInput): DeploymentActi
  */
 function planRecord({ deployment, form, record, isRecordNew, input }: Snapshot): DeploymentAction | undefined {
   if (!isRecordNew && !isCompleted(record)) return undefined;
-  // The native controller may have reported the refused ReplicaSet, or taken the revision, without starting the deadline.
+  // The verdict was about the previous template. As for Progressing, the native controller may have reported the
+  // refused ReplicaSet, or taken the revision, without starting the deadline.
   const isOutdated = ({ type }: DeploymentCondition): boolean =>
-    type === 'Progressing' && form === 'annotation' && isRecordNew;
-  // The verdict was about the previous template.
-  const kept = (isRecordNew ? withoutAttention(conditionsOf(deployment)) : conditionsOf(deployment)).filter(
-    (condition) => !isOutdated(condition),
-  );
+    isRecordNew && (type === NEEDS_ATTENTION || (type === 'Progressing' && form === 'annotation'));
+  const kept = conditionsOf(deployment).filter((condition) => !isOutdated(condition));
   const conditions = withRecord(kept, isRecordNew ? record : undefined, input.nowMs);
   const events = isRecordNew && record ? [describeStart(record)] : [];
   return { type: 'write-status', status: { ...deployment.status, conditions }, events };

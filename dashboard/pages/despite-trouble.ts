@@ -1,4 +1,4 @@
-import { findTrouble } from '../../client/fleet/verdict.ts';
+import { readTrouble } from '../../client/fleet/verdict.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
 import type { Action } from '../protocol/pages.ts';
 
@@ -6,7 +6,7 @@ const WARNING = 'Some pods are in trouble. If this version is the cause, more po
 
 /** A pause can outlast the pods that it was meant to test. Going on must then not be the obvious button, and asks first. */
 export function warnDespiteTrouble(actions: Action[], conditions: readonly Condition[] | undefined): Action[] {
-  if (findTrouble(conditions) === undefined) return actions;
+  if (readTrouble(conditions) === undefined) return actions;
   return actions.map((action) => {
     if (action.verb !== 'resume' && action.verb !== 'promote') return action;
     return { ...action, emphasis: undefined, consequence: [WARNING, action.consequence ?? []].flat().join(' ') };
