@@ -40,6 +40,7 @@ describe('bench arguments', () => {
     ['--dashboard-pods', '9'],
     ['--members', '19'],
     ['--members', '1001'],
+    ['--members', '50,19'],
     ['--workloads', '-1'],
     ['--workload-counts', '10,,30'],
   ])('rejects %s %s and names the flag', (flag, value) => {

@@ -56,8 +56,8 @@ export interface BenchArguments extends SpeedOptions {
   deployments: Omit<DeploymentBenchOptions, 'idleSeconds'>;
   /** The length of each idle period of the `capacity` part. */
   capacityIdleSeconds: number;
-  /** Member count of the `release` part. */
-  members: number;
+  /** Member counts of the `release` part. */
+  members: number[];
   fleet: FleetOptions;
   /** How many canaries the `traffic` part aborts. */
   aborts: number;
@@ -127,7 +127,7 @@ step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTAC
                      deployments: overrides --rounds
   --idle-deployments N
                      deployments: number of Deployments without pods for the idle measurement, or 0 (default 1000)
-  --members N        release: number of members, from ${MIN_MEMBERS} to ${MAX_MEMBERS} (default ${MAX_MEMBERS})
+  --members N,N      release: numbers of members, each from ${MIN_MEMBERS} to ${MAX_MEMBERS} (default ${MAX_MEMBERS})
   --fleet-pods N     fleet: number of pods, of which a fifth are free; at least 10 (default 1000)
   --fleet-seconds N  fleet: measurement time (default 120)
   --aborts N         traffic: number of aborted canaries (default 15)
@@ -212,7 +212,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
       rounds: readCount('--deployment-rounds', values['deployment-rounds'] ?? values.rounds, 1),
       idleCount: readCount('--idle-deployments', values['idle-deployments'], 0),
     },
-    members: readCount('--members', values.members, MIN_MEMBERS, MAX_MEMBERS),
+    members: values.members.split(',').map((each) => readCount('--members', each, MIN_MEMBERS, MAX_MEMBERS)),
     fleet: {
       pods: readCount('--fleet-pods', values['fleet-pods'], 10),
       seconds: readCount('--fleet-seconds', values['fleet-seconds'], 1),

@@ -1,24 +1,26 @@
-/** The `release` part: rolls many workloads at once without a Release, and then as the members of one. */
+/** The `release` part: at each size, rolls workloads at once without a Release, and then as the members of one. */
 
 import { watchChanges } from '../../devstack/watch.ts';
 import { commands, releases } from '../../kubernetes/resource-types.ts';
 import { type RunOptions, type Testbed, withContender } from '../contenders.ts';
-import { type Group, type Timing, timeCreate, timeRoll, workloadName } from '../timing.ts';
+import { deleteGroup, type Group, type Timing, timeCreate, timeRoll, workloadName } from '../timing.ts';
 import { benchImage, NAMESPACE, resourceOf } from '../workloads.ts';
 import {
   type BenchStage,
   closedWindowAtMs,
   joinPatch,
   patchMembers,
+  RELEASE_REF,
   splitIntoStages,
   versionPatch,
 } from './objects.ts';
 import { measureRefills, type Refills } from './refills.ts';
-import { type Cost, ReleaseRun, sumCosts, type WaitCost } from './run.ts';
+import { type Cost, cpuMsPerMember, ReleaseRun, sumCosts, type WaitCost } from './run.ts';
 import { Timeline } from './timeline.ts';
 
 export interface ReleaseBenchOptions {
-  members: number;
+  /** The sizes. */
+  members: readonly number[];
   /** How long each of the two waits is measured. */
   idleSeconds: number;
 }
@@ -29,7 +31,9 @@ export interface StageResult extends Cost {
   refills: Refills;
 }
 
-export interface ReleaseResult extends ReleaseBenchOptions {
+export interface ReleaseResult {
+  members: number;
+  idleSeconds: number;
   podsEach: number;
   withoutRelease: Timing;
   /** From the first edit until every member waits for admission. */
@@ -44,55 +48,80 @@ const PODS_EACH = 2;
 const VERSIONS = { withoutRelease: 2, released: 3 };
 /** Of each stage, so that both waiting and updated members scale. */
 const SCALED_MEMBERS = 5;
+const WARM_UP_MEMBERS = 50;
 
-export function measureRelease(options: ReleaseBenchOptions, run: RunOptions): Promise<ReleaseResult> {
-  // Leaves room for terminating pods.
-  return withContender('rolling', 2 * options.members * PODS_EACH, run, async (testbed) => {
-    const { cluster } = testbed.operator;
-    const timeline = new Timeline(PODS_EACH, benchImage(VERSIONS.released));
-    const releaseRun = new ReleaseRun(testbed);
-    const stopped = new AbortController();
-    const selection = { namespace: NAMESPACE, signal: stopped.signal };
-    // The watches also run during the roll without a Release, so that both rolls pay for them.
-    testbed.podWatch.onChange((change) => timeline.applyPod(change, performance.now()));
-    const watches = Promise.all([
-      watchChanges(cluster, resourceOf(run.kind), selection, ({ object }) =>
-        timeline.applyMember(object, performance.now()),
-      ),
-      watchChanges(cluster, commands, selection, ({ object }) => timeline.applyCommand(object, performance.now())),
-      watchChanges(cluster, releases, selection, ({ object }) => releaseRun.observe(object)),
-    ]);
-    const failure = watches.then(() => Promise.reject(new Error('the watches have ended')));
-    try {
-      return await Promise.race([measureRolls({ testbed, timeline, releaseRun, log: run.log }, options), failure]);
-    } finally {
-      stopped.abort();
-    }
-  });
+/**
+ * Each size gets a new cluster, and the same small Release as a warm-up. Otherwise the fixed cost of JIT compilation
+ * would weigh most on the smallest size, and hide growth.
+ */
+export async function measureRelease(options: ReleaseBenchOptions, run: RunOptions): Promise<ReleaseResult[]> {
+  const results: ReleaseResult[] = [];
+  for (const members of options.members) {
+    // Leaves room for terminating pods.
+    const result = await withContender('rolling', 2 * members * PODS_EACH, run, async (testbed) => {
+      await warmUp(testbed, Math.min(WARM_UP_MEMBERS, ...options.members));
+      const group: Group = { prefix: 'member', workloads: members, podsEach: PODS_EACH };
+      return await withWatches(testbed, (context) => measureRolls(context, group, options.idleSeconds));
+    });
+    results.push(result);
+  }
+  return results;
 }
 
-interface Context extends Pick<RunOptions, 'log'> {
+async function warmUp(testbed: Testbed, members: number): Promise<void> {
+  const group: Group = { prefix: 'warm-up', workloads: members, podsEach: PODS_EACH };
+  const labeled: Testbed = { ...testbed, log: (line) => testbed.log(`warm-up: ${line}`) };
+  await withWatches(labeled, (context) => measureRolls(context, group, 0));
+  await testbed.operator.cluster.delete(releases, RELEASE_REF);
+  await deleteGroup(labeled, group);
+}
+
+interface Context {
   testbed: Testbed;
   timeline: Timeline;
   releaseRun: ReleaseRun;
 }
 
-async function measureRolls(context: Context, options: ReleaseBenchOptions): Promise<ReleaseResult> {
-  const { testbed, log } = context;
-  const group: Group = { prefix: 'member', workloads: options.members, podsEach: PODS_EACH };
-  log(`release: creating ${options.members} x ${PODS_EACH} pods`);
+/** The watches also run during the roll without a Release, so that both rolls pay for them. */
+async function withWatches<T>(testbed: Testbed, use: (context: Context) => Promise<T>): Promise<T> {
+  const { cluster } = testbed.operator;
+  const timeline = new Timeline(PODS_EACH, benchImage(VERSIONS.released));
+  const releaseRun = new ReleaseRun(testbed);
+  const stopped = new AbortController();
+  const selection = { namespace: NAMESPACE, signal: stopped.signal };
+  testbed.podWatch.onChange((change) => timeline.applyPod(change, performance.now()));
+  const watches = Promise.all([
+    watchChanges(cluster, resourceOf(testbed.kind), selection, ({ object }) =>
+      timeline.applyMember(object, performance.now()),
+    ),
+    watchChanges(cluster, commands, selection, ({ object }) => timeline.applyCommand(object, performance.now())),
+    watchChanges(cluster, releases, selection, ({ object }) => releaseRun.observe(object)),
+  ]);
+  const failure = watches.then(() => Promise.reject(new Error('the watches have ended')));
+  try {
+    return await Promise.race([use({ testbed, timeline, releaseRun }), failure]);
+  } finally {
+    stopped.abort();
+  }
+}
+
+async function measureRolls(context: Context, group: Group, idleSeconds: number): Promise<ReleaseResult> {
+  const { testbed } = context;
+  const { workloads: members, podsEach } = group;
+  testbed.log(`release: creating ${members} x ${podsEach} pods`);
   await timeCreate(testbed, group);
-  log('release: rolling them without a Release');
+  testbed.log('release: rolling them without a Release');
   const withoutRelease = await timeRoll(testbed, group, VERSIONS.withoutRelease);
-  const members = Array.from({ length: options.members }, (_, index) => workloadName(group, index));
-  return { ...options, podsEach: PODS_EACH, withoutRelease, ...(await release(context, members, options.idleSeconds)) };
+  const names = Array.from({ length: members }, (_, index) => workloadName(group, index));
+  return { members, idleSeconds, podsEach, withoutRelease, ...(await release(context, names, idleSeconds)) };
 }
 
 async function release(
-  { testbed, timeline, releaseRun, log }: Context,
+  { testbed, timeline, releaseRun }: Context,
   members: string[],
   idleSeconds: number,
 ): Promise<Pick<ReleaseResult, 'edit' | 'stages' | 'waits'>> {
+  const { log } = testbed;
   const stages = splitIntoStages(members);
   const [serial, parallel] = stages;
   const scaled = stages.flatMap((stage) => stage.members.slice(0, SCALED_MEMBERS));
@@ -133,6 +162,7 @@ async function release(
     toStageResult(serial, sumCosts([untilPause, afterPause]), serialRefills),
     toStageResult(parallel, inWindow, refillsOf(parallel)),
   ];
+  log(`release: controller CPU ms per member: ${results.map((each) => cpuMsPerMember(each).toFixed(0)).join(', ')}`);
   return { edit, stages: results, waits: { pause, window } };
 }
 

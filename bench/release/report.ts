@@ -3,7 +3,7 @@ import { formatTable } from '../../cli/table.ts';
 import type { CpuTime } from '../cpu-time.ts';
 import type { ReleaseResult, StageResult } from './measure.ts';
 import type { Refills, Spread } from './refills.ts';
-import { type Cost, sumCosts } from './run.ts';
+import { type Cost, cpuMsPerMember, sumCosts } from './run.ts';
 
 const PROCESSES = { operator: 'CONTROLLER', temporal: 'TEMPORAL', 'kube-apiserver': 'API SERVER' };
 
@@ -19,7 +19,35 @@ const DELAYS: Readonly<Record<string, (refills: Refills) => Spread>> = {
 const describeStage = ({ members, maxConcurrent }: StageResult): string =>
   `${members} members, ${maxConcurrent} at a time`;
 
-export function formatReleaseReport(result: ReleaseResult): string {
+export const formatReleaseReport = (results: readonly ReleaseResult[]): string =>
+  [...results.map(formatSize), formatGrowth(results)].join('\n\n');
+
+/** The stages are not added up, because the one that updates a member at a time has a larger share of a small Release. */
+export function formatGrowth(results: readonly ReleaseResult[]): string {
+  const sizes = results.toSorted((left, right) => left.members - right.members);
+  const [smallest, ...larger] = sizes;
+  if (smallest === undefined) return '';
+  const formatRow = (label: string, read: (result: ReleaseResult) => number): string[] => [
+    label,
+    ...sizes.map((size) => read(size).toFixed(1)),
+    ...larger.map((size) => (read(size) / read(smallest)).toFixed(2)),
+  ];
+  const headings = [
+    'STEP',
+    ...sizes.map(({ members }) => `${members} MEMBERS`),
+    ...larger.map(({ members }) => `RATIO: ${members} TO ${smallest.members}`),
+  ];
+  const table = formatTable(headings, [
+    formatRow('edit, until all members wait', ({ edit, members }) => cpuMsPerMember({ ...edit, members })),
+    ...smallest.stages.map(({ maxConcurrent }, index) =>
+      formatRow(`stage, ${maxConcurrent} at a time`, ({ stages }) => cpuMsPerMember(stages[index]!)),
+    ),
+    formatRow('without a Release', ({ withoutRelease, members }) => cpuMsPerMember({ ...withoutRelease, members })),
+  ]);
+  return `The controller's CPU ms per member (aim: a ratio of at most 1.2 at ten times the size).\n\n${table}`;
+}
+
+function formatSize(result: ReleaseResult): string {
   const { members, podsEach, edit, stages, withoutRelease, waits } = result;
   const whole = sumCosts([edit, ...stages]);
   const ratio = (whole.seconds / withoutRelease.seconds).toFixed(2);

@@ -47,6 +47,10 @@ export function sumCosts(costs: readonly Cost[]): Cost {
   };
 }
 
+/** That of the controller. */
+export const cpuMsPerMember = ({ cpuMs, members }: { cpuMs: CpuTime; members: number }): number =>
+  (cpuMs.operator ?? 0) / members;
+
 export class ReleaseRun {
   readonly #testbed: Testbed;
   #release: Release | undefined;

@@ -24,7 +24,7 @@ interface Results {
   deployments: DeploymentResult;
   capacity: CapacityResult;
   replicas: ReplicaResult;
-  release: ReleaseResult;
+  release: [ReleaseResult];
   fleet: FleetResult;
   dashboard: DashboardResult;
 }
@@ -105,7 +105,7 @@ test('the benchmark attributes pod writes and tasks to two replicas', async () =
 });
 
 test('the benchmark measures the refills, the waits and the history of a release', async () => {
-  const { release } = await bench('--parts=release', '--members=20', '--idle-seconds=8');
+  const [release] = (await bench('--parts=release', '--members=20', '--idle-seconds=8')).release;
   expect(release.stages).toMatchObject([
     { members: 6, maxConcurrent: 1, refills: { count: 5 } },
     { members: 14, maxConcurrent: 10, refills: { count: 4 } },
