@@ -27,6 +27,11 @@ export interface TemporalConnections {
 const DEFAULT_ADDRESS = '127.0.0.1:7233';
 const EMPTY_CONFIG: ClientConnectConfig = { connectionOptions: {} };
 const CONNECT_TIMEOUT_MS = 10_000;
+/**
+ * Between two attempts to reconnect, every call fails without trying. gRPC's default lets that pause grow to two minutes,
+ * so a long outage would go on after Temporal is back.
+ */
+const RECONNECT_SOON = { 'grpc.max_reconnect_backoff_ms': 2_000 };
 
 const NOT_FOUND = 5;
 /** gRPC status codes that a retry cannot fix: wrong namespace, wrong credentials or wrong server. */
@@ -64,7 +69,7 @@ export async function connectTemporal(target: TemporalTarget): Promise<TemporalC
   const connectTimeout = target.connectTimeoutMs ?? CONNECT_TIMEOUT_MS;
   const { proxy: _, ...plain } = options;
   const connection = await connectOrDiagnose(options, () =>
-    Connection.connect({ ...plain, connectTimeout, interceptors: [retryInterceptor] }),
+    Connection.connect({ ...plain, connectTimeout, channelArgs: RECONNECT_SOON, interceptors: [retryInterceptor] }),
   );
   try {
     await readNamespace(connection, namespace, connectTimeout);
