@@ -73,7 +73,8 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
   const election = startLeaderElection(openCluster(config, shutdown), config, { ...ports, temporalHealth });
   shutdown.add(() => election.stop());
 
-  const connect = () => openSession({ config, clusterUid, ports, temporalHealth, shutdown });
+  const connect = (needsTemporal: () => boolean) =>
+    openSession({ config, clusterUid, ports, temporalHealth, needsTemporal, shutdown });
   const manager = new Manager({ config, ports, temporalHealth, sharedCaches, election, connect, shutdown });
   exposeTemporal(metrics.registry, () => state.workers !== undefined && !isTemporalDown());
   exposeOutageMode(metrics.registry, () => manager.isInOutageMode());

@@ -53,6 +53,11 @@ export interface Feature {
   /** Called each time this process becomes the leader, once the workers run. A controller's state lasts one term. */
   controllers(temporal: Temporal): Controller[];
   isInOutageMode?(): boolean;
+  /**
+   * True while work is under way that may go on without reconcile requests. Temporal's health is then checked every
+   * 5 s instead of every minute. Called that often on every replica, so it must only read caches.
+   */
+  hasWork?(): boolean;
 }
 
 export interface Temporal {

@@ -34,6 +34,8 @@ class ManagerFixture {
   synced = Promise.resolve();
   workersCreated = Promise.resolve();
   queues: TaskQueueOptions[] = [];
+  needsTemporal = (): boolean => false;
+  readonly election;
   readonly #tasks: LeaderTask[] = [];
   #stops: (() => void)[] | undefined = [];
 
@@ -45,12 +47,14 @@ class ManagerFixture {
     const ignore = (): void => undefined;
     const ports = { log: { warn: ignore }, metrics: { recordReconcileRequest: ignore }, nowMs: Date.now };
     const election = {
+      isLeaderWithoutTemporal: false,
       whileLeading: (task: LeaderTask): void => {
         this.#tasks.push(task);
         this.#stops?.push(task());
       },
       stop: async () => this.stepDown(),
     };
+    this.election = election;
     this.shutdown.add(election.stop);
     this.manager = new Manager({
       config: readConfig({}, {}),
@@ -58,7 +62,10 @@ class ManagerFixture {
       temporalHealth: { problem: undefined, unavailableForMs: 0, wasReachableAfter: () => true },
       sharedCaches: { whenSynced: () => this.synced },
       election,
-      connect: () => this.#connect(),
+      connect: (needsTemporal) => {
+        this.needsTemporal = needsTemporal;
+        return this.#connect();
+      },
       shutdown: this.shutdown,
     });
     onTestFinished(() => this.shutdown.run());
@@ -232,6 +239,26 @@ test('tells every feature when one of them is in outage mode', async () => {
   expect(isSeen()).toBe(false);
   isActive = true;
   expect(isSeen()).toBe(true);
+});
+
+test('needs Temporal for the work of a feature, to replace a leader without it, and when a term begins', async () => {
+  const fixture = new ManagerFixture();
+  fixture.stepDown();
+  let hasWork = false;
+  await fixture.manager.start([
+    () => ({ workers: () => [], controllers: () => [aController('A')], hasWork: () => hasWork }),
+  ]);
+  expect(fixture.needsTemporal()).toBe(false);
+  hasWork = true;
+  expect(fixture.needsTemporal()).toBe(true);
+  hasWork = false;
+  fixture.election.isLeaderWithoutTemporal = true;
+  expect(fixture.needsTemporal()).toBe(true);
+  fixture.election.isLeaderWithoutTemporal = false;
+  fixture.lead();
+  expect(fixture.needsTemporal()).toBe(true);
+  fixture.stepDown();
+  expect(fixture.needsTemporal()).toBe(false);
 });
 
 test('a new kind gets its worker, and its workflow is started on election and woken by an event', async () => {

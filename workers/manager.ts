@@ -5,7 +5,7 @@
  * 3. a dispatcher for each controller, while this process leads.
  */
 import { Caches } from './caches.ts';
-import { Dispatcher } from './dispatch/dispatcher.ts';
+import { Dispatchers } from './dispatch/dispatchers.ts';
 import type { Feature, FeatureContext, FeatureSetup, Temporal } from './feature.ts';
 import type { LeaderElection } from './leader/election.ts';
 import type { Shutdown } from './shutdown.ts';
@@ -15,9 +15,9 @@ import type { TaskWorkers } from './temporal/task-workers.ts';
 export interface ManagerOptions extends Pick<FeatureContext, 'config' | 'ports' | 'temporalHealth'> {
   /** The caches behind `ports.stores`. */
   sharedCaches: Pick<Caches, 'whenSynced'>;
-  election: Pick<LeaderElection, 'whileLeading' | 'stop'>;
+  election: Pick<LeaderElection, 'whileLeading' | 'stop' | 'isLeaderWithoutTemporal'>;
   /** Stays pending while Temporal is unavailable. */
-  connect(): Promise<TemporalSession>;
+  connect(needsTemporal: () => boolean): Promise<TemporalSession>;
   /** Gets a step for everything that starts, so that it also undoes a start that fails or is interrupted. */
   shutdown: Shutdown;
 }
@@ -26,6 +26,7 @@ export class Manager {
   readonly #options: ManagerOptions;
   readonly #features: Feature[] = [];
   readonly #workloadStores: FeatureContext['workloadStores'] = [];
+  #dispatchers: Dispatchers | undefined;
 
   constructor(options: ManagerOptions) {
     this.#options = options;
@@ -39,7 +40,7 @@ export class Manager {
   async start(setups: readonly FeatureSetup[]): Promise<{ temporal: Temporal; workers: TaskWorkers }> {
     const { sharedCaches, election, connect, shutdown } = this.#options;
     for (const setUp of setups) await this.#add(setUp);
-    const [temporal] = await Promise.all([connect(), sharedCaches.whenSynced()]);
+    const [temporal] = await Promise.all([connect(() => this.#needsTemporal()), sharedCaches.whenSynced()]);
     shutdown.signal.throwIfAborted();
     const workers = await temporal.startWorkers((context) => this.#features.flatMap((each) => each.workers(context)));
     shutdown.add(() => workers.stop());
@@ -48,6 +49,15 @@ export class Manager {
     // Runs before the workers drain, so that another replica leads in the meantime.
     shutdown.add(() => election.stop());
     return { temporal, workers };
+  }
+
+  /** False at rest. A replica can take over from a leader without Temporal only after a health check of its own. */
+  #needsTemporal(): boolean {
+    return (
+      this.#options.election.isLeaderWithoutTemporal ||
+      this.#dispatchers?.needTemporal === true ||
+      this.#features.some((feature) => feature.hasWork?.())
+    );
   }
 
   async #add(setUp: FeatureSetup): Promise<void> {
@@ -75,9 +85,10 @@ export class Manager {
   #startDispatchers(temporal: Temporal): () => void {
     const ports = { ...this.#options.ports, temporal: temporal.client };
     const controllers = this.#features.flatMap((feature) => feature.controllers(temporal));
-    const dispatchers = controllers.map((controller) => new Dispatcher(controller, ports));
+    this.#dispatchers = new Dispatchers(controllers, ports);
     return () => {
-      for (const dispatcher of dispatchers) dispatcher.stop();
+      this.#dispatchers?.stop();
+      this.#dispatchers = undefined;
     };
   }
 }

@@ -32,6 +32,7 @@ export function setUpCommands({ ports, caches }: FeatureContext): Feature {
       return [];
     },
     controllers: () => [],
+    hasWork: () => !store.list().every(isFinished),
   };
 }
 
@@ -39,17 +40,21 @@ export function setUpCommands({ ports, caches }: FeatureContext): Feature {
 function startDelivery(ports: Ports): () => void {
   const stopped = new AbortController();
   const active = new Set<string>();
+  /** The targets with Commands that are to be deleted some day. A Release leaves most of its members without any. */
+  const expiring = new Set<string>();
+  const settle = (key: string): void => {
+    active.delete(key);
+    if (findSurplus(ports.store.byIndex(TARGET_INDEX, key), Number.POSITIVE_INFINITY).length > 0) expiring.add(key);
+    else expiring.delete(key);
+  };
   const wake = (key: string): void => {
     if (active.has(key)) return;
     active.add(key);
-    void reconcile(ports, key, stopped.signal, () => active.delete(key));
-  };
-  const sweep = (): void => {
-    for (const key of ports.store.indexKeys(TARGET_INDEX)) wake(key);
+    void reconcile(ports, key, stopped.signal, () => settle(key));
   };
   const unsubscribe = ports.store.onChange(({ object }) => wake(targetKeyOf(object)));
-  const timer = setInterval(sweep, SWEEP_INTERVAL_MS);
-  sweep();
+  const timer = setInterval(() => expiring.forEach(wake), SWEEP_INTERVAL_MS);
+  ports.store.indexKeys(TARGET_INDEX).forEach(wake);
   return () => {
     stopped.abort();
     unsubscribe();

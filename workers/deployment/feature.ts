@@ -7,6 +7,7 @@ import { createDeploymentActivities } from '../../activities/deployment/activiti
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import type { RolloutClientPorts } from '../../activities/deployment/rollout-client.ts';
 import { controllerIndex, ownerIndexes, workloadIndexes } from '../../activities/ports.ts';
+import { readRecord } from '../../core/deployment/rollout-record.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { REPLICA_SET_POLICY, UNPAUSE_POLICY } from '../../crds/api.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -71,6 +72,7 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
       },
     ],
     controllers: () => [createDeploymentController(ports, rescans)],
+    hasWork: () => ports.deployments.list().some((deployment) => readRecord(deployment) !== undefined),
   };
 }
 

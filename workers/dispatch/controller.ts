@@ -31,8 +31,6 @@ export interface Controller<Kind extends string = string> {
   requestIntervalMs?: number;
   /** A request is dropped if this returns false. The controller must enqueue it again. */
   admit?(request: ReconcileRequest): boolean;
-  /** While this returns true, Temporal is not queried for terminated workflows. */
-  isIdle?(): boolean;
 }
 
 /** `deleted` tells a running workflow that its object is gone, and starts none. `skip` sends nothing. */

@@ -7,13 +7,10 @@ import type { Logger } from '../../activities/ports.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { Metrics } from '../metrics/registry.ts';
 import { formatTemporalError } from '../temporal/format-error.ts';
-import type { Controller, Scan } from './controller.ts';
+import type { Controller } from './controller.ts';
 import { sendRequest } from './reconcile-sender.ts';
+import { startScans } from './scan-schedule.ts';
 import { type ReconcileRequest, WorkQueue } from './work-queue.ts';
-import { createTerminatedScan, createUnmatchedScan } from './workflow-scans.ts';
-
-const RESYNC_MS = 300_000;
-const JITTER = 0.2;
 
 export interface DispatcherPorts {
   temporal: Pick<Client, 'workflow'>;
@@ -23,6 +20,8 @@ export interface DispatcherPorts {
 }
 
 const MAX_CONCURRENT_SENDS = 20;
+/** Covers the work that a request causes, and the backoff before a failed request is sent again. */
+const BUSY_FOR_MS = 60_000;
 
 export class Dispatcher {
   readonly #controller: Controller;
@@ -32,22 +31,28 @@ export class Dispatcher {
   #inFlight = 0;
   #timer: NodeJS.Timeout | undefined;
   #timerAt = Number.POSITIVE_INFINITY;
+  /** When the last send ended, or else when the term began. */
+  #activeAtMs = performance.now();
   #isStopped = false;
 
   constructor(controller: Controller, ports: DispatcherPorts) {
-    const { temporal, log, nowMs } = ports;
     this.#controller = controller;
     this.#ports = ports;
     this.#queue = new WorkQueue(controller.requestIntervalMs, () => this.#schedule());
-    const scans = [
-      ...(controller.scans ?? []),
-      createUnmatchedScan(temporal, controller),
-      createTerminatedScan(temporal, controller, nowMs),
-    ];
     this.#stops = [
       ...controller.watch(this.#queue),
-      startScans(scans, (key) => this.#queue.enqueue(key, 'resync', 'object'), log),
+      startScans(controller.scans ?? [], (key) => this.resync(key), ports.log),
     ];
+  }
+
+  /** True while a request is in flight, and for a minute after the last one. */
+  get isBusy(): boolean {
+    return this.#inFlight > 0 || performance.now() - this.#activeAtMs < BUSY_FOR_MS;
+  }
+
+  /** Enqueues a key that a scan has found. Ignores the keys of other controllers. */
+  resync(key: string): void {
+    if (this.#controller.workflow.ids.has(key)) this.#queue.enqueue(key, 'resync', 'object');
   }
 
   /** Does not wait for requests in flight: they are harmless, and hang while Temporal does. */
@@ -77,6 +82,7 @@ export class Dispatcher {
       this.#inFlight += 1;
       void this.#send(request).finally(() => {
         this.#inFlight -= 1;
+        this.#activeAtMs = performance.now();
         this.#schedule();
       });
     }
@@ -99,40 +105,4 @@ export class Dispatcher {
       );
     }
   }
-}
-
-/**
- * Runs scans on their schedules. Starts with a resync, to catch up on changes made while there was no leader
- * (docs/adr/0007).
- */
-function startScans(scans: Scan[], onFound: (key: string) => void, log: Logger): Unsubscribe {
-  const timers = new Map<Scan | 'resync', NodeJS.Timeout>();
-  let isStopped = false;
-  // The pause starts when a run ends, so that runs do not overlap when Temporal is slow.
-  const runAfter = (scan: Scan, afterMs: number | undefined): void => {
-    if (isStopped || afterMs === undefined) return;
-    clearTimeout(timers.get(scan));
-    const timer = setTimeout(() => void run(scan), afterMs);
-    timers.set(scan, timer);
-  };
-  const run = async (scan: Scan): Promise<void> => {
-    clearTimeout(timers.get(scan));
-    try {
-      for (const key of await scan.find()) onFound(key);
-      runAfter(scan, scan.everyMs);
-    } catch (error) {
-      log.warn({ problem: formatTemporalError(error) }, scan.failureMessage ?? 'failed to scan for stale objects');
-      runAfter(scan, scan.everyMs ?? scan.retryMs);
-    }
-  };
-  const resync = (): void => {
-    timers.set('resync', setTimeout(resync, RESYNC_MS * (1 + JITTER * (Math.random() - 0.5))));
-    for (const scan of scans) if (scan.everyMs === undefined) void run(scan);
-  };
-  resync();
-  for (const scan of scans) runAfter(scan, scan.everyMs);
-  return () => {
-    isStopped = true;
-    for (const timer of timers.values()) clearTimeout(timer);
-  };
 }

@@ -30,7 +30,7 @@ async function scan({ open, workloads, sets = [], hookRuns = [] }: Fixture): Pro
     hookRuns: listOf('HookRun', hookRuns),
   };
   const controllers = Object.values(createGameControllers(stores));
-  return (await Promise.all(controllers.map((each) => createUnmatchedScan(temporal.client, each).find()))).flat();
+  return await createUnmatchedScan(temporal.client, controllers).find();
 }
 
 test('finds workflows whose object does not exist', async () => {
@@ -70,32 +70,42 @@ test('compares the running children if the controller expects those', async () =
     expectedIds: () => ['app/default/rollout', 'app/default/lost'],
   });
   controller.workflow.childType = 'rollout';
-  expect(await createUnmatchedScan(temporal.client, controller).find()).toEqual([
+  expect(await createUnmatchedScan(temporal.client, [controller]).find()).toEqual([
     'app/default/gone',
     'app/default/lost',
   ]);
-  expect(temporal.queries).toEqual(["WorkflowType = 'rollout' AND ExecutionStatus = 'Running'"]);
+  expect(temporal.queries).toEqual(["WorkflowType IN ('rollout') AND ExecutionStatus = 'Running'"]);
+});
+
+test('does not take a rollout for the workflow of its workload, although another controller lists rollouts', async () => {
+  const temporal = new FakeTemporal();
+  temporal.list = () => runsOf(`${LOBBY}/rollout`);
+  const { workloads } = createGameControllers({});
+  const apps = aController('App', { expectsChildren: true });
+  apps.workflow.childType = 'rollout';
+  const controllers = [{ ...workloads, expectedIds: () => [LOBBY] }, apps];
+  expect(await createUnmatchedScan(temporal.client, controllers).find()).toEqual([LOBBY]);
 });
 
 describe('the scan for terminated workflows', () => {
   const { workloads, hookRuns } = createGameControllers({});
 
-  function setUp(responses: ListedRun[][], controller = workloads) {
+  function setUp(responses: ListedRun[][], controllers = [workloads]) {
     const temporal = new FakeTemporal();
     temporal.list = () => responses.shift() ?? [];
-    const { find } = createTerminatedScan(temporal.client, controller, () => Date.UTC(2026, 0, 1, 12));
+    const { find } = createTerminatedScan(temporal.client, controllers, () => Date.UTC(2026, 0, 1, 12));
     return { find, queries: temporal.queries };
   }
 
   test('maps a rollout to its workload and returns each key once', async () => {
     const runs = runsOf(`${LOBBY}/rollout`, LOBBY, 'hookrun/default/drain', 'somebody-else');
     expect(await setUp([runs]).find()).toEqual([LOBBY]);
-    expect(await setUp([runs], hookRuns).find()).toEqual(['hookrun/default/drain']);
+    expect(await setUp([runs], [hookRuns]).find()).toEqual(['hookrun/default/drain']);
   });
 
   test('reports each run once, including a later run with the same workflow ID', async () => {
-    const first = { runId: 'a', workflowId: LOBBY };
-    const { find } = setUp([[first], [first], [first, { runId: 'b', workflowId: LOBBY }]]);
+    const first = { type: 'workload', runId: 'a', workflowId: LOBBY };
+    const { find } = setUp([[first], [first], [first, { ...first, runId: 'b' }]]);
     expect([await find(), await find(), await find()]).toEqual([[LOBBY], [], [LOBBY]]);
   });
 
@@ -106,9 +116,9 @@ describe('the scan for terminated workflows', () => {
     expect(queries[0]).toContain("WorkflowType IN ('workload', 'rollout')");
   });
 
-  test('sends no query for an idle controller', async () => {
-    const { find, queries } = setUp([], aController('App', { isIdle: () => true }));
-    expect(await find()).toEqual([]);
-    expect(queries).toEqual([]);
+  test('sends one query for all controllers', async () => {
+    const { find, queries } = setUp([runsOf(LOBBY, 'hookrun/default/drain')], [workloads, hookRuns]);
+    expect(await find()).toEqual([LOBBY, 'hookrun/default/drain']);
+    expect(queries).toEqual([expect.stringContaining("WorkflowType IN ('workload', 'rollout', 'hookRun')")]);
   });
 });

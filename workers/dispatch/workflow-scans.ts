@@ -1,9 +1,18 @@
-/** The two scans that every controller gets. They find what the stores cannot reveal, by listing workflows. */
+/**
+ * The two scans that find what the stores cannot reveal, by listing workflows. Each sends one query for all controllers,
+ * so a further kind adds no calls to Temporal.
+ */
 import type { Client } from '@temporalio/client';
 import type { Controller, Scan } from './controller.ts';
 
 interface Workflows {
   workflow: Pick<Client['workflow'], 'list'>;
+}
+
+interface Run {
+  type: string;
+  runId: string;
+  workflowId: string;
 }
 
 /** Shorter than the resync, because an object without a workflow is unmanaged until it is found. */
@@ -20,17 +29,21 @@ const ENDED = "ExecutionStatus IN ('Terminated', 'Failed', 'TimedOut', 'Canceled
  * store or workflow list is harmless: a workflow confirms a deletion with the API server, and a workflow that does exist
  * only gets an extra signal.
  */
-export function createUnmatchedScan(temporal: Workflows, controller: Controller): Scan {
-  const { type, childType } = controller.workflow;
-  const query = `WorkflowType = '${controller.expectsChildren ? childType : type}' AND ExecutionStatus = 'Running'`;
+export function createUnmatchedScan(temporal: Workflows, controllers: readonly Controller[]): Scan {
+  const typesOf = ({ workflow: { type, childType }, expectsChildren }: Controller): string[] => [
+    (expectsChildren && childType) || type,
+  ];
   return {
     retryMs: UNMATCHED_RETRY_MS,
     failureMessage: 'failed to match workflows with objects',
     async find() {
-      const running = new Set((await listRuns(temporal, controller, query)).values());
-      // Read the stores after the list, so that they include the object of a workflow that just started.
-      const expected = new Set(controller.expectedIds(running));
-      return [...running, ...expected].filter((key) => running.has(key) !== expected.has(key));
+      const runs = await listRuns(temporal, controllers.flatMap(typesOf), "ExecutionStatus = 'Running'");
+      return controllers.flatMap((controller) => {
+        const running = toKeys(runs, controller, typesOf(controller));
+        // Read the stores after the list, so that they include the object of a workflow that just started.
+        const expected = new Set(controller.expectedIds(running));
+        return [...running, ...expected].filter((key) => running.has(key) !== expected.has(key));
+      });
     },
   };
 }
@@ -40,33 +53,39 @@ export function createUnmatchedScan(temporal: Workflows, controller: Controller)
  * unmanaged until the next resync. Only recently closed runs are queried, so the cost does not depend on the number of
  * objects. If a new run has already started, the extra request is harmless.
  */
-export function createTerminatedScan(temporal: Workflows, controller: Controller, nowMs: () => number): Scan {
-  const { type, childType } = controller.workflow;
-  const types = childType === undefined ? `'${type}'` : `'${type}', '${childType}'`;
-  let reported = new Map<string, string>();
+export function createTerminatedScan(
+  temporal: Workflows,
+  controllers: readonly Controller[],
+  nowMs: () => number,
+): Scan {
+  const typesOf = ({ workflow: { type, childType } }: Controller): string[] => (childType ? [type, childType] : [type]);
+  let reported = new Set<string>();
   return {
     everyMs: TERMINATED_SCAN_INTERVAL_MS,
     failureMessage: 'failed to scan for terminated workflows',
     async find() {
-      if (controller.isIdle?.()) return [];
       const since = new Date(nowMs() - LOOK_BACK_MS).toISOString();
-      const query = `WorkflowType IN (${types}) AND ${ENDED} AND CloseTime > '${since}'`;
-      const runs = await listRuns(temporal, controller, query);
-      const keys = [...runs].filter(([runId]) => !reported.has(runId)).map(([, key]) => key);
-      reported = runs;
-      return [...new Set(keys)];
+      const runs = await listRuns(temporal, controllers.flatMap(typesOf), `${ENDED} AND CloseTime > '${since}'`);
+      const unreported = runs.filter(({ runId }) => !reported.has(runId));
+      reported = new Set(runs.map(({ runId }) => runId));
+      return controllers.flatMap((controller) => [...toKeys(unreported, controller, typesOf(controller))]);
     },
   };
 }
 
-/** Maps run IDs to queue keys. A child counts for its parent, and the runs of other controllers are left out. */
-async function listRuns(temporal: Workflows, { workflow }: Controller, query: string): Promise<Map<string, string>> {
-  const { ids, childType } = workflow;
-  const runs = new Map<string, string>();
-  for await (const { runId, workflowId } of temporal.workflow.list({ query })) {
-    const isChild = childType !== undefined && !ids.has(workflowId) && workflowId.endsWith(`/${childType}`);
-    const key = isChild ? workflowId.slice(0, workflowId.lastIndexOf('/')) : workflowId;
-    if (ids.has(key)) runs.set(runId, key);
-  }
+async function listRuns({ workflow }: Workflows, types: string[], filter: string): Promise<Run[]> {
+  const query = `WorkflowType IN (${[...new Set(types)].map((type) => `'${type}'`).join(', ')}) AND ${filter}`;
+  const runs: Run[] = [];
+  for await (const { type, runId, workflowId } of workflow.list({ query })) runs.push({ type, runId, workflowId });
   return runs;
+}
+
+/** The queue keys of a controller's runs that have one of `types`. A child counts for its parent. */
+function toKeys(runs: Run[], { workflow: { ids, childType } }: Controller, types: string[]): Set<string> {
+  const keys = runs
+    .filter(({ type }) => types.includes(type))
+    .map(({ type, workflowId }) =>
+      type === childType ? workflowId.slice(0, workflowId.lastIndexOf('/')) : workflowId,
+    );
+  return new Set(keys.filter((key) => ids.has(key)));
 }

@@ -2,6 +2,7 @@
 import { createHookActivities } from '../../activities/hooks/activities.ts';
 import { expandEndpointRules } from '../../activities/hooks/http/endpoints.ts';
 import { createHookResources } from '../../activities/hooks/resources.ts';
+import { isTerminal } from '../../core/hooks/phases.ts';
 import { HOOK_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
@@ -38,5 +39,6 @@ export function setUpHooks({ config, ports, temporalHealth, onStop }: FeatureCon
       },
     ],
     controllers: () => [createHookRunController(ports)],
+    hasWork: () => ports.stores.hookRuns.list().some(({ status }) => !isTerminal(status?.phase)),
   };
 }

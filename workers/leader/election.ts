@@ -50,6 +50,11 @@ export class LeaderElection {
     this.#round = this.#runRound();
   }
 
+  /** What the Lease said when it was last read. */
+  get isLeaderWithoutTemporal(): boolean {
+    return this.#withoutTemporalSinceMs !== undefined;
+  }
+
   /** Runs `task` during every term, including the current one. */
   whileLeading(task: LeaderTask): void {
     this.#tasks.push(task);

@@ -63,7 +63,6 @@ export function createPrewarmController(ports: PrewarmPorts): Controller<Prewarm
     expectedIds: () => [...sent.keys()],
     // Only the resync wakes paused workflows too.
     scans: [{ find: () => [...findWork(), ...sent.keys()] }, { everyMs: SCAN_INTERVAL_MS, find: findWork }],
-    isIdle: () => sent.size === 0,
   };
 }
 

@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest';
 import type { ReleasePorts } from '../../activities/release/ports.ts';
 import type { Release } from '../../crds/release/release.ts';
-import { FakeTemporal, runsOf } from '../../test/support/fixtures/dispatch.ts';
+import { FakeTemporal } from '../../test/support/fixtures/dispatch.ts';
 import { sendRequest } from '../dispatch/reconcile-sender.ts';
 import { WorkQueue } from '../dispatch/work-queue.ts';
-import { createTerminatedScan } from '../dispatch/workflow-scans.ts';
 import { createReleaseController } from './controller.ts';
 
 const ID = 'release/games/shards';
@@ -32,12 +31,4 @@ test('starts a workflow for a deleted Release, with the clusters that it had', a
     listener({ kind: 'deleted', object: { metadata: key, spec: { version: '1', stages: [], clusters } } });
   await sendRequest(temporal.client, controller, { key: ID, reason: 'deleted' });
   expect(temporal.calls).toMatchObject([{ start: 'release', workflowId: ID, args: [{ key, clusters }] }]);
-});
-
-test('looks for terminated workflows once after an election, even without Releases', async () => {
-  const { controller, temporal } = setUp();
-  temporal.list = () => runsOf(ID);
-  const scan = createTerminatedScan(temporal.client, controller, Date.now);
-  expect([await scan.find(), await scan.find()]).toEqual([[ID], []]);
-  expect(temporal.queries).toHaveLength(1);
 });

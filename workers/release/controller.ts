@@ -26,7 +26,6 @@ const idOf = ({ metadata }: Release): string => releaseId(metadata);
 export function createReleaseController(ports: ReleasePorts): Controller {
   /** The other clusters of deleted Releases, by workflow ID. */
   const deleted = new Map<string, ReleaseCluster[]>();
-  let hasScanned = false;
   return {
     workflow: {
       type: 'release',
@@ -50,12 +49,6 @@ export function createReleaseController(ports: ReleasePorts): Controller {
     expectedIds: () => ports.releases.list().map(idOf),
     scans: [{ everyMs: SCAN_INTERVAL_MS, find: createScan(ports) }],
     requestIntervalMs: REQUEST_INTERVAL_MS,
-    // The first scan finds the terminated workflow of a Release that was deleted while there was no leader.
-    isIdle() {
-      const isIdle = hasScanned && ports.releases.size === 0;
-      hasScanned = true;
-      return isIdle;
-    },
   };
 }
 

@@ -1,5 +1,5 @@
 import { NamespaceNotFoundError } from '@temporalio/common';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { UserFacingError } from '../../core/errors.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
 import { TemporalHealthCheck } from './health-check.ts';
@@ -8,6 +8,7 @@ useTestClock('manual');
 
 const log = { info: () => undefined, warn: () => undefined };
 const unavailable = () => new UserFacingError('Cannot connect to Temporal at here:1', { isTransient: true });
+const hasWork = () => true;
 let health: TemporalHealthCheck;
 
 beforeEach(() => {
@@ -47,7 +48,7 @@ test('reports a problem after two consecutive failures and clears it on success'
   let isDown = true;
   health.monitor(async () => {
     if (isDown) throw new Error('deadline exceeded');
-  });
+  }, hasWork);
   await vi.advanceTimersByTimeAsync(6_000);
   expect(health.problem).toBeUndefined();
   await vi.advanceTimersByTimeAsync(5_000);
@@ -59,7 +60,7 @@ test('reports a problem after two consecutive failures and clears it on success'
 
 test('measures an outage from the start of the first check that fails or hangs', async () => {
   const response = Promise.withResolvers<void>();
-  health.monitor(() => response.promise);
+  health.monitor(() => response.promise, hasWork);
   await vi.advanceTimersByTimeAsync(35_000);
   expect(health.unavailableForMs).toBe(30_000);
   const beforeResponseMs = performance.now();
@@ -71,13 +72,42 @@ test('measures an outage from the start of the first check that fails or hangs',
 });
 
 test('reports a namespace claimed by another cluster with the original message', async () => {
-  health.monitor(() => Promise.reject(new UserFacingError('This Temporal namespace belongs to another cluster')));
+  health.monitor(
+    () => Promise.reject(new UserFacingError('This Temporal namespace belongs to another cluster')),
+    hasWork,
+  );
   await vi.advanceTimersByTimeAsync(11_000);
   expect(health.problem).toBe('This Temporal namespace belongs to another cluster');
 });
 
 test('does not report a failed lookup of the namespace as a missing namespace', async () => {
-  health.monitor(() => Promise.reject(new NamespaceNotFoundError('games')));
+  health.monitor(() => Promise.reject(new NamespaceNotFoundError('games')), hasWork);
   await vi.advanceTimersByTimeAsync(11_000);
   expect(health.problem).toContain('cannot read namespace games: its database is unavailable, or');
+});
+
+describe('at rest', () => {
+  test('checks once a minute, and within 5 s once there is work', async () => {
+    const check = vi.fn(async () => undefined);
+    let isNeeded = false;
+    health.monitor(check, () => isNeeded);
+    await vi.advanceTimersByTimeAsync(3_600_000);
+    expect(check).toHaveBeenCalledTimes(60);
+    isNeeded = true;
+    await vi.advanceTimersByTimeAsync(15_000);
+    expect(check).toHaveBeenCalledTimes(63);
+  });
+
+  test('confirms a failure after 5 s, and notices the recovery as soon', async () => {
+    let isDown = false;
+    const check = () => (isDown ? Promise.reject(new Error('refused')) : Promise.resolve());
+    health.monitor(check, () => false);
+    await vi.advanceTimersByTimeAsync(5_000);
+    isDown = true;
+    await vi.advanceTimersByTimeAsync(65_000);
+    expect([health.problem, health.unavailableForMs]).toEqual(['Temporal is unavailable: refused', 5_000]);
+    isDown = false;
+    await vi.advanceTimersByTimeAsync(5_000);
+    expect(health.problem).toBeUndefined();
+  });
 });

@@ -9,6 +9,8 @@ import { isTransientTemporalError } from './connection.ts';
 import { formatTemporalError } from './format-error.ts';
 
 const CHECK_INTERVAL_MS = 5_000;
+/** At rest nothing waits for the result, except /readyz and the metric, whose alert takes five minutes. */
+const REST_INTERVAL_MS = 60_000;
 /** One slow response is not an outage. Two consecutive failed checks take at least ten seconds. */
 const FAILURE_THRESHOLD = 2;
 
@@ -60,9 +62,14 @@ export class TemporalHealthCheck {
     return opened;
   }
 
-  /** Runs `check` periodically until `stop`. */
-  monitor(check: () => Promise<unknown>): void {
-    this.#timer = setTimeout(() => void this.#runCheck(check), CHECK_INTERVAL_MS);
+  /** Runs `check` until `stop`: every 5 s while `needsTemporal` or after a failure, and otherwise every minute. */
+  monitor(check: () => Promise<unknown>, needsTemporal: () => boolean): void {
+    const tick = async (): Promise<void> => {
+      const isAtRest = this.#failures === 0 && !needsTemporal();
+      if (!isAtRest || !this.wasReachableAfter(performance.now() - REST_INTERVAL_MS)) await this.#runCheck(check);
+      if (!this.#stopping.signal.aborted) this.monitor(check, needsTemporal);
+    };
+    this.#timer = setTimeout(() => void tick(), CHECK_INTERVAL_MS);
   }
 
   stop(): void {
@@ -78,7 +85,6 @@ export class TemporalHealthCheck {
       this.#failures += 1;
       if (this.#failures >= FAILURE_THRESHOLD) this.#setProblem(describeFailure(error));
     }
-    if (!this.#stopping.signal.aborted) this.monitor(check);
   }
 
   async #track<T>(check: () => Promise<T>): Promise<T> {

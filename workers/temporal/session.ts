@@ -26,12 +26,14 @@ interface SessionOptions {
   clusterUid: string;
   ports: FeaturePorts;
   temporalHealth: TemporalHealthCheck;
+  /** False while the process is at rest. */
+  needsTemporal: () => boolean;
   shutdown: Shutdown;
 }
 
 /** Stays pending while Temporal is unavailable. @throws permanent errors, such as a missing namespace. */
 export async function openSession(options: SessionOptions): Promise<TemporalSession> {
-  const { config, clusterUid, ports, temporalHealth, shutdown } = options;
+  const { config, clusterUid, ports, temporalHealth, needsTemporal, shutdown } = options;
   const [connections, bundlePath] = await Promise.all([
     temporalHealth.connect(async () => {
       const opened = await openConnections(config, clusterUid);
@@ -45,7 +47,7 @@ export async function openSession(options: SessionOptions): Promise<TemporalSess
   return {
     ...temporal,
     startWorkers(listQueues) {
-      temporalHealth.monitor(() => checkTemporal(connections, clusterUid, ports.log));
+      temporalHealth.monitor(() => checkTemporal(connections, clusterUid, ports.log), needsTemporal);
       return startTaskWorkers({ temporal, connection, bundlePath, config, ports, listQueues });
     },
   };

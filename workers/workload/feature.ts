@@ -8,6 +8,10 @@ import { startGateOpener } from '../../activities/pods/readiness-gate-opener.ts'
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { createRolloutActivities, type RolloutPorts } from '../../activities/rollout/activities.ts';
 import { createBookkeepingActivities, createWaveActivities } from '../../activities/workload/activities.ts';
+import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
+import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
+import { hasOutageCondition } from '../../core/workload/outage/status.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import { MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { WaveSinks } from '../../workflows/workload/waves.ts';
 import { warnAboutBareSelectors } from '../bare-selectors.ts';
@@ -53,8 +57,13 @@ export function setUpWorkloads({ config, ports, temporalHealth }: FeatureContext
     workers: (temporal) => listQueues(portsFor(temporal), temporal.checkpointed, config),
     controllers: (temporal) => [createWorkloadController(portsFor(temporal), temporal.client, claimPolicy)],
     isInOutageMode: () => outageMode.isActive,
+    hasWork: () => listCachedWorkloads(ports.stores).some(isUnderWay),
   };
 }
+
+/** Pod events cause no reconcile requests while a workload is `moving`. Only a health check ends outage mode. */
+const isUnderWay = (workload: GameWorkload): boolean =>
+  workload.status?.moving === true || hasOpenRollout(workload.status) || hasOutageCondition(workload);
 
 function listQueues(
   ports: RecorderPorts & RolloutPorts,

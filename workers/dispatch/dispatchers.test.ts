@@ -2,17 +2,17 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Wake } from '../../core/messages.ts';
 import { aController, FakeTemporal, runsOf } from '../../test/support/fixtures/dispatch.ts';
 import type { Controller } from './controller.ts';
-import { Dispatcher } from './dispatcher.ts';
+import { Dispatchers } from './dispatchers.ts';
 import type { ReconcileRequest } from './work-queue.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
 
-let dispatcher: Dispatcher;
+let dispatchers: Dispatchers;
 let temporal: FakeTemporal;
 
-function start(changes: Partial<Controller> = {}): void {
+function start(changes: Partial<Controller> = {}, ...others: Controller[]): void {
   const ignore = (): void => undefined;
-  dispatcher = new Dispatcher(aController('GameDeployment', changes), {
+  dispatchers = new Dispatchers([aController('GameDeployment', changes), ...others], {
     temporal: temporal.client,
     log: { info: ignore, warn: ignore },
     metrics: { recordReconcileRequest: ignore },
@@ -39,7 +39,7 @@ beforeEach(() => {
   vi.useFakeTimers({ now: 0 });
 });
 afterEach(() => {
-  dispatcher.stop();
+  dispatchers.stop();
   vi.useRealTimers();
 });
 
@@ -76,7 +76,7 @@ test('sends a request as soon as an event handler enqueues it, and removes the h
   });
   await vi.advanceTimersByTimeAsync(5_001);
   expect(sent()).toEqual([{ key: LOBBY, reason: 'modified' }]);
-  dispatcher.stop();
+  dispatchers.stop();
   expect(unsubscribe).toHaveBeenCalledOnce();
 });
 
@@ -84,8 +84,8 @@ test('drops a key that names no object, instead of retrying it forever', async (
   start({ scans: [{ find: once('gamedeployment/default/not a name', LOBBY) }] });
   await vi.advanceTimersByTimeAsync(0);
   expect(sent()).toEqual([{ key: LOBBY, reason: 'resync' }]);
-  // The resync and the scan for terminated workflows.
-  expect(vi.getTimerCount()).toBe(2);
+  // The controller's resync, and the two shared scans.
+  expect(vi.getTimerCount()).toBe(3);
 });
 
 test('repeats a scan at its own interval, without overlap, until stop', async () => {
@@ -97,7 +97,7 @@ test('repeats a scan at its own interval, without overlap, until stop', async ()
   };
   start({ scans: [{ everyMs: 2_000, find }] });
   await vi.advanceTimersByTimeAsync(13_000);
-  dispatcher.stop();
+  dispatchers.stop();
   await vi.advanceTimersByTimeAsync(600_000);
   expect(startedAt).toEqual([2_000, 7_000, 12_000]);
 });
@@ -136,7 +136,7 @@ describe('when Temporal is unavailable', () => {
     temporal.respond = () => Promise.reject(new Error('unavailable'));
     start({ scans: [{ find: once(LOBBY) }] });
     await vi.advanceTimersByTimeAsync(0);
-    dispatcher.stop();
+    dispatchers.stop();
     await vi.advanceTimersByTimeAsync(600_000);
     expect(sent()).toHaveLength(1);
   });
@@ -181,4 +181,45 @@ test('keeps resyncing after a resync fails', async () => {
   start({ scans: [{ find }] });
   await vi.advanceTimersByTimeAsync(1_200_000);
   expect(resyncs).toBeGreaterThanOrEqual(3);
+});
+
+test('gives a terminated workflow to the dispatcher of its kind only', async () => {
+  listWorkflows('Terminated', () => ['app/default/web']);
+  start({}, aController('App'));
+  await vi.advanceTimersByTimeAsync(40_000);
+  expect(temporal.calls).toMatchObject([{ start: 'app', workflowId: 'app/default/web' }]);
+});
+
+describe('at rest', () => {
+  test('the queries of an hour do not depend on the number of controllers', async () => {
+    start({}, ...['A', 'B', 'C', 'D', 'E', 'F', 'G'].map((kind) => aController(kind)));
+    await vi.advanceTimersByTimeAsync(3_600_000);
+    expect(temporal.queries.length).toBeLessThan(256);
+    expect(dispatchers.needTemporal).toBe(false);
+  });
+
+  test('Temporal is needed while a request hangs, and for a minute after it', async () => {
+    const response = Promise.withResolvers<void>();
+    temporal.respond = () => response.promise;
+    start({ scans: [{ everyMs: 100_000, find: once(LOBBY) }] });
+    const needAfter = async (ms: number): Promise<boolean> => {
+      await vi.advanceTimersByTimeAsync(ms);
+      return dispatchers.needTemporal;
+    };
+    expect([await needAfter(99_000), await needAfter(2_000), await needAfter(200_000)]).toEqual([false, true, true]);
+    response.resolve();
+    expect([await needAfter(0), await needAfter(59_000), await needAfter(2_000)]).toEqual([true, true, false]);
+  });
+
+  test('Temporal is needed while the scan for terminated workflows fails', async () => {
+    listWorkflows('Terminated', () => {
+      throw new Error('unavailable');
+    });
+    start();
+    await vi.advanceTimersByTimeAsync(100_000);
+    expect(dispatchers.needTemporal).toBe(true);
+    listWorkflows('Terminated', () => []);
+    await vi.advanceTimersByTimeAsync(15_000);
+    expect(dispatchers.needTemporal).toBe(false);
+  });
 });

@@ -1,0 +1,40 @@
+/** The dispatchers of one term as leader, and the scans of Temporal that they share. */
+import type { Unsubscribe } from '../../kubernetes/listeners.ts';
+import type { Controller } from './controller.ts';
+import { Dispatcher, type DispatcherPorts } from './dispatcher.ts';
+import { startScans } from './scan-schedule.ts';
+import { createTerminatedScan, createUnmatchedScan } from './workflow-scans.ts';
+
+export class Dispatchers {
+  readonly #dispatchers: Dispatcher[];
+  readonly #stopScans: Unsubscribe;
+  /** True from the start of a scan for terminated workflows until one succeeds. */
+  #isScanUnanswered = false;
+
+  constructor(controllers: readonly Controller[], ports: DispatcherPorts) {
+    const { temporal, log, nowMs } = ports;
+    this.#dispatchers = controllers.map((controller) => new Dispatcher(controller, ports));
+    const terminated = createTerminatedScan(temporal, controllers, nowMs);
+    const findTerminated = async (): Promise<string[]> => {
+      this.#isScanUnanswered = true;
+      const keys = await terminated.find();
+      this.#isScanUnanswered = false;
+      return keys;
+    };
+    const scans = [createUnmatchedScan(temporal, controllers), { ...terminated, find: findTerminated }];
+    const onFound = (key: string): void => {
+      for (const dispatcher of this.#dispatchers) dispatcher.resync(key);
+    };
+    this.#stopScans = startScans(scans, onFound, log);
+  }
+
+  /** A scan that fails or hangs counts too: at rest, it is the first sign of an outage. */
+  get needTemporal(): boolean {
+    return this.#isScanUnanswered || this.#dispatchers.some(({ isBusy }) => isBusy);
+  }
+
+  stop(): void {
+    this.#stopScans();
+    for (const dispatcher of this.#dispatchers) dispatcher.stop();
+  }
+}
