@@ -1,7 +1,9 @@
 /** Command-line arguments of `npm run bench`. */
+
 import { parseArgs } from 'node:util';
 import { MAX_MEMBERS } from '../crds/release/constants.ts';
 import { NEWEST_KUBERNETES } from '../devstack/binaries.ts';
+import { MIN_BUDGET_PODS } from './budget/measure.ts';
 import { CONTENDERS, type Contender } from './contenders.ts';
 import { MIN_PODS, MIN_WORKLOADS } from './dashboard/objects.ts';
 import type { DeploymentBenchOptions } from './deployments/measure.ts';
@@ -17,6 +19,7 @@ export const PARTS = [
   'hooks',
   'large',
   'many',
+  'budget',
   'deployments',
   'capacity',
   'replicas',
@@ -49,6 +52,8 @@ export interface BenchArguments extends SpeedOptions {
   growthContenders: readonly Contender[];
   /** Pod counts of the `large` part. */
   largePods: number[];
+  /** Pod counts of the `budget` part. */
+  budgetPods: number[];
   /** Workload counts of the `many` part. */
   workloadCounts: number[];
   /** How long the `many` and `deployments` parts measure idle workloads, and the `release` part each wait. */
@@ -87,6 +92,7 @@ step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTAC
                        large      time, CPU and memory per pod, as one workload grows      45 minutes
                        many       the same as the number of workloads grows; idle cost     70 minutes
                        growth     large and many
+                       budget     CPU per pod, one pod at a time, and per claim, by size   15 minutes
                        deployments  a bulk edit of Deployments, against native             20 minutes
                        capacity   Temporal's load from each operation and idle object      30 minutes
                        replicas   how two controller replicas share a bulk edit             8 minutes
@@ -100,7 +106,8 @@ step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTAC
                        migration  a move of a VM against bare qemu; needs root too          3 minutes
                        backup     a backup of a VM against bare restic                      3 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
-  --contenders A,B   speed, growth: native, rolling, in-place (default: all for speed, the first two for growth)
+  --contenders A,B   speed, growth: native, rolling, in-place, argo-rollouts
+                     (default: all for speed, the first two for growth)
   --rounds N         speed, deployments, capacity, replicas, backup: rounds; the report has their median and range (default 3)
   --rows A,B         speed: what to measure (default: all)
                        create     create one large workload
@@ -108,7 +115,7 @@ step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTAC
                        many       create and roll many small workloads
                        edit       roll one small workload: time to the first pod write, and history size
   --kind KIND        gamedeployment (default), or gamestatefulset with the Parallel policy
-  --cpu-profile DIR  speed, growth, deployments, replicas, release: write Holdfast's V8 CPU profiles to DIR/CONTENDER
+  --cpu-profile DIR  speed, growth, budget, deployments, replicas, release: write Holdfast's V8 CPU profiles to DIR/CONTENDER
   --pods N           speed: pods of the large workload (default 1000)
   --workloads N      speed, replicas: number of small workloads (default 100)
   --pods-each N      speed, many, replicas: pods per small workload (default 10); deployments: the same (default 20)
@@ -118,6 +125,7 @@ step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTAC
   --hooks N          hooks: number of HookRuns (default 500)
   --hook-seconds N   hooks: measurement time (default 120)
   --large-pods N,N   large: numbers of pods (default 1000,3000,10000)
+  --budget-pods N,N  budget: numbers of pods, each at least ${MIN_BUDGET_PODS} (default 300,3000)
   --workload-counts N,N
                      many: numbers of workloads (default 100,300,1000)
   --idle-seconds N   many (first size), deployments, release: idle measurement time (default 60)
@@ -158,6 +166,7 @@ const OPTIONS = {
   'slow-seconds': { type: 'string', default: '40' },
   hooks: { type: 'string', default: '500' },
   'hook-seconds': { type: 'string', default: '120' },
+  'budget-pods': { type: 'string', default: '300,3000' },
   'large-pods': { type: 'string', default: '1000,3000,10000' },
   'workload-counts': { type: 'string', default: '100,300,1000' },
   workloads: { type: 'string', default: '100' },
@@ -199,6 +208,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     slowSeconds: readCount('--slow-seconds', values['slow-seconds'], 1),
     hooks: readCount('--hooks', values.hooks, 1),
     hookSeconds: readCount('--hook-seconds', values['hook-seconds'], 1),
+    budgetPods: readCounts('--budget-pods', values['budget-pods'], MIN_BUDGET_PODS),
     largePods: readCounts('--large-pods', values['large-pods']),
     workloadCounts: readCounts('--workload-counts', values['workload-counts']),
     workloads: readCount('--workloads', values.workloads, 1),
@@ -212,7 +222,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
       rounds: readCount('--deployment-rounds', values['deployment-rounds'] ?? values.rounds, 1),
       idleCount: readCount('--idle-deployments', values['idle-deployments'], 0),
     },
-    members: values.members.split(',').map((each) => readCount('--members', each, MIN_MEMBERS, MAX_MEMBERS)),
+    members: readCounts('--members', values.members, MIN_MEMBERS, MAX_MEMBERS),
     fleet: {
       pods: readCount('--fleet-pods', values['fleet-pods'], 10),
       seconds: readCount('--fleet-seconds', values['fleet-seconds'], 1),
@@ -245,7 +255,8 @@ function readChoices<T extends string>(noun: string, text: string, choices: read
   return choices.filter((choice) => wanted.includes(choice));
 }
 
-const readCounts = (flag: string, text: string): number[] => text.split(',').map((each) => readCount(flag, each, 1));
+const readCounts = (flag: string, text: string, minimum = 1, maximum?: number): number[] =>
+  text.split(',').map((each) => readCount(flag, each, minimum, maximum));
 
 function readKind(text: string): Kind {
   const kind = KINDS.find((each) => each === text);

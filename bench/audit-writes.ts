@@ -1,6 +1,8 @@
 /** Counts the write requests in the API server's audit log. */
+
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { ARGO_PROCESS } from './argo-rollouts.ts';
 import { NATIVE_CONTROLLERS } from './native-controllers.ts';
 import { sum } from './statistics.ts';
 
@@ -17,7 +19,7 @@ interface AuditEvent {
 
 /** Their writes are periodic, so they would count against the slower contender. */
 const PERIODIC_RESOURCES = new Set(['leases', 'nodes']);
-const CONTENDER_CLIENTS = ['holdfast', ...NATIVE_CONTROLLERS];
+const CONTENDER_CLIENTS = ['holdfast', ARGO_PROCESS, ...NATIVE_CONTROLLERS];
 
 /** Reads the log from the byte offset `start`. */
 export async function readWrites(path: string, start: number): Promise<Writes> {

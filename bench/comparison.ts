@@ -1,6 +1,8 @@
 /** Formats rounds as a table with one column per contender. Each cell is the median and the range of the rounds. */
+
 import { formatTable } from '../cli/table.ts';
 import { countContenderWrites, countWrites } from './audit-writes.ts';
+import type { Contender } from './contenders.ts';
 import { type CpuSplit, splitCpuTime } from './cpu-time.ts';
 import type { Turn, TurnResult } from './rounds.ts';
 import { describeRounds, formatSpread } from './statistics.ts';
@@ -11,7 +13,7 @@ export interface Line<T> {
   /** Undefined if the turn has no such figure. A line without any figure is omitted. */
   value: (turn: T) => number | undefined;
   digits?: number;
-  /** Adds a line that divides by the native figure of the same round, with this aim. */
+  /** Adds a line that divides by the native figure of the same round, with this aim, and one for Argo Rollouts. */
   ofNative?: { aim?: string };
 }
 
@@ -24,14 +26,15 @@ export function formatComparison<T extends Turn>(turns: readonly T[], lines: rea
     if (columns.flat().length === 0) return [];
     return [[label, ...columns.map((values) => (values.length > 0 ? formatSpread(values, digits) : '-')), aim]];
   };
-  const ratioOf = (value: Line<T>['value'], turn: T): number | undefined => {
-    const native = turns.find(({ contender, round }) => contender === 'native' && round === turn.round);
-    const [own, base] = [value(turn), native && value(native)];
-    return own === undefined || !base || turn === native ? undefined : own / base;
+  const ratioOf = (value: Line<T>['value'], turn: T, rival: Contender): number | undefined => {
+    const other = turns.find(({ contender, round }) => contender === rival && round === turn.round);
+    const [own, base] = [value(turn), other && value(other)];
+    return own === undefined || !base || turn === other ? undefined : own / base;
   };
   const rows = lines.flatMap(({ label, value, digits = 0, ofNative }) => [
     ...formatRow(label, value, digits),
-    ...(ofNative ? formatRow('- of native', (turn) => ratioOf(value, turn), 2, ofNative.aim) : []),
+    ...(ofNative ? formatRow('- of native', (turn) => ratioOf(value, turn, 'native'), 2, ofNative.aim) : []),
+    ...(ofNative ? formatRow('- of Argo Rollouts', (turn) => ratioOf(value, turn, 'argo-rollouts'), 2) : []),
   ]);
   const table = formatTable(['MEASUREMENT', ...contenders.map((name) => name.toUpperCase()), 'AIM'], rows);
   const rounds = Math.max(...turns.map(({ round }) => round));

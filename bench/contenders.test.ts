@@ -10,6 +10,7 @@ test.each([
     buildContenderWorkload({ contender, kind: 'gamedeployment' }, 'web', pods).spec;
   const budget = { maxUnavailable, maxSurge: 0 };
   expect(specOf('native')).toMatchObject({ replicas: pods, strategy: { rollingUpdate: budget } });
+  expect(specOf('argo-rollouts')).toMatchObject({ replicas: pods, strategy: { canary: budget } });
   expect(specOf('rolling')).toMatchObject({ replicas: pods, updateStrategy: { type: 'RollingUpdate', ...budget } });
   expect(specOf('in-place')).toMatchObject({ replicas: pods, updateStrategy: { type: 'InplaceUpdate', ...budget } });
 });

@@ -1,4 +1,5 @@
 /** The controllers that the benchmark compares. Each is measured on a new cluster. */
+
 import { resolve } from 'node:path';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { Log } from '../devstack/build.ts';
@@ -6,15 +7,18 @@ import type { Operator, OperatorFlags } from '../devstack/operator.ts';
 import type { ServerProcess } from '../devstack/process.ts';
 import { waitFor } from '../devstack/wait.ts';
 import { deployments, type ResourceType } from '../kubernetes/resource-types.ts';
+import { argoRollouts, startArgoRollouts } from './argo-rollouts.ts';
 import { type ClusterOptions, withSimulatedCluster } from './cluster.ts';
 import { NATIVE_CONTROLLERS, startNativeControllers } from './native-controllers.ts';
 import { PodWatch } from './pod-watch.ts';
 import { buildCommonSpec, buildWorkload, type Kind, NAMESPACE, resourceOf } from './workloads.ts';
 
-/** The native Deployment controller, Holdfast with `RollingUpdate`, and Holdfast with `InplaceUpdate`. */
-export const CONTENDERS = ['native', 'rolling', 'in-place'] as const;
+/** The native Deployment controller, Holdfast with `RollingUpdate` and with `InplaceUpdate`, and Argo Rollouts. */
+export const CONTENDERS = ['native', 'rolling', 'in-place', 'argo-rollouts'] as const;
 /** `replace` is Holdfast as the Deployment controller, with the native ReplicaSet controller. */
 export type Contender = (typeof CONTENDERS)[number] | 'replace';
+
+export const isHoldfast = (contender: Contender): boolean => contender !== 'native' && contender !== 'argo-rollouts';
 
 export interface RunOptions extends ClusterOptions {
   /** The kind of Holdfast's workloads. */
@@ -41,7 +45,7 @@ export function withContender<T>(
   use: (testbed: Testbed) => Promise<T>,
 ): Promise<T> {
   return withSimulatedCluster({ pods, flags: flagsOf(contender, run) }, run, async (operator) => {
-    const controllers = await startContender(contender, operator);
+    const controllers = await startContender(contender, operator, run.log);
     const podWatch = await PodWatch.start(operator.cluster);
     try {
       return await use({ contender, kind: run.kind, operator, controllers, podWatch, log: run.log });
@@ -52,18 +56,23 @@ export function withContender<T>(
 }
 
 function flagsOf(contender: Contender, { cpuProfile }: RunOptions): OperatorFlags {
-  if (contender === 'native') return {};
+  if (!isHoldfast(contender)) return {};
   const mode = contender === 'replace' ? ['--deployments=replace'] : [];
   const node = cpuProfile ? ['--cpu-prof', `--cpu-prof-dir=${resolve(cpuProfile, contender)}`] : [];
   return { install: mode, controller: mode, node };
 }
 
-async function startContender(contender: Contender, { controller, stack }: Operator): Promise<ServerProcess[]> {
-  if (contender === 'native') {
-    // Even without workloads, Holdfast would take CPU time from the native controller.
+async function startContender(
+  contender: Contender,
+  { controller, stack }: Operator,
+  log: Log,
+): Promise<ServerProcess[]> {
+  if (!isHoldfast(contender)) {
+    // Even without workloads, Holdfast would take CPU time from its rival.
     await controller.stop();
     await stack.process('temporal').stop();
-    return [await startNativeControllers(stack, NATIVE_CONTROLLERS)];
+    if (contender === 'native') return [await startNativeControllers(stack, NATIVE_CONTROLLERS)];
+    return [await startArgoRollouts(stack, log), await startNativeControllers(stack, ['replicaset-controller'])];
   }
   if (contender !== 'replace') return [controller];
   const replicaSets = await startNativeControllers(stack, ['replicaset-controller']);
@@ -80,8 +89,10 @@ export async function waitUntilManagingDeployments(controller: ServerProcess, st
 
 const usesDeployments = (contender: Contender): boolean => contender === 'native' || contender === 'replace';
 
-export const workloadType = ({ contender, kind }: Testbed): ResourceType<KubernetesObject> =>
-  (usesDeployments(contender) ? deployments : resourceOf(kind)) as ResourceType<KubernetesObject>;
+export function workloadType({ contender, kind }: Testbed): ResourceType<KubernetesObject> {
+  if (contender === 'argo-rollouts') return argoRollouts;
+  return (usesDeployments(contender) ? deployments : resourceOf(kind)) as ResourceType<KubernetesObject>;
+}
 
 type Workload = KubernetesObject & { spec: object };
 
@@ -94,6 +105,11 @@ export function buildContenderWorkload(
   const maxUnavailable = Math.max(1, Math.floor(pods / 4));
   if (usesDeployments(contender))
     return buildDeployment(name, pods, { rollingUpdate: { maxUnavailable, maxSurge: 0 } });
+  if (contender === 'argo-rollouts') {
+    // Without steps, as the other contenders have none.
+    const rollout = buildDeployment(name, pods, { canary: { maxUnavailable, maxSurge: 0 } });
+    return { ...rollout, apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' };
+  }
   const type = contender === 'rolling' ? 'RollingUpdate' : 'InplaceUpdate';
   return buildWorkload({ kind, name, pods, maxUnavailable, type });
 }

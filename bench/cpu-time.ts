@@ -1,7 +1,9 @@
 /** Reads per-process CPU time and memory from /proc. Unlike throughput, CPU time barely depends on other load. */
+
 import { readFile } from 'node:fs/promises';
 import type { Operator } from '../devstack/operator.ts';
 import type { ServerProcess } from '../devstack/process.ts';
+import { ARGO_PROCESS } from './argo-rollouts.ts';
 import { NATIVE_PROCESS } from './native-controllers.ts';
 import { sum } from './statistics.ts';
 
@@ -32,7 +34,7 @@ export function cpuTimePerUnit(before: CpuTime, after: CpuTime, count: number): 
 export const totalCpuTime = (time: CpuTime): number => sum(Object.values(time));
 
 export interface CpuSplit {
-  /** Holdfast's controller, and the native Deployment and ReplicaSet controllers, whichever of them run. */
+  /** The controllers of Holdfast and Argo Rollouts, and the native Deployment and ReplicaSet controllers, whichever of them run. */
   controller: number;
   temporal: number;
   /** Everything but the two above and the benchmark itself. */
@@ -42,9 +44,16 @@ export interface CpuSplit {
 }
 
 export function splitCpuTime(time: CpuTime): CpuSplit {
-  const { operator = 0, [NATIVE_PROCESS]: native = 0, temporal = 0, bench: _, ...cluster } = time;
+  const {
+    operator = 0,
+    [NATIVE_PROCESS]: native = 0,
+    [ARGO_PROCESS]: argo = 0,
+    temporal = 0,
+    bench: _,
+    ...cluster
+  } = time;
   return {
-    controller: operator + native,
+    controller: operator + native + argo,
     temporal,
     cluster: totalCpuTime(cluster),
     apiServer: cluster['kube-apiserver'] ?? 0,

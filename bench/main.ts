@@ -1,4 +1,5 @@
 /** npm run bench: compares the operator with the native Deployment controller, and measures its CPU, memory and history size. */
+
 import { availableParallelism } from 'node:os';
 import { chosenKubernetesVersion, KUBERNETES_RELEASES, NEWEST_KUBERNETES } from '../devstack/binaries.ts';
 import { CHROMIUM } from '../devstack/chromium.ts';
@@ -10,6 +11,8 @@ import { withVmOperator } from '../devstack/vm/operator.ts';
 import { type BenchArguments, HELP, type Part, readBenchArguments } from './arguments.ts';
 import { BACKUP_BENCH_PREREQUISITES, measureBackup } from './backup/measure.ts';
 import { type BackupResult, formatBackupReport } from './backup/report.ts';
+import { measureBudget } from './budget/measure.ts';
+import { formatBudgetReport } from './budget/report.ts';
 import { measureCapacity } from './capacity/measure.ts';
 import { formatCapacityReport } from './capacity/report.ts';
 import { withSimulatedCluster } from './cluster.ts';
@@ -142,6 +145,8 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
   const hooks = await runHooksPart(options, run);
   if (hooks) print(formatHookLoad(hooks));
   const growth = await runGrowthParts(options, run, print);
+  const budget = parts.includes('budget') ? await measureBudget(options.budgetPods, run) : undefined;
+  if (budget) print(formatBudgetReport(budget));
   const deployments = parts.includes('deployments')
     ? await measureDeployments({ ...options.deployments, idleSeconds }, run)
     : undefined;
@@ -177,6 +182,7 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
     slow,
     hooks,
     growth,
+    budget,
     deployments,
     capacity,
     replicas,

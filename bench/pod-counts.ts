@@ -29,9 +29,13 @@ export class PodCounts {
     return this.#count(TERMINATING);
   }
 
+  countReadyAt(image: string): number {
+    return this.#count(readyAt(image));
+  }
+
   /** Whether exactly `pods` pods exist, not counting terminating ones, and all are ready at `image`. */
   isRolledOut(pods: number, image: string): boolean {
-    return this.#count(readyAt(image)) === pods && this.total - this.terminating === pods;
+    return this.countReadyAt(image) === pods && this.total - this.terminating === pods;
   }
 
   /** Whether exactly `pods` pods exist, and all are ready at any image. */

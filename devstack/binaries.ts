@@ -28,6 +28,7 @@ export const BINARY_NAMES = [
   'source-controller',
   'kustomize-controller',
   'helm-controller',
+  'rollouts-controller',
 ] as const;
 export type BinaryName = (typeof BINARY_NAMES)[number];
 
@@ -121,12 +122,20 @@ export function binarySources(kubernetes: KubernetesVersion): Record<BinaryName,
     'source-controller': fromFlux('source-controller'),
     'kustomize-controller': fromFlux('kustomize-controller'),
     'helm-controller': fromFlux('helm-controller'),
+    // Optimized, because the benchmark measures it.
+    'rollouts-controller': {
+      kind: 'go-build',
+      moduleDir: ARGO_ROLLOUTS_MODULE,
+      package: 'github.com/argoproj/argo-rollouts/cmd/rollouts-controller',
+      linkerFlags: '-s -w',
+    },
   };
 }
 
 /** Without optimizations and debug information a program compiles much sooner, and it is fast enough for tests. */
 const UNOPTIMIZED = '-gcflags=all=-N -l -dwarf=false';
 
+export const ARGO_ROLLOUTS_MODULE: string = join(import.meta.dirname, 'argo-rollouts');
 export const FLUX_MODULE: string = join(import.meta.dirname, 'gitops', 'flux');
 
 const fromFlux = (name: string): BinarySource => ({

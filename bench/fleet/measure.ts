@@ -13,7 +13,7 @@ import { countChainEvents } from '../history.ts';
 import { median, quantile } from '../statistics.ts';
 import { NAMESPACE } from '../workloads.ts';
 import { Replacements } from './replacements.ts';
-import { CLAIMS_PER_SECOND, RunningFleet } from './running-fleet.ts';
+import { CLAIMS_PER_SECOND, RunningFleet, repeat } from './running-fleet.ts';
 
 export interface FleetOptions {
   /** A fifth of them are free. */
@@ -94,17 +94,6 @@ async function measureClaims(operator: Operator, fleet: RunningFleet, labeler: K
     historyEvents: (await countChainEvents(temporal, id)) - eventsBefore,
   };
 }
-
-/**
- * Each call starts at a random time in its interval, and waits for no other. At fixed times, one kind of request would
- * always meet the work that another kind causes.
- */
-const repeat = <T>(seconds: number, call: (index: number) => Promise<T>): Promise<T[]> =>
-  Promise.all(
-    Array.from({ length: seconds * CLAIMS_PER_SECOND }, (_, index) =>
-      delay(((index + Math.random()) * 1000) / CLAIMS_PER_SECOND).then(() => call(index)),
-    ),
-  );
 
 /** The pod has no owner, so the patch causes no work for Holdfast. */
 async function timeBarePatch(labeler: KubernetesClient, index: number): Promise<number> {

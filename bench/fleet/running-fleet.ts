@@ -11,6 +11,17 @@ import { buildFleet, FleetWatch, reportExit, tryClaim } from './matchmaker.ts';
 
 export const CLAIMS_PER_SECOND = 5;
 
+/**
+ * Each call starts at a random time in its interval, and waits for no other. At fixed times, one kind of request would
+ * always meet the work that another kind causes.
+ */
+export const repeat = <T>(seconds: number, call: (index: number) => Promise<T>): Promise<T[]> =>
+  Promise.all(
+    Array.from({ length: seconds * CLAIMS_PER_SECOND }, (_, index) =>
+      delay(((index + Math.random()) * 1000) / CLAIMS_PER_SECOND).then(() => call(index)),
+    ),
+  );
+
 export interface Claim {
   /** By `performance.now()`. */
   sentMs: number;

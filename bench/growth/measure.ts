@@ -1,8 +1,9 @@
 /** The `large` and `many` parts: how time, CPU time and memory grow with the number of pods and of workloads. */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import { workloadId } from '../../workflows/ids.ts';
 import { runConcurrently } from '../concurrency.ts';
-import { type Contender, type RunOptions, type Testbed, withContender } from '../contenders.ts';
+import { type Contender, isHoldfast, type RunOptions, type Testbed, withContender } from '../contenders.ts';
 import { readMemoryMb } from '../cpu-time.ts';
 import { waitUntilQuiet } from '../quiet.ts';
 import { listTurns } from '../rounds.ts';
@@ -43,7 +44,7 @@ export async function measureGrowth(options: GrowthOptions, run: RunOptions): Pr
   const results: GrowthResult[] = [];
   for (const { round, contender } of listTurns({ contenders, rounds: sizes.length })) {
     const size = sizes[round - 1]!;
-    const idleSeconds = round === 1 && contender !== 'native' ? options.idleSeconds : undefined;
+    const idleSeconds = round === 1 && isHoldfast(contender) ? options.idleSeconds : undefined;
     const log = (line: string): void => run.log(`${contender}: ${line}`);
     const measured = await withContender(contender, podsOf(size), { ...run, log }, (testbed) =>
       measureSize(testbed, size, smallest, idleSeconds),

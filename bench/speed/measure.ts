@@ -1,6 +1,8 @@
 /** The `speed` part: the same creates and rolls under the native Deployment controller and under Holdfast. */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import type { RunOptions, Testbed } from '../contenders.ts';
+import { isHoldfast } from '../contenders.ts';
 import { costBetween, type HistoryCost, readHistoryCost } from '../history.ts';
 import { waitUntilQuiet } from '../quiet.ts';
 import { measureRounds, type RoundOptions, type TurnResult } from '../rounds.ts';
@@ -94,7 +96,7 @@ async function measureEdits(testbed: Testbed, group: Group, edits: number): Prom
 
 async function readStableHistory(testbed: Testbed, group: Group): Promise<HistoryCost | undefined> {
   const { contender, kind, operator } = testbed;
-  if (contender === 'native') return undefined;
+  if (!isHoldfast(contender)) return undefined;
   const read = (): Promise<HistoryCost> => readHistoryCost(operator, { kind, name: workloadName(group, 0) });
   let cost = await read();
   for (let previous = -1; cost.events !== previous; cost = await read()) {
