@@ -3,6 +3,7 @@ import type { KubeConfig } from '@kubernetes/client-node';
 import { CLI_FIELD_MANAGER } from '../client/workload/managed-fields.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
+import { importKubeConfigLibrary } from '../kubernetes/kubeconfig-library.ts';
 import type { ClusterFlags } from './options.ts';
 
 export interface NamespaceFlags extends ClusterFlags {
@@ -47,7 +48,7 @@ export async function hasKubeconfig(flags: ClusterFlags): Promise<boolean> {
 
 /** @throws UserFacingError if the file cannot be read or lacks the requested context. */
 export async function loadKubeConfig({ kubeconfig, context }: ClusterFlags): Promise<KubeConfig> {
-  const { KubeConfig } = await import('@kubernetes/client-node');
+  const { KubeConfig } = await importKubeConfigLibrary();
   const config = new KubeConfig();
   try {
     if (kubeconfig === undefined) config.loadFromDefault();

@@ -3,6 +3,7 @@ import type { Cluster, KubeConfig } from '@kubernetes/client-node';
 import { type Command, InvalidArgumentError } from 'commander';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { DashboardOptions } from '../dashboard/server/server.ts';
+import { importKubeConfigLibrary } from '../kubernetes/kubeconfig-library.ts';
 import { hasKubeconfig, loadKubeConfig, type NamespaceFlags, withCluster } from './cluster.ts';
 import { addClusterOptions, parsePort, temporalNamespaceOf } from './options.ts';
 import { waitForStopSignal } from './server-process.ts';
@@ -93,7 +94,7 @@ async function serveShared(flags: DashboardFlags, publicUrl: URL): Promise<void>
 async function findApiServer(flags: DashboardFlags): Promise<Cluster> {
   const isInCluster = process.env.KUBERNETES_SERVICE_HOST && !(await hasKubeconfig(flags));
   if (!isInCluster) return (await requireKubeconfig(flags)).getCurrentCluster()!;
-  const config = new (await import('@kubernetes/client-node')).KubeConfig();
+  const config = new (await importKubeConfigLibrary()).KubeConfig();
   config.loadFromCluster();
   return config.getCurrentCluster()!;
 }

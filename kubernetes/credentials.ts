@@ -1,11 +1,9 @@
-/**
- * Loads the API server address and credentials from a kubeconfig or the in-cluster config. Only KubeConfig is used from
- * `@kubernetes/client-node`, which is imported lazily because it costs 400 ms and 90 MB.
- */
+/** Loads the API server address and credentials from a kubeconfig or the in-cluster config. */
 import { createHash } from 'node:crypto';
 import type { RequestOptions } from 'node:https';
 import type { KubeConfig } from '@kubernetes/client-node';
 import { CredentialPlugin } from './credential-plugin.ts';
+import { importKubeConfigLibrary } from './kubeconfig-library.ts';
 import { type Environment, ProxySettings } from './proxy.ts';
 
 export interface KubeconfigSource {
@@ -40,14 +38,6 @@ interface LoadedConfig {
 
 /** Reload interval for certificates and tokens. client-node itself rereads token files every minute. */
 const REREAD_AFTER_MS = 30_000;
-
-let library: Promise<typeof import('@kubernetes/client-node')> | undefined;
-
-/** Await this before starting a deadline: on a busy machine the import can take longer than a request may. */
-export function importKubeConfigLibrary(): Promise<typeof import('@kubernetes/client-node')> {
-  library ??= import('@kubernetes/client-node');
-  return library;
-}
 
 /** Caches the credentials. Reloads them periodically and after `invalidate`. */
 export class Credentials {

@@ -3,12 +3,13 @@
 import type { LookupFunction } from 'node:net';
 import type { Dispatcher } from 'undici';
 import { AgentPools } from './agents.ts';
-import { Credentials, importKubeConfigLibrary, type KubeconfigSource, type RestConfig } from './credentials.ts';
+import { Credentials, type KubeconfigSource, type RestConfig } from './credentials.ts';
 import { type Deadline, startDeadline, untilAborted } from './deadline.ts';
 import { errorBeforeSending, errorFromResponse, errorFromSetup, errorFromTransport } from './error-classification.ts';
 import { ApiError, isApiError } from './errors.ts';
 import { type ExecOptions, type ExecResult, runCommand } from './exec.ts';
 import { type ExecSession, type ExecSessionOptions, openSession } from './exec-session.ts';
+import { importKubeConfigLibrary } from './kubeconfig-library.ts';
 import { type ResponseLimits, readBody } from './response-limits.ts';
 
 interface TransportOptions extends KubeconfigSource {

@@ -6,7 +6,6 @@ import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
 import { EVENT_SOURCE } from '../kubernetes/event-format.ts';
 import { createEventRecorder } from '../kubernetes/event-recorder.ts';
-import { startAdmission } from './admission/start.ts';
 import { Caches, watchSharedStores } from './caches.ts';
 import { checkCrdsInstalled, checkLeaderLocks, readClusterUid } from './cluster-checks.ts';
 import type { ControllerConfig } from './config.ts';
@@ -81,6 +80,7 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
   if (config.admission !== undefined) {
     // A separate client, so that reviews do not time out behind the writes of a large rollout.
     const own = { client: openCluster(config, shutdown), temporalNamespace: readTemporalOptions(config).namespace };
+    const { startAdmission } = await import('./admission/start.ts');
     const admission = await startAdmission(config.admission, { ...ports, ...own }, metrics.registry);
     shutdown.add(() => admission.stop());
   }

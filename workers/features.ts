@@ -1,13 +1,17 @@
 /** Everything that the controller manages. Features are set up in this order and stopped in reverse. */
 import { setUpCommands } from './commands/feature.ts';
-import { setUpComputeNodes } from './compute-node/feature.ts';
-import { setUpDeployments } from './deployment/feature.ts';
 import type { FeatureSetup } from './feature.ts';
 import { setUpHooks } from './hooks/feature.ts';
 import { setUpNotifiers } from './notifier/feature.ts';
 import { setUpPrewarming } from './prewarm/feature.ts';
 import { setUpReleases } from './release/feature.ts';
 import { setUpWorkloads } from './workload/feature.ts';
+
+// These two are off by default, and their code is loaded only if they are on.
+const setUpDeployments: FeatureSetup = async (context) =>
+  context.config.deployments && (await import('./deployment/feature.ts')).setUpDeployments(context);
+const setUpComputeNodes: FeatureSetup = async (context) =>
+  context.config.vms && (await import('./compute-node/feature.ts')).setUpComputeNodes(context);
 
 export const FEATURES: readonly FeatureSetup[] = [
   setUpWorkloads,
