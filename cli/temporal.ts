@@ -42,15 +42,18 @@ export const optionalTemporalConnector =
 
 /** Returns the error message if Temporal's port accepts no connection. */
 async function probe(flags: TemporalFlags): Promise<string | undefined> {
-  // gRPC may reach through a proxy what this process cannot.
-  if (PROXY_VARIABLES.some((name) => process.env[name])) return undefined;
   const { readTemporalOptions } = await import('../workers/temporal/connection.ts');
   const { parseAddress } = await import('../workers/temporal/diagnose-connection.ts');
+  const { loadClientConnectConfig } = await import('@temporalio/envconfig');
   const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
   let socket: Socket | undefined;
   let address = '';
+  let isDefault = false;
   try {
     ({ address } = readTemporalOptions(flags));
+    isDefault = (flags.temporalAddress ?? loadClientConnectConfig().connectionOptions.address) === undefined;
+    // gRPC may reach through a proxy what this process cannot.
+    if (!isDefault && PROXY_VARIABLES.some((name) => process.env[name])) return undefined;
     const { host, port } = parseAddress(address);
     // Only gRPC understands an address such as dns:///temporal:7233.
     if (host === '') return undefined;
@@ -60,6 +63,8 @@ async function probe(flags: TemporalFlags): Promise<string | undefined> {
   } catch (error) {
     // The real connection reports an invalid configuration.
     if (socket === undefined) return undefined;
+    // Most users need no route to Temporal, so this must not read like an outage.
+    if (isDefault) return 'TEMPORAL_ADDRESS is not set';
     const reason = signal.aborted ? 'no response' : describeConnectionError(error);
     return `Cannot connect to Temporal at ${address} (set TEMPORAL_ADDRESS): ${reason}`;
   } finally {
