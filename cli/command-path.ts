@@ -3,7 +3,10 @@ import { type Command, Option } from 'commander';
 import { findOtherCluster } from '../client/commands/other-cluster.ts';
 import { type CommandRequest, NoApiServerError, NotSubmittedError, submitCommand } from '../client/commands/submit.ts';
 import type { WithTemporal } from '../client/connections.ts';
+import { isWorkloadKind } from '../client/workload/adapters.ts';
 import { UserFacingError } from '../core/errors.ts';
+import { RESUME_ANNOTATION } from '../core/well-known-keys.ts';
+import { resumeToken } from '../core/workload/status/resume-hint.ts';
 import type { CommandStatus } from '../crds/command.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';
@@ -67,7 +70,7 @@ export async function sendCommand<T>(flags: PathFlags, request: CommandRequest, 
       }
       // Most users who lack the permission have no route to Temporal either, and should not wait for one.
       const connector = isApiError(error.cause, 'forbidden') ? optionalTemporalConnector : temporalConnector;
-      return await paths.sendToTemporal(asFallback(forSameCluster(connector(flags), client, request), error));
+      return await paths.sendToTemporal(asFallback(forSameCluster(connector(flags), client, request), error, request));
     }
   });
 }
@@ -101,6 +104,18 @@ function forSameCluster(withTemporal: WithTemporal, client: KubernetesClient, re
 }
 
 /** If Temporal cannot be used either, the error names both problems. */
-function asFallback(withTemporal: WithTemporal, { message }: NotSubmittedError): WithTemporal {
-  return (use) => withTemporal((temporal) => use(typeof temporal === 'string' ? `${temporal}\n${message}` : temporal));
+function asFallback(withTemporal: WithTemporal, { message }: NotSubmittedError, request: CommandRequest): WithTemporal {
+  const explain = (problem: string): string => [problem, message, ...suggestAnnotation(request)].join('\n');
+  return (use) => withTemporal((temporal) => use(typeof temporal === 'string' ? explain(temporal) : temporal));
+}
+
+/** The annotation needs neither Commands nor a route to Temporal. */
+function suggestAnnotation({ verb, target: { kind, name }, namespace, revision, step }: CommandRequest): string[] {
+  const passesStep = (verb === 'resume' || verb === 'skip') && isWorkloadKind(kind);
+  if (!passesStep || revision === undefined || step === undefined) return [];
+  const annotation = `${RESUME_ANNOTATION}=${resumeToken(revision, step)}`;
+  return [
+    'An annotation also passes a pause step or a failed hook:',
+    `  kubectl annotate ${kind.toLowerCase()}/${name} -n ${namespace} --overwrite ${annotation}`,
+  ];
 }

@@ -161,7 +161,7 @@ describe('when Temporal is unavailable', () => {
     expect(page).toContain('Rollout r1 → r2, according to the workload status\nTemporal: no worker responded');
     expect(page).toMatch(/RolloutPaused +Step 1 waits$/m);
     expect(page).toMatch(/▶ +1 +pause +paused/);
-    expect(page).toContain('holdfast.dev/resume=r2/1');
+    expect(page).toContain('holdfast resume gamedeployment/lobby -n games --revision r2 --step 1');
   });
 });
 

@@ -5,8 +5,6 @@ import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overvi
 import { pausedPathOf } from '../client/workload/adapters.ts';
 import { isPausedByBackgroundHook } from '../core/rollout/background-hook.ts';
 import { boundCommand, holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
-import { RESUME_ANNOTATION } from '../core/well-known-keys.ts';
-import { resumeToken } from '../core/workload/status/resume-hint.ts';
 import { wrapCommand, wrapText } from './terminal.ts';
 
 type RolloutState = Omit<RolloutOverview, 'revisions'>;
@@ -44,16 +42,13 @@ export function renderSuggestions(state: RolloutState, width: number): string {
   // Commands cannot override `paused` in the spec.
   if (pauseReason === 'PausedByUser' && workload.spec.updateStrategy?.paused === true)
     return wrapText(`To resume, set ${pausedPathOf(workload)} to false.`, width);
-  // The annotation needs neither Temporal nor Commands, which a cluster may lack.
-  const canCommand = rollout.from === 'run' || (state.commands ?? []).length > 0;
-  const pass = (name: string): string => (canCommand ? holdfast(name) : annotateCommand(state, step));
-  if (pauseReason !== 'PausedByStepBasedHook') return suggest('To resume:', pass('resume'));
+  if (pauseReason !== 'PausedByStepBasedHook') return suggest('To resume:', holdfast('resume'));
   const hookRun = findFailedHookRun(state);
   const get = `holdfast get hookrun/${hookRun} -n ${workload.metadata.namespace}`;
   return [
     ...(hookRun === undefined ? [] : [suggest("To see the hook's query and measurements:", get)]),
     suggest('To run the hook again:', holdfast('retry')),
-    suggest('To continue without it:', pass('skip')),
+    suggest('To continue without it:', holdfast('skip')),
     suggest('To roll all pods back:', holdfast('abort')),
   ].join('\n');
 }
@@ -72,10 +67,4 @@ function findFailedHookRun({ rollout }: RolloutState): string | undefined {
   if (rollout.from !== 'run') return undefined;
   const { view } = rollout.report;
   return isPausedByBackgroundHook(view) ? view.backgroundHook?.hookRun : view.hookRun;
-}
-
-function annotateCommand(state: RolloutState, step: number): string {
-  const { kind, metadata } = state.workload;
-  const annotation = `${RESUME_ANNOTATION}=${resumeToken(getRolloutTarget(state), step)}`;
-  return `kubectl annotate ${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace} --overwrite ${annotation}`;
 }

@@ -118,6 +118,15 @@ describe.each(
       await eventually('the rollout is paused again', () => sendUpdate(rollout, 'retry'), { until });
     });
 
+  test('resume suggests the annotation only to a user who can reach neither Commands nor Temporal', async () => {
+    const viewer = await createAccount(new Installation(cluster.stack), `${kind}-viewer`, 'view', cluster.namespace);
+    const { stdout } = await viewer.holdfast(`get ${target}`);
+    const [, revision] = /holdfast resume .*--revision (\S+)/s.exec(stdout) ?? expect.unreachable(stdout);
+    const { code, stderr } = await viewer.holdfast(`resume ${target} --revision ${revision} --step 1`);
+    const annotate = `kubectl annotate ${target} -n ${cluster.namespace} --overwrite holdfast.dev/resume=${revision}/1`;
+    expect([code, stderr]).toEqual([1, expect.stringContaining(`\n  ${annotate}\n`)]);
+  });
+
   test('skip and promote complete the rollout, and later commands are rejected', async () => {
     const skipped = await cluster.tryHoldfast('skip', target, '--step', '1');
     expect(skipped).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Skipped the pause of step 1\. /) });
