@@ -79,8 +79,7 @@ function readServer({ metadata }: k8s.V1Pod): Server {
   return { pod: metadata?.name ?? '', host: (find('ExternalIP') ?? find('InternalIP')).address, port: ports.players };
 }
 
-if (import.meta.main) {
-  const [id] = process.argv.slice(2);
+async function main(id: string | undefined): Promise<void> {
   if (id === undefined) throw new Error('usage: node matchmaker.ts MATCH_ID');
   const config = new k8s.KubeConfig();
   config.loadFromDefault();
@@ -89,4 +88,11 @@ if (import.meta.main) {
   await matchmaker.start();
   const { host, port } = await matchmaker.claim(id).finally(() => matchmaker.stop());
   console.log(`${host} ${port}`);
+}
+
+if (import.meta.main) {
+  await main(process.argv[2]).catch((error: Error) => {
+    console.error(`matchmaker: ${error.message}`);
+    process.exitCode = 1;
+  });
 }

@@ -10,6 +10,7 @@ import { type FaultProxy, startFaultProxy } from '../../support/faults/proxy.ts'
 import { readUpstreamTarget } from '../../support/faults/upstream.ts';
 import { HANG_LIMIT_MS } from '../../support/hang-limit.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
+import { IS_FULL } from '../../support/tier.ts';
 import { readExamples } from './read-examples.ts';
 
 const cluster = useSharedOperator('gamedeployments,pods');
@@ -87,3 +88,10 @@ test('it gives up if no server is free', async () => {
   await expect.poll(() => cluster.kubectl('get', 'pods', '--selector=holdfast.dev/state=free', '-oname')).toBe('');
   await expect.poll(() => matchmaker.claim('late', 0).catch(String)).toBe('Error: no server is free');
 });
+
+// The program tries for ten seconds.
+if (IS_FULL)
+  test('as a program, it then prints one line', async () => {
+    const output = await cluster.exec(process.execPath, ['examples/arena/matchmaker.ts', 'late']).catch(String);
+    expect(output).toMatch(/\nmatchmaker: no server is free\s*$/);
+  });
