@@ -105,7 +105,6 @@ export const gameDeploymentStatusSchema = z.object({
 
 export type GameDeploymentSpec = z.infer<typeof gameDeploymentSpecSchema>;
 export type GameDeploymentUpdateStrategy = z.infer<typeof updateStrategySchema>;
-export type GameDeploymentScaleStrategy = z.infer<typeof gameDeploymentScaleStrategySchema>;
 export type GameDeploymentStatus = z.infer<typeof gameDeploymentStatusSchema>;
 export type GameDeployment = CustomResource<typeof GAME_DEPLOYMENT.kind, GameDeploymentSpec, GameDeploymentStatus>;
 
@@ -134,6 +133,8 @@ export const gameDeploymentDefinition: KindDefinition = {
     { name: 'READY', type: 'integer', jsonPath: '.status.readyReplicas', description: 'Pods that are ready.' },
     { name: 'TOTAL', type: 'integer', jsonPath: '.status.replicas', description: 'Active pods.' },
     ...SHARED_COLUMNS,
+    { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+    // These come last, because scripts read the released columns by position.
     {
       name: 'FREE',
       type: 'integer',
@@ -142,6 +143,5 @@ export const gameDeploymentDefinition: KindDefinition = {
       priority: 1,
     },
     { name: 'CLAIMED', type: 'integer', jsonPath: '.status.fleet.claimed', description: 'Claimed pods.', priority: 1 },
-    { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
   ],
 };

@@ -120,7 +120,6 @@ const gameStatefulSetStatusSchema = z.object({
 });
 
 export type GameStatefulSetSpec = z.infer<typeof gameStatefulSetSpecSchema>;
-export type GameStatefulSetUpdateStrategy = z.infer<typeof updateStrategySchema>;
 export type GameStatefulSetStatus = z.infer<typeof gameStatefulSetStatusSchema>;
 export type GameStatefulSet = CustomResource<typeof GAME_STATEFUL_SET.kind, GameStatefulSetSpec, GameStatefulSetStatus>;
 

@@ -52,6 +52,4 @@ export const podHookSchema = z.object({
     ),
 });
 
-export type HookStepArgument = z.infer<typeof hookStepArgument>;
 export type HookStep = z.infer<typeof hookStepSchema>;
-export type PodHook = z.infer<typeof podHookSchema>;

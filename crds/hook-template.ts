@@ -56,7 +56,6 @@ const hookTemplateSpecSchema = z.object({
 
 export type HookArgument = z.infer<typeof hookArgumentSchema>;
 export type HookTemplateSpec = z.infer<typeof hookTemplateSpecSchema>;
-export type HookPolicy = NonNullable<HookTemplateSpec['policy']>;
 export type HookTemplate = CustomResource<typeof HOOK_TEMPLATE.kind, HookTemplateSpec, never>;
 
 export const hookTemplateDefinition: KindDefinition = {

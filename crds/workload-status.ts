@@ -236,5 +236,3 @@ export type PauseCondition = z.infer<typeof pauseConditionSchema>;
 export type PauseReason = PauseCondition['reason'];
 export type PodHookCondition = z.infer<typeof podHookConditionSchema>;
 export type PrewarmStatus = z.infer<typeof prewarmStatusSchema>;
-export type CanaryStatus = z.infer<typeof canaryStatusSchema>;
-export type EffectiveStrategy = z.infer<typeof effectiveStrategySchema>;

@@ -63,6 +63,9 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Ready")].message
           description: Message of the Ready condition.
           priority: 1
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
         - name: FREE
           type: integer
           jsonPath: .status.fleet.free
@@ -73,9 +76,6 @@ spec:
           jsonPath: .status.fleet.claimed
           description: Claimed pods.
           priority: 1
-        - name: Age
-          type: date
-          jsonPath: .metadata.creationTimestamp
       subresources:
         status: {}
         scale:

@@ -121,6 +121,11 @@ describe('kubectl', () => {
     expect(stdout.split('\n')[0]?.trim().split(/\s+/)).toEqual(want);
   });
 
+  test("prints a fleet's columns after the released ones", async () => {
+    const { stdout } = await server.kubectl(['get', 'gamedeployment', '-o', 'wide']);
+    expect(stdout.split('\n')[0]).toMatch(/ STEP +AVAILABLE +STATE +MESSAGE +AGE +FREE +CLAIMED$/);
+  });
+
   test.each([
     ['gd', 'gamedeployments'],
     ['gsts', 'gamestatefulsets'],
