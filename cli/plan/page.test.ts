@@ -38,7 +38,7 @@ test('prints the reason once, then the steps, and sums up several objects', () =
 
 Unchanged: hooktemplate/no-players.
 Skipped: service/lobby.
-In all, the apply changes 1 of 2 objects, recreates 6 pods.`,
+In all, the apply changes 1 of 2 objects and recreates 6 pods.`,
   );
 });
 
@@ -107,7 +107,7 @@ test('sums up 300 shards by stage, and names those that differ', () => {
       blocked     New pods need configmap/s203. (gamedeployment/s203)
       blocked     and 96 other blockers
 
-    In all, the apply changes 301 of 301 objects, recreates 2 pods, restarts 598 pods in place.
+    In all, the apply changes 301 of 301 objects, recreates 2 pods and restarts 598 pods in place.
     --details shows each object."
   `);
   expect(formatPlan(result, 100, true).match(/^gamedeployment/gm)).toHaveLength(300);

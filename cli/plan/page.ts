@@ -22,6 +22,7 @@ const MAX_SUMMARY_NAMES = 2;
 const MIN_LABEL_WIDTH = 7;
 /** More workloads and VMs than this do not fit on a screen one by one. */
 const MAX_DETAILED = 5;
+const AND_LIST = new Intl.ListFormat('en-GB');
 
 interface Block extends Section {
   title: string;
@@ -87,7 +88,7 @@ function summarize({ objects, deletions }: ApplyPlan): string {
     ...describeTotals(sumTotals(affected)),
     ...(deletions.length > 0 ? [countDeletions(deletions)] : []),
   ];
-  return `In all, the apply ${effects.join(', ')}.${failed === 0 ? '' : ` ${count(failed, 'object')} could not be planned.`}`;
+  return `In all, the apply ${AND_LIST.format(effects)}.${failed === 0 ? '' : ` ${count(failed, 'object')} could not be planned.`}`;
 }
 
 const withPods = (text: string, pods = 0): string => (pods === 0 ? text : `${text} with ${count(pods, 'pod')}`);

@@ -132,7 +132,7 @@ const NoWorkloads = ({ namespace }: { namespace: string | undefined }): JSX.Elem
 const NoMatch = ({ filter: { namespace } }: { filter: FleetFilter }): JSX.Element => (
   <Empty title="Nothing matches">
     <p>
-      The search covers names, namespaces, kinds, states, messages, running images, Releases, and labels as{' '}
+      The search covers names, namespaces, kinds, states, messages, the images of pods, Releases, and labels as{' '}
       <code>key=value</code>.
     </p>
     <a href={fleetUrl({ namespace })}>Clear the filters</a>
