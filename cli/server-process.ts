@@ -16,16 +16,18 @@ export function toKebabCaseFlags(options: Record<string, string | boolean | unde
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [dashed(name), value]));
 }
 
-/** Resolves on the first SIGTERM or SIGINT. A second signal exits the process immediately. */
-export function waitForStopSignal(): Promise<NodeJS.Signals> {
+/** A signal to the process group arrives again from each parent that forwards it, such as npm. */
+const FORWARDED_WITHIN_MS = 1_000;
+
+/** Resolves on the first of these signals. A later one exits the process immediately. */
+export function waitForStopSignal(signals: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT']): Promise<NodeJS.Signals> {
   const { promise, resolve } = Promise.withResolvers<NodeJS.Signals>();
-  let isStopping = false;
+  let firstAtMs: number | undefined;
   const onSignal = (signal: NodeJS.Signals) => {
-    if (isStopping) process.exit(1);
-    isStopping = true;
+    firstAtMs ??= performance.now();
+    if (performance.now() - firstAtMs > FORWARDED_WITHIN_MS) process.exit(1);
     resolve(signal);
   };
-  process.on('SIGTERM', onSignal);
-  process.on('SIGINT', onSignal);
+  for (const signal of signals) process.on(signal, onSignal);
   return promise;
 }

@@ -1,12 +1,11 @@
 /** Ctrl-C handling for commands that start servers. */
+import { waitForStopSignal } from '../cli/server-process.ts';
 
-/** Aborts on the first signal, for a clean shutdown. A second signal exits, and the watchdog kills the servers. */
-export function abortOnInterrupt(): AbortSignal {
+/** Aborts on the first signal, for a clean shutdown. A later signal exits, and the watchdog kills the servers. */
+export function abortOnInterrupt(describe = (signal: string) => `${signal}: stopping`): AbortSignal {
   const controller = new AbortController();
-  const onSignal = (name: NodeJS.Signals) => {
-    if (controller.signal.aborted) process.exit(1);
-    controller.abort(new Error(`${name}: stopping`));
-  };
-  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(name, onSignal);
+  void waitForStopSignal(['SIGINT', 'SIGTERM', 'SIGHUP']).then((signal) =>
+    controller.abort(new Error(describe(signal))),
+  );
   return controller.signal;
 }

@@ -2,6 +2,7 @@
 import { parseArgs } from 'node:util';
 import { KUBERNETES_VERSIONS, type KubernetesVersion, parseKubernetesVersion } from './binaries.ts';
 import { type Environment, renderEnvironment, writeEnvironmentFile } from './environment.ts';
+import { abortOnInterrupt } from './interruption.ts';
 import { MAX_REAL_NODES } from './real-nodes/addresses.ts';
 import { COMPONENT_NAMES, type ComponentName } from './servers.ts';
 import { buildStack, startDevstack } from './stack.ts';
@@ -112,16 +113,8 @@ function publishEnvironment(environment: Environment, envFile: string | undefine
   log('all servers are ready; Ctrl-C stops them');
 }
 
-/** Aborts on the first signal. A second signal exits immediately, and the watchdog kills the servers. */
-function stopOnSignals(): AbortSignal {
-  const controller = new AbortController();
-  const onSignal = (name: NodeJS.Signals) => {
-    if (controller.signal.aborted) process.exit(1);
-    controller.abort(new Error(`${name} before all servers were ready: stopped`));
-  };
-  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(name, onSignal);
-  return controller.signal;
-}
+const stopOnSignals = (): AbortSignal =>
+  abortOnInterrupt((signal) => `${signal} before all servers were ready: stopped`);
 
 async function main(): Promise<void> {
   const options = readArguments(process.argv.slice(2));

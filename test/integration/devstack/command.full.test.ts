@@ -1,10 +1,11 @@
 /** Tests `npm run devstack` as a process: its environment file, shutdown and cleanup. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
 import { findProcesses, run } from './programs.ts';
 
@@ -88,6 +89,18 @@ test('the environment file gives access to every server, and SIGTERM stops them 
   expect(await exit).toBe(0);
   await waitUntilNoneLeft(env.DEVSTACK_DIR ?? '');
   expect(existsSync(env.DEVSTACK_DIR ?? '')).toBe(false);
+});
+
+test('SIGINT to the process group of `npm run devstack` removes its folder', async () => {
+  const envFile = join(scratch, 'env');
+  const args = ['--', 'devstack/bootstrap.mjs', 'devstack/main.ts', '--components=etcd', `--env-file=${envFile}`];
+  const child = spawn(process.execPath, args, { stdio: 'ignore', detached: true });
+  onTestFinished(() => void child.kill());
+  const exit = once(child, 'exit');
+  await eventually('the environment file', () => existsSync(envFile));
+  process.kill(-child.pid!, 'SIGINT');
+  expect(await exit).toEqual([0, null]);
+  expect(existsSync(parseEnvironment(readFileSync(envFile, 'utf8')).DEVSTACK_DIR!)).toBe(false);
 });
 
 test('the servers exit when the devstack is killed', async () => {
