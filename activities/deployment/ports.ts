@@ -38,13 +38,17 @@ export const cachedServicesOf = ({ services }: DeploymentPorts, { metadata }: De
 const usesTraffic = (ports: DeploymentPorts, deployment: Deployment): boolean =>
   cachedServicesOf(ports, deployment).length > 0 || readRecord(deployment)?.traffic !== undefined;
 
+/** Empty without traffic weights, so that other routes in the namespace cost such a Deployment nothing. */
+export const routeStoresOf = (ports: DeploymentPorts, deployment: Deployment): StoreReader<Route>[] =>
+  usesTraffic(ports, deployment) ? Object.values(ports.routes) : [];
+
 const isStale = (store: StoreReader<Service> | StoreReader<Route>): boolean => store.isSynced && !store.isFresh();
 
 export function readCachedInput(ports: DeploymentPorts, deployment: Deployment): DeploymentInput {
   const { uid = '', namespace = '' } = deployment.metadata;
   const { replicaSets } = ports;
   const services = cachedServicesOf(ports, deployment);
-  const routeStores = usesTraffic(ports, deployment) ? Object.values(ports.routes) : [];
+  const routeStores = routeStoresOf(ports, deployment);
   return {
     mode: ports.mode,
     deployment,

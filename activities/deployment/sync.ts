@@ -8,7 +8,7 @@ import type { DeploymentAction, DeploymentInput, DeploymentPlan } from '../../co
 import type { Deployment } from '../../crds/deployment.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { CONTROLLER_INDEX, NAMESPACE_INDEX, UID_INDEX } from '../ports.ts';
-import { areCachesFresh, cachedServicesOf, DEPLOYMENT_INDEX, type DeploymentPorts, readCachedInput } from './ports.ts';
+import { areCachesFresh, DEPLOYMENT_INDEX, type DeploymentPorts, readCachedInput, routeStoresOf } from './ports.ts';
 import type { RolloutClient } from './rollout-client.ts';
 import { TrafficWriter } from './traffic.ts';
 import type { SyncReport, SyncRequest } from './types.ts';
@@ -159,7 +159,6 @@ interface ChangeListener {
 /** Waits for a change to a Deployment or to the objects that it controls or routes through. */
 function listenForChange(ports: DeploymentPorts, deployment: Deployment): ChangeListener {
   const { uid = '', namespace = '', name } = deployment.metadata;
-  const routeStores = cachedServicesOf(ports, deployment).length > 0 ? Object.values(ports.routes) : [];
   const changed = Promise.withResolvers<boolean>();
   const onChange = (): void => changed.resolve(true);
   const giveUp = (): void => changed.resolve(false);
@@ -168,7 +167,7 @@ function listenForChange(ports: DeploymentPorts, deployment: Deployment): Change
     ports.replicaSets.subscribe(CONTROLLER_INDEX, uid, onChange),
     ports.imageLoaders.subscribe(CONTROLLER_INDEX, uid, onChange),
     ports.services.subscribe(DEPLOYMENT_INDEX, `${namespace}/${name}`, onChange),
-    ...routeStores.map((store) => store.subscribe(NAMESPACE_INDEX, namespace, onChange)),
+    ...routeStoresOf(ports, deployment).map((store) => store.subscribe(NAMESPACE_INDEX, namespace, onChange)),
   ];
   return {
     async wait(timeoutMs, signal) {

@@ -1,10 +1,9 @@
 /** Finds the tool that last applied an object. Each keeps its own record, by which it removes the fields that a manifest drops. */
 
-import { type ManagedFieldsEntry, managedFieldsOf } from '../../core/util/managed-fields.ts';
+import { isApplier, type ManagedFieldsEntry, managedFieldsOf } from '../../core/util/managed-fields.ts';
 import { type Fields, fieldsOf, parseObject } from '../../core/util/plain-json.ts';
 import { HELM_RELEASE_ANNOTATION, LAST_APPLIED_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { isApplier } from '../workload/managed-fields.ts';
 
 export type Applier = { method: 'kubectl' | 'helm' } | { method: 'serverSide'; manager: string };
 

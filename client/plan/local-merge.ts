@@ -7,11 +7,10 @@ import {
   type MergeRules,
   mergeThreeWay,
 } from '../../core/preview/apply/merge.ts';
-import { type ManagedFieldsEntry, managedFieldsOf } from '../../core/util/managed-fields.ts';
+import { isApplier, type ManagedFieldsEntry, managedFieldsOf } from '../../core/util/managed-fields.ts';
 import { type Fields, fieldsOf, parseObject } from '../../core/util/plain-json.ts';
 import { LAST_APPLIED_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { isApplier } from '../workload/managed-fields.ts';
 import type { ClusterReader } from './cluster-reader.ts';
 import { findInHelmRelease, helmReleaseOf } from './helm-release.ts';
 import { hasFluxOption } from './owners.ts';

@@ -1,6 +1,6 @@
 /** Checks a Deployment's Services and routes as they will be after the apply. */
 import { findTrafficProblem } from '../../core/deployment/traffic/problems.ts';
-import { managedFieldsOf } from '../../core/util/managed-fields.ts';
+import { findSelectorApplier, isApplier, managedFieldsOf } from '../../core/util/managed-fields.ts';
 import { type Fields, fieldsOf, itemsOf } from '../../core/util/plain-json.ts';
 import { GATEWAY_GROUP } from '../../crds/api.ts';
 import type { CanarySettings } from '../../crds/canary-annotation.ts';
@@ -8,7 +8,6 @@ import type { Deployment } from '../../crds/deployment.ts';
 import { DEPLOYMENT_LABEL, type Route, type Service } from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { type ResourceType, routeTypes, services as serviceType } from '../../kubernetes/resource-types.ts';
-import { isApplier } from '../workload/managed-fields.ts';
 import { type ClusterReader, FORBIDDEN } from './cluster-reader.ts';
 
 export const TRAFFIC_TYPES: readonly ResourceType[] = [serviceType, ...Object.values(routeTypes)];
@@ -43,9 +42,8 @@ async function toService(reader: ClusterReader, object: KubernetesObject): Promi
   if (!selector || live === undefined || live === FORBIDDEN) return service;
   // A manifest has no UID.
   const isFromInput = service.metadata.uid === undefined;
-  const applier = managedFieldsOf(live)
-    .filter(isApplier)
-    .find(({ fieldsV1 }) => isFromInput || 'f:selector' in fieldsOf(fieldsV1?.['f:spec']));
+  const entries = managedFieldsOf(live);
+  const applier = findSelectorApplier(entries) ?? (isFromInput ? entries.find(isApplier) : undefined);
   return { ...service, selectorApplier: applier?.manager };
 }
 

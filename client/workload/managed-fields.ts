@@ -3,7 +3,7 @@
  * and the next server-side apply, such as that of Helm 4, would fail with a conflict.
  */
 import { RESTARTED_AT } from '../../core/pods/in-place/diff.ts';
-import type { ManagedFieldsEntry } from '../../core/util/managed-fields.ts';
+import { findSelectorApplier, isApplier, type ManagedFieldsEntry } from '../../core/util/managed-fields.ts';
 import { type Fields, fieldsOf } from '../../core/util/plain-json.ts';
 
 /** A separate field manager attributes a command's writes to the user instead of the controller. */
@@ -14,9 +14,6 @@ type FieldPath = readonly string[];
 
 /** Marks a node that is owned itself, besides its children. A node without children is always owned. */
 const SELF = '.';
-
-export const isApplier = ({ operation, subresource }: ManagedFieldsEntry): boolean =>
-  operation === 'Apply' && !subresource;
 
 const isOurs = ({ manager, operation }: ManagedFieldsEntry): boolean =>
   manager === CLI_FIELD_MANAGER && operation === 'Update';
@@ -52,7 +49,7 @@ function chooseOwners(path: FieldPath, appliers: ManagedFieldsEntry[], ours: Man
   if (previous.length > 0) return previous;
   // An apply that removed the restart timestamp would restart the pods again.
   if (path.at(-1) === `f:${RESTARTED_AT}` || path.at(-1) === 'f:annotations') return [];
-  const main = appliers.find((entry) => findNode(entry, ['f:spec', 'f:selector']) !== undefined);
+  const main = findSelectorApplier(appliers);
   if (main === undefined) return [];
   // An apply must not remove parts of a list item that another tool has added, such as the image of its sidecar.
   const items = path.flatMap((key, index) => (key.startsWith('k:') ? [path.slice(0, index + 1)] : []));

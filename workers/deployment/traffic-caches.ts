@@ -2,8 +2,7 @@
 import { DEPLOYMENT_INDEX, type DeploymentPorts, deploymentKeyOf } from '../../activities/deployment/ports.ts';
 import { isOwnEntry } from '../../activities/deployment/traffic.ts';
 import { NAMESPACE_INDEX, namespaceIndex } from '../../activities/ports.ts';
-import { managedFieldsOf } from '../../core/util/managed-fields.ts';
-import { fieldsOf } from '../../core/util/plain-json.ts';
+import { findSelectorApplier, managedFieldsOf } from '../../core/util/managed-fields.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { DEPLOYMENT_LABEL, type Ownership, type Route, type Service } from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -16,9 +15,7 @@ import { isMissing, waitUntilInstalled } from '../optional-resource.ts';
 /** The store drops `managedFields` afterwards. */
 function readOwnership(object: Service | Route): Ownership {
   const entries = managedFieldsOf(object);
-  const applier = entries.find(
-    ({ operation, fieldsV1 }) => operation === 'Apply' && fieldsOf(fieldsV1?.['f:spec'])['f:selector'],
-  );
+  const applier = findSelectorApplier(entries);
   return {
     ...(entries.some(isOwnEntry) && { hasOwnEntry: true }),
     ...(applier && { selectorApplier: applier.manager }),
