@@ -87,3 +87,10 @@ test.for([
   expect(message).toContain(hint);
   expect(message).not.toContain('s3cr3t');
 });
+
+test('parses each text once, and forgets old texts', () => {
+  const first = read('steps: [{partition: 1}]');
+  expect(read('steps: [{partition: 1}]')).toBe(first);
+  for (let count = 2; count < 300; count += 1) read(`steps: [{partition: ${count}}]`);
+  expect(read('steps: [{partition: 1}]')).not.toBe(first);
+});

@@ -12,6 +12,7 @@ import { withRules } from './rule.ts';
 import { toStructural } from './structural.ts';
 
 const MAX_LENGTH = 32_768;
+const MAX_CACHED_TEXTS = 256;
 /** More would not fit in an event. */
 const MAX_REPORTED_FIELDS = 3;
 const COUNT_OR_PERCENT = 'must be a count or a percentage, such as 2 or 25%';
@@ -65,11 +66,19 @@ const SETTINGS_STRUCTURE = toStructural(settingsSchema);
 
 export type CanarySettings = z.infer<typeof settingsSchema>;
 
-/** Returns the settings, a message that names the invalid field, or undefined if the annotation is absent. */
+/** By the annotation's text, because every event of a Deployment or its ReplicaSets leads to a plan. */
+const parsedSettings = new Map<string, CanarySettings | string>();
+
+/**
+ * Returns the settings, a message that names the invalid field, or undefined if the annotation is absent. Callers share
+ * the result, and must not change it.
+ */
 export function readCanarySettings({ metadata }: KubernetesObject): CanarySettings | string | undefined {
   const text = metadata.annotations?.[CANARY_ANNOTATION];
   if (text === undefined) return undefined;
-  const settings = parseSettings(text);
+  const settings = parsedSettings.get(text) ?? parseSettings(text);
+  if (parsedSettings.size >= MAX_CACHED_TEXTS) parsedSettings.clear();
+  if (text.length <= MAX_LENGTH) parsedSettings.set(text, settings);
   if (typeof settings !== 'string') return settings;
   return `metadata.annotations["${CANARY_ANNOTATION}"] is invalid: ${settings}`;
 }

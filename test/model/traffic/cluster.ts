@@ -6,7 +6,6 @@ import { availableOf, findNewReplicaSet, sizeOf } from '../../../core/deployment
 import { type RolloutRecord, readRecord } from '../../../core/deployment/rollout-record.ts';
 import type { DeploymentInput } from '../../../core/deployment/types.ts';
 import { formatRfc3339 } from '../../../core/util/timestamps.ts';
-import { CANARY_ANNOTATION } from '../../../crds/api.ts';
 import { readCanarySettings } from '../../../crds/canary-annotation.ts';
 import type { Deployment, ReplicaSet } from '../../../crds/deployment.ts';
 import type { BackendRef, Route, Service } from '../../../crds/gateway.ts';
@@ -51,7 +50,6 @@ export class Cluster {
   /** No pod of these images is available. */
   readonly broken = new Set<string>();
   /** Parsing the annotation costs as much as a plan. */
-  readonly #settings = new Map<string | undefined, DeploymentInput['settings']>();
   #created = 0;
 
   constructor(mode: DeploymentMode, replicas: number, steps: object[], kinds: Route['kind'][]) {
@@ -73,9 +71,7 @@ export class Cluster {
 
   get input(): DeploymentInput {
     const { mode, deployment, sets: replicaSets, services, routes, nowMs } = this;
-    const text = deployment.metadata.annotations?.[CANARY_ANNOTATION];
-    if (!this.#settings.has(text)) this.#settings.set(text, readCanarySettings(deployment));
-    const settings = this.#settings.get(text);
+    const settings = readCanarySettings(deployment);
     return { mode, deployment, settings, replicaSets, services, routes, imageLoaders: [], hookRuns: [], nowMs };
   }
 
