@@ -27,6 +27,8 @@ export interface PodTrouble {
   recheckAtMs?: number;
 }
 
+type ContainerExit = NonNullable<ContainerStatus['state']>['terminated'];
+
 interface Suspect extends Attention {
   name: string;
   dueAtMs: number;
@@ -67,12 +69,20 @@ export const describeFailedPods = ({ status }: Pod): Attention =>
 /** What a pod did before an in-place update says nothing about its new image. */
 const updatedAtMs = (pod: Pod): number => parseTimestampMs(imagePatchOf(pod)?.updateTimestamp) || 0;
 
+/** How the container last ended, unless that was before an update of the pod, or the update stopped it. */
+export function findLastExit(pod: Pod, { name, state, lastState }: ContainerStatus): ContainerExit {
+  const exit = state?.terminated ?? lastState?.terminated;
+  const patch = imagePatchOf(pod);
+  if (exit === undefined || patch === undefined) return exit;
+  const wasRestarted = !patch.isHot && name in patch.lastContainerStatuses;
+  return parseTimestampMs(wasRestarted ? exit.startedAt : exit.finishedAt) > updatedAtMs(pod) ? exit : undefined;
+}
+
 /** The start of the latest container that follows a crash of the current image, or 0. */
 function lastCrashAtMs(pod: Pod): number {
-  const times = (isActive(pod) ? (pod.status?.containerStatuses ?? []) : []).map(({ state, lastState }) => {
-    const crash = state?.terminated ?? lastState?.terminated;
-    if (crash === undefined || !(parseTimestampMs(crash.startedAt) > updatedAtMs(pod))) return 0;
-    return parseTimestampMs(state?.running?.startedAt ?? crash.finishedAt) || 0;
+  const times = (isActive(pod) ? (pod.status?.containerStatuses ?? []) : []).map((container) => {
+    const crash = findLastExit(pod, container);
+    return (crash && parseTimestampMs(container.state?.running?.startedAt ?? crash.finishedAt)) || 0;
   });
   return Math.max(0, ...times);
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { HOT_PATCH_STATE_ANNOTATION, IN_PLACE_STATE_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { listRunningImages } from '../running-images.ts';
 import { toLogTail } from './log.ts';
@@ -44,6 +45,18 @@ test.each<[string, Pod, string?, string?]>([
 ])('a pod that %s has its reason and its log', (_, pod, reason, run) => {
   const finding = explainPod(pod, NOW_MS);
   expect([finding?.reason, finding?.run]).toEqual([reason, run]);
+});
+
+test.each([
+  ['that an in-place update stopped is no crash', IN_PLACE_STATE_ANNOTATION, 600, undefined],
+  ['that an in-place update started is a crash', IN_PLACE_STATE_ANNOTATION, 10, 'Restarted'],
+  ['after a hot patch is a crash', HOT_PATCH_STATE_ANNOTATION, 600, 'Restarted'],
+])('exit code 1 of a container %s', (_, annotation, startedSecondsAgo, reason) => {
+  const pod = podWith({ lastState: { terminated: { ...exited(1).terminated, startedAt: ago(startedSecondsAgo) } } });
+  const state = { revision: 'r2', updateTimestamp: ago(20), lastContainerStatuses: { game: {} } };
+  pod.metadata.labels = { 'controller-revision-hash': 'r2' };
+  pod.metadata.annotations = { [annotation]: JSON.stringify(state) };
+  expect(explainPod(pod, NOW_MS)?.reason).toBe(reason);
 });
 
 test.each([

@@ -2,6 +2,7 @@
 import { printable } from '../../../client/compute-node/status-text.ts';
 import { isClaimed } from '../../../core/claims/claim.ts';
 import { conditionOf, FAILURE_WAITING_REASONS, isReady, isTerminal } from '../../../core/pods/predicates.ts';
+import { findLastExit } from '../../../core/pods/trouble.ts';
 import { truncateText } from '../../../core/util/truncate.ts';
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 
@@ -9,7 +10,7 @@ import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 const GRACE_MS = 30_000;
 /** A container in a crash loop can be ready between its crashes. */
 const RECENT_CRASH_MS = 300_000;
-/** An in-place update ends a container with one of these. */
+/** A container that has finished its work, or that the kubelet has stopped, ends with one of these. */
 const STOP_EXIT_CODES: readonly number[] = [0, 137, 143];
 const MAX_MESSAGE_LENGTH = 1_000;
 
@@ -44,7 +45,7 @@ function judge(pod: Pod, nowMs: number): Finding | undefined {
   const scheduled = conditionOf(pod, 'PodScheduled');
   if (scheduled?.status === 'False')
     return { reason: scheduled.reason ?? 'Unschedulable', message: scheduled.message ?? '' };
-  const [failure] = containers.flatMap((container) => judgeContainer(container, nowMs) ?? []);
+  const [failure] = containers.flatMap((container) => judgeContainer(pod, container, nowMs) ?? []);
   if (failure !== undefined) return failure;
   const ready = conditionOf(pod, 'Ready');
   if (isReady(pod) || !isLong(ready?.lastTransitionTime ?? metadata.creationTimestamp)) return undefined;
@@ -58,13 +59,13 @@ function judge(pod: Pod, nowMs: number): Finding | undefined {
   };
 }
 
-function judgeContainer(container: ContainerStatus, nowMs: number): Finding | undefined {
-  const { state: { waiting, terminated } = {}, lastState } = container;
+function judgeContainer(pod: Pod, container: ContainerStatus, nowMs: number): Finding | undefined {
+  const { waiting, terminated } = container.state ?? {};
   const { reason = '', message = '' } = waiting ?? {};
   // With the other reasons, this image has not started. An earlier run would be that of another image.
   if (FAILURE_WAITING_REASONS.has(reason))
     return { reason, message, container, run: reason === 'CrashLoopBackOff' ? 'previous' : undefined };
-  const exit = terminated ?? lastState?.terminated;
+  const exit = findLastExit(pod, container);
   const isCrash = exit?.reason === 'OOMKilled' || !STOP_EXIT_CODES.includes(exit?.exitCode ?? 0);
   if (!isCrash || !(nowMs - Date.parse(exit?.finishedAt ?? '') < RECENT_CRASH_MS)) return undefined;
   return terminated === undefined
