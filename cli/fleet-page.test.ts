@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { FLEET_KINDS, readFleet } from '../client/fleet/read.ts';
+import { readFleet } from '../client/fleet/read.ts';
+import { TARGET_KINDS } from '../client/fleet/types.ts';
 import { computeStatus } from '../core/workload/status/status.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { ApiError } from '../kubernetes/errors.ts';
@@ -30,7 +31,7 @@ const clientOf = (answers: Record<string, object[] | 'forbidden'>) =>
   }) as unknown as KubernetesClient;
 
 test('trouble comes first, with the images of the pods, and what is forbidden is named', async () => {
-  const fleet = await readFleet(clientOf({ GameDeployment: WORKLOADS, Release: 'forbidden' }), FLEET_KINDS, {});
+  const fleet = await readFleet(clientOf({ GameDeployment: WORKLOADS, Release: 'forbidden' }), TARGET_KINDS, {});
   const { text } = renderFleet(fleet, { nowMs: NOW_MS + 60_000, width: Number.POSITIVE_INFINITY });
   expect(text.split('\n').map((line) => line.replaceAll(/ {2,}/g, '|'))).toEqual([
     'NAMESPACE|NAME|STATE|SINCE|PROGRESS|DETAIL|MESSAGE',
@@ -42,14 +43,14 @@ test('trouble comes first, with the images of the pods, and what is forbidden is
 });
 
 test('a user who may list nothing gets the refusal, and no empty fleet', () =>
-  expect(readFleet(clientOf({ GameDeployment: 'forbidden' }), FLEET_KINDS, {})).rejects.toMatchObject({
+  expect(readFleet(clientOf({ GameDeployment: 'forbidden' }), TARGET_KINDS, {})).rejects.toMatchObject({
     reason: 'forbidden',
   }));
 
 test("a kind that is forbidden in all namespaces is read in the user's own", async () => {
   const own = { GameDeployment: 'forbidden', 'games/GameDeployment': WORKLOADS } as const;
   const summarize = async (answers: Parameters<typeof clientOf>[0]) => {
-    const fleet = await readFleet(clientOf(answers), FLEET_KINDS, {}, 'games');
+    const fleet = await readFleet(clientOf(answers), TARGET_KINDS, {}, 'games');
     return renderFleet(fleet, { nowMs: NOW_MS, width: 200 }).text.split('\n').at(-1);
   };
   expect(await summarize(own)).toBe('1 of 2 in namespace games needs a person.');

@@ -1,7 +1,8 @@
 /** `holdfast get`: lists the fleet or one kind, or describes one object, once or continuously (`--watch`). */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { FLEET_KINDS, readFleet } from '../client/fleet/read.ts';
+import { readFleet } from '../client/fleet/read.ts';
+import { TARGET_KINDS } from '../client/fleet/types.ts';
 import { findMembership } from '../client/release/membership.ts';
 import { readReleaseOverview } from '../client/release/overview.ts';
 import { readRolloutOverview } from '../client/rollout/overview.ts';
@@ -85,7 +86,7 @@ export function addGetCommand(program: Command): void {
 /** With kinds, the namespace is chosen as by kubectl. Without, trouble elsewhere must not go unseen. */
 async function getFleet(kindsArg: string | undefined, flags: GetFlags): Promise<void> {
   const format = readFormat(flags);
-  const kinds = kindsArg === undefined || kindsArg === 'all' ? FLEET_KINDS : parseFleetKinds(kindsArg);
+  const kinds = kindsArg === undefined || kindsArg === 'all' ? TARGET_KINDS : parseFleetKinds(kindsArg);
   await withCluster(flags, async (client, ownNamespace) => {
     const isBare = kindsArg === undefined && flags.namespace === undefined && !flags.allNamespaces;
     const namespace = isBare || flags.allNamespaces ? undefined : ownNamespace;

@@ -1,8 +1,8 @@
 /** Parses object references on the command line: `gamedeployment/lobby`, `gd lobby`, `hookruns`. */
 
 import { type BackupKind, isBackupKind } from '../client/compute-node/backup-readiness.ts';
-import { FLEET_KINDS } from '../client/fleet/read.ts';
 import type { TargetKind } from '../client/fleet/types.ts';
+import { TARGET_KINDS } from '../client/fleet/types.ts';
 import type { ObjectKind } from '../client/objects.ts';
 import { isWorkloadKind } from '../client/workload/adapters.ts';
 import type { WorkloadKind } from '../client/workload/view.ts';
@@ -69,7 +69,7 @@ export function parseTarget(args: readonly string[]): Target {
 export function parseFleetKinds(arg: string): TargetKind[] {
   const kinds = arg.split(',').map((each) => {
     const { kind, name } = parseTarget([each]);
-    const known = FLEET_KINDS.find((candidate) => candidate === kind);
+    const known = TARGET_KINDS.find((candidate) => candidate === kind);
     if (known !== undefined && name === undefined) return known;
     throw new UserFacingError(`"${each}" cannot be listed together with other kinds: use \`holdfast get ${each}\``, {
       exitCode: 2,

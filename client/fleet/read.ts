@@ -6,14 +6,6 @@ import { type FleetObject, isInFleet, toRows } from './rows.ts';
 import type { Row, TargetKind } from './types.ts';
 import { troubleFirst } from './verdict.ts';
 
-export const FLEET_KINDS: readonly TargetKind[] = [
-  'GameDeployment',
-  'GameStatefulSet',
-  'Deployment',
-  'Release',
-  'ComputeNode',
-];
-
 export interface Fleet {
   /** Trouble first. */
   rows: Row[];

@@ -1,6 +1,10 @@
-/** One object of the fleet, as the dashboard and `holdfast get` show it. Times are ISO 8601. */
+/**
+ * One object of the fleet, as the dashboard and `holdfast get` show it. Times are ISO 8601. The browser loads this file,
+ * so it must import nothing.
+ */
 
-export type TargetKind = 'GameDeployment' | 'GameStatefulSet' | 'Deployment' | 'Release' | 'ComputeNode';
+export const TARGET_KINDS = ['GameDeployment', 'GameStatefulSet', 'Deployment', 'Release', 'ComputeNode'] as const;
+export type TargetKind = (typeof TARGET_KINDS)[number];
 
 export interface TargetKey {
   kind: TargetKind;
@@ -8,8 +12,9 @@ export interface TargetKey {
   name: string;
 }
 
-/** `failed` and `waiting` need a person. */
-export type Tone = 'failed' | 'waiting' | 'progressing' | 'queued' | 'healthy' | 'idle';
+/** In order of urgency. `failed` and `waiting` need a person. */
+export const TONES = ['failed', 'waiting', 'progressing', 'queued', 'healthy', 'idle'] as const;
+export type Tone = (typeof TONES)[number];
 
 export interface Badge {
   tone: Tone;

@@ -5,10 +5,7 @@ import { toSummary } from '../../core/outcome/waiting.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
 import { printable } from '../compute-node/status-text.ts';
-import type { Badge, Row, Status, Tone } from './types.ts';
-
-/** In order of urgency. */
-export const TONES: readonly Tone[] = ['failed', 'waiting', 'progressing', 'queued', 'healthy', 'idle'];
+import { type Badge, type Row, type Status, TONES } from './types.ts';
 
 /** Any other reason is its own label. */
 const LABELS: Readonly<Record<string, string>> = {

@@ -1,19 +1,23 @@
 /** What tells a person which version a revision is. Its name is only a hash. */
+import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { printable } from '../compute-node/status-text.ts';
 import type { HistoryEntry } from '../workload/view.ts';
 import { describeChangeCause } from './change-cause.ts';
 
 export interface RevisionSummary {
-  /** Those of init containers come last. */
   images: string[];
   changeCause?: string;
 }
 
 export function summarizeRevision(entries: readonly HistoryEntry[], entry: HistoryEntry): RevisionSummary {
-  const { containers = [], initContainers = [] } = entry.template.spec;
+  return { images: listTemplateImages(entry.template), changeCause: describeChangeCause(entries, entry) };
+}
+
+/** The distinct images, ready to print. Those of init containers come last. */
+export function listTemplateImages({ spec }: PodTemplateSpec): string[] {
   // The template of a game workload is recorded even if it is invalid.
-  const images = [containers, initContainers]
+  const images = [spec?.containers, spec?.initContainers]
     .flat()
     .flatMap((each) => (each?.image ? printable(String(each.image)) : []));
-  return { images: [...new Set(images)], changeCause: describeChangeCause(entries, entry) };
+  return [...new Set(images)];
 }

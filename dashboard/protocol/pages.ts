@@ -2,9 +2,8 @@
 import type { Badge, ProgressCount, Row, Status, TargetKey, TargetKind, Tone } from '../../client/fleet/types.ts';
 import type { CommandSpec } from '../../crds/command.ts';
 
+export { TARGET_KINDS, TONES } from '../../client/fleet/types.ts';
 export type { Badge, ProgressCount, Row, Status, TargetKey, TargetKind, Tone };
-
-export const TARGET_KINDS = ['GameDeployment', 'GameStatefulSet', 'Deployment', 'Release', 'ComputeNode'] as const;
 
 export interface PageState {
   user?: string;
@@ -25,9 +24,6 @@ export interface ProblemPage {
 
 /** A part of a page that needs objects of its own, which may be slow to read or forbidden. */
 export type Section<T> = { state: 'loading' } | { state: 'refused'; message: string } | { state: 'ready'; data: T };
-
-/** In order of urgency. The browser cannot load client/fleet/verdict.ts, which has the same list. */
-export const TONES: readonly Tone[] = ['failed', 'waiting', 'progressing', 'queued', 'healthy', 'idle'];
 
 export interface FleetPage {
   type: 'fleet';

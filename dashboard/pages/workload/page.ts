@@ -4,6 +4,7 @@ import { filterApplied } from '../../../client/commands/applied.ts';
 import { describeDeprecation } from '../../../client/deployment/convert.ts';
 import { fromDeployment, fromGameWorkload, type Rollout } from '../../../client/fleet/rollout.ts';
 import { toWorkloadRow } from '../../../client/fleet/workload-row.ts';
+import { listTemplateImages } from '../../../client/revisions/summary.ts';
 import { toHistoryEntry } from '../../../client/workload/deployment.ts';
 import { ownedSets } from '../../../client/workload/deployment-sets.ts';
 import { toHistoryEntries } from '../../../client/workload/game-workload.ts';
@@ -47,7 +48,7 @@ import type { Sources } from '../sources.ts';
 import { listActions } from './actions.ts';
 import { toPods } from './pods.ts';
 import { findRole, toRevisions } from './revisions.ts';
-import { describeRevision, imagesOf } from './spec-text.ts';
+import { describeRevision } from './spec-text.ts';
 import { toStepRows } from './steps.ts';
 
 /** What differs between the kinds. */
@@ -112,7 +113,7 @@ function listFacts({ rollout, entries, facts }: Loaded, podSection: Section<Pods
   const running = podSection.state === 'ready' ? podSection.data.revisions.flatMap(({ images }) => images) : undefined;
   return toFacts({
     Running: running && ([...new Set(running)].join(', ') || 'No container runs'),
-    Template: imagesOf(spec.template).join(', '),
+    Template: listTemplateImages(spec.template).join(', '),
     'Change cause': itemsOf(entries).find(({ name }) => name === status.updateRevision)?.changeCause,
     Replicas: `${status.readyReplicas ?? 0} ready of ${spec.replicas ?? 1}`,
     Traffic: status.traffic && describeTraffic(status.traffic),

@@ -3,6 +3,7 @@ import { printable } from '../../../client/compute-node/status-text.ts';
 import type { Rollout } from '../../../client/fleet/rollout.ts';
 import { diffLines } from '../../../client/revisions/diff.ts';
 import { type History, toHistory } from '../../../client/revisions/history.ts';
+import { listTemplateImages } from '../../../client/revisions/summary.ts';
 import type { HistoryEntry } from '../../../client/workload/view.ts';
 import { toYaml } from '../../../client/yaml.ts';
 import type { StepLogEntry } from '../../../core/rollout/types.ts';
@@ -11,7 +12,6 @@ import type { Command } from '../../../crds/command.ts';
 import type { Activity, RevisionRole, RevisionRow, Revisions } from '../../protocol/pages.ts';
 import { badgeOf } from '../badges.ts';
 import { toActivity } from '../object-page.ts';
-import { imagesOf } from './spec-text.ts';
 
 export function findRole({ workload: { status = {} } }: Rollout, revision: string): RevisionRole {
   if (revision === status.currentRevision) return 'stable';
@@ -40,7 +40,7 @@ function toRow(rollout: Rollout, entry: HistoryEntry, commands: readonly Command
   // The summary is an annotation, which anyone who may edit the revision can change.
   const log = itemsOf(result?.steps).filter(isLogEntry);
   return {
-    ...{ name, number, createdAt, role: findRole(rollout, name), images: imagesOf(template), changeCause },
+    ...{ name, number, createdAt, role: findRole(rollout, name), images: listTemplateImages(template), changeCause },
     outcome: typeof outcome === 'string' ? badgeOf(outcome) : undefined,
     startedAt: result?.startedAt,
     endedAt: result?.endedAt,

@@ -1,13 +1,10 @@
-import { printable } from '../../../client/compute-node/status-text.ts';
+import { listTemplateImages } from '../../../client/revisions/summary.ts';
 import type { WorkloadView } from '../../../client/workload/view.ts';
 import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
 
-export const imagesOf = ({ spec }: PodTemplateSpec): string[] =>
-  (spec?.containers ?? []).map(({ image }) => printable(image));
-
 /** `lobby-7d9f (game:2)`. A hash alone tells nobody what is about to be shipped. */
 export const describeRevision = (name: string, template: PodTemplateSpec): string =>
-  `${name} (${imagesOf(template).join(', ')})`;
+  `${name} (${listTemplateImages(template).join(', ')})`;
 
 /** Just after an edit, the status still names the revision of the previous template. */
 export const describeSpec = ({ metadata, spec, status = {} }: WorkloadView): string =>

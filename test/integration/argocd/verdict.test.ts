@@ -1,7 +1,6 @@
 /** For each state, the fleet's row, Argo CD's health and the Notifier agree on whether it needs a person, and why. */
 import { describe, expect, test } from 'vitest';
 import { type FleetObject, toRows } from '../../../client/fleet/rows.ts';
-import { TONES } from '../../../client/fleet/verdict.ts';
 import { planVm } from '../../../core/compute-node/plan.ts';
 import { withAttention } from '../../../core/deployment/attention.ts';
 import { classify } from '../../../core/notifier/classify.ts';
@@ -9,7 +8,6 @@ import { readAttention } from '../../../core/outcome/attention.ts';
 import { computeStatusEvents } from '../../../core/workload/status/events.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';
 import type { ReplicaSet } from '../../../crds/deployment.ts';
-import { TONES as PAGE_TONES } from '../../../dashboard/protocol/pages.ts';
 import { CONDITION_CASES } from '../../support/fixtures/condition-cases.ts';
 import { NOW, SimulatedDeployment } from '../../support/fixtures/deployments.ts';
 import { ReleaseScenario, stageOf } from '../../support/fixtures/release.ts';
@@ -150,5 +148,3 @@ test.each([
   const { vm, instance } = scenario(changes);
   expect(await agree({ ...vm, status: planVm(vm, instance, OPTIONS).status })).toBe(reason);
 });
-
-test('the page sorts as the CLI does', () => expect(PAGE_TONES).toEqual(TONES));

@@ -193,7 +193,18 @@ const CASES: readonly Case[] = [
     name: 'protocol imports values from core',
     file: 'dashboard/protocol/b.ts',
     code: value('../../core/a.ts'),
-    rejected: 'only types',
+    rejected: 'types from other layers',
+  },
+  {
+    name: "protocol imports the fleet's lists",
+    file: 'dashboard/protocol/e.ts',
+    code: value('../../client/fleet/types.ts'),
+  },
+  {
+    name: 'protocol imports other values of the fleet',
+    file: 'dashboard/protocol/f.ts',
+    code: value('../../client/fleet/rows.ts'),
+    rejected: 'types from other layers',
   },
   { name: 'protocol imports a package', file: 'dashboard/protocol/c.ts', code: value('zod'), rejected: 'no packages' },
   {
