@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { parseDurationMs } from './duration.ts';
 import { renderJobSpec } from './job-spec.ts';
-import { argumentNames, renderTemplate, TemplateError, templateRenderer } from './template.ts';
+import { argumentNames, TemplateError, templateRenderer } from './template.ts';
 import { validateHookRun } from './validation.ts';
 
 describe('durations', () => {
@@ -44,7 +44,7 @@ describe('templates', () => {
     ['no tag }}', 'no tag }}'],
   ];
   it.each(rendered)('%s', (text, want) => {
-    expect(renderTemplate(text, args)).toBe(want);
+    expect(templateRenderer(args)(text)).toBe(want);
   });
 
   const rejected: [string, string][] = [
@@ -57,7 +57,7 @@ describe('templates', () => {
     ['{{ args.constructor }}', 'the argument constructor has no value'],
   ];
   it.each(rejected)('%s is rejected', (text, message) => {
-    expect(() => renderTemplate(text, args)).toThrow(message);
+    expect(() => templateRenderer(args)(text)).toThrow(message);
   });
 
   it('lists the referenced arguments', () => {
@@ -68,12 +68,12 @@ describe('templates', () => {
   const TOO_LONG = 'the rendered text is longer than 1048576 characters';
 
   it('stops rendering as soon as the length limit is exceeded', () => {
-    expect(renderTemplate('{{args.a}}'.repeat(16), largeArgs)).toHaveLength(1_048_576);
+    expect(templateRenderer(largeArgs)('{{args.a}}'.repeat(16))).toHaveLength(1_048_576);
     const lookup = vi.spyOn(largeArgs, 'get');
-    expect(() => renderTemplate('{{args.a}}'.repeat(6_000), largeArgs)).toThrow(TemplateError);
+    expect(() => templateRenderer(largeArgs)('{{args.a}}'.repeat(6_000))).toThrow(TemplateError);
     expect(lookup).toHaveBeenCalledTimes(17);
     lookup.mockRestore();
-    expect(() => renderTemplate(`{{args.a}}${'y'.repeat(1_000_000)}`, largeArgs)).toThrow(TOO_LONG);
+    expect(() => templateRenderer(largeArgs)(`{{args.a}}${'y'.repeat(1_000_000)}`)).toThrow(TOO_LONG);
   });
 
   it('shares the length limit across the strings of a request', () => {

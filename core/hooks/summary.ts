@@ -8,8 +8,6 @@ import { findMetricResult, planMeasurements } from './schedule.ts';
 /** Fits a table column. */
 const MAX_VALUE_LENGTH = 64;
 
-export type HookRunSummary = Pick<HookRunStatus, 'metric' | 'value' | 'nextMeasurementAt'>;
-
 /**
  * Returns the first result in a failure phase, else the first unsuccessful one, else the last. Undefined if nothing was
  * measured.

@@ -20,14 +20,10 @@ export interface Renderer {
 }
 
 /**
- * `text` with every tag replaced by its argument.
- * @throws TemplateError for an unclosed tag, a tag that is not `args.NAME`, an argument without a value, or more than 1 MiB.
+ * Returns a function that replaces every tag by its argument. Its calls share one length limit, so use one per request or
+ * Job. It throws TemplateError for an unclosed tag, a tag that is not `args.NAME`, an argument without a value, or more
+ * than 1 MiB.
  */
-export function renderTemplate(text: string, args: ReadonlyMap<string, string>): string {
-  return templateRenderer(args)(text);
-}
-
-/** Returns a renderer whose calls share one length limit. Use one per request or Job. */
 export function templateRenderer(args: ReadonlyMap<string, string>): Renderer {
   let remaining = MAX_LENGTH;
   const consume = (part: string) => {

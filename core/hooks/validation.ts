@@ -56,7 +56,7 @@ export function describeProblems(problems: readonly HookProblem[]): string {
   return problems.map(({ path, message }) => `${path}: ${message}`).join(' ');
 }
 
-/** Indexes argument values by name for renderTemplate. */
+/** Indexes argument values by name for templateRenderer. */
 export function argumentMap(args: readonly HookArgument[] = []): ReadonlyMap<string, string> {
   return new Map(args.flatMap(({ name, value }) => (value === undefined ? [] : [[name, value] as const])));
 }
