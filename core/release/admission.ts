@@ -34,10 +34,9 @@ export const admissionOf = (member: Member, notAfterMs?: number): Order => ({
  * that are seen updating would miss a Command on its way, and trust a cache that may be behind.
  */
 export function freeSlots(draft: Draft): void {
-  const members = new Map(draft.clusters.flatMap((cluster) => cluster.members).map((each) => [each.id, each]));
   const unread = draft.clusters.filter(({ state }) => state !== 'ready').map(({ name }) => name);
   const isTaken = ({ member: id, cluster, uid, generation, revision }: Slot): boolean => {
-    const member = members.get(id);
+    const member = draft.membersById.get(id);
     if (member === undefined) return unread.includes(cluster);
     if (member.uid !== uid) return false;
     if (member.generation < generation || member.state === 'Pending' || member.state === 'Updating') return true;
@@ -73,14 +72,19 @@ function findStageWindow(draft: Draft, { spec }: StageDraft): WindowState | unde
 const isStarting = (draft: Draft, member: Member): boolean =>
   member.state === 'Pending' && member.revision !== undefined && hasVersion(draft, member);
 
-export function fillSlots(draft: Draft, stage: StageDraft, waiting: Member[], notAfterMs?: number): void {
+function chooseNext(draft: Draft, stage: StageDraft, waiting: Member[], updating: Set<Member>, free: number): Member[] {
+  if (free <= 0) return [];
   const candidates = new Set(waiting);
+  return stage.members
+    .filter((member) => !updating.has(member) && (candidates.has(member) || isStarting(draft, member)))
+    .slice(0, free)
+    .filter((member) => candidates.has(member));
+}
+
+export function fillSlots(draft: Draft, stage: StageDraft, waiting: Member[], notAfterMs?: number): void {
   const updating = new Set(listUpdating(draft, stage));
   const limit = resolveIntOrPercent(stage.spec.maxConcurrent ?? 1, stage.members.length, 'up') ?? 1;
-  const next = stage.members
-    .filter((member) => !updating.has(member) && (candidates.has(member) || isStarting(draft, member)))
-    .slice(0, Math.max(0, limit - updating.size))
-    .filter((member) => candidates.has(member));
+  const next = chooseNext(draft, stage, waiting, updating, limit - updating.size);
   const slots = next.map(({ id, cluster, uid, generation, revision }) => ({
     member: id,
     cluster,

@@ -2,7 +2,7 @@
 import { LOCAL_CLUSTER, MAX_MEMBERS } from '../../crds/release/constants.ts';
 import { MEMBER_VERSION_ANNOTATION, RELEASE_LABEL } from '../well-known-keys.ts';
 import { findMissingValue } from './bare-fields.ts';
-import { clustersOf, type Draft, hasVersion, type StageDraft, skipKey, type Wait } from './draft.ts';
+import { clustersOf, type Draft, hasVersion, membersOf, type StageDraft, skipKey, type Wait } from './draft.ts';
 import { isLeftAborted } from './failures.ts';
 import type { ReleaseReason } from './reasons.ts';
 import { isEdited } from './revisions.ts';
@@ -96,7 +96,7 @@ export function findSetupMistake(draft: Draft): Wait | undefined {
 }
 
 function findLateEdits(draft: Draft): Wait | undefined {
-  const edited = draft.stages.flatMap(({ members }) => members).filter((member) => isEdited(draft, member));
+  const edited = membersOf(draft.stages).filter((member) => isEdited(draft, member));
   if (edited.length === 0) return undefined;
   return {
     reason: 'NewVersionNeeded',
@@ -132,7 +132,7 @@ function findUnmatched(draft: Draft): Wait | undefined {
 }
 
 function findUnmanaged(draft: Draft, stages: StageDraft[]): Wait | undefined {
-  const unmanaged = stages.flatMap(({ members }) => members).filter(({ state }) => state === 'Unmanaged');
+  const unmanaged = membersOf(stages).filter(({ state }) => state === 'Unmanaged');
   if (unmanaged.length === 0) return undefined;
   return memberWait(draft, 'UnmanagedMember', `Holdfast cannot update ${listMembers(unmanaged)}`, unmanaged);
 }

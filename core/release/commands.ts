@@ -20,6 +20,7 @@ import { startResumes } from './member-steps.ts';
 import { planDraft, type ReleasePlan } from './planner.ts';
 import { PHASE_BY_REASON } from './reasons.ts';
 import { acceptEdits, isEdited, isUndoingUnfinished, unmarkReleased } from './revisions.ts';
+import { listRecords } from './status.ts';
 import { describeSkipped, listMembers } from './text.ts';
 
 export interface ReleaseCommand {
@@ -58,7 +59,7 @@ export function applyReleaseCommand(input: ReleaseInput, command: ReleaseCommand
   const stored = new Set(input.release.status?.admitted?.map(({ member }) => member));
   draft.status.admitted = draft.status.admitted?.filter(({ member }) => stored.has(member));
   addLogEntry(draft, { reason: command.verb, message: reason ? `${done} (${reason})` : done, by, commandUid });
-  const commanded = { ...draft.status, revisions: [...draft.records.values()] };
+  const commanded = { ...draft.status, revisions: listRecords(draft) };
   const after = planDraft(createDraft({ ...input, release: { ...input.release, status: commanded } }));
   const response = `${done}. ${describeWait(after.wait)}`;
   const status = { ...after.status, lastCommand: { id: command.id, response } };

@@ -1,7 +1,7 @@
 /** What a release reports once its last stage has passed. */
 import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
 import { memberWait } from './blockers.ts';
-import { type Draft, hasVersion, type StageDraft, skipKey, type Wait } from './draft.ts';
+import { type Draft, hasVersion, membersOf, type StageDraft, skipKey, type Wait } from './draft.ts';
 import { findRevertedMembers } from './going-back.ts';
 import { isReverted } from './revisions.ts';
 import { commandFor, describeVersion, listMembers } from './text.ts';
@@ -25,9 +25,7 @@ export function describeCompletion(draft: Draft): Wait {
   const hintAt = (reason: Wait['reason']): string =>
     `set a new spec.version, or update them with ${commandFor(draft, 'retry', reason)}`;
   // Nobody has edited a VM that waits because Holdfast was upgraded.
-  const waiting = stages
-    .flatMap(({ members }) => members)
-    .filter(({ state, cause }) => state === 'Waiting' && cause === undefined);
+  const waiting = membersOf(stages).filter(({ state, cause }) => state === 'Waiting' && cause === undefined);
   const edited = waiting.filter((member) => hasVersion(draft, member));
   if (edited.length > 0)
     return {

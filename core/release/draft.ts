@@ -18,6 +18,7 @@ import type { StatusEvent } from '../workload/status/events.ts';
 import { formatStatusMessage, truncateToBytes } from '../workload/status/message.ts';
 import { findPauseAtRisk, selectorOf } from './bare-fields.ts';
 import type { ReleaseReason } from './reasons.ts';
+import { compareSortKeys, sortKeyOf } from './sort-key.ts';
 import type { ClusterView, Member } from './types.ts';
 
 export interface ReleaseInput {
@@ -72,9 +73,13 @@ export interface Wait {
 export interface Draft extends ReleaseInput {
   status: ReleaseStatus;
   stages: StageDraft[];
+  /** The members that no stage matches, in name order and with those that were skipped. */
+  allUnmatched: Member[];
   unmatched: Member[];
-  /** Becomes `status.revisions`. By member ID. These are shallow copies, so replace a field to change it. */
-  records: Map<string, MemberRecord>;
+  /** The members of all clusters, as the input has them. */
+  membersById: ReadonlyMap<string, Member>;
+  /** Becomes `status.revisions`. By member ID. A record is the stored object itself until a plan replaces it. */
+  records: Map<string, Readonly<MemberRecord>>;
   skipped: ReadonlySet<string>;
   events: StatusEvent[];
   orders: Order[];
@@ -91,6 +96,10 @@ export const clustersOf = (stage: Stage): string[] => stage.clusters ?? [LOCAL_C
 
 export const findCurrentStage = ({ stages }: Draft): StageDraft | undefined =>
   stages.find(({ status }) => status.phase !== 'Passed');
+
+/** `concat` is several times faster than `flatMap`, and each plan joins such lists. */
+export const membersOf = (parts: readonly { members: Member[] }[]): Member[] =>
+  ([] as Member[]).concat(...parts.map(({ members }) => members));
 
 /** Whether the stages' hooks, pauses and windows are off. */
 export const skipsChecks = ({ status }: Draft): boolean => status.promoted === true || status.rollback === true;
@@ -111,9 +120,9 @@ export function createDraft(input: ReleaseInput): Draft {
   const skipped = new Set(status.skipped);
   const usable = input.clusters.filter(({ name }) => !skipped.has(skipKey('cluster', name)));
   const isKept = ({ id, cluster }: Member): boolean => !skipped.has(id) && !skipped.has(skipKey('cluster', cluster));
-  const byStage = Map.groupBy(input.clusters.flatMap(({ members }) => members).sort(inNameOrder), (member) =>
-    spec.stages.findIndex((stage) => isInStage(stage, member)),
-  );
+  const withoutSkipped = (members: Member[]): Member[] => (skipped.size === 0 ? members : members.filter(isKept));
+  const members = membersOf(input.clusters);
+  const byStage = groupByStage(spec.stages, members);
   const stages = spec.stages.map((stage, index): StageDraft => {
     const allMembers = byStage.get(index) ?? [];
     return {
@@ -122,15 +131,59 @@ export function createDraft(input: ReleaseInput): Draft {
       status: status.stages?.find(({ name }) => name === stage.name) ?? newStageStatus(stage.name),
       clusters: usable.filter(({ name }) => clustersOf(stage).includes(name)),
       allMembers,
-      members: allMembers.filter(isKept),
+      members: withoutSkipped(allMembers),
     };
   });
   status.stages = stages.map((stage) => stage.status);
-  const unmatched = (byStage.get(-1) ?? []).filter(isKept);
-  const records = new Map(revisions?.map((record) => [record.member, { ...record }]));
-  const draft: Draft = { ...input, status, stages, unmatched, records, skipped, events: [], orders: [] };
+  const allUnmatched = byStage.get(-1) ?? [];
+  const draft: Draft = {
+    ...input,
+    status,
+    stages,
+    allUnmatched,
+    unmatched: withoutSkipped(allUnmatched),
+    membersById: indexBy(members, ({ id }) => id),
+    records: indexBy(revisions ?? [], ({ member }) => member),
+    skipped,
+    events: [],
+    orders: [],
+  };
   if (isNewVersion) announceVersion(draft);
   return draft;
+}
+
+function indexBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T> {
+  const index = new Map<string, T>();
+  for (const item of items) index.set(keyOf(item), item);
+  return index;
+}
+
+interface Placement {
+  member: Member;
+  sortKey: string;
+  /** The selectors and clusters of the stages that `stageIndex` was found with. */
+  criteria: string;
+  /** -1 if no stage matches. */
+  stageIndex: number;
+}
+
+/** Each change of one member causes a plan, in which the others are the same objects as in the last one. */
+const placements = new WeakMap<Member, Placement>();
+
+/** Returns the members of each stage in name order. */
+function groupByStage(stages: Stage[], members: Member[]): Map<number, Member[]> {
+  const criteria = JSON.stringify(stages.map(({ selector, clusters }) => [selector, clusters]));
+  const place = (member: Member): Placement => {
+    const known = placements.get(member);
+    if (known?.criteria === criteria) return known;
+    const stageIndex = stages.findIndex((stage) => isInStage(stage, member));
+    const placement = { member, sortKey: sortKeyOf(member), criteria, stageIndex };
+    placements.set(member, placement);
+    return placement;
+  };
+  const sorted = members.map(place).sort((left, right) => compareSortKeys(left.sortKey, right.sortKey));
+  const groups = Map.groupBy(sorted, ({ stageIndex }) => stageIndex);
+  return new Map([...groups].map(([index, group]) => [index, group.map(({ member }) => member)]));
 }
 
 function announceVersion(draft: Draft): void {
@@ -142,10 +195,8 @@ function announceVersion(draft: Draft): void {
 export const isInStage = (stage: Stage, { cluster, labels }: Pick<Member, 'cluster' | 'labels'>): boolean =>
   clustersOf(stage).includes(cluster) && matchesLabelSelector(selectorOf(stage), labels);
 
-/** Numeric, so that shard-2 comes before shard-10. */
-const { compare } = new Intl.Collator('en', { numeric: true });
 export const inNameOrder = (left: Pick<Member, 'name' | 'id'>, right: Pick<Member, 'name' | 'id'>): number =>
-  compare(left.name, right.name) || compare(left.id, right.id);
+  compareSortKeys(sortKeyOf(left), sortKeyOf(right));
 
 const newStageStatus = (name: string): StageStatus => ({
   name,

@@ -1,7 +1,7 @@
 /** A stage passes only if available pods ran the version through its hook and its pause. */
 import { shortHash } from '../util/hash.ts';
 import { truncateText } from '../util/truncate.ts';
-import { announce, type Draft, reopenStage, type StageDraft, skipKey, type Wait } from './draft.ts';
+import { announce, type Draft, membersOf, reopenStage, type StageDraft, skipKey, type Wait } from './draft.ts';
 import { changeOf, hashImages, isRecorded, repeatStage } from './revisions.ts';
 import { commandFor, listMembers } from './text.ts';
 import type { Member } from './types.ts';
@@ -13,12 +13,9 @@ const needsEvidence = ({ status, skipped }: Draft, { spec, members }: StageDraft
 
 /** The members from stage `index` on to which the version gives a new revision. */
 const listChanging = (draft: Draft, index: number): Member[] =>
-  draft.stages
-    .slice(index)
-    .flatMap(({ members }) => members)
-    .filter(
-      (member) => changeOf(draft, member) === 'Forward' && isRecorded(draft, member) && member.state !== 'Failed',
-    );
+  membersOf(draft.stages.slice(index)).filter(
+    (member) => changeOf(draft, member) === 'Forward' && isRecorded(draft, member) && member.state !== 'Failed',
+  );
 
 /** Returns why the stage cannot pass. Call it once its members are updated. */
 export function findMissingEvidence(draft: Draft, stage: StageDraft): string | undefined {

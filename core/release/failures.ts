@@ -5,6 +5,7 @@ import {
   type Draft,
   findCurrentStage,
   hasVersion,
+  membersOf,
   type StageDraft,
   timeOf,
   type Wait,
@@ -80,7 +81,7 @@ export function abortMembers(draft: Draft): Wait {
   const abort = draft.status.abort!;
   const stage = findCurrentStage(draft);
   const stages = draft.stages.filter((each) => each === stage || each.status.superseded !== undefined);
-  const members = stages.flatMap((each) => each.members).filter((member) => hasVersion(draft, member));
+  const members = membersOf(stages).filter((member) => hasVersion(draft, member));
   const waiting = abort.delivered ? [] : members;
   // Its stable revision is the one that it is to leave.
   const isLeaving = (member: Member): boolean => isReverted(draft, member) && member.template !== member.stable;
@@ -111,9 +112,10 @@ export function startRetries(draft: Draft, failed: Member[]): void {
 
 /** Sends `retry` to each member once. Their failures do not count until that has had its effect. */
 export function retryMembers(draft: Draft): Wait | undefined {
-  const members = new Map(draft.stages.flatMap((stage) => stage.members).map((member) => [member.id, member]));
+  if (draft.status.retrying === undefined) return undefined;
+  const members = new Map(membersOf(draft.stages).map((member) => [member.id, member]));
   const retrying: Member[] = [];
-  draft.status.retrying = draft.status.retrying?.filter(({ member: id, afterCommand }) => {
+  draft.status.retrying = draft.status.retrying.filter(({ member: id, afterCommand }) => {
     const member = members.get(id);
     if (member?.state !== 'Failed' && member?.hadFailed !== true) return false;
     const command = member.lastCommand?.metadata.uid === afterCommand ? undefined : member.lastCommand;

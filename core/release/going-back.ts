@@ -1,7 +1,7 @@
 /** Members that return to an earlier template: on their own under the same version, or together in a rollback. */
 import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
 import { admissionOf, fillSlots, isAdmissible } from './admission.ts';
-import { type Draft, findCurrentStage, hasVersion, type Wait } from './draft.ts';
+import { type Draft, findCurrentStage, hasVersion, membersOf, type Wait } from './draft.ts';
 import { isReverted, isUndoingUnfinished } from './revisions.ts';
 import { hintAtOtherVersion, listIds, listMembers } from './text.ts';
 import type { Member } from './types.ts';
@@ -51,7 +51,7 @@ export function admitRevertedMembers(draft: Draft): void {
 export function hurryRollback(draft: Draft): Wait | undefined {
   const { status, stages, clusters } = draft;
   if (!status.abort?.requested || !isUndoingUnfinished(draft)) return undefined;
-  const members = stages.flatMap((stage) => stage.members);
+  const members = membersOf(stages);
   const waiting = members.filter((member) => isAdmissible(draft, member));
   const unreverted = members.filter(
     (member) =>

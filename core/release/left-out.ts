@@ -56,6 +56,7 @@ export function reportLeftOut(draft: Draft, wait: Wait): Wait {
 }
 
 function mention(draft: Draft, wait: Wait, listed: LeftOut[], count: number): Wait {
+  if (listed.length === 0) return wait;
   const isCompleted = wait.reason === 'ReleaseCompleted';
   // The message of a completed release names these itself, and the skipped clusters too.
   const behind = new Set(draft.stages.flatMap((stage) => listLeftBehind(draft, stage)).map(({ id }) => id));
@@ -81,21 +82,21 @@ const isSettled = ({ nowMs }: Draft, cluster: string, editedAtMs: number): boole
 
 function findMembers(search: Search): void {
   const { draft, found } = search;
-  const stages = new Map(draft.stages.flatMap((stage) => stage.allMembers.map(({ id }) => [id, stage])));
-  for (const { id } of listAhead(draft)) {
-    const message = `It runs the version before its stage ${stages.get(id)?.spec.name}, because it is new or a user let it`;
-    found.set(id, { reason: 'AheadOfStage', message });
-  }
-  const staged = draft.stages.flatMap(({ allMembers }) => allMembers);
-  const unmatched = draft.clusters.flatMap(({ members }) => members).filter(({ id }) => !stages.has(id));
-  for (const member of [...staged, ...unmatched]) {
+  const ahead = new Set(listAhead(draft));
+  const check = (member: Member, stage: StageDraft | undefined): void => {
+    if (ahead.has(member)) {
+      const message = `It runs the version before its stage ${stage?.spec.name}, because it is new or a user let it`;
+      found.set(member.id, { reason: 'AheadOfStage', message });
+    }
     const stored = search.isSameVersion ? search.stored.get(member.id) : undefined;
     // Each edit, also that of an autoscaler, makes a member `Pending` for a moment.
     const isUnsure = member.state === 'Pending' && draft.records.has(member.id);
-    const finding = isUnsure ? stored : judgeMember(draft, member, stages.get(member.id), stored !== undefined);
+    const finding = isUnsure ? stored : judgeMember(draft, member, stage, stored !== undefined);
     if (finding !== undefined) found.set(member.id, finding);
     else if (isUnsure) search.unsure += 1;
-  }
+  };
+  for (const stage of draft.stages) for (const member of stage.allMembers) check(member, stage);
+  for (const member of draft.allUnmatched) check(member, undefined);
 }
 
 /** Until its stage has passed, a member with one of these problems blocks the release, which names it. */
@@ -115,11 +116,10 @@ function judgeMember(
     return { reason: 'Skipped', message: 'It was skipped, and is not updated to this version' };
   if (!isDone && state === 'Failed' && (gate !== undefined || member.kind === 'ComputeNode'))
     return { reason: 'Failed', message: `Its update has failed: ${cause}` };
+  if (state !== 'Unmanaged' && (isReleased || (stage !== undefined && hasVersion(draft, member)))) return undefined;
   if (!isStored && !isSettled(draft, cluster, findEditTime(draft, member))) return undefined;
   if (state === 'Unmanaged') return { reason: 'Unmanaged', message: `Holdfast cannot update it: ${cause}` };
-  if (isReleased) return undefined;
   if (stage === undefined) return { reason: 'NoStage', message: 'No entry of spec.stages matches it' };
-  if (hasVersion(draft, member)) return undefined;
   const message = `Stage ${stage.spec.name} has passed without it: its ${MEMBER_VERSION_ANNOTATION} is ${describeVersion(member)}`;
   return { reason: 'OtherVersion', message };
 }
@@ -162,6 +162,7 @@ function findFormerMembers(search: Search, cluster: string, survey: NamespaceSur
   const sinceMs = Date.parse(draft.status.startTime ?? '') - APPLY_GRACE_MS;
   const message = `Its label ${RELEASE_LABEL} was removed during this version, so its updates no longer wait`;
   for (const id of [...recorded, ...known.map(({ object }) => object)]) {
+    if (draft.membersById.has(id)) continue;
     const workload = survey.find(idWithin(cluster, id) ?? '');
     if (workload?.hasLabel !== false) continue;
     const hadVersion = draft.records.get(id)?.revision !== undefined;

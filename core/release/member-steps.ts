@@ -1,5 +1,5 @@
 /** Takes members past their own canary steps: past pauses on a user's command, and past all steps in a rollback. */
-import { type Draft, type StageDraft, skipKey } from './draft.ts';
+import { type Draft, membersOf, type StageDraft, skipKey } from './draft.ts';
 import { isRecorded } from './revisions.ts';
 import type { Member } from './types.ts';
 
@@ -20,7 +20,7 @@ export function startResumes(draft: Draft, { members }: StageDraft): Member[] {
 /** Call in each plan. */
 export function forgetEndedPauses({ status, stages }: Draft): void {
   if (status.resuming === undefined) return;
-  const members = new Map(stages.flatMap((stage) => stage.members).map((member) => [member.id, member]));
+  const members = new Map(membersOf(stages).map((member) => [member.id, member]));
   status.resuming = status.resuming.filter(({ member: id, revision, step }) => {
     const member = members.get(id);
     if (member === undefined || member.state === 'Pending') return status.completionTime === undefined;
@@ -41,7 +41,7 @@ export function resumeMembers(draft: Draft, { spec, members }: StageDraft): Memb
 /** A member that refuses this, as in a cluster whose role lacks the verb, still returns through its steps. */
 export function promoteRollback(draft: Draft): void {
   if (!draft.status.rollback || draft.status.abort) return;
-  for (const member of draft.stages.flatMap(({ members }) => members)) {
+  for (const member of membersOf(draft.stages)) {
     const isRunning = isAtPauseStep(member) || (member.state === 'Updating' && member.cause === undefined);
     if (isRunning && member.step !== undefined && isRecorded(draft, member))
       draft.orders.push({ member, verb: 'promote', isLate: !isAtPauseStep(member) });

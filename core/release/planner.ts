@@ -9,7 +9,16 @@ import { isStatusStored } from '../outcome/legacy.ts';
 import type { StatusEvent } from '../workload/status/events.ts';
 import { freeSlots } from './admission.ts';
 import { memberWait } from './blockers.ts';
-import { commandReasonOf, createDraft, type Draft, type Order, type ReleaseInput, timeOf, type Wait } from './draft.ts';
+import {
+  commandReasonOf,
+  createDraft,
+  type Draft,
+  membersOf,
+  type Order,
+  type ReleaseInput,
+  timeOf,
+  type Wait,
+} from './draft.ts';
 import { admitRevertedMembers } from './going-back.ts';
 import { reportLeftOut } from './left-out.ts';
 import { findCommandFailure, planCommands } from './member-commands.ts';
@@ -102,11 +111,13 @@ export const hasActions = ({ commands, hookRuns }: ReleasePlan): boolean =>
 function trackOutages(draft: Draft): void {
   const { status, nowMs } = draft;
   const outages = new Map(status.outages?.map((outage) => [outage.member, outage]));
+  if (outages.size === 0 && !membersOf(draft.stages).some(({ state, isDown }) => state === 'Updated' && isDown)) return;
+  const now = timeOf(draft);
   const track = (member: Member): Member => {
     const { id, state, isDown } = member;
     if (state !== 'Updated' && state !== 'Pending') outages.delete(id);
     if (state !== 'Updated') return member;
-    const { since = timeOf(draft), upSince = timeOf(draft) } = outages.get(id) ?? {};
+    const { since = now, upSince = now } = outages.get(id) ?? {};
     if (isDown) outages.set(id, { member: id, since });
     else if (!outages.has(id) || nowMs - Date.parse(upSince) >= RECOVERY_MS) outages.delete(id);
     else outages.set(id, { member: id, since, upSince });
@@ -120,6 +131,6 @@ function trackOutages(draft: Draft): void {
     stage.members = stage.allMembers.filter(({ id }) => kept.has(id));
   }
   const isUnread = draft.stages.some(({ clusters }) => clusters.some(({ state }) => state !== 'ready'));
-  const known = new Set(draft.stages.flatMap(({ members }) => members.map(({ id }) => id)));
+  const known = new Set(membersOf(draft.stages).map(({ id }) => id));
   status.outages = [...outages.values()].filter(({ member }) => isUnread || known.has(member));
 }

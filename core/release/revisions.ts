@@ -20,11 +20,15 @@ export const changeOf = ({ records }: Draft, { id }: Member): MemberRecord['chan
 export const hasChange = ({ records }: Draft, wanted: MemberRecord['change']): boolean =>
   [...records.values()].some(({ change }) => change === wanted);
 
+function updateRecord({ records }: Draft, id: string, fields: Partial<MemberRecord>): void {
+  records.set(id, { ...records.get(id), ...fields, member: id });
+}
+
 /** The version changed it, and it has an earlier template again, whatever its annotation says. */
 export function isReverted({ records }: Draft, { id, template }: Member): boolean {
-  const { revision, change, released, previous, earlier = [] } = records.get(id) ?? {};
-  if (change === undefined || template === undefined || template === revision) return false;
-  return [released, previous, ...earlier].includes(template);
+  const record = records.get(id);
+  if (record?.change === undefined || template === undefined || template === record.revision) return false;
+  return [record.released, record.previous, ...(record.earlier ?? [])].includes(template);
 }
 
 /** It got another new template under the same version. */
@@ -45,16 +49,19 @@ export const isUndoingUnfinished = ({ status, records }: Draft): boolean =>
 export function listAhead(draft: Draft): Member[] {
   if (!hasChange(draft, 'Forward')) return [];
   const isAhead = (member: Member): boolean => {
-    const { change = 'Back', revision = '', earlier = [] } = draft.records.get(member.id) ?? {};
+    const { change = 'Back', revision = '', earlier } = draft.records.get(member.id) ?? {};
     const isRunning = member.stable === revision || (member.template === revision && member.gate === 'Passed');
-    return change !== 'Back' && isRunning && !earlier.includes(revision);
+    return change !== 'Back' && isRunning && !earlier?.includes(revision);
   };
   const ahead = draft.stages.filter(({ index, status }) => index > 0 && status.phase === 'Pending');
   return ahead.flatMap(({ allMembers }) => allMembers.filter(isAhead));
 }
 
-export const hashImages = (members: Member[]): string[] =>
-  [...new Set(members.flatMap(({ images }) => images))].map(shortHash);
+export function hashImages(members: Member[]): string[] {
+  const distinct = new Set<string>();
+  for (const { images } of members) for (const image of images) distinct.add(image);
+  return [...distinct].map(shortHash);
+}
 
 /** Call first in each plan. */
 export function recordRevisions(draft: Draft): void {
@@ -71,26 +78,27 @@ export function recordRevisions(draft: Draft): void {
 function recordMember(draft: Draft, member: Member): void {
   const { id, template, stable, state } = member;
   if (template === undefined) return;
-  const record = draft.records.get(id) ?? { member: id, released: isNew(draft, member) ? undefined : stable };
-  draft.records.set(id, record);
+  if (!draft.records.has(id)) updateRecord(draft, id, { released: isNew(draft, member) ? undefined : stable });
+  const record = draft.records.get(id)!;
   recordReturn(draft, record, member);
   if (!hasVersion(draft, member)) return;
-  if (record.revision === undefined) Object.assign(record, { revision: template, change: classify(record, member) });
   // A return to the stable revision looks like no change until its rollout reports.
-  else if (record.revision === template && state === 'Waiting') record.change ??= classify(record, member);
+  const isUnclassified = record.revision === template && state === 'Waiting' && record.change === undefined;
+  if (record.revision === undefined || isUnclassified)
+    updateRecord(draft, id, { revision: template, change: classify(record, member) });
 }
 
 /** A return is stored, so that the halt lasts when the member is then scaled, edited, deleted or unreachable. */
-function recordReturn(draft: Draft, record: MemberRecord, member: Member): void {
-  const { generation, template } = member;
-  const { reverted } = record;
+function recordReturn(draft: Draft, { reverted, revision }: MemberRecord, member: Member): void {
+  const { id, generation, template } = member;
   if (isReverted(draft, member)) {
-    record.reverted = { generation, ...reverted, sameVersion: reverted?.sameVersion || hasVersion(draft, member) };
+    const sameVersion = reverted?.sameVersion || hasVersion(draft, member);
+    updateRecord(draft, id, { reverted: { generation, ...reverted, sameVersion } });
     return;
   }
   // An earlier generation comes from a cache that is behind, unless the member was created again.
-  if (reverted && template === record.revision && (generation > reverted.generation || generation === 1))
-    delete record.reverted;
+  if (reverted && template === revision && (generation > reverted.generation || generation === 1))
+    updateRecord(draft, id, { reverted: undefined });
 }
 
 export type PastVersions = NonNullable<ReleaseStatus['history']>;
@@ -136,7 +144,7 @@ export function acceptEdits(draft: Draft, { index }: StageDraft, edited: Member[
   for (const member of edited) {
     const record = draft.records.get(member.id)!;
     const earlier = [...new Set([...(record.earlier ?? []), record.revision!])].slice(-MAX_EARLIER_REVISIONS);
-    Object.assign(record, { revision: member.template, change: classify(record, member), earlier });
+    updateRecord(draft, member.id, { revision: member.template, change: classify(record, member), earlier });
   }
   for (const stage of draft.stages.slice(0, index + 1)) repeatStage(draft, stage, edited);
 }
@@ -176,11 +184,10 @@ function decideRollback(draft: Draft): void {
 
 /** Call when the last stage has passed. */
 export function forgetOldRecords(draft: Draft): void {
-  const { records, clusters } = draft;
-  if (hasChange(draft, 'Forward')) for (const record of records.values()) delete record.previous;
+  const { records, clusters, membersById } = draft;
+  if (hasChange(draft, 'Forward')) for (const id of records.keys()) updateRecord(draft, id, { previous: undefined });
   if (clusters.some(({ state }) => state !== 'ready')) return;
-  const present = new Set(clusters.flatMap(({ members }) => members).map(({ id }) => id));
-  for (const id of records.keys()) if (!present.has(id)) records.delete(id);
+  for (const id of records.keys()) if (!membersById.has(id)) records.delete(id);
 }
 
 /** Call in each plan of a completed version. A revision counts as released only while it is the member's stable one. */
@@ -192,10 +199,11 @@ export function markReleased(draft: Draft): void {
     if (record === undefined || stable === undefined || stable === record.released) continue;
     // A rollback must not make the version that it has left the target of the next one.
     const previous = stable === record.revision && !status.rollback ? record.released : undefined;
-    if (stable === record.revision || stable === record.previous) Object.assign(record, { released: stable, previous });
+    if (stable === record.revision || stable === record.previous)
+      updateRecord(draft, id, { released: stable, previous });
     // A user has let this edit through, so the next version's rollback must return to it.
     else if (stable === template && isEdited(draft, member))
-      Object.assign(record, { revision: stable, released: stable });
+      updateRecord(draft, id, { revision: stable, released: stable });
   }
 }
 
@@ -204,5 +212,5 @@ export function unmarkReleased(draft: Draft): void {
   if (draft.status.rollback) return;
   for (const record of draft.records.values())
     if (record.change !== undefined && record.previous !== undefined && record.released === record.revision)
-      Object.assign(record, { released: record.previous, previous: undefined });
+      updateRecord(draft, record.member, { released: record.previous, previous: undefined });
 }

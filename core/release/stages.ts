@@ -10,6 +10,7 @@ import {
   type Draft,
   findCurrentStage,
   hasVersion,
+  membersOf,
   type StageDraft,
   skipsChecks,
   timeOf,
@@ -108,7 +109,7 @@ function advancePart(draft: Draft, stage: StageDraft): Wait | undefined {
 
 /** A version that changes nothing, as on the first installation or after a revert, has nothing to check. */
 function leaveUpdates(draft: Draft, stage: StageDraft): Wait | undefined {
-  const members = draft.stages.flatMap((each) => each.members);
+  const members = membersOf(draft.stages);
   const isUnchanged = (member: Member): boolean =>
     hasVersion(draft, member) && (member.state === 'Current' || member.state === 'Pending');
   const clusterWait = findClusterWait(

@@ -71,22 +71,19 @@ export function finishStatus(draft: Draft, wait: Wait): ReleaseStatus {
 }
 
 /**
- * Returns the stored list itself if it is up to date. Each change of a member causes a plan, and serializing a thousand
- * records would take most of its time.
+ * Returns the stored list itself if it is up to date. Only the records that the plan has replaced are serialized,
+ * because doing that for a thousand would take most of its time.
  */
-function listRecords({ records, release }: Draft): MemberRecord[] | undefined {
+export function listRecords({ records, release }: Draft): MemberRecord[] | undefined {
   const stored = release.status?.revisions ?? [];
-  const next = [...records.values()].slice(-MAX_MEMBER_RECORDS);
-  const isStored = (record: MemberRecord, index: number): boolean => {
+  const next = [...records.values()].slice(-MAX_MEMBER_RECORDS).map((record, index) => {
     const old = stored[index];
-    const fields = Object.keys({ ...old, ...record }) as (keyof MemberRecord)[];
-    return (
-      fields.every((field) => record[field] === old?.[field]) ||
-      canonicalJson(omitEmptyLists(record)) === canonicalJson(old)
-    );
-  };
+    if (record === old) return old;
+    const written = omitEmptyLists(record);
+    return old !== undefined && canonicalJson(written) === canonicalJson(old) ? old : written;
+  });
   if (next.length === 0) return undefined;
-  return next.length === stored.length && next.every(isStored) ? stored : omitEmptyLists(next);
+  return next.length === stored.length && next.every((record, index) => record === stored[index]) ? stored : next;
 }
 
 /**
@@ -114,7 +111,7 @@ function count(draft: Draft, stage: StageDraft, last: MemberCounts | undefined):
   const { allMembers } = stage;
   const atVersion = allMembers.filter((member) => hasVersion(draft, member));
   const done = atVersion.filter(
-    (member) => ['Updated', 'Current'].includes(member.state) && !isReverted(draft, member),
+    (member) => (member.state === 'Updated' || member.state === 'Current') && !isReverted(draft, member),
   );
   const pending = atVersion.filter(({ state }) => state === 'Pending');
   const recount = (before: number, certain: Member[], unsure: Member[]): number =>

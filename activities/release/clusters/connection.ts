@@ -100,7 +100,8 @@ export class NamespaceConnection implements MemberCluster {
   members(release: string): MemberObjects[] {
     const absent = this.#watches.filter(isAbsent).map(({ type }) => type);
     const types = [...this.#cache.members.keys()].filter((type) => !absent.includes(type));
-    return types.flatMap((type) => this.#cache.list(type, release));
+    // Several times faster than `flatMap`.
+    return ([] as MemberObjects[]).concat(...types.map((type) => this.#cache.list(type, release)));
   }
 
   survey(knownReleases: string[]): NamespaceSurvey | undefined {
