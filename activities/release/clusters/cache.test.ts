@@ -3,7 +3,8 @@ import { REVISION_ANNOTATION } from '../../../core/deployment/replica-sets.ts';
 import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
 import type { Command } from '../../../crds/command.ts';
 import type { Deployment, ReplicaSet } from '../../../crds/deployment.ts';
-import { deployments } from '../../../kubernetes/resource-types.ts';
+import type { GameDeployment } from '../../../crds/game-deployment.ts';
+import { deployments, gameDeployments } from '../../../kubernetes/resource-types.ts';
 import { aCommand, at } from '../../../test/support/fixtures/commands.ts';
 import { MemberCache } from './cache.ts';
 
@@ -23,6 +24,10 @@ function setUp() {
     addMember(name: string, rest: object = {}) {
       const member = { kind: 'Deployment', metadata: meta(name, { labels, ...rest }) } as Deployment;
       cache.members.get(deployments)?.apply('ADDED', member);
+    },
+    putGame(status: object, rest: object = {}) {
+      const member = { kind: 'GameDeployment', metadata: meta('arena', { labels, ...rest }), spec: {}, status };
+      cache.members.get(gameDeployments)?.apply('MODIFIED', member as GameDeployment);
     },
     addSet(name: string, owner: string, revision: number) {
       const ownerReferences = [{ kind: 'Deployment', name: owner, uid: owner, controller: true }];
@@ -77,4 +82,29 @@ it('finds the newest Command that this Release sent to this very object', () => 
   addCommand('second', 2);
   addCommand('first', 1, { targetUid: 'lobby' });
   expect(last()).toBe('second');
+});
+
+it('reports a change of a member only if a plan would notice it', () => {
+  const { putGame, onChange } = setUp();
+  const isReported = (...change: Parameters<typeof putGame>): boolean => {
+    onChange.mockClear();
+    putGame(...change);
+    return onChange.mock.calls.length > 0;
+  };
+  expect(isReported({ availableReplicas: 3 })).toBe(true);
+  expect(isReported({ availableReplicas: 2 })).toBe(false);
+  expect(isReported({ availableReplicas: 0 })).toBe(true);
+  expect(isReported({}, { deletionTimestamp: at(1) })).toBe(true);
+});
+
+it('reports the creation and the result of a Command, but not the writes between them', () => {
+  const { addMember, addCommand, list, onChange } = setUp();
+  addMember('lobby');
+  onChange.mockClear();
+  addCommand('admit', 1);
+  addCommand('admit', 1, { phase: 'Pending', targetUid: 'lobby' });
+  expect(list()[0]?.lastCommand?.status?.targetUid).toBe('lobby');
+  expect(onChange).toHaveBeenCalledTimes(1);
+  addCommand('admit', 1, { phase: 'Applied', targetUid: 'lobby' });
+  expect(onChange).toHaveBeenCalledTimes(2);
 });

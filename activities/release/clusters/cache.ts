@@ -1,14 +1,17 @@
 /** The members of all Releases in one namespace, with their ReplicaSets and Commands. */
 
-import { createdAtMs, oldestFirst } from '../../../core/commands/lifetime.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { createdAtMs, isFinished, oldestFirst } from '../../../core/commands/lifetime.ts';
 import { lowestRevisionFirst } from '../../../core/deployment/replica-sets.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import { hasReleaseLabel, releaseOf } from '../../../core/release/label.ts';
+import { toMember } from '../../../core/release/member.ts';
 import type { MemberObject, MemberObjects } from '../../../core/release/types.ts';
 import { controllerOf } from '../../../core/util/ownership.ts';
 import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
 import type { Command } from '../../../crds/command.ts';
 import type { ReplicaSet } from '../../../crds/deployment.ts';
+import { LOCAL_CLUSTER } from '../../../crds/release/constants.ts';
 import {
   computeNodes,
   deployments,
@@ -38,6 +41,7 @@ export class MemberCache {
   readonly #joined = new WeakMap<MemberObject, MemberObjects>();
   #oldest: MemberObject | undefined;
 
+  /** Each call of `onChange` causes a plan over all members, so it is left out for a change that no plan would notice. */
   constructor(onChange: () => void) {
     this.members = new Map(MEMBER_TYPES.map((type) => [type, createWorkloadStore()]));
     this.replicaSets = new ObjectStore({ indexes: { owner: (set) => [controllerOf(set)?.uid ?? []].flat() } });
@@ -48,28 +52,27 @@ export class MemberCache {
         target: (each) => [targetKey(releaseOf(each), each.spec.target.kind, each.spec.target.name)],
       },
     });
-    const invalidate = (namespace: string | undefined, ref: { kind: string; name: string } | undefined): void => {
-      const type = MEMBER_TYPES.find(({ kind }) => kind === ref?.kind);
-      const member = type && ref && this.members.get(type)?.get({ namespace, name: ref.name });
-      if (member === undefined || !hasReleaseLabel(member)) return;
-      this.#joined.delete(member);
-      onChange();
-    };
     for (const store of this.members.values()) {
       store.onChange((change) => {
         const isMember = hasReleaseLabel(change.object);
         const wasMember = change.kind === 'modified' && hasReleaseLabel(change.previous);
         if (isMember !== wasMember) this.#oldest = undefined;
+        if (isMember && wasMember && isJudgedAlike(this.#join(change.object), change.previous)) return;
         if (isMember || wasMember) onChange();
       });
     }
-    this.commands.onChange(({ object }) => invalidate(object.metadata.namespace, object.spec.target));
+    this.commands.onChange((change) => {
+      const { metadata, spec } = change.object;
+      // The controller writes a Command twice before its result.
+      const isUnderWay = change.kind === 'modified' && !isFinished(change.object);
+      if (this.#invalidate(metadata.namespace, spec.target) && !isUnderWay) onChange();
+    });
     this.replicaSets.onChange((change) => {
       const { namespace } = change.object.metadata;
       const owner = controllerOf(change.object);
       const previousOwner = change.kind === 'modified' ? controllerOf(change.previous) : owner;
-      invalidate(namespace, owner);
-      if (previousOwner?.uid !== owner?.uid) invalidate(namespace, previousOwner);
+      if (this.#invalidate(namespace, owner)) onChange();
+      if (previousOwner?.uid !== owner?.uid && this.#invalidate(namespace, previousOwner)) onChange();
     });
   }
 
@@ -86,6 +89,15 @@ export class MemberCache {
     return objects.filter((object) => !isTerminating(object)).map((object) => this.#join(object));
   }
 
+  /** Returns whether `ref` names a member. */
+  #invalidate(namespace: string | undefined, ref: { kind: string; name: string } | undefined): boolean {
+    const type = MEMBER_TYPES.find(({ kind }) => kind === ref?.kind);
+    const member = type && ref && this.members.get(type)?.get({ namespace, name: ref.name });
+    if (member === undefined || !hasReleaseLabel(member)) return false;
+    this.#joined.delete(member);
+    return true;
+  }
+
   #join(object: MemberObject): MemberObjects {
     const known = this.#joined.get(object);
     if (known !== undefined) return known;
@@ -100,6 +112,11 @@ export class MemberCache {
     return joined;
   }
 }
+
+/** Most status writes of a member that is updating change only its pod counts. */
+const isJudgedAlike = (current: MemberObjects, previous: MemberObject): boolean =>
+  isTerminating(current.object) === isTerminating(previous) &&
+  isDeepStrictEqual(toMember(LOCAL_CLUSTER, current), toMember(LOCAL_CLUSTER, { ...current, object: previous }));
 
 /** The Commands of a deleted member can outlive it, and another member can take its name. */
 function isFor(command: Command, { metadata }: MemberObject): boolean {
