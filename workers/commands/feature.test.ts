@@ -1,0 +1,39 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import type { Command } from '../../crds/command.ts';
+import { ObjectStore, type StoreOptions } from '../../kubernetes/store.ts';
+import { aCommand, at, CREATED_MS } from '../../test/support/fixtures/commands.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
+import type { FeatureContext } from '../feature.ts';
+import { setUpCommands } from './feature.ts';
+
+useTestClock('manual');
+
+function anAppliedCommand(name: string, isOwned: boolean): Command {
+  const status = { phase: 'Applied', targetUid: name, completionTime: at(0) } as const;
+  const command = aCommand({ target: { kind: 'GameDeployment', name } }, status);
+  const ownerReferences = isOwned ? [{ apiVersion: 'v1', kind: 'GameDeployment', name, uid: name }] : [];
+  return { ...command, metadata: { ...command.metadata, name, uid: name, ownerReferences } };
+}
+
+test('the sweep reads only the targets with a Command that it will have to delete', async () => {
+  vi.setSystemTime(CREATED_MS);
+  let store = new ObjectStore<Command>();
+  const createStore = (options: StoreOptions<Command>) => (store = new ObjectStore(options));
+  const remove = vi.fn(async (_: unknown, { name }: { name: string }) =>
+    store.apply('DELETED', anAppliedCommand(name, false)),
+  );
+  const ports = { client: { delete: remove }, nowMs: () => Date.now() };
+  const feature = setUpCommands({ ports, caches: { createStore } } as unknown as FeatureContext);
+  for (const name of ['kept-1', 'kept-2']) store.apply('ADDED', anAppliedCommand(name, true));
+  store.apply('ADDED', anAppliedCommand('unowned', false));
+  for (const start of feature.leaderTasks ?? []) onTestFinished(start());
+  await vi.advanceTimersByTimeAsync(1);
+
+  const read = vi.spyOn(store, 'byIndex');
+  await vi.advanceTimersByTimeAsync(600_000);
+  expect(new Set(read.mock.calls.map(([, key]) => key))).toEqual(new Set(['GameDeployment/games/unowned']));
+  expect(store.list().map(({ metadata }) => metadata.name)).toEqual(['kept-1', 'kept-2']);
+  read.mockClear();
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(read).not.toHaveBeenCalled();
+});
