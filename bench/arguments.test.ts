@@ -5,7 +5,7 @@ describe('bench arguments', () => {
   test('defaults to the whole comparison at full size', () => {
     expect(readBenchArguments([])).toMatchObject({
       ...{ parts: ['speed'], kind: 'gamedeployment', pods: 1000, workloads: 100, podsEach: 10 },
-      ...{ contenders: ['native', 'rolling', 'in-place'], rows: ['create', 'roll', 'many', 'edit'] },
+      ...{ contenders: ['native', 'rolling', 'in-place', 'argo-rollouts'], rows: ['create', 'roll', 'many', 'edit'] },
       ...{
         rounds: 3,
         growthContenders: ['native', 'rolling'],
@@ -24,7 +24,10 @@ describe('bench arguments', () => {
   });
 
   test.each([
-    ['--contenders=kruise', '--contenders: unknown contender "kruise"; expected native, rolling, in-place or all'],
+    [
+      '--contenders=kruise',
+      '--contenders: unknown contender "kruise"; expected native, rolling, in-place, argo-rollouts or all',
+    ],
     ['--rows=', '--rows: unknown row ""; expected create, roll, many, edit or all'],
   ])('rejects %s and lists the valid values', (arg, message) => {
     expect(() => readBenchArguments([arg])).toThrow(message);
@@ -71,7 +74,7 @@ describe('bench arguments', () => {
 
   test('rejects an unknown part and lists the valid ones', () => {
     expect(() => readBenchArguments(['--parts', 'speed,idle'])).toThrow(
-      '--parts: unknown part "idle"; expected speed, slow, hooks, large, many, deployments, capacity, replicas, release, fleet, traffic, dashboard, planner, placement, vm, migration, backup, downtime or all',
+      '--parts: unknown part "idle"; expected speed, slow, hooks, large, many, budget, deployments, capacity, replicas, release, fleet, traffic, dashboard, planner, placement, vm, migration, backup, downtime or all',
     );
   });
 });

@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest';
-import { CONTENDERS } from './contenders.ts';
 import { listTurns } from './rounds.ts';
 
 test('each contender has each position once in three rounds', () => {
-  const turns = listTurns({ contenders: CONTENDERS, rounds: 3 });
+  const turns = listTurns({ contenders: ['native', 'rolling', 'in-place'], rounds: 3 });
   const orderIn = (round: number): string[] =>
     turns.filter((turn) => turn.round === round).map(({ contender }) => contender);
   expect([1, 2, 3].map(orderIn)).toEqual([

@@ -1,8 +1,10 @@
 /** Checks that the benchmark runs on the devstack. It asserts no speed. */
+
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import type { BudgetResult } from '../../../bench/budget/measure.ts';
 import type { CapacityResult } from '../../../bench/capacity/measure.ts';
 import type { DashboardResult } from '../../../bench/dashboard/measure.ts';
 import type { DeploymentResult } from '../../../bench/deployments/measure.ts';
@@ -21,6 +23,7 @@ interface Results {
   kubernetes: string;
   speed: SpeedResult;
   growth: GrowthResult[];
+  budget: BudgetResult[];
   deployments: DeploymentResult;
   capacity: CapacityResult;
   replicas: ReplicaResult;
@@ -49,6 +52,14 @@ test('the benchmark measures every row for the native controller and for Holdfas
   expect(rolling?.rollMany?.cpuMs).not.toHaveProperty('native-controllers');
   expect(rolling?.create?.writes.holdfast?.['create pods']).toBe(4);
   expect(rolling?.edit?.history?.events).toBeGreaterThan(0);
+});
+
+test('the benchmark measures Argo Rollouts together with the ReplicaSet controller', async () => {
+  const { speed } = await bench('--contenders=argo-rollouts', '--rounds=1', '--rows=roll', '--pods=4');
+  const roll = speed.turns[0]?.roll;
+  expect(roll?.writes['rollouts-controller']?.['create replicasets']).toBe(1);
+  expect(roll?.writes['replicaset-controller']?.['create pods']).toBe(4);
+  expect(roll?.cpuMs['rollouts-controller']).toBeGreaterThan(0);
 });
 
 test('the benchmark measures one size of an in-place update, and profiles the controller', async () => {
@@ -125,6 +136,12 @@ test('the benchmark counts the writes of claims, and times them and their replac
   expect(fleet).toMatchObject({ claims: 10, buffer: 10, writes: { holdfast: { 'create pods': 10 } } });
   expect(fleet.writes.claimant?.['patch pods']).toBeGreaterThanOrEqual(10);
   for (const { p99Ms } of [fleet.claim, fleet.barePatch, fleet.replacement]) expect(p99Ms).toBeGreaterThan(0);
+});
+
+test('the benchmark measures the cost of one pod at a time, and of a claim', async () => {
+  const { budget } = await bench('--parts=budget', '--budget-pods=25');
+  expect(budget.map(({ scenario }) => scenario)).toEqual(['maxUnavailable: 1', 'OrderedReady', 'claims']);
+  for (const { controllerMs } of budget) expect(controllerMs).toBeGreaterThan(0);
 });
 
 describeWith([CHROMIUM], 'the dashboard part', () => {
