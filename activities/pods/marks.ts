@@ -14,7 +14,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { hookRunType, type Ports } from '../ports.ts';
-import type { ObservedState } from '../workload/plan-input.ts';
+import type { MoveSources } from '../workload/plan-input.ts';
 import type { MoveResultCollector } from './move-results.ts';
 import { classifyWriteError, type WriteOutcome } from './write-outcome.ts';
 import { type PodPatch, patchPod, type WriteTools } from './writes.ts';
@@ -27,7 +27,7 @@ interface MarkContext {
   pod: Pod;
   item: MarkMove;
   patch: PodPatch;
-  observed: ObservedState;
+  observed: MoveSources;
   results: MoveResultCollector;
 }
 
@@ -61,7 +61,7 @@ async function deleteInheritedRuns({ ports, tools, pod, observed }: MarkContext)
 function buildRunForMark(
   pod: Pod,
   item: MarkMove,
-  { workload, input }: ObservedState,
+  { workload, input }: MoveSources,
 ): { hookRun: HookRun } | { message: string } {
   const template = input.hookTemplates[item.template];
   const built = template && buildHookRunForMark(pod, item.mark, { workload, template, revisions: input.revisions });
@@ -146,7 +146,7 @@ interface CleanupContext {
   ports: Pick<Ports, 'log'>;
   tools: WriteTools;
   namespace: string;
-  observed: Pick<ObservedState, 'input'>;
+  observed: Pick<MoveSources, 'input'>;
 }
 
 /** After a pod was patched or deleted, deletes the HookRuns that its marks no longer name. Keeps failed HookRuns. */

@@ -9,7 +9,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import type { Attempt } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
 import { planByKind } from '../workload/kinds.ts';
-import { getCachedState, type ObservedState, readObservedState } from '../workload/plan-input.ts';
+import { getCachedMoveSources, type MoveSources, readObservedState } from '../workload/plan-input.ts';
 import type { PlanContext } from '../workload/types.ts';
 import type { MoveRequest } from './types.ts';
 
@@ -23,7 +23,7 @@ export interface MoveQueue {
   /** Moves that are no longer planned, but that an earlier attempt may have sent and that may still be committed. */
   inFlight: Move[];
   /** Absent if the workload is gone, terminating or recreated with another UID. */
-  observed?: ObservedState;
+  observed?: MoveSources;
   /** When the state behind `items` was observed, in epoch milliseconds. */
   asOfMs: number;
 }
@@ -41,9 +41,7 @@ export async function buildMoveQueue(
 ): Promise<MoveQueue> {
   const isFirst = attempt.number === 1 && !isLaterRound;
   const isFresh = isFirst && Math.abs(ports.nowMs() - request.asOfMs) <= MAX_PLAN_AGE_MS;
-  const observed = isFresh
-    ? getCachedState(ports, { ...request, context: buildReplanContext(request, false) })
-    : undefined;
+  const observed = isFresh ? getCachedMoveSources(ports, request) : undefined;
   if (observed !== undefined)
     return { items: request.items, dropped: [], inFlight: [], observed, asOfMs: request.asOfMs };
   return replan(ports, request, attempt, isLaterRound);

@@ -14,7 +14,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { nodes, pods as podType } from '../../kubernetes/resource-types.ts';
 import { injectLoader } from '../hot-patch/inject-loader.ts';
 import type { Ports } from '../ports.ts';
-import type { ObservedState } from '../workload/plan-input.ts';
+import type { MoveSources } from '../workload/plan-input.ts';
 import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
 import type { MoveResultCollector } from './move-results.ts';
 import type { NewPodGates } from './new-pod-gates.ts';
@@ -28,7 +28,7 @@ export interface MoveContext {
   ports: Ports;
   tools: WriteTools;
   namespace: string;
-  observed: ObservedState;
+  observed: MoveSources;
   results: MoveResultCollector;
   /** Opens the readiness gates of created pods. The attempt waits for them at its end, so they do not delay moves. */
   gates: NewPodGates;

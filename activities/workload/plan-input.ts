@@ -18,7 +18,7 @@ import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan
 import { recoverStable } from '../../core/workload/stable-revision.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject } from '../../crds/kubernetes.ts';
-import type { Ports } from '../ports.ts';
+import { CONTROLLER_INDEX, type Ports } from '../ports.ts';
 import { planByKind, workloadStoreOf, workloadTypeOf } from './kinds.ts';
 import {
   findOtherPortUsers,
@@ -137,6 +137,26 @@ export function getCachedState(ports: Ports, request: Omit<ObservedStateRequest,
     { ...request, quorum: false, isWithinWave: true },
     { workload, related, asOfMs: ports.nowMs(), fence },
   );
+}
+
+/** What a move needs besides its pod. */
+export interface MoveSources extends Pick<ObservedState, 'workload' | 'fence'> {
+  input: Pick<ObservedState['input'], 'revisions' | 'hookRuns' | 'hookTemplates'>;
+}
+
+/** Like `getCachedState`, without the cost of reading every pod. */
+export function getCachedMoveSources(
+  { stores }: Ports,
+  { key, uid, fence }: Pick<ObservedStateRequest, 'key' | 'fence'> & { uid: string },
+): MoveSources | undefined {
+  const workload = workloadStoreOf(stores, key.kind).get(key);
+  if (workload?.metadata.uid !== uid) return undefined;
+  const input = {
+    revisions: toRevisions([...stores.controllerRevisions.byIndex(CONTROLLER_INDEX, uid)]),
+    hookRuns: [...stores.hookRuns.byIndex(CONTROLLER_INDEX, uid)],
+    hookTemplates: hookTemplatesOf(stores, key.namespace),
+  };
+  return { workload, fence, input };
 }
 
 interface StateSources {

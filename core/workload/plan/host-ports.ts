@@ -16,24 +16,35 @@ import type { Blocker, Move, PlanInput } from './types.ts';
 
 type Input = PlanInput<GameWorkload>;
 
+/** A busy fleet chooses a port for every claim, and only a few of its pods change in between. */
+const knownPorts = new WeakMap<Pod, readonly number[]>();
+
+function portsOf(pod: Pod): readonly number[] {
+  let ports = knownPorts.get(pod);
+  if (ports === undefined) {
+    ports = Object.values(getHostPorts(pod));
+    knownPorts.set(pod, ports);
+  }
+  return ports;
+}
+
 /** Who has each number. Ranges of different workloads often overlap, so their pods count too. */
 class PortUsage {
   readonly #input: Input;
-  readonly #own: ReadonlyMap<number, { port: number; pod?: Pod }[]>;
+  readonly #pods: readonly Pod[];
+  readonly #counts = new Map<number, number>();
+  #podsByPort: ReadonlyMap<number, { pod: Pod }[]> | undefined;
 
   constructor(input: Input) {
     this.#input = input;
-    const users = [
-      ...[...input.pods, ...(input.unselected ?? [])].flatMap((pod) =>
-        Object.values(getHostPorts(pod)).map((port) => ({ port, pod })),
-      ),
-      ...input.issued.flatMap(({ hostPorts = {} }) => Object.values(hostPorts).map((port) => ({ port }))),
-    ];
-    this.#own = Map.groupBy(users, ({ port }) => port);
+    this.#pods = [...input.pods, ...(input.unselected ?? [])];
+    const issued = input.issued.map(({ hostPorts = {} }) => Object.values(hostPorts));
+    for (const ports of [...this.#pods.map(portsOf), ...issued])
+      for (const port of ports) this.#counts.set(port, (this.#counts.get(port) ?? 0) + 1);
   }
 
   count(port: number): number {
-    return (this.#own.get(port)?.length ?? 0) + (this.#input.findOtherPortUsers?.(port).length ?? 0);
+    return (this.#counts.get(port) ?? 0) + (this.#input.findOtherPortUsers?.(port).length ?? 0);
   }
 
   countRange({ from, to }: HostPortRange): number[] {
@@ -42,7 +53,11 @@ class PortUsage {
 
   /** The nodes on which the number is taken. */
   nodesOf(port: number): ReadonlySet<string | undefined> {
-    const own = (this.#own.get(port) ?? []).flatMap(({ pod }) => pod ?? []);
+    this.#podsByPort ??= Map.groupBy(
+      this.#pods.flatMap((pod) => portsOf(pod).map((each) => ({ port: each, pod }))),
+      (user) => user.port,
+    );
+    const own = (this.#podsByPort.get(port) ?? []).map(({ pod }) => pod);
     const pods = [...own, ...(this.#input.findOtherPortUsers?.(port) ?? [])];
     return new Set(pods.filter((pod) => isScheduled(pod) && !isTerminal(pod)).map(({ spec }) => spec.nodeName));
   }

@@ -23,11 +23,26 @@ export function sortForUpdate(views: PodView[], { stable, target, input }: PlanS
     ...[isUnscheduled, isPending, isNotReady],
     ({ isAvailable }: PodView) => !isAvailable,
   ];
-  const keyed = views.map((view) => ({
+  const keyed = inLastOrder(views).map((view) => ({
     view,
-    score: scoreByCriteria(view, criteria),
+    score: view.isAtRest && view.revision === stable ? 0 : scoreByCriteria(view, criteria),
     cost: getPodCost(view, input.workload),
   }));
   keyed.sort((a, b) => b.score - a.score || a.cost - b.cost || longestReadyLast(a.view, b.view));
-  return keyed.map(({ view }) => view);
+  return keyed.map(({ view }, position) => {
+    view.lastPosition = position;
+    return view;
+  });
+}
+
+/** The result of the sort does not depend on this, but it takes linear time if most pods are already in order. */
+function inLastOrder(views: PodView[]): PodView[] {
+  const placed = new Array<PodView | undefined>(2 * views.length);
+  const others: PodView[] = [];
+  for (const view of views) {
+    const { lastPosition = placed.length } = view;
+    if (lastPosition < placed.length && placed[lastPosition] === undefined) placed[lastPosition] = view;
+    else others.push(view);
+  }
+  return [...placed.filter((view) => view !== undefined), ...others];
 }

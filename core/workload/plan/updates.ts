@@ -27,7 +27,7 @@ import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move } from './types.ts';
 
 export interface UpdatePlan extends PartialPlan {
-  /** The UIDs of the pods that this allowance permits to update, whether or not they have started. */
+  /** The UIDs of the pods that this allowance permits to update. Pods at rest are left out. */
   chosen: Set<string>;
   /** The subset of `chosen` that may not start in this plan. */
   idle: Set<string>;
@@ -197,16 +197,21 @@ const isKept = (snapshot: PlanSnapshot, view: PodView, diffOf: DiffLookup): bool
  * `fallback: Fail` or patched by their loader. Also excludes metadata-only updates, unless an earlier update of the
  * pod is unfinished. In a fleet a resize counts, because it withdraws the pod's offer.
  */
-export function filterDisruptedByUpdate(snapshot: PlanSnapshot, old: PodView[]): PodView[] {
+export function filterDisruptedByUpdate(snapshot: PlanSnapshot, old: PodView[], limit = old.length): PodView[] {
   const diffOf = createDiffLookup(snapshot);
   const isFleet = fleetOf(snapshot.input.workload) !== undefined;
   const isDisrupted = (view: PodView) =>
     view.stage.stage !== 'none' ||
     isRestartedOrRecreated(snapshot, diffOf(view)) ||
     (isFleet && resizeOf(diffOf(view)) !== undefined);
-  return old.filter(
-    (view) => isDisrupted(view) && !isKept(snapshot, view, diffOf) && !isPatchedByLoader(snapshot, view, diffOf(view)),
-  );
+  const needsSurge = (view: PodView) =>
+    isDisrupted(view) && !isKept(snapshot, view, diffOf) && !isPatchedByLoader(snapshot, view, diffOf(view));
+  const disrupted: PodView[] = [];
+  for (const view of old) {
+    if (disrupted.length >= limit) break;
+    if (needsSurge(view)) disrupted.push(view);
+  }
+  return disrupted;
 }
 
 const NO_UPDATES: UpdatePlan = { moves: [], blockers: [], chosen: new Set(), idle: new Set() };
@@ -231,16 +236,9 @@ export function planUpdates(
   const diffOf = createDiffLookup(snapshot);
   const isKnown = snapshot.revisions.has(snapshot.target);
   const candidates: PodSelection = isKnown ? chooseCandidates(diffOf) : { chosen: [], now: [] };
-  const chosen = new Set(candidates.chosen.map(({ uid }) => uid));
+  const chosen = uidsInProgress(candidates.chosen);
   if (areUpdatesHalted(snapshot)) return { moves: [], blockers: [], chosen, idle: chosen };
-  const decisions = candidates.now
-    .filter((view) => !isInGracePeriodFor(view, snapshot.target))
-    .map((view) => {
-      const diff = diffOf(view);
-      const deletion = candidates.surplus?.has(view) ? deleteInsteadOfRestart(snapshot, view, diff) : undefined;
-      return deletion ?? updatePod(snapshot, view, diff);
-    });
-  const { moves, blockers } = collectDecisions(decisions);
+  const { moves, blockers } = collectDecisions(decideUpdates(snapshot, candidates, diffOf));
   return {
     moves,
     blockers: [...blockers, ...getKeptPodBlockers(snapshot, diffOf), ...getMissingRevisionBlockers(snapshot)],
@@ -249,10 +247,29 @@ export function planUpdates(
   };
 }
 
+/** Once a pod at rest has to wait for the budget, so do those of its revision that come after it. */
+function decideUpdates(snapshot: PlanSnapshot, { now, surplus }: PodSelection, diffOf: DiffLookup): PodDecision[] {
+  const decisions: PodDecision[] = [];
+  const waiting = new Set<string>();
+  for (const view of now) {
+    if (view.isAtRest ? waiting.has(view.revision) : isInGracePeriodFor(view, snapshot.target)) continue;
+    const diff = diffOf(view);
+    const deletion = surplus?.has(view) ? deleteInsteadOfRestart(snapshot, view, diff) : undefined;
+    const decision = deletion ?? updatePod(snapshot, view, diff);
+    const isWaiting = (decision.move ?? decision.blocker) === undefined && snapshot.budget.free < 1;
+    if (isWaiting && view.isAtRest) waiting.add(view.revision);
+    decisions.push(decision);
+  }
+  return decisions;
+}
+
+const uidsInProgress = (views: PodView[]): Set<string> =>
+  new Set(views.filter(({ isAtRest }) => !isAtRest).map(({ uid }) => uid));
+
 function getIdleUids({ chosen, now }: PodSelection): Set<string> {
   if (now === chosen) return new Set();
   const starting = new Set(now);
-  return new Set(chosen.filter((view) => !starting.has(view)).map(({ uid }) => uid));
+  return uidsInProgress(chosen.filter((view) => !starting.has(view)));
 }
 
 function getKeptPodBlockers(snapshot: PlanSnapshot, diffOf: DiffLookup): Blocker[] {

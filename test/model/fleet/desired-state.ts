@@ -1,5 +1,5 @@
 /** A simulated GameDeployment with `fleet` and a host port, and the leader and the players that act on its pods. */
-import { claimExpiresAtMs, isClaimed, isFree } from '../../../core/claims/claim.ts';
+import { claimExpiresAtMs, claimedAtMs, isClaimed, isFree } from '../../../core/claims/claim.ts';
 import { getHostPorts } from '../../../core/pods/host-ports.ts';
 import { buildReadinessGateOnPatch } from '../../../core/pods/in-place/patches.ts';
 import { canOpenReadinessGate } from '../../../core/pods/in-place/state.ts';
@@ -220,7 +220,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
     const { replicas = 1, fleet, scaleStrategy } = this.spec;
     const isWanted = (pod: Pod): boolean =>
       isClaimed(pod)
-        ? claimExpiresAtMs(pod, fleet) > nowMs
+        ? claimExpiresAtMs(claimedAtMs(pod), fleet) > nowMs
         : isFree(pod) && revisionOf(pod) === this.target && !cordonedNodes.has(pod.spec.nodeName ?? '');
     const isListed = ({ metadata }: Pod) => scaleStrategy?.podsToDelete?.includes(metadata.name);
     const claimed = active.filter(isClaimed).length;

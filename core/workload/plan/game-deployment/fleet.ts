@@ -4,7 +4,7 @@
  */
 
 import type { IntOrString, Pod } from '../../../../crds/kubernetes.ts';
-import { claimExpiresAtMs, claimedAtMs, fleetOf, isClaimed, isOffered, isRetired } from '../../../claims/claim.ts';
+import { claimExpiresAtMs, fleetOf, isClaimed, isRetired } from '../../../claims/claim.ts';
 import { findAbortedRevision, findWhySpent } from '../../../claims/spent.ts';
 import { describeContainerFailure, isActive, isTerminal, revisionOf } from '../../../pods/predicates.ts';
 import { findCondition } from '../../../util/conditions.ts';
@@ -82,13 +82,13 @@ export function resolveFleetLimits(
   return { ...limits, ...budgets, replicas, partition: needsCanary ? Math.min(share, replicas - 1) : share };
 }
 
-export const claimedViewsOf = ({ setAside }: PlanSnapshot): PodView[] => setAside.filter(({ pod }) => isClaimed(pod));
+export const claimedViewsOf = ({ setAside }: PlanSnapshot): PodView[] => setAside.filter((view) => view.isClaimed);
 
 /** A claimed pod may be unready because it is full, so only a failure counts against it. */
 export const isServingMatch = (view: PodView): boolean =>
-  isClaimed(view.pod) && !isOnUnreachableNode(view) && describeContainerFailure(view.pod) === undefined;
+  view.isClaimed && (view.isAtRest || (!isOnUnreachableNode(view) && describeContainerFailure(view.pod) === undefined));
 
-const hasServed = (view: PodView): boolean => view.isAvailable || isClaimed(view.pod);
+const hasServed = (view: PodView): boolean => view.isAvailable || view.isClaimed;
 
 /**
  * Claims replace pods whatever the budget says. Until a pod of the target revision serves, the partition therefore keeps
@@ -131,9 +131,9 @@ function countOpenClaims(snapshot: PlanSnapshot): number {
   const claimed = claimedViewsOf(snapshot);
   const served = [...active, ...claimed].filter(hasServed);
   const newestMs = served.reduce((newest, { createdAtMs }) => Math.max(newest, createdAtMs), 0);
-  const isOpen = ({ pod }: PodView): boolean =>
-    claimedAtMs(pod) >= newestMs + TIMESTAMP_RESOLUTION_MS && claimedAtMs(pod) <= input.nowMs;
-  const starting = active.filter((view) => !view.isAvailable && view.stage.stage === 'none' && !isOffered(view.pod));
+  const isOpen = ({ claimedAtMs }: PodView): boolean =>
+    claimedAtMs >= newestMs + TIMESTAMP_RESOLUTION_MS && claimedAtMs <= input.nowMs;
+  const starting = active.filter((view) => !view.isAvailable && view.stage.stage === 'none' && !view.isOffered);
   return Math.min(claimed.filter(isOpen).length, starting.length + Math.max(0, limits.replicas - active.length));
 }
 
@@ -146,8 +146,8 @@ export function createFleetBudget(snapshot: PlanSnapshot): Budget {
   const { active, limits } = snapshot;
   const minFree = limits.replicas - limits.maxUnavailable;
   const credit = Math.min(countOpenClaims(snapshot), Math.max(0, Math.floor(minFree / 2)));
-  const offered = active.filter(({ pod }) => isOffered(pod));
-  return new Budget(offered, minFree - credit, (view) => !isOffered(view.pod) && isWithdrawnByMove(view));
+  const offered = active.filter((view) => view.isOffered);
+  return new Budget(offered, minFree - credit, (view) => !view.isOffered && isWithdrawnByMove(view));
 }
 
 /** Chooses the spent pods, and the claimed ones that are listed or expired, each with the reason. */
@@ -155,14 +155,15 @@ export function findPodsToRemove(snapshot: PlanSnapshot, input: PlanInput, { spe
   const { workload, nowMs } = input;
   const listed = new Set(workload.spec.scaleStrategy?.podsToDelete);
   const hasHook = getLifecycleHook(workload, 'predelete') !== undefined;
-  const findWhy = ({ pod, name, isNodeReady }: PodView): string | undefined => {
-    if (!isClaimed(pod)) return spent.get(pod);
-    if (listed.has(name)) return 'it is listed in spec.scaleStrategy.podsToDelete';
+  const findWhy = (view: PodView): string | undefined => {
+    const { pod } = view;
+    if (!view.isClaimed) return spent.get(pod);
+    if (listed.size > 0 && listed.has(view.name)) return 'it is listed in spec.scaleStrategy.podsToDelete';
     // Only the hook can tell that the match is over.
-    const canAsk = hasHook && isNodeReady && pod.status?.phase === 'Running';
-    const isExpired = claimExpiresAtMs(pod, workload.spec.fleet) <= nowMs;
-    return canAsk && isExpired ? 'its claim is older than spec.fleet.claimSeconds' : undefined;
+    const isExpired = hasHook && claimExpiresAtMs(view.claimedAtMs, workload.spec.fleet) <= nowMs;
+    const canAsk = isExpired && view.isNodeReady && pod.status?.phase === 'Running';
+    return canAsk ? 'its claim is older than spec.fleet.claimSeconds' : undefined;
   };
-  const reasons = snapshot.setAside.map((view) => [view, findWhy(view)] as const);
-  return new Map(reasons.filter((entry): entry is [PodView, string] => entry[1] !== undefined));
+  const toRemove = snapshot.setAside.filter((view) => findWhy(view) !== undefined);
+  return new Map(toRemove.map((view) => [view, findWhy(view)!]));
 }

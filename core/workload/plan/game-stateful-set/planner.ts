@@ -1,8 +1,10 @@
 /** The GameStatefulSet planner. Pods have ordinals and move one at a time (OrderedReady) or together (Parallel). */
+
 import type { GameStatefulSet } from '../../../../crds/game-stateful-set.ts';
 import { isAllowanceReached } from '../counts.ts';
 import type { KindPlanner } from '../kind-planner.ts';
 import { planWorkload } from '../planner.ts';
+import type { PodView } from '../pod-view.ts';
 import type { Plan, PlanInput } from '../types.ts';
 import { getRetiredOrdinalNames, planStatefulSetCreates } from './creates.ts';
 import { choosePodsToDelete, choosePodsToUpdate, chooseTerminalPods, describeDeletion } from './ordered-ready.ts';
@@ -20,7 +22,7 @@ const STATEFUL_SET_PLANNER: KindPlanner<GameStatefulSet, StatefulSetSnapshot> = 
   getCreateRetryTimesMs: ({ input }) => input.unresolved.flatMap(({ backOff }) => backOff?.untilMs ?? []),
   getRetiredNames: getRetiredOrdinalNames,
   isAllowanceReached: (snapshot, moves) => {
-    const counted = snapshot.slots.flatMap(({ view }) => (view?.isActive === true ? [view] : []));
+    const counted = snapshot.slots.map(({ view }) => view).filter((view): view is PodView => view?.isActive === true);
     return isAllowanceReached(snapshot, moves, { counted, hasSurplus: snapshot.condemned.length > 0 });
   },
   planExtras: planStuckPods,
