@@ -57,7 +57,7 @@ async function deployShop(stack: Devstack): Promise<void> {
   const { clusterIP } = (body as { spec: { clusterIP: string } }).spec;
   const hooks = readFileSync(join(SHOP_EXAMPLE, 'hooktemplates.yaml'), 'utf8');
   const path = join(stack.dir, 'hooktemplates.yaml');
-  writeFileSync(path, hooks.replace('shop-canary.default.svc', clusterIP));
+  writeFileSync(path, hooks.replaceAll('shop-canary.default.svc', clusterIP));
   await runCommand('kubectl', 'apply', '-f', path);
   await runCommand('kubectl', 'wait', TARGET, '--for=jsonpath={.status.availableReplicas}=4', '--timeout=5m');
 }

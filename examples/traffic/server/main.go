@@ -43,7 +43,8 @@ func newHandler(version string) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/ready", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("/errors", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(w, `{"percent": %d}`, 100*failures.Load()/max(1, requests.Load()))
+		total := requests.Load()
+		fmt.Fprintf(w, `{"requests": %d, "percent": %d}`, total, 100*failures.Load()/max(1, total))
 	})
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		requests.Add(1)
