@@ -13,9 +13,6 @@ const waitSchema = z.object({
   summary: text.describe('Their message, without the list of ways to continue.'),
   verbs: verbs.optional().describe('The commands that are suggested to end this wait.'),
   since: timestamp.optional().describe('Time at which a blocker of pods began.'),
-  containerReason: word
-    .optional()
-    .describe('Why a container of the awaited pod cannot run, such as `CrashLoopBackOff`.'),
   warning: text.optional().describe('A further problem, which does not cause the wait.'),
 });
 

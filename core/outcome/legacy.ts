@@ -4,7 +4,6 @@
  * upgraded. See docs/adr/0039-waits-as-status-fields.md.
  */
 import type { Condition } from '../../crds/kubernetes.ts';
-import { FAILURE_WAITING_REASONS } from '../pods/predicates.ts';
 import { ROLLOUT_COMMANDS, type RolloutCommand, type RolloutView } from '../rollout/types.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition } from '../util/conditions.ts';
@@ -52,7 +51,6 @@ export const parseWorkloadWait = ({ message = '' }: Condition): WaitDetails => (
   reason: message.startsWith('Creating the initial pods') ? INITIAL_CREATION : undefined,
   summary: parseSummary(message).replace(/: \d+ of \d+ pods are updated$/, ''),
   since: SINCE_SUFFIX.exec(message)?.[1],
-  containerReason: message.split(/\W+/).find((word) => FAILURE_WAITING_REASONS.has(word)),
   warning: AFTER_HINT.exec(message)?.[1],
 });
 

@@ -111,15 +111,6 @@ export function describeInitContainerFailure({ status }: Pod): string | undefine
   return failing && `${failing.name}: ${getFailureReason(failing)}`;
 }
 
-/** The waiting reason of the container that the two functions above name. Undefined if that one has exited. */
-export function findContainerWaitFailure({ status }: Pod): string | undefined {
-  const failing = status?.containerStatuses?.find((each) => getFailureReason(each) !== undefined);
-  const candidates = failing ? [failing] : (status?.initContainerStatuses ?? []);
-  return candidates
-    .map(({ state }) => state?.waiting?.reason)
-    .find((reason = '') => FAILURE_WAITING_REASONS.has(reason));
-}
-
 /**
  * Whether the pod itself is failing, so that disrupting it does not count against maxUnavailable. A pod on a node that
  * is not Ready never counts as broken.

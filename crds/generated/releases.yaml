@@ -420,10 +420,6 @@ spec:
                         type: string
                         maxLength: 64
                         format: date-time
-                      containerReason:
-                        description: Why a container of the awaited pod cannot run, such as `CrashLoopBackOff`.
-                        type: string
-                        maxLength: 64
                       warning:
                         description: A further problem, which does not cause the wait.
                         type: string

@@ -38,7 +38,6 @@ const atPause = makeInput(ROLLOUT_DUE, { view: paused('PausedByCanaryPauseStep')
 const crash = {
   reason: 'PodsNotReady',
   message: 'game: CrashLoopBackOff',
-  containerReason: 'CrashLoopBackOff',
 } as const;
 
 describe.each([

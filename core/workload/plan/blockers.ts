@@ -1,12 +1,7 @@
 /** Builds the blockers that explain to the user why a plan is waiting. */
 
 import { completionDeadlineMs } from '../../pods/in-place/state.ts';
-import {
-  conditionOf,
-  describeContainerFailure,
-  describeInitContainerFailure,
-  findContainerWaitFailure,
-} from '../../pods/predicates.ts';
+import { conditionOf, describeContainerFailure, describeInitContainerFailure } from '../../pods/predicates.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
@@ -57,8 +52,7 @@ export function getUnavailableBlockers({ unavailable }: PlanSnapshot): Blocker[]
   const { view, sinceMs } = first;
   const others = unavailable.length === 1 ? '' : ` (and ${unavailable.length - 1} more)`;
   const message = `Pod ${view.name} is not available: ${describeUnavailability(view).replace(/\.+$/, '')}${others}.`;
-  const containerReason = findContainerWaitFailure(view.pod);
-  return [{ reason: 'PodsNotReady', message, pod: view.name, sinceMs, ...(containerReason && { containerReason }) }];
+  return [{ reason: 'PodsNotReady', message, pod: view.name, sinceMs }];
 }
 
 /** Reports the old pods that the user still has to delete under the OnDelete strategy. */

@@ -299,8 +299,6 @@ export interface Blocker {
   hasTime?: true;
   /** When the claim that the pod waits for was deleted. */
   deletedAtMs?: number;
-  /** Why a container of the pod cannot run. */
-  containerReason?: string;
   /** The blocker is informational and does not stop progress. */
   isNotice?: true;
 }

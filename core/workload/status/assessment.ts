@@ -108,9 +108,9 @@ export function assessWorkload(input: StatusInput): WorkloadAssessment {
 }
 
 function describeBlocker(blocker: Omit<Blocker, 'reason'>): Omit<Finding, 'reason'> {
-  const { sinceMs = 0, hasTime, containerReason } = blocker;
+  const { sinceMs = 0, hasTime } = blocker;
   const since = sinceMs > 0 && !hasTime ? formatRfc3339(sinceMs) : undefined;
-  return { message: formatBlockedSince(blocker), wait: { since, containerReason } };
+  return { message: formatBlockedSince(blocker), wait: { since } };
 }
 
 function describePrewarmPause(blockers: Blocker[]): Finding<PauseReason> | null {

@@ -29,7 +29,6 @@ status:
       summary: A pod is not available
       verbs: [abort]
       since: "2026-03-03T04:00:00Z"
-      containerReason: CrashLoopBackOff
       warning: The pause could not be written
   commands: { verbs: [pause, abort], revision: r2, step: 1, stage: test }
   observedGeneration: 1
