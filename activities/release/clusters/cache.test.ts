@@ -97,14 +97,15 @@ it('reports a change of a member only if a plan would notice it', () => {
   expect(isReported({}, { deletionTimestamp: at(1) })).toBe(true);
 });
 
-it('reports the creation and the result of a Command, but not the writes between them', () => {
+it("lists each state of a workload's Command, but reports only a failure", () => {
   const { addMember, addCommand, list, onChange } = setUp();
   addMember('lobby');
   onChange.mockClear();
-  addCommand('admit', 1);
-  addCommand('admit', 1, { phase: 'Pending', targetUid: 'lobby' });
-  expect(list()[0]?.lastCommand?.status?.targetUid).toBe('lobby');
+  for (const phase of ['Pending', 'Applied'] as const) {
+    addCommand('admit', 1, { phase, targetUid: 'lobby' });
+    expect(list()[0]?.lastCommand?.status?.phase).toBe(phase);
+  }
+  expect(onChange).not.toHaveBeenCalled();
+  addCommand('confirm', 2, { phase: 'Rejected', targetUid: 'lobby' });
   expect(onChange).toHaveBeenCalledTimes(1);
-  addCommand('admit', 1, { phase: 'Applied', targetUid: 'lobby' });
-  expect(onChange).toHaveBeenCalledTimes(2);
 });

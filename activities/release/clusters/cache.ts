@@ -41,7 +41,7 @@ export class MemberCache {
   readonly #joined = new WeakMap<MemberObject, MemberObjects>();
   #oldest: MemberObject | undefined;
 
-  /** Each call of `onChange` causes a plan over all members, so it is left out for a change that no plan would notice. */
+  /** Each call of `onChange` causes a plan over all members, so it is left out for a change that needs no action. */
   constructor(onChange: () => void) {
     this.members = new Map(MEMBER_TYPES.map((type) => [type, createWorkloadStore()]));
     this.replicaSets = new ObjectStore({ indexes: { owner: (set) => [controllerOf(set)?.uid ?? []].flat() } });
@@ -61,11 +61,8 @@ export class MemberCache {
         if (isMember || wasMember) onChange();
       });
     }
-    this.commands.onChange((change) => {
-      const { metadata, spec } = change.object;
-      // The controller writes a Command twice before its result.
-      const isUnderWay = change.kind === 'modified' && !isFinished(change.object);
-      if (this.#invalidate(metadata.namespace, spec.target) && !isUnderWay) onChange();
+    this.commands.onChange(({ object }) => {
+      if (this.#invalidate(object.metadata.namespace, object.spec.target) && needsPlan(object)) onChange();
     });
     this.replicaSets.onChange((change) => {
       const { namespace } = change.object.metadata;
@@ -117,6 +114,10 @@ export class MemberCache {
 const isJudgedAlike = (current: MemberObjects, previous: MemberObject): boolean =>
   isTerminating(current.object) === isTerminating(previous) &&
   isDeepStrictEqual(toMember(LOCAL_CLUSTER, current), toMember(LOCAL_CLUSTER, { ...current, object: previous }));
+
+/** The plan that sent a Command has allowed for it. A workload's own status shows what an applied one did. */
+const needsPlan = (command: Command): boolean =>
+  isFinished(command) && (command.status?.phase !== 'Applied' || command.spec.target.kind === 'ComputeNode');
 
 /** The Commands of a deleted member can outlive it, and another member can take its name. */
 function isFor(command: Command, { metadata }: MemberObject): boolean {

@@ -31,7 +31,7 @@ export interface MemberCluster {
 export interface MemberClusters {
   /** Connects on first use. A connection that nobody has asked for in two minutes is closed. */
   get(ref: ClusterRef): MemberCluster;
-  /** Called when a cluster's state, the judgment of a member or its ReplicaSets change, or a Command begins or ends. */
+  /** Called when a cluster's state, the judgment of a member or its ReplicaSets change, or a Command fails or restarts a VM. */
   onChange(listener: (releaseNamespace: string) => void): Unsubscribe;
   stop(): Promise<void>;
 }
