@@ -6,6 +6,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
+import { listShared } from '../../kubernetes/shared-list.ts';
 import { CONTROLLER_INDEX, type Ports } from '../ports.ts';
 
 /** With more pods to read by name, one list of the namespace is cheaper. */
@@ -22,16 +23,14 @@ export async function listPods(
   signal: AbortSignal,
 ): Promise<Pod[]> {
   const { namespace, uid = '' } = workload.metadata;
-  const list = async (...terms: string[]): Promise<Pod[]> => {
-    const labelSelector = [REVISION_LABEL, ...terms].filter((term) => term !== '').join(',');
-    return (await client.list(pods, { namespace, labelSelector, signal })).items;
-  };
+  const listNamespace = () => listShared(client, pods, { namespace, labelSelector: REVISION_LABEL, signal });
   // With an invalid selector, pods that do not match are not released and still count.
-  if (validateSelector(workload) !== undefined || !stores.pods.isFresh()) return await list();
-  const selected = await list(formatLabelSelector(workload.spec.selector));
+  if (validateSelector(workload) !== undefined || !stores.pods.isFresh()) return await listNamespace();
+  const labelSelector = [REVISION_LABEL, formatLabelSelector(workload.spec.selector)].filter(Boolean).join(',');
+  const { items: selected } = await client.list(pods, { namespace, labelSelector, signal });
   const names = new Set(selected.map(({ metadata }) => metadata.name));
   const missing = stores.pods.byIndex(CONTROLLER_INDEX, uid).filter(({ metadata }) => !names.has(metadata.name));
-  if (missing.length > MAX_READS_BY_NAME) return await list();
+  if (missing.length > MAX_READS_BY_NAME) return await listNamespace();
   const read = await Promise.all(missing.map(({ metadata }) => findObject(client, pods, metadata, { signal })));
   return [...selected, ...read.flatMap((pod) => (pod?.metadata.labels?.[REVISION_LABEL] === undefined ? [] : [pod]))];
 }
