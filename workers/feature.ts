@@ -55,7 +55,7 @@ export interface Feature {
   isInOutageMode?(): boolean;
   /**
    * True while work is under way that may go on without reconcile requests. Temporal's health is then checked every
-   * 5 s instead of every minute. Called that often on every replica, so it must only read caches.
+   * 5 s instead of every 90 s. Called that often on every replica, so it must only read caches.
    */
   hasWork?(): boolean;
 }

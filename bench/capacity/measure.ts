@@ -51,6 +51,9 @@ export interface CapacityResult {
   idle: IdlePeriod;
 }
 
+/** The leader keeps its frequent health checks for a minute after its election or its last reconcile request. */
+const AT_REST_AFTER_MS = 65_000;
+
 const VM_IMAGES = { agent: 'bench/vm-agent:1', runtime: 'bench/vm-runtime:1' };
 const FLAGS = {
   install: ['--deployments=replace', ...vmInstallFlags(VM_IMAGES)],
@@ -112,7 +115,8 @@ async function measureOperations(
 
 /** The benchmark sends nothing to Temporal during the period. */
 async function measureIdle(operator: Operator, seconds: number, log: Log): Promise<IdlePeriod> {
-  log(`waiting for ${seconds} s`);
+  log(`waiting for ${AT_REST_AFTER_MS / 1000} s, and then for ${seconds} s`);
+  await delay(AT_REST_AFTER_MS);
   const before = await readEvents(operator);
   const calls = await countCalls(operator, () => delay(Math.max(0, seconds * 1000 - METRICS_DELAY_MS)));
   const { added } = await readAddedEvents(operator, before);

@@ -87,15 +87,15 @@ test('does not report a failed lookup of the namespace as a missing namespace', 
 });
 
 describe('at rest', () => {
-  test('checks once a minute, and within 5 s once there is work', async () => {
+  test('checks every 90 s, and within 5 s once there is work', async () => {
     const check = vi.fn(async () => undefined);
     let isNeeded = false;
     health.monitor(check, () => isNeeded);
     await vi.advanceTimersByTimeAsync(3_600_000);
-    expect(check).toHaveBeenCalledTimes(60);
+    expect(check).toHaveBeenCalledTimes(40);
     isNeeded = true;
     await vi.advanceTimersByTimeAsync(15_000);
-    expect(check).toHaveBeenCalledTimes(63);
+    expect(check).toHaveBeenCalledTimes(43);
   });
 
   test('confirms a failure after 5 s, and notices the recovery as soon', async () => {
@@ -104,7 +104,7 @@ describe('at rest', () => {
     health.monitor(check, () => false);
     await vi.advanceTimersByTimeAsync(5_000);
     isDown = true;
-    await vi.advanceTimersByTimeAsync(65_000);
+    await vi.advanceTimersByTimeAsync(95_000);
     expect([health.problem, health.unavailableForMs]).toEqual(['Temporal is unavailable: refused', 5_000]);
     isDown = false;
     await vi.advanceTimersByTimeAsync(5_000);

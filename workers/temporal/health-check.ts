@@ -10,7 +10,7 @@ import { formatTemporalError } from './format-error.ts';
 
 const CHECK_INTERVAL_MS = 5_000;
 /** At rest nothing waits for the result, except /readyz and the metric, whose alert takes five minutes. */
-const REST_INTERVAL_MS = 60_000;
+const REST_INTERVAL_MS = 90_000;
 /** One slow response is not an outage. Two consecutive failed checks take at least ten seconds. */
 const FAILURE_THRESHOLD = 2;
 
@@ -62,7 +62,7 @@ export class TemporalHealthCheck {
     return opened;
   }
 
-  /** Runs `check` until `stop`: every 5 s while `needsTemporal` or after a failure, and otherwise every minute. */
+  /** Runs `check` until `stop`: every 5 s while `needsTemporal` or after a failure, and otherwise every 90 s. */
   monitor(check: () => Promise<unknown>, needsTemporal: () => boolean): void {
     const tick = async (): Promise<void> => {
       const isAtRest = this.#failures === 0 && !needsTemporal();
