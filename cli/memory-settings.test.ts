@@ -6,9 +6,10 @@ const START = { execPath: 'node', execArgv: [], argv: ['node', 'main.js', 'contr
 
 it("keeps the user's own settings", () => {
   const env = { NODE_OPTIONS: '--max_semi_space_size=64', MALLOC_ARENA_MAX: '8' };
-  expect(withMemorySettings({ ...START, execArgv: ['--cpu-prof'], env })).toEqual({
-    argv: ['node', '--heap-growing-percent=50', '--cpu-prof', '--', 'main.js', 'controller'],
-    env,
+  const execArgv = ['--cpu-prof', '--wasm-dynamic-tiering'];
+  expect(withMemorySettings({ ...START, execArgv, env })).toEqual({
+    argv: ['node', '--heap-growing-percent=35', '--no-wasm-tier-up', ...execArgv, '--', 'main.js', 'controller'],
+    env: { ...env, MALLOC_MMAP_THRESHOLD_: '131072' },
   });
 });
 
@@ -22,7 +23,7 @@ import fs from 'node:fs';
 process.once('exit', () => fs.writeSync(2, [process.pid, process.env.MALLOC_ARENA_MAX, ...process.execArgv].join(' ')));`;
 
 it.each([
-  ['controller', '2 --max-semi-space-size=8 --heap-growing-percent=50'],
+  ['controller', '2 --max-semi-space-size=8 --heap-growing-percent=35 --no-wasm-tier-up --no-wasm-dynamic-tiering'],
   ['get', ''],
 ])('`holdfast %s` runs in its original process with the settings "%s"', (command, settings) => {
   const env = { NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(REPORT_SCRIPT)}` };

@@ -3,15 +3,22 @@
  * is then uncollected garbage. Both read their settings only at startup, so the process restarts itself with them.
  */
 
-const V8_FLAGS = {
+const V8_FLAGS = [
   // In MiB. The main thread and the workflow thread each use about three times this for new objects.
-  '--max-semi-space-size': 8,
+  '--max-semi-space-size=8',
   // Growth between two full collections. The default is up to 300.
-  '--heap-growing-percent': 50,
-};
+  '--heap-growing-percent=35',
+  // undici parses HTTP in WebAssembly. Optimizing that parser takes 30 MB, and more CPU time than it saves.
+  '--no-wasm-tier-up',
+  '--no-wasm-dynamic-tiering',
+];
 
-/** By default glibc has up to eight arenas per core, and each keeps the memory that its threads have freed. */
-const MALLOC_ARENA_MAX = '2';
+const MALLOC_SETTINGS = {
+  // By default glibc has up to eight arenas per core, and each keeps the memory that its threads have freed.
+  MALLOC_ARENA_MAX: '2',
+  // A block of this size or more is returned to the system when it is freed. Unless it is set, the size grows up to 32 MiB.
+  MALLOC_MMAP_THRESHOLD_: '131072',
+};
 
 type Startup = Pick<NodeJS.Process, 'execPath' | 'execArgv' | 'argv' | 'env'>;
 
@@ -23,9 +30,9 @@ export function withMemorySettings({
   env,
 }: Startup): Pick<Startup, 'argv' | 'env'> | undefined {
   const given = [env.NODE_OPTIONS ?? '', ...execArgv].join(' ').replaceAll('_', '-');
-  const flags = Object.entries(V8_FLAGS).flatMap(([flag, value]) => (given.includes(flag) ? [] : `${flag}=${value}`));
-  if (flags.length === 0 && env.MALLOC_ARENA_MAX !== undefined) return undefined;
-  return { argv: [execPath, ...flags, ...execArgv, '--', ...argv.slice(1)], env: { MALLOC_ARENA_MAX, ...env } };
+  const flags = V8_FLAGS.filter((flag) => !given.includes(flag.replace(/^--(no-)?|=.*/g, '')));
+  if (flags.length === 0 && Object.keys(MALLOC_SETTINGS).every((name) => name in env)) return undefined;
+  return { argv: [execPath, ...flags, ...execArgv, '--', ...argv.slice(1)], env: { ...MALLOC_SETTINGS, ...env } };
 }
 
 /** Keeps the process ID and the standard streams. Returns only if nothing is missing, or on Windows, which cannot do this. */

@@ -141,9 +141,10 @@ argoCd:
   # supersedes them. Needs Kubernetes 1.30. See docs/guides/argo-cd.md.
   namespace: ""
 
-# For the controller's pods. The requests suit a trial; start with 1 CPU and 1Gi in production.
+# For the controller's pods. The requests suit 100 workloads with 1,000 pods in all. For more, see
+# docs/guides/operating.md#sizing.
 resources:
-  requests: { cpu: 250m, memory: 512Mi }
+  requests: { cpu: 250m, memory: 384Mi }
   limits: { memory: 4Gi }
 podLabels: {}
 podAnnotations: {}

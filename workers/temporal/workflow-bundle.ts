@@ -42,13 +42,19 @@ export async function prepareWorkflowBundle(env: NodeJS.ProcessEnv, logger: Logg
  *
  * The source map omits the source text: stack traces do not need it, and the SDK keeps several copies of the map.
  */
-export const bundleWorkflows = (workflowsPath: string, logger: Logger): Promise<WorkflowBundleWithSourceMap> =>
-  bundleWorkflowCode({
+export async function bundleWorkflows(workflowsPath: string, logger: Logger): Promise<WorkflowBundleWithSourceMap> {
+  const bundle = await bundleWorkflowCode({
     workflowsPath,
     preloadModules: [workflowsPath],
     logger,
     webpackConfigHook: (config) => ({ ...config, devtool: 'inline-nosources-source-map' }),
   });
+  return { ...bundle, code: escapeNonAscii(bundle.code) };
+}
+
+/** One character beyond Latin-1 makes V8 store the whole bundle in two bytes per character, in each thread. */
+export const escapeNonAscii = (code: string): string =>
+  code.replace(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 function hashSources(): string {
   const hash = createHash('sha256').update(process.versions.node);
