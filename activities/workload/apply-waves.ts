@@ -2,6 +2,7 @@
  * Implements `applyWaves`, which observes, plans and applies in a loop until the workflow has something to do. Each wave
  * is stored as a checkpoint before it is sent, so that its writes count as unresolved after a crash (docs/adr/0006).
  */
+
 import { limitMessages } from '../../core/workload/plan/payload-size.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import { hasNewUrgentBlocker } from '../../core/workload/plan/wave.ts';
@@ -25,6 +26,7 @@ import type { MoveResult } from '../pods/types.ts';
 import type { RecorderPorts } from '../ports.ts';
 import { waitForObservation } from './observe.ts';
 import { PlanPacer } from './plan-pacer.ts';
+import { PodSampler } from './pod-sampler.ts';
 import { report } from './report.ts';
 import type {
   ApplyWavesRequest,
@@ -56,6 +58,7 @@ class WaveLoop {
   readonly #attempt: Attempt;
   readonly #state: WriteState;
   readonly #pacer: PlanPacer;
+  readonly #sampler: PodSampler;
   readonly #startedAtMs: number;
   readonly #moved: MovedPods = {};
   /** The moves that have no event yet, and when the last events were queued. */
@@ -73,6 +76,7 @@ class WaveLoop {
     this.#attempt = { number: 1, signal: checkpoints.signal, heartbeat: () => undefined };
     this.#state = toWriteState(request);
     this.#pacer = new PlanPacer(ports);
+    this.#sampler = new PodSampler(ports.stores);
     this.#startedAtMs = ports.nowMs();
     this.#eventsAtMs = this.#startedAtMs;
     this.#shown = request.shown;
@@ -83,6 +87,7 @@ class WaveLoop {
       (observation) => ({ observation }),
       (error: unknown) => (this.#attempt.signal.aborted ? {} : { error: String(error) }),
     );
+    this.#sampler.discard();
     return { ...this.#checkpoint(this.#state), ...ending, reported: this.#reported };
   }
 
@@ -92,7 +97,8 @@ class WaveLoop {
     for (;;) {
       signal.throwIfAborted();
       const request = this.#observeRequest();
-      const observation = await waitForObservation(this.#ports, request, signal, this.#pacer);
+      const planning = { pacer: this.#pacer, sampler: this.#sampler };
+      const observation = await waitForObservation(this.#ports, request, signal, planning);
       const hasMoves = observation.moves.length > 0;
       const hasWork = hasMoves || this.#needsOnlyStatus(observation);
       if (!hasWork || needsWorkflow(this.#request, observation) || this.#isSliceOver()) return observation;

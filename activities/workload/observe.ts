@@ -9,6 +9,7 @@ import { ChangeNotifier } from './change-notifier.ts';
 import { buildEmptyObservation, buildObservation, hashTriggerAnnotations } from './observation.ts';
 import { type ObservedState, planWithBlockers, readObservedState } from './plan-input.ts';
 import { PlanPacer } from './plan-pacer.ts';
+import type { PodSampler } from './pod-sampler.ts';
 import { buildStatusKeyInput } from './status-key.ts';
 import type { ObserveRequest, WorkloadKey, WorkloadObservation } from './types.ts';
 
@@ -87,7 +88,7 @@ export async function waitForObservation(
   ports: Ports,
   request: ObserveRequest,
   signal: AbortSignal,
-  pacer = new PlanPacer(ports),
+  { pacer = new PlanPacer(ports), sampler }: { pacer?: PlanPacer; sampler?: PodSampler } = {},
 ): Promise<WorkloadObservation> {
   const startedAtMs = ports.nowMs();
   let { fence, quorum } = request;
@@ -95,18 +96,32 @@ export async function waitForObservation(
   let changes: ChangeNotifier | undefined;
   const listenTo = (workload: GameWorkload): ChangeNotifier =>
     (changes ??= new ChangeNotifier(ports.stores, workload, ports.nowMs));
-  const markRead = (workload: GameWorkload): void => listenTo(workload).markRead();
+  const planOf = (observed: ObservedState): { observed: ObservedState; plan: Plan } => {
+    const plannedAt = ports.monotonicMs();
+    const plan = makePlan(ports, request.key, observed);
+    pacer.recordPlan(observed.workload, plan, ports.monotonicMs() - plannedAt);
+    return { observed, plan };
+  };
   try {
     for (;;) {
       await pacer.waitUntilDue(signal);
-      const result = await readObservedState(ports, { ...request, fence, quorum, minGeneration }, signal, markRead);
+      let planned: ReturnType<typeof planOf> | undefined;
+      const result = await readObservedState(
+        ports,
+        { ...request, fence, quorum, minGeneration },
+        signal,
+        (workload, read) => {
+          listenTo(workload).markRead();
+          // A lost stable revision is recovered from all pods.
+          if (request.context.stableRevision !== undefined)
+            planned = sampler?.plan(workload, (sample) => planOf(read(sample)));
+          return planned?.observed ?? read();
+        },
+      );
       if (result.state !== 'live') return buildEmptyObservation(ports, request, result);
-      const { observed } = result;
+      const { observed, plan } = planned ?? planOf(result.observed);
       fence = observed.fence;
       quorum = false;
-      const plannedAt = ports.monotonicMs();
-      const plan = makePlan(ports, request.key, observed);
-      pacer.recordPlan(observed.workload, plan, ports.monotonicMs() - plannedAt);
       const times = { changedAtMs: changes?.changedAtMs ?? observed.asOfMs, startedAtMs };
       const untilMs = decideWait(request, observed, plan, times);
       if (typeof untilMs !== 'number') return buildObservation(request, observed, plan, untilMs.isQuiet);

@@ -13,6 +13,7 @@ import {
   toRevisions,
 } from '../../core/revisions/revisions.ts';
 import { nonDefaultNamespace } from '../../core/rollout/command-text.ts';
+import type { OmittedPods } from '../../core/workload/plan/omitted-pods.ts';
 import type { Blocker, IssuedPod, Plan, PlanInput, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
 import { recoverStable } from '../../core/workload/stable-revision.ts';
@@ -20,7 +21,9 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject } from '../../crds/kubernetes.ts';
 import { CONTROLLER_INDEX, type Ports } from '../ports.ts';
 import { planByKind, workloadStoreOf, workloadTypeOf } from './kinds.ts';
+import type { PodSample } from './pod-sampler.ts';
 import {
+  createClaimFinder,
   findOtherPortUsers,
   findTakenNames,
   getCachedRelatedObjects,
@@ -28,7 +31,6 @@ import {
   listRelatedObjects,
   type RelatedObjects,
   readWorkload,
-  summarizeClaims,
   summarizeNodes,
 } from './sources.ts';
 import { getStoreVersions, joinFences, laterVersion, resetFenceIfRestored, waitForFence } from './store-fence.ts';
@@ -73,8 +75,8 @@ export type ObservedStateResult =
   | { state: 'live'; observed: ObservedState };
 
 /**
- * Waits up to 10 s for the stores, then falls back to the API server. `onStoresRead` runs in the tick in which the
- * whole state is read from the stores, so a listener that it adds misses no change.
+ * Waits up to 10 s for the stores, then falls back to the API server. If the stores have the whole state,
+ * `fromStores` reads it, all in one tick. A listener that it adds therefore misses no change.
  * @throws ApiError if the fallback fails.
  * @throws the signal's reason on cancellation.
  */
@@ -82,7 +84,7 @@ export async function readObservedState(
   ports: Ports,
   request: ObservedStateRequest,
   signal: AbortSignal,
-  onStoresRead?: (workload: GameWorkload) => void,
+  fromStores?: (workload: GameWorkload, read: (sample?: PodSample) => ObservedState) => ObservedState,
 ): Promise<ObservedStateResult> {
   const { key, uid, fence } = request;
   const isReached = !request.quorum && (await waitForFence(ports.stores, key.kind, fence, signal));
@@ -97,17 +99,17 @@ export async function readObservedState(
     return { state: 'inactive', workload, asOfMs };
   }
   if (isFromStores) {
-    if (isCached) onStoresRead?.(workload);
-    const related = getCachedRelatedObjects(ports.stores, workload);
     // The stores already reflect the deletions in `gone`, so their versions replace that list.
     const storeFence = joinFences(
       { ...fence, gone: [] },
       { written: getStoreVersions(ports.stores, key.kind), gone: [] },
     );
-    return {
-      state: 'live',
-      observed: buildObservedState(ports, request, { workload, related, asOfMs, fence: storeFence }),
+    const read = (sample?: PodSample): ObservedState => {
+      const related = getCachedRelatedObjects(ports.stores, workload, sample?.pods);
+      const sources = { workload, related, asOfMs, fence: storeFence, omitted: sample?.omitted };
+      return buildObservedState(ports, request, sources);
     };
+    return { state: 'live', observed: isCached && fromStores ? fromStores(workload, read) : read() };
   }
   const [related, validFence] = await Promise.all([
     listRelatedObjects(ports, workload, signal),
@@ -162,6 +164,7 @@ export function getCachedMoveSources(
 interface StateSources {
   workload: GameWorkload;
   related: RelatedObjects;
+  omitted?: OmittedPods;
   asOfMs: number;
   fence: Fence;
 }
@@ -172,7 +175,7 @@ function buildObservedState(
   sources: StateSources,
 ): ObservedState {
   const { workload, related, asOfMs, fence } = sources;
-  const { pods, orphans, unselected, controllerRevisions, hookRuns, claims } = related;
+  const { pods, orphans, unselected, controllerRevisions, hookRuns } = related;
   const revisions = toRevisions(controllerRevisions);
   const namesInUse = getReferencedRevisionNames(workload.status, context.stableRevision);
   const update = findEqualRevision(revisions, workload.spec.template, namesInUse);
@@ -190,12 +193,13 @@ function buildObservedState(
     stableRevision,
     allowance: context.allowance,
     pods,
+    ...(sources.omitted && { omitted: sources.omitted }),
     orphans,
     unselected,
     takenNames: findTakenNames(ports.stores, workload, related),
     nodes: summarizeNodes(ports.stores, pods),
     ...(ports.stores.nodes.isFresh() ? {} : { areNodesStale: true as const }),
-    claims: summarizeClaims(claims),
+    findClaim: createClaimFinder(ports.stores, key.namespace, related),
     ...(workload.spec.hostPorts && { findOtherPortUsers: (port) => findOtherPortUsers(ports.stores, workload, port) }),
     hookRuns,
     hookTemplates: hookTemplatesOf(ports.stores, key.namespace),
@@ -267,6 +271,6 @@ function highestVersions(workload: GameWorkload, related: RelatedObjects): Recor
   include('pods', related.pods);
   include('controllerrevisions', related.controllerRevisions);
   include('hookruns', related.hookRuns);
-  include('persistentvolumeclaims', related.claims);
+  include('persistentvolumeclaims', related.claims ?? []);
   return highest;
 }

@@ -16,7 +16,7 @@ export class PlanPacer {
   }
 
   recordPlan(workload: GameWorkload, plan: Plan, costMs: number): void {
-    this.#last = { workload, nextAt: this.#ports.monotonicMs() + getPlanIntervalMs(plan, costMs) };
+    this.#last = { workload, nextAt: this.#ports.monotonicMs() + getPlanIntervalMs(plan) };
     this.#costs.planMs = costMs;
   }
 

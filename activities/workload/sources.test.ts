@@ -15,7 +15,7 @@ it('returns the same objects from the stores and from a consistent read, includi
   fixture.cluster.touch('lobby-b', ({ metadata }) => Object.assign(metadata.labels ?? {}, { app: 'debug' }));
   const listed = await listRelatedObjects(fixture.ports, fixture.workload, anAttempt().signal);
   expect(listed).toEqual(getCachedRelatedObjects(fixture.cluster.stores, fixture.workload));
-  const own = Object.values(listed).flat();
+  const own = Object.values(listed).flatMap((objects) => objects ?? []);
   const names = new Set(own.map(({ metadata }) => metadata.name));
   expect(['lobby-a', 'lobby-b'].filter((name) => names.has(name))).toEqual(['lobby-a', 'lobby-b']);
 });

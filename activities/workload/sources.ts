@@ -27,9 +27,7 @@ import { listRevisions } from '../revisions/list.ts';
 import { workloadTypeOf } from './kinds.ts';
 import type { WorkloadKey } from './types.ts';
 
-/**
- * The pods, revisions and HookRuns of one workload. If its pods mount claims, `claims` has all claims in the namespace.
- */
+/** The pods, revisions and HookRuns of one workload. */
 export interface RelatedObjects {
   /** Includes `orphans`, the pods to adopt. */
   pods: Pod[];
@@ -38,7 +36,8 @@ export interface RelatedObjects {
   unselected: Pod[];
   controllerRevisions: ControllerRevision[];
   hookRuns: HookRun[];
-  claims: KubernetesObject[];
+  /** Of a consistent read: all claims in the namespace, if the pods mount any. Otherwise the store has them. */
+  claims?: KubernetesObject[];
 }
 
 const mountsClaims = (workload: GameWorkload): boolean =>
@@ -54,19 +53,19 @@ export async function readWorkload(ports: Ports, key: WorkloadKey): Promise<Game
 export const isLiveWorkload = (workload: GameWorkload | undefined, uid: string): workload is GameWorkload =>
   workload?.metadata.uid === uid && workload.metadata.deletionTimestamp === undefined;
 
-export function getCachedRelatedObjects(stores: Stores, workload: GameWorkload): RelatedObjects {
+/** `sample` takes the place of all pods that the workload controls. */
+export function getCachedRelatedObjects(stores: Stores, workload: GameWorkload, sample?: Pod[]): RelatedObjects {
   const { uid = '', namespace = '' } = workload.metadata;
   const controllerRevisions = [...stores.controllerRevisions.byIndex(CONTROLLER_INDEX, uid)];
   const { pods: store } = stores;
   const found = {
-    controlled: store.byIndex(CONTROLLER_INDEX, uid),
+    controlled: sample ?? store.byIndex(CONTROLLER_INDEX, uid),
     uncontrolled: store.byIndex(ORPHAN_INDEX, namespace),
   };
   return {
     ...classifyPods(workload, knownRevisions(stores, workload, controllerRevisions), found),
     controllerRevisions,
     hookRuns: [...stores.hookRuns.byIndex(CONTROLLER_INDEX, uid)],
-    claims: mountsClaims(workload) ? [...stores.persistentVolumeClaims.byIndex(NAMESPACE_INDEX, namespace)] : [],
   };
 }
 
@@ -114,7 +113,7 @@ export async function listRelatedObjects(
     listPods(ports, workload, signal),
     listRevisions(ports, workload, signal),
     client.list(hookRunType, { namespace, signal }),
-    mountsClaims(workload) ? client.list(persistentVolumeClaims, { namespace, signal }) : { items: [] },
+    mountsClaims(workload) ? client.list(persistentVolumeClaims, { namespace, signal }) : undefined,
   ]);
   const isOwn = (object: KubernetesObject) => isControlledBy(object, uid);
   const ownRevisions = revisions.filter(isOwn);
@@ -124,7 +123,7 @@ export async function listRelatedObjects(
     ...classifyPods(workload, knownRevisions(stores, workload, ownRevisions, revisions), found),
     controllerRevisions: ownRevisions,
     hookRuns: runs.items.filter(isOwn),
-    claims: claims.items,
+    claims: claims?.items,
   };
 }
 
@@ -154,15 +153,22 @@ export function summarizeNodes(stores: Stores, pods: Pod[]): Record<string, Node
   return nodes;
 }
 
-export const summarizeClaims = (claims: KubernetesObject[]): Record<string, ClaimSummary> =>
-  Object.fromEntries(
-    claims.map(({ metadata: { name, deletionTimestamp } }) => [
-      name,
-      deletionTimestamp === undefined
-        ? { isTerminating: false }
-        : { isTerminating: true, deletedAtMs: Date.parse(deletionTimestamp) },
-    ]),
-  );
+/** Looks claims up by name, because a large GameStatefulSet has thousands, and a plan needs only a few. */
+export function createClaimFinder(
+  { persistentVolumeClaims: store }: Stores,
+  namespace: string,
+  { claims }: RelatedObjects,
+): (name: string) => ClaimSummary | undefined {
+  const listed = claims && new Map(claims.map((claim) => [claim.metadata.name, claim]));
+  return (name) => {
+    const claim = listed ? listed.get(name) : store.get({ namespace, name });
+    if (claim === undefined) return undefined;
+    const { deletionTimestamp } = claim.metadata;
+    return deletionTimestamp === undefined
+      ? { isTerminating: false }
+      : { isTerminating: true, deletedAtMs: Date.parse(deletionTimestamp) };
+  };
+}
 
 export function hookTemplatesOf(stores: Stores, namespace: string): Record<string, HookTemplate> {
   const templates = stores.hookTemplates.byIndex(NAMESPACE_INDEX, namespace);

@@ -2,7 +2,7 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
-import { claimExpiresAtMs, claimedAtMs, fleetOf, isClaimed, isOffered, isRetired } from '../claims/claim.ts';
+import { claimExpiresAtMs, fleetOf, isClaimed, isOffered, isRetired } from '../claims/claim.ts';
 import { conditionOf, getReadinessGateState, hasStarted, isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { controllerOf } from '../util/ownership.ts';
 import { getLifecycleHook } from '../workload/plan/hooks/pod-hooks.ts';
@@ -24,9 +24,7 @@ export function getProtection(pod: Pod, workload: GameWorkload, node: Node | und
   const hook = getLifecycleHook(workload, 'predelete');
   const fleet = fleetOf(workload);
   if (isClaimed(pod))
-    return hook !== undefined && nowMs >= claimExpiresAtMs(claimedAtMs(pod), fleet)
-      ? { hook }
-      : { isHeldByClaim: true };
+    return hook !== undefined && nowMs >= claimExpiresAtMs(pod, fleet) ? { hook } : { isHeldByClaim: true };
   // An offer outlasts `spec.fleet` until the leader withdraws it.
   const isClaimable = isOffered(pod) || (fleet !== undefined && !isRetired(pod));
   return isClaimable ? { mustRetire: true, hook } : { hook };

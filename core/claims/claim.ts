@@ -31,8 +31,8 @@ export const claimedAtMs = ({ metadata }: Pod): number =>
   parseTimestampMs(metadata.annotations?.[CLAIMED_AT_ANNOTATION]) || parseTimestampMs(metadata.creationTimestamp) || 0;
 
 /** When the pre-delete hook may end the claim. Infinite without `claimSeconds`. */
-export const claimExpiresAtMs = (sinceMs: number, fleet: Fleet | undefined): number =>
-  sinceMs + (fleet?.claimSeconds ?? Number.POSITIVE_INFINITY) * 1000;
+export const claimExpiresAtMs = (pod: Pod, fleet: Fleet | undefined): number =>
+  claimedAtMs(pod) + (fleet?.claimSeconds ?? Number.POSITIVE_INFINITY) * 1000;
 
 /** The merge patch of a claimant. */
 export const buildClaimPatch = (pod: Pod, id: string, nowMs: number): object => ({

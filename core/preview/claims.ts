@@ -1,7 +1,7 @@
 /** What claims and host ports add to a preview. No claim begins, ends or expires in it. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
-import { claimExpiresAtMs, claimedAtMs, fleetOf, isClaimed } from '../claims/claim.ts';
+import { claimExpiresAtMs, fleetOf, isClaimed } from '../claims/claim.ts';
 import { planOffer } from '../claims/offer.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { fieldsOf } from '../util/plain-json.ts';
@@ -46,8 +46,7 @@ export function warnAboutClaims(live: GameWorkload | undefined, input: Input, pl
     warnings.push('Without spec.fleet, no more pods can be claimed. Claimed pods stay until their claims end.');
   if (before === undefined && after !== undefined && pods.length > 0)
     warnings.push('With spec.fleet, each ready pod is offered as free, even if it has players now.');
-  const expires = (pod: Pod): boolean =>
-    claimExpiresAtMs(claimedAtMs(pod), after) <= nowMs && claimExpiresAtMs(claimedAtMs(pod), before) > nowMs;
+  const expires = (pod: Pod): boolean => claimExpiresAtMs(pod, after) <= nowMs && claimExpiresAtMs(pod, before) > nowMs;
   const expired = pods.filter(isClaimed).filter(expires).length;
   if (expired > 0)
     warnings.push(

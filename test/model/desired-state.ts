@@ -19,11 +19,14 @@ import { GRACE_MS, type InvariantChecker, type SpecAt } from './invariants.ts';
 import { disruptRandomPod } from './kubelet.ts';
 import { beginsUpdate, PostUpdateBlocks } from './post-update-blocks.ts';
 import type { Random } from './random.ts';
+import { SampleCheck } from './sample-check.ts';
 
 export interface ModelEnvironment {
   api: ModelApi;
   checker: InvariantChecker;
   random: Random;
+  /** Multiplies the largest number of replicas. */
+  scale: number;
 }
 
 export type UpdateType = NonNullable<NonNullable<GameWorkload['spec']['updateStrategy']>['type']>;
@@ -39,6 +42,7 @@ const TYPES: UpdateType[] = [
 export type ModelObservation = Pick<PlanInput, 'pods' | 'unresolved' | 'issued'>;
 
 export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
+  readonly #sampleCheck = new SampleCheck();
   protected readonly env: ModelEnvironment;
   protected abstract workload: W;
   protected allowance: Allowance | null = null;
@@ -220,7 +224,7 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
   advanceRollout(): void {
     const { random } = this.env;
     const revision = random.pick(['r1', 'r2', 'r2', 'r3', 'r4'])!;
-    const partition = random.chance(0.5) ? 0 : random.below(6);
+    const partition = random.chance(0.5) ? 0 : random.below(6 * this.env.scale);
     this.setAllowance({
       revision,
       partition: revision === STABLE_REVISION ? 0 : partition,
@@ -260,6 +264,11 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
     const active = [...this.env.api.pods.values()].filter(isActive);
     const isDone = active.every((pod) => revisionOf(pod) === LAST_REVISION && isReady(pod));
     return isDone && this.isComplete(active);
+  }
+
+  /** Small workloads have no pods to omit. */
+  protected runPlanner(input: PlanInput<W>, planner: (input: PlanInput<W>) => Plan): Plan {
+    return this.env.scale > 1 ? this.#sampleCheck.plan(input, planner) : planner(input);
   }
 
   protected planInput(observation: ModelObservation): PlanInput<W> {

@@ -34,7 +34,7 @@ export class ModelStatefulSet extends ModelWorkload<GameStatefulSet> {
     const hooks = this.installHooks(fakeHooks);
     const claims = ['data', 'log'].slice(0, random.chance(0.4) ? 1 + random.below(2) : 0);
     const spec = {
-      replicas: 1 + random.below(5),
+      replicas: 1 + random.below(5 * env.scale),
       updateStrategy: {
         type: this.randomUpdateType(),
         rollingUpdate: this.randomBudgets(),
@@ -78,7 +78,7 @@ export class ModelStatefulSet extends ModelWorkload<GameStatefulSet> {
     const { random } = this.env;
     const type = random.chance(0.2) ? { type: this.randomUpdateType() } : {};
     const updateStrategy = { ...this.spec.updateStrategy, ...type, rollingUpdate: this.randomBudgets() };
-    const replicas = random.below(6);
+    const replicas = random.below(6 * this.env.scale);
     const reserveOrders = random.chance(0.3) ? this.#randomOrdinals(0.5) : this.spec.reserveOrders;
     this.workload = { ...this.workload, spec: { ...this.spec, replicas, updateStrategy, reserveOrders } };
     this.recordSpec();
@@ -91,11 +91,13 @@ export class ModelStatefulSet extends ModelWorkload<GameStatefulSet> {
   }
 
   plan(observation: ModelObservation): Plan {
-    return planGameStatefulSet({
+    const claims = this.#observeClaims();
+    const input = {
       ...this.planInput(observation),
-      claims: this.#observeClaims(),
+      findClaim: (name: string) => claims[name],
       nodes: this.#observeNodes(),
-    });
+    };
+    return this.runPlanner(input, planGameStatefulSet);
   }
 
   /** A lagging cache may show a recovered node as unreachable. */

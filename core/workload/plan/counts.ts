@@ -11,8 +11,12 @@ interface Tally {
 }
 
 /** Uses a single pass, because every plan counts all pods of a workload. */
-function tallyByRevision(active: PodView[]): Map<string, Tally> {
+function tallyByRevision({ active, input }: PlanSnapshot): Map<string, Tally> {
   const tallies = new Map<string, Tally>();
+  for (const { revision, size, isClaimed } of input.omitted?.groups ?? []) {
+    const pods = (tallies.get(revision)?.pods ?? 0) + (isClaimed ? 0 : size);
+    if (pods > 0) tallies.set(revision, { pods, ready: pods, available: pods });
+  }
   for (const { revision, isReady, isAvailable } of active) {
     const tally = tallies.get(revision) ?? { pods: 0, ready: 0, available: 0 };
     if (tally.pods === 0) tallies.set(revision, tally);
@@ -23,13 +27,14 @@ function tallyByRevision(active: PodView[]): Map<string, Tally> {
   return tallies;
 }
 
-export function countPods({ active, input, limits, marked, updating, terminal }: PlanSnapshot): Counts {
-  const tallies = tallyByRevision(active);
+export function countPods(snapshot: PlanSnapshot): Counts {
+  const { input, limits, marked, updating, terminal } = snapshot;
+  const tallies = tallyByRevision(snapshot);
   const updated = tallies.get(input.updateRevision);
   const sum = (of: keyof Tally) => [...tallies.values()].reduce((total, tally) => total + tally[of], 0);
   const available = sum('available');
   return {
-    replicas: active.length,
+    replicas: sum('pods'),
     ready: sum('ready'),
     available,
     updated: updated?.pods ?? 0,
@@ -37,7 +42,7 @@ export function countPods({ active, input, limits, marked, updating, terminal }:
     updatedAvailable: updated?.available ?? 0,
     waiting: marked.length,
     updating: updating.length,
-    unavailable: Math.max(0, limits.replicas - available),
+    unavailable: Math.max(0, limits.replicas + (input.omitted?.replicas ?? 0) - available),
     ...(terminal.length === 0 ? {} : { failed: terminal.length }),
     perRevision: Object.fromEntries([...tallies].map(([revision, { pods }]) => [revision, pods])),
   };

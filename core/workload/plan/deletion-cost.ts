@@ -1,6 +1,6 @@
 /** Reads deletion costs as ascending sort keys. A missing or invalid cost sorts last in either direction. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import { COST_SORT_METHOD_ANNOTATION } from '../../well-known-keys.ts';
+import { COST_SORT_METHOD_ANNOTATION, POD_DELETION_COST_ANNOTATION } from '../../well-known-keys.ts';
 import type { PodView } from './pod-view.ts';
 import type { NodeSummary } from './types.ts';
 
@@ -18,8 +18,8 @@ export const getNodeCost = (node: NodeSummary | undefined): number => parseCost(
 const isDescending = ({ metadata }: GameWorkload): boolean =>
   metadata.annotations?.[COST_SORT_METHOD_ANNOTATION] === 'descend';
 
-export const getPodCost = ({ deletionCost }: PodView, workload: GameWorkload): number =>
-  deletionCost === undefined ? LAST : parseCost(deletionCost, isDescending(workload));
+export const getPodCost = ({ pod }: PodView, workload: GameWorkload): number =>
+  parseCost(pod.metadata.annotations?.[POD_DELETION_COST_ANNOTATION], isDescending(workload));
 
 /**
  * Finds the chosen pods that a user probably meant to protect. In a ReplicaSet a missing cost counts as 0, but BCS

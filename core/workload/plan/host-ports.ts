@@ -16,35 +16,29 @@ import type { Blocker, Move, PlanInput } from './types.ts';
 
 type Input = PlanInput<GameWorkload>;
 
-/** A busy fleet chooses a port for every claim, and only a few of its pods change in between. */
-const knownPorts = new WeakMap<Pod, readonly number[]>();
-
-function portsOf(pod: Pod): readonly number[] {
-  let ports = knownPorts.get(pod);
-  if (ports === undefined) {
-    ports = Object.values(getHostPorts(pod));
-    knownPorts.set(pod, ports);
-  }
-  return ports;
-}
-
 /** Who has each number. Ranges of different workloads often overlap, so their pods count too. */
 class PortUsage {
   readonly #input: Input;
-  readonly #pods: readonly Pod[];
-  readonly #counts = new Map<number, number>();
-  #podsByPort: ReadonlyMap<number, { pod: Pod }[]> | undefined;
+  readonly #own: ReadonlyMap<number, { port: number; pod?: Pod }[]>;
 
   constructor(input: Input) {
     this.#input = input;
-    this.#pods = [...input.pods, ...(input.unselected ?? [])];
-    const issued = input.issued.map(({ hostPorts = {} }) => Object.values(hostPorts));
-    for (const ports of [...this.#pods.map(portsOf), ...issued])
-      for (const port of ports) this.#counts.set(port, (this.#counts.get(port) ?? 0) + 1);
+    const users = [
+      ...[...input.pods, ...(input.unselected ?? [])].flatMap((pod) =>
+        Object.values(getHostPorts(pod)).map((port) => ({ port, pod })),
+      ),
+      ...input.issued.flatMap(({ hostPorts = {} }) => Object.values(hostPorts).map((port) => ({ port }))),
+    ];
+    this.#own = Map.groupBy(users, ({ port }) => port);
   }
 
   count(port: number): number {
-    return (this.#counts.get(port) ?? 0) + (this.#input.findOtherPortUsers?.(port).length ?? 0);
+    return this.countOwn(port) + (this.#input.findOtherPortUsers?.(port).length ?? 0);
+  }
+
+  /** A lower bound on `count` that is much cheaper. */
+  countOwn(port: number): number {
+    return (this.#own.get(port)?.length ?? 0) + (this.#input.omitted?.ports.count(port) ?? 0);
   }
 
   countRange({ from, to }: HostPortRange): number[] {
@@ -53,11 +47,7 @@ class PortUsage {
 
   /** The nodes on which the number is taken. */
   nodesOf(port: number): ReadonlySet<string | undefined> {
-    this.#podsByPort ??= Map.groupBy(
-      this.#pods.flatMap((pod) => portsOf(pod).map((each) => ({ port: each, pod }))),
-      (user) => user.port,
-    );
-    const own = (this.#podsByPort.get(port) ?? []).map(({ pod }) => pod);
+    const own = (this.#own.get(port) ?? []).flatMap(({ pod }) => pod ?? []);
     const pods = [...own, ...(this.#input.findOtherPortUsers?.(port) ?? [])];
     return new Set(pods.filter((pod) => isScheduled(pod) && !isTerminal(pod)).map(({ spec }) => spec.nodeName));
   }
@@ -70,12 +60,15 @@ const lowestOf = (counts: number[]): number => counts.reduce((lowest, count) => 
  * late packets of one that has just ended.
  */
 function* leastUsed(range: HostPortRange, usage: PortUsage, seed: string): Generator<number, never> {
-  const counts = usage.countRange(range);
-  const start = fnv32(seed) % counts.length;
-  for (let level = lowestOf(counts); ; level += 1) {
-    for (let step = 0; step < counts.length; step += 1) {
-      const offset = (start + step) % counts.length;
-      if (counts[offset]! <= level) yield range.from + offset;
+  const size = range.to - range.from + 1;
+  const start = fnv32(seed) % size;
+  const counts = new Map<number, number>();
+  for (let level = 0; ; level += 1) {
+    for (let step = 0; step < size; step += 1) {
+      const port = range.from + ((start + step) % size);
+      if (usage.countOwn(port) > level) continue;
+      if (!counts.has(port)) counts.set(port, usage.count(port));
+      if (counts.get(port)! <= level) yield port;
     }
   }
 }
@@ -116,7 +109,8 @@ export function checkHostPorts<W extends GameWorkload>(
   };
 }
 
-const findUnschedulable = ({ unavailable, input }: PlanSnapshot): PodView[] =>
+/** Finds the pods that may be waiting for a host port. */
+export const findUnschedulable = ({ unavailable, input }: PlanSnapshot): PodView[] =>
   input.workload.spec.hostPorts === undefined
     ? []
     : unavailable.filter(({ pod }) => conditionOf(pod, 'PodScheduled')?.reason === 'Unschedulable');

@@ -2,6 +2,7 @@
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { RevisionDiff } from '../../pods/in-place/diff.ts';
+import type { GroupTraits } from './omitted-pods.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move, Plan, PlanInput } from './types.ts';
@@ -32,6 +33,11 @@ export interface Extras extends PartialPlan {
   isWaiting: boolean;
 }
 
+/** Pods in the order in which moves would reach them. */
+export interface PodGroup extends GroupTraits {
+  views: PodView[];
+}
+
 export interface KindPlanner<W extends GameWorkload, S extends PlanSnapshot> {
   buildSnapshot(input: PlanInput<W>): S;
   /** Chooses the pods to delete for a reason other than an update. */
@@ -53,6 +59,10 @@ export interface KindPlanner<W extends GameWorkload, S extends PlanSnapshot> {
   /** Whether everything that the allowance permits is done. */
   isAllowanceReached(snapshot: S, moves: Move[]): boolean;
   planExtras(snapshot: S): Extras;
+  /** Whether the kind's own rules hold if pods at rest are left out. `toDelete` is from `choosePodsToDelete`. */
+  canOmitPods(snapshot: S, toDelete: readonly PodView[]): boolean;
+  /** Groups the pods that could be left out. `untilMs` is the time at which one of them needs a plan without changing. */
+  groupPods(snapshot: S): { groups: PodGroup[]; untilMs?: number };
   /** Adjusts the complete plan. */
   finish?(snapshot: S, plan: Plan): Plan;
 }

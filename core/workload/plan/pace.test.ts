@@ -41,13 +41,6 @@ describe('getPlanIntervalMs', () => {
     expect(intervalOf({ starting: 49, available: 1_000 })).toBe(0);
   });
 
-  it('lets new pods be scheduled first, for longer the more a plan costs', () => {
-    const creating = plan({ pods: pods(2, 'r2'), spec: { replicas: 3 } });
-    const deleting = plan({ pods: pods(3, 'r1'), spec: { replicas: 3 } });
-    expect([0, 2, 100].map((planMs) => getPlanIntervalMs(creating, planMs))).toEqual([0, 80, 250]);
-    expect(getPlanIntervalMs(deleting, 100)).toBe(0);
-  });
-
   it('is zero after a full wave', () => {
     expect([199, 200].map((missing) => intervalOf({ starting: 100, missing }))).toEqual([100, 0]);
   });

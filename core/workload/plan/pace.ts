@@ -2,6 +2,7 @@
  * Decides how soon a workload is planned again. Each plan reads all pods, so a plan for every change would make a
  * rollout's cost grow with the square of its size (docs/adr/0038).
  */
+import { isClaimed } from '../../claims/claim.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { isOnUnreachableNode, type PodView } from './pod-view.ts';
 import type { Plan } from './types.ts';
@@ -24,31 +25,24 @@ function isDraining({ pod: { metadata } }: PodView, nowMs: number): boolean {
 
 /** Whether the pod is starting, terminating, being updated or waiting for a hook, and so is expected to change. */
 function isInFlight(view: PodView, nowMs: number): boolean {
-  if (view.isAtRest) return false;
   const { isAvailable, stage, resize, mark, postUpdateMark } = view;
   const isSettled = isAvailable && stage.stage === 'none' && (resize ?? mark ?? postUpdateMark) === undefined;
-  return !isSettled && !view.isClaimed && !view.isTerminal && !isOnUnreachableNode(view) && !isDraining(view, nowMs);
+  return (
+    !isSettled && !isClaimed(view.pod) && !view.isTerminal && !isOnUnreachableNode(view) && !isDraining(view, nowMs)
+  );
 }
 
 export const countPodsInFlight = (views: readonly PodView[], nowMs: number): number =>
   views.filter((view) => isInFlight(view, nowMs)).length;
 
-/** A new pod changes several times in its first moments, and none of that allows another move. */
-const INTERVAL_AFTER_CREATES = { factor: 40, maxMs: 250 };
-
 /**
- * The minimum time from this plan, which took `planMs`, to the next one. It follows the pods in flight and not
- * `replicas`: with a small budget, or after a lone failure, nothing else keeps the cluster busy in the meantime.
+ * The minimum time from this plan to the next one. It follows the pods in flight and not `replicas`: with a small
+ * budget, or after a lone failure, nothing else keeps the cluster busy in the meantime.
  */
-export function getPlanIntervalMs({ moves, podsInFlight }: Pick<Plan, 'moves' | 'podsInFlight'>, planMs = 0): number {
+export function getPlanIntervalMs({ moves, podsInFlight }: Pick<Plan, 'moves' | 'podsInFlight'>): number {
   // A full wave is worth its plan, and may leave moves for the next one.
-  if (moves.length >= WAVE_SIZE) return 0;
-  const { factor, maxMs } = INTERVAL_AFTER_CREATES;
-  const onlyCreates = moves.length > 0 && moves.every(({ act }) => act === 'create');
-  return Math.max(
-    onlyCreates ? Math.min(maxMs, planMs * factor) : 0,
-    podsInFlight < MIN_PODS_IN_FLIGHT ? 0 : Math.min(MAX_PLAN_INTERVAL_MS, podsInFlight * INTERVAL_PER_POD_MS),
-  );
+  if (moves.length >= WAVE_SIZE || podsInFlight < MIN_PODS_IN_FLIGHT) return 0;
+  return Math.min(MAX_PLAN_INTERVAL_MS, podsInFlight * INTERVAL_PER_POD_MS);
 }
 
 /** Pods that change together send their events within this time. */

@@ -35,6 +35,7 @@ import { type Extras, type KindPlanner, NO_EXTRAS, type PartialPlan } from './ki
 import { countPodsInFlight } from './pace.ts';
 import type { PodView } from './pod-view.ts';
 import { getResizeDeadlinesMs } from './resize.ts';
+import { isRoutine, omitPodsAtRest } from './sample.ts';
 import { planScaleIn } from './scale-in.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import { planTerminalDeletes } from './terminal-pods.ts';
@@ -51,6 +52,8 @@ interface Decision extends PartialPlan {
   retired: string[];
   /** The number of failed pods that the moves delete. */
   replacesFailed: number;
+  /** The pods that are chosen for deletion. Absent unless all planning stages ran. */
+  toDelete?: PodView[];
 }
 
 const EMPTY_DECISION: Decision = {
@@ -87,7 +90,6 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
   const { input, blockers: specErrors } = checkHostPorts(observed);
   const snapshot = kind.buildSnapshot(input);
   const decision = decide(kind, snapshot);
-  const { replicas, partition, maxUnavailable, maxSurge } = snapshot.limits;
   const unavailable = getUnavailableBlockers(snapshot);
   const onDelete = snapshot.isOnDelete ? getOnDeleteBlockers(snapshot, kind.getPodsBeyondPartition(snapshot)) : [];
   const creation = snapshot.isFrozen ? { blockers: [], endsMs: [] } : checkCreationDeadline(snapshot, unavailable);
@@ -101,9 +103,9 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
     moves: addHostPorts(snapshot, addPostUpdateMarks(snapshot, decision.moves)),
     retired: decision.retired,
     counts: countPods(snapshot),
-    podCount: snapshot.views.length,
+    podCount: snapshot.views.length + (input.omitted?.size ?? 0),
     podsInFlight: countPodsInFlight(snapshot.views, input.nowMs),
-    resolved: { replicas, partition, maxUnavailable, maxSurge },
+    resolved: getResolvedLimits(snapshot),
     reached,
     ...(trouble && { trouble }),
     blockers: summarizeBlockers([
@@ -121,6 +123,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
     replacesFailed: decision.replacesFailed,
     lookAgainAtMs: getNextDeadlineMs(snapshot, [
       recheckAtMs,
+      input.omitted?.untilMs ?? 0,
       ...decision.extras.deadlinesMs,
       ...kind.getCreateRetryTimesMs(snapshot),
       ...creation.endsMs,
@@ -129,7 +132,26 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       ...(snapshot.isFrozen ? [] : snapshot.prewarm.deadlinesMs),
     ]),
   };
-  return kind.finish?.(snapshot, plan) ?? plan;
+  return markIfRoutine(kind, snapshot, decision, kind.finish?.(snapshot, plan) ?? plan);
+}
+
+function getResolvedLimits({ limits, input, omittedPartition }: PlanSnapshot): Plan['resolved'] {
+  const { replicas, partition, maxUnavailable, maxSurge } = limits;
+  const omitted = input.omitted?.replicas ?? 0;
+  return { replicas: replicas + omitted, partition: partition + omittedPartition, maxUnavailable, maxSurge };
+}
+
+function markIfRoutine<W extends GameWorkload, S extends PlanSnapshot>(
+  kind: KindPlanner<W, S>,
+  snapshot: S,
+  { toDelete }: Decision,
+  plan: Plan,
+): Plan {
+  const { omitted } = snapshot.input;
+  if (omitted === undefined || toDelete === undefined) return plan;
+  if (!kind.canOmitPods(snapshot, toDelete) || !isRoutine(snapshot, plan, omitted)) return plan;
+  const omitPods = (sampleSize: number) => omitPodsAtRest(snapshot, plan, kind.groupPods(snapshot), sampleSize);
+  return { ...plan, routine: { omitPods } };
 }
 
 /** Suspension overrides everything else. Adoption comes next, because the pod count is uncertain until it is done. */
@@ -216,6 +238,7 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
     extras,
     retired: kind.getRetiredNames(snapshot, scaleIn.moves),
     replacesFailed: terminalDeletes.replacesFailed,
+    toDelete: toDelete.chosen,
   };
 }
 
@@ -239,7 +262,7 @@ function getNextDeadlineMs(snapshot: PlanSnapshot, otherDeadlinesMs: number[]): 
     ({ pod, stage }) => completionDeadlineMs(stage.stage === 'grace' ? patchStageOf(pod, nowMs) : stage) ?? [],
   );
   const upcoming = [...deadlines, ...completions, ...otherDeadlinesMs, failures?.untilMs ?? 0].filter(
-    (at) => at > nowMs,
+    (at) => at > nowMs && Number.isFinite(at),
   );
   return upcoming.length === 0 ? undefined : Math.min(...upcoming);
 }

@@ -19,7 +19,12 @@ function instanceId(seed: string, index: number): string {
 }
 
 /** Returns `count` distinct names of the form `<workload>-<id>` that are not in `taken`. */
-export function generatePodNames(workload: string, count: number, taken: ReadonlySet<string>, seed: string): string[] {
+export function generatePodNames(
+  workload: string,
+  count: number,
+  taken: Pick<ReadonlySet<string>, 'has'>,
+  seed: string,
+): string[] {
   const names = new Set<string>();
   for (let index = 0; names.size < count; index += 1) {
     const name = `${workload}-${instanceId(seed, index)}`;

@@ -1,8 +1,6 @@
-/** A PodView holds the properties that the planner derives from a pod. */
-
+/** A PodView holds the properties that the planner derives from a pod, computed once per plan. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { claimedAtMs, isClaimed, isOffered } from '../../claims/claim.ts';
 import { isSelectedForDeletionByBcs } from '../../hooks/inherited-runs.ts';
 import { type ResizeRecord, resizeRecordOf } from '../../pods/in-place/resize.ts';
 import { type InPlaceStage, inPlaceStageOf } from '../../pods/in-place/state.ts';
@@ -21,12 +19,7 @@ import {
   servingSinceMs,
 } from '../../pods/predicates.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
-import {
-  MOVE_ANNOTATION,
-  POD_DELETING_ANNOTATION,
-  POD_DELETION_COST_ANNOTATION,
-  UPDATED_ANNOTATION,
-} from '../../well-known-keys.ts';
+import { MOVE_ANNOTATION, UPDATED_ANNOTATION } from '../../well-known-keys.ts';
 import type { Mark, PlanInput, UnresolvedWrite } from './types.ts';
 
 export interface PodView {
@@ -35,19 +28,6 @@ export interface PodView {
   uid: string;
   resourceVersion: string;
   revision: string;
-  /** Empty until the pod is scheduled. */
-  nodeName: string;
-  isOffered: boolean;
-  isClaimed: boolean;
-  /** Epoch milliseconds, or 0 if the pod is not claimed. */
-  claimedAtMs: number;
-  /** The annotation, unparsed. */
-  deletionCost?: string;
-  /**
-   * The pod is available on a Ready node, and no move of it has begun. Most pods of a large workload are at rest, so plans
-   * must do little for each of them (docs/adr/0038).
-   */
-  isAtRest: boolean;
   isActive: boolean;
   isTerminal: boolean;
   isTerminating: boolean;
@@ -77,8 +57,6 @@ export interface PodView {
   isChosenByBcs: boolean;
   /** An unresolved write that was sent for the pod's current resourceVersion. */
   unresolved?: UnresolvedWrite;
-  /** The pod's place in the update order of an earlier plan. It only makes the next sort faster. */
-  lastPosition?: number;
 }
 
 /** Returns undefined if the annotation is missing or malformed. */
@@ -121,55 +99,33 @@ const findUnresolvedWrite = (
     ? undefined
     : writesByUid.get(metadata.uid)?.find(({ resourceVersion }) => resourceVersion === metadata.resourceVersion);
 
-/** Stores replace a pod object when it changes, and time alone does not end a pod's rest. */
-const viewsAtRest = new WeakMap<Pod, { view: PodView; sinceMs: number; minReadySeconds: number }>();
-
-/** Builds the views in input order. Those of pods at rest are shared between plans. */
+/**
+ * Builds the views in input order. They are not cached between plans: a cache makes later plans about an eighth faster,
+ * but the first plan about 50% slower.
+ */
 export function buildPodViews(input: PlanInput<GameWorkload>, minReadySeconds: number): PodView[] {
-  const { nodes, nowMs } = input;
   const writesByUid = groupWritesByUid(input.unresolved);
-  return input.pods.map((pod) => {
-    const unresolved = findUnresolvedWrite(pod, writesByUid);
-    const known = unresolved === undefined ? viewsAtRest.get(pod) : undefined;
-    if (known?.minReadySeconds === minReadySeconds && known.sinceMs <= nowMs && nodes[known.view.nodeName]?.ready)
-      return known.view;
-    const view = buildPodView(pod, input, { minReadySeconds, unresolved });
-    if (view.isAtRest) viewsAtRest.set(pod, { view, sinceMs: nowMs, minReadySeconds });
-    return view;
-  });
+  return input.pods.map((pod) =>
+    buildPodView(pod, input, { minReadySeconds, unresolved: findUnresolvedWrite(pod, writesByUid) }),
+  );
 }
-
-const isAtRest = (view: PodView): boolean =>
-  view.isAvailable &&
-  view.isNodeReady &&
-  !view.isBroken &&
-  view.stage.stage === 'none' &&
-  (view.resize ?? view.mark ?? view.postUpdateMark ?? view.unresolved) === undefined &&
-  // With this annotation, `isChosenByBcs` depends on the HookRuns.
-  view.pod.metadata.annotations?.[POD_DELETING_ANNOTATION] !== 'true';
 
 function buildPodView(
   pod: Pod,
   input: PlanInput<GameWorkload>,
   { minReadySeconds, unresolved }: { minReadySeconds: number; unresolved: UnresolvedWrite | undefined },
 ): PodView {
-  const { nodeName = '' } = pod.spec;
-  const isNodeReady = input.nodes[nodeName]?.ready ?? false;
+  const node = input.nodes[pod.spec.nodeName ?? ''];
+  const isNodeReady = node?.ready ?? false;
   const ready = conditionOf(pod, 'Ready');
   const readySince = readySinceMs(pod, ready);
   const servingSince = servingSinceMs(pod, readySince);
-  const view: PodView = {
+  return {
     pod,
     name: pod.metadata.name,
     uid: pod.metadata.uid ?? '',
     resourceVersion: pod.metadata.resourceVersion ?? '',
     revision: revisionOf(pod),
-    nodeName,
-    isOffered: isOffered(pod),
-    isClaimed: isClaimed(pod),
-    claimedAtMs: isClaimed(pod) ? claimedAtMs(pod) : 0,
-    deletionCost: pod.metadata.annotations?.[POD_DELETION_COST_ANNOTATION],
-    isAtRest: false,
     isActive: isActive(pod),
     isTerminal: isTerminal(pod),
     isTerminating: isTerminating(pod),
@@ -188,10 +144,7 @@ function buildPodView(
     postUpdateMark: getPostUpdateMark(pod),
     isChosenByBcs: isSelectedForDeletionByBcs(pod, input.hookRuns),
     unresolved,
-    lastPosition: undefined,
   };
-  view.isAtRest = isAtRest(view);
-  return view;
 }
 
 /** Whether a container restart is pending. The pod may still be serving if no readiness gate is False. */
@@ -209,7 +162,7 @@ export const isUndisrupted = (view: PodView): boolean =>
 
 /** The actual state of such a pod is unknown. */
 export const isOnUnreachableNode = ({ pod, isNodeReady }: PodView): boolean =>
-  !isNodeReady && pod.spec.nodeName !== undefined;
+  pod.spec.nodeName !== undefined && !isNodeReady;
 
 export const isDown = ({ isBroken, isServing }: PodView): boolean => isBroken && !isServing;
 

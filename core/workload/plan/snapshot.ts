@@ -9,12 +9,16 @@ import { POD_UID_LABEL } from '../../well-known-keys.ts';
 import { isSuspended } from '../suspension.ts';
 import { Budget } from './budget.ts';
 import type { WorkloadLimits } from './limits.ts';
+import { lowerLimits } from './limits.ts';
 import { buildPodViews, type PodView } from './pod-view.ts';
 import type { PlanInput, Revision } from './types.ts';
 
 export interface PlanSnapshot extends PodGroups {
   input: PlanInput<GameWorkload>;
+  /** Lowered by the pods that the input omits. */
   limits: WorkloadLimits;
+  /** By how much the partition was lowered. */
+  omittedPartition: number;
   views: PodView[];
   /** Active pods that are not at the target revision. */
   old: PodView[];
@@ -60,8 +64,9 @@ function resolveTarget(input: PlanInput<GameWorkload>): { target: string; isPaus
 
 export function buildPlanSnapshot(
   input: PlanInput<GameWorkload>,
-  { limits, partition, isSetAside }: KindSettings,
+  { limits: ofAllPods, partition, isSetAside }: KindSettings,
 ): PlanSnapshot {
+  const limits = lowerLimits(ofAllPods, input.omitted);
   const views = buildPodViews(input, limits.minReadySeconds);
   const groups = groupPodsByState(views, isSetAside);
   const { active } = groups;
@@ -70,6 +75,7 @@ export function buildPlanSnapshot(
   return {
     input,
     limits,
+    omittedPartition: ofAllPods.partition - limits.partition,
     views,
     ...groups,
     old: active.filter(({ revision }) => revision !== target),

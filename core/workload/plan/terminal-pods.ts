@@ -1,4 +1,5 @@
 /** Plans the deletion of Failed and Succeeded pods. They run no hook. */
+import { isClaimed } from '../../claims/claim.ts';
 import { conditionOf } from '../../pods/predicates.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { buildMoveBase } from './hooks/lifecycle-hooks.ts';
@@ -28,7 +29,7 @@ function buildDelete(view: PodView): Move {
 }
 
 function buildCleanup(view: PodView): Move {
-  if (!view.isClaimed) return buildDelete(view);
+  if (!isClaimed(view.pod)) return buildDelete(view);
   const isFailed = view.pod.status?.phase === 'Failed';
   const base = buildMoveBase(view, isFailed ? 'it failed during its match' : 'its match is over');
   return { act: 'delete', ...base, spends: false, ...(isFailed && { cause: 'failed-match' }) };

@@ -9,6 +9,7 @@ import type { ControllerRevision, IntOrString, Pod, PodTemplateSpec } from '../.
 import type { LifecycleHookType } from '../../hooks/names.ts';
 import type { Attention } from '../../outcome/attention.ts';
 import type { HostPorts } from '../../pods/host-ports.ts';
+import type { OmittedPods } from './omitted-pods.ts';
 
 /**
  * How far the rollout lets pods be updated. The rollout workflow sets it and the workload workflow enforces it. A
@@ -140,7 +141,7 @@ export interface UnresolvedWrite {
   backOff?: BackOff;
 }
 
-/** The PersistentVolumeClaim fields that the planner uses. A missing claim has no entry. */
+/** The PersistentVolumeClaim fields that the planner uses. */
 export interface ClaimSummary {
   isTerminating: boolean;
   deletedAtMs?: number;
@@ -201,6 +202,8 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> {
   allowance: Allowance | null;
   /** The pods that this workload controls, including terminating ones, plus `orphans`. */
   pods: Pod[];
+  /** Pods at rest that `pods` leaves out. If this is set, even to none, the plan says whether it is `routine`. */
+  omitted?: OmittedPods;
   /** The subset of `pods` without a controller. They are adopted before any other move. */
   orphans?: Pod[];
   /** Owned pods that no longer match the selector and must be released. Not included in `pods`. */
@@ -210,8 +213,8 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> {
   nodes: Record<string, NodeSummary>;
   /** The node cache may be out of date, so `nodes` must not be used to justify a force deletion. */
   areNodesStale?: true;
-  /** The PersistentVolumeClaims of a GameStatefulSet's pods, by name. */
-  claims?: Record<string, ClaimSummary>;
+  /** Finds a PersistentVolumeClaim of a GameStatefulSet's pod. */
+  findClaim?: (name: string) => ClaimSummary | undefined;
   /** Finds the pods of other workloads that were given this host port. */
   findOtherPortUsers?: (port: number) => readonly Pod[];
   hookRuns: HookRun[];
@@ -330,4 +333,6 @@ export interface Plan {
    * When to plan again without an event, in epoch milliseconds: a grace period, minReadySeconds or backoff ends then.
    */
   lookAgainAtMs?: number;
+  /** A plan that omits pods is valid only if it has this. For a plan of all pods, it chooses those that the next ones omit. */
+  routine?: { omitPods(sampleSize: number): OmittedPods };
 }

@@ -23,26 +23,11 @@ export function sortForUpdate(views: PodView[], { stable, target, input }: PlanS
     ...[isUnscheduled, isPending, isNotReady],
     ({ isAvailable }: PodView) => !isAvailable,
   ];
-  const keyed = inLastOrder(views).map((view) => ({
+  const keyed = views.map((view) => ({
     view,
-    score: view.isAtRest && view.revision === stable ? 0 : scoreByCriteria(view, criteria),
+    score: scoreByCriteria(view, criteria),
     cost: getPodCost(view, input.workload),
   }));
   keyed.sort((a, b) => b.score - a.score || a.cost - b.cost || longestReadyLast(a.view, b.view));
-  return keyed.map(({ view }, position) => {
-    view.lastPosition = position;
-    return view;
-  });
-}
-
-/** The result of the sort does not depend on this, but it takes linear time if most pods are already in order. */
-function inLastOrder(views: PodView[]): PodView[] {
-  const placed = new Array<PodView | undefined>(2 * views.length);
-  const others: PodView[] = [];
-  for (const view of views) {
-    const { lastPosition = placed.length } = view;
-    if (lastPosition < placed.length && placed[lastPosition] === undefined) placed[lastPosition] = view;
-    else others.push(view);
-  }
-  return [...placed.filter((view) => view !== undefined), ...others];
+  return keyed.map(({ view }) => view);
 }

@@ -27,7 +27,7 @@ import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move } from './types.ts';
 
 export interface UpdatePlan extends PartialPlan {
-  /** The UIDs of the pods that this allowance permits to update. Pods at rest are left out. */
+  /** The UIDs of the pods that this allowance permits to update, whether or not they have started. */
   chosen: Set<string>;
   /** The subset of `chosen` that may not start in this plan. */
   idle: Set<string>;
@@ -197,21 +197,16 @@ const isKept = (snapshot: PlanSnapshot, view: PodView, diffOf: DiffLookup): bool
  * `fallback: Fail` or patched by their loader. Also excludes metadata-only updates, unless an earlier update of the
  * pod is unfinished. In a fleet a resize counts, because it withdraws the pod's offer.
  */
-export function filterDisruptedByUpdate(snapshot: PlanSnapshot, old: PodView[], limit = old.length): PodView[] {
+export function filterDisruptedByUpdate(snapshot: PlanSnapshot, old: PodView[]): PodView[] {
   const diffOf = createDiffLookup(snapshot);
   const isFleet = fleetOf(snapshot.input.workload) !== undefined;
   const isDisrupted = (view: PodView) =>
     view.stage.stage !== 'none' ||
     isRestartedOrRecreated(snapshot, diffOf(view)) ||
     (isFleet && resizeOf(diffOf(view)) !== undefined);
-  const needsSurge = (view: PodView) =>
-    isDisrupted(view) && !isKept(snapshot, view, diffOf) && !isPatchedByLoader(snapshot, view, diffOf(view));
-  const disrupted: PodView[] = [];
-  for (const view of old) {
-    if (disrupted.length >= limit) break;
-    if (needsSurge(view)) disrupted.push(view);
-  }
-  return disrupted;
+  return old.filter(
+    (view) => isDisrupted(view) && !isKept(snapshot, view, diffOf) && !isPatchedByLoader(snapshot, view, diffOf(view)),
+  );
 }
 
 const NO_UPDATES: UpdatePlan = { moves: [], blockers: [], chosen: new Set(), idle: new Set() };
@@ -236,9 +231,16 @@ export function planUpdates(
   const diffOf = createDiffLookup(snapshot);
   const isKnown = snapshot.revisions.has(snapshot.target);
   const candidates: PodSelection = isKnown ? chooseCandidates(diffOf) : { chosen: [], now: [] };
-  const chosen = uidsInProgress(candidates.chosen);
+  const chosen = new Set(candidates.chosen.map(({ uid }) => uid));
   if (areUpdatesHalted(snapshot)) return { moves: [], blockers: [], chosen, idle: chosen };
-  const { moves, blockers } = collectDecisions(decideUpdates(snapshot, candidates, diffOf));
+  const decisions = candidates.now
+    .filter((view) => !isInGracePeriodFor(view, snapshot.target))
+    .map((view) => {
+      const diff = diffOf(view);
+      const deletion = candidates.surplus?.has(view) ? deleteInsteadOfRestart(snapshot, view, diff) : undefined;
+      return deletion ?? updatePod(snapshot, view, diff);
+    });
+  const { moves, blockers } = collectDecisions(decisions);
   return {
     moves,
     blockers: [...blockers, ...getKeptPodBlockers(snapshot, diffOf), ...getMissingRevisionBlockers(snapshot)],
@@ -247,29 +249,10 @@ export function planUpdates(
   };
 }
 
-/** Once a pod at rest has to wait for the budget, so do those of its revision that come after it. */
-function decideUpdates(snapshot: PlanSnapshot, { now, surplus }: PodSelection, diffOf: DiffLookup): PodDecision[] {
-  const decisions: PodDecision[] = [];
-  const waiting = new Set<string>();
-  for (const view of now) {
-    if (view.isAtRest ? waiting.has(view.revision) : isInGracePeriodFor(view, snapshot.target)) continue;
-    const diff = diffOf(view);
-    const deletion = surplus?.has(view) ? deleteInsteadOfRestart(snapshot, view, diff) : undefined;
-    const decision = deletion ?? updatePod(snapshot, view, diff);
-    const isWaiting = (decision.move ?? decision.blocker) === undefined && snapshot.budget.free < 1;
-    if (isWaiting && view.isAtRest) waiting.add(view.revision);
-    decisions.push(decision);
-  }
-  return decisions;
-}
-
-const uidsInProgress = (views: PodView[]): Set<string> =>
-  new Set(views.filter(({ isAtRest }) => !isAtRest).map(({ uid }) => uid));
-
 function getIdleUids({ chosen, now }: PodSelection): Set<string> {
   if (now === chosen) return new Set();
   const starting = new Set(now);
-  return uidsInProgress(chosen.filter((view) => !starting.has(view)));
+  return new Set(chosen.filter((view) => !starting.has(view)).map(({ uid }) => uid));
 }
 
 function getKeptPodBlockers(snapshot: PlanSnapshot, diffOf: DiffLookup): Blocker[] {

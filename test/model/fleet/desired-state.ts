@@ -1,5 +1,5 @@
 /** A simulated GameDeployment with `fleet` and a host port, and the leader and the players that act on its pods. */
-import { claimExpiresAtMs, claimedAtMs, isClaimed, isFree } from '../../../core/claims/claim.ts';
+import { claimExpiresAtMs, isClaimed, isFree } from '../../../core/claims/claim.ts';
 import { getHostPorts } from '../../../core/pods/host-ports.ts';
 import { buildReadinessGateOnPatch } from '../../../core/pods/in-place/patches.ts';
 import { canOpenReadinessGate } from '../../../core/pods/in-place/state.ts';
@@ -60,7 +60,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
     const spec = {
       ...hooks,
       disableReadinessGate: random.chance(0.2),
-      hostPorts: [{ name: 'players', from: 7000, to: 7063 }],
+      hostPorts: [{ name: 'players', from: 7000, to: 7000 + 64 * env.scale - 1 }],
       template: FLEET_REVISIONS.get(STABLE_REVISION)!.template,
       updateStrategy: { inPlaceUpdateStrategy: this.randomInPlaceStrategy() },
     };
@@ -81,7 +81,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
 
   edit(): void {
     const { api, random } = this.env;
-    const replicas = random.chance(0.1) ? 0 : 1 + random.below(MAX_REPLICAS);
+    const replicas = random.chance(0.1) ? 0 : 1 + random.below(MAX_REPLICAS * this.env.scale);
     const expires = this.spec.preDeleteUpdateStrategy !== undefined && random.chance(0.5);
     const type = random.pick([
       'InplaceUpdate',
@@ -93,7 +93,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
     this.setSpec({
       replicas,
       fleet: {
-        maxPods: random.chance(0.2) ? random.below(8) : replicas + random.below(10),
+        maxPods: random.chance(0.2) ? random.below(8) : replicas + random.below(10 * this.env.scale),
         ...(expires && { claimSeconds: 8 }),
       },
       updateStrategy: { ...this.spec.updateStrategy, type, ...this.randomBudgets() },
@@ -175,7 +175,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
       findOtherPortUsers: (port: number) => released.filter((pod) => getHostPorts(pod).players === port),
       seed: String(this.#random.next()),
     };
-    const plan = planGameDeployment(input);
+    const plan = this.runPlanner(input, planGameDeployment);
     this.#checker.recordPlan(input, plan.moves);
     return plan;
   }
@@ -220,7 +220,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
     const { replicas = 1, fleet, scaleStrategy } = this.spec;
     const isWanted = (pod: Pod): boolean =>
       isClaimed(pod)
-        ? claimExpiresAtMs(claimedAtMs(pod), fleet) > nowMs
+        ? claimExpiresAtMs(pod, fleet) > nowMs
         : isFree(pod) && revisionOf(pod) === this.target && !cordonedNodes.has(pod.spec.nodeName ?? '');
     const isListed = ({ metadata }: Pod) => scaleStrategy?.podsToDelete?.includes(metadata.name);
     const claimed = active.filter(isClaimed).length;

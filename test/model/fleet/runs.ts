@@ -9,12 +9,13 @@ import { FleetChecker } from './invariants.ts';
 
 const STEPS_WITH_FAULTS = 80;
 
-function createFleet(seed: number) {
+export function createFleet(seed: number, scale = 1) {
   let checker!: FleetChecker;
   let fleet!: ModelFleet;
   const simulation = new Simulation(seed, {
     createChecker: (api) => (checker = new FleetChecker(api)),
     createWorkload: (env) => (fleet = new ModelFleet(env, checker)),
+    scale,
   });
   return { simulation, checker, fleet };
 }

@@ -123,7 +123,13 @@ export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
     const own = { stableRevision, updateRevision: this.#template, backOff, failures, gates: hookCommands };
     const hooks = { hookRuns: this.hooks.runs, hookTemplates: this.hooks.templates };
     const claims: Record<string, ClaimSummary> = Object.fromEntries(this.api.claims);
-    const input = { ...this.planInput(observation), ...own, ...hooks, claims, nodes: this.#nodes() };
+    const input = {
+      ...this.planInput(observation),
+      ...own,
+      ...hooks,
+      findClaim: (name: string) => claims[name],
+      nodes: this.#nodes(),
+    };
     // In production these objects belong to the cache. Freezing them makes a planner that mutates them throw.
     deepFreeze(observation.pods);
     const plan = isGameStatefulSet(this.workload)

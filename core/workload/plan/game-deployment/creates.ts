@@ -65,10 +65,11 @@ function planCreateRetries(snapshot: DeploymentSnapshot): Move[] {
 }
 
 /** Includes `podsToDelete`: the controller never clears that list, so a new pod with such a name would be deleted. */
-function getTakenNames({ input }: DeploymentSnapshot): Set<string> {
-  const { pods, issued, workload } = input;
+function getTakenNames({ input }: DeploymentSnapshot): Pick<Set<string>, 'has'> {
+  const { pods, issued, workload, omitted } = input;
   const listed = workload.spec.scaleStrategy?.podsToDelete ?? [];
-  return new Set([...pods.map(({ metadata }) => metadata.name), ...issued.map(({ pod }) => pod), ...listed]);
+  const names = new Set([...pods.map(({ metadata }) => metadata.name), ...issued.map(({ pod }) => pod), ...listed]);
+  return { has: (name) => names.has(name) || Boolean(omitted?.names.count(name)) };
 }
 
 const describeMissing = (missing: number): string =>

@@ -2,7 +2,7 @@
 
 import { CLAIM_POLICY } from '../../../../crds/api.ts';
 import type { FleetStatus } from '../../../../crds/fleet.ts';
-import { claimExpiresAtMs } from '../../../claims/claim.ts';
+import { claimExpiresAtMs, claimedAtMs, isClaimed, isFree, isOffered } from '../../../claims/claim.ts';
 import { conditionOf, describeContainerFailure, describeInitContainerFailure } from '../../../pods/predicates.ts';
 import { isAllowanceReached } from '../counts.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
@@ -16,27 +16,32 @@ const NEXT_CLAIM_WAIT_MS = 15_000;
 /** The old pods are within the partition, and enough pods of the target revision are free or claimed. */
 export function isFleetAllowanceReached(snapshot: DeploymentSnapshot, moves: Move[]): boolean {
   const { active, old, limits, asked, target, setAside, input } = snapshot;
-  const counted = active.filter((view) => view.isOffered);
-  const claimed = setAside.filter((view) => view.revision === target && isServingMatch(view)).length;
+  const counted = active.filter(({ pod }) => isOffered(pod));
+  const omitted = input.omitted?.count((group) => group.isClaimed && group.revision === target) ?? 0;
+  const claimed = omitted + setAside.filter((view) => view.revision === target && isServingMatch(view)).length;
   // A full fleet has no room for the new revision, which must not pass without having run.
   const hasRun = claimed > 0 || counted.some(({ revision, isAvailable }) => revision === target && isAvailable);
   if (!hasRun && asked.partition < asked.replicas) return false;
   const isOldPodComing = limits.partition === 0 && input.issued.some(({ revision }) => revision !== target);
-  const hasSurplus = old.length > limits.partition || isOldPodComing || setAside.some((view) => view.isOffered);
+  const hasSurplus = old.length > limits.partition || isOldPodComing || setAside.some(({ pod }) => isOffered(pod));
   const others = moves.filter((move) => move.act !== 'create' || move.revision !== target);
   return isAllowanceReached(snapshot, others, { counted, claimed, hasSurplus });
 }
 
-function countClaims({ active, setAside }: DeploymentSnapshot): FleetStatus {
-  const pods = [...active, ...setAside].filter((view) => view.isClaimed || (view.isOffered && view.isReady));
-  const count = (views: PodView[]) => {
-    const claimed = views.filter((view) => view.isClaimed).length;
-    return { free: views.length - claimed, claimed };
+function countClaims({ active, setAside, input }: DeploymentSnapshot): FleetStatus {
+  const pods = [...active, ...setAside]
+    .filter(({ pod }) => isFree(pod) || isClaimed(pod))
+    .map(({ pod, revision }) => ({ revision, isClaimed: isClaimed(pod), size: 1 }));
+  const groups = [...pods, ...(input.omitted?.groups ?? [])];
+  const count = (some: typeof groups) => {
+    const total = { free: 0, claimed: 0 };
+    for (const group of some) total[group.isClaimed ? 'claimed' : 'free'] += group.size;
+    return total;
   };
-  const revisions = [...Map.groupBy(pods, ({ revision }) => revision)]
-    .map(([name, views]) => ({ name, ...count(views) }))
+  const revisions = [...Map.groupBy(groups, ({ revision }) => revision)]
+    .map(([name, some]) => ({ name, ...count(some) }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
-  return { ...count(pods), ...(revisions.length > 0 && { revisions }) };
+  return { ...count(groups), ...(revisions.length > 0 && { revisions }) };
 }
 
 const isStarting = (view: PodView): boolean =>
@@ -53,7 +58,7 @@ function getFleetBlockers({ input, limits, asked }: DeploymentSnapshot, { claime
     const message = `${problem}: \`holdfast install\` or the chart adds both on Kubernetes 1.30 or newer.`;
     blockers.push({ reason: 'ClaimPolicyMissing', message });
   }
-  if (limits.replicas < asked.replicas) {
+  if (limits.replicas + (input.omitted?.replicas ?? 0) < asked.replicas) {
     const room = `which leaves room for ${limits.replicas} of ${asked.replicas} unclaimed pods`;
     blockers.push({
       reason: 'FleetFull',
@@ -64,7 +69,7 @@ function getFleetBlockers({ input, limits, asked }: DeploymentSnapshot, { claime
 }
 
 function getOfferBlockers({ input, active }: DeploymentSnapshot): Blocker[] {
-  const isWaiting = (view: PodView): boolean => view.isAvailable && !view.isOffered && !isWithdrawnByMove(view);
+  const isWaiting = (view: PodView): boolean => view.isAvailable && !isOffered(view.pod) && !isWithdrawnByMove(view);
   const pod = input.workload.spec.fleet && active.find(isWaiting)?.name;
   if (pod === undefined) return [];
   return [{ reason: 'PodsNotReady', message: `Pod ${pod} is ready, but the leader has not offered it yet.`, pod }];
@@ -83,7 +88,7 @@ function isOnlyRefilling(
 /** Returns 0 if no claim is recent. One from a clock that is far ahead does not count. */
 const getWaitEndMs = (claimed: PodView[], nowMs: number): number =>
   claimed
-    .map(({ claimedAtMs }) => claimedAtMs)
+    .map(({ pod }) => claimedAtMs(pod))
     .filter((atMs) => Math.abs(nowMs - atMs) < NEXT_CLAIM_WAIT_MS)
     .reduce((latest, atMs) => Math.max(latest, atMs + NEXT_CLAIM_WAIT_MS), 0);
 
@@ -104,7 +109,7 @@ export function withClaims(snapshot: DeploymentSnapshot, plan: Plan): Plan {
 
   const claimed = claimedViewsOf(snapshot);
   const waitEndMs = getWaitEndMs(claimed, nowMs);
-  const expiriesMs = claimed.map(({ claimedAtMs }) => claimExpiresAtMs(claimedAtMs, workload.spec.fleet));
+  const expiriesMs = claimed.map(({ pod }) => claimExpiresAtMs(pod, workload.spec.fleet));
   const nextMs = [...expiriesMs, waitEndMs, plan.lookAgainAtMs ?? 0]
     .filter((atMs) => atMs > nowMs)
     .reduce((first, atMs) => Math.min(first, atMs), Number.POSITIVE_INFINITY);

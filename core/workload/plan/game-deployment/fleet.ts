@@ -4,7 +4,7 @@
  */
 
 import type { IntOrString, Pod } from '../../../../crds/kubernetes.ts';
-import { claimExpiresAtMs, fleetOf, isClaimed, isRetired } from '../../../claims/claim.ts';
+import { claimExpiresAtMs, claimedAtMs, fleetOf, isClaimed, isOffered, isRetired } from '../../../claims/claim.ts';
 import { findAbortedRevision, findWhySpent } from '../../../claims/spent.ts';
 import { describeContainerFailure, isActive, isTerminal, revisionOf } from '../../../pods/predicates.ts';
 import { findCondition } from '../../../util/conditions.ts';
@@ -66,13 +66,14 @@ export function setPodsAside(input: PlanInput): SetAside | undefined {
  * new match to the canary. One canary pod is allowed, so that the step can be reached.
  */
 export function resolveFleetLimits(
-  { workload: { spec }, allowance }: PlanInput,
+  { workload: { spec }, allowance, omitted }: PlanInput,
   partition: IntOrString | undefined,
   { claimed, spent, lost }: SetAside,
 ): WorkloadLimits {
   const limits = resolveDeploymentLimits(spec, partition);
   const { maxPods = Number.POSITIVE_INFINITY } = spec.fleet ?? {};
-  const room = Math.max(0, maxPods - claimed.length - spent.size - lost.size);
+  const claims = claimed.length + (omitted?.count(({ isClaimed }) => isClaimed) ?? 0);
+  const room = Math.max(0, maxPods - claims - spent.size - lost.size);
   if (room >= limits.replicas + limits.maxSurge) return limits;
   const replicas = Math.min(limits.replicas, room);
   const budgets = resolveBudgets({ ...spec.updateStrategy, maxSurge: room - replicas }, replicas);
@@ -82,13 +83,13 @@ export function resolveFleetLimits(
   return { ...limits, ...budgets, replicas, partition: needsCanary ? Math.min(share, replicas - 1) : share };
 }
 
-export const claimedViewsOf = ({ setAside }: PlanSnapshot): PodView[] => setAside.filter((view) => view.isClaimed);
+export const claimedViewsOf = ({ setAside }: PlanSnapshot): PodView[] => setAside.filter(({ pod }) => isClaimed(pod));
 
 /** A claimed pod may be unready because it is full, so only a failure counts against it. */
 export const isServingMatch = (view: PodView): boolean =>
-  view.isClaimed && (view.isAtRest || (!isOnUnreachableNode(view) && describeContainerFailure(view.pod) === undefined));
+  isClaimed(view.pod) && !isOnUnreachableNode(view) && describeContainerFailure(view.pod) === undefined;
 
-const hasServed = (view: PodView): boolean => view.isAvailable || view.isClaimed;
+const hasServed = (view: PodView): boolean => view.isAvailable || isClaimed(view.pod);
 
 /**
  * Claims replace pods whatever the budget says. Until a pod of the target revision serves, the partition therefore keeps
@@ -131,9 +132,9 @@ function countOpenClaims(snapshot: PlanSnapshot): number {
   const claimed = claimedViewsOf(snapshot);
   const served = [...active, ...claimed].filter(hasServed);
   const newestMs = served.reduce((newest, { createdAtMs }) => Math.max(newest, createdAtMs), 0);
-  const isOpen = ({ claimedAtMs }: PodView): boolean =>
-    claimedAtMs >= newestMs + TIMESTAMP_RESOLUTION_MS && claimedAtMs <= input.nowMs;
-  const starting = active.filter((view) => !view.isAvailable && view.stage.stage === 'none' && !view.isOffered);
+  const isOpen = ({ pod }: PodView): boolean =>
+    claimedAtMs(pod) >= newestMs + TIMESTAMP_RESOLUTION_MS && claimedAtMs(pod) <= input.nowMs;
+  const starting = active.filter((view) => !view.isAvailable && view.stage.stage === 'none' && !isOffered(view.pod));
   return Math.min(claimed.filter(isOpen).length, starting.length + Math.max(0, limits.replicas - active.length));
 }
 
@@ -146,8 +147,8 @@ export function createFleetBudget(snapshot: PlanSnapshot): Budget {
   const { active, limits } = snapshot;
   const minFree = limits.replicas - limits.maxUnavailable;
   const credit = Math.min(countOpenClaims(snapshot), Math.max(0, Math.floor(minFree / 2)));
-  const offered = active.filter((view) => view.isOffered);
-  return new Budget(offered, minFree - credit, (view) => !view.isOffered && isWithdrawnByMove(view));
+  const offered = active.filter(({ pod }) => isOffered(pod));
+  return new Budget(offered, minFree - credit, (view) => !isOffered(view.pod) && isWithdrawnByMove(view));
 }
 
 /** Chooses the spent pods, and the claimed ones that are listed or expired, each with the reason. */
@@ -155,15 +156,14 @@ export function findPodsToRemove(snapshot: PlanSnapshot, input: PlanInput, { spe
   const { workload, nowMs } = input;
   const listed = new Set(workload.spec.scaleStrategy?.podsToDelete);
   const hasHook = getLifecycleHook(workload, 'predelete') !== undefined;
-  const findWhy = (view: PodView): string | undefined => {
-    const { pod } = view;
-    if (!view.isClaimed) return spent.get(pod);
-    if (listed.size > 0 && listed.has(view.name)) return 'it is listed in spec.scaleStrategy.podsToDelete';
+  const findWhy = ({ pod, name, isNodeReady }: PodView): string | undefined => {
+    if (!isClaimed(pod)) return spent.get(pod);
+    if (listed.has(name)) return 'it is listed in spec.scaleStrategy.podsToDelete';
     // Only the hook can tell that the match is over.
-    const isExpired = hasHook && claimExpiresAtMs(view.claimedAtMs, workload.spec.fleet) <= nowMs;
-    const canAsk = isExpired && view.isNodeReady && pod.status?.phase === 'Running';
-    return canAsk ? 'its claim is older than spec.fleet.claimSeconds' : undefined;
+    const canAsk = hasHook && isNodeReady && pod.status?.phase === 'Running';
+    const isExpired = claimExpiresAtMs(pod, workload.spec.fleet) <= nowMs;
+    return canAsk && isExpired ? 'its claim is older than spec.fleet.claimSeconds' : undefined;
   };
-  const toRemove = snapshot.setAside.filter((view) => findWhy(view) !== undefined);
-  return new Map(toRemove.map((view) => [view, findWhy(view)!]));
+  const reasons = snapshot.setAside.map((view) => [view, findWhy(view)] as const);
+  return new Map(reasons.filter((entry): entry is [PodView, string] => entry[1] !== undefined));
 }

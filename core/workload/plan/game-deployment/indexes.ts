@@ -9,6 +9,8 @@ import type { DeploymentSnapshot } from './types.ts';
 type PartialSnapshot = Omit<DeploymentSnapshot, 'misnumbered'>;
 type IndexedPods = Pick<DeploymentSnapshot, 'active' | 'indexing' | 'listed'>;
 
+type UsedIndexes = Pick<ReadonlySet<number>, 'has'>;
+
 interface IndexAllocation {
   /** In ascending order. Shorter than requested if the range is exhausted. */
   indexes: number[];
@@ -18,17 +20,16 @@ interface IndexAllocation {
   leaving?: PodView;
 }
 
-function findFreeIndexes({ start, end }: IndexRange, used: ReadonlySet<number>, count: number): number[] {
+function findFreeIndexes({ start, end }: IndexRange, used: UsedIndexes, count: number): number[] {
   const free: number[] = [];
   for (let index = start; index < end && free.length < count; index += 1) if (!used.has(index)) free.push(index);
   return free;
 }
 
 /** An issued name holds its index even before its pod is observed. */
-function getUsedIndexes({ input: { pods, issued } }: DeploymentSnapshot): Set<number> {
-  return new Set(
-    [...pods.map(getPodIndex), ...issued.map(({ index }) => index)].filter((index) => index !== undefined),
-  );
+function getUsedIndexes({ input: { pods, issued, omitted } }: DeploymentSnapshot): UsedIndexes {
+  const used = new Set([...pods.map(getPodIndex), ...issued.map(({ index }) => index)]);
+  return { has: (index) => used.has(index) || Boolean(omitted?.indexes.count(index)) };
 }
 
 /** Allocates indexes for `missing` new pods. Returns null if the workload has no valid index range. */

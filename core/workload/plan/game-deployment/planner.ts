@@ -7,6 +7,7 @@ import { planWorkload } from '../planner.ts';
 import type { Plan, PlanInput } from '../types.ts';
 import { getRetiredNames, planCreates, reportIndexWait } from './creates.ts';
 import { isFleetAllowanceReached, withClaims } from './fleet-progress.ts';
+import { canOmitPods, groupPods } from './pod-groups.ts';
 import { choosePodsToDelete, describeDeletion } from './scale-in.ts';
 import { buildDeploymentSnapshot, countBeyondPartition } from './snapshot.ts';
 import type { DeploymentSnapshot } from './types.ts';
@@ -31,6 +32,8 @@ const DEPLOYMENT_PLANNER: KindPlanner<GameDeployment, DeploymentSnapshot> = {
     return isAllowanceReached(snapshot, moves, { counted: active, hasSurplus });
   },
   planExtras: reportIndexWait,
+  canOmitPods,
+  groupPods,
   finish: (snapshot, plan) => (snapshot.hasClaims ? withClaims(snapshot, plan) : plan),
 };
 

@@ -76,11 +76,13 @@ export function buildDeploymentSnapshot(input: PlanInput): DeploymentSnapshot {
   const listed = findListedPods(snapshot, spec.scaleStrategy?.podsToDelete);
   const indexing = spec.fleet
     ? parseIndexRequest(input.workload, spec.fleet.maxPods, 'fleet.maxPods')
-    : parseIndexRequest(input.workload, limits.replicas);
+    : parseIndexRequest(input.workload, snapshot.asked.replicas);
   const leaving = new Set([...listed, ...findPodsToRenumber({ active: snapshot.active, indexing, listed })]);
   const staying = leaving.size === 0 ? snapshot.old : snapshot.old.filter((view) => !leaving.has(view));
-  const disrupted = filterDisruptedByUpdate(snapshot, staying, limits.maxSurge).length;
-  const beyond = Math.min(countBeyondPartition({ ...snapshot, old: staying }), disrupted);
+  const beyond = Math.min(
+    countBeyondPartition({ ...snapshot, old: staying }),
+    filterDisruptedByUpdate(snapshot, staying).length,
+  );
   const partlyUpdated = snapshot.updating.filter(
     (view) => view.revision === snapshot.target && isServingMidUpdate(view),
   );

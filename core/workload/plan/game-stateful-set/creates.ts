@@ -123,8 +123,8 @@ function getStableSlots(snapshot: StatefulSetSnapshot, missing: readonly Slot[])
 }
 
 function buildCreateMove(snapshot: StatefulSetSnapshot, slot: Slot, revision: string): Move {
-  const { claims = {}, workload } = snapshot.input;
-  const missing = claimNames(workload, slot.name).filter((name) => claims[name] === undefined);
+  const { findClaim, workload } = snapshot.input;
+  const missing = claimNames(workload, slot.name).filter((name) => findClaim?.(name) === undefined);
   return {
     act: 'create',
     pod: slot.name,
@@ -136,12 +136,12 @@ function buildCreateMove(snapshot: StatefulSetSnapshot, slot: Slot, revision: st
 
 /** A terminating claim belongs to the ordinal's previous pod. A new pod would wait for it and then find it gone. */
 function findTerminatingClaim({ input }: StatefulSetSnapshot, { name }: Slot): string | undefined {
-  return claimNames(input.workload, name).find((claim) => input.claims?.[claim]?.isTerminating);
+  return claimNames(input.workload, name).find((claim) => input.findClaim?.(claim)?.isTerminating);
 }
 
 function buildClaimBlocker({ input }: StatefulSetSnapshot, slot: Slot, claim: string): Blocker {
   const message = `Pod ${slot.name} is waiting for PersistentVolumeClaim ${claim} to finish terminating.`;
-  const { deletedAtMs } = input.claims?.[claim] ?? {};
+  const { deletedAtMs } = input.findClaim?.(claim) ?? {};
   return { reason: 'ClaimTerminating', message, pod: slot.name, ...(deletedAtMs && { deletedAtMs }) };
 }
 

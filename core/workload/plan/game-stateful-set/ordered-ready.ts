@@ -1,5 +1,4 @@
 /** Orders a GameStatefulSet's deletes and updates, and decides which pods must wait under OrderedReady. */
-
 import { ordinalOf } from '../../../pods/ordinals.ts';
 import { getPodCost } from '../deletion-cost.ts';
 import type { DiffLookup, PodSelection } from '../kind-planner.ts';
@@ -8,13 +7,7 @@ import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
 import { createDiffLookup, isInGracePeriodFor, isRecreated, isRestartedOrRecreated, isUpdatable } from '../updates.ts';
 import { chooseCondemnedPods } from './scale-in.ts';
 import type { Slot } from './slots.ts';
-import {
-  countOmittedBeyondPartition,
-  getSlotsToUpdate,
-  isOld,
-  isSettled,
-  type StatefulSetSnapshot,
-} from './snapshot.ts';
+import { countOmittedBeyondPartition, getSlotsToUpdate, isSettled, type StatefulSetSnapshot } from './snapshot.ts';
 
 /** Finds the broken pods that the update is about to restart or recreate. */
 function findPodsBeingRepaired(snapshot: StatefulSetSnapshot): ReadonlySet<PodView> {
@@ -51,7 +44,7 @@ export function chooseTerminalPods(snapshot: StatefulSetSnapshot): PodView[] {
 /** Returns the old pods beyond the partition, highest ordinal first. */
 const getOldPodsBeyondPartition = (snapshot: StatefulSetSnapshot): PodView[] =>
   getSlotsToUpdate(snapshot)
-    .map(({ view }) => view!)
+    .flatMap(({ view }) => view ?? [])
     .reverse();
 
 function findBrokenSupersededBelowPartition(snapshot: StatefulSetSnapshot): PodView[] {
@@ -68,8 +61,7 @@ function findBrokenSupersededBelowPartition(snapshot: StatefulSetSnapshot): PodV
 function buildUpdateQueue(snapshot: StatefulSetSnapshot, diffOf: DiffLookup) {
   const { limits, old, condemned, target, stable, isOrdered, input } = snapshot;
   const gone = new Set([...condemned, ...findBrokenSupersededBelowPartition(snapshot)]);
-  const staying = gone.size === 0 ? old : old.filter((view) => !gone.has(view));
-  const count = Math.max(0, staying.length - limits.partition);
+  const count = Math.max(0, old.filter((view) => !gone.has(view)).length - limits.partition);
   const isSuperseded = ({ revision }: PodView) => !isOrdered && revision !== stable;
   const rank = (view: PodView) =>
     8 * Number(isInGracePeriodFor(view, target)) +
@@ -152,11 +144,8 @@ export function choosePodsToUpdate(snapshot: StatefulSetSnapshot, diffOf: DiffLo
 function findNextInOrder(snapshot: StatefulSetSnapshot, chosen: PodView[]): PodView[] {
   const awaitingHook = chosen.find(isAwaitingPostUpdateHook);
   if (awaitingHook !== undefined) return [awaitingHook];
-  const old = getOldPodsBeyondPartition(snapshot);
-  // The common case, which avoids building a set of thousands of pods.
-  if (old[0] === chosen[0]) return old.slice(0, 1);
   const movable = new Set(chosen);
-  const first = old.find((view) => isOnUnreachableNode(view) || movable.has(view));
+  const first = getOldPodsBeyondPartition(snapshot).find((view) => isOnUnreachableNode(view) || movable.has(view));
   return first === undefined || isOnUnreachableNode(first) ? [] : [first];
 }
 
@@ -165,9 +154,10 @@ function chooseOneAtATime(snapshot: StatefulSetSnapshot, movable: PodView[]): Po
   const broken = movable.filter(isDown);
   const started = movable.filter((view) => isInGracePeriodFor(view, snapshot.target));
   const next = findNextInOrder(snapshot, movable);
-  const areSlotsSettled = snapshot.slots.every(
-    (slot) => !slot.isBeyondPartition || isOld(snapshot, slot) || isSettled(snapshot, slot),
-  );
+  const oldPods = new Set(getOldPodsBeyondPartition(snapshot));
+  const areSlotsSettled = snapshot.slots
+    .filter(({ isBeyondPartition }) => isBeyondPartition)
+    .every((slot) => isSettled(snapshot, slot) || oldPods.has(slot.view!));
   const isComplete = countOmittedBeyondPartition(snapshot, snapshot.slots) === 0;
   const canProceed = areSlotsSettled && isComplete && broken.length === 0 && started.length === 0;
   const chosen = [...new Set([...started, ...broken, ...next])];

@@ -4,10 +4,10 @@ import type { GameStatefulSet } from '../../../../crds/game-stateful-set.ts';
 import { isAllowanceReached } from '../counts.ts';
 import type { KindPlanner } from '../kind-planner.ts';
 import { planWorkload } from '../planner.ts';
-import type { PodView } from '../pod-view.ts';
 import type { Plan, PlanInput } from '../types.ts';
 import { getRetiredOrdinalNames, planStatefulSetCreates } from './creates.ts';
 import { choosePodsToDelete, choosePodsToUpdate, chooseTerminalPods, describeDeletion } from './ordered-ready.ts';
+import { canOmitPods, groupPods } from './pod-groups.ts';
 import { buildStatefulSetSnapshot, getSlotsToUpdate, type StatefulSetSnapshot } from './snapshot.ts';
 import { planStuckPods } from './stuck-pods.ts';
 
@@ -22,10 +22,12 @@ const STATEFUL_SET_PLANNER: KindPlanner<GameStatefulSet, StatefulSetSnapshot> = 
   getCreateRetryTimesMs: ({ input }) => input.unresolved.flatMap(({ backOff }) => backOff?.untilMs ?? []),
   getRetiredNames: getRetiredOrdinalNames,
   isAllowanceReached: (snapshot, moves) => {
-    const counted = snapshot.slots.map(({ view }) => view).filter((view): view is PodView => view?.isActive === true);
+    const counted = snapshot.slots.flatMap(({ view }) => (view?.isActive === true ? [view] : []));
     return isAllowanceReached(snapshot, moves, { counted, hasSurplus: snapshot.condemned.length > 0 });
   },
   planExtras: planStuckPods,
+  canOmitPods,
+  groupPods,
 };
 
 export const planGameStatefulSet = (input: PlanInput<GameStatefulSet>): Plan =>

@@ -46,6 +46,8 @@ export function buildSlots({ limits, views }: PlanSnapshot, { input, ordinals }:
   for (const { pod } of input.issued) used.set(ordinalOf(metadata.name, pod) ?? -1, undefined);
   for (const [index, ordinal] of ordinals.entries()) used.set(ordinal, views[index]);
   const reserved = new Set(spec.reserveOrders);
+  const isSkipped = (ordinal: number): boolean =>
+    reserved.has(ordinal) || Boolean(input.omitted?.ordinals.count(ordinal));
   const size = limits.replicas + limits.maxSurge;
   const toSlot = (ordinal: number, position: number): Slot => {
     const view = used.get(ordinal);
@@ -56,17 +58,19 @@ export function buildSlots({ limits, views }: PlanSnapshot, { input, ordinals }:
   const slots: Slot[] = [];
   let next = 0;
   for (let empty = 0; slots.length < size && empty < MAX_CREATES; next += 1) {
-    if (reserved.has(next)) continue;
+    if (isSkipped(next)) continue;
     if (!used.has(next)) empty += 1;
     slots.push(toSlot(next, slots.length));
   }
   if (slots.length === size) return slots;
 
-  // Each reserved ordinal lowers the positions above it by one.
+  // Each skipped ordinal lowers the positions above it by one.
   let skipped = next - slots.length;
-  const higher = [...new Set([...used.keys(), ...reserved])].filter((ordinal) => ordinal >= next);
+  const higher = [...new Set([...used.keys(), ...reserved, ...(input.omitted?.ordinals.keys() ?? [])])].filter(
+    (ordinal) => ordinal >= next,
+  );
   for (const ordinal of higher.sort((a, b) => a - b)) {
-    if (reserved.has(ordinal)) skipped += 1;
+    if (isSkipped(ordinal)) skipped += 1;
     else if (ordinal - skipped < size) slots.push(toSlot(ordinal, ordinal - skipped));
   }
   return slots;

@@ -35,7 +35,7 @@ export interface StatefulSetSnapshot extends PlanSnapshot {
   condemned: PodView[];
 }
 
-export const isOld = ({ target }: PlanSnapshot, { view }: Slot): boolean =>
+const isOld = ({ target }: PlanSnapshot, { view }: Slot): boolean =>
   view?.isActive === true && view.revision !== target;
 
 /** Returns the slots beyond the partition that hold an old pod. */
@@ -114,7 +114,8 @@ function getSurgeSlots(snapshot: PlanSnapshot, slots: Slot[], extra: Slot[]): Sl
 function relaxPartitionDuringCreation(snapshot: PlanSnapshot, slots: Slot[]): { slots: Slot[]; partition: number } {
   const input = snapshot.input as PlanInput<GameStatefulSet>;
   const { spec } = input.workload;
-  const isIncomplete = isOrdered(spec) && !isCreatedInFull(input, { replicas: snapshot.active.length });
+  const replicas = snapshot.active.length + (input.omitted?.replicas ?? 0);
+  const isIncomplete = isOrdered(spec) && !isCreatedInFull(input, { replicas });
   if (snapshot.isPaused || !isIncomplete) return { slots, partition: snapshot.limits.partition };
   const mayServe = (slot: Slot) => isOld(snapshot, slot) && !isDown(slot.view!);
   const relaxed = slots.map((slot) => ({ ...slot, isBeyondPartition: slot.isBeyondPartition || !mayServe(slot) }));

@@ -46,8 +46,8 @@ function buildTerminatingBlocker(view: PodView): Blocker {
 
 /** Claims are created only together with their pod, so an unscheduled pod that lacks one must be recreated. */
 function lacksClaim({ input }: StatefulSetSnapshot, view: PodView): boolean {
-  if (view.isScheduled || input.claims === undefined) return false;
-  return mountedClaims(input.workload, view.pod).some((name) => input.claims?.[name] === undefined);
+  if (view.isScheduled || input.findClaim === undefined) return false;
+  return mountedClaims(input.workload, view.pod).some((name) => input.findClaim?.(name) === undefined);
 }
 
 export function planStuckPods(snapshot: StatefulSetSnapshot): Extras {

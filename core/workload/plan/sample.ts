@@ -1,0 +1,97 @@
+/**
+ * Decides when a plan can leave out pods at rest, and which ones. Only routine work qualifies: pods that are replaced or
+ * updated a few at a time. See docs/adr/0046-plan-a-sample.md.
+ */
+
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import { readAttention } from '../../outcome/attention.ts';
+import { getHostPorts } from '../../pods/host-ports.ts';
+import { ordinalOf } from '../../pods/ordinals.ts';
+import { getPodIndex, isUnnumbered } from '../../pods/pod-index.ts';
+import { isGameStatefulSet } from '../kinds.ts';
+import { getBatchLimit } from './create-batch.ts';
+import { findUnschedulable } from './host-ports.ts';
+import type { PodGroup } from './kind-planner.ts';
+import { type OmittedPod, OmittedPods } from './omitted-pods.ts';
+import type { PodView } from './pod-view.ts';
+import type { PlanSnapshot } from './snapshot.ts';
+import type { Blocker, Plan } from './types.ts';
+
+/** A plan of all pods is needed again after this many pods have moved. */
+export const SAMPLE_SIZE = 32;
+
+/** These never concern a pod at rest. */
+const WAITS_FOR_OTHER_PODS: ReadonlySet<Blocker['reason']> = new Set([
+  'PodsNotReady',
+  'GateWaiting',
+  'PodTerminating',
+  'WaitsForIndex',
+]);
+
+/** Whether the pod is available on a Ready node, and no move of it has begun. Time alone does not change that. */
+const isAtRest = (view: PodView): boolean =>
+  view.isAvailable &&
+  view.isNodeReady &&
+  !view.isBroken &&
+  !view.isChosenByBcs &&
+  view.stage.stage === 'none' &&
+  (view.resize ?? view.mark ?? view.postUpdateMark) === undefined;
+
+/** The end of an update depends on the last `maxSurge` old pods, so a plan must not get near the end of its sample. */
+const getMargin = ({ old, limits }: PlanSnapshot): number => 2 + (old.length > 0 ? limits.maxSurge : 0);
+
+/** Trouble is explained, and resolved, by looking at all pods. */
+function hasTrouble(snapshot: PlanSnapshot, { blockers, trouble }: Plan): boolean {
+  const { input, active } = snapshot;
+  const { unresolved, orphans = [], unselected = [], backOff, nowMs, workload } = input;
+  return (
+    trouble !== undefined ||
+    readAttention(workload.status?.conditions) !== undefined ||
+    blockers.some(({ reason }) => !WAITS_FOR_OTHER_PODS.has(reason)) ||
+    unresolved.length + orphans.length + unselected.length > 0 ||
+    backOff.untilMs > nowMs ||
+    findUnschedulable(snapshot).length > 0 ||
+    Number.isFinite(getBatchLimit(input, active))
+  );
+}
+
+/** Whether the plan is what it would be with the omitted pods. For a plan of all pods, whether the next can omit some. */
+export function isRoutine(snapshot: PlanSnapshot, plan: Plan, omitted: OmittedPods): boolean {
+  const { nowMs } = snapshot.input;
+  if (hasTrouble(snapshot, plan) || nowMs < omitted.sinceMs || nowMs >= omitted.untilMs) return false;
+  const moved = plan.moves.flatMap((move) => ('uid' in move ? move.uid : []));
+  return omitted.groups.every(
+    ({ leading }) => leading.size - moved.filter((uid) => leading.has(uid)).length >= getMargin(snapshot),
+  );
+}
+
+/** `groups` may have pods in any state and of several revisions. `untilMs` is the first deadline of any of them. */
+export function omitPodsAtRest(
+  snapshot: PlanSnapshot,
+  plan: Plan,
+  { groups, untilMs }: { groups: PodGroup[]; untilMs?: number },
+  sampleSize: number,
+): OmittedPods {
+  const { workload, gates, nowMs } = snapshot.input;
+  const omitted = new OmittedPods(nowMs, untilMs);
+  // A command for a pod that seems to be gone would be dropped.
+  const named = new Set([...plan.moves.map(({ pod }) => pod), ...Object.keys(gates.pods ?? {})]);
+  const canOmit = (view: PodView): boolean => isAtRest(view) && !named.has(view.name) && !isUnnumbered(view.pod);
+  const leadingCount = sampleSize + getMargin(snapshot);
+  for (const { views, ...traits } of groups) {
+    for (const [revision, alike] of Map.groupBy(views.filter(canOmit), (view) => view.revision)) {
+      const leading = new Set(alike.slice(0, leadingCount).map(({ uid }) => uid));
+      const others = alike.slice(leadingCount).map((view) => toOmittedPod(view, workload));
+      if (others.length > 0) omitted.add({ ...traits, revision, leading }, others);
+    }
+  }
+  return omitted;
+}
+
+const toOmittedPod = ({ pod, uid, name }: PodView, workload: GameWorkload): OmittedPod => ({
+  uid,
+  name,
+  ordinal: isGameStatefulSet(workload) ? ordinalOf(workload.metadata.name, name) : undefined,
+  index: getPodIndex(pod),
+  ports: Object.values(getHostPorts(pod)),
+});
