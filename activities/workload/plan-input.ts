@@ -152,7 +152,7 @@ export function getCachedMoveSources(
   { key, uid, fence }: Pick<ObservedStateRequest, 'key' | 'fence'> & { uid: string },
 ): MoveSources | undefined {
   const workload = workloadStoreOf(stores, key.kind).get(key);
-  if (workload?.metadata.uid !== uid) return undefined;
+  if (workload === undefined || !isSameUid(workload, uid)) return undefined;
   const input = {
     revisions: toRevisions([...stores.controllerRevisions.byIndex(CONTROLLER_INDEX, uid)]),
     hookRuns: [...stores.hookRuns.byIndex(CONTROLLER_INDEX, uid)],

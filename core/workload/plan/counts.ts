@@ -28,7 +28,7 @@ function tallyByRevision({ active, input }: PlanSnapshot): Map<string, Tally> {
 }
 
 export function countPods(snapshot: PlanSnapshot): Counts {
-  const { input, limits, marked, updating, terminal } = snapshot;
+  const { input, allReplicas, marked, updating, terminal } = snapshot;
   const tallies = tallyByRevision(snapshot);
   const updated = tallies.get(input.updateRevision);
   const sum = (of: keyof Tally) => [...tallies.values()].reduce((total, tally) => total + tally[of], 0);
@@ -42,7 +42,7 @@ export function countPods(snapshot: PlanSnapshot): Counts {
     updatedAvailable: updated?.available ?? 0,
     waiting: marked.length,
     updating: updating.length,
-    unavailable: Math.max(0, limits.replicas + (input.omitted?.replicas ?? 0) - available),
+    unavailable: Math.max(0, allReplicas - available),
     ...(terminal.length === 0 ? {} : { failed: terminal.length }),
     perRevision: Object.fromEntries([...tallies].map(([revision, { pods }]) => [revision, pods])),
   };

@@ -29,11 +29,15 @@ interface OmittedGroup extends GroupTraits {
   size: number;
 }
 
-class Tally<T> {
+class Multiset<T> {
   readonly #counts = new Map<T, number>();
 
   count(key: T): number {
     return this.#counts.get(key) ?? 0;
+  }
+
+  has(key: T): boolean {
+    return this.#counts.has(key);
   }
 
   add(key: T, step: number): void {
@@ -49,10 +53,10 @@ class Tally<T> {
 
 export class OmittedPods {
   readonly groups: OmittedGroup[] = [];
-  readonly names = new Tally<string>();
-  readonly ordinals = new Tally<number>();
-  readonly indexes = new Tally<number>();
-  readonly ports = new Tally<number>();
+  readonly names = new Multiset<string>();
+  readonly ordinals = new Multiset<number>();
+  readonly indexes = new Multiset<number>();
+  readonly ports = new Multiset<number>();
   /** Between these times, in epoch milliseconds, the pods stay at rest unless they change. */
   readonly sinceMs: number;
   readonly untilMs: number;

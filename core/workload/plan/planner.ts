@@ -135,10 +135,9 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
   return markIfRoutine(kind, snapshot, decision, kind.finish?.(snapshot, plan) ?? plan);
 }
 
-function getResolvedLimits({ limits, input, omittedPartition }: PlanSnapshot): Plan['resolved'] {
-  const { replicas, partition, maxUnavailable, maxSurge } = limits;
-  const omitted = input.omitted?.replicas ?? 0;
-  return { replicas: replicas + omitted, partition: partition + omittedPartition, maxUnavailable, maxSurge };
+function getResolvedLimits({ limits, allReplicas, omittedPartition }: PlanSnapshot): Plan['resolved'] {
+  const { partition, maxUnavailable, maxSurge } = limits;
+  return { replicas: allReplicas, partition: partition + omittedPartition, maxUnavailable, maxSurge };
 }
 
 function markIfRoutine<W extends GameWorkload, S extends PlanSnapshot>(

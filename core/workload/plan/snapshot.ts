@@ -17,6 +17,8 @@ export interface PlanSnapshot extends PodGroups {
   input: PlanInput<GameWorkload>;
   /** Lowered by the pods that the input omits. */
   limits: WorkloadLimits;
+  /** `limits.replicas` before it was lowered. */
+  allReplicas: number;
   /** By how much the partition was lowered. */
   omittedPartition: number;
   views: PodView[];
@@ -75,6 +77,7 @@ export function buildPlanSnapshot(
   return {
     input,
     limits,
+    allReplicas: ofAllPods.replicas,
     omittedPartition: ofAllPods.partition - limits.partition,
     views,
     ...groups,

@@ -69,7 +69,7 @@ function getTakenNames({ input }: DeploymentSnapshot): Pick<Set<string>, 'has'> 
   const { pods, issued, workload, omitted } = input;
   const listed = workload.spec.scaleStrategy?.podsToDelete ?? [];
   const names = new Set([...pods.map(({ metadata }) => metadata.name), ...issued.map(({ pod }) => pod), ...listed]);
-  return { has: (name) => names.has(name) || Boolean(omitted?.names.count(name)) };
+  return { has: (name) => names.has(name) || omitted?.names.has(name) === true };
 }
 
 const describeMissing = (missing: number): string =>

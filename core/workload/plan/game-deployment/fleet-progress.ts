@@ -49,7 +49,7 @@ const isStarting = (view: PodView): boolean =>
   conditionOf(view.pod, 'PodScheduled')?.status !== 'False' &&
   (describeContainerFailure(view.pod) ?? describeInitContainerFailure(view.pod)) === undefined;
 
-function getFleetBlockers({ input, limits, asked }: DeploymentSnapshot, { claimed }: FleetStatus): Blocker[] {
+function getFleetBlockers({ input, allReplicas, asked }: DeploymentSnapshot, { claimed }: FleetStatus): Blocker[] {
   const { fleet } = input.workload.spec;
   if (fleet === undefined) return [];
   const blockers: Blocker[] = [];
@@ -58,8 +58,8 @@ function getFleetBlockers({ input, limits, asked }: DeploymentSnapshot, { claime
     const message = `${problem}: \`holdfast install\` or the chart adds both on Kubernetes 1.30 or newer.`;
     blockers.push({ reason: 'ClaimPolicyMissing', message });
   }
-  if (limits.replicas + (input.omitted?.replicas ?? 0) < asked.replicas) {
-    const room = `which leaves room for ${limits.replicas} of ${asked.replicas} unclaimed pods`;
+  if (allReplicas < asked.replicas) {
+    const room = `which leaves room for ${allReplicas} of ${asked.replicas} unclaimed pods`;
     blockers.push({
       reason: 'FleetFull',
       message: `spec.fleet.maxPods is ${fleet.maxPods} with ${claimed} claimed, ${room}.`,

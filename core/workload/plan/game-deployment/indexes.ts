@@ -29,7 +29,7 @@ function findFreeIndexes({ start, end }: IndexRange, used: UsedIndexes, count: n
 /** An issued name holds its index even before its pod is observed. */
 function getUsedIndexes({ input: { pods, issued, omitted } }: DeploymentSnapshot): UsedIndexes {
   const used = new Set([...pods.map(getPodIndex), ...issued.map(({ index }) => index)]);
-  return { has: (index) => used.has(index) || Boolean(omitted?.indexes.count(index)) };
+  return { has: (index) => used.has(index) || omitted?.indexes.has(index) === true };
 }
 
 /** Allocates indexes for `missing` new pods. Returns null if the workload has no valid index range. */

@@ -12,7 +12,7 @@ import type { DeploymentSnapshot } from './types.ts';
 export function canOmitPods(snapshot: DeploymentSnapshot, toDelete: readonly PodView[]): boolean {
   const { hasClaims, toRemove, old, updating, active, target, stable, input } = snapshot;
   const isSteadyFleet = input.workload.spec.fleet && target === stable && old.length + updating.length === 0;
-  const sharesIndex = ({ pod }: PodView): boolean => Boolean(input.omitted?.indexes.count(getPodIndex(pod) ?? -1));
+  const sharesIndex = ({ pod }: PodView): boolean => input.omitted?.indexes.has(getPodIndex(pod) ?? -1) === true;
   return (
     (!hasClaims || isSteadyFleet === true) && toDelete.every((view) => toRemove.has(view)) && !active.some(sharesIndex)
   );

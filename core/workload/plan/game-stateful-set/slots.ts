@@ -47,7 +47,7 @@ export function buildSlots({ limits, views }: PlanSnapshot, { input, ordinals }:
   for (const [index, ordinal] of ordinals.entries()) used.set(ordinal, views[index]);
   const reserved = new Set(spec.reserveOrders);
   const isSkipped = (ordinal: number): boolean =>
-    reserved.has(ordinal) || Boolean(input.omitted?.ordinals.count(ordinal));
+    reserved.has(ordinal) || input.omitted?.ordinals.has(ordinal) === true;
   const size = limits.replicas + limits.maxSurge;
   const toSlot = (ordinal: number, position: number): Slot => {
     const view = used.get(ordinal);
