@@ -55,10 +55,15 @@ function hasTrouble(snapshot: PlanSnapshot, { blockers, trouble }: Plan): boolea
   );
 }
 
+/** Superseded pods are updated before stable ones, so omitting some would change which pods the partition keeps. */
+const hasSeveralOldRevisions = ({ old }: PlanSnapshot): boolean =>
+  old.some(({ revision }) => revision !== old[0]?.revision);
+
 /** Whether the plan is what it would be with the omitted pods. For a plan of all pods, whether the next can omit some. */
 export function isRoutine(snapshot: PlanSnapshot, plan: Plan, omitted: OmittedPods): boolean {
   const { nowMs } = snapshot.input;
-  if (hasTrouble(snapshot, plan) || nowMs < omitted.sinceMs || nowMs >= omitted.untilMs) return false;
+  if (hasTrouble(snapshot, plan) || hasSeveralOldRevisions(snapshot)) return false;
+  if (nowMs < omitted.sinceMs || nowMs >= omitted.untilMs) return false;
   const moved = plan.moves.flatMap((move) => ('uid' in move ? move.uid : []));
   return omitted.groups.every(
     ({ leading }) => leading.size - moved.filter((uid) => leading.has(uid)).length >= getMargin(snapshot),

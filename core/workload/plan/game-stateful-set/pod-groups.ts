@@ -4,10 +4,12 @@ import type { PodGroup } from '../kind-planner.ts';
 import type { PodView } from '../pod-view.ts';
 import type { StatefulSetSnapshot } from './snapshot.ts';
 
-/** Updated pods below the partition are offset against all old pods beyond it. */
-export const canOmitPods = ({ slots, target, stable }: StatefulSetSnapshot, toDelete: readonly PodView[]): boolean =>
+/** Updated and missing pods below the partition are offset against all old pods beyond it. */
+export const canOmitPods = ({ slots, target }: StatefulSetSnapshot, toDelete: readonly PodView[]): boolean =>
   toDelete.length === 0 &&
-  (target === stable || slots.every(({ isBeyondPartition, view }) => isBeyondPartition || view?.revision !== target));
+  slots.every(
+    ({ isBeyondPartition, view }) => isBeyondPartition || (view?.isActive === true && view.revision !== target),
+  );
 
 /** The ordinals of omitted pods are skipped like reserved ones. */
 export function groupPods({ slots, isOrdered, input: { workload } }: StatefulSetSnapshot): { groups: PodGroup[] } {

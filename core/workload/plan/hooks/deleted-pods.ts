@@ -23,14 +23,14 @@ import {
 } from './lifecycle-hooks.ts';
 import { getLifecycleHook } from './pod-hooks.ts';
 
-function belongsToDeletedPod(target: string, activeUids: ReadonlySet<string>, { metadata }: HookRun): boolean {
+function belongsToDeletedPod(target: string, isActive: (uid: string) => boolean, { metadata }: HookRun): boolean {
   const {
     [POD_UID_LABEL]: uid,
     [HOOK_RUN_TYPE_LABEL]: type,
     [WORKLOAD_REVISION_LABEL]: revision,
   } = metadata.labels ?? {};
   const isForTarget = type === LIFECYCLE_RUN_TYPES.postinplace && revision === target && uid !== undefined;
-  return isForTarget && metadata.deletionTimestamp === undefined && !activeUids.has(uid);
+  return isForTarget && metadata.deletionTimestamp === undefined && !isActive(uid);
 }
 
 /**
@@ -89,7 +89,8 @@ export function getDeletedPodHookFailures(snapshot: PlanSnapshot): Blocker[] {
   const { input, target, stable, active } = snapshot;
   if (target === stable || getLifecycleHook(input.workload, 'postinplace') === undefined) return [];
   const activeUids = new Set(active.map(({ uid }) => uid));
+  const isActive = (uid: string): boolean => activeUids.has(uid) || input.omitted?.has(uid) === true;
   return input.hookRuns
-    .filter((run) => belongsToDeletedPod(target, activeUids, run))
+    .filter((run) => belongsToDeletedPod(target, isActive, run))
     .flatMap((run) => getFailureBlockers(snapshot, run));
 }
