@@ -95,7 +95,7 @@ test('the benchmark counts what each operation and each idle object sends to Tem
   expect(operations.hookRun[0]?.starts).toBe(1);
   // The rollout, and a HookRun for each pod.
   expect(operations.hookedRollout[0]?.starts).toBe(11);
-  expect(empty.total.calls.DescribeNamespace).toBeGreaterThan(0);
+  expect(empty).toMatchObject({ seconds: 12, total: { starts: 0, events: 0, heartbeats: 0 } });
   expect(idle.kinds).toMatchObject({
     gamedeployment: { objects: 5, events: 0 },
     deployment: { objects: 2, events: 0 },
