@@ -89,10 +89,9 @@ test.concurrent('a failure blocks neither scaling, abort nor rollback, and stops
   await workflow('signal', 'lobby', '--name=retry');
   await untilReason(cluster, lobby, 'Prewarming');
   await untilReason(cluster, lobby, 'PausedByPrewarm');
-  expect((await cluster.get(lobby)).status.conditions.at(-1)).toMatchObject({
-    type: 'Stalled',
-    reason: 'PrewarmFailed',
-  });
+  expect((await cluster.get(lobby)).status.conditions).toContainEqual(
+    expect.objectContaining({ type: 'Stalled', status: 'True', reason: 'PrewarmFailed' }),
+  );
   await untilEvents(cluster, 'lobby', ['ImageNotFound', 'PausedByPrewarm']);
 
   await cluster.holdfast('abort', lobby);
