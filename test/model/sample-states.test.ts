@@ -1,8 +1,11 @@
 /** Compares sampled and whole plans in arbitrary states. A simulated rollout reaches some of them too rarely. */
+
 import { expect, test } from 'vitest';
 import { planByKind } from '../../activities/workload/kinds.ts';
+import { revisionOf } from '../../core/pods/predicates.ts';
 import { POD_DELETION_COST_ANNOTATION } from '../../core/well-known-keys.ts';
 import { OmittedPods } from '../../core/workload/plan/omitted-pods.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
 import { aPod, planInput, revision, templateOf } from '../support/fixtures/pods.ts';
 import { aGameStatefulSet, terminating } from '../support/fixtures/stateful-sets.ts';
 import { seedCount } from '../support/tier.ts';
@@ -51,9 +54,9 @@ function anInput(random: Random, kind: string) {
 }
 
 /** Returns what becomes of a pod: nothing, if it is deleted. */
-function changePod(random: Random, { metadata }: { metadata: { name: string; labels?: object } }, target: string) {
-  const { 'controller-revision-hash': current = '' } = metadata.labels as Record<string, string>;
-  const same = aCostlyPod(random, metadata.name, current);
+function changePod(random: Random, pod: Pod, target: string) {
+  const { name } = pod.metadata;
+  const same = aCostlyPod(random, name, revisionOf(pod));
   return random.pick([
     () => [],
     () => [same.build()],
@@ -61,7 +64,7 @@ function changePod(random: Random, { metadata }: { metadata: { name: string; lab
     () => [same.notReady(600_000).build()],
     () => [same.phase('Failed').notReady().build()],
     () => [terminating(same.build())],
-    () => [aCostlyPod(random, metadata.name, target).build()],
+    () => [aCostlyPod(random, name, target).build()],
   ])!();
 }
 

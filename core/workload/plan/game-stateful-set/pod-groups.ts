@@ -2,14 +2,11 @@
 import { getPodCost } from '../deletion-cost.ts';
 import type { PodGroup } from '../kind-planner.ts';
 import type { PodView } from '../pod-view.ts';
-import type { StatefulSetSnapshot } from './snapshot.ts';
+import { isOld, type StatefulSetSnapshot } from './snapshot.ts';
 
 /** Updated and missing pods below the partition are offset against all old pods beyond it. */
-export const canOmitPods = ({ slots, target }: StatefulSetSnapshot, toDelete: readonly PodView[]): boolean =>
-  toDelete.length === 0 &&
-  slots.every(
-    ({ isBeyondPartition, view }) => isBeyondPartition || (view?.isActive === true && view.revision !== target),
-  );
+export const canOmitPods = (snapshot: StatefulSetSnapshot, toDelete: readonly PodView[]): boolean =>
+  toDelete.length === 0 && snapshot.slots.every((slot) => slot.isBeyondPartition || isOld(snapshot, slot));
 
 /** The ordinals of omitted pods are skipped like reserved ones. */
 export function groupPods({ slots, isOrdered, input: { workload } }: StatefulSetSnapshot): { groups: PodGroup[] } {

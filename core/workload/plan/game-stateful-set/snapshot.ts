@@ -35,7 +35,7 @@ export interface StatefulSetSnapshot extends PlanSnapshot {
   condemned: PodView[];
 }
 
-const isOld = ({ target }: PlanSnapshot, { view }: Slot): boolean =>
+export const isOld = ({ target }: PlanSnapshot, { view }: Slot): boolean =>
   view?.isActive === true && view.revision !== target;
 
 /** Returns the slots beyond the partition that hold an old pod. */
