@@ -1,12 +1,14 @@
 /** Starts the stack and the controller of `useSharedOperator()`, once for all files. */
 import type { TestProject } from 'vitest/node';
 import { type OperatorOptions, withOperator } from '../../devstack/operator.ts';
+import { readAuditLog } from '../support/audit/audit-log.ts';
 import { commandsFor } from '../support/commands.ts';
-import { CORDONED_NODES, locate } from '../support/shared-stack.ts';
+import { CORDONED_NODES, locate, newNamespaceName } from '../support/shared-stack.ts';
+import { findSharedNodeChanges } from './node-changes.ts';
 
 const FLAGS = ['--deployments=opt-in'];
 const OPTIONS: OperatorOptions = {
-  nodes: 5,
+  nodes: 3 + Object.keys(CORDONED_NODES).length,
   prepare: async () => ({ install: [...FLAGS, '--write-paused'], controller: FLAGS }),
   useServiceAccount: true,
   log: () => {},
@@ -14,14 +16,23 @@ const OPTIONS: OperatorOptions = {
   userAgent: 'e2e-test',
 };
 
-/** Returns the teardown, which throws if a server has crashed. */
+async function assertNodesUnchanged(auditLogPath: string, sinceMs: number): Promise<void> {
+  // An unused namespace leaves only the writes to nodes.
+  const changes = findSharedNodeChanges(await readAuditLog(auditLogPath, newNamespaceName()), sinceMs);
+  if (changes.length > 0)
+    throw new Error(`A test changed a node that all tests use. Give it one of CORDONED_NODES:\n${changes.join('\n')}`);
+}
+
+/** Returns the teardown, which throws if a server has crashed, or if a test has changed a schedulable node. */
 export async function setup(project: TestProject): Promise<() => Promise<void>> {
   const [started, finished] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const running = withOperator(OPTIONS, async ({ stack }) => {
     await commandsFor(stack.env).kubectl('cordon', ...Object.values(CORDONED_NODES));
     project.provide('sharedStack', locate(stack));
+    const startedAtMs = Date.now();
     started.resolve();
     await finished.promise;
+    await assertNodesUnchanged(stack.auditLogPath, startedAtMs);
   });
   await Promise.race([started.promise, running]);
   // A crash fails every later test, so its cause is printed first.

@@ -14,8 +14,13 @@ declare module 'vitest' {
   }
 }
 
-/** These run only pods that name them, so one test each can stop them without affecting the others. */
-export const CORDONED_NODES = { GameDeployment: 'node-4', GameStatefulSet: 'node-5' };
+/** These run only pods that name them, so one test each can stop or change them without affecting the others. */
+export const CORDONED_NODES = {
+  GameDeployment: 'node-4',
+  GameStatefulSet: 'node-5',
+  logs: 'node-6',
+  deletionCost: 'node-7',
+};
 
 export const locate = ({ dir, env, ports, auditLogPath }: Devstack): StackLocation => ({
   dir,

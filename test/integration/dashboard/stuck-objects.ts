@@ -9,11 +9,12 @@ import { eventually } from '../../support/eventually.ts';
 import { HANG_LIMIT_MS } from '../../support/hang-limit.ts';
 import { listenForTest } from '../../support/loopback-server.ts';
 import type { SharedOperator } from '../../support/shared-operator.ts';
+import { CORDONED_NODES } from '../../support/shared-stack.ts';
 import { aMember, aRelease, listOf, ringStage, untilRelease } from '../release/fixture.ts';
 
 export const LONG_IMAGE = `registry.example.com/${'studio/platform/'.repeat(6)}login:404`;
 export const HEALTHY = ['admin', 'billing', 'chat'];
-const LOG_NODE = 'node-3';
+const LOG_NODE = CORDONED_NODES.logs;
 const CRASH_LOG = 'loading the world\n\u001b[31mpanic:\u001b[0m <b>saves.db</b> is locked\n';
 
 interface Variant {

@@ -1,6 +1,7 @@
 /** Scaling out and in with `kubectl scale`. */
 import { expect } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { CORDONED_NODES } from '../../support/shared-stack.ts';
 import type { WorkloadScenarios } from './fixture.ts';
 import { imageOf, uidsOf } from './game-namespace.ts';
 import { canary, gameDeployment } from './manifests.ts';
@@ -9,12 +10,17 @@ const NODE_COST = 'io.tencent.bcs.dev/node-deletion-cost';
 const POD_COST = 'controller.kubernetes.io/pod-deletion-cost';
 const COST_SORT = 'io.tencent.bcs.dev/pod-deletion-cost-sort-method';
 
-/** Spreads the workload's pods over the schedulable nodes. */
-function withTopologySpread(workload: object): object {
+/** Spreads the workload's pods evenly over these nodes, cordoned or not. */
+function spreadOver(nodes: string[], workload: object): object {
+  const key = 'kubernetes.io/hostname';
   const labelSelector = { matchLabels: { app: 'lobby' } };
-  const evenly = { maxSkew: 1, topologyKey: 'kubernetes.io/hostname', whenUnsatisfiable: 'ScheduleAnyway' };
+  const nodeSelectorTerms = [{ matchExpressions: [{ key, operator: 'In', values: nodes }] }];
   const { spec } = (workload as { spec: { template: { spec: object } } }).spec.template;
-  Object.assign(spec, { topologySpreadConstraints: [{ ...evenly, labelSelector }] });
+  Object.assign(spec, {
+    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+    tolerations: [{ key: 'node.kubernetes.io/unschedulable', operator: 'Exists' }],
+    topologySpreadConstraints: [{ maxSkew: 1, topologyKey: key, whenUnsatisfiable: 'DoNotSchedule', labelSelector }],
+  });
   return workload;
 }
 
@@ -40,13 +46,12 @@ export const scaling: WorkloadScenarios = {
 
   'scales in by node deletion cost, then by pod deletion cost in the configured order': async (fixture) => {
     const ns = await fixture.namespace('deletion-costs');
-    await ns.apply(
-      withTopologySpread(gameDeployment('lobby', { replicas: 6, updateStrategy: { maxUnavailable: '100%' } })),
-    );
+    const node = CORDONED_NODES.deletionCost;
+    const lobby = gameDeployment('lobby', { replicas: 6, updateStrategy: { maxUnavailable: '100%' } });
+    await ns.apply(spreadOver([node, 'node-1', 'node-2'], lobby));
     const pods = await ns.untilPods({ 'game:1': 6 });
-    const node = pods[0]?.spec.nodeName ?? '';
     const [cheap, others] = [pods.filter(isOnNode(node)), pods.filter((pod) => !isOnNode(node)(pod))];
-    expect(others.length).toBeGreaterThan(2);
+    expect(others).toHaveLength(4);
     await ns.kubectl('annotate', 'node', node, `${NODE_COST}=-5`);
     for (const [index, { metadata }] of others.entries())
       await ns.kubectl('annotate', 'pod', metadata.name, `${POD_COST}=${[3, 1, 2][index] ?? 0}`);
