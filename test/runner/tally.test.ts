@@ -36,6 +36,13 @@ describe('a vitest report', () => {
     expect(failures).toHaveLength(failed);
   });
 
+  test('reports why and where a test failed', () => {
+    const stack = 'Error: 1 is not 2\nmore\n    at f (/node_modules/v/v.ts:1:1)\n    at core/x.test.ts:7:3';
+    const assertionResults = [{ fullName: 'adds', status: 'failed', failureMessages: [stack] }];
+    const { failures } = tallyReport('unit', report({ ...file('failed', []), assertionResults }), 1);
+    expect(failures).toEqual(['core/x.test.ts: adds (failed): Error: 1 is not 2 at core/x.test.ts:7:3']);
+  });
+
   test('reports the first line of a load error', () => {
     const { failures } = tallyReport('unit', report(file('failed', [], 'no such module\nat x')), 1);
     expect(failures).toEqual(['core/x.test.ts: no such module']);

@@ -18,7 +18,7 @@ interface JsonReport {
     name: string;
     status: string;
     message?: string;
-    assertionResults: readonly { fullName: string; status: string }[];
+    assertionResults: readonly { fullName: string; status: string; failureMessages?: readonly string[] | null }[];
   }[];
 }
 
@@ -51,14 +51,21 @@ export function tallyReport(name: string, report: string | undefined, exitCode: 
 }
 
 function tallyFile(file: JsonReport['testResults'][number]): Tally {
-  const tallies = file.assertionResults.map(({ fullName, status }) =>
+  const tallies = file.assertionResults.map(({ fullName, status, failureMessages }) =>
     status === 'skipped' && fullName.includes(SKIP_MARK)
       ? { ...EMPTY, skipped: [fullName] }
-      : tallyCheck(`${file.name}: ${fullName} (${status})`, status === 'passed'),
+      : tallyCheck(`${file.name}: ${fullName} (${status})${summarizeError(failureMessages?.[0])}`, status === 'passed'),
   );
   const tally = tallies.reduce(addTallies, EMPTY);
   if (tally.failed > 0 || file.status === 'passed') return tally;
   return addTallies(tally, failure(`${file.name}: ${firstLine(file.message)}`));
+}
+
+/** The error's first line and the test's line that threw it. CI may keep only the end of the output. */
+function summarizeError(stack: string | undefined): string {
+  if (stack === undefined) return '';
+  const frame = stack.split('\n').find((line) => /^\s+at .*\.ts:\d+/.test(line) && !line.includes('/node_modules/'));
+  return `: ${firstLine(stack).slice(0, 300)}${frame === undefined ? '' : ` ${frame.trim()}`}`;
 }
 
 const firstLine = (message = 'failed outside its tests') => message.split('\n')[0] ?? '';
