@@ -82,8 +82,9 @@ export interface BenchArguments extends SpeedOptions {
 
 export const HELP = `Usage: npm run bench -- [options]
 
-Starts local clusters and compares Holdfast with the native Deployment controller. Progress, with the figures of each
-step, goes to standard error. Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another version.
+Starts local clusters and compares Holdfast with the native Deployment controller and with Argo Rollouts.
+Progress, with the figures of each step, goes to standard error.
+Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another version.
 
   --parts A,B        parts to run, or "all" (default: speed); rough times are for 2 otherwise idle CPUs
                        speed      throughput, CPU, memory and latency, against native      40 minutes
