@@ -94,7 +94,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        many       the same as the number of workloads grows; idle cost     70 minutes
                        growth     large and many
                        budget     CPU per pod, one pod at a time, and per claim, by size   15 minutes
-                       deployments  a bulk edit of Deployments, against native             20 minutes
+                       deployments  a bulk edit of Deployments, against native             15 minutes
                        capacity   Temporal's load from each operation and idle object      30 minutes
                        replicas   how two controller replicas share a bulk edit             8 minutes
                        release    a Release of many members, against no Release            17 minutes

@@ -17,10 +17,10 @@ const OPTIONS: OperatorOptions = {
 };
 
 async function assertNodesUnchanged(auditLogPath: string, sinceMs: number): Promise<void> {
-  // An unused namespace leaves only the writes to nodes.
+  // No test has this namespace, so only the writes to nodes are parsed.
   const changes = findSharedNodeChanges(await readAuditLog(auditLogPath, newNamespaceName()), sinceMs);
   if (changes.length > 0)
-    throw new Error(`A test changed a node that all tests use. Give it one of CORDONED_NODES:\n${changes.join('\n')}`);
+    throw new Error(`A test changed a shared node. Add a node for that test to CORDONED_NODES:\n${changes.join('\n')}`);
 }
 
 /** Returns the teardown, which throws if a server has crashed, or if a test has changed a schedulable node. */

@@ -61,7 +61,7 @@ function tallyFile(file: JsonReport['testResults'][number]): Tally {
   return addTallies(tally, failure(`${file.name}: ${firstLine(file.message)}`));
 }
 
-/** The error's first line and the test's line that threw it. CI may keep only the end of the output. */
+/** The error's first line and its first stack frame in this project. CI may keep only the end of the output. */
 function summarizeError(stack: string | undefined): string {
   if (stack === undefined) return '';
   const frame = stack.split('\n').find((line) => /^\s+at .*\.ts:\d+/.test(line) && !line.includes('/node_modules/'));
