@@ -1,8 +1,8 @@
 /** Chooses the version that a Release goes back to, and the revision that each member had in it. */
 import { UserFacingError } from '../../core/errors.ts';
-import { findLastCompleted, type PastVersions, repeatsCompletedVersion } from '../../core/release/revisions.ts';
+import { findLastCompleted, judgeRollback, type PastVersions, wasRolledBack } from '../../core/release/rollback.ts';
 import type { Release } from '../../crds/release/release.ts';
-import type { MemberRecord, ReleaseStatus } from '../../crds/release/status.ts';
+import type { MemberRecord } from '../../crds/release/status.ts';
 
 /** On a Release, written together with `spec.version`. With it, a second run finishes the rollback instead of undoing it. */
 export const UNDONE_VERSION_ANNOTATION = 'holdfast.dev/undone-version';
@@ -28,27 +28,19 @@ export function chooseVersion(release: Release, expected: string | undefined): V
   const { history = [], revisions = [], completionTime } = status;
   const target = findLastCompleted(history);
   if (target === undefined) throw refuse(`its status has no completed version before ${spec.version}`);
-  if (begun !== undefined || target.version === spec.version || isReturn(status))
+  if (begun !== undefined || target.version === spec.version || judgeRollback(status).possible)
     throw refuse(
       `version ${spec.version} is a rollback itself. To go anywhere else, apply the manifests of that version`,
     );
-  if (history[history.indexOf(target) + 1]?.rollback)
+  if (wasRolledBack(history, target))
     throw refuse(
       `version ${target.version} completed last, but was rolled back. Apply the manifests of a good version`,
     );
-  if (revisions.length === 0 || (completionTime !== undefined && !hasChange(status, 'Forward')))
+  if (revisions.length === 0 || (completionTime !== undefined && !revisions.some(({ change }) => change === 'Forward')))
     throw refuse(
       `its status records no member that version ${spec.version} changed. Holdfast keeps these records since 0.4.0. Apply the manifests of version ${target.version} instead`,
     );
   return toChoice(spec.version, target, revisions, (record) => revisionBefore(record, completionTime !== undefined));
-}
-
-const hasChange = ({ revisions = [] }: ReleaseStatus, wanted: MemberRecord['change']): boolean =>
-  revisions.some(({ change }) => change === wanted);
-
-/** Unlike `status.rollback`, this holds before the members have arrived. */
-function isReturn(status: ReleaseStatus): boolean {
-  return !hasChange(status, 'Forward') && (repeatsCompletedVersion(status) || hasChange(status, 'Back'));
 }
 
 const revisionBefore = ({ released, previous }: MemberRecord, hasCompleted: boolean): string | undefined =>

@@ -1,6 +1,7 @@
 /** What an event records in its annotations, because a Notifier may read it after the object has moved on. */
 import type { ReleaseStatus } from '../../crds/release/status.ts';
 import { findWait, toSummary, type WaitingStatus } from '../outcome/waiting.ts';
+import { judgeRollback } from '../release/rollback.ts';
 import type { Position } from '../rollout/command-text.ts';
 import { SUMMARY_ANNOTATION } from '../well-known-keys.ts';
 import type { StatusEvent } from '../workload/status/events.ts';
@@ -48,17 +49,8 @@ export const annotateReleaseEvent = (status: ReleaseStatus, { message, summary, 
     revision: status.version,
     stage,
     startTime: status.startTime,
-    rollback: isGoingBack(status) || undefined,
+    rollback: judgeRollback(status).expected || undefined,
   });
-
-/** `status.rollback` waits for the first member. A return to a version that was released last is clear before that. */
-function isGoingBack({ rollback, version, revisions = [], history = [] }: ReleaseStatus): boolean {
-  if (rollback) return true;
-  if (revisions.some(({ change }) => change === 'Forward')) return false;
-  const recent = history.filter(({ outcome }) => outcome === 'Completed').slice(-2);
-  const earlier = recent.findLast((each) => each.version === version);
-  return earlier !== undefined && !history[history.indexOf(earlier) + 1]?.rollback;
-}
 
 /** Whoever can create events chooses these values, and users paste them into a shell. */
 const ARGUMENT = /^[A-Za-z0-9][-\w.+]{0,252}$/;

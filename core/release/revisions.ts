@@ -3,9 +3,10 @@
  * recorded revision is admitted. See docs/adr/0040-release-evidence.md.
  */
 import { MAX_EARLIER_REVISIONS, MAX_STAGE_IMAGES } from '../../crds/release/constants.ts';
-import type { MemberRecord, ReleaseStatus } from '../../crds/release/status.ts';
+import type { MemberRecord } from '../../crds/release/status.ts';
 import { shortHash } from '../util/hash.ts';
 import { announce, type Draft, hasVersion, reopenStage, type StageDraft } from './draft.ts';
+import { findLastCompleted, judgeRollback } from './rollback.ts';
 import { listMembers } from './text.ts';
 import type { Member } from './types.ts';
 
@@ -101,14 +102,6 @@ function recordReturn(draft: Draft, { reverted, revision }: MemberRecord, member
     updateRecord(draft, id, { reverted: undefined });
 }
 
-export type PastVersions = NonNullable<ReleaseStatus['history']>;
-
-export const findLastCompleted = (history: PastVersions = []): PastVersions[number] | undefined =>
-  history.findLast(({ outcome }) => outcome === 'Completed');
-
-export const repeatsCompletedVersion = ({ version, history = [] }: ReleaseStatus): boolean =>
-  history.some((past) => past.version === version && past.outcome === 'Completed');
-
 /** No version has completed with it, and it has no revision of an earlier one. */
 function isNew(draft: Draft, member: Member): boolean {
   const { status } = draft;
@@ -156,23 +149,14 @@ export function repeatStage(draft: Draft, stage: StageDraft, causes: Member[]): 
   announce(draft, 'Normal', 'StageStarted', `Stage ${stage.spec.name} begins again for ${listMembers(causes)}`);
 }
 
-/**
- * Members arrive one by one, so a version with a new name is not known to be a rollback until all have it. If a new
- * revision arrives after all, the stages that passed unchecked begin again.
- */
+/** If a new revision arrives after all, the stages that passed unchecked begin again. */
 function decideRollback(draft: Draft): void {
   const { status, stages, records } = draft;
-  if (hasChange(draft, 'Forward')) {
-    delete status.rollback;
-    return;
-  }
-  // After an abort, the return to the last completed version may have no pod left to change.
-  const isLastCompleted = findLastCompleted(status.history)?.version === status.version;
-  const hasMember = [...records.values()].some(({ revision }) => revision !== undefined);
-  if (status.rollback || !(hasChange(draft, 'Back') || (isLastCompleted && hasMember))) return;
   const isKnown = ({ clusters, members }: StageDraft): boolean =>
     clusters.every(({ state }) => state !== 'connecting') && members.every(({ id }) => records.get(id)?.revision);
-  if (!(repeatsCompletedVersion(status) || status.abort?.requested || stages.every(isKnown))) return;
+  const { confirmed } = judgeRollback({ ...status, revisions: [...records.values()] }, stages.every(isKnown));
+  if (!confirmed) delete status.rollback;
+  if (!confirmed || status.rollback) return;
   status.rollback = true;
   announce(
     draft,
