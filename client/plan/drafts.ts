@@ -1,6 +1,7 @@
 /** The plans of single objects, while they are being filled in. */
 import pLimit from 'p-limit';
 import { UserFacingError } from '../../core/errors.ts';
+import type { Findings } from '../../core/preview/types.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { ObjectPlan } from './types.ts';
@@ -12,24 +13,26 @@ export interface Edit<T = KubernetesObject> {
   applied: T;
 }
 
+export type DraftPlan = Omit<ObjectPlan, keyof Findings> & Findings;
+
 export interface Draft extends Partial<Edit> {
   /** Absent for a stored object that is not in the input. */
   manifest?: KubernetesObject;
-  plan: ObjectPlan;
+  plan: DraftPlan;
 }
 
 export const keyOf = ({ kind, metadata }: KubernetesObject): string => `${kind}/${metadata.namespace}/${metadata.name}`;
 
 export const refOf = ({ kind = '', metadata }: KubernetesObject): string => `${kind.toLowerCase()}/${metadata.name}`;
 
-export function newPlan({ kind = '', metadata }: KubernetesObject, source: string): ObjectPlan {
+export function newPlan({ kind = '', metadata }: KubernetesObject, source: string): DraftPlan {
   const { namespace = '', name } = metadata;
   return { kind, namespace, name, source, change: 'none', fields: [], blockers: [], warnings: [] };
 }
 
-export const isChanged = ({ change }: ObjectPlan): boolean => change === 'create' || change === 'update';
+export const isChanged = ({ change }: DraftPlan): boolean => change === 'create' || change === 'update';
 
-export const isAffected = (plan: ObjectPlan): boolean => isChanged(plan) || plan.affectedBy !== undefined;
+export const isAffected = (plan: DraftPlan): boolean => isChanged(plan) || plan.affectedBy !== undefined;
 
 export const mapLimited = <T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> =>
   pLimit(CONCURRENT_OBJECTS).map(items, work);

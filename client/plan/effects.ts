@@ -9,7 +9,7 @@ import { listHooks } from '../../core/preview/game-workload.ts';
 import { checkHooks } from '../../core/preview/hooks.ts';
 import { describeUnmanaged } from '../../core/preview/member.ts';
 import { findAdmission, versionOf } from '../../core/preview/release.ts';
-import type { Findings } from '../../core/preview/types.ts';
+import { type Findings, toFinding } from '../../core/preview/types.ts';
 import { hasReleaseLabel } from '../../core/release/label.ts';
 import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';
@@ -19,7 +19,7 @@ import type { HookStep } from '../../crds/hook-step.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { type Draft, type Edit, forEach, isAffected, isChanged, keyOf, newPlan } from './drafts.ts';
+import { type Draft, type DraftPlan, type Edit, forEach, isAffected, isChanged, keyOf, newPlan } from './drafts.ts';
 import {
   findRelease,
   isWaiting,
@@ -32,7 +32,7 @@ import {
 } from './previews.ts';
 import { addForecast, addMembership, forecastReleases } from './releases.ts';
 import { findStrays } from './strays.ts';
-import type { ObjectPlan, OtherBlocker } from './types.ts';
+import type { OtherBlocker } from './types.ts';
 
 const WORKLOAD_KINDS = ['GameDeployment', 'GameStatefulSet', 'Deployment'];
 const USERS_UNKNOWN = 'Workloads and Releases cannot be listed, so the plan misses those that wait for it.';
@@ -102,11 +102,11 @@ async function addReleases(drafts: Draft[], context: PreviewContext): Promise<Ot
   return [...touched.flatMap((each) => addForecast(each, context)), ...(await findStrays(releases, context))];
 }
 
-function addCause(plan: ObjectPlan, cause: string): void {
+function addCause(plan: DraftPlan, cause: string): void {
   plan.affectedBy = [...new Set([...(plan.affectedBy ?? []), cause])];
 }
 
-function takeFindings<T extends Findings>(plan: ObjectPlan, preview: T): Omit<T, keyof Findings> {
+function takeFindings<T extends Findings>(plan: DraftPlan, preview: T): Omit<T, keyof Findings> {
   const { blockers, warnings, ...details } = preview;
   plan.blockers.push(...blockers);
   plan.warnings.push(...warnings);
@@ -162,16 +162,17 @@ async function addPreview({ plan, live, applied }: Draft, context: PreviewContex
     plan.workload = takeFindings(plan, await previewWorkload(context, edit));
     if (live !== undefined) await compareWithBaseline(plan, live, context);
   } else plan.vm = takeFindings(plan, previewComputeNode(context, edit as Edit<ComputeNode>));
-  if (hasReleaseLabel(edit.applied)) plan.blockers.push(...describeUnmanaged(await judgeMember(context, edit)));
+  if (hasReleaseLabel(edit.applied))
+    plan.blockers.push(...describeUnmanaged(await judgeMember(context, edit)).map(toFinding));
   const isHeld = plan.workload?.steps.some(({ waitsFor }) => waitsFor?.includes('Release'));
   if (isHeld || plan.vm?.machineChange?.appliesAt === 'release') await addAdmission(plan, edit, context);
 }
 
-function addHookCauses(plan: ObjectPlan, hooks: HookStep[]): void {
+function addHookCauses(plan: DraftPlan, hooks: HookStep[]): void {
   for (const name of new Set(hooks.map(({ templateName }) => templateName))) addCause(plan, `hooktemplate/${name}`);
 }
 
-async function compareWithBaseline(plan: ObjectPlan, live: KubernetesObject, context: PreviewContext): Promise<void> {
+async function compareWithBaseline(plan: DraftPlan, live: KubernetesObject, context: PreviewContext): Promise<void> {
   const workload = plan.workload!;
   const fixed = await listFixedHooks(live, context);
   if (fixed.length === 0 && workload.totals.scaleIn === 0) return;
@@ -183,14 +184,15 @@ async function compareWithBaseline(plan: ObjectPlan, live: KubernetesObject, con
   });
   if (baseline === undefined) return;
   const templates = await readHookTemplates(stored, live);
+  const unusable = baseline.blockers.flatMap(({ code, subject }) => (code === 'HookUnusable' ? [subject] : []));
   const awaited = fixed.filter((hook) =>
-    checkHooks([hook], templates).some((text) => baseline.blockers.includes(text)),
+    checkHooks([hook], templates).some(({ subject }) => unusable.includes(subject)),
   );
   addHookCauses(plan, awaited);
   if (awaited.length === 0) workload.earlierScaleIn = countEarlierScaleIn(baseline, workload) || undefined;
 }
 
-async function addAdmission(plan: ObjectPlan, { live, applied }: Edit, context: PreviewContext): Promise<void> {
+async function addAdmission(plan: DraftPlan, { live, applied }: Edit, context: PreviewContext): Promise<void> {
   const release = applied.metadata.labels?.[RELEASE_LABEL] ?? '';
   const { stage, blocker } = findAdmission(applied, release, await findRelease(context, applied));
   const change = plan.vm?.machineChange;
@@ -200,5 +202,5 @@ async function addAdmission(plan: ObjectPlan, { live, applied }: Edit, context: 
     return;
   }
   plan.admission = { release, stage };
-  if (blocker !== undefined) plan.blockers.push(blocker);
+  if (blocker !== undefined) plan.blockers.push({ code: 'NotAdmitted', message: blocker });
 }

@@ -1,7 +1,6 @@
 /** Checks that what pods refer to exists after the apply. Of a Secret, only the names of its keys are used. */
 
 import { isActive } from '../../core/pods/predicates.ts';
-import { POD_FORBIDDEN } from '../../core/preview/forbidden-pod.ts';
 import { describeNeed, listGeneratedSecrets, listKeys, listNeeds, type Need } from '../../core/preview/needs.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
 import { managedFieldsOf } from '../../core/util/managed-fields.ts';
@@ -11,10 +10,10 @@ import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import { pods as podType } from '../../kubernetes/resource-types.ts';
 import { FORBIDDEN } from './cluster-reader.ts';
-import { type Draft, forEach, isAffected, keyOf, mapLimited, refOf } from './drafts.ts';
+import { type Draft, type DraftPlan, forEach, isAffected, keyOf, mapLimited, refOf } from './drafts.ts';
 import { NEEDED_TYPES, WORKLOAD_TYPES } from './kinds.ts';
 import { listAfterApply, type PreviewContext } from './previews.ts';
-import type { ObjectPlan, OtherBlocker } from './types.ts';
+import type { OtherBlocker } from './types.ts';
 
 const MAX_NAMED_USERS = 3;
 /** The API server refuses a pod that lacks one of these, so the dry run of a pod has named it already. */
@@ -25,7 +24,7 @@ const APPLYING_MANAGER = /^(?:kubectl$|kubectl-client-side-apply|helm|kustomize-
 export async function addMissingNeeds(drafts: Draft[], context: PreviewContext): Promise<void> {
   await forEach(drafts, async ({ plan, applied }) => {
     if (applied === undefined || !isAffected(plan)) return;
-    const isRefused = plan.blockers.some((text) => text.startsWith(POD_FORBIDDEN));
+    const isRefused = plan.blockers.some(({ code }) => code === 'PodForbidden');
     const missing: Need[] = [];
     for (const need of listNeeds(applied)) {
       const isNamed = missing.some(({ kind, name, key }) => kind === need.kind && name === need.name && !key);
@@ -34,13 +33,14 @@ export async function addMissingNeeds(drafts: Draft[], context: PreviewContext):
     }
     for (const need of missing) {
       const subject = plan.vm ? 'The VM needs' : need.isPullSecret ? 'New pods pull with' : 'New pods need';
-      const findings = startsContainers(plan) && !need.isPullSecret ? plan.blockers : plan.warnings;
-      findings.push(`${subject} ${describeNeed(need)}, which is neither in the cluster nor in the input.`);
+      const message = `${subject} ${describeNeed(need)}, which is neither in the cluster nor in the input.`;
+      if (startsContainers(plan) && !need.isPullSecret) plan.blockers.push({ message });
+      else plan.warnings.push(message);
     }
   });
 }
 
-const startsContainers = ({ workload, vm }: ObjectPlan): boolean =>
+const startsContainers = ({ workload, vm }: DraftPlan): boolean =>
   workload ? workload.totals.create + workload.totals.recreate + workload.totals.restart > 0 : vm?.power === 'create';
 
 const isGenerated = ({ others }: PreviewContext, namespace: string | undefined, name: string): boolean =>
@@ -85,7 +85,7 @@ export async function findRemovedNeeds(drafts: Draft[], context: PreviewContext)
 }
 
 /** A workload replaces lost pods from its old template while it waits. One without a plan stays as it is. */
-function keepsOldPods(plan: ObjectPlan | undefined): boolean {
+function keepsOldPods(plan: DraftPlan | undefined): boolean {
   if (plan?.workload === undefined) return true;
   const { steps, outdated, rollout } = plan.workload;
   const waits = steps.some(({ waitsFor, pause, hook }) => waitsFor ?? pause ?? hook);

@@ -3,7 +3,6 @@ import { UserFacingError } from '../../core/errors.ts';
 import { redact } from '../../core/preview/apply/redact.ts';
 import { toStoredForm } from '../../core/preview/apply/stored-template.ts';
 import { listFieldChanges } from '../../core/preview/field-changes.ts';
-import { POD_FORBIDDEN } from '../../core/preview/forbidden-pod.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -101,12 +100,11 @@ function withReadOnlyHint(cause: unknown): unknown {
 /** Only these fields quote the API server. */
 function withoutSecrets({ plan, manifest, live }: Draft): ObjectPlan {
   const clean = (message: string): string => redact(message, [manifest, live]);
-  // The other blockers are the plan's own words, in which a name may equal a value by chance.
-  const cleanQuote = (text: string): string => (text.startsWith(POD_FORBIDDEN) ? clean(text) : text);
   return {
     ...plan,
     error: plan.error && clean(plan.error),
-    blockers: plan.blockers.map(cleanQuote),
+    // In the plan's own words, a name may equal a value by chance.
+    blockers: plan.blockers.map(({ message, quotesServer }) => (quotesServer ? clean(message) : message)),
     warnings: plan.warnings.map(clean),
   };
 }

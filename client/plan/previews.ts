@@ -141,7 +141,8 @@ async function previewPlainDeployment(context: PreviewContext, edit: Edit<Deploy
 function withTrafficProblem(preview: WorkloadPreview, problem: string | undefined): WorkloadPreview {
   if (problem === undefined) return preview;
   const hasCanary = preview.rollout?.state === 'starts' || preview.rollout?.state === 'continues';
-  return withFindings(preview, { ...NO_FINDINGS, [hasCanary ? 'blockers' : 'warnings']: [problem] });
+  const found = hasCanary ? { blockers: [{ message: problem }] } : { warnings: [problem] };
+  return withFindings(preview, { ...NO_FINDINGS, ...found });
 }
 
 /** A client dry run adds no pod defaults, so a template can lack only those and still be that of a ReplicaSet. */

@@ -12,14 +12,14 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { releases as releaseType } from '../../kubernetes/resource-types.ts';
-import { type Draft, isAffected, keyOf, mapLimited, refOf } from './drafts.ts';
+import { type Draft, type DraftPlan, isAffected, keyOf, mapLimited, refOf } from './drafts.ts';
 import { judgeMember, listAfterApply, type PreviewContext, remaining } from './previews.ts';
-import type { ObjectPlan, OtherBlocker } from './types.ts';
+import type { OtherBlocker } from './types.ts';
 
 export interface TouchedRelease {
   release: Release;
   /** Present if the apply changes the Release itself, or sets it going. */
-  plan?: ObjectPlan;
+  plan?: DraftPlan;
   /** The members that have a plan. */
   members: Draft[];
   /** Absent if the user may not read the members. */
@@ -105,14 +105,13 @@ export function addForecast(
   const { version } = release.spec;
   const affected = new Map(members.filter((each) => isAffected(each.plan)).map((each) => [refOf(each.applied!), each]));
   const report = (causes: Member[], describe: (subject: string) => string): void => {
-    for (const { plan: own, live, applied } of causes.flatMap(({ id }) => affected.get(id) ?? [])) {
+    for (const { plan: own, live } of causes.flatMap(({ id }) => affected.get(id) ?? [])) {
       if (live === undefined) continue;
       // This is the more exact reason why it is not simply admitted.
-      const { blocker } = findAdmission(applied!, name, release);
-      own.blockers = [...own.blockers.filter((text) => text !== blocker), describe('it')];
+      own.blockers = [...own.blockers.filter(({ code }) => code !== 'NotAdmitted'), { message: describe('it') }];
     }
     const rest = causes.filter(({ id }) => !affected.has(id));
-    if (rest.length > 0) plan?.blockers.push(describe(listMembers(rest, () => undefined)));
+    if (rest.length > 0) plan?.blockers.push({ message: describe(listMembers(rest, () => undefined)) });
   };
   report(
     forecast.reverted,
@@ -135,7 +134,12 @@ export function addForecast(
     return [];
   }
   for (const text of forecast.warnings) reader.notes.add(`release/${name}: ${text}`);
-  return forecast.blockers.map((text) => ({ kind: 'Release', namespace, name, message: `release/${name}: ${text}` }));
+  return forecast.blockers.map(({ message }) => ({
+    kind: 'Release',
+    namespace,
+    name,
+    message: `release/${name}: ${message}`,
+  }));
 }
 
 /** Names each member's Release and stage, and warns of one that leaves its Release or has none. */

@@ -4,7 +4,7 @@ import type { SkippedObject } from './targets.ts';
 
 type Details<T> = Omit<T, keyof Findings>;
 
-export interface ObjectPlan extends Findings {
+export interface ObjectPlan {
   kind: string;
   namespace: string;
   name: string;
@@ -16,6 +16,8 @@ export interface ObjectPlan extends Findings {
   /** The kind of apply that the plan assumes for an existing object. */
   appliedAs?: string;
   fields: FieldChange[];
+  blockers: string[];
+  warnings: string[];
   workload?: Details<WorkloadPreview>;
   vm?: Details<VmPreview>;
   release?: Details<ReleasePreview>;

@@ -1,8 +1,6 @@
 /** Says what it means for a rollout that the API server forbids a pod of its template. */
 import type { Findings } from './types.ts';
 
-export const POD_FORBIDDEN = 'No pod can be created from the template';
-
 /** The controller creates the real pods, with permissions of its own. */
 const RBAC_DENIAL = /cannot create resource "pods"|cannot set blockOwnerDeletion/;
 const QUOTA = /(?:exceeded|failed|status unknown for) quota/;
@@ -22,7 +20,8 @@ export function judgeForbiddenPod(message: string, others: readonly { kind: stri
   const awaited = Object.entries(MISSING_OBJECTS)
     .map(([kind, pattern]) => ({ kind, name: pattern.exec(message)?.[1] }))
     .find(({ kind, name }) => coming.some((each) => each.kind === kind && each.name === name));
-  return awaited === undefined
-    ? { blockers: [`${POD_FORBIDDEN}: ${message}`], warnings: [] }
-    : { blockers: [], warnings: [`Policies cannot check the pods until ${awaited.kind} ${awaited.name} exists.`] };
+  if (awaited !== undefined)
+    return { blockers: [], warnings: [`Policies cannot check the pods until ${awaited.kind} ${awaited.name} exists.`] };
+  const text = `No pod can be created from the template: ${message}`;
+  return { blockers: [{ code: 'PodForbidden', message: text, quotesServer: true }], warnings: [] };
 }

@@ -6,7 +6,7 @@ import { clustersOf, createDraft, type Draft, hasVersion } from '../release/draf
 import { checkEvidence, findMissingEvidence, listUntestedImages } from '../release/evidence.ts';
 import { hasChange, isEdited, isReverted, listAhead, recordRevisions } from '../release/revisions.ts';
 import type { ClusterView, Member } from '../release/types.ts';
-import type { Findings } from './types.ts';
+import { type Findings, toFinding } from './types.ts';
 
 export interface Forecast extends Findings {
   isRollback: boolean;
@@ -54,7 +54,8 @@ function checkStages(draft: Draft): Findings {
     const missing = findMissingEvidence(draft, stage);
     stage.status.untestedImages = listUntestedImages(draft, stage);
     if (missing === undefined) continue;
-    if (isAllKnown) findings.blockers.push(`${missing}. The stage waits until one does, or until you skip it.`);
+    if (isAllKnown)
+      findings.blockers.push(toFinding(`${missing}. The stage waits until one does, or until you skip it.`));
     else findings.warnings.push(`${missing}. The stage waits, unless a pod in another cluster does.`);
   }
   return findings;

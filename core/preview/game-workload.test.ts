@@ -130,7 +130,7 @@ test('gives each step its pods, hooks and pauses, and no value', () => {
     { index: 1, pods: [], hook: 'logins', pause: {} },
     { pods: [{ ...group, pods: ['lobby-2', 'lobby-1', 'lobby-0'] }] },
   ]);
-  expect(result.blockers).toEqual(
+  expect(result.blockers.map(({ message }) => message)).toEqual(
     ['no-players', 'logins'].map((name) => expect.stringContaining(`HookTemplate ${name}`)),
   );
   expect(JSON.stringify(result)).not.toContain('hunter2');

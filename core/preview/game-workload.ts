@@ -33,7 +33,7 @@ import { listPhases } from './phases.ts';
 import { countActions, groupEvents, hasContent } from './pod-groups.ts';
 import { SIMULATED_NODE, withoutAnnotations } from './simulated-pods.ts';
 import { Simulation, type SimulationOptions } from './simulation.ts';
-import type { PreviewStep, WorkloadPreview } from './types.ts';
+import { type PreviewStep, toFinding, type WorkloadPreview } from './types.ts';
 
 export interface GameWorkloadState extends Pick<SimulationOptions, 'exactPodVisits'> {
   /** Absent for a new object. */
@@ -90,8 +90,8 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     steps,
     blockers: [
       ...checkHooks(filterUsedHooks(listHooks(workload), steps, rollout), state.hookTemplates),
-      ...stall,
-      ...(typeof prewarm === 'string' ? [prewarm] : []),
+      ...stall.map(toFinding),
+      ...(typeof prewarm === 'string' ? [toFinding(prewarm)] : []),
     ],
     warnings: [
       ...(totals.resize > 0 ? [describeResizeRisk(workload)] : []),

@@ -2,21 +2,23 @@
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import { describeUnresolved, isBuiltInArgument, resolveArguments } from '../hooks/arguments.ts';
-import type { PreviewStep, RolloutPreview } from './types.ts';
+import type { Finding, PreviewStep, RolloutPreview } from './types.ts';
 
 export type HookTemplates = Readonly<Record<string, HookTemplate>>;
 
-export function checkHooks(hooks: readonly (HookStep | undefined)[], templates: HookTemplates): string[] {
-  const problems = hooks.flatMap((hook) => {
+export function checkHooks(hooks: readonly (HookStep | undefined)[], templates: HookTemplates): Finding[] {
+  const code = 'HookUnusable';
+  const problems = hooks.flatMap((hook): Finding[] => {
     if (hook === undefined) return [];
-    const { templateName, args = [] } = hook;
-    if (!Object.hasOwn(templates, templateName))
-      return [`HookTemplate ${templateName} is neither in the namespace nor in the input.`];
-    const result = resolveArguments(templates[templateName]?.spec.args ?? [], args);
-    const unresolved = result.resolved ? [] : result.unresolved.filter((name) => !isBuiltInArgument(name));
-    return unresolved.length === 0 ? [] : [describeUnresolved(templateName, unresolved)];
+    const { templateName: name, args = [] } = hook;
+    if (!Object.hasOwn(templates, name))
+      return [{ code, subject: name, message: `HookTemplate ${name} is neither in the namespace nor in the input.` }];
+    const result = resolveArguments(templates[name]?.spec.args ?? [], args);
+    const unresolved = result.resolved ? [] : result.unresolved.filter((each) => !isBuiltInArgument(each));
+    if (unresolved.length === 0) return [];
+    return [{ code, subject: [name, ...unresolved].join('/'), message: describeUnresolved(name, unresolved) }];
   });
-  return [...new Set(problems)];
+  return [...new Map(problems.map((each) => [each.subject, each])).values()];
 }
 
 /** Leaves out the hooks that this apply does not run. */

@@ -25,7 +25,7 @@ test('lists the members of each stage in order, and what blocks the release', ()
   });
   expect(preview).toMatchObject({ starts: true, supersedes: '1' });
   expect(preview.stages[1]?.waiting).toEqual(['gamedeployment/eu-2', 'gamedeployment/eu-10']);
-  expect(preview.blockers).toEqual([
+  expect(preview.blockers.map(({ message }) => message)).toEqual([
     'No stage matches gamedeployment/lost.',
     'holdfast.dev/version is not 2 on gamedeployment/old.',
     'Stage test has no members.',

@@ -10,7 +10,7 @@ import { toStep } from '../rollout/steps-hash.ts';
 import { truncateList } from '../util/truncate.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
 import { checkHooks, type HookTemplates } from './hooks.ts';
-import type { ReleasePreview, StagePreview } from './types.ts';
+import { type ReleasePreview, type StagePreview, toFinding } from './types.ts';
 
 export interface MemberState {
   /** As it is after the apply. */
@@ -55,21 +55,22 @@ export function previewRelease({ live, members, hookTemplates, isRollback, ...st
   const empty = previews.filter((stage) => stage.members.length === 0 && stage.otherClusters.length === 0);
   const starts = live?.spec.version !== version;
   const isOpen = live?.status?.completionTime === undefined && live?.status?.abort === undefined;
+  const problems = [
+    ...(unmatched.length > 0 ? [`No stage matches ${name(unmatched)}.`] : []),
+    ...(behind.length > 0 ? [`${MEMBER_VERSION_ANNOTATION} is not ${version} on ${name(behind)}.`] : []),
+    ...sorted.flatMap(({ blockers = [] }) => blockers),
+    ...empty.map((stage) => `Stage ${stage.name} has no members.`),
+    ...stages.flatMap((stage, index) => findMissingValue(stage, index) ?? []),
+    ...stages.flatMap((stage) => findUnknownNames(applied, stage)),
+  ];
+  const hooks = isRollback ? [] : stages.map(({ hook }) => hook ?? undefined);
   return {
     version,
     starts,
     supersedes: starts && isOpen ? live?.spec.version : undefined,
     rollback: isRollback || undefined,
     stages: previews,
-    blockers: [
-      ...(unmatched.length > 0 ? [`No stage matches ${name(unmatched)}.`] : []),
-      ...(behind.length > 0 ? [`${MEMBER_VERSION_ANNOTATION} is not ${version} on ${name(behind)}.`] : []),
-      ...sorted.flatMap(({ blockers = [] }) => blockers),
-      ...empty.map((stage) => `Stage ${stage.name} has no members.`),
-      ...stages.flatMap((stage, index) => findMissingValue(stage, index) ?? []),
-      ...stages.flatMap((stage) => findUnknownNames(applied, stage)),
-      ...checkHooks(isRollback ? [] : stages.map(({ hook }) => hook ?? undefined), hookTemplates),
-    ],
+    blockers: [...problems.map(toFinding), ...checkHooks(hooks, hookTemplates)],
     warnings: [findPauseAtRisk(applied) ?? []].flat(),
   };
 }

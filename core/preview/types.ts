@@ -57,9 +57,21 @@ export interface RolloutPreview {
   backgroundHook?: string;
 }
 
+/** The output has only the message. Code that looks for a finding uses the other fields, so that any wording may change. */
+export interface Finding {
+  message: string;
+  code?: 'PodForbidden' | 'HookUnusable' | 'NotAdmitted';
+  /** Tells apart the findings of one code. */
+  subject?: string;
+  /** The message may contain values of the manifest, which the plan then hides. */
+  quotesServer?: true;
+}
+
+export const toFinding = (message: string): Finding => ({ message });
+
 export interface Findings {
   /** What would stop the rollout until someone intervenes. */
-  blockers: string[];
+  blockers: Finding[];
   warnings: string[];
 }
 
