@@ -1,4 +1,5 @@
 /** The text of `holdfast plan`. */
+import { describeApplier } from '../../client/plan/applier.ts';
 import type { ApplyPlan, Deletion, ObjectPlan } from '../../client/plan/types.ts';
 import type { FieldChange, StagePreview } from '../../core/preview/types.ts';
 import { truncateList } from '../../core/util/truncate.ts';
@@ -40,8 +41,8 @@ export function formatPlan(result: ApplyPlan, width: number, hasDetails = false)
   const style = { showsNamespace: namespaces.size > 1, maxNames: hasDetails ? Number.POSITIVE_INFINITY : MAX_NAMES };
   const isAlone = objects.length === 1 && deletions.length === 0;
   const { quiet = [], shown = [] } = Object.groupBy(objects, (plan) => {
-    const { headline, rows } = toBlock(plan, style);
-    return !isAlone && headline === CHANGES.none && rows.length === 0 ? 'quiet' : 'shown';
+    const { isUnchanged, rows } = toBlock(plan, style);
+    return !isAlone && isUnchanged && rows.length === 0 ? 'quiet' : 'shown';
   });
   const isSummary = !hasDetails && shown.filter(isSummable).length > MAX_DETAILED;
   const blocks = [
@@ -156,7 +157,7 @@ function summarizeObjects(plans: ObjectPlan[], style: Style): Block[] {
 /** `members` are the plans that the block of a Release sums up. */
 function toBlock(plan: ObjectPlan, style: Style, members: ObjectPlan[] = []): Block {
   const section = describeObject(plan, members);
-  const isAssumed = plan.change === 'update' && plan.appliedAs !== 'kubectl apply';
+  const isAssumed = plan.change === 'update' && plan.appliedAs !== describeApplier({ method: 'kubectl' });
   const rows: Row[] = [
     ...underLabel('edit', [...listFields(plan.fields), ...(isAssumed ? [`as a ${plan.appliedAs}`] : [])]),
     ...underLabel('members', summarizeEdits(members)),
@@ -166,7 +167,7 @@ function toBlock(plan: ObjectPlan, style: Style, members: ObjectPlan[] = []): Bl
     ...shorten(plan.warnings, style).map((text): Row => ['warning', text]),
     ...summarizeFindings(members),
   ];
-  return { title: locate(objectName(plan), plan.namespace, style), headline: section.headline, rows };
+  return { ...section, title: locate(objectName(plan), plan.namespace, style), rows };
 }
 
 function formatBlock({ title, headline, rows }: Block, width: number): string {
@@ -189,7 +190,8 @@ function describeObject(plan: ObjectPlan, members: ObjectPlan[]): Section {
   if (change === 'error') return { headline: CHANGES.error, rows: [] };
   if (workload !== undefined) return describeWorkload(plan, workload);
   if (vm !== undefined) return describeVm(plan, vm);
-  return release === undefined ? { headline: CHANGES[change], rows: [] } : describeRelease(plan, release, members);
+  if (release !== undefined) return describeRelease(plan, release, members);
+  return { headline: CHANGES[change], rows: [], isUnchanged: change === 'none' };
 }
 
 function describeVm({ change, admission, affectedBy }: ObjectPlan, vm: NonNullable<ObjectPlan['vm']>): Section {
@@ -210,8 +212,10 @@ function describeVm({ change, admission, affectedBy }: ObjectPlan, vm: NonNullab
     ? `the change of ${machineChange.fields.join(', ')}`
     : `the upgrade (${machineChange?.upgrade})`;
   const idle = machineChange?.appliesAt === 'release' ? 'its Release restarts the VM' : 'no restart';
+  const isUnchanged = power === 'none' && change === 'none' && !affectedBy;
   return {
-    headline: power === 'none' ? (change === 'none' && !affectedBy ? CHANGES.none : idle) : effects[power],
+    isUnchanged,
+    headline: power === 'none' ? (isUnchanged ? CHANGES.none : idle) : effects[power],
     rows: [
       ...underLabel('machine', machineChange ? [`${subject} ${moments[machineChange.appliesAt]}`] : []),
       ...underLabel('disk', growsDiskToGiB === undefined ? [] : [`grows to ${growsDiskToGiB} GiB`]),
@@ -227,7 +231,7 @@ function describeRelease(
   const { version, starts, supersedes, rollback, stages } = release;
   const start = `${rollback ? 'rolls back to' : 'starts'} version ${version}${supersedes === undefined ? '' : `, which supersedes the open version ${supersedes}`}`;
   const isIdle = change === 'none' && members.length === 0 && stages.every(({ waiting }) => waiting.length === 0);
-  if (isIdle) return { headline: CHANGES.none, rows: [] };
+  if (isIdle) return { headline: CHANGES.none, rows: [], isUnchanged: true };
   return {
     headline: starts ? `${change === 'create' ? 'new, ' : ''}${start}` : `${CHANGES[change]}, at version ${version}`,
     rows: [

@@ -8,6 +8,8 @@ export type Row = [label: string, text: string];
 export interface Section {
   headline: string;
   rows: Row[];
+  /** The headline says only that. */
+  isUnchanged?: boolean;
 }
 
 export const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;

@@ -40,6 +40,7 @@ export function describeWorkload(plan: ObjectPlan, workload: Workload): Section 
   const style = { explained: only ? [] : explained, isMixed: new Set(revisions).size > 1, admission: plan.admission };
   const isObvious = steps.length === 1 && groups.length === 1 && totals.create > 0 && rollout === undefined;
   return {
+    isUnchanged: plan.change === 'none' && effects.length === 0,
     headline: describeHeadline(plan, summary),
     rows: [
       ...underLabel('rollout', rollout === undefined ? [] : describeRollout(rollout)),
