@@ -3,13 +3,14 @@
  * conditions, container statuses and annotations that the planner reads, and vary in node and timestamps.
  */
 import { createHash } from 'node:crypto';
+import { isGameStatefulSet } from '../core/kinds.ts';
 import { buildImagePatch } from '../core/pods/in-place/patches.ts';
+import type { Revision } from '../core/pods/new-pod.ts';
 import { newPod } from '../core/pods/new-pod.ts';
 import { ordinalPodName } from '../core/pods/ordinals.ts';
 import { READINESS_GATE } from '../core/well-known-keys.ts';
-import { isGameStatefulSet } from '../core/workload/kinds.ts';
 import { generatePodNames } from '../core/workload/plan/pod-names.ts';
-import type { NodeSummary, Revision } from '../core/workload/plan/types.ts';
+import type { NodeSummary } from '../core/workload/plan/types.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
 import type { Condition, ContainerStatus, Pod } from '../crds/kubernetes.ts';
 

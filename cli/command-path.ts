@@ -5,8 +5,8 @@ import { type CommandRequest, NoApiServerError, NotSubmittedError, submitCommand
 import type { WithTemporal } from '../client/connections.ts';
 import { isWorkloadKind } from '../client/workload/adapters.ts';
 import { UserFacingError } from '../core/errors.ts';
+import { resumeToken } from '../core/rollout/command-text.ts';
 import { RESUME_ANNOTATION } from '../core/well-known-keys.ts';
-import { resumeToken } from '../core/workload/status/resume-hint.ts';
 import type { CommandStatus } from '../crds/command.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { isApiError } from '../kubernetes/errors.ts';

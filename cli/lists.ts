@@ -7,9 +7,9 @@ import { listHookRuns, listImageLoaders, type ObjectQuery } from '../client/obje
 import { listReleases } from '../client/release/read.ts';
 import { listWorkloads } from '../client/workload/adapters.ts';
 import type { WorkloadStatusView, WorkloadView } from '../client/workload/view.ts';
+import { REPLICA_FAILURE } from '../core/deployment/outcome.ts';
 import { countMeasurements } from '../core/hooks/metric-result.ts';
 import { isFailure, readAttention } from '../core/outcome/attention.ts';
-import { REPLICA_FAILURE } from '../core/outcome/deployment.ts';
 import { hasOpenRollout } from '../core/rollout/release-gate.ts';
 import { findCondition } from '../core/util/conditions.ts';
 import { HOOK_RUN_TYPE_LABEL } from '../core/well-known-keys.ts';

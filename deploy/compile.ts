@@ -11,7 +11,7 @@ import { bundleWorkflows, PREBUILT_BUNDLE } from '../workers/temporal/workflow-b
 
 const ROOT = dirname(import.meta.dirname);
 const DIST = resolve(ROOT, process.argv[2] ?? 'dist');
-const LOADER_SCRIPT = 'activities/hot-patch/loader.sh';
+const LOADER_SCRIPT = 'activities/pods/hot-patch/loader.sh';
 
 rmSync(DIST, { recursive: true, force: true });
 execFileSync('tsc', ['-p', 'tsconfig.build.json', '--outDir', DIST], { cwd: ROOT, stdio: 'inherit' });

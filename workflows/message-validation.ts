@@ -13,7 +13,7 @@ import type {
   Revise,
   Supersede,
   Wake,
-} from '../core/messages.ts';
+} from '../core/rollout/messages.ts';
 import type { CommandInput } from '../core/rollout/types.ts';
 
 const MAX_TEXT_LENGTH = 200;

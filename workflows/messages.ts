@@ -1,6 +1,7 @@
 /** Signal and update definitions. Their names must not change. */
 
 import { ApplicationFailure, defineSignal, defineUpdate } from '@temporalio/workflow';
+import type { MemberVerb } from '../core/rollout/member-commands.ts';
 import type {
   Allow,
   Blocked,
@@ -12,8 +13,7 @@ import type {
   Revise,
   Supersede,
   Wake,
-} from '../core/messages.ts';
-import type { MemberVerb } from '../core/rollout/member-commands.ts';
+} from '../core/rollout/messages.ts';
 import type { CommandInput, RolloutCommand } from '../core/rollout/types.ts';
 
 export const wake = defineSignal<[Wake]>('wake');

@@ -10,8 +10,8 @@ import {
 import { specKeyOf } from '../../core/deployment/rollout-spec.ts';
 import { buildSnapshot } from '../../core/deployment/snapshot.ts';
 import type { DeploymentInput } from '../../core/deployment/types.ts';
-import type { DeadlineExceeded, Finished, Interrupted, Reached, Revise } from '../../core/messages.ts';
 import { resumePointOf } from '../../core/rollout/initial-state.ts';
+import type { DeadlineExceeded, Finished, Interrupted, Reached, Revise } from '../../core/rollout/messages.ts';
 import { awaitedHookRuns } from '../../core/rollout/view.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { Attempt } from '../attempt.ts';

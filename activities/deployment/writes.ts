@@ -8,9 +8,9 @@ import type { DeploymentAction, DeploymentInput, KeyChanges, ReplicaSetUpdate } 
 import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
 import { annotateRolloutEvent } from '../../core/notifier/event-facts.ts';
 import { isTerminal, isTerminating } from '../../core/pods/predicates.ts';
+import type { EventNote } from '../../core/util/events.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import { controllerReferenceTo, hasController, isControlledBy } from '../../core/util/ownership.ts';
-import type { EventNote } from '../../core/workload/state.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import { DEPLOYMENT_LABEL } from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';

@@ -6,10 +6,10 @@
 import { readRecord } from '../../core/deployment/rollout-record.ts';
 import { isBackgroundRun } from '../../core/hooks/background.ts';
 import { isCanaryStepRun, isRunNeededByRollout, MIN_STEP_RUN_TTL_MS } from '../../core/hooks/expiry.ts';
+import { getMarkedHookRunNames } from '../../core/pods/marks.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
 import { CANARY_STEP_LABEL, INSTANCE_LABEL, POD_UID_LABEL } from '../../core/well-known-keys.ts';
-import { getMarkedHookRunNames } from '../../core/workload/plan/pod-view.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { getPostUpdateMark } from '../../core/workload/plan/pod-view.ts';
-import type { Mark, Move } from '../../core/workload/plan/types.ts';
+import type { Mark } from '../../core/pods/marks.ts';
+import { getPostUpdateMark } from '../../core/pods/marks.ts';
+import type { Move } from '../../core/workload/plan/types.ts';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { getMoveMark } from '../../core/workload/plan/pod-view.ts';
-import type { Mark, Move } from '../../core/workload/plan/types.ts';
+import type { Mark } from '../../core/pods/marks.ts';
+import { getMoveMark } from '../../core/pods/marks.ts';
+import type { Move } from '../../core/workload/plan/types.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';

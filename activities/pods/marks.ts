@@ -2,12 +2,13 @@
  * Starts and cleans up lifecycle hooks. A mark is a pod annotation that records the move chosen for the pod and names
  * the HookRun that must succeed. The mark is always written before its HookRun is created.
  */
-import { findInheritedRuns } from '../../core/hooks/inherited-runs.ts';
+
 import { isTerminal } from '../../core/hooks/phases.ts';
+import { getMarkedHookRunNames } from '../../core/pods/marks.ts';
 import { ATTEMPT_LABEL, POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import { buildHookRunForMark } from '../../core/workload/plan/hooks/hook-runs.ts';
+import { findInheritedRuns } from '../../core/workload/plan/hooks/inherited-runs.ts';
 import { hasFailed } from '../../core/workload/plan/hooks/unused-runs.ts';
-import { getMarkedHookRunNames } from '../../core/workload/plan/pod-view.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';

@@ -12,6 +12,9 @@ import {
   type InPlacePolicy,
 } from '../../core/pods/in-place/patches.ts';
 import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
+import type { Mark } from '../../core/pods/marks.ts';
+import { getMoveMark, getPostUpdateMark } from '../../core/pods/marks.ts';
+import type { Revision } from '../../core/pods/new-pod.ts';
 import { ownerReference } from '../../core/pods/new-pod.ts';
 import { conditionOf, getReadinessGateState, revisionOf } from '../../core/pods/predicates.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
@@ -28,9 +31,8 @@ import {
   withPostUpdateMark,
 } from '../../core/workload/plan/hooks/mark-annotations.ts';
 import { getLifecycleHook } from '../../core/workload/plan/hooks/pod-hooks.ts';
-import { getMoveMark, getPostUpdateMark } from '../../core/workload/plan/pod-view.ts';
 import { isMoveStillValid } from '../../core/workload/plan/revalidate.ts';
-import type { Mark, Move, Revision } from '../../core/workload/plan/types.ts';
+import type { Move } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { PodPatch } from './writes.ts';

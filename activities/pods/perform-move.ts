@@ -1,20 +1,21 @@
 /** Turns one move into API writes. moves.ts runs the moves of a batch. */
+
+import { isGameStatefulSet } from '../../core/kinds.ts';
 import { withHostPorts } from '../../core/pods/host-ports.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
 import { isNodeReady, isTerminating } from '../../core/pods/predicates.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import { REVISION_LABEL } from '../../core/well-known-keys.ts';
-import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { nodes, pods as podType } from '../../kubernetes/resource-types.ts';
-import { injectLoader } from '../hot-patch/inject-loader.ts';
 import type { Ports } from '../ports.ts';
 import type { MoveSources } from '../workload/plan-input.ts';
+import { injectLoader } from './hot-patch/inject-loader.ts';
 import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
 import type { MoveResultCollector } from './move-results.ts';
 import type { NewPodGates } from './new-pod-gates.ts';

@@ -5,7 +5,7 @@
  */
 import { canOpenReadinessGate } from '../../core/pods/in-place/state.ts';
 import { awaitsSchedulerOrKubelet, getReadinessGateState, isActive } from '../../core/pods/predicates.ts';
-import { isSuspended } from '../../core/workload/suspension.ts';
+import { isSuspended } from '../../core/suspension.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import type { Logger, Stores } from '../ports.ts';

@@ -9,9 +9,9 @@ import {
   RESIZE_ANNOTATION,
   type ResizeRecord,
 } from '../../core/pods/in-place/resize.ts';
+import type { Revision } from '../../core/pods/new-pod.ts';
 import { revisionOf } from '../../core/pods/predicates.ts';
 import { truncateText } from '../../core/util/truncate.ts';
-import type { Revision } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { PatchBody } from '../../kubernetes/patches.ts';

@@ -1,6 +1,7 @@
 /** Creates a pod's PersistentVolumeClaims before the pod. Never changes or deletes an existing claim. */
+
+import { isGameStatefulSet } from '../../core/kinds.ts';
 import { newClaim } from '../../core/pods/volume-claims.ts';
-import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';

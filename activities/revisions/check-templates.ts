@@ -2,14 +2,15 @@
  * Checks a workload's templates when a revision is recorded. The CRDs preserve unknown template fields, so a misspelled
  * one is stored and then dropped from each pod or claim. The API server names it only in a Warning header.
  */
+
+import { isGameStatefulSet } from '../../core/kinds.ts';
+import type { Revision } from '../../core/pods/new-pod.ts';
 import { claimNames, newClaim } from '../../core/pods/volume-claims.ts';
 import { dryRunPodName } from '../../core/revisions/dry-run.ts';
 import { toWorkloadFieldPath } from '../../core/revisions/dry-run-field.ts';
 import { findUnknownTemplateFields } from '../../core/revisions/unknown-fields.ts';
+import { formatStatusMessage } from '../../core/util/status-message.ts';
 import { truncateList } from '../../core/util/truncate.ts';
-import { isGameStatefulSet } from '../../core/workload/kinds.ts';
-import type { Revision } from '../../core/workload/plan/types.ts';
-import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isApiError } from '../../kubernetes/errors.ts';

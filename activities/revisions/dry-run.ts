@@ -3,19 +3,19 @@
  * accept a dry-run create of such a pod.
  */
 
-import { validateHotPatch } from '../../core/hot-patch/config.ts';
 import { findHostPortProblem, withAnyHostPorts } from '../../core/pods/host-ports.ts';
+import { validateHotPatch } from '../../core/pods/hot-patch/config.ts';
+import type { Revision } from '../../core/pods/new-pod.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
 import { DRY_RUN_ID, dryRunPodName, findTemplateProblem, REJECTION_REASONS } from '../../core/revisions/dry-run.ts';
-import type { Revision } from '../../core/workload/plan/types.ts';
+import { formatStatusMessage } from '../../core/util/status-message.ts';
 import { validateSelector } from '../../core/workload/selector-validation.ts';
-import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { CallOptions } from '../../kubernetes/calls.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
-import { injectLoader } from '../hot-patch/inject-loader.ts';
+import { injectLoader } from '../pods/hot-patch/inject-loader.ts';
 import type { Ports } from '../ports.ts';
 
 type DryRunOptions = Pick<CallOptions, 'onWarning'> & { signal: AbortSignal };

@@ -1,12 +1,12 @@
 /** Adopts, creates and truncates the ControllerRevisions of one workload. */
 
-import { getRevisionHistoryLimit } from '../../core/revisions/history-limit.ts';
-import { equalTemplates } from '../../core/revisions/normalize-template.ts';
+import { equalTemplates } from '../../core/pods/normalize-template.ts';
 import { isRevisionOfKind, revisionsToDelete, templateOf } from '../../core/revisions/revisions.ts';
 import { isLabelValue } from '../../core/util/label-syntax.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
+import { formatStatusMessage } from '../../core/util/status-message.ts';
 import { REVISION_LABEL } from '../../core/well-known-keys.ts';
-import { formatStatusMessage } from '../../core/workload/status/message.ts';
+import { getRevisionHistoryLimit } from '../../core/workload/history-limit.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';

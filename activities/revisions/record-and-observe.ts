@@ -2,7 +2,7 @@
  * Entry point of the `recordRevision` activity. Adds a follow-up observation and the reporting of rejections to
  * record.ts.
  */
-import { formatStatusMessage } from '../../core/workload/status/message.ts';
+import { formatStatusMessage } from '../../core/util/status-message.ts';
 import {
   buildRevisionRejectedStatus,
   hasStalledCondition,

@@ -3,6 +3,7 @@
  * truncates the history, and validates the template with a dry run. Changes no pods.
  */
 
+import type { Revision } from '../../core/pods/new-pod.ts';
 import {
   findEqualRevision,
   getReferencedRevisionNames,
@@ -13,7 +14,6 @@ import {
   toRevisions,
 } from '../../core/revisions/revisions.ts';
 import { isRevisionName } from '../../core/util/label-syntax.ts';
-import type { Revision } from '../../core/workload/plan/types.ts';
 import { recordedGeneration } from '../../core/workload/status/stalled.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';

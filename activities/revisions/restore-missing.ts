@@ -3,9 +3,9 @@
  * recorded under their revision name, so that they are not restarted over a name. Other templates cannot be recovered.
  */
 import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
+import { equalTemplates } from '../../core/pods/normalize-template.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { matchesDryRunPod } from '../../core/revisions/match-pod-template.ts';
-import { equalTemplates } from '../../core/revisions/normalize-template.ts';
 import { newControllerRevision, nextRevisionNumber, templateOf } from '../../core/revisions/revisions.ts';
 import { isRevisionName } from '../../core/util/label-syntax.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';

@@ -10,7 +10,7 @@ import { isTerminal } from '../../core/hooks/phases.ts';
 import { describeProblems, validateHookTemplate } from '../../core/hooks/validation.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
-import { formatStatusMessage } from '../../core/workload/status/message.ts';
+import { formatStatusMessage } from '../../core/util/status-message.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';

@@ -2,7 +2,7 @@
  * Implements `startRollout`. A workload has at most one running rollout, and each has a unique number. Every step is
  * safe to repeat, in a retry or from another process. The loser of a race reads the latest run again.
  */
-import type { Supersede } from '../../core/messages.ts';
+import type { Supersede } from '../../core/rollout/messages.ts';
 import type { Attempt } from '../attempt.ts';
 import type { RolloutKey, StartedRollout, StartRolloutRequest } from './types.ts';
 

@@ -2,11 +2,11 @@
 
 import { describeInternalError, internalErrorLogFields } from '../../core/hooks/internal-error.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
-import type { Finished } from '../../core/messages.ts';
+import type { Finished } from '../../core/rollout/messages.ts';
 import { hashHook } from '../../core/rollout/safeguards.ts';
 import { hashSteps } from '../../core/rollout/steps-hash.ts';
 import { ROLLOUT_TARGETS } from '../../core/rollout/target.ts';
-import { formatStatusMessage } from '../../core/workload/status/message.ts';
+import { formatStatusMessage } from '../../core/util/status-message.ts';
 import type { Canary } from '../../crds/canary.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import { isApiError } from '../../kubernetes/errors.ts';

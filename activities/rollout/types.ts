@@ -1,6 +1,6 @@
 import type { Permit } from '../../core/deployment/rollout-record.ts';
-import type { Finished } from '../../core/messages.ts';
 import type { FirstAllowance } from '../../core/rollout/initial-state.ts';
+import type { Finished } from '../../core/rollout/messages.ts';
 import type { RolloutKind } from '../../core/rollout/target.ts';
 import type { ResumePoint, RolloutResult, SkipReason } from '../../core/rollout/types.ts';
 import type { RolloutSpec, WorkloadKey } from '../workload/types.ts';

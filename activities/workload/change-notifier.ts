@@ -1,9 +1,9 @@
 /** Wakes a waiting observation when an object related to its workload changes in the stores. Changes are coalesced. */
 
+import { isGameStatefulSet } from '../../core/kinds.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
 import { isNodeReady } from '../../core/pods/predicates.ts';
 import { isClaimOf } from '../../core/pods/volume-claims.ts';
-import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node } from '../../crds/kubernetes.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';

@@ -1,6 +1,5 @@
 /** Builds the `Observation` that the observe activities return to the workflow. */
 import { createHash } from 'node:crypto';
-import { countExcessRevisions } from '../../core/revisions/history-limit.ts';
 import { deadlineSecondsOf } from '../../core/rollout/progress-deadline.ts';
 import { toSafeguards } from '../../core/rollout/safeguards.ts';
 import { hashSteps, stepsOf, toSteps } from '../../core/rollout/steps-hash.ts';
@@ -11,6 +10,7 @@ import {
   SUSPEND_ANNOTATION,
   WRITE_PAUSED_ANNOTATION,
 } from '../../core/well-known-keys.ts';
+import { countExcessRevisions } from '../../core/workload/history-limit.ts';
 import { NO_PODS } from '../../core/workload/plan/counts.ts';
 import { isCreatedInFull } from '../../core/workload/plan/create-batch.ts';
 import { findObsoleteCommandPods } from '../../core/workload/plan/hooks/deleted-pods.ts';

@@ -5,11 +5,11 @@
 
 import { annotateRolloutEvent } from '../../core/notifier/event-facts.ts';
 import { isStatusStored } from '../../core/outcome/legacy.ts';
+import type { EventNote } from '../../core/util/events.ts';
+import { formatStatusMessage } from '../../core/util/status-message.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { computeStatusKey } from '../../core/workload/plan/wave.ts';
-import type { EventNote } from '../../core/workload/state.ts';
 import { computeStatusEvents, mergeEvents } from '../../core/workload/status/events.ts';
-import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import { getSpecWarnings } from '../../core/workload/status/spec-warnings.ts';
 import { getFullStatusGeneration } from '../../core/workload/status/stalled.ts';
 import { computeStatus } from '../../core/workload/status/status.ts';

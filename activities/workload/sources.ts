@@ -1,10 +1,10 @@
 /** Reads the objects of one workload, in the same shape from either the stores or a consistent read. */
 
+import { isGameStatefulSet } from '../../core/kinds.ts';
 import { isAdoptable, type KnownRevisions, shouldReleasePod } from '../../core/pods/adoption.ts';
 import { ordinalOf } from '../../core/pods/ordinals.ts';
 import { restoreBarePauses } from '../../core/rollout/bare-pauses.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
-import { isGameStatefulSet } from '../../core/workload/kinds.ts';
 import { summarizeNode } from '../../core/workload/plan/node-summary.ts';
 import type { ClaimSummary, NodeSummary } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';

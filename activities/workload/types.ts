@@ -4,12 +4,12 @@
  */
 
 import type { Attention } from '../../core/outcome/attention.ts';
-import type { ResumePoint, RolloutView, Safeguards, SkipReason, Step } from '../../core/rollout/types.ts';
+import type { Blocker } from '../../core/outcome/reasons.ts';
+import type { Counts } from '../../core/rollout/messages.ts';
+import type { Allowance, ResumePoint, RolloutView, Safeguards, SkipReason, Step } from '../../core/rollout/types.ts';
+import type { EventNote } from '../../core/util/events.ts';
 import type {
-  Allowance,
   BackOff,
-  Blocker,
-  Counts,
   CreateBackOff,
   HookCommandState,
   IssuedPod,
@@ -17,7 +17,7 @@ import type {
   UnresolvedWrite,
 } from '../../core/workload/plan/types.ts';
 import type { PauseWrite } from '../../core/workload/spec-pause.ts';
-import type { EventNote, WriteState } from '../../core/workload/state.ts';
+import type { WriteState } from '../../core/workload/state.ts';
 import type { FirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import type { MovedPods } from '../../core/workload/wave-events.ts';
 import type { IntOrString } from '../../crds/kubernetes.ts';

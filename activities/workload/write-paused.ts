@@ -4,9 +4,9 @@
  */
 
 import { isFields } from '../../core/util/plain-json.ts';
+import { formatStatusMessage } from '../../core/util/status-message.ts';
 import { PAUSED_AT_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { PauseWrite } from '../../core/workload/spec-pause.ts';
-import { formatStatusMessage } from '../../core/workload/status/message.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { FIELD_MANAGER } from '../../kubernetes/client.ts';

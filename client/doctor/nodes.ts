@@ -1,5 +1,5 @@
 /** Compares the kubelets' versions with the features that the workloads use. */
-import { hotPatchConfigOf } from '../../core/hot-patch/config.ts';
+import { hotPatchConfigOf } from '../../core/pods/hot-patch/config.ts';
 import { getMissingKubeletFeatures, type KubeletFeature } from '../../core/pods/kubelet-features.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node } from '../../crds/kubernetes.ts';

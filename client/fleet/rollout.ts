@@ -1,14 +1,14 @@
 /** Where a workload's rollout stands, from Kubernetes alone and in the same terms for every kind. */
 
+import { judgeDeployment } from '../../core/deployment/outcome.ts';
 import { isCompleted, readRecord } from '../../core/deployment/rollout-record.ts';
-import { judgeDeployment } from '../../core/outcome/deployment.ts';
-import { judgeGameWorkload } from '../../core/outcome/game-workload.ts';
 import type { RolloutOutcome } from '../../core/outcome/outcome.ts';
 import { INITIAL_CREATION } from '../../core/outcome/waiting.ts';
 import { isPausedByRelease } from '../../core/rollout/release-gate.ts';
 import { toSteps } from '../../core/rollout/steps-hash.ts';
 import type { Step } from '../../core/rollout/types.ts';
 import { findCondition } from '../../core/util/conditions.ts';
+import { judgeGameWorkload } from '../../core/workload/status/outcome.ts';
 import { readWaits } from '../../core/workload/status/waiting.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';

@@ -1,7 +1,7 @@
 /** Builds the rows of the fleet from its objects. It reads no pods, so its cost does not depend on their number. */
 import { hasCanaryAnnotation } from '../../core/deployment/forms.ts';
 import { formatErrorLine } from '../../core/errors.ts';
-import { hasReleaseLabel } from '../../core/release/label.ts';
+import { hasReleaseLabel } from '../../core/release-label.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';

@@ -1,8 +1,8 @@
 /** Checks a new pod template as the controller does before it updates any pod. The CRDs accept most mistakes in one. */
 import { UserFacingError } from '../../core/errors.ts';
-import { hotPatchConfigOf, validateHotPatch } from '../../core/hot-patch/config.ts';
-import { withLoader } from '../../core/hot-patch/loader-pod.ts';
 import { findHostPortProblem, withAnyHostPorts } from '../../core/pods/host-ports.ts';
+import { hotPatchConfigOf, validateHotPatch } from '../../core/pods/hot-patch/config.ts';
+import { withLoader } from '../../core/pods/hot-patch/loader-pod.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
 import { judgeForbiddenPod } from '../../core/preview/forbidden-pod.ts';
 import type { Findings } from '../../core/preview/types.ts';

@@ -10,7 +10,7 @@ import { checkHooks } from '../../core/preview/hooks.ts';
 import { describeUnmanaged } from '../../core/preview/member.ts';
 import { findAdmission, versionOf } from '../../core/preview/release.ts';
 import { type Findings, toFinding } from '../../core/preview/types.ts';
-import { hasReleaseLabel } from '../../core/release/label.ts';
+import { hasReleaseLabel } from '../../core/release-label.ts';
 import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';

@@ -2,6 +2,7 @@
 import { withoutHash } from '../../core/deployment/replica-sets.ts';
 import { findSettingsError } from '../../core/deployment/settings.ts';
 import { UserFacingError } from '../../core/errors.ts';
+import { equalTemplates } from '../../core/pods/normalize-template.ts';
 import { toStoredForm } from '../../core/preview/apply/stored-template.ts';
 import { hasNewHostPorts } from '../../core/preview/claims.ts';
 import { previewVm } from '../../core/preview/compute-node.ts';
@@ -12,7 +13,6 @@ import { describeUnmanaged, judgeAppliedMember, type MemberObject } from '../../
 import { type MemberState, previewRelease } from '../../core/preview/release.ts';
 import type { Findings, ReleasePreview, VmPreview, WorkloadPreview } from '../../core/preview/types.ts';
 import type { Member } from '../../core/release/types.ts';
-import { equalTemplates } from '../../core/revisions/normalize-template.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';

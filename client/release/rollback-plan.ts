@@ -1,8 +1,8 @@
 /** Decides what the rollback of a Release changes in each member. A member is edited, or named in a problem or a warning. */
 import { UserFacingError } from '../../core/errors.ts';
+import { equalTemplates } from '../../core/pods/normalize-template.ts';
 import { clustersOf, inNameOrder, isInStage } from '../../core/release/draft.ts';
 import { hashOfRevision } from '../../core/release/member.ts';
-import { equalTemplates } from '../../core/revisions/normalize-template.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';

@@ -3,11 +3,11 @@
 import { UserFacingError } from '../../core/errors.ts';
 import { findContainer } from '../../core/pods/containers.ts';
 import { diffRevisions, resizeOf } from '../../core/pods/in-place/diff.ts';
-import { equalTemplates } from '../../core/revisions/normalize-template.ts';
+import { equalTemplates } from '../../core/pods/normalize-template.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { stepsOf } from '../../core/rollout/steps-hash.ts';
+import { isSuspended } from '../../core/suspension.ts';
 import { SUSPEND_ANNOTATION } from '../../core/well-known-keys.ts';
-import { isSuspended } from '../../core/workload/suspension.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { exemptClaims } from '../claims/describe.ts';
 import { OperationError } from '../errors.ts';

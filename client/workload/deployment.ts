@@ -1,10 +1,10 @@
 /** The adapter of apps/v1 Deployments. Their revisions are ReplicaSets. */
 
 import { isPausedByUser } from '../../core/deployment/forms.ts';
+import { findReplicaFailure, judgeDeployment, REPLICA_FAILURE } from '../../core/deployment/outcome.ts';
 import { findNewReplicaSet, outcomeOf, revisionOf, withoutHash } from '../../core/deployment/replica-sets.ts';
 import { failedLoaderName, RECORD_CONDITION, readRecord } from '../../core/deployment/rollout-record.ts';
 import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
-import { findReplicaFailure, judgeDeployment, REPLICA_FAILURE } from '../../core/outcome/deployment.ts';
 import { listImages } from '../../core/pods/images.ts';
 import { toReleaseStatus } from '../../core/rollout/release-gate.ts';
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';

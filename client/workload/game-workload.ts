@@ -1,13 +1,13 @@
 /** The adapter of GameDeployments and GameStatefulSets. Their revisions are ControllerRevisions. */
 
 import { isClaimed, isFree } from '../../core/claims/claim.ts';
-import { judgeGameWorkload } from '../../core/outcome/game-workload.ts';
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
 import { toRevisions } from '../../core/revisions/revisions.ts';
 import { restoreBarePauses } from '../../core/rollout/bare-pauses.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import { REVISION_LABEL, ROLLOUT_SUMMARY_ANNOTATION } from '../../core/well-known-keys.ts';
+import { judgeGameWorkload } from '../../core/workload/status/outcome.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';

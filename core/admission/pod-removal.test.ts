@@ -3,9 +3,9 @@ import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import type { Mark } from '../pods/marks.ts';
 import { HOOK_RUN_TYPE_LABEL, POD_UID_LABEL } from '../well-known-keys.ts';
 import { buildHookRunForMark } from '../workload/plan/hooks/hook-runs.ts';
-import type { Mark } from '../workload/plan/types.ts';
 import { decideRemoval, type RemovalInput } from './pod-removal.ts';
 import { removalRunName } from './removal-run.ts';
 

@@ -8,6 +8,7 @@ import { ADDRESS_ANNOTATION, formatAddress } from '../pods/host-ports.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
 import { getResizeProgress, resizeRecordOf } from '../pods/in-place/resize.ts';
 import { inPlaceStageOf } from '../pods/in-place/state.ts';
+import { getMoveMark, getPostUpdateMark } from '../pods/marks.ts';
 import {
   getReadinessGateState,
   hasStarted,
@@ -17,7 +18,6 @@ import {
   isTerminating,
 } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
-import { getMoveMark, getPostUpdateMark } from '../workload/plan/pod-view.ts';
 import { claimedAtMs, isClaimed, isOffered, isRetired } from './claim.ts';
 import { findAbortedRevision, findWhySpent, OFFER_ANNOTATION } from './spent.ts';
 

@@ -1,7 +1,7 @@
 /** Decides whether a VM's scheduled pod is deleted, so that a new one applies a change. */
 
 import type { Pod } from '../../crds/kubernetes.ts';
-import { hasReleaseLabel } from '../release/label.ts';
+import { hasReleaseLabel } from '../release-label.ts';
 import { isHeldByCopy } from './backup/active-copy.ts';
 import { isNodeLocal } from './disks/disk.ts';
 import { findTerminatingClaim } from './disks/protection.ts';

@@ -12,15 +12,15 @@ import {
   toAttentionCondition,
   withoutAttention,
 } from '../outcome/attention.ts';
-import { findReplicaFailure, judgeDeployment } from '../outcome/deployment.ts';
+import { describeFailedPods, findPodTrouble, POD_TROUBLE_REASONS, REPEATED_FAILURES } from '../outcome/pod-trouble.ts';
 import { isTerminal } from '../pods/predicates.ts';
-import { describeFailedPods, findPodTrouble, POD_TROUBLE_REASONS, REPEATED_FAILURES } from '../pods/trouble.ts';
 import { findCondition } from '../util/conditions.ts';
+import type { EventNote } from '../util/events.ts';
 import { isControlledBy } from '../util/ownership.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
-import type { EventNote } from '../workload/state.ts';
 import { conditionsOf } from './conditions.ts';
 import { hasCanaryAnnotation } from './forms.ts';
+import { findReplicaFailure, judgeDeployment } from './outcome.ts';
 import { findNewReplicaSet, sizeOf } from './replica-sets.ts';
 import { readRecord } from './rollout-record.ts';
 

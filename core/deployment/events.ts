@@ -1,7 +1,7 @@
 /** The events for the start, the deadline and the end of a Deployment's rollout. */
 import type { Deployment, DeploymentCondition } from '../../crds/deployment.ts';
 import { findCondition } from '../util/conditions.ts';
-import type { EventNote } from '../workload/state.ts';
+import type { EventNote } from '../util/events.ts';
 import { conditionsOf } from './conditions.ts';
 import { isCompleted, type RolloutRecord } from './rollout-record.ts';
 

@@ -1,7 +1,7 @@
 /** Revision history: which old ReplicaSets to delete, and the rollback annotation of the beta APIs. */
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import { isTerminating } from '../pods/predicates.ts';
-import type { EventNote } from '../workload/state.ts';
+import type { EventNote } from '../util/events.ts';
 import { copiedAnnotations } from './new-replica-set.ts';
 import {
   findNewReplicaSet,

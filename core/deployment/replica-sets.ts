@@ -1,7 +1,7 @@
 /** Reads the ReplicaSets of a Deployment. The annotations are those of the native controller and kubectl. */
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { withoutUnset } from '../revisions/normalize-template.ts';
+import { withoutUnset } from '../pods/normalize-template.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 
 export const HASH_LABEL = 'pod-template-hash';

@@ -4,11 +4,10 @@
  */
 import type { TrafficSettings } from '../../crds/canary-annotation.ts';
 import type { Deployment, DeploymentCondition } from '../../crds/deployment.ts';
-import type { RolloutView } from '../rollout/types.ts';
+import type { Allowance, RolloutView } from '../rollout/types.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition } from '../util/conditions.ts';
 import { isFields, parseObject } from '../util/plain-json.ts';
-import type { Allowance } from '../workload/plan/types.ts';
 import { conditionsOf, withCondition } from './conditions.ts';
 
 export const RECORD_CONDITION = 'RolloutState';

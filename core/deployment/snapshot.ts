@@ -1,7 +1,7 @@
 /** The state that all stages of a Deployment's plan share. Built once per plan. */
 
 import type { ReplicaSet } from '../../crds/deployment.ts';
-import { hasReleaseLabel } from '../release/label.ts';
+import { hasReleaseLabel } from '../release-label.ts';
 import { isPausedByBackgroundHook } from '../rollout/background-hook.ts';
 import { needsAdmission } from '../rollout/release-gate.ts';
 import { findCondition } from '../util/conditions.ts';

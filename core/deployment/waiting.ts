@@ -5,7 +5,7 @@ import type { StatusCommands, StatusWait } from '../../crds/waiting.ts';
 import { offerRolloutCommands, suggestRolloutVerbs } from '../outcome/commands.ts';
 import { parseSummary, readViewText } from '../outcome/legacy.ts';
 import { listWaits } from '../outcome/waiting.ts';
-import { formatStatusMessage } from '../workload/status/message.ts';
+import { formatStatusMessage } from '../util/status-message.ts';
 import { conditionsOf } from './conditions.ts';
 import { isPausedByUser } from './forms.ts';
 import { isCompleted, readRecord } from './rollout-record.ts';

@@ -8,7 +8,7 @@ import { COMPLETE_ACTION, FAIL_ACTION } from '../compute-node/event-actions.ts';
 import { countsAsFailure } from '../compute-node/migration/abort.ts';
 import { ABORTED } from '../compute-node/migration/record.ts';
 import { parseMigrationReason } from '../outcome/legacy.ts';
-import { DELETION_TROUBLE_REASONS, POD_TROUBLE_REASONS } from '../pods/trouble.ts';
+import { DELETION_TROUBLE_REASONS, POD_TROUBLE_REASONS } from '../outcome/pod-trouble.ts';
 import { MEMBERS_STUCK } from '../release/attention.ts';
 import { PHASE_BY_REASON } from '../release/reasons.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';

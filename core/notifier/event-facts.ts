@@ -3,8 +3,8 @@ import type { ReleaseStatus } from '../../crds/release/status.ts';
 import { findWait, toSummary, type WaitingStatus } from '../outcome/waiting.ts';
 import { judgeRollback } from '../release/rollback.ts';
 import type { Position } from '../rollout/command-text.ts';
+import type { StatusEvent } from '../util/events.ts';
 import { SUMMARY_ANNOTATION } from '../well-known-keys.ts';
-import type { StatusEvent } from '../workload/status/events.ts';
 
 export interface EventFacts extends Position {
   /** The message without the list of ways to continue. */

@@ -2,8 +2,8 @@
 import type { Notifier, NotifierStatus } from '../../crds/notifier.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { stampConditions } from '../util/conditions.ts';
+import { formatStatusMessage } from '../util/status-message.ts';
 import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
-import { formatStatusMessage } from '../workload/status/message.ts';
 
 /** An event can be written well after its time, by a replica that had to retry or whose clock is behind. */
 const LATE_EVENT_MS = 120_000;

@@ -4,8 +4,8 @@
  */
 import type { Condition } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
+import { formatStatusMessage } from '../util/status-message.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
-import { formatStatusMessage } from '../workload/status/message.ts';
 import type { RolloutOutcome } from './outcome.ts';
 
 export const NEEDS_ATTENTION = 'NeedsAttention';

@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { PAUSED_FORM, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
 import { makeInput, makeView, paused, ROLLOUT_DUE } from '../../test/support/fixtures/status.ts';
+import { judgeDeployment } from '../deployment/outcome.ts';
 import type { StatusInput } from '../workload/status/assessment.ts';
+import { judgeGameWorkload } from '../workload/status/outcome.ts';
 import { computeStatus } from '../workload/status/status.ts';
-import { judgeDeployment } from './deployment.ts';
-import { judgeGameWorkload } from './game-workload.ts';
 import type { RolloutOutcome } from './outcome.ts';
 
 const summarize = ({ state, reason }: RolloutOutcome) => `${state} ${reason}`;

@@ -2,7 +2,7 @@
 import type { Condition } from '../../crds/kubernetes.ts';
 import type { StatusCommands, StatusWait } from '../../crds/waiting.ts';
 import { findCondition } from '../util/conditions.ts';
-import { formatStatusMessage } from '../workload/status/message.ts';
+import { formatStatusMessage } from '../util/status-message.ts';
 
 export interface WaitingStatus {
   conditions?: Condition[];

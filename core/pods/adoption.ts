@@ -4,10 +4,10 @@
  */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { isGameStatefulSet } from '../kinds.ts';
 import { matchesLabelSelector } from '../util/label-selector.ts';
 import { hasController } from '../util/ownership.ts';
 import { INSTANCE_ID_LABEL, POD_ORDINAL_LABEL } from '../well-known-keys.ts';
-import { isGameStatefulSet } from '../workload/kinds.ts';
 import { ordinalOf } from './ordinals.ts';
 import { isTerminating, revisionOf } from './predicates.ts';
 

@@ -5,13 +5,20 @@
 import { API_VERSION } from '../../crds/api.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { ObjectMeta, OwnerReference, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import type { ObjectMeta, OwnerReference, Pod, PodSpec, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { isGameStatefulSet } from '../kinds.ts';
 import { INSTANCE_ID_LABEL, POD_NAME_LABEL, POD_ORDINAL_LABEL, REVISION_LABEL } from '../well-known-keys.ts';
-import { isGameStatefulSet } from '../workload/kinds.ts';
-import type { Revision } from '../workload/plan/types.ts';
 import { ordinalOf } from './ordinals.ts';
 import { withReadinessGate } from './readiness-gate.ts';
 import { volumesWithClaims } from './volume-claims.ts';
+
+/** One version of the pod template. */
+export interface Revision {
+  name: string;
+  /** ControllerRevision.revision. */
+  number: number;
+  template: PodTemplateSpec;
+}
 
 /** The length limit of label values and hostnames. */
 const MAX_LENGTH = 63;

@@ -10,7 +10,12 @@ import {
   INDEX_RANGE_ANNOTATION,
   UNNUMBERED_ANNOTATION,
 } from '../well-known-keys.ts';
-import type { IndexAssignment } from '../workload/plan/types.ts';
+
+/** A new pod's index, or `isUnnumbered` if the range is exhausted. Both are absent if indexes are disabled. */
+export interface IndexAssignment {
+  index?: number;
+  isUnnumbered?: true;
+}
 
 export const INDEX_VARIABLE = 'POD_INDEX';
 

@@ -1,8 +1,8 @@
 /** Decides which new pods get the readiness gate. Only in-place updates need it, and it costs two writes per pod. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { isGameStatefulSet } from '../kinds.ts';
 import { GATE_OMITTED_ANNOTATION, READINESS_GATE } from '../well-known-keys.ts';
-import { isGameStatefulSet } from '../workload/kinds.ts';
 import { hasReadinessGate } from './predicates.ts';
 
 /** Go clients write an unset lifecycle hook as `{}`, so only its `hook` field counts. */

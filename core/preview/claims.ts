@@ -3,9 +3,9 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { claimExpiresAtMs, fleetOf, isClaimed } from '../claims/claim.ts';
 import { planOffer } from '../claims/offer.ts';
+import { resolveReplicas } from '../kinds.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { fieldsOf } from '../util/plain-json.ts';
-import { resolveReplicas } from '../workload/plan/limits.ts';
 import type { Plan, PlanInput } from '../workload/plan/types.ts';
 
 type Input = PlanInput<GameWorkload>;

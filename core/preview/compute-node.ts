@@ -2,7 +2,7 @@
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { listChangedFields, needsSameAddress } from '../compute-node/machine-change.ts';
 import { applySpec } from '../compute-node/power.ts';
-import { hasReleaseLabel } from '../release/label.ts';
+import { hasReleaseLabel } from '../release-label.ts';
 import { findCondition } from '../util/conditions.ts';
 import { judgeAppliedMember } from './member.ts';
 import type { VmPreview } from './types.ts';

@@ -1,9 +1,9 @@
 /** Says what a move of the planner means for its pod, and why the planner chose it. */
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { hasLoader } from '../hot-patch/loader-status.ts';
+import { isGameStatefulSet } from '../kinds.ts';
+import { hasLoader } from '../pods/hot-patch/loader-status.ts';
 import type { RevisionDiff } from '../pods/in-place/diff.ts';
 import { ordinalOf } from '../pods/ordinals.ts';
-import { isGameStatefulSet } from '../workload/kinds.ts';
 import { getHookTypeForMark, getLifecycleHook } from '../workload/plan/hooks/pod-hooks.ts';
 import type { PodView } from '../workload/plan/pod-view.ts';
 import type { PlanSnapshot } from '../workload/plan/snapshot.ts';

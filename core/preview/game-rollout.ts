@@ -1,16 +1,16 @@
 /** Finds the rollout that a game workload would be in after an apply. The status stands in for the workflow's state. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isReady, revisionOf } from '../pods/predicates.ts';
-import { assessPrewarm } from '../prewarm/hold.ts';
-import { hasReleaseLabel } from '../release/label.ts';
+import { hasReleaseLabel } from '../release-label.ts';
 import { toSteps } from '../rollout/steps-hash.ts';
 import { readSummary } from '../rollout/summary.ts';
+import { isSuspended } from '../suspension.ts';
 import { PAUSED_AT_ANNOTATION } from '../well-known-keys.ts';
+import { assessPrewarm } from '../workload/plan/prewarm-hold.ts';
 import type { PlanInput } from '../workload/plan/types.ts';
 import { canSkipRollout, chooseRollout, isFirstCreation, markRevisionStable } from '../workload/rollout-choice.ts';
 import { findWorkloadSkipReason } from '../workload/skip-steps.ts';
 import { newWorkloadState, type WorkloadState } from '../workload/state.ts';
-import { isSuspended } from '../workload/suspension.ts';
 import { unclaimedOf } from './claims.ts';
 import { continuedStepIndex, type RolloutOutline } from './phases.ts';
 import type { RolloutPreview, WaitReason } from './types.ts';

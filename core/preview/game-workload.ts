@@ -6,7 +6,9 @@ import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
 import { isClaimed } from '../claims/claim.ts';
 import { OFFER_ANNOTATION } from '../claims/spent.ts';
 import { UserFacingError } from '../errors.ts';
-import { HOT_PATCH_CONFIG_ANNOTATION, isHotPatchMisplaced } from '../hot-patch/config.ts';
+import { isGameStatefulSet, resolveReplicas } from '../kinds.ts';
+import type { Blocker } from '../outcome/reasons.ts';
+import { HOT_PATCH_CONFIG_ANNOTATION, isHotPatchMisplaced } from '../pods/hot-patch/config.ts';
 import { isActive, revisionOf } from '../pods/predicates.ts';
 import { parsePrewarmSettings } from '../prewarm/settings.ts';
 import {
@@ -20,11 +22,9 @@ import {
 import { restoreBarePauses } from '../rollout/bare-pauses.ts';
 import { stepsOf } from '../rollout/steps-hash.ts';
 import { SUSPEND_ANNOTATION, UPDATED_ANNOTATION } from '../well-known-keys.ts';
-import { isGameStatefulSet } from '../workload/kinds.ts';
 import { isOrdered } from '../workload/plan/game-stateful-set/limits.ts';
 import { getLifecycleHook } from '../workload/plan/hooks/pod-hooks.ts';
-import { resolveReplicas } from '../workload/plan/limits.ts';
-import type { Blocker, NodeSummary, Plan, PlanInput } from '../workload/plan/types.ts';
+import type { NodeSummary, Plan, PlanInput } from '../workload/plan/types.ts';
 import { recoverStable } from '../workload/stable-revision.ts';
 import { countWantedPods, unclaimedOf, warnAboutClaims, warnAboutHostPorts, withoutExpiry } from './claims.ts';
 import { outlineGameRollout } from './game-rollout.ts';

@@ -1,8 +1,7 @@
 /** Lays out a rollout as the allowances that it will give, if every hook passes and every wait ends. */
 import { ALL_OLD, effectivePartition } from '../rollout/allowance.ts';
 import { firstDifference } from '../rollout/spec-changes.ts';
-import type { Step } from '../rollout/types.ts';
-import type { Allowance } from '../workload/plan/types.ts';
+import type { Allowance, Step } from '../rollout/types.ts';
 import type { PreviewStep, RolloutPreview, WaitReason } from './types.ts';
 
 export interface Phase {

@@ -2,11 +2,13 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
-import { hotPatchConfigOf } from '../hot-patch/config.ts';
-import { withLoader } from '../hot-patch/loader-pod.ts';
 import { withHostPorts } from '../pods/host-ports.ts';
+import { hotPatchConfigOf } from '../pods/hot-patch/config.ts';
+import { withLoader } from '../pods/hot-patch/loader-pod.ts';
 import { buildResizeRecord, RESIZE_ANNOTATION } from '../pods/in-place/resize.ts';
 import { quantityOf, type ResourceValue, withValues } from '../pods/in-place/resources.ts';
+import { getMoveMark } from '../pods/marks.ts';
+import type { Revision } from '../pods/new-pod.ts';
 import { newPod } from '../pods/new-pod.ts';
 import { withIndex } from '../pods/pod-index.ts';
 import { revisionOf } from '../pods/predicates.ts';
@@ -22,8 +24,7 @@ import {
   READINESS_GATE,
   REVISION_LABEL,
 } from '../well-known-keys.ts';
-import { getMoveMark } from '../workload/plan/pod-view.ts';
-import type { Move, Revision } from '../workload/plan/types.ts';
+import type { Move } from '../workload/plan/types.ts';
 
 /** Stands for whichever node the scheduler picks. No real node can have this name. */
 export const SIMULATED_NODE = '(new)';

@@ -1,7 +1,6 @@
 /** The pod that makes one kubelet pull a job's images, and how to read its result. */
 import type { ActivePull } from '../../crds/image-loader.ts';
 import type { Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
-import { HOT_PATCH_CONFIG_ANNOTATION } from '../hot-patch/config.ts';
 import {
   BUSYBOX,
   BUSYBOX_MOUNT,
@@ -10,6 +9,7 @@ import {
   RESTRICTED_SECURITY_CONTEXT,
 } from '../pods/busybox.ts';
 import { withEvictableVolumes } from '../pods/evictable-volumes.ts';
+import { HOT_PATCH_CONFIG_ANNOTATION } from '../pods/hot-patch/config.ts';
 import { isTerminal } from '../pods/predicates.ts';
 import { shortHash } from '../util/hash.ts';
 import { type Fields, itemsOf } from '../util/plain-json.ts';

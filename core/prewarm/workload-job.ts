@@ -1,13 +1,13 @@
 /** Decides what a workload must pull, and where. The planner and the prewarm activity share this decision. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Container, ControllerRevision, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { HOT_PATCH_CONFIG_ANNOTATION, hotPatchConfigOf } from '../hot-patch/config.ts';
+import { HOT_PATCH_CONFIG_ANNOTATION, hotPatchConfigOf } from '../pods/hot-patch/config.ts';
 import { sameImage } from '../pods/images.ts';
 import { isActive, revisionOf } from '../pods/predicates.ts';
 import { templateOf } from '../revisions/revisions.ts';
+import { isSuspended } from '../suspension.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition } from '../util/conditions.ts';
-import { isSuspended } from '../workload/suspension.ts';
 import { readRecord } from './record.ts';
 import { DEFAULT_SETTINGS, isOptedIn, parsePrewarmSettings } from './settings.ts';
 import type { PullImage, PullJob, PullProgress } from './types.ts';

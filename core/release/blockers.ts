@@ -1,5 +1,6 @@
 /** Finds what keeps a release from going on until a user fixes or skips it. Each message names the field or the object. */
 import { LOCAL_CLUSTER, MAX_MEMBERS } from '../../crds/release/constants.ts';
+import { isKnownTimeZone } from '../util/time-zone.ts';
 import { MEMBER_VERSION_ANNOTATION, RELEASE_LABEL } from '../well-known-keys.ts';
 import { findMissingValue } from './bare-fields.ts';
 import { clustersOf, type Draft, hasVersion, membersOf, type StageDraft, skipKey, type Wait } from './draft.ts';
@@ -9,7 +10,6 @@ import { isEdited } from './revisions.ts';
 import { findHookProblem } from './stage-hook.ts';
 import { commandFor, describeVersion, listMembers } from './text.ts';
 import type { ClusterView, Member } from './types.ts';
-import { isKnownTimeZone } from './windows.ts';
 
 /** What the CRD cannot check. `skip` does not pass these. */
 export function findInvalidSpec(draft: Draft): Wait | undefined {

@@ -4,9 +4,9 @@
  */
 import { LOCAL_CLUSTER, MAX_LEFT_OUT } from '../../crds/release/constants.ts';
 import type { LeftOut } from '../../crds/release/status.ts';
+import { formatStatusMessage } from '../util/status-message.ts';
 import { truncateList } from '../util/truncate.ts';
 import { MEMBER_VERSION_ANNOTATION, RELEASE_LABEL } from '../well-known-keys.ts';
-import { formatStatusMessage } from '../workload/status/message.ts';
 import { listLeftBehind } from './completion.ts';
 import { clustersOf, type Draft, hasVersion, type StageDraft, skipKey, type Wait } from './draft.ts';
 import { listAhead } from './revisions.ts';

@@ -3,8 +3,8 @@ import type { Command } from '../../crds/command.ts';
 import type { ReleaseStatus } from '../../crds/release/status.ts';
 import { expiresAtMs, isFinished } from '../commands/lifetime.ts';
 import { shortHash } from '../util/hash.ts';
+import { formatStatusMessage } from '../util/status-message.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
-import { formatStatusMessage } from '../workload/status/message.ts';
 import type { Order } from './draft.ts';
 import type { MemberCommand } from './types.ts';
 

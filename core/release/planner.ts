@@ -6,7 +6,7 @@
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { ReleaseStatus } from '../../crds/release/status.ts';
 import { isStatusStored } from '../outcome/legacy.ts';
-import type { StatusEvent } from '../workload/status/events.ts';
+import type { StatusEvent } from '../util/events.ts';
 import { freeSlots } from './admission.ts';
 import { memberWait } from './blockers.ts';
 import {

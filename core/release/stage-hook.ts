@@ -7,8 +7,8 @@ import { isTerminal } from '../hooks/phases.ts';
 import { describeProblems, validateHookTemplate } from '../hooks/validation.ts';
 import { describeHookFailure } from '../rollout/hook-step.ts';
 import { shortHash } from '../util/hash.ts';
+import { formatStatusMessage } from '../util/status-message.ts';
 import { ATTEMPT_LABEL } from '../well-known-keys.ts';
-import { formatStatusMessage } from '../workload/status/message.ts';
 import { type Draft, reopenStage, type StageDraft, skipKey, skipsChecks, timeOf, type Wait } from './draft.ts';
 
 /** Enough for every stage of the last version. */

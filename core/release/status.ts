@@ -6,7 +6,7 @@ import { offerReleaseCommands } from '../outcome/commands.ts';
 import { listWaits } from '../outcome/waiting.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { findCondition, stampConditions } from '../util/conditions.ts';
-import type { StatusEvent } from '../workload/status/events.ts';
+import type { StatusEvent } from '../util/events.ts';
 import { listUpdating } from './admission.ts';
 import { judgeAttention } from './attention.ts';
 import {

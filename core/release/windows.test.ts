@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ReleaseWindow } from '../../crds/release/stage.ts';
-import { findWindow, isKnownTimeZone } from './windows.ts';
+import { isKnownTimeZone } from '../util/time-zone.ts';
+import { findWindow } from './windows.ts';
 
 const berlin = (start: string, minutes: number, days?: ReleaseWindow['days']): ReleaseWindow[] => [
   { days, start, minutes, timeZone: 'Europe/Berlin' },

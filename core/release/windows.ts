@@ -8,8 +8,6 @@ export type WindowState = { isOpen: true; closesAtMs: number } | { isOpen: false
 /** A window lasts up to a week, and opens at least once in one. A day is added for changes of the offset. */
 const DAY_OFFSETS = Array.from({ length: 17 }, (_, index) => index - 8);
 
-export const isKnownTimeZone = (name: string): boolean => IANAZone.create(name).isValid;
-
 /** A lookup takes milliseconds, and each change of a member causes a plan. */
 const known = new WeakMap<object, { fromMs: number; untilMs: number; state: WindowState }>();
 

@@ -1,8 +1,8 @@
 /** Decides which revision gets a workload's change cause. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
+import { equalTemplates } from '../pods/normalize-template.ts';
 import { CHANGE_CAUSE_ANNOTATION } from '../well-known-keys.ts';
-import { equalTemplates } from './normalize-template.ts';
 import { templateOf } from './revisions.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** Maps a pod field in a dry-run error to the workload field that it came from. Mirrors core/pods/new-pod.ts. */
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import { isGameStatefulSet } from '../workload/kinds.ts';
+import { isGameStatefulSet } from '../kinds.ts';
 
 const VOLUME = /^spec\.volumes\[(\d+)\](.*)$/;
 

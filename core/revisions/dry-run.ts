@@ -1,10 +1,9 @@
 /** The pod with which a template is validated, and the meaning of its rejection. The controller and the plan share both. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import { hotPatchConfigOf } from '../hot-patch/config.ts';
+import { isGameStatefulSet, resolveReplicas } from '../kinds.ts';
+import { hotPatchConfigOf } from '../pods/hot-patch/config.ts';
+import type { Revision } from '../pods/new-pod.ts';
 import { lastOrdinal, ordinalPodName } from '../pods/ordinals.ts';
-import { isGameStatefulSet } from '../workload/kinds.ts';
-import { resolveReplicas } from '../workload/plan/limits.ts';
-import type { Revision } from '../workload/plan/types.ts';
 import { toWorkloadFieldPath } from './dry-run-field.ts';
 
 /** Has the length of a real instance ID, so that the dry run also catches names that are too long. */

@@ -6,19 +6,24 @@
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { hasLoader, LOADER_LOCAL_VOLUMES, withLoadedImage, withoutLoaderProgram } from '../hot-patch/loader-status.ts';
+import { isGameStatefulSet } from '../kinds.ts';
 import { withEvictableVolumes } from '../pods/evictable-volumes.ts';
 import { getHostPorts, withHostPorts, withoutHostPorts } from '../pods/host-ports.ts';
+import {
+  hasLoader,
+  LOADER_LOCAL_VOLUMES,
+  withLoadedImage,
+  withoutLoaderProgram,
+} from '../pods/hot-patch/loader-status.ts';
+import type { Revision } from '../pods/new-pod.ts';
 import { newPod } from '../pods/new-pod.ts';
+import { withoutUnset } from '../pods/normalize-template.ts';
+import { withPodDefaults } from '../pods/pod-defaults.ts';
 import { INDEX_VARIABLE } from '../pods/pod-index.ts';
 import { isClaimOf } from '../pods/volume-claims.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { type Fields, fieldsOf, isFields, mapField, mapItems, mapObject } from '../util/plain-json.ts';
 import { READINESS_GATE } from '../well-known-keys.ts';
-import { isGameStatefulSet } from '../workload/kinds.ts';
-import type { Revision } from '../workload/plan/types.ts';
-import { withoutUnset } from './normalize-template.ts';
-import { withPodDefaults } from './pod-defaults.ts';
 
 /** Spec fields that do not come from the template: identity, placement and fields written after creation. */
 const PER_POD_FIELDS = ['nodeName', 'hostname', 'subdomain', 'schedulingGates', 'ephemeralContainers'];

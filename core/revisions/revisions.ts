@@ -4,12 +4,13 @@
  */
 import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import type { Blocker } from '../outcome/reasons.ts';
+import type { Revision } from '../pods/new-pod.ts';
+import { comparableTemplate } from '../pods/normalize-template.ts';
 import { shortHash } from '../util/hash.ts';
 import { validLabels } from '../util/label-syntax.ts';
 import { type Fields, fieldsOf, isFields } from '../util/plain-json.ts';
 import { LAST_APPLIED_ANNOTATION, REVISION_HASH_LABEL, REVISION_KIND_ANNOTATION } from '../well-known-keys.ts';
-import type { Blocker, Revision } from '../workload/plan/types.ts';
-import { comparableTemplate } from './normalize-template.ts';
 
 /** A revision name must fit in a pod's label value. */
 const MAX_NAME_LENGTH = 63;

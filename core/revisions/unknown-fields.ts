@@ -3,8 +3,8 @@
  * those, so a dry run cannot report them.
  */
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import { isGameStatefulSet } from '../kinds.ts';
 import { fieldsOf } from '../util/plain-json.ts';
-import { isGameStatefulSet } from '../workload/kinds.ts';
 
 const POD_TEMPLATE_FIELDS = ['metadata', 'spec'];
 const CLAIM_TEMPLATE_FIELDS = ['apiVersion', 'kind', 'metadata', 'spec', 'status'];

@@ -1,10 +1,9 @@
 /** Computes the allowance for the current step. The planner resolves it to pod counts. */
 
-import type { Allowance } from '../workload/plan/types.ts';
 import { isAwaitingAdmission, isMemberReturn, isPaused, type RolloutState } from './state.ts';
 import { shiftsTraffic } from './step-parts.ts';
 import { hasSpecPartition } from './target.ts';
-import type { Step } from './types.ts';
+import type { Allowance, Step } from './types.ts';
 
 /** Keeps every pod at the old revision, whatever `replicas` becomes. */
 export const ALL_OLD = '100%';

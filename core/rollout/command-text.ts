@@ -105,3 +105,6 @@ export const rolloutSignal = (
 /** `retry` ships what was just aborted, so it is never the first suggestion. */
 export const formatAbortHint = (retry: string): string =>
   `change the template, or start again with ${retry} if the template was not at fault`;
+
+/** The single-use value of the resume annotation for this revision and step. */
+export const resumeToken = (revision: string, step: number): string => `${revision}/${step}`;

@@ -4,13 +4,13 @@
  */
 
 import { isBackgroundRunName } from '../hooks/names.ts';
-import type { Blocked, DeadlineExceeded, Finished, Interrupted, Progressed, Reached, Supersede } from '../messages.ts';
 import { backoffMs } from '../util/backoff.ts';
 import { advance } from './advance.ts';
 import { resetReached } from './allowance.ts';
 import { endBackgroundHook, recordBackgroundResult } from './background-hook.ts';
 import { abortAtDeadline } from './exit-steps.ts';
 import { dropHook, failHook, isHookWaitingForPods, recordHookResult } from './hook-step.ts';
+import type { Blocked, DeadlineExceeded, Finished, Interrupted, Progressed, Reached, Supersede } from './messages.ts';
 import { resetClock } from './progress-deadline.ts';
 import { copyState, type RolloutState } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry } from './step-log.ts';

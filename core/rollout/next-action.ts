@@ -1,6 +1,5 @@
 /** Derives from the state the next action that the rollout workflow has to perform. */
 
-import type { Allowance } from '../workload/plan/types.ts';
 import { backgroundHookOf, isBackgroundCheckDue, isBackgroundRunDue, isReadyToComplete } from './background-hook.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { exceedsAtMs } from './progress-deadline.ts';
@@ -8,7 +7,7 @@ import { isAtGate } from './release-gate.ts';
 import { currentStep, isHeld, type RolloutState } from './state.ts';
 import { describeChange } from './step-parts.ts';
 import { targetOf } from './target.ts';
-import type { BackgroundHook, CommandInput, RolloutResult, RolloutView } from './types.ts';
+import type { Allowance, BackgroundHook, CommandInput, RolloutResult, RolloutView } from './types.ts';
 
 export type RolloutAction =
   | { act: 'allow'; sequence: number; allowance: Allowance; view: RolloutView }

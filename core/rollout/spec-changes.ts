@@ -3,16 +3,17 @@
  * progress deadline.
  */
 
-import type { Revise } from '../messages.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { advance, enterPart } from './advance.ts';
 import { scheduleAllowSignal } from './allowance.ts';
 import { resetBackgroundHook } from './background-hook.ts';
+import { resumeToken } from './command-text.ts';
 import { applyCommand, type CommandResult } from './commands.ts';
 import { dropHook } from './hook-step.ts';
+import type { Revise } from './messages.ts';
 import { changeLimit } from './progress-deadline.ts';
 import { followReleaseLabel } from './release-gate.ts';
-import { copyState, type RolloutState, resumeToken, skipsSteps } from './state.ts';
+import { copyState, type RolloutState, skipsSteps } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
 import { targetOf } from './target.ts';
 import type { Safeguards, Step } from './types.ts';
@@ -117,7 +118,7 @@ function consumeResumeToken(state: RolloutState, token: string | undefined, nowM
 }
 
 function resumeByToken(state: RolloutState, token: string, nowMs: number): CommandResult {
-  const expected = resumeToken(state);
+  const expected = resumeToken(state.toRevision, state.stepIndex);
   if (token !== expected) return { rejection: `the value for the current step is ${expected}` };
   return applyCommand(state, 'resume', { by: 'annotation holdfast.dev/resume', step: state.stepIndex }, nowMs);
 }

@@ -1,7 +1,7 @@
 /** The state of a rollout. It is plain JSON and is passed whole to continue-as-new, so field names must not change. */
 import type { IntOrString } from '../../crds/kubernetes.ts';
-import type { Allowance } from '../workload/plan/types.ts';
 import type {
+  Allowance,
   BackgroundRunView,
   CommandInput,
   PauseReason,
@@ -200,9 +200,6 @@ export const isMemberReturn = ({
 /** True if the rollout must not advance through its steps. */
 export const isHalted = (state: RolloutState): boolean =>
   isHeld(state) || isAwaitingAdmission(state) || state.aborted !== undefined || state.closed !== undefined;
-
-/** The value of `holdfast.dev/resume` that resumes the current step. */
-export const resumeToken = (state: RolloutState): string => `${state.toRevision}/${state.stepIndex}`;
 
 /** ISO 8601 without fractional seconds. */
 export const isoSeconds = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;

@@ -2,8 +2,8 @@
 
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import { parseObject } from '../util/plain-json.ts';
+import { truncateToBytes, utf8ByteLength } from '../util/status-message.ts';
 import { ROLLOUT_SUMMARY_ANNOTATION } from '../well-known-keys.ts';
-import { truncateToBytes, utf8ByteLength } from '../workload/status/message.ts';
 import type { RolloutResult, StepLogEntry } from './types.ts';
 
 /** An object's annotations share 256 KiB, and a workload keeps many revisions. */

@@ -167,3 +167,15 @@ export interface RolloutResult {
   endedAt: string;
   steps: StepLogEntry[];
 }
+
+/**
+ * How far the rollout lets pods be updated. The rollout workflow sets it and the workload workflow enforces it. A
+ * rollout without steps uses `partition: 'spec'`, which follows the partition in the current spec.
+ */
+export interface Allowance {
+  revision: string;
+  partition: IntOrString | 'spec';
+  paused: boolean;
+  /** The canary's share of the requests, and its pods if they differ from that. The partition then keeps all old pods. */
+  traffic?: { weight: number; canaryReplicas?: IntOrString };
+}

@@ -1,16 +1,9 @@
 /** Builds the rollout's phase, pause and message for the workload's status. */
-import { formatAbortHint, nonDefaultNamespace, rolloutCommand, rolloutSignal } from './command-text.ts';
+import { formatAbortHint, nonDefaultNamespace, resumeToken, rolloutCommand, rolloutSignal } from './command-text.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { abortsAtDeadline } from './progress-deadline.ts';
 import { describeGateWait, isAtGate, releaseViewOf } from './release-gate.ts';
-import {
-  type BackgroundRun,
-  currentStep,
-  isAwaitingAdmission,
-  isoSeconds,
-  type RolloutState,
-  resumeToken,
-} from './state.ts';
+import { type BackgroundRun, currentStep, isAwaitingAdmission, isoSeconds, type RolloutState } from './state.ts';
 import { targetOf } from './target.ts';
 import type { BackgroundRunView, RolloutPhase, RolloutText, RolloutView } from './types.ts';
 
@@ -155,7 +148,7 @@ function describePause(state: RolloutState, pause: NonNullable<RolloutState['pau
 }
 
 function resumeHint(state: RolloutState): string {
-  return `resume with ${rolloutCommand(state, 'resume')}, with ${rolloutSignal(state, 'resume')}, or with the annotation holdfast.dev/resume: ${resumeToken(state)}`;
+  return `resume with ${rolloutCommand(state, 'resume')}, with ${rolloutSignal(state, 'resume')}, or with the annotation holdfast.dev/resume: ${resumeToken(state.toRevision, state.stepIndex)}`;
 }
 
 function describeWait(state: RolloutState): string {

@@ -1,8 +1,9 @@
 /** Records the user commands retry, skip and abort for the lifecycle hooks of one pod or of all pods. */
 
+import type { Blocker } from '../outcome/reasons.ts';
 import type { CommandInput } from '../rollout/types.ts';
 import { getHookTypeForField } from './plan/hooks/pod-hooks.ts';
-import type { Blocker, HookCommandState, HookCommandTimes } from './plan/types.ts';
+import type { HookCommandState, HookCommandTimes } from './plan/types.ts';
 import { addWorkloadNotice, type WorkloadState } from './state.ts';
 
 export const HOOK_COMMANDS = ['retry', 'skip', 'abort'] as const;

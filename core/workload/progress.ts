@@ -1,7 +1,7 @@
 /** Decides when to send `progressed` to the rollout, which restarts its progress deadline. */
 import type { IntOrString } from '../../crds/kubernetes.ts';
+import type { Counts } from '../rollout/messages.ts';
 import { progressSignalIntervalMs } from '../rollout/progress-deadline.ts';
-import type { Counts } from './plan/types.ts';
 import { currentBasis, type PlanBasis, reachedKey } from './rollout-notifications.ts';
 import type { WorkloadState } from './state.ts';
 

@@ -1,7 +1,7 @@
 /** Decides whether a template change starts a rollout, and between which revisions. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isReady, isTerminal } from '../pods/predicates.ts';
-import { hasReleaseLabel } from '../release/label.ts';
+import { hasReleaseLabel } from '../release-label.ts';
 import { findCondition } from '../util/conditions.ts';
 import type { PlanInput } from './plan/types.ts';
 import type { WorkloadState } from './state.ts';

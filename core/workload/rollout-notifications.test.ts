@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Allowance, Counts } from './plan/types.ts';
+import type { Counts } from '../rollout/messages.ts';
+import type { Allowance } from '../rollout/types.ts';
 import {
   collectRolloutSignals,
   collectSpecChange,

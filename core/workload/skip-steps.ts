@@ -1,7 +1,7 @@
 /** Finds why a game workload's next rollout skips its steps, from the rollout summaries on its ControllerRevisions. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
-import { equalTemplates } from '../revisions/normalize-template.ts';
+import { equalTemplates } from '../pods/normalize-template.ts';
 import { findSkipReason } from '../rollout/skip-steps.ts';
 import { readSummary, replacedRevisionOf } from '../rollout/summary.ts';
 import type { SkipReason } from '../rollout/types.ts';

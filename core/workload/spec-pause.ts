@@ -7,8 +7,8 @@
  */
 import type { PauseReason } from '../rollout/types.ts';
 import { backoffMs } from '../util/backoff.ts';
+import { formatStatusMessage } from '../util/status-message.ts';
 import type { OwnPause, RolloutLink, WorkloadState } from './state.ts';
-import { formatStatusMessage } from './status/message.ts';
 
 export interface SpecPause {
   /** `spec.updateStrategy.paused`, whoever wrote it. */

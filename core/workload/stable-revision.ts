@@ -1,10 +1,10 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isClaimed } from '../claims/claim.ts';
+import type { Revision } from '../pods/new-pod.ts';
 import { isActive, revisionOf } from '../pods/predicates.ts';
-import { hasReleaseLabel } from '../release/label.ts';
+import { hasReleaseLabel } from '../release-label.ts';
 import { oldestLiveRevision } from '../revisions/revisions.ts';
-import type { Revision } from './plan/types.ts';
 
 /**
  * Recovers the stable revision from `canary.revision`, then `currentRevision`, then the oldest revision of an active

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import type { Counts } from '../rollout/messages.ts';
 import type { RolloutView } from '../rollout/types.ts';
-import type { Counts, HookCommandState, Move, UnresolvedWrite } from './plan/types.ts';
+import type { HookCommandState, Move, UnresolvedWrite } from './plan/types.ts';
 import { newWorkloadState } from './state.ts';
 import {
   increaseBackoffs,

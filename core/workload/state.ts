@@ -3,8 +3,9 @@
  * continue-as-new. Nested field names are stored unchanged.
  */
 import type { IntOrString } from '../../crds/kubernetes.ts';
-import type { RolloutView } from '../rollout/types.ts';
-import type { Allowance, BackOff, CreateBackOff, HookCommandState, IssuedPod, UnresolvedWrite } from './plan/types.ts';
+import type { Allowance, RolloutView } from '../rollout/types.ts';
+import type { EventNote } from '../util/events.ts';
+import type { BackOff, CreateBackOff, HookCommandState, IssuedPod, UnresolvedWrite } from './plan/types.ts';
 import type { FirstSeenTimes } from './status/blocked-since.ts';
 
 /** The workload's record of its current or last rollout. */
@@ -19,13 +20,6 @@ export interface RolloutLink {
   sequence: number;
   allowance: Allowance | null;
   view: RolloutView | null;
-}
-
-/** An event on the workload. It uses the reason of the equivalent BCS operator event, if there is one. */
-export interface EventNote {
-  type: 'Normal' | 'Warning';
-  reason: string;
-  message: string;
 }
 
 /** The highest progress under the allowance identified by `of`. */

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { Mark, Move, UnresolvedWrite } from './plan/types.ts';
+import type { Mark } from '../pods/marks.ts';
+import type { Move, UnresolvedWrite } from './plan/types.ts';
 import { waveEvents } from './wave-events.ts';
 
 const item = (pod: string) => ({ pod, uid: `uid-${pod}`, resourceVersion: '1', reason: 'test' });

@@ -1,9 +1,9 @@
 /** Summarizes waves for the audit trail and as Kubernetes events. Event reasons match those of the BCS operators. */
 
+import type { EventNote } from '../util/events.ts';
 import { truncateList } from '../util/truncate.ts';
 import type { Move, MoveAction, UnresolvedWrite } from './plan/types.ts';
 import { writeKey } from './plan/unresolved-writes.ts';
-import type { EventNote } from './state.ts';
 
 const MAX_NAMES_PER_EVENT = 5;
 

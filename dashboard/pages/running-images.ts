@@ -1,7 +1,7 @@
 /** The images that pods run, which differ from the template's during a rollout, after an abort, or after a failed pull. */
 import { printable } from '../../client/compute-node/status-text.ts';
-import { LOADER_CONTAINER, loadedContainerOf } from '../../core/hot-patch/loader-status.ts';
 import { containerStatusOf, findContainer } from '../../core/pods/containers.ts';
+import { LOADER_CONTAINER, loadedContainerOf } from '../../core/pods/hot-patch/loader-status.ts';
 import { digestOf, sameImage } from '../../core/pods/images.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 

@@ -1,5 +1,5 @@
 /** What is done to an object before it is cached. The cache then drops its managed fields and last-applied annotation. */
-import { hasLoader } from '../../core/hot-patch/loader-status.ts';
+import { hasLoader } from '../../core/pods/hot-patch/loader-status.ts';
 import { restoreBareFields } from '../../core/release/bare-fields.ts';
 import { restoreBarePauses } from '../../core/rollout/bare-pauses.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';

@@ -1,11 +1,12 @@
 /** A simulated GameDeployment with a random spec and random edits. */
 
+import type { Revision } from '../../core/pods/new-pod.ts';
 import { getPodIndex, parseIndexRequest } from '../../core/pods/pod-index.ts';
 import { withReadinessGate } from '../../core/pods/readiness-gate.ts';
 import { INDEX_ON_ANNOTATION, INDEX_RANGE_ANNOTATION, REVISION_LABEL } from '../../core/well-known-keys.ts';
 import { planGameDeployment } from '../../core/workload/plan/game-deployment/planner.ts';
 import { resolveBudgets } from '../../core/workload/plan/limits.ts';
-import type { Plan, Revision } from '../../core/workload/plan/types.ts';
+import type { Plan } from '../../core/workload/plan/types.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { type ModelEnvironment, type ModelObservation, ModelWorkload } from './desired-state.ts';

@@ -3,13 +3,15 @@
  * invariant checker. Subclasses generate the spec of each kind.
  */
 
+import type { Revision } from '../../core/pods/new-pod.ts';
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
+import type { Allowance } from '../../core/rollout/types.ts';
 import { isPercent } from '../../core/util/int-or-percent.ts';
 import { GATE_OMITTED_ANNOTATION } from '../../core/well-known-keys.ts';
 import { isCreatedInFull } from '../../core/workload/plan/create-batch.ts';
 import { findUnusedHookRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
 import { getActivePartition } from '../../core/workload/plan/limits.ts';
-import type { Allowance, Move, Plan, PlanInput, Revision } from '../../core/workload/plan/types.ts';
+import type { Move, Plan, PlanInput } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { ModelApi } from './api-server.ts';

@@ -1,5 +1,5 @@
 /** The revisions and nodes shared by all simulations. */
-import type { Revision } from '../../core/workload/plan/types.ts';
+import type { Revision } from '../../core/pods/new-pod.ts';
 
 const revision = (
   name: string,

@@ -4,6 +4,8 @@
  */
 
 import { isTerminal } from '../../core/hooks/phases.ts';
+import type { Mark } from '../../core/pods/marks.ts';
+import { getMarkedHookRunNames, getMoveMark } from '../../core/pods/marks.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import { HOOK_COMMANDS, type HookCommand, recordHookCommand } from '../../core/workload/hook-commands.ts';
@@ -16,8 +18,7 @@ import {
   getPreUpdateHookType,
 } from '../../core/workload/plan/hooks/pod-hooks.ts';
 import { hasFailed } from '../../core/workload/plan/hooks/unused-runs.ts';
-import { getMarkedHookRunNames, getMoveMark } from '../../core/workload/plan/pod-view.ts';
-import type { HookCommandState, Mark, Move } from '../../core/workload/plan/types.ts';
+import type { HookCommandState, Move } from '../../core/workload/plan/types.ts';
 import { newWorkloadState } from '../../core/workload/state.ts';
 import { recordTarget } from '../../core/workload/state-updates.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';

@@ -4,10 +4,10 @@
  */
 
 import type { InPlacePolicy } from '../../core/pods/in-place/patches.ts';
+import { getMoveMark } from '../../core/pods/marks.ts';
 import { getPodIndex } from '../../core/pods/pod-index.ts';
 import { conditionOf, isActive, isAvailable, revisionOf } from '../../core/pods/predicates.ts';
 import { READINESS_GATE, UPDATED_ANNOTATION } from '../../core/well-known-keys.ts';
-import { getMoveMark } from '../../core/workload/plan/pod-view.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { Container, Pod } from '../../crds/kubernetes.ts';
 import type { ModelApi } from './api-server.ts';

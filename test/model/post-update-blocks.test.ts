@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import type { Mark } from '../../core/pods/marks.ts';
 import { UPDATED_ANNOTATION } from '../../core/well-known-keys.ts';
-import type { Mark, Move } from '../../core/workload/plan/types.ts';
+import type { Move } from '../../core/workload/plan/types.ts';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';

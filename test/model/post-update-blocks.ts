@@ -4,11 +4,11 @@
  */
 
 import { LIFECYCLE_RUN_TYPES } from '../../core/hooks/new-hook-run.ts';
+import { getPostUpdateMark } from '../../core/pods/marks.ts';
 import { getReadinessGateState, isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { HOOK_RUN_TYPE_LABEL, POD_UID_LABEL, WORKLOAD_REVISION_LABEL } from '../../core/well-known-keys.ts';
 import { isUnsafeWhenStale } from '../../core/workload/plan/disruption.ts';
 import { getHookCommandTimes } from '../../core/workload/plan/hooks/lifecycle-hooks.ts';
-import { getPostUpdateMark } from '../../core/workload/plan/pod-view.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';

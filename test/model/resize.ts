@@ -9,8 +9,8 @@ import {
   resizeRecordOf,
 } from '../../core/pods/in-place/resize.ts';
 import { withValues } from '../../core/pods/in-place/resources.ts';
+import type { Revision } from '../../core/pods/new-pod.ts';
 import { revisionOf } from '../../core/pods/predicates.ts';
-import type { Revision } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { ModelApi } from './api-server.ts';
 

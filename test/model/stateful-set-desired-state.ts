@@ -1,5 +1,6 @@
 /** A simulated GameStatefulSet with a random spec, random edits, node outages and claim deletions. */
 
+import type { Revision } from '../../core/pods/new-pod.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
 import { firstOrdinals, ordinalPodName } from '../../core/pods/ordinals.ts';
 import { isReady } from '../../core/pods/predicates.ts';
@@ -7,7 +8,7 @@ import { claimNames } from '../../core/pods/volume-claims.ts';
 import { NODE_LOST_ANNOTATION } from '../../core/well-known-keys.ts';
 import { isOrdered, resolveStatefulSetBudgets } from '../../core/workload/plan/game-stateful-set/limits.ts';
 import { planGameStatefulSet } from '../../core/workload/plan/game-stateful-set/planner.ts';
-import type { ClaimSummary, NodeSummary, Plan, Revision } from '../../core/workload/plan/types.ts';
+import type { ClaimSummary, NodeSummary, Plan } from '../../core/workload/plan/types.ts';
 import type { GameStatefulSet, GameStatefulSetSpec } from '../../crds/game-stateful-set.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { conditionAt, withCondition } from './api-server.ts';

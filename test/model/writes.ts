@@ -3,11 +3,12 @@
 import { buildMovePatch, type PatchMove } from '../../activities/pods/patches.ts';
 import type { PodPatch } from '../../activities/pods/writes.ts';
 import { withHostPorts } from '../../core/pods/host-ports.ts';
+import type { Revision } from '../../core/pods/new-pod.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
 import { getReadinessGateState } from '../../core/pods/predicates.ts';
 import { isDisruptiveMove } from '../../core/workload/plan/disruption.ts';
 import { isMoveStillValid } from '../../core/workload/plan/revalidate.ts';
-import type { Move, Revision } from '../../core/workload/plan/types.ts';
+import type { Move } from '../../core/workload/plan/types.ts';
 import type { OwnerReference, Pod } from '../../crds/kubernetes.ts';
 import type { ModelApi, WriteResult } from './api-server.ts';
 import type { ModelWorkload } from './desired-state.ts';

@@ -17,8 +17,8 @@ import { getProtection, type Protection } from '../../core/admission/protection.
 import { removalRunName } from '../../core/admission/removal-run.ts';
 import { buildRetirePatch } from '../../core/claims/claim.ts';
 import { formatErrorLine } from '../../core/errors.ts';
+import { getMoveMark } from '../../core/pods/marks.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
-import { getMoveMark } from '../../core/workload/plan/pod-view.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isApiError, isApiServerOutage } from '../../kubernetes/errors.ts';

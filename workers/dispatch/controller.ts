@@ -3,7 +3,7 @@
  * only says when to wake it and how to start it.
  */
 
-import type { Wake } from '../../core/messages.ts';
+import type { Wake } from '../../core/rollout/messages.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { ObjectKey } from '../../workflows/ids.ts';

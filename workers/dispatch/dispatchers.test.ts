@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import type { Wake } from '../../core/messages.ts';
+import type { Wake } from '../../core/rollout/messages.ts';
 import { aController, FakeTemporal, runsOf } from '../../test/support/fixtures/dispatch.ts';
 import type { Controller } from './controller.ts';
 import { Dispatchers } from './dispatchers.ts';

@@ -6,6 +6,8 @@ import { type ObservedState, readObservedState } from '../../activities/workload
 import { recordEvents } from '../../activities/workload/report.ts';
 import { readWorkload } from '../../activities/workload/sources.ts';
 import type { PlanContext, WorkloadKey } from '../../activities/workload/types.ts';
+import { isSuspended } from '../../core/suspension.ts';
+import type { EventNote } from '../../core/util/events.ts';
 import {
   hasOutageCondition,
   OUTAGE_FINDING,
@@ -16,7 +18,7 @@ import {
 import { MOVES_PER_ACTIVITY } from '../../core/workload/plan/payload-size.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
-import { type EventNote, newWorkloadState, type WorkloadState } from '../../core/workload/state.ts';
+import { newWorkloadState, type WorkloadState } from '../../core/workload/state.ts';
 import {
   noProgressDelayMs,
   raiseFence,
@@ -26,7 +28,6 @@ import {
   resetBackoffs,
 } from '../../core/workload/state-updates.ts';
 import { equalStatus } from '../../core/workload/status/status.ts';
-import { isSuspended } from '../../core/workload/suspension.ts';
 import { waveEvents } from '../../core/workload/wave-events.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 

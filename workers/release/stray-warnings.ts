@@ -1,9 +1,9 @@
 /** Records a Warning on each stray itself, so that it is reported even where no Release can name it. */
 import { listReleasesFor, type ReleasePorts } from '../../activities/release/ports.ts';
-import { releaseOf } from '../../core/release/label.ts';
 import { APPLY_GRACE_MS } from '../../core/release/left-out.ts';
 import { findStray, type Stray, toUnknownRelease } from '../../core/release/strays.ts';
 import type { MemberObject } from '../../core/release/types.ts';
+import { releaseOf } from '../../core/release-label.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';

@@ -3,7 +3,7 @@ import type { InjectedSinks } from '@temporalio/worker';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { workloadTypeOf } from '../../activities/workload/kinds.ts';
 import { formatErrorLine } from '../../core/errors.ts';
-import { formatStatusMessage } from '../../core/workload/status/message.ts';
+import { formatStatusMessage } from '../../core/util/status-message.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import {

@@ -23,7 +23,7 @@ import type {
   MetricProgress,
   ReportedHookProgress,
 } from '../../activities/hooks/types.ts';
-import type { Finished, Wake } from '../../core/messages.ts';
+import type { Finished, Wake } from '../../core/rollout/messages.ts';
 import { type ObjectKey, rolloutId } from '../ids.ts';
 import { finished, wake } from '../messages.ts';
 import { HOOK_QUEUE } from '../queues.ts';

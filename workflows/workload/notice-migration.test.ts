@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import type { Counts } from '../../core/rollout/messages.ts';
 import { recordHookCommand } from '../../core/workload/hook-commands.ts';
-import type { Counts } from '../../core/workload/plan/types.ts';
 import { reportDigest } from '../../core/workload/report-digest.ts';
 import { newWorkloadState } from '../../core/workload/state.ts';
 import { migrateNotices } from './notice-migration.ts';

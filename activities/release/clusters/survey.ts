@@ -1,8 +1,8 @@
 /** Caches what a Release needs to know about the workloads beside its members. Each is judged once, as it arrives. */
 import { isTerminating } from '../../../core/pods/predicates.ts';
-import { hasReleaseLabel, releaseOf } from '../../../core/release/label.ts';
 import { findStray, type Stray, toUnknownRelease } from '../../../core/release/strays.ts';
 import type { NamespaceSurvey, SurveyedStray } from '../../../core/release/types.ts';
+import { hasReleaseLabel, releaseOf } from '../../../core/release-label.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../../../core/well-known-keys.ts';
 import type { KubernetesObject, ObjectMeta } from '../../../crds/kubernetes.ts';
 import type { ResourceType } from '../../../kubernetes/resource-types.ts';

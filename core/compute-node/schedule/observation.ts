@@ -5,8 +5,8 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { isTerminating } from '../../pods/predicates.ts';
-import { isKnownTimeZone } from '../../release/windows.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
+import { isKnownTimeZone } from '../../util/time-zone.ts';
 import type { Cause } from '../observation.ts';
 import { type Cron, parseCron } from './cron.ts';
 

@@ -2,9 +2,9 @@
 import type { TrafficSettings } from '../../../crds/canary-annotation.ts';
 import type { ReplicaSet } from '../../../crds/deployment.ts';
 import type { Service } from '../../../crds/gateway.ts';
+import type { Allowance } from '../../rollout/types.ts';
 import { shortHash } from '../../util/hash.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
-import type { Allowance } from '../../workload/plan/types.ts';
 import type { BaseSnapshot } from '../base-snapshot.ts';
 import { availableOf, HASH_LABEL, isObserved, sizeOf } from '../replica-sets.ts';
 import { isAborted, isCompleted, readRecord, type TrafficRecord } from '../rollout-record.ts';

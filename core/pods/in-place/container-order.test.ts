@@ -9,7 +9,7 @@ import {
   statefulSetPlan,
 } from '../../../test/support/fixtures/stateful-sets.ts';
 import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '../../well-known-keys.ts';
-import type { Revision } from '../../workload/plan/types.ts';
+import type { Revision } from '../new-pod.ts';
 import { buildImagePatch, type ImageChange, type InPlacePolicy } from './patches.ts';
 import { inPlaceStageOf, isPatchPending } from './state.ts';
 

@@ -1,10 +1,10 @@
 /** Compares two revisions, to decide whether a pod can be updated in place. */
 import type { Container, PodSpec, PodTemplateSpec } from '../../../crds/kubernetes.ts';
-import { HOT_PATCH_CONFIG_ANNOTATION, hotPatchConfigOf } from '../../hot-patch/config.ts';
-import { normalizeTemplate } from '../../revisions/normalize-template.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { findContainer, isSidecar } from '../containers.ts';
+import { HOT_PATCH_CONFIG_ANNOTATION, hotPatchConfigOf } from '../hot-patch/config.ts';
+import { normalizeTemplate } from '../normalize-template.ts';
 import { diffResources, type ResourceValue } from './resources.ts';
 
 export const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';

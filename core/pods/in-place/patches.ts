@@ -5,8 +5,6 @@
 import type { Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { InPlaceUpdateStrategy } from '../../../crds/update-strategy.ts';
 import { lifecycleRunName } from '../../hooks/names.ts';
-import { type Images, routeToLoader } from '../../hot-patch/load-request.ts';
-import { hasLoader, LOADER_LOCAL_VOLUMES, withLoadedImage } from '../../hot-patch/loader-status.ts';
 import {
   GATE_CLOSED_REASON,
   HOT_PATCH_ANNOTATION,
@@ -21,6 +19,8 @@ import {
 } from '../../well-known-keys.ts';
 import { buildContainersPatch, runningContainers } from '../containers.ts';
 import { withEvictableVolumes } from '../evictable-volumes.ts';
+import { type Images, routeToLoader } from '../hot-patch/load-request.ts';
+import { hasLoader, LOADER_LOCAL_VOLUMES, withLoadedImage } from '../hot-patch/loader-status.ts';
 import { conditionOf, instanceIdOf, revisionOf } from '../predicates.ts';
 import { type RecordedContainer, recordContainer } from './completion.ts';
 import { diffRevisions } from './diff.ts';

@@ -3,7 +3,6 @@
  * a controller crash at any point.
  */
 import type { Condition, Pod } from '../../../crds/kubernetes.ts';
-import { getLoadFailure, LOADER_CONTAINER } from '../../hot-patch/loader-status.ts';
 import { fieldsOf, parseObject } from '../../util/plain-json.ts';
 import {
   GATE_CLOSED_REASON,
@@ -13,6 +12,7 @@ import {
   READINESS_GATE,
 } from '../../well-known-keys.ts';
 import { containerStatusOf } from '../containers.ts';
+import { getLoadFailure, LOADER_CONTAINER } from '../hot-patch/loader-status.ts';
 import { conditionOf, getReadinessGateState, revisionOf } from '../predicates.ts';
 import { APPLIED, appliedAtMs, NOT_APPLIED, type RecordedContainer } from './completion.ts';
 

@@ -1,6 +1,6 @@
 /** A Deployment's template in a form that is equal for two templates if the API server stores them alike. */
 import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
-import { normalizeTemplate, withoutUnset } from '../../revisions/normalize-template.ts';
+import { normalizeTemplate, withoutUnset } from '../../pods/normalize-template.ts';
 import { type Fields, fieldsOf, itemsOf } from '../../util/plain-json.ts';
 
 /** Only a pod gets defaults for `enableServiceLinks`, requests and `hostPort`, so these stay as they are given. */

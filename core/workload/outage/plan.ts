@@ -3,14 +3,14 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
 import { isClaimed } from '../../claims/claim.ts';
+import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
 import { isActive, revisionOf } from '../../pods/predicates.ts';
-import { hasReleaseLabel } from '../../release/label.ts';
+import { hasReleaseLabel } from '../../release-label.ts';
 import { effectivePartition } from '../../rollout/allowance.ts';
 import { hashSteps, stepsOf, toSteps } from '../../rollout/steps-hash.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { isPercent } from '../../util/int-or-percent.ts';
-import { isGameStatefulSet } from '../kinds.ts';
-import { getSpecPartition, resolvePartition, resolveReplicas } from '../plan/limits.ts';
+import { getSpecPartition, resolvePartition } from '../plan/limits.ts';
 import type { Move, Plan, PlanInput } from '../plan/types.ts';
 
 type Input = PlanInput<GameWorkload>;

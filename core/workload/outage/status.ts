@@ -4,10 +4,10 @@
  */
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import { isGameStatefulSet } from '../../kinds.ts';
+import type { Counts } from '../../rollout/messages.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
-import { isGameStatefulSet } from '../kinds.ts';
-import type { Counts } from '../plan/types.ts';
 
 export const OUTAGE_CONDITION = 'OutageMode';
 export const OUTAGE_FINDING = {

@@ -1,8 +1,10 @@
 /** Counts pods for the status and decides whether the allowance is reached. */
+
+import type { Counts } from '../../rollout/messages.ts';
 import { getDeletedPodHookFailures } from './hooks/deleted-pods.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import type { Counts, Move } from './types.ts';
+import type { Move } from './types.ts';
 
 interface Tally {
   pods: number;

@@ -1,8 +1,9 @@
 /** Creates a new workload's pods in batches (`createBatch`), so that a bad template affects only one batch. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { Counts } from '../../rollout/messages.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
 import type { PodView } from './pod-view.ts';
-import type { Counts, PlanInput } from './types.ts';
+import type { PlanInput } from './types.ts';
 
 /**
  * A status with a revision but no `createdInFull` comes from a BCS operator or an earlier release. Its initial creation

@@ -1,6 +1,7 @@
 /** Plans hot patches. A hot patch is a single write, with no readiness gate change and no hook. */
-import { hasLoader, loadedContainerOf } from '../../hot-patch/loader-status.ts';
+
 import { containerStatusOf } from '../../pods/containers.ts';
+import { hasLoader, loadedContainerOf } from '../../pods/hot-patch/loader-status.ts';
 import type { RevisionDiff } from '../../pods/in-place/diff.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { buildMoveBase, type PodDecision } from './hooks/lifecycle-hooks.ts';

@@ -4,8 +4,8 @@ import { MAX_REPLICAS } from '../../../crds/api.ts';
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
+import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
-import { isGameStatefulSet } from '../kinds.ts';
 import type { OmittedPods } from './omitted-pods.ts';
 import type { PlanInput } from './types.ts';
 
@@ -18,9 +18,6 @@ export interface WorkloadLimits {
   minReadySeconds: number;
   gracePeriodSeconds: number;
 }
-
-/** An object that was stored under an earlier CRD can exceed the limit. */
-export const resolveReplicas = ({ replicas = 1 }: { replicas?: number }): number => Math.min(replicas, MAX_REPLICAS);
 
 export const resolveMaxSurge = (maxSurge: IntOrString | undefined, replicas: number): number =>
   Math.min(resolveIntOrPercent(maxSurge, replicas, 'up') ?? 0, MAX_REPLICAS);

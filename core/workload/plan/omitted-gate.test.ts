@@ -3,8 +3,9 @@ import type { GameDeploymentUpdateStrategy } from '../../../crds/game-deployment
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, revision } from '../../../test/support/fixtures/pods.ts';
+import type { Revision } from '../../pods/new-pod.ts';
 import { GATE_OMITTED_ANNOTATION } from '../../well-known-keys.ts';
-import type { Plan, Revision } from './types.ts';
+import type { Plan } from './types.ts';
 
 const OMITTED = { [GATE_OMITTED_ANNOTATION]: 'true' };
 const RESOURCES = { requests: { cpu: '1' } };

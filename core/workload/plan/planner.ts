@@ -7,9 +7,9 @@
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { isGameStatefulSet } from '../../kinds.ts';
 import { completionDeadlineMs, patchStageOf } from '../../pods/in-place/state.ts';
 import { availableAtMs, BROKEN_AFTER_MS, conditionOf } from '../../pods/predicates.ts';
-import { isGameStatefulSet } from '../kinds.ts';
 import { hasOutageCondition } from '../outage/status.ts';
 import {
   getOnDeleteBlockers,

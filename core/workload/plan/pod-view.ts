@@ -1,9 +1,10 @@
 /** A PodView holds the properties that the planner derives from a pod, computed once per plan. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { isSelectedForDeletionByBcs } from '../../hooks/inherited-runs.ts';
 import { type ResizeRecord, resizeRecordOf } from '../../pods/in-place/resize.ts';
 import { type InPlaceStage, inPlaceStageOf } from '../../pods/in-place/state.ts';
+import type { Mark } from '../../pods/marks.ts';
+import { getMoveMark, getPostUpdateMark } from '../../pods/marks.ts';
 import {
   BROKEN_AFTER_MS,
   conditionOf,
@@ -19,8 +20,8 @@ import {
   servingSinceMs,
 } from '../../pods/predicates.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
-import { MOVE_ANNOTATION, UPDATED_ANNOTATION } from '../../well-known-keys.ts';
-import type { Mark, PlanInput, UnresolvedWrite } from './types.ts';
+import { isSelectedForDeletionByBcs } from './hooks/inherited-runs.ts';
+import type { PlanInput, UnresolvedWrite } from './types.ts';
 
 export interface PodView {
   pod: Pod;
@@ -57,29 +58,6 @@ export interface PodView {
   isChosenByBcs: boolean;
   /** An unresolved write that was sent for the pod's current resourceVersion. */
   unresolved?: UnresolvedWrite;
-}
-
-/** Returns undefined if the annotation is missing or malformed. */
-export const getMoveMark = (pod: Pod): Mark | undefined => readMark(pod, MOVE_ANNOTATION);
-
-export const getPostUpdateMark = (pod: Pod): Mark | undefined => readMark(pod, UPDATED_ANNOTATION);
-
-export const hasMarkAnnotation = ({ metadata: { annotations } }: Pod): boolean =>
-  annotations?.[MOVE_ANNOTATION] !== undefined || annotations?.[UPDATED_ANNOTATION] !== undefined;
-
-/** Returns the names of the HookRuns that the pod's marks refer to. */
-export const getMarkedHookRunNames = (pod: Pod): string[] =>
-  [getMoveMark(pod), getPostUpdateMark(pod)].flatMap((mark) => (mark === undefined ? [] : [mark.hookRun]));
-
-function readMark(pod: Pod, annotation: string): Mark | undefined {
-  const text = pod.metadata.annotations?.[annotation];
-  if (text === undefined) return undefined;
-  try {
-    const mark = JSON.parse(text) as Partial<Mark> | null;
-    return typeof mark?.attempt === 'string' && typeof mark.hookRun === 'string' ? (mark as Mark) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 /** Avoids a scan per pod: a large workload can have many pods and many unresolved writes. */

@@ -7,9 +7,9 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isClaimed } from '../../claims/claim.ts';
 import { canOpenReadinessGate, inPlaceStageOf, patchStageOf } from '../../pods/in-place/state.ts';
+import { getMoveMark, getPostUpdateMark } from '../../pods/marks.ts';
 import { getReadinessGateState, hasStarted, isActive, isReady, revisionOf } from '../../pods/predicates.ts';
 import { getLifecycleHook, getPreUpdateHookType } from './hooks/pod-hooks.ts';
-import { getMoveMark, getPostUpdateMark } from './pod-view.ts';
 import type { Move } from './types.ts';
 
 /**

@@ -3,8 +3,8 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, NOW, revision } from '../../../test/support/fixtures/pods.ts';
 import { merge } from '../../../test/support/strategic-merge.ts';
-import { withLoader } from '../../hot-patch/loader-pod.ts';
-import { LOADER_CONTAINER } from '../../hot-patch/loader-status.ts';
+import { withLoader } from '../../pods/hot-patch/loader-pod.ts';
+import { LOADER_CONTAINER } from '../../pods/hot-patch/loader-status.ts';
 import { buildImagePatch } from '../../pods/in-place/patches.ts';
 
 const [OLD, NEW] = ['v1.31.4', 'v1.32.0'];

@@ -3,15 +3,16 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { IntOrString, Pod } from '../../../crds/kubernetes.ts';
-import { assessPrewarm, type PrewarmHold } from '../../prewarm/hold.ts';
+import type { Revision } from '../../pods/new-pod.ts';
+import { isSuspended } from '../../suspension.ts';
 import { isPercent } from '../../util/int-or-percent.ts';
 import { POD_UID_LABEL } from '../../well-known-keys.ts';
-import { isSuspended } from '../suspension.ts';
 import { Budget } from './budget.ts';
 import type { WorkloadLimits } from './limits.ts';
 import { lowerLimits } from './limits.ts';
 import { buildPodViews, type PodView } from './pod-view.ts';
-import type { PlanInput, Revision } from './types.ts';
+import { assessPrewarm, type PrewarmHold } from './prewarm-hold.ts';
+import type { PlanInput } from './types.ts';
 
 export interface PlanSnapshot extends PodGroups {
   input: PlanInput<GameWorkload>;

@@ -6,11 +6,11 @@ import {
   type PodTrouble,
   REPEATED_FAILURES,
   STUCK_AFTER_MS,
-} from '../../pods/trouble.ts';
+} from '../../outcome/pod-trouble.ts';
+import type { Blocker } from '../../outcome/reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import type { Blocker } from './types.ts';
 
 export function findTrouble(snapshot: PlanSnapshot, blockers: readonly Blocker[], isReached: boolean): PodTrouble {
   const refusal = blockers.find(({ reason }) => reason === 'PodCreateFailed' || reason === 'MoveRefused');

@@ -1,35 +1,20 @@
 /** The planner's input and output types. Pod templates stay inside activities and never enter workflow history. */
 
-import type { FleetStatus } from '../../../crds/fleet.ts';
 import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
-import type { ControllerRevision, IntOrString, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import type { ControllerRevision, Pod } from '../../../crds/kubernetes.ts';
 import type { LifecycleHookType } from '../../hooks/names.ts';
 import type { Attention } from '../../outcome/attention.ts';
+import type { Blocker } from '../../outcome/reasons.ts';
 import type { HostPorts } from '../../pods/host-ports.ts';
+import type { Mark } from '../../pods/marks.ts';
+import type { Revision } from '../../pods/new-pod.ts';
+import type { IndexAssignment } from '../../pods/pod-index.ts';
+import type { Counts } from '../../rollout/messages.ts';
+import type { Allowance } from '../../rollout/types.ts';
 import type { OmittedPods } from './omitted-pods.ts';
-
-/**
- * How far the rollout lets pods be updated. The rollout workflow sets it and the workload workflow enforces it. A
- * rollout without steps uses `partition: 'spec'`, which follows the partition in the current spec.
- */
-export interface Allowance {
-  revision: string;
-  partition: IntOrString | 'spec';
-  paused: boolean;
-  /** The canary's share of the requests, and its pods if they differ from that. The partition then keeps all old pods. */
-  traffic?: { weight: number; canaryReplicas?: IntOrString };
-}
-
-/** One version of the pod template. */
-export interface Revision {
-  name: string;
-  /** ControllerRevision.revision. */
-  number: number;
-  template: PodTemplateSpec;
-}
 
 /** The Node fields that the planner uses. A deleted or not yet observed Node has no entry. */
 export interface NodeSummary {
@@ -39,28 +24,6 @@ export interface NodeSummary {
   isCordoned?: true;
   zone?: string;
   kubeletVersion?: string;
-}
-
-/**
- * A pod annotation that records a chosen move and its HookRun. `scale-in` and `update` marks are written before the
- * move. An `updated` mark means that the post-update hook is due. It is written with the image patch, or when a drained
- * pod loses its mark (docs/adr/0016).
- */
-export interface Mark {
-  kind: 'scale-in' | 'update' | 'updated';
-  /** Unique per mark: the pod's resourceVersion at the time of marking. */
-  attempt: string;
-  hookRun: string;
-  /** Target revision of an update. */
-  revision?: string;
-  /** The lifecycle hook that guards the move. Absent for the pre-delete hook. */
-  gate?: 'preinplace';
-  /** The previous run failed and the user requested a retry. */
-  isRetry?: true;
-  /** On an `updated` mark that no image patch wrote: the values of the `ModifiedContainer` arguments. */
-  containers?: string[];
-  /** A canceled HookRun that must end before this mark's run starts. */
-  after?: string;
 }
 
 interface PodItem {
@@ -74,12 +37,6 @@ interface PodItem {
   postUpdateMark?: Mark;
   /** The scale-in takes this pod, which has a positive deletion cost, and keeps one that has none. */
   isCostly?: true;
-}
-
-/** A new pod's index, or `isUnnumbered` if the range is exhausted. Both are absent if indexes are disabled. */
-export interface IndexAssignment {
-  index?: number;
-  isUnnumbered?: true;
 }
 
 /**
@@ -243,67 +200,6 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> {
   nowMs: number;
   /** Varies between plans; new pod names are derived from it. */
   seed: string;
-}
-
-/** Pod counts from one observation. Terminating pods are excluded, and a fleet's claimed pods are only in `fleet`. */
-export interface Counts {
-  replicas: number;
-  ready: number;
-  available: number;
-  updated: number;
-  updatedReady: number;
-  updatedAvailable: number;
-  /** Marked pods, which are waiting for a lifecycle hook. */
-  waiting: number;
-  /** Pods whose readiness gate is False or whose restart is not confirmed yet. */
-  updating: number;
-  unavailable: number;
-  /** Failed and Succeeded pods that await replacement. Absent if there are none. */
-  failed?: number;
-  fleet?: FleetStatus;
-  /** The fleet is healthy, and any unavailable pods are only starting in place of claimed ones. */
-  isRefilling?: true;
-  /** Active pods per revision name. */
-  perRevision: Record<string, number>;
-}
-
-/** Explains why the workload is not progressing. `GateWaiting` and `GateFailed` refer to lifecycle hooks. */
-export interface Blocker {
-  reason:
-    | 'PodsNotReady'
-    | 'GateWaiting'
-    | 'GateFailed'
-    | 'PostInplaceHookFailed'
-    | 'HookTemplateMissing'
-    | 'HookArgumentUnresolved'
-    | 'InPlaceNotPossible'
-    | 'PodCreateFailed'
-    | 'MoveRefused'
-    | 'WaitsForDeletion'
-    | 'WaitsForIndex'
-    | 'FailedScale'
-    | 'HostPortUnavailable'
-    | 'FleetFull'
-    | 'ClaimPolicyMissing'
-    | 'PodTerminating'
-    | 'ClaimTerminating'
-    | 'Suspended'
-    | 'HotPatchFailed'
-    | 'HotPatchRestarted'
-    | 'ResizeFailed'
-    | 'Prewarming'
-    | 'PrewarmFailed'
-    | 'ProgressDeadlineExceeded'
-    | 'RevisionMissing';
-  message: string;
-  pod?: string;
-  sinceMs?: number;
-  /** The message has a time of its own, so `sinceMs` is not appended. */
-  hasTime?: true;
-  /** When the claim that the pod waits for was deleted. */
-  deletedAtMs?: number;
-  /** The blocker is informational and does not stop progress. */
-  isNotice?: true;
 }
 
 export interface Plan {

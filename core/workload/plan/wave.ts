@@ -2,8 +2,11 @@
  * Decides when a waiting observation returns, and which moves form a wave: the set of moves applied between two
  * observations.
  */
+
+import type { Blocker } from '../../outcome/reasons.ts';
+import type { Counts } from '../../rollout/messages.ts';
 import { isDisruptiveMove } from './disruption.ts';
-import type { Blocker, Counts, Move, Plan } from './types.ts';
+import type { Move, Plan } from './types.ts';
 
 /** The maximum number of disruptive moves in a wave. */
 export const WAVE_SIZE = 200;

@@ -5,19 +5,20 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PauseReason } from '../../../crds/workload-status.ts';
 import { readViewText } from '../../outcome/legacy.ts';
+import type { Blocker } from '../../outcome/reasons.ts';
 import type { WaitDetails } from '../../outcome/waiting.ts';
 import { revisionOf } from '../../pods/predicates.ts';
-import { hasReleaseLabel } from '../../release/label.ts';
+import { hasReleaseLabel } from '../../release-label.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
 import { isPausedByRelease } from '../../rollout/release-gate.ts';
 import type { RolloutText, RolloutView } from '../../rollout/types.ts';
+import { isSuspended } from '../../suspension.ts';
+import { formatStatusMessage } from '../../util/status-message.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import { SUSPEND_ANNOTATION } from '../../well-known-keys.ts';
 import { getActiveSpecPartition } from '../plan/limits.ts';
-import type { Blocker, Plan, PlanInput } from '../plan/types.ts';
-import { isSuspended } from '../suspension.ts';
+import type { Plan, PlanInput } from '../plan/types.ts';
 import { type FirstSeenTimes, formatBlockedSince, withFirstSeenTime } from './blocked-since.ts';
-import { formatStatusMessage } from './message.ts';
 import { formatCommandHint, formatResumeOptions } from './resume-hint.ts';
 
 export interface StatusInput {

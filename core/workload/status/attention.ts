@@ -1,7 +1,7 @@
 /** Adds the verdict to a game workload's status. */
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import { type Attention, chooseAttention, toAttentionCondition, withoutAttention } from '../../outcome/attention.ts';
-import { judgeGameWorkload } from '../../outcome/game-workload.ts';
+import { judgeGameWorkload } from './outcome.ts';
 
 /** `next` is complete otherwise. */
 export function withAttention(

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Condition } from '../../../crds/kubernetes.ts';
-import type { Blocker } from '../plan/types.ts';
+import type { Blocker } from '../../outcome/reasons.ts';
+import { utf8ByteLength } from '../../util/status-message.ts';
 import { formatBlockedSince, toFirstSeenTimes, updateFirstSeenTimes, withFirstSeenTime } from './blocked-since.ts';
-import { utf8ByteLength } from './message.ts';
 import { readWaits } from './waiting.ts';
 
 const AT = Date.parse('2026-11-30T12:00:00.400Z');

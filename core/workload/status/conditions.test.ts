@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { CONDITION_CASES } from '../../../test/support/fixtures/condition-cases.ts';
 import { makeConditions, makeInput, makeView, NOW_MS, ROLLOUT_DUE } from '../../../test/support/fixtures/status.ts';
+import type { Blocker } from '../../outcome/reasons.ts';
+import { utf8ByteLength } from '../../util/status-message.ts';
 import { SUSPEND_ANNOTATION } from '../../well-known-keys.ts';
-import type { Blocker } from '../plan/types.ts';
-import { utf8ByteLength } from './message.ts';
 import { BLOCKER_REASONS } from './reasons.ts';
 
 describe('computeConditions', () => {

@@ -7,13 +7,13 @@
 
 import type { FleetStatus } from '../../../crds/fleet.ts';
 import type { Condition, ConditionStatus } from '../../../crds/kubernetes.ts';
+import type { Blocker } from '../../outcome/reasons.ts';
 import { INITIAL_CREATION, type WaitDetails } from '../../outcome/waiting.ts';
 import { formatAbortHint } from '../../rollout/command-text.ts';
 import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
 import { transitionTime } from '../../util/conditions.ts';
-import type { Blocker } from '../plan/types.ts';
+import { formatStatusMessage } from '../../util/status-message.ts';
 import type { Finding, WorkloadAssessment } from './assessment.ts';
-import { formatStatusMessage } from './message.ts';
 import { formatCommandHint } from './resume-hint.ts';
 
 interface ConditionResult extends Finding {

@@ -2,16 +2,8 @@
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { isFailure, NEEDS_ATTENTION } from '../../outcome/attention.ts';
-import { DELETION_TROUBLE_REASONS, POD_TROUBLE_REASONS } from '../../pods/trouble.ts';
-
-export interface StatusEvent {
-  type: 'Normal' | 'Warning';
-  reason: string;
-  message: string;
-  /** For a Release: the message without its hint, and the stage that it is about. */
-  summary?: string;
-  stage?: string;
-}
+import { DELETION_TROUBLE_REASONS, POD_TROUBLE_REASONS } from '../../outcome/pod-trouble.ts';
+import type { StatusEvent } from '../../util/events.ts';
 
 const FAILED_PROGRESS = new Set(['ProgressDeadlineExceeded', 'RolloutAborted', 'InvalidTemplate', 'PodCreateFailed']);
 

@@ -4,10 +4,10 @@ import type { HookRun } from '../../../crds/hook-run.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { PodHookCondition } from '../../../crds/workload-status.ts';
 import type { LifecycleHookType } from '../../hooks/names.ts';
+import { getMoveMark, getPostUpdateMark, hasMarkAnnotation } from '../../pods/marks.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { shortHash } from '../../util/hash.ts';
 import { getHookTypeForMark } from '../plan/hooks/pod-hooks.ts';
-import { getMoveMark, getPostUpdateMark, hasMarkAnnotation } from '../plan/pod-view.ts';
 
 type Conditions = Pick<
   GameWorkloadStatus,

@@ -1,6 +1,6 @@
 /** All reasons for Ready=False. The set is bounded, so they are safe to use as metric label values. */
 import type { PauseReason } from '../../../crds/workload-status.ts';
-import type { Blocker } from '../plan/types.ts';
+import type { Blocker } from '../../outcome/reasons.ts';
 import { NAME_TOO_LONG } from './long-name.ts';
 import { REVISION_REFUSED } from './stalled.ts';
 import { WORKFLOW_TASK_FAILED } from './stuck-workflow.ts';

@@ -2,14 +2,15 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import {
   boundCommand,
+  resumeToken,
   type SignalOptions,
   temporalNamespaceFlags,
   temporalSignalCommand,
 } from '../../rollout/command-text.ts';
 import type { RolloutView } from '../../rollout/types.ts';
+import { joinWithOr } from '../../util/status-message.ts';
 import { objectWorkflowId } from '../../util/workflow-id.ts';
 import { RESUME_ANNOTATION } from '../../well-known-keys.ts';
-import { joinWithOr } from './message.ts';
 
 interface WorkloadRef {
   kind: string;
@@ -18,9 +19,6 @@ interface WorkloadRef {
 
 const rolloutIdOf = ({ kind, metadata: { namespace, name } }: WorkloadRef) =>
   `${objectWorkflowId(kind, namespace ?? 'default', name)}/rollout`;
-
-/** The single-use value of the resume annotation for this revision and step. */
-export const resumeToken = (revision: string, step: number): string => `${revision}/${step}`;
 
 /** The Temporal CLI command line that signals the workload's rollout. */
 export const signalCommand = (workload: WorkloadRef, command: string, options: SignalOptions = {}): string =>

@@ -2,14 +2,14 @@
 
 import { MAX_REPLICAS } from '../../../crds/api.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
+import { isGameStatefulSet } from '../../kinds.ts';
 import { findRisingPartition } from '../../rollout/rising-partitions.ts';
 import { stepsOf } from '../../rollout/steps-hash.ts';
 import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
+import type { StatusEvent } from '../../util/events.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
 import { HELM_RELEASE_ANNOTATION } from '../../well-known-keys.ts';
-import { isGameStatefulSet } from '../kinds.ts';
 import { isOrdered } from '../plan/game-stateful-set/limits.ts';
-import type { StatusEvent } from './events.ts';
 
 export const getSpecWarnings = (workload: GameWorkload): StatusEvent[] => [
   ...warnOfZeroBudget(workload),

@@ -1,7 +1,7 @@
 /** Describes a workflow whose workflow task keeps failing. Such a workflow cannot update the status itself. */
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { temporalCommand } from '../../rollout/command-text.ts';
-import { formatStatusMessage } from './message.ts';
+import { formatStatusMessage } from '../../util/status-message.ts';
 import { type Finding, hasStalledCondition } from './stalled.ts';
 
 /** Reason of `Stalled` and of `Ready=False` while a workflow task of the workload or of its rollout keeps failing. */

@@ -1,8 +1,8 @@
 /** Why a pod does not serve, in the words of the kubelet or the scheduler. This explains a verdict, and never makes one. */
 import { printable } from '../../../client/compute-node/status-text.ts';
 import { isClaimed } from '../../../core/claims/claim.ts';
+import { findLastExit } from '../../../core/outcome/pod-trouble.ts';
 import { conditionOf, FAILURE_WAITING_REASONS, isReady, isTerminal } from '../../../core/pods/predicates.ts';
-import { findLastExit } from '../../../core/pods/trouble.ts';
 import { truncateText } from '../../../core/util/truncate.ts';
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 

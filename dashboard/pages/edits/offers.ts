@@ -6,7 +6,7 @@ import { toHistory } from '../../../client/revisions/history.ts';
 import { chooseRollbackTarget } from '../../../client/revisions/rollback-choice.ts';
 import type { HistoryEntry } from '../../../client/workload/view.ts';
 import { UserFacingError } from '../../../core/errors.ts';
-import { hasReleaseLabel } from '../../../core/release/label.ts';
+import { hasReleaseLabel } from '../../../core/release-label.ts';
 import type { Release } from '../../../crds/release/release.ts';
 import type { Edit, Tone } from '../../protocol/pages.ts';
 

@@ -8,7 +8,8 @@ import type { MoveRequest, MoveResult } from '../../../activities/pods/types.ts'
 import { recordRevision } from '../../../activities/revisions/record.ts';
 import { observe } from '../../../activities/workload/observe.ts';
 import type { PlanContext, WorkloadObservation } from '../../../activities/workload/types.ts';
-import type { Allowance, Move } from '../../../core/workload/plan/types.ts';
+import type { Allowance } from '../../../core/rollout/types.ts';
+import type { Move } from '../../../core/workload/plan/types.ts';
 import { newWorkloadState } from '../../../core/workload/state.ts';
 import { raiseFence, recordIssuedNames, recordWaveResults } from '../../../core/workload/state-updates.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';

@@ -3,7 +3,7 @@
  * workflow bundle.
  */
 import { condition, setHandler } from '@temporalio/workflow';
-import type { Finished } from '../../../core/messages.ts';
+import type { Finished } from '../../../core/rollout/messages.ts';
 import { finished } from '../../../workflows/messages.ts';
 
 export { hookRun } from '../../../workflows/hooks/hook-run.ts';

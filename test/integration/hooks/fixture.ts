@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Client, Connection, type WorkflowHandle, type WorkflowHandleWithSignaledRunId } from '@temporalio/client';
 import { DefaultLogger, NativeConnection, Runtime, Worker, type WorkflowBundleOption } from '@temporalio/worker';
-import type { Wake } from '../../../core/messages.ts';
+import type { Wake } from '../../../core/rollout/messages.ts';
 import type { HookRun, HookRunSpec } from '../../../crds/hook-run.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { childEnvironment } from '../../../devstack/child-environment.ts';

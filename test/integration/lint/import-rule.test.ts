@@ -7,7 +7,7 @@
  * that TypeScript 7 lacks.
  */
 import { execFile } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -65,9 +65,29 @@ const CASES: readonly Case[] = [
     rejected: PACKAGE_FOR_CORE,
   },
   { name: 'core imports a scoped package', file: 'core/m.ts', code: value('@scope/re2js'), rejected: PACKAGE_FOR_CORE },
-  { name: 'core imports a sibling file', file: 'core/n.ts', code: value('./a/b.ts') },
+  { name: 'core imports a sibling file', file: 'core/n.ts', code: value('./b.ts') },
   { name: 'core imports crds types from a subfolder', file: 'core/g/h/b.ts', code: type('../../../crds/pod.ts') },
-  { name: 'core imports core', file: 'core/plan/a.ts', code: value('../pods.ts') },
+  { name: 'a folder of core imports a shared file', file: 'core/pods/a.ts', code: value('../errors.ts') },
+  { name: 'a folder of core imports an earlier one', file: 'core/workload/a.ts', code: value('../pods/a.ts') },
+  { name: 'a subfolder is named like a later folder', file: 'core/pods/x/a.ts', code: value('../release/a.ts') },
+  ...Object.entries({
+    'a value': value('../../workload/a.ts'),
+    'a type': type('../../workload/a.ts'),
+    'an inline type': "export type Y = import('../../workload/a.ts').X;\n",
+    'a re-export': "export { x } from '../../workload/a.ts';\n",
+  }).map(([what, code], index) => ({
+    name: `a folder of core takes ${what} from a later one`,
+    file: `core/pods/in-place/${index}.ts`,
+    code,
+    rejected: 'core/pods must not import core/workload',
+  })),
+  {
+    name: 'a shared file of core imports a folder',
+    file: 'core/o.ts',
+    code: value('./pods/a.ts'),
+    rejected: 'must not import core/pods',
+  },
+  { name: 'a new folder of core has no place', file: 'core/new/a.ts', code: value('../errors.ts'), rejected: 'ORDER' },
   {
     name: 'core calls Date.now',
     file: 'core/i.ts',
@@ -257,7 +277,8 @@ let report: Report;
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'holdfast-import-rule-'));
-  copyFileSync(join(ROOT, '.oxlintrc.json'), join(folder, '.oxlintrc.json'));
+  for (const file of ['package.json', '.oxlintrc.json', 'test/integration/lint/core-order.ts'])
+    cpSync(join(ROOT, file), join(folder, file));
   for (const { file, code } of CASES) {
     mkdirSync(dirname(join(folder, file)), { recursive: true });
     writeFileSync(join(folder, file), code);

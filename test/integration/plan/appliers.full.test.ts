@@ -6,7 +6,7 @@ import { stringify } from 'yaml';
 import { ClusterReader } from '../../../client/plan/cluster-reader.ts';
 import { dryRunApply } from '../../../client/plan/dry-run.ts';
 import { adapterOf } from '../../../client/workload/adapters.ts';
-import { normalizeTemplate } from '../../../core/revisions/normalize-template.ts';
+import { normalizeTemplate } from '../../../core/pods/normalize-template.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';

@@ -2,7 +2,7 @@
  * A fake workload that immediately reports every allowance as reached. It is bundled with the real rollout workflow.
  */
 import { condition, defineQuery, defineSignal, getExternalWorkflowHandle, setHandler } from '@temporalio/workflow';
-import type { Allow } from '../../../core/messages.ts';
+import type { Allow } from '../../../core/rollout/messages.ts';
 import type { CommandInput, RolloutCommand } from '../../../core/rollout/types.ts';
 import { allow, commandSignal, reached } from '../../../workflows/messages.ts';
 

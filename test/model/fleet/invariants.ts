@@ -2,9 +2,9 @@
 import { isClaimed, isFree, isOffered, isRetired } from '../../../core/claims/claim.ts';
 import { getHostPorts, readAddress } from '../../../core/pods/host-ports.ts';
 import { RESIZE_TIMEOUT_MS, resizeRecordOf } from '../../../core/pods/in-place/resize.ts';
+import { getMoveMark } from '../../../core/pods/marks.ts';
 import { getReadinessGateState, isActive, revisionOf } from '../../../core/pods/predicates.ts';
 import { hasController } from '../../../core/util/ownership.ts';
-import { getMoveMark } from '../../../core/workload/plan/pod-view.ts';
 import type { Move, PlanInput } from '../../../core/workload/plan/types.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { awaitsPostUpdateHook, InvariantChecker, isUpToDate } from '../invariants.ts';

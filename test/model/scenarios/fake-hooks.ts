@@ -2,8 +2,8 @@
  * Fake lifecycle hooks and step hooks. Each finishes after a fixed delay with the result that the scenario specifies.
  */
 
+import type { Mark } from '../../../core/pods/marks.ts';
 import { buildHookRunForMark } from '../../../core/workload/plan/hooks/hook-runs.ts';
-import type { Mark } from '../../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';

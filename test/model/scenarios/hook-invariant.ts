@@ -3,6 +3,7 @@
  */
 
 import type { LifecycleHookType } from '../../../core/hooks/names.ts';
+import { getMoveMark } from '../../../core/pods/marks.ts';
 import { conditionOf } from '../../../core/pods/predicates.ts';
 import { POD_UID_LABEL, READINESS_GATE } from '../../../core/well-known-keys.ts';
 import {
@@ -10,7 +11,6 @@ import {
   getLifecycleHook,
   getPreUpdateHookType,
 } from '../../../core/workload/plan/hooks/pod-hooks.ts';
-import { getMoveMark } from '../../../core/workload/plan/pod-view.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { ScenarioWorkload } from './workload.ts';
 

@@ -3,10 +3,12 @@
  * the state updates that connect them are production code.
  */
 
+import { isGameStatefulSet } from '../../../core/kinds.ts';
+import type { Revision } from '../../../core/pods/new-pod.ts';
 import { newPod } from '../../../core/pods/new-pod.ts';
 import { firstOrdinals, ordinalPodName } from '../../../core/pods/ordinals.ts';
 import { isActive, isReady, revisionOf } from '../../../core/pods/predicates.ts';
-import { isGameStatefulSet } from '../../../core/workload/kinds.ts';
+import type { Allowance } from '../../../core/rollout/types.ts';
 import { planGameDeployment } from '../../../core/workload/plan/game-deployment/planner.ts';
 import { isOrdered, resolveStatefulSetBudgets } from '../../../core/workload/plan/game-stateful-set/limits.ts';
 import { planGameStatefulSet } from '../../../core/workload/plan/game-stateful-set/planner.ts';
@@ -16,15 +18,7 @@ import {
   resolveBudgets,
   resolvePartition,
 } from '../../../core/workload/plan/limits.ts';
-import type {
-  Allowance,
-  ClaimSummary,
-  Move,
-  NodeSummary,
-  Plan,
-  PlanInput,
-  Revision,
-} from '../../../core/workload/plan/types.ts';
+import type { ClaimSummary, Move, NodeSummary, Plan, PlanInput } from '../../../core/workload/plan/types.ts';
 import { isFirstCreation } from '../../../core/workload/rollout-choice.ts';
 import { allowanceInForce } from '../../../core/workload/state.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';

@@ -1,6 +1,6 @@
 /** Chooses the GameDeployment pods to delete on scale-in. */
 
-import { hasReleaseLabel } from '../../../release/label.ts';
+import { hasReleaseLabel } from '../../../release-label.ts';
 import { findCostlyPods } from '../deletion-cost.ts';
 import type { PodSelection } from '../kind-planner.ts';
 import { isDown, isStuck, type PodView } from '../pod-view.ts';

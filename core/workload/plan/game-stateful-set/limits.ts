@@ -1,8 +1,9 @@
 /** Resolves a GameStatefulSet's update limits against its replica count. */
 import type { GameStatefulSetSpec } from '../../../../crds/game-stateful-set.ts';
 import type { IntOrString } from '../../../../crds/kubernetes.ts';
+import { resolveReplicas } from '../../../kinds.ts';
 import { resolveIntOrPercent } from '../../../util/int-or-percent.ts';
-import { resolveMaxSurge, resolvePartition, resolveReplicas, type WorkloadLimits } from '../limits.ts';
+import { resolveMaxSurge, resolvePartition, type WorkloadLimits } from '../limits.ts';
 
 /** The policy defaults to OrderedReady. */
 export const isOrdered = ({ podManagementPolicy }: GameStatefulSetSpec): boolean => podManagementPolicy !== 'Parallel';

@@ -10,8 +10,8 @@ import {
   UPDATED,
 } from '../../../../test/support/fixtures/hooked-pods.ts';
 import { NOW, revision } from '../../../../test/support/fixtures/pods.ts';
+import type { Mark } from '../../../pods/marks.ts';
 import { SUSPEND_ANNOTATION } from '../../../well-known-keys.ts';
-import type { Mark } from '../types.ts';
 
 type Changes = Partial<HookedOverrides>;
 

@@ -4,10 +4,11 @@
  * also writes an `updated` mark, so a crash cannot lose the hook (docs/adr/0016).
  */
 import { lifecycleRunName } from '../../../hooks/names.ts';
+import type { Mark } from '../../../pods/marks.ts';
 import { instanceIdOf } from '../../../pods/predicates.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
-import type { Mark, Move } from '../types.ts';
+import type { Move } from '../types.ts';
 import { isInPlaceStrategy } from '../updates.ts';
 import { getContainersToModify, getLifecycleHook, getModifiedContainers, getPreUpdateHookType } from './pod-hooks.ts';
 

@@ -3,8 +3,9 @@ import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { type BuiltHookRun, buildHookRun } from '../../../hooks/new-hook-run.ts';
+import type { Mark } from '../../../pods/marks.ts';
+import type { Revision } from '../../../pods/new-pod.ts';
 import { instanceIdOf, revisionOf } from '../../../pods/predicates.ts';
-import type { Mark, Revision } from '../types.ts';
 import { getBuiltInHookArguments, getHookTypeForMark, getLifecycleHook } from './pod-hooks.ts';
 
 interface HookRunSources {

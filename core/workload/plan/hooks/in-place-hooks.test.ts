@@ -4,8 +4,8 @@ import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { aReadyPod, filterMoves, plan } from '../../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, pods } from '../../../../test/support/fixtures/pods.ts';
+import type { Mark } from '../../../pods/marks.ts';
 import { ATTEMPT_LABEL, MOVE_ANNOTATION, POD_UID_LABEL, UPDATED_ANNOTATION } from '../../../well-known-keys.ts';
-import type { Mark } from '../types.ts';
 
 const template = (name: string, args?: { name: string }[]) =>
   ({ metadata: { name }, spec: { metrics: [], ...(args && { args }) } }) as unknown as HookTemplate;

@@ -1,6 +1,8 @@
 /** The annotation patches that add and remove marks. A mark records on a pod which move it was chosen for. */
+
+import type { Mark } from '../../../pods/marks.ts';
 import { MOVE_ANNOTATION, POD_DELETING_ANNOTATION, UPDATED_ANNOTATION } from '../../../well-known-keys.ts';
-import type { Mark, Move } from '../types.ts';
+import type { Move } from '../types.ts';
 
 /**
  * `POD_DELETING_ANNOTATION` makes autoscalers ignore a chosen pod. A post-update mark omits it, because the pod stays.

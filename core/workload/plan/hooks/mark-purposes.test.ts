@@ -5,8 +5,8 @@ import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { aReadyPod, plan } from '../../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW } from '../../../../test/support/fixtures/pods.ts';
+import type { Mark } from '../../../pods/marks.ts';
 import { ATTEMPT_LABEL, MOVE_ANNOTATION, POD_UID_LABEL } from '../../../well-known-keys.ts';
-import type { Mark } from '../types.ts';
 
 const drain = { metadata: { name: 'drain' }, spec: { metrics: [] } } as unknown as HookTemplate;
 const marked = (mark: Partial<Mark>) =>

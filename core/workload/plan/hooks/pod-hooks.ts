@@ -4,12 +4,13 @@ import type { HookStep } from '../../../../crds/hook-step.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { type GivenArgument, podArguments } from '../../../hooks/arguments.ts';
 import type { LifecycleHookType } from '../../../hooks/names.ts';
-import { LOADER_CONTAINER } from '../../../hot-patch/loader-status.ts';
 import { runningContainers } from '../../../pods/containers.ts';
+import { LOADER_CONTAINER } from '../../../pods/hot-patch/loader-status.ts';
 import { diffRevisions } from '../../../pods/in-place/diff.ts';
 import { imagePatchOf } from '../../../pods/in-place/state.ts';
+import type { Mark } from '../../../pods/marks.ts';
+import type { Revision } from '../../../pods/new-pod.ts';
 import { revisionOf } from '../../../pods/predicates.ts';
-import type { Mark, Revision } from '../types.ts';
 
 const STRATEGIES = {
   predelete: 'preDeleteUpdateStrategy',

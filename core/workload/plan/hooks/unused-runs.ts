@@ -6,6 +6,7 @@ import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { isTerminal } from '../../../hooks/phases.ts';
+import { getMarkedHookRunNames } from '../../../pods/marks.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
 import {
@@ -14,7 +15,6 @@ import {
   POD_UID_LABEL,
   WORKLOAD_REVISION_LABEL,
 } from '../../../well-known-keys.ts';
-import { getMarkedHookRunNames } from '../pod-view.ts';
 import type { PlanInput } from '../types.ts';
 
 type CleanupInput = Pick<PlanInput<GameWorkload>, 'pods' | 'hookRuns' | 'revisions' | 'nowMs'>;

@@ -1,7 +1,7 @@
 /** Parses and validates the pod template annotation that turns on the hot patch loader. */
-import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { Container, PodSpec, PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { type Fields, fieldsOf, isFields, itemsOf } from '../util/plain-json.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { Container, PodSpec, PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import { type Fields, fieldsOf, isFields, itemsOf } from '../../util/plain-json.ts';
 
 export const HOT_PATCH_CONFIG_ANNOTATION = 'holdfast.dev/hot-patch';
 

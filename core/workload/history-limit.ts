@@ -1,7 +1,7 @@
 /** Detects from cached objects that a workload has more unused revisions than `revisionHistoryLimit` allows. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { revisionOf } from '../pods/predicates.ts';
-import type { PlanInput } from '../workload/plan/types.ts';
+import type { PlanInput } from './plan/types.ts';
 
 const DEFAULT_REVISION_HISTORY_LIMIT = 10;
 

@@ -1,6 +1,6 @@
 /** Turns a container's new image into a request to its loader. */
-import type { Pod } from '../../crds/kubernetes.ts';
-import { containerStatusOf } from '../pods/containers.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { containerStatusOf } from '../containers.ts';
 import { LOAD_ANNOTATION, LOADER_CONTAINER, loadedContainerOf } from './loader-status.ts';
 
 export type Images = [container: string, image: string][];

@@ -1,7 +1,8 @@
 /** Detects lifecycle hooks that a BCS operator started before the migration to Holdfast. */
-import type { HookRun } from '../../crds/hook-run.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
-import { instanceIdOf, revisionOf } from '../pods/predicates.ts';
+import type { HookRun } from '../../../../crds/hook-run.ts';
+import type { Pod } from '../../../../crds/kubernetes.ts';
+import type { HookRunType } from '../../../hooks/new-hook-run.ts';
+import { instanceIdOf, revisionOf } from '../../../pods/predicates.ts';
 import {
   HOOK_RUN_TYPE_LABEL,
   INSTANCE_LABEL,
@@ -9,8 +10,7 @@ import {
   POD_DELETING_ANNOTATION,
   POD_UID_LABEL,
   WORKLOAD_REVISION_LABEL,
-} from '../well-known-keys.ts';
-import type { HookRunType } from './new-hook-run.ts';
+} from '../../../well-known-keys.ts';
 
 /**
  * The BCS operators never remove their deletion annotation, so a matching HookRun must exist too. That run's result

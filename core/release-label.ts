@@ -1,5 +1,5 @@
-import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { RELEASE_LABEL } from '../well-known-keys.ts';
+import type { KubernetesObject } from '../crds/kubernetes.ts';
+import { RELEASE_LABEL } from './well-known-keys.ts';
 
 /** The name in the release label. Empty without one. */
 export const releaseOf = ({ metadata }: Pick<KubernetesObject, 'metadata'>): string =>

@@ -1,13 +1,13 @@
 /** Decides from a game workload's status how its rollout stands. */
 
-import type { GameWorkload } from '../../crds/game-workload.ts';
-import { toSteps } from '../rollout/steps-hash.ts';
-import { resumeToken } from '../workload/status/resume-hint.ts';
-import { readWaits } from '../workload/status/waiting.ts';
-import { isSuspended } from '../workload/suspension.ts';
-import { DECISION_REASONS } from './attention.ts';
-import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from './outcome.ts';
-import { findWait, toSummary } from './waiting.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import { DECISION_REASONS } from '../../outcome/attention.ts';
+import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from '../../outcome/outcome.ts';
+import { findWait, toSummary } from '../../outcome/waiting.ts';
+import { resumeToken } from '../../rollout/command-text.ts';
+import { toSteps } from '../../rollout/steps-hash.ts';
+import { isSuspended } from '../../suspension.ts';
+import { readWaits } from './waiting.ts';
 
 const SPEC_REASONS: ReadonlySet<string> = new Set(['PartitionReached', 'InvalidTemplate', 'Suspended']);
 

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
-import { hotPatchConfigOf } from '../../core/hot-patch/config.ts';
-import { withLoader } from '../../core/hot-patch/loader-pod.ts';
-import { restartsSidecars } from '../../core/pods/kubelet-features.ts';
-import type { Revision } from '../../core/workload/plan/types.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
-import type { Ports } from '../ports.ts';
+import { hotPatchConfigOf } from '../../../core/pods/hot-patch/config.ts';
+import { withLoader } from '../../../core/pods/hot-patch/loader-pod.ts';
+import { restartsSidecars } from '../../../core/pods/kubelet-features.ts';
+import type { Revision } from '../../../core/pods/new-pod.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Ports } from '../../ports.ts';
 
 /** Every pod stores the script, so comment lines and indentation are removed. */
 const script = readFileSync(new URL('loader.sh', import.meta.url), 'utf8').replaceAll(/^\s*(#.*\n\s*)*/gm, '');

@@ -1,12 +1,12 @@
 /** Decides when pods that are not ready need a person. Game workloads and Deployments use the same rules. */
 import type { Condition, Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
-import { type Attention, readAttention } from '../outcome/attention.ts';
-import { toSummary } from '../outcome/waiting.ts';
+import { imagePatchOf } from '../pods/in-place/state.ts';
+import { conditionOf, FAILURE_WAITING_REASONS, isActive, isReady, isScheduled } from '../pods/predicates.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { truncateText } from '../util/truncate.ts';
-import { imagePatchOf } from './in-place/state.ts';
-import { conditionOf, FAILURE_WAITING_REASONS, isActive, isReady, isScheduled } from './predicates.ts';
+import { type Attention, readAttention } from './attention.ts';
+import { toSummary } from './waiting.ts';
 
 export const POD_TROUBLE_REASONS: readonly string[] = ['PodsFailing', 'PodsUnschedulable', 'PodsNotReady'];
 /** A new pod waits for a pod or a claim that does not go away. */

@@ -1,15 +1,15 @@
 /** How pods with a loader are built, patched and planned. test/e2e runs the loader itself. */
 import { expect, it } from 'vitest';
-import type { Pod } from '../../crds/kubernetes.ts';
-import { plan } from '../../test/support/fixtures/plans.ts';
-import { aPod, NOW, planInput, revision } from '../../test/support/fixtures/pods.ts';
-import { merge } from '../../test/support/strategic-merge.ts';
-import { diffRevisions } from '../pods/in-place/diff.ts';
-import { buildImagePatch, buildMetadataPatch } from '../pods/in-place/patches.ts';
-import { conflictsWithRevision, matchesDryRunPod } from '../revisions/match-pod-template.ts';
-import { planGameDeployment } from '../workload/plan/game-deployment/planner.ts';
-import { getBuiltInHookArguments } from '../workload/plan/hooks/pod-hooks.ts';
-import { STARTUP_WAIT_MS } from '../workload/plan/hot-patch.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { plan } from '../../../test/support/fixtures/plans.ts';
+import { aPod, NOW, planInput, revision } from '../../../test/support/fixtures/pods.ts';
+import { merge } from '../../../test/support/strategic-merge.ts';
+import { conflictsWithRevision, matchesDryRunPod } from '../../revisions/match-pod-template.ts';
+import { planGameDeployment } from '../../workload/plan/game-deployment/planner.ts';
+import { getBuiltInHookArguments } from '../../workload/plan/hooks/pod-hooks.ts';
+import { STARTUP_WAIT_MS } from '../../workload/plan/hot-patch.ts';
+import { diffRevisions } from '../in-place/diff.ts';
+import { buildImagePatch, buildMetadataPatch } from '../in-place/patches.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, type HotPatchConfig } from './config.ts';
 import { withLoader } from './loader-pod.ts';
 import { LOAD_ANNOTATION, LOADER_CONTAINER } from './loader-status.ts';

@@ -1,16 +1,21 @@
 import { describe, expect, it } from 'vitest';
-import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { createdRevisions } from '../../test/support/fixtures/plans.ts';
-import { aPod, aWorkload, planInput, pods, templateOf } from '../../test/support/fixtures/pods.ts';
-import { newControllerRevision } from '../revisions/revisions.ts';
-import { planGameDeployment } from '../workload/plan/game-deployment/planner.ts';
-import type { PlanInput } from '../workload/plan/types.ts';
-import { assessPrewarm } from './hold.ts';
-import { NO_PROGRESS } from './progress.ts';
-import { formatRecord, RECORD_ANNOTATION } from './record.ts';
-import { FAILURE_ANNOTATION, PARALLELISM_ANNOTATION, PREWARM_ANNOTATION, TIMEOUT_ANNOTATION } from './settings.ts';
-import type { PullProgress } from './types.ts';
-import { resolveWorkloadPrewarm } from './workload-job.ts';
+import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import { createdRevisions } from '../../../test/support/fixtures/plans.ts';
+import { aPod, aWorkload, planInput, pods, templateOf } from '../../../test/support/fixtures/pods.ts';
+import { NO_PROGRESS } from '../../prewarm/progress.ts';
+import { formatRecord, RECORD_ANNOTATION } from '../../prewarm/record.ts';
+import {
+  FAILURE_ANNOTATION,
+  PARALLELISM_ANNOTATION,
+  PREWARM_ANNOTATION,
+  TIMEOUT_ANNOTATION,
+} from '../../prewarm/settings.ts';
+import type { PullProgress } from '../../prewarm/types.ts';
+import { resolveWorkloadPrewarm } from '../../prewarm/workload-job.ts';
+import { newControllerRevision } from '../../revisions/revisions.ts';
+import { planGameDeployment } from './game-deployment/planner.ts';
+import { assessPrewarm } from './prewarm-hold.ts';
+import type { PlanInput } from './types.ts';
 
 type Case = Parameters<typeof planInput>[0] & {
   annotations?: Record<string, string>;

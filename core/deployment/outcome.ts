@@ -4,21 +4,21 @@
  * it is about the ReplicaSet of the current template.
  */
 import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/deployment.ts';
-import { conditionsOf } from '../deployment/conditions.ts';
-import { isPausedByUser } from '../deployment/forms.ts';
-import { findHeldStable, POLICY_BYPASSED } from '../deployment/held.ts';
-import { isComplete } from '../deployment/native-status.ts';
-import { buildReplicaSet } from '../deployment/new-replica-set.ts';
-import { findNewReplicaSet } from '../deployment/replica-sets.ts';
-import { type RolloutRecord, readRecord } from '../deployment/rollout-record.ts';
-import { SCALED_TO_ZERO } from '../deployment/rollout-status.ts';
-import { readDeploymentWaiting } from '../deployment/waiting.ts';
+import { readViewText } from '../outcome/legacy.ts';
+import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from '../outcome/outcome.ts';
+import { findWait, toSummary } from '../outcome/waiting.ts';
+import { resumeToken } from '../rollout/command-text.ts';
 import { isPausedByRelease } from '../rollout/release-gate.ts';
 import { findCondition } from '../util/conditions.ts';
-import { resumeToken } from '../workload/status/resume-hint.ts';
-import { readViewText } from './legacy.ts';
-import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from './outcome.ts';
-import { findWait, toSummary } from './waiting.ts';
+import { conditionsOf } from './conditions.ts';
+import { isPausedByUser } from './forms.ts';
+import { findHeldStable, POLICY_BYPASSED } from './held.ts';
+import { isComplete } from './native-status.ts';
+import { buildReplicaSet } from './new-replica-set.ts';
+import { findNewReplicaSet } from './replica-sets.ts';
+import { type RolloutRecord, readRecord } from './rollout-record.ts';
+import { SCALED_TO_ZERO } from './rollout-status.ts';
+import { readDeploymentWaiting } from './waiting.ts';
 
 export const REPLICA_FAILURE = 'ReplicaFailure';
 

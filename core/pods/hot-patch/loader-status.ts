@@ -1,8 +1,8 @@
 /** Reads from a pod what its loader serves, and whether the last load failed. See docs/adr/0027-hot-patch-loader.md. */
-import type { Container, Pod, PodSpec } from '../../crds/kubernetes.ts';
-import { BUSYBOX_INSTALLER, BUSYBOX_VOLUME } from '../pods/busybox.ts';
-import { containerStatusOf } from '../pods/containers.ts';
-import { fieldsOf, itemsOf } from '../util/plain-json.ts';
+import type { Container, Pod, PodSpec } from '../../../crds/kubernetes.ts';
+import { fieldsOf, itemsOf } from '../../util/plain-json.ts';
+import { BUSYBOX_INSTALLER, BUSYBOX_VOLUME } from '../busybox.ts';
+import { containerStatusOf } from '../containers.ts';
 
 export const LOADER_CONTAINER = 'holdfast-loader';
 export const FILES_VOLUME = 'holdfast-hot-patch';

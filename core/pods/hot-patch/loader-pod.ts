@@ -1,16 +1,16 @@
 /** Adds the loader sidecar and its volumes to a new pod. See docs/adr/0027-hot-patch-loader.md. */
-import type { Container, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import type { Container, Pod, PodSpec } from '../../../crds/kubernetes.ts';
+import { fieldsOf, itemsOf } from '../../util/plain-json.ts';
+import { canonicalQuantity } from '../../util/quantity.ts';
 import {
   BUSYBOX,
   BUSYBOX_MOUNT,
   BUSYBOX_VOLUME,
   buildBusyboxInstaller,
   RESTRICTED_SECURITY_CONTEXT,
-} from '../pods/busybox.ts';
-import { withEvictableVolumes } from '../pods/evictable-volumes.ts';
-import { quantityOf } from '../pods/in-place/resources.ts';
-import { fieldsOf, itemsOf } from '../util/plain-json.ts';
-import { canonicalQuantity } from '../util/quantity.ts';
+} from '../busybox.ts';
+import { withEvictableVolumes } from '../evictable-volumes.ts';
+import { quantityOf } from '../in-place/resources.ts';
 import { type HotPatchConfig, RELOAD_SIGNALS } from './config.ts';
 import { FILES_VOLUME, LOAD_ANNOTATION, LOAD_VOLUME, LOADER_CONTAINER, LOADER_LOCAL_VOLUMES } from './loader-status.ts';
 

@@ -1,7 +1,8 @@
 /** Payloads of the signals in workflows/messages.ts. Their field names must not change. */
-import type { IntOrString } from '../crds/kubernetes.ts';
-import type { RolloutView, Safeguards, Step } from './rollout/types.ts';
-import type { Allowance, Counts } from './workload/plan/types.ts';
+
+import type { FleetStatus } from '../../crds/fleet.ts';
+import type { IntOrString } from '../../crds/kubernetes.ts';
+import type { Allowance, RolloutView, Safeguards, Step } from './types.ts';
 
 /** Dispatcher to workflow: a reconcile request. It carries no object state. */
 export interface Wake {
@@ -95,4 +96,26 @@ export interface Finished {
 export interface Interrupted {
   number: number;
   step: number;
+}
+
+/** Pod counts from one observation. Terminating pods are excluded, and a fleet's claimed pods are only in `fleet`. */
+export interface Counts {
+  replicas: number;
+  ready: number;
+  available: number;
+  updated: number;
+  updatedReady: number;
+  updatedAvailable: number;
+  /** Marked pods, which are waiting for a lifecycle hook. */
+  waiting: number;
+  /** Pods whose readiness gate is False or whose restart is not confirmed yet. */
+  updating: number;
+  unavailable: number;
+  /** Failed and Succeeded pods that await replacement. Absent if there are none. */
+  failed?: number;
+  fleet?: FleetStatus;
+  /** The fleet is healthy, and any unavailable pods are only starting in place of claimed ones. */
+  isRefilling?: true;
+  /** Active pods per revision name. */
+  perRevision: Record<string, number>;
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { formatRfc3339 } from '../../util/timestamps.ts';
-import { formatStatusMessage, joinWithOr, truncateToBytes, utf8ByteLength } from './message.ts';
+import { formatStatusMessage, joinWithOr, truncateToBytes, utf8ByteLength } from './status-message.ts';
+import { formatRfc3339 } from './timestamps.ts';
 
 describe('formatStatusMessage', () => {
   it.each([

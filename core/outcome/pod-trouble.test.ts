@@ -4,11 +4,11 @@ import { SimulatedDeployment } from '../../test/support/fixtures/deployments.ts'
 import { plan } from '../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, planInput } from '../../test/support/fixtures/pods.ts';
 import { judgePods } from '../deployment/attention.ts';
-import { toAttentionCondition } from '../outcome/attention.ts';
 import { IN_PLACE_STATE_ANNOTATION, MOVE_ANNOTATION } from '../well-known-keys.ts';
 import { buildPlanSnapshot } from '../workload/plan/snapshot.ts';
 import { findTrouble } from '../workload/plan/trouble.ts';
-import { findPodTrouble } from './trouble.ts';
+import { toAttentionCondition } from './attention.ts';
+import { findPodTrouble } from './pod-trouble.ts';
 
 const unready = (container: Partial<ContainerStatus> = {}, name = 'p', revision = 'new') =>
   aPod(revision, name)

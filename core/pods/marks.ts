@@ -1,0 +1,48 @@
+/** Reads the marks of a pod. See docs/adr/0016-store-hook-state-on-pods-and-hookruns.md. */
+import type { Pod } from '../../crds/kubernetes.ts';
+import { MOVE_ANNOTATION, UPDATED_ANNOTATION } from '../well-known-keys.ts';
+
+/**
+ * A pod annotation that records a chosen move and its HookRun. `scale-in` and `update` marks are written before the
+ * move. An `updated` mark means that the post-update hook is due. It is written with the image patch, or when a drained
+ * pod loses its mark (docs/adr/0016).
+ */
+export interface Mark {
+  kind: 'scale-in' | 'update' | 'updated';
+  /** Unique per mark: the pod's resourceVersion at the time of marking. */
+  attempt: string;
+  hookRun: string;
+  /** Target revision of an update. */
+  revision?: string;
+  /** The lifecycle hook that guards the move. Absent for the pre-delete hook. */
+  gate?: 'preinplace';
+  /** The previous run failed and the user requested a retry. */
+  isRetry?: true;
+  /** On an `updated` mark that no image patch wrote: the values of the `ModifiedContainer` arguments. */
+  containers?: string[];
+  /** A canceled HookRun that must end before this mark's run starts. */
+  after?: string;
+}
+
+/** Returns undefined if the annotation is missing or malformed. */
+export const getMoveMark = (pod: Pod): Mark | undefined => readMark(pod, MOVE_ANNOTATION);
+
+export const getPostUpdateMark = (pod: Pod): Mark | undefined => readMark(pod, UPDATED_ANNOTATION);
+
+export const hasMarkAnnotation = ({ metadata: { annotations } }: Pod): boolean =>
+  annotations?.[MOVE_ANNOTATION] !== undefined || annotations?.[UPDATED_ANNOTATION] !== undefined;
+
+/** Returns the names of the HookRuns that the pod's marks refer to. */
+export const getMarkedHookRunNames = (pod: Pod): string[] =>
+  [getMoveMark(pod), getPostUpdateMark(pod)].flatMap((mark) => (mark === undefined ? [] : [mark.hookRun]));
+
+function readMark(pod: Pod, annotation: string): Mark | undefined {
+  const text = pod.metadata.annotations?.[annotation];
+  if (text === undefined) return undefined;
+  try {
+    const mark = JSON.parse(text) as Partial<Mark> | null;
+    return typeof mark?.attempt === 'string' && typeof mark.hookRun === 'string' ? (mark as Mark) : undefined;
+  } catch {
+    return undefined;
+  }
+}

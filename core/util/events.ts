@@ -1,0 +1,12 @@
+/** A Kubernetes event. On a game workload, it has the reason of the equivalent BCS operator event, if there is one. */
+export interface EventNote {
+  type: 'Normal' | 'Warning';
+  reason: string;
+  message: string;
+}
+
+export interface StatusEvent extends EventNote {
+  /** For a Release: the message without its hint, and the stage that it is about. */
+  summary?: string;
+  stage?: string;
+}

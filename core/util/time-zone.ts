@@ -1,0 +1,3 @@
+import { IANAZone } from 'luxon';
+
+export const isKnownTimeZone = (name: string): boolean => IANAZone.create(name).isValid;
