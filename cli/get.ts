@@ -1,8 +1,8 @@
-/** `holdfast get`: lists the fleet or one kind, or describes one object, once or continuously (`--watch`). */
+/** `holdfast get`: lists all objects or those of one kind, or describes one object, once or continuously (`--watch`). */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { readFleet } from '../client/fleet/read.ts';
-import { TARGET_KINDS } from '../client/fleet/types.ts';
+import { readOverview } from '../client/overview/read.ts';
+import { TARGET_KINDS } from '../client/overview/types.ts';
 import { findMembership } from '../client/release/membership.ts';
 import { readReleaseOverview } from '../client/release/overview.ts';
 import { readRolloutOverview } from '../client/rollout/overview.ts';
@@ -12,7 +12,6 @@ import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { ReleaseKey } from '../core/release/types.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
-import { renderFleet } from './fleet-page.ts';
 import { readList } from './lists.ts';
 import {
   addClusterOptions,
@@ -23,10 +22,11 @@ import {
   toTargetArgs,
 } from './options.ts';
 import { addOutputOption, type CliOutput, type Format, formatOutput, type OutputFlags, readFormat } from './output.ts';
+import { renderOverview } from './overview-page.ts';
 import { renderRelease } from './release/page.ts';
 import { renderRollout } from './rollout-page.ts';
 import { Screen } from './screen.ts';
-import { parseFleetKinds, parseTarget } from './targets.ts';
+import { parseOverviewKinds, parseTarget } from './targets.ts';
 import { optionalTemporalConnector } from './temporal.ts';
 import { listWidth, terminalWidth } from './terminal.ts';
 
@@ -64,7 +64,7 @@ export function addGetCommand(program: Command): void {
   const command = program
     .command('get')
     .description(
-      'Shows the rollout of a workload, the stages of a Release, the measurements of a HookRun or the state of a VM or a disk. Without a name, lists all objects of the kind. Without a kind, lists the fleet of all namespaces that you can read, trouble first.',
+      'Shows the rollout of a workload, the stages of a Release, the measurements of a HookRun or the state of a VM or a disk. Without a name, lists all objects of the kind. Without a kind, lists the workloads, Releases and VMs of all namespaces that you can read, trouble first.',
     )
     .argument(
       '[kind[/name]]',
@@ -78,22 +78,22 @@ export function addGetCommand(program: Command): void {
   addTemporalOptions(addClusterOptions(addNamespaceOption(addOutputOption(command)))).action(
     (kind: string | undefined, name: string | undefined, flags: GetFlags) =>
       name === undefined && (kind === undefined || kind === 'all' || kind.includes(','))
-        ? getFleet(kind, flags)
+        ? getOverview(kind, flags)
         : get(toTargetArgs(kind ?? '', name), flags),
   );
 }
 
 /** With kinds, the namespace is chosen as by kubectl. Without, trouble elsewhere must not go unseen. */
-async function getFleet(kindsArg: string | undefined, flags: GetFlags): Promise<void> {
+async function getOverview(kindsArg: string | undefined, flags: GetFlags): Promise<void> {
   const format = readFormat(flags);
-  const kinds = kindsArg === undefined || kindsArg === 'all' ? TARGET_KINDS : parseFleetKinds(kindsArg);
+  const kinds = kindsArg === undefined || kindsArg === 'all' ? TARGET_KINDS : parseOverviewKinds(kindsArg);
   await withCluster(flags, async (client, ownNamespace) => {
     const isBare = kindsArg === undefined && flags.namespace === undefined && !flags.allNamespaces;
     const namespace = isBare || flags.allNamespaces ? undefined : ownNamespace;
     const read = async (): Promise<CliOutput> => {
       const selection = { namespace, labelSelector: flags.selector };
-      const fleet = await readFleet(client, kinds, selection, isBare ? ownNamespace : undefined);
-      return renderFleet(fleet, { nowMs: Date.now(), width: listWidth() });
+      const overview = await readOverview(client, kinds, selection, isBare ? ownNamespace : undefined);
+      return renderOverview(overview, { nowMs: Date.now(), width: listWidth() });
     };
     await show(read, flags, format);
   });

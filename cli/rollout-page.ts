@@ -1,7 +1,7 @@
 /** Renders a workload and its rollout for `holdfast get`. */
 import { describeClaims } from '../client/claims/describe.ts';
 import { printable } from '../client/compute-node/status-text.ts';
-import { describeTrouble } from '../client/fleet/verdict.ts';
+import { describeTrouble } from '../client/overview/verdict.ts';
 import { findMembership } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import { describeTraffic, type RevisionCount } from '../client/workload/view.ts';

@@ -1,9 +1,9 @@
 /** Parses object references on the command line: `gamedeployment/lobby`, `gd lobby`, `hookruns`. */
 
 import { type BackupKind, isBackupKind } from '../client/compute-node/backup-readiness.ts';
-import type { TargetKind } from '../client/fleet/types.ts';
-import { TARGET_KINDS } from '../client/fleet/types.ts';
 import type { ObjectKind } from '../client/objects.ts';
+import type { TargetKind } from '../client/overview/types.ts';
+import { TARGET_KINDS } from '../client/overview/types.ts';
 import { isWorkloadKind } from '../client/workload/adapters.ts';
 import type { WorkloadKind } from '../client/workload/view.ts';
 import { UserFacingError } from '../core/errors.ts';
@@ -65,8 +65,8 @@ export function parseTarget(args: readonly string[]): Target {
   return name === undefined ? { kind: known.kind } : { kind: known.kind, name };
 }
 
-/** Parses `gd,gsts`. @throws UserFacingError with exit code 2 unless each is a kind of the fleet, without a name. */
-export function parseFleetKinds(arg: string): TargetKind[] {
+/** Parses `gd,gsts`. @throws UserFacingError with exit code 2 unless each is a kind of the overview, without a name. */
+export function parseOverviewKinds(arg: string): TargetKind[] {
   const kinds = arg.split(',').map((each) => {
     const { kind, name } = parseTarget([each]);
     const known = TARGET_KINDS.find((candidate) => candidate === kind);

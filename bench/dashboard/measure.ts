@@ -5,11 +5,11 @@ import { type Dashboard, startDashboard } from '../../devstack/dashboard.ts';
 import type { Operator } from '../../devstack/operator.ts';
 import { createObjects, type DashboardSize } from './objects.ts';
 import { type MemorySample, measurePageLoads, PROBE_FLAGS } from './page-loads.ts';
-import { type FleetTimings, timeFleet, timeWorkload, type WorkloadTimings } from './timings.ts';
+import { type OverviewTimings, timeOverview, timeWorkload, type WorkloadTimings } from './timings.ts';
 
 export interface DashboardResult {
   size: DashboardSize;
-  fleet: FleetTimings;
+  overview: OverviewTimings;
   workload: WorkloadTimings;
   memory: MemorySample[];
 }
@@ -32,7 +32,7 @@ export async function measureDashboard(
     log('dashboard: timing the pages');
     return await withDashboard(operator, [], async (dashboard) => {
       const session = { stack, cluster, browser, dashboard, size };
-      return { size, fleet: await timeFleet(session), workload: await timeWorkload(session), memory };
+      return { size, overview: await timeOverview(session), workload: await timeWorkload(session), memory };
     });
   } finally {
     await browser.close();

@@ -5,13 +5,13 @@ import type { Dashboard } from '../../devstack/dashboard.ts';
 import type { Devstack } from '../../devstack/stack.ts';
 import { waitFor } from '../../devstack/wait.ts';
 import { SMALL } from './objects.ts';
-import { fleetRows, podCounts, waitUntilShown, workloadPath } from './screen.ts';
+import { overviewRows, podCounts, waitUntilShown, workloadPath } from './screen.ts';
 
 export const PROBE_FLAGS = ['--expose-gc', `--import=${join(import.meta.dirname, 'memory-probe.ts')}`];
 
 const SAMPLES = 5;
 /** The other loads are of a small workload, which opens more watches and takes less time. */
-const FLEET_EVERY = 10;
+const OVERVIEW_EVERY = 10;
 /** A watch that is still open this long after its page has closed counts as kept. */
 const WATCH_CLOSE_MS = 10_000;
 
@@ -34,9 +34,9 @@ export async function measurePageLoads(
   const countOwn = async (): Promise<number> => (await countWatches(stack)) - baseline;
   const samples: MemorySample[] = [];
   for (let loads = 1; loads <= total; loads++) {
-    const isFleet = loads % FLEET_EVERY === 1;
-    await page.goto(dashboard.urlOf(isFleet ? '/' : workloadPath(SMALL)), { waitUntil: 'commit' });
-    await waitUntilShown(isFleet ? fleetRows(page) : podCounts(page));
+    const isOverview = loads % OVERVIEW_EVERY === 1;
+    await page.goto(dashboard.urlOf(isOverview ? '/' : workloadPath(SMALL)), { waitUntil: 'commit' });
+    await waitUntilShown(isOverview ? overviewRows(page) : podCounts(page));
     const open = loads % Math.ceil(total / SAMPLES) === 0 || loads === total ? await countOwn() : undefined;
     // Going to the same address again would only change the fragment, and load nothing.
     await page.goto('about:blank');

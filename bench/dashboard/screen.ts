@@ -8,7 +8,7 @@ const POLL_INTERVAL_MS = 20;
 
 export const workloadPath = (name: string): string => `/ns/${NAMESPACE}/gamedeployment/${name}`;
 
-export const fleetRows = (page: Page): Locator => page.locator('main table tbody tr');
+export const overviewRows = (page: Page): Locator => page.locator('main table tbody tr');
 
 /** The pod counts of each revision. The table of pods is drawn with them, but folded. */
 export const podCounts = (page: Page): Locator => page.getByRole('region', { name: 'Pods' }).locator('li');

@@ -6,7 +6,7 @@ import { collectionPath, gameDeployments, pods } from '../../kubernetes/resource
 import { median } from '../statistics.ts';
 import { NAMESPACE } from '../workloads.ts';
 import { type DashboardSize, LARGE, podName } from './objects.ts';
-import { fleetRows, podCounts, textWithCount, waitUntilShown, workloadPath } from './screen.ts';
+import { overviewRows, podCounts, textWithCount, waitUntilShown, workloadPath } from './screen.ts';
 
 export const ROUNDS = 5;
 
@@ -21,7 +21,7 @@ export interface Duration {
   maxMs: number;
 }
 
-export interface FleetTimings {
+export interface OverviewTimings {
   shown: Duration;
   change: Duration;
   list: Duration;
@@ -36,11 +36,11 @@ export interface WorkloadTimings {
   list: Duration;
 }
 
-export async function timeFleet(session: Session): Promise<FleetTimings> {
+export async function timeOverview(session: Session): Promise<OverviewTimings> {
   const { cluster, size } = session;
   const rounds = await repeat(session, '/', async (page, startedAt, round) => {
     const main = page.locator('main');
-    const shownMs = (await waitUntilShown(fleetRows(page), textWithCount(main, size.workloads))) - startedAt;
+    const shownMs = (await waitUntilShown(overviewRows(page), textWithCount(main, size.workloads))) - startedAt;
     const scriptBytes = await page.evaluate<number>(SCRIPT_BYTES);
     const image = `bench/changed:${round}`;
     const patch = { kind: 'merge', body: { status: { images: [image] } } } as const;
@@ -48,7 +48,7 @@ export async function timeFleet(session: Session): Promise<FleetTimings> {
     await cluster.patch(gameDeployments, { namespace: NAMESPACE, name: 'workload-0' }, patch, {
       subresource: 'status',
     });
-    const changeMs = (await waitUntilShown(fleetRows(page).getByText(image))) - writtenAt;
+    const changeMs = (await waitUntilShown(overviewRows(page).getByText(image))) - writtenAt;
     return { shownMs, changeMs, scriptBytes, listMs: await timeList(session, collectionPath(gameDeployments)) };
   });
   return {

@@ -1,6 +1,6 @@
 /** Renders a Release for `holdfast get`. */
 import { printable } from '../../client/compute-node/status-text.ts';
-import { describeTrouble } from '../../client/fleet/verdict.ts';
+import { describeTrouble } from '../../client/overview/verdict.ts';
 import { describeRollback, type ReleaseOutcome, sumCounts } from '../../client/release/outcome.ts';
 import type { ReleaseOverview } from '../../client/release/overview.ts';
 import { describeSkipped } from '../../core/release/text.ts';

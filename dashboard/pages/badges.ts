@@ -1,4 +1,4 @@
-import { toWords } from '../../client/fleet/verdict.ts';
+import { toWords } from '../../client/overview/verdict.ts';
 import type { Badge, Tone } from '../protocol/pages.ts';
 
 /** The phases and outcomes of hooks, rollouts, releases, moves and backups. Any other is in progress. */

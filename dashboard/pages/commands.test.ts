@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { fromGameWorkload } from '../../client/fleet/rollout.ts';
+import { fromGameWorkload } from '../../client/overview/rollout.ts';
 import type { StatusInput } from '../../core/workload/status/assessment.ts';
 import { computeStatus } from '../../core/workload/status/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';

@@ -5,10 +5,10 @@
  */
 import { z } from 'zod';
 import { submitCommand } from '../../client/commands/submit.ts';
-import { toReleaseRow } from '../../client/fleet/release-row.ts';
-import { fromDeployment, fromGameWorkload } from '../../client/fleet/rollout.ts';
-import { toVmRow } from '../../client/fleet/vm-row.ts';
-import { toWorkloadRow } from '../../client/fleet/workload-row.ts';
+import { toReleaseRow } from '../../client/overview/release-row.ts';
+import { fromDeployment, fromGameWorkload } from '../../client/overview/rollout.ts';
+import { toVmRow } from '../../client/overview/vm-row.ts';
+import { toWorkloadRow } from '../../client/overview/workload-row.ts';
 import { listOwnedSets } from '../../client/workload/deployment-sets.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import { parseSummary } from '../../core/outcome/legacy.ts';

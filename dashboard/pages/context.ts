@@ -3,7 +3,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 export interface PageContext {
   /** Has the credentials of the page's user. */
   client: KubernetesClient;
-  /** The fleet shows it if the user may not list all namespaces. */
+  /** The overview shows it if the user may not list all namespaces. */
   defaultNamespace?: string;
   /** A name for the header. */
   cluster?: string;

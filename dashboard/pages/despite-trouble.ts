@@ -1,4 +1,4 @@
-import { readTrouble } from '../../client/fleet/verdict.ts';
+import { readTrouble } from '../../client/overview/verdict.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
 import type { Action } from '../protocol/pages.ts';
 

@@ -6,8 +6,8 @@ import type { PageEvent } from '../protocol/api.ts';
 import { createPatch } from '../protocol/merge-patch.ts';
 import type { Content, PageState } from '../protocol/pages.ts';
 import type { PageContext } from './context.ts';
-import { buildFleet } from './fleet.ts';
 import { parseNamespace, parseTarget } from './input.ts';
+import { buildOverview } from './overview.ts';
 import { buildReleasePage } from './release/page.ts';
 import { PageSources, type Sources } from './sources.ts';
 import { buildVmPage } from './vm/page.ts';
@@ -38,7 +38,7 @@ function choosePage(context: PageContext, query: URLSearchParams): Page {
   if (unknown !== undefined) throw new UserFacingError('The query takes only kind, namespace and name');
   if (kind === undefined && name === undefined) {
     const scope = namespace === undefined ? undefined : parseNamespace(namespace);
-    return (sources) => buildFleet(sources, scope, context.defaultNamespace);
+    return (sources) => buildOverview(sources, scope, context.defaultNamespace);
   }
   const key = parseTarget({ kind, namespace, name });
   if (key.kind === 'Release') return (sources) => buildReleasePage(sources, key, context);

@@ -1,7 +1,7 @@
 /** The CLI and the dashboard decide by the fields of a status, and get the same from one that lacks them. */
 import { describe, expect, test } from 'vitest';
-import { fromDeployment, fromGameWorkload } from '../../client/fleet/rollout.ts';
-import { toWorkloadRow } from '../../client/fleet/workload-row.ts';
+import { fromDeployment, fromGameWorkload } from '../../client/overview/rollout.ts';
+import { toWorkloadRow } from '../../client/overview/workload-row.ts';
 import { judgeRelease, readReleaseWait } from '../../client/release/outcome.ts';
 import { isStatusStored } from '../../core/outcome/legacy.ts';
 import type { WaitingStatus } from '../../core/outcome/waiting.ts';

@@ -1,8 +1,8 @@
 /** What each page shows. Times are ISO 8601. */
-import type { Badge, ProgressCount, Row, Status, TargetKey, TargetKind, Tone } from '../../client/fleet/types.ts';
+import type { Badge, ProgressCount, Row, Status, TargetKey, TargetKind, Tone } from '../../client/overview/types.ts';
 import type { CommandSpec } from '../../crds/command.ts';
 
-export { TARGET_KINDS, TONES } from '../../client/fleet/types.ts';
+export { TARGET_KINDS, TONES } from '../../client/overview/types.ts';
 export type { Badge, ProgressCount, Row, Status, TargetKey, TargetKind, Tone };
 
 export interface PageState {
@@ -14,7 +14,7 @@ export interface PageState {
   content?: Content;
 }
 
-export type Content = ProblemPage | FleetPage | WorkloadPage | ReleasePage | VmPage;
+export type Content = ProblemPage | OverviewPage | WorkloadPage | ReleasePage | VmPage;
 
 export interface ProblemPage {
   type: 'problem';
@@ -25,8 +25,8 @@ export interface ProblemPage {
 /** A part of a page that needs objects of its own, which may be slow to read or forbidden. */
 export type Section<T> = { state: 'loading' } | { state: 'refused'; message: string } | { state: 'ready'; data: T };
 
-export interface FleetPage {
-  type: 'fleet';
+export interface OverviewPage {
+  type: 'overview';
   /** Absent for all namespaces. */
   namespace?: string;
   /** The user may not list all namespaces, so this is the default one. */

@@ -14,7 +14,7 @@ const BUILD_SCRIPT = 'dashboard/build.ts';
 /** Folders whose code can end up in the page. The linter allows `web/` no other imports. */
 const SOURCES = ['dashboard/web', 'dashboard/protocol'];
 /** The one file that `protocol/` loads, and those that determine the libraries' versions and the bundler's options. */
-const BUILD_INPUTS = ['client/fleet/types.ts', 'package-lock.json', 'tsconfig.json', BUILD_SCRIPT];
+const BUILD_INPUTS = ['client/overview/types.ts', 'package-lock.json', 'tsconfig.json', BUILD_SCRIPT];
 
 /** The folder of the prebuilt page, relative to the top of the compiled code. */
 export const PREBUILT_ASSETS = 'dashboard/public';

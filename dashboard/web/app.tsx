@@ -1,12 +1,12 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import type { Content } from '../protocol/pages.ts';
-import { Fleet } from './fleet/fleet.tsx';
 import { type LivePage, useLivePage } from './live-page.ts';
 import { ObjectFallback } from './object/frame.tsx';
+import { Overview } from './overview/overview.tsx';
 import { Empty } from './parts/empty.tsx';
 import { ReleaseView } from './release/release.tsx';
-import { fleetUrl, type Route, useRoute } from './routes.ts';
+import { overviewUrl, type Route, useRoute } from './routes.ts';
 import { ConnectionBanner, Header, SignInNeeded } from './shell.tsx';
 import { VmView } from './vm/vm.tsx';
 import { WorkloadView } from './workload/workload.tsx';
@@ -15,7 +15,8 @@ export function App(): JSX.Element {
   const route = useRoute();
   const page = useLivePage(toQuery(route));
   const main = useRef<HTMLElement>(null);
-  const title = route.page === 'object' ? `${route.key.name} · ${route.key.kind} in ${route.key.namespace}` : 'Fleet';
+  const title =
+    route.page === 'object' ? `${route.key.name} · ${route.key.kind} in ${route.key.namespace}` : 'Overview';
   useEffect(() => {
     const isFirstPage = document.title === 'Holdfast';
     document.title = `${title} · Holdfast`;
@@ -48,7 +49,7 @@ function View({ route, page }: { route: Route; page: LivePage }): JSX.Element {
   if (route.page === 'unknown') {
     return (
       <Empty title="There is no such page" isPage>
-        <a href={fleetUrl()}>Go to the fleet</a>
+        <a href={overviewUrl()}>Go to the overview</a>
       </Empty>
     );
   }
@@ -57,7 +58,7 @@ function View({ route, page }: { route: Route; page: LivePage }): JSX.Element {
     connection.state === 'refused'
       ? { type: 'problem', reason: 'notFound', message: connection.message }
       : page.content;
-  if (route.page === 'fleet') return <Fleet filter={route.filter} content={content} />;
+  if (route.page === 'overview') return <Overview filter={route.filter} content={content} />;
   const isLive = connection.state === 'live' && outage === undefined;
   switch (content?.type) {
     case 'workload':

@@ -4,7 +4,7 @@ import { takeTokenFromUrl } from './session.ts';
 import './styles/base.css';
 import './styles/shell.css';
 import './styles/parts.css';
-import './styles/fleet.css';
+import './styles/overview.css';
 import './styles/object.css';
 import './styles/charts.css';
 

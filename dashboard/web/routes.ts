@@ -3,19 +3,22 @@ import { useEffect, useState } from 'preact/hooks';
 import { TARGET_KINDS, type TargetKey } from '../protocol/pages.ts';
 import { BASE_PATH } from './base-path.ts';
 
-export interface FleetFilter {
+export interface OverviewFilter {
   namespace?: string;
   search?: string;
   kind?: string;
   group?: string;
 }
 
-export type Route = { page: 'fleet'; filter: FleetFilter } | { page: 'object'; key: TargetKey } | { page: 'unknown' };
+export type Route =
+  | { page: 'overview'; filter: OverviewFilter }
+  | { page: 'object'; key: TargetKey }
+  | { page: 'unknown' };
 
 export const objectUrl = ({ kind, namespace, name }: TargetKey): string =>
   `${BASE_PATH}/ns/${encodeURIComponent(namespace)}/${kind.toLowerCase()}/${encodeURIComponent(name)}`;
 
-export function fleetUrl({ namespace, search, kind, group }: FleetFilter = {}): string {
+export function overviewUrl({ namespace, search, kind, group }: OverviewFilter = {}): string {
   const entries = Object.entries({ namespace, kind, group, q: search }).filter(
     (entry): entry is [string, string] => !!entry[1],
   );
@@ -27,7 +30,7 @@ function parseRoute({ pathname: fullPath, searchParams }: URL): Route {
   const read = (name: string): string | undefined => searchParams.get(name) || undefined;
   if (pathname === '/')
     return {
-      page: 'fleet',
+      page: 'overview',
       filter: { namespace: read('namespace'), search: read('q'), kind: read('kind'), group: read('group') },
     };
   const [, namespace, kindName, name] = /^\/ns\/([^/]+)\/([^/]+)\/([^/]+)\/?$/.exec(pathname) ?? [];

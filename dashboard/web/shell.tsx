@@ -8,7 +8,7 @@ import { Empty } from './parts/empty.tsx';
 import { Icon } from './parts/icon.tsx';
 import { Message } from './parts/message.tsx';
 import { formatTime } from './parts/time.tsx';
-import { fleetUrl } from './routes.ts';
+import { overviewUrl } from './routes.ts';
 import { readSetting, writeSetting } from './session.ts';
 
 const THEME_KEY = 'holdfast.theme';
@@ -17,7 +17,7 @@ export function Header({ page }: { page: LivePage }): JSX.Element {
   const { tone, label } = describeConnection(page);
   return (
     <header class="top">
-      <a class="brand" href={fleetUrl()}>
+      <a class="brand" href={overviewUrl()}>
         <img src={logo} alt="" width={26} height={26} />
         Holdfast
       </a>

@@ -1,6 +1,6 @@
 /** Which of Roll back and Restart a page offers. Their previews decide whether they can be done. */
 
-import type { Rollout } from '../../../client/fleet/rollout.ts';
+import type { Rollout } from '../../../client/overview/rollout.ts';
 import { chooseVersion } from '../../../client/release/rollback-version.ts';
 import { toHistory } from '../../../client/revisions/history.ts';
 import { chooseRollbackTarget } from '../../../client/revisions/rollback-choice.ts';

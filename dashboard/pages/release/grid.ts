@@ -1,6 +1,6 @@
 /** A Release by stage and cluster. The members of other clusters are known only from the Release's status. */
 import { printable } from '../../../client/compute-node/status-text.ts';
-import { toWords, urgencyOf } from '../../../client/fleet/verdict.ts';
+import { toWords, urgencyOf } from '../../../client/overview/verdict.ts';
 import { clustersOf, isInStage, skipKey } from '../../../core/release/draft.ts';
 import { LOCAL_CLUSTER } from '../../../crds/release/constants.ts';
 import type { Release } from '../../../crds/release/release.ts';
@@ -82,7 +82,7 @@ function toTiles(members: Row[]): GridCell['tiles'] {
     .sort((a, b) => compare(a.name, b.name))
     .map(({ kind, namespace, name, status: { tone, label } }) => ({
       name,
-      // In the fleet, such a member still waits. In its stage, it is done.
+      // In the overview, such a member still waits. In its stage, it is done.
       badge: { tone: label === 'Updated' ? 'healthy' : tone, label },
       key: { kind, namespace, name },
     }));

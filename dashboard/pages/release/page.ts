@@ -2,8 +2,8 @@
 
 import { selectApplied } from '../../../client/commands/applied.ts';
 import { printable } from '../../../client/compute-node/status-text.ts';
-import { toReleaseRow } from '../../../client/fleet/release-row.ts';
-import { needsPerson, urgencyOf } from '../../../client/fleet/verdict.ts';
+import { toReleaseRow } from '../../../client/overview/release-row.ts';
+import { needsPerson, urgencyOf } from '../../../client/overview/verdict.ts';
 import { type LogEntry, toReleaseHistory } from '../../../client/release/history.ts';
 import { describeRollback } from '../../../client/release/outcome.ts';
 import { clustersOf } from '../../../core/release/draft.ts';
@@ -19,7 +19,6 @@ import { badgeOf } from '../badges.ts';
 import type { PageContext } from '../context.ts';
 import { listWarnings } from '../diagnosis/warnings.ts';
 import { listReleaseEdits } from '../edits/offers.ts';
-import { listMemberKinds } from '../fleet.ts';
 import { toHookCards } from '../hooks.ts';
 import {
   itemsOf,
@@ -31,6 +30,7 @@ import {
   toConditionRows,
   toFacts,
 } from '../object-page.ts';
+import { listMemberKinds } from '../overview.ts';
 import type { Sources } from '../sources.ts';
 import { listReleaseActions } from './actions.ts';
 import { toStageRows } from './grid.ts';

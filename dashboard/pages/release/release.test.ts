@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { toReleaseRow } from '../../../client/fleet/release-row.ts';
+import { toReleaseRow } from '../../../client/overview/release-row.ts';
 import type { RolloutCommand } from '../../../core/rollout/types.ts';
 import { ReleaseScenario, stageOf } from '../../../test/support/fixtures/release.ts';
 import { listReleaseActions } from './actions.ts';

@@ -8,8 +8,8 @@ import {
   describeRoute,
 } from '../../../client/compute-node/migration-text.ts';
 import { describeCause } from '../../../client/compute-node/status-text.ts';
-import { needsPerson } from '../../../client/fleet/verdict.ts';
-import { percentOf, toVmRow } from '../../../client/fleet/vm-row.ts';
+import { needsPerson } from '../../../client/overview/verdict.ts';
+import { percentOf, toVmRow } from '../../../client/overview/vm-row.ts';
 import { hasEnded } from '../../../core/compute-node/migration/record.ts';
 import { INSTANCE_LABEL } from '../../../core/compute-node/names.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';

@@ -1,7 +1,7 @@
 /** The commands that apply to a rollout now. Each is bound to its step and revision, so a stale click does nothing. */
 
 import { exemptClaims } from '../../../client/claims/describe.ts';
-import { findOutcomeWait, type OpenRollout, type Rollout } from '../../../client/fleet/rollout.ts';
+import { findOutcomeWait, type OpenRollout, type Rollout } from '../../../client/overview/rollout.ts';
 import { POD_HOOK_FAILURES } from '../../../core/outcome/commands.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
 import type { Action } from '../../protocol/pages.ts';

@@ -2,8 +2,8 @@
 import { describeClaims } from '../../../client/claims/describe.ts';
 import { filterApplied } from '../../../client/commands/applied.ts';
 import { describeDeprecation } from '../../../client/deployment/convert.ts';
-import { fromDeployment, fromGameWorkload, type Rollout } from '../../../client/fleet/rollout.ts';
-import { toWorkloadRow } from '../../../client/fleet/workload-row.ts';
+import { fromDeployment, fromGameWorkload, type Rollout } from '../../../client/overview/rollout.ts';
+import { toWorkloadRow } from '../../../client/overview/workload-row.ts';
 import { listTemplateImages } from '../../../client/revisions/summary.ts';
 import { toHistoryEntry } from '../../../client/workload/deployment.ts';
 import { ownedSets } from '../../../client/workload/deployment-sets.ts';

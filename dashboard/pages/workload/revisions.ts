@@ -1,6 +1,6 @@
 /** The earlier rollouts of a workload, and what the latest one changes. */
 import { printable } from '../../../client/compute-node/status-text.ts';
-import type { Rollout } from '../../../client/fleet/rollout.ts';
+import type { Rollout } from '../../../client/overview/rollout.ts';
 import { diffLines } from '../../../client/revisions/diff.ts';
 import { type History, toHistory } from '../../../client/revisions/history.ts';
 import { listTemplateImages } from '../../../client/revisions/summary.ts';

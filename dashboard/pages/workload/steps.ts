@@ -1,7 +1,7 @@
 /** The canary steps, with the position of the rollout. */
 
-import type { Rollout } from '../../../client/fleet/rollout.ts';
-import { findSince } from '../../../client/fleet/verdict.ts';
+import type { Rollout } from '../../../client/overview/rollout.ts';
+import { findSince } from '../../../client/overview/verdict.ts';
 import { revisionLabelValue } from '../../../core/hooks/names.ts';
 import type { Step } from '../../../core/rollout/types.ts';
 import { CANARY_STEP_LABEL, WORKLOAD_REVISION_LABEL } from '../../../core/well-known-keys.ts';

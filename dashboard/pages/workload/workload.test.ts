@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { fromGameWorkload, type Rollout } from '../../../client/fleet/rollout.ts';
-import { toWorkloadRow } from '../../../client/fleet/workload-row.ts';
+import { fromGameWorkload, type Rollout } from '../../../client/overview/rollout.ts';
+import { toWorkloadRow } from '../../../client/overview/workload-row.ts';
 import { revisionOf } from '../../../core/pods/predicates.ts';
 import type { StatusInput } from '../../../core/workload/status/assessment.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';

@@ -8,7 +8,7 @@ import { Facts } from '../parts/facts.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Message } from '../parts/message.tsx';
 import { Elapsed, Remaining } from '../parts/time.tsx';
-import { fleetUrl, objectUrl } from '../routes.ts';
+import { objectUrl, overviewUrl } from '../routes.ts';
 import { Actions, type Controls } from './actions.tsx';
 
 export interface ViewProps<Page extends ObjectPage> {
@@ -66,7 +66,7 @@ export const ObjectFallback = ({ target, problem }: { target: TargetKey; problem
     ) : (
       <Empty title={PROBLEM_TITLES[problem.reason]}>
         <p>{problem.message}.</p>
-        <a href={fleetUrl()}>Go to the fleet</a>
+        <a href={overviewUrl()}>Go to the overview</a>
       </Empty>
     )}
   </>
@@ -78,8 +78,8 @@ function Heading({ target, children }: { target: TargetKey; children?: Component
     <div class="page-head">
       <div>
         <nav class="breadcrumbs" aria-label="Breadcrumbs">
-          <a href={fleetUrl()}>Fleet</a>
-          <a href={fleetUrl({ namespace })}>{namespace}</a>
+          <a href={overviewUrl()}>Overview</a>
+          <a href={overviewUrl({ namespace })}>{namespace}</a>
           <span>{kind}</span>
         </nav>
         <h1>{name}</h1>

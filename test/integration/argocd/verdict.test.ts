@@ -1,6 +1,6 @@
 /** For each state, the fleet's row, Argo CD's health and the Notifier agree on whether it needs a person, and why. */
 import { describe, expect, test } from 'vitest';
-import { type FleetObject, toRows } from '../../../client/fleet/rows.ts';
+import { type OverviewObject, toRows } from '../../../client/overview/rows.ts';
 import { planVm } from '../../../core/compute-node/plan.ts';
 import { withAttention } from '../../../core/deployment/attention.ts';
 import { classify } from '../../../core/notifier/classify.ts';
@@ -16,7 +16,7 @@ import { OPTIONS, scenario } from '../../support/fixtures/vm-scenario.ts';
 import { getHealth } from './argocd.ts';
 
 /** Returns the reason for which all of them want a person. */
-async function agree(object: FleetObject, events?: { type?: string; reason: string }[], sets?: ReplicaSet[]) {
+async function agree(object: OverviewObject, events?: { type?: string; reason: string }[], sets?: ReplicaSet[]) {
   const [{ status } = expect.unreachable()] = await toRows([object], sets);
   const [health = expect.unreachable()] = await getHealth(JSON.parse(JSON.stringify(object)));
   const attention = readAttention(object.status?.conditions);

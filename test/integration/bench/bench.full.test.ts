@@ -147,10 +147,10 @@ test('the benchmark measures the cost of one pod at a time, and of a claim', asy
 describeWith([CHROMIUM], 'the dashboard part', () => {
   test('times the pages, and sees the watches of a page open and close', async () => {
     const sizes = ['--dashboard-workloads=120', '--dashboard-pods=300', '--page-loads=10'];
-    const { fleet, workload, memory } = (await bench('--parts=dashboard', ...sizes)).dashboard;
-    for (const { medianMs } of [fleet.shown, fleet.change, fleet.list, ...Object.values(workload)])
+    const { overview, workload, memory } = (await bench('--parts=dashboard', ...sizes)).dashboard;
+    for (const { medianMs } of [overview.shown, overview.change, overview.list, ...Object.values(workload)])
       expect(medianMs).toBeGreaterThan(0);
-    expect(fleet.scriptBytes).toBeGreaterThan(0);
+    expect(overview.scriptBytes).toBeGreaterThan(0);
     expect(memory.map(({ loads }) => loads)).toEqual([2, 4, 6, 8, 10]);
     for (const { heapMb, watches } of memory) {
       expect(heapMb).toBeGreaterThan(0);

@@ -72,7 +72,7 @@ describeWith([CHROMIUM], 'six objects that are stuck for six reasons', () => {
     ]);
   });
 
-  test('come first in the fleet, and each cause is at most one click away', async () => {
+  test('come first in the overview, and each cause is at most one click away', async () => {
     await serveCrashLog(cluster);
     const { page, problems } = await editor.open('/');
     const trouble = region(page, 'Needs a person');

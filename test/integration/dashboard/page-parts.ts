@@ -8,7 +8,7 @@ export const button = (within: Page | Locator, name: string | RegExp): Locator =
 
 export const link = (within: Page | Locator, name: string): Locator => within.getByRole('link', { name, exact: true });
 
-/** A card, a group of the fleet, or `State`, which has the command buttons. */
+/** A card, a group of the overview, or `State`, which has the command buttons. */
 export const region = (page: Page, name: string): Locator => page.getByRole('region', { name, exact: true });
 
 /** The visible text, with single spaces. Empty if nothing matches. */
@@ -21,7 +21,7 @@ export const untilText = (locator: Locator, text: string | RegExp): Promise<void
 export const untilButtons = (page: Page, labels: string[]): Promise<void> =>
   expect.poll(() => region(page, 'State').getByRole('button').allInnerTexts()).toEqual(labels);
 
-/** The names in the fleet, from top to bottom. */
+/** The names in the overview, from top to bottom. */
 export const untilRows = (page: Page, names: string[]): Promise<void> =>
   expect.poll(() => page.getByRole('rowheader').getByRole('link').allInnerTexts()).toEqual(names);
 

@@ -53,7 +53,7 @@ describeWith([CHROMIUM], 'a dashboard under a path', () => {
     await button(page, 'Restart').click();
     await untilText(page.getByRole('dialog'), 'holdfast restart gamedeployment/lobby');
     await button(page, 'Cancel').click();
-    await link(page, 'Fleet').click();
+    await link(page, 'Overview').click();
     expect(page.url()).toBe(`${url}/`);
     expect(problems).toEqual(NO_PROBLEMS);
     for (const path of ['/', `${BASE_PATH}-2/`])

@@ -22,7 +22,7 @@ import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 
 const PUBLIC_URL = new URL('https://holdfast.example.com');
 const BROWSER = { host: PUBLIC_URL.host, origin: PUBLIC_URL.origin };
-const FLEET = `${STREAM_PATH}?namespace=${NAMESPACE}`;
+const OVERVIEW = `${STREAM_PATH}?namespace=${NAMESPACE}`;
 
 let stack: Devstack;
 let cluster: Commands;
@@ -69,9 +69,9 @@ test("each user has only their own permissions, and nobody gets those of the das
     headers: { ...BROWSER, cookie },
   });
 
-  const ada = recordText(await openRequest(proxy, FLEET, as('ada')));
+  const ada = recordText(await openRequest(proxy, OVERVIEW, as('ada')));
   await expect.poll(ada).toContain('"name":"lobby"');
-  const grace = recordText(await openRequest(proxy, FLEET, as('grace')));
+  const grace = recordText(await openRequest(proxy, OVERVIEW, as('grace')));
   await expect.poll(grace).toContain('"reason":"forbidden"');
   await expect.poll(grace).toContain(`${NAMESPACE}:grace`);
   expect(grace()).not.toMatch(/lobby|:ada/);
@@ -79,11 +79,14 @@ test("each user has only their own permissions, and nobody gets those of the das
   const headers = { ...as('ada').headers, 'content-type': 'application/json' };
   expect((await ask(proxy, COMMANDS_PATH, { method: 'POST', headers, body })).body).toMatch(/:ada.*cannot create/);
 
-  expect(await ask(proxy, FLEET, as())).toMatchObject({
+  expect(await ask(proxy, OVERVIEW, as())).toMatchObject({
     status: 401,
     body: expect.stringContaining('no bearer token'),
   });
-  expect(await ask(proxy, FLEET, as('gone'))).toMatchObject({ status: 401, body: expect.stringContaining('Sign in') });
+  expect(await ask(proxy, OVERVIEW, as('gone'))).toMatchObject({
+    status: 401,
+    body: expect.stringContaining('Sign in'),
+  });
   expect((await ask(port, '/healthz')).status).toBe(200);
 
   child.kill();
@@ -111,6 +114,6 @@ test.each([
 
 test('a stream ends normally after its lifetime, so that the next one is authorized again', async () => {
   const headers = { ...BROWSER, authorization: `Bearer ${tokens.ada}` };
-  const { status, body } = await ask(await serveShared(500), FLEET, { headers });
+  const { status, body } = await ask(await serveShared(500), OVERVIEW, { headers });
   expect([status, body]).toEqual([200, expect.stringContaining('"type":"snapshot"')]);
 });

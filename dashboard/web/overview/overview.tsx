@@ -1,31 +1,31 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import type { Content, FleetPage, Row } from '../../protocol/pages.ts';
+import type { Content, OverviewPage, Row } from '../../protocol/pages.ts';
 import { Empty, Loading } from '../parts/empty.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Message } from '../parts/message.tsx';
 import { Headings } from '../parts/table.tsx';
-import { type FleetFilter, fleetUrl } from '../routes.ts';
+import { type OverviewFilter, overviewUrl } from '../routes.ts';
 import { Filters } from './filters.tsx';
-import { FleetRow } from './row.tsx';
+import { OverviewRow } from './row.tsx';
 import { type Group, selectRows } from './select.ts';
-import { useFleetKeys } from './shortcuts.ts';
+import { useOverviewKeys } from './shortcuts.ts';
 
 /** Drawing thousands of rows would delay every update. The search covers all of them. */
 const PAGE_SIZE = 100;
 
-export function Fleet({ filter, content }: { filter: FleetFilter; content: Content | undefined }): JSX.Element {
-  const fleet = content?.type === 'fleet' ? content : undefined;
-  const rows = useMemo(() => Object.values(fleet?.rows ?? {}), [fleet?.rows]);
-  useFleetKeys();
+export function Overview({ filter, content }: { filter: OverviewFilter; content: Content | undefined }): JSX.Element {
+  const overview = content?.type === 'overview' ? content : undefined;
+  const rows = useMemo(() => Object.values(overview?.rows ?? {}), [overview?.rows]);
+  useOverviewKeys();
   return (
     <>
       <div class="page-head">
         <div>
-          <h1>Fleet</h1>
-          <p class="subtitle">{fleet ? describeScope(fleet, rows.length) : '\u00a0'}</p>
+          <h1>Overview</h1>
+          <p class="subtitle">{overview ? describeScope(overview, rows.length) : '\u00a0'}</p>
         </div>
-        <Filters filter={filter} rows={rows} defaultNamespace={fleet?.isNarrowed ? fleet.namespace : undefined} />
+        <Filters filter={filter} rows={rows} defaultNamespace={overview?.isNarrowed ? overview.namespace : undefined} />
       </div>
       {content === undefined && <Loading lines={8} />}
       {content?.type === 'problem' && (
@@ -35,23 +35,31 @@ export function Fleet({ filter, content }: { filter: FleetFilter; content: Conte
           </p>
         </Empty>
       )}
-      {fleet && <Results fleet={fleet} rows={rows} filter={filter} />}
+      {overview && <Results overview={overview} rows={rows} filter={filter} />}
     </>
   );
 }
 
-function describeScope({ namespace, isNarrowed }: FleetPage, count: number): string {
+function describeScope({ namespace, isNarrowed }: OverviewPage, count: number): string {
   const scope = namespace === undefined ? 'all namespaces' : `namespace ${namespace}`;
   const objects = `${count.toLocaleString()} ${count === 1 ? 'object' : 'objects'} in ${scope}`;
   return isNarrowed ? `${objects}. You may not list all namespaces.` : objects;
 }
 
-function Results({ fleet, rows, filter }: { fleet: FleetPage; rows: Row[]; filter: FleetFilter }): JSX.Element {
+function Results({
+  overview,
+  rows,
+  filter,
+}: {
+  overview: OverviewPage;
+  rows: Row[];
+  filter: OverviewFilter;
+}): JSX.Element {
   const groups = useMemo(() => selectRows(rows, filter), [rows, filter.search, filter.kind]);
   const shown = groups.filter(({ id }) => id === (filter.group ?? id));
-  const hidden = fleet.forbiddenKinds.length > 0 && (
+  const hidden = overview.forbiddenKinds.length > 0 && (
     <p class="notice tone-idle">
-      Not shown, because you may not list and watch them: {fleet.forbiddenKinds.join(', ')}.
+      Not shown, because you may not list and watch them: {overview.forbiddenKinds.join(', ')}.
     </p>
   );
   if (groups.every((group) => group.rows.length === 0)) {
@@ -77,13 +85,13 @@ function Results({ fleet, rows, filter }: { fleet: FleetPage; rows: Row[]; filte
 }
 
 /** A counter shows only its group, and a second click shows all again. */
-const Counters = ({ groups, filter }: { groups: Group[]; filter: FleetFilter }): JSX.Element => (
+const Counters = ({ groups, filter }: { groups: Group[]; filter: OverviewFilter }): JSX.Element => (
   <ul class="summary" aria-label="Summary">
     {groups.map(({ id, title, tone, rows: { length } }) => (
       <li key={id}>
         <a
           class={`tone-${length === 0 ? 'idle' : tone}`}
-          href={fleetUrl({ ...filter, group: filter.group === id ? undefined : id })}
+          href={overviewUrl({ ...filter, group: filter.group === id ? undefined : id })}
           aria-current={filter.group === id}
           title={filter.group === id ? 'Show all groups' : 'Show only this group'}
         >
@@ -102,11 +110,11 @@ function GroupTable({ group: { title, tone, rows } }: { group: Group }): JSX.Ele
         <Icon name={tone} />
         {title}
       </h2>
-      <table class="fleet">
+      <table class="overview">
         <Headings headings={['Name', 'State', 'Progress', 'Details', 'Time']} />
         <tbody>
           {rows.slice(0, limit).map((row) => (
-            <FleetRow key={`${row.kind}/${row.namespace}/${row.name}`} row={row} />
+            <OverviewRow key={`${row.kind}/${row.namespace}/${row.name}`} row={row} />
           ))}
         </tbody>
       </table>
@@ -125,16 +133,16 @@ const NoWorkloads = ({ namespace }: { namespace: string | undefined }): JSX.Elem
       GameDeployments, GameStatefulSets, Releases and VMs appear as soon as they are applied. So do Deployments with the
       annotation <code>holdfast.dev/canary</code>.
     </p>
-    {namespace !== undefined && <a href={fleetUrl()}>Show all namespaces</a>}
+    {namespace !== undefined && <a href={overviewUrl()}>Show all namespaces</a>}
   </Empty>
 );
 
-const NoMatch = ({ filter: { namespace } }: { filter: FleetFilter }): JSX.Element => (
+const NoMatch = ({ filter: { namespace } }: { filter: OverviewFilter }): JSX.Element => (
   <Empty title="Nothing matches">
     <p>
       The search covers names, namespaces, kinds, states, messages, the images of pods, Releases, and labels as{' '}
       <code>key=value</code>.
     </p>
-    <a href={fleetUrl({ namespace })}>Clear the filters</a>
+    <a href={overviewUrl({ namespace })}>Clear the filters</a>
   </Empty>
 );

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { aWorkload } from '../../test/support/fixtures/pods.ts';
-import { buildFleet } from './fleet.ts';
+import { buildOverview } from './overview.ts';
 import type { Sources } from './sources.ts';
 
 test('an object of the wrong shape gets a row that says so, beside the others', async () => {
@@ -14,8 +14,8 @@ test('an object of the wrong shape gets a row that says so, beside the others', 
     state: 'ready',
     data: kind === 'GameDeployment' ? [broken, aWorkload()] : [],
   });
-  const fleet = await buildFleet({ nowMs: 0, list } as unknown as Sources, undefined, undefined);
-  expect(fleet).toMatchObject({
+  const overview = await buildOverview({ nowMs: 0, list } as unknown as Sources, undefined, undefined);
+  expect(overview).toMatchObject({
     rows: {
       'GameDeployment/default/old': { status: { tone: 'failed', label: 'Unreadable' } },
       'GameDeployment/default/lobby': { status: { label: 'Pending' } },

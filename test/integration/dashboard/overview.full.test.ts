@@ -18,7 +18,7 @@ const LONG_NAME = 'x'.repeat(52);
 const ALL = ['chess', 'lobby', 'arena', 'lobby-west', LONG_NAME];
 const VM_PATH = `/ns/${NAMESPACE}/computenode/db`;
 
-describeWith([CHROMIUM], 'the fleet', () => {
+describeWith([CHROMIUM], 'the overview', () => {
   const startFor = useDashboards();
   let stack: Devstack;
   let cluster: Commands;
@@ -95,7 +95,7 @@ describeWith([CHROMIUM], 'the fleet', () => {
     expect(problems).toEqual(NO_PROBLEMS);
   });
 
-  test('a user without any access is told what to ask for, and gets the fleet once it is granted', async () => {
+  test('a user without any access is told what to ask for, and gets the overview once it is granted', async () => {
     const dashboard = await startFor(await createUser(stack, 'nobody', {}));
     const { page, problems } = await dashboard.open('/');
     await untilText(page.getByRole('main'), 'ask for the role view');
@@ -133,7 +133,7 @@ describeWith([CHROMIUM], 'the fleet', () => {
     expect(await listCommands(cluster, 'db')).toEqual([]);
   });
 
-  test('watches end with their page, and the fleet watches no pods', async () => {
+  test('watches end with their page, and the overview watches no pods', async () => {
     const proxy = await startFaultProxy({ target: { kubeconfigPath: ana.kubeconfig } });
     onTestFinished(() => proxy.close());
     const dashboard = await startFor({ ...ana, kubeconfig: proxy.kubeconfigPath });
@@ -187,12 +187,12 @@ describeWith([CHROMIUM], 'the fleet', () => {
     },
   );
 
-  test('without the CRD of one kind, its page says so and the fleet shows the others', async () => {
+  test('without the CRD of one kind, its page says so and the overview shows the others', async () => {
     const { page, problems } = await editor.open('/ns/east/release/shards');
     await untilText(page.getByRole('main'), 'There is no Release shards');
     await cluster.kubectl('delete', 'crd', 'releases.holdfast.dev');
     await untilText(page.getByRole('main'), 'The Release CRD is not installed');
-    await link(page, 'Go to the fleet').click();
+    await link(page, 'Go to the overview').click();
     await untilRows(page, ALL);
     expect(await textOf(page.getByRole('alert'))).toBe('');
     expect(problems).toEqual(NO_PROBLEMS);

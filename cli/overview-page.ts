@@ -1,7 +1,7 @@
-/** Renders the fleet for `holdfast get`. */
-import type { Fleet } from '../client/fleet/read.ts';
-import type { Row } from '../client/fleet/types.ts';
-import { needsPerson } from '../client/fleet/verdict.ts';
+/** Renders the overview for `holdfast get`. */
+import type { Overview } from '../client/overview/read.ts';
+import type { Row } from '../client/overview/types.ts';
+import { needsPerson } from '../client/overview/verdict.ts';
 import type { CliOutput } from './output.ts';
 import { type Columns, formatTable, formatTimeSince } from './table.ts';
 
@@ -19,8 +19,8 @@ const COLUMNS: Columns<Row> = {
 const formatProgress = ({ done, total, unit }: NonNullable<Row['progress']>): string =>
   unit === '%' ? `${done}%` : `${done}/${total} ${unit}`;
 
-export function renderFleet(
-  { rows, namespace, narrowed, forbiddenKinds }: Fleet,
+export function renderOverview(
+  { rows, namespace, narrowed, forbiddenKinds }: Overview,
   { nowMs, width }: { nowMs: number; width: number },
 ): CliOutput {
   const columns = Object.entries(COLUMNS).filter(([heading]) => heading !== 'NAMESPACE' || namespace === undefined);

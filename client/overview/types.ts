@@ -1,5 +1,5 @@
 /**
- * One object of the fleet, as the dashboard and `holdfast get` show it. Times are ISO 8601. The browser loads this file,
+ * One object of the overview, as the dashboard and `holdfast get` show it. Times are ISO 8601. The browser loads this file,
  * so it must import nothing.
  */
 

@@ -8,7 +8,7 @@ import { Elapsed, Remaining } from '../parts/time.tsx';
 import { objectUrl } from '../routes.ts';
 
 /** Preact skips a row whose element is the same as last time. */
-export const FleetRow = ({ row }: { row: Row }): JSX.Element => useMemo(() => <Cells row={row} />, [row]);
+export const OverviewRow = ({ row }: { row: Row }): JSX.Element => useMemo(() => <Cells row={row} />, [row]);
 
 function Cells({ row }: { row: Row }): JSX.Element {
   const { kind, namespace, name, status, position, progress, claims, detail, images, release } = row;

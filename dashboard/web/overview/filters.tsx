@@ -2,21 +2,21 @@ import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { type Row, TARGET_KINDS } from '../../protocol/pages.ts';
 import { Icon } from '../parts/icon.tsx';
-import { type FleetFilter, fleetUrl, navigate } from '../routes.ts';
+import { navigate, type OverviewFilter, overviewUrl } from '../routes.ts';
 
 /** Still offered while one namespace is shown. Many users may not list namespaces. */
 const seenNamespaces = new Set<string>();
 
 interface FiltersProps {
-  filter: FleetFilter;
+  filter: OverviewFilter;
   rows: readonly Row[];
   /** What is shown without a filter, unless that is all namespaces. */
   defaultNamespace?: string;
 }
 
 export function Filters({ filter, rows, defaultNamespace }: FiltersProps): JSX.Element {
-  const change = (fields: FleetFilter, replace = false): void =>
-    navigate(fleetUrl({ ...filter, ...fields }), { replace });
+  const change = (fields: OverviewFilter, replace = false): void =>
+    navigate(overviewUrl({ ...filter, ...fields }), { replace });
   return (
     <search class="filters">
       <label class="field search">

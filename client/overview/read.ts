@@ -1,17 +1,17 @@
-/** Reads the fleet once. */
+/** Reads the overview once. */
 import type { KubernetesClient, Selection } from '../../kubernetes/client.ts';
 import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
 import { COMMAND_TARGETS, type ResourceType, replicaSets } from '../../kubernetes/resource-types.ts';
-import { type FleetObject, isInFleet, toRows } from './rows.ts';
+import { isInOverview, type OverviewObject, toRows } from './rows.ts';
 import type { Row, TargetKind } from './types.ts';
 import { troubleFirst } from './verdict.ts';
 
-export interface Fleet {
+export interface Overview {
   /** Trouble first. */
   rows: Row[];
   /** Absent if any kind was read in all namespaces. */
   namespace?: string;
-  /** Of a fleet of all namespaces: the kinds that the user may list only in the fallback one. */
+  /** Of an overview of all namespaces: the kinds that the user may list only in the fallback one. */
   narrowed?: { kinds: TargetKind[]; namespace: string };
   forbiddenKinds: TargetKind[];
 }
@@ -20,12 +20,12 @@ export interface Fleet {
  * Leaves out the kinds that are not installed. A forbidden kind is read in the namespace `fallback` instead.
  * @throws ApiError if the user may list no kind.
  */
-export async function readFleet(
+export async function readOverview(
   client: KubernetesClient,
   kinds: readonly TargetKind[],
   selection: Selection,
   fallback?: string,
-): Promise<Fleet> {
+): Promise<Overview> {
   const results = await Promise.all(
     kinds.map(async (kind) => {
       const first = await readKind(client, kind, selection);
@@ -53,8 +53,8 @@ export async function readFleet(
 
 async function readKind(client: KubernetesClient, kind: TargetKind, selection: Selection): Promise<Row[] | ApiError> {
   try {
-    const { items } = await client.list(COMMAND_TARGETS[kind] as ResourceType<FleetObject>, selection);
-    const objects = items.filter(isInFleet);
+    const { items } = await client.list(COMMAND_TARGETS[kind] as ResourceType<OverviewObject>, selection);
+    const objects = items.filter(isInOverview);
     const needsSets = kind === 'Deployment' && objects.length > 0;
     const sets = needsSets ? await client.list(replicaSets, { namespace: selection.namespace }) : undefined;
     return await toRows(objects, sets?.items);

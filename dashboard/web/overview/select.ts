@@ -1,6 +1,6 @@
-/** Filters, sorts and groups the rows of the fleet. */
+/** Filters, sorts and groups the rows of the overview. */
 import { type Row, TONES, type Tone } from '../../protocol/pages.ts';
-import type { FleetFilter } from '../routes.ts';
+import type { OverviewFilter } from '../routes.ts';
 
 export interface Group {
   /** In the URL. */
@@ -19,7 +19,7 @@ const GROUPS: readonly { id: string; title: string; tones: readonly [Tone, ...To
 const { compare } = new Intl.Collator('en', { numeric: true });
 
 /** Every word of the search must occur in the row. Groups may be empty. */
-export function selectRows(rows: readonly Row[], { search = '', kind }: FleetFilter): Group[] {
+export function selectRows(rows: readonly Row[], { search = '', kind }: OverviewFilter): Group[] {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
   const matches = (row: Row): boolean => {
     if (words.length === 0) return true;

@@ -1,4 +1,4 @@
-/** Builds the rows of the fleet from its objects. It reads no pods, so its cost does not depend on their number. */
+/** Builds the rows of the overview from its objects. It reads no pods, so its cost does not depend on their number. */
 import { hasCanaryAnnotation } from '../../core/deployment/forms.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { hasReleaseLabel } from '../../core/release-label.ts';
@@ -14,14 +14,14 @@ import type { Row } from './types.ts';
 import { toVmRow } from './vm-row.ts';
 import { toWorkloadRow } from './workload-row.ts';
 
-export type FleetObject = GameWorkload | Deployment | Release | ComputeNode;
+export type OverviewObject = GameWorkload | Deployment | Release | ComputeNode;
 
 /** Most Deployments of a cluster have nothing to do with Holdfast, so only those with a canary or a Release are shown. */
-export const isInFleet = (object: FleetObject): boolean =>
+export const isInOverview = (object: OverviewObject): boolean =>
   object.kind !== 'Deployment' || hasCanaryAnnotation(object) || hasReleaseLabel(object);
 
 /** `sets` must include the ReplicaSets of the Deployments among `objects`. */
-export async function toRows(objects: readonly FleetObject[], sets: readonly ReplicaSet[] = []): Promise<Row[]> {
+export async function toRows(objects: readonly OverviewObject[], sets: readonly ReplicaSet[] = []): Promise<Row[]> {
   const byOwner = Map.groupBy(sets, (set) => controllerOf(set)?.uid);
   const rows: Row[] = [];
   for (const object of objects)
@@ -31,7 +31,7 @@ export async function toRows(objects: readonly FleetObject[], sets: readonly Rep
   return rows;
 }
 
-async function toRow(object: FleetObject, sets: ReplicaSet[]): Promise<Row> {
+async function toRow(object: OverviewObject, sets: ReplicaSet[]): Promise<Row> {
   if (object.kind === 'Release') return toReleaseRow(object);
   if (object.kind === 'ComputeNode') return toVmRow(object);
   if (object.kind === 'Deployment') return toWorkloadRow(await fromDeployment(object, ownedSets(object, sets)));
@@ -39,7 +39,10 @@ async function toRow(object: FleetObject, sets: ReplicaSet[]): Promise<Row> {
 }
 
 /** An object that was stored under an older CRD can have any shape, and must not take the other rows with it. */
-const toUnreadableRow = ({ kind, metadata: { namespace = '', name, labels } }: FleetObject, error: unknown): Row => ({
+const toUnreadableRow = (
+  { kind, metadata: { namespace = '', name, labels } }: OverviewObject,
+  error: unknown,
+): Row => ({
   ...{ kind, namespace, name, labels, detail: '' },
   status: { tone: 'failed', label: 'Unreadable', message: `Its fields are not as expected: ${formatErrorLine(error)}` },
 });

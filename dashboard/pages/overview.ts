@@ -1,16 +1,16 @@
-/** The fleet: one row for each workload, Release and VM. */
-import { type FleetObject, isInFleet, toRows } from '../../client/fleet/rows.ts';
+/** The overview: one row for each workload, Release and VM. */
+import { isInOverview, type OverviewObject, toRows } from '../../client/overview/rows.ts';
 import type { Selection } from '../../kubernetes/client.ts';
 import { COMMAND_TARGETS, type ResourceType, replicaSets } from '../../kubernetes/resource-types.ts';
-import type { FleetPage, ProblemPage, Row, TargetKind } from '../protocol/pages.ts';
+import type { OverviewPage, ProblemPage, Row, TargetKind } from '../protocol/pages.ts';
 import { itemsOf } from './object-page.ts';
 import type { Listing, Sources } from './sources.ts';
 
-export async function buildFleet(
+export async function buildOverview(
   sources: Sources,
   namespace: string | undefined,
   defaultNamespace: string | undefined,
-): Promise<FleetPage | ProblemPage | undefined> {
+): Promise<OverviewPage | ProblemPage | undefined> {
   const listings = {
     ...(await listMemberKinds(sources, { namespace })),
     Release: await listRows(sources, 'Release', { namespace }),
@@ -20,12 +20,12 @@ export async function buildFleet(
   const forbidden = entries.filter(([, listing]) => listing.state === 'refused' && listing.reason === 'forbidden');
   if (forbidden.length > 0 && entries.every(([, { state }]) => state === 'refused')) {
     if (namespace !== undefined || defaultNamespace === undefined) return describeNoAccess(namespace);
-    const narrowed = await buildFleet(sources, defaultNamespace, undefined);
-    return narrowed?.type === 'fleet' ? { ...narrowed, isNarrowed: true } : narrowed;
+    const narrowed = await buildOverview(sources, defaultNamespace, undefined);
+    return narrowed?.type === 'overview' ? { ...narrowed, isNarrowed: true } : narrowed;
   }
   const rows = entries.flatMap(([, listing]) => itemsOf(listing));
   return {
-    type: 'fleet',
+    type: 'overview',
     namespace,
     rows: Object.fromEntries(rows.map((row) => [`${row.kind}/${row.namespace}/${row.name}`, row])),
     forbiddenKinds: forbidden.map(([kind]) => kind),
@@ -46,18 +46,18 @@ export async function listMemberKinds(
 }
 
 async function listRows(sources: Sources, kind: TargetKind, selection: Selection): Promise<Listing<Row>> {
-  const listing = sources.list(COMMAND_TARGETS[kind] as ResourceType<FleetObject>, selection);
+  const listing = sources.list(COMMAND_TARGETS[kind] as ResourceType<OverviewObject>, selection);
   if (listing.state !== 'ready') return listing;
-  const objects = listing.data.filter(isInFleet);
+  const objects = listing.data.filter(isInOverview);
   if (kind !== 'Deployment' || objects.length === 0) return { state: 'ready', data: await toCachedRows(objects) };
   const sets = sources.list(replicaSets, { namespace: selection.namespace });
   return sets.state === 'ready' ? { state: 'ready', data: await toRows(objects, sets.data) } : sets;
 }
 
 /** Cached objects keep their identity while they are unchanged. Their rows then do too, so a patch need not compare them. */
-const knownRows = new WeakMap<FleetObject, Row>();
+const knownRows = new WeakMap<OverviewObject, Row>();
 
-async function toCachedRows(objects: FleetObject[]): Promise<Row[]> {
+async function toCachedRows(objects: OverviewObject[]): Promise<Row[]> {
   const changed = objects.filter((object) => !knownRows.has(object));
   for (const [index, row] of (await toRows(changed)).entries()) knownRows.set(changed[index]!, row);
   return objects.map((object) => knownRows.get(object)!);

@@ -1,7 +1,7 @@
 import { useEffect } from 'preact/hooks';
 
 /** `/` goes to the search. From there, the arrow keys move between the rows. */
-export function useFleetKeys(): void {
+export function useOverviewKeys(): void {
   useEffect(() => {
     addEventListener('keydown', onKey);
     return () => removeEventListener('keydown', onKey);

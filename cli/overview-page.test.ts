@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { readFleet } from '../client/fleet/read.ts';
-import { TARGET_KINDS } from '../client/fleet/types.ts';
+import { readOverview } from '../client/overview/read.ts';
+import { TARGET_KINDS } from '../client/overview/types.ts';
 import { computeStatus } from '../core/workload/status/status.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { ApiError } from '../kubernetes/errors.ts';
 import { aPod } from '../test/support/fixtures/pods.ts';
 import { makeInput, makeView, NOW_MS, ROLLOUT_DUE } from '../test/support/fixtures/status.ts';
-import { renderFleet } from './fleet-page.ts';
-import { parseFleetKinds } from './targets.ts';
+import { renderOverview } from './overview-page.ts';
+import { parseOverviewKinds } from './targets.ts';
 
 function aWorkload(name: string, input: ReturnType<typeof makeInput>) {
   const { workload } = input.planInput;
@@ -31,8 +31,8 @@ const clientOf = (answers: Record<string, object[] | 'forbidden'>) =>
   }) as unknown as KubernetesClient;
 
 test('trouble comes first, with the images of the pods, and what is forbidden is named', async () => {
-  const fleet = await readFleet(clientOf({ GameDeployment: WORKLOADS, Release: 'forbidden' }), TARGET_KINDS, {});
-  const { text } = renderFleet(fleet, { nowMs: NOW_MS + 60_000, width: Number.POSITIVE_INFINITY });
+  const overview = await readOverview(clientOf({ GameDeployment: WORKLOADS, Release: 'forbidden' }), TARGET_KINDS, {});
+  const { text } = renderOverview(overview, { nowMs: NOW_MS + 60_000, width: Number.POSITIVE_INFINITY });
   expect(text.split('\n').map((line) => line.replaceAll(/ {2,}/g, '|'))).toEqual([
     'NAMESPACE|NAME|STATE|SINCE|PROGRESS|DETAIL|MESSAGE',
     expect.stringMatching(/^games\|gamedeployment\/z\|Aborted\|60s\|5\/5 ready\|game:old\|The rollout to/),
@@ -42,16 +42,16 @@ test('trouble comes first, with the images of the pods, and what is forbidden is
   ]);
 });
 
-test('a user who may list nothing gets the refusal, and no empty fleet', () =>
-  expect(readFleet(clientOf({ GameDeployment: 'forbidden' }), TARGET_KINDS, {})).rejects.toMatchObject({
+test('a user who may list nothing gets the refusal, and no empty overview', () =>
+  expect(readOverview(clientOf({ GameDeployment: 'forbidden' }), TARGET_KINDS, {})).rejects.toMatchObject({
     reason: 'forbidden',
   }));
 
 test("a kind that is forbidden in all namespaces is read in the user's own", async () => {
   const own = { GameDeployment: 'forbidden', 'games/GameDeployment': WORKLOADS } as const;
   const summarize = async (answers: Parameters<typeof clientOf>[0]) => {
-    const fleet = await readFleet(clientOf(answers), TARGET_KINDS, {}, 'games');
-    return renderFleet(fleet, { nowMs: NOW_MS, width: 200 }).text.split('\n').at(-1);
+    const overview = await readOverview(clientOf(answers), TARGET_KINDS, {}, 'games');
+    return renderOverview(overview, { nowMs: NOW_MS, width: 200 }).text.split('\n').at(-1);
   };
   expect(await summarize(own)).toBe('1 of 2 in namespace games needs a person.');
   expect(await summarize({ ...own, Deployment: [] })).toBe(
@@ -59,7 +59,8 @@ test("a kind that is forbidden in all namespaces is read in the user's own", asy
   );
 });
 
-test('only the kinds of the fleet can be listed together', () => {
-  expect(parseFleetKinds('gd,vm,gamedeployments')).toEqual(['GameDeployment', 'ComputeNode']);
-  for (const arg of ['gd,hooks', 'gd/a,gd/b']) expect(() => parseFleetKinds(arg)).toThrow('cannot be listed together');
+test('only the kinds of the overview can be listed together', () => {
+  expect(parseOverviewKinds('gd,vm,gamedeployments')).toEqual(['GameDeployment', 'ComputeNode']);
+  for (const arg of ['gd,hooks', 'gd/a,gd/b'])
+    expect(() => parseOverviewKinds(arg)).toThrow('cannot be listed together');
 });
