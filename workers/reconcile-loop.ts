@@ -1,0 +1,187 @@
+/**
+ * The loop for work outside Temporal, like a controller of controller-runtime. It holds a key only while that is queued,
+ * running or waiting, so a deleted object leaves nothing behind.
+ */
+import { once } from 'node:events';
+import pLimit, { type LimitFunction } from 'p-limit';
+import type { Logger } from '../activities/ports.ts';
+import { backoffMs } from '../core/util/backoff.ts';
+import type { KubernetesObject } from '../crds/kubernetes.ts';
+import { isApiError } from '../kubernetes/errors.ts';
+import type { Unsubscribe } from '../kubernetes/listeners.ts';
+import type { ObjectRef } from '../kubernetes/resource-types.ts';
+import type { StoreReader } from '../kubernetes/store-reader.ts';
+import { formatTemporalError } from './temporal/format-error.ts';
+
+/** Usually an object's metadata. Keys are compared by `uid` if they have one. */
+export type Key = ObjectRef & { kind?: string; uid?: string };
+
+export interface Queue<K extends Key = Key> {
+  /** Reconciles the key as soon as possible, unless it is backing off after a failure. */
+  add(key: K): void;
+  /** Also ends a backoff. Not for events that a failing reconcile can cause itself, because it would spin. */
+  interrupt(key: K): void;
+}
+
+export type Requeue = { afterMs: number } | undefined;
+
+export interface Reconciler<K extends Key = Key> {
+  log: Pick<Logger, 'warn'>;
+  failureMessage: string;
+  /** How many keys are reconciled at once. Unlimited by default. */
+  concurrency?: number;
+  /** Limits the backoff to 2 s instead of 30 s, for work that must resume as soon as an outage ends. */
+  isUrgent?: boolean;
+  /** The keys to reconcile, at the start and every `resyncMs`. A key that is waiting keeps its time. */
+  list(): K[];
+  resyncMs?: number;
+  /** Asked before each `list`. False aborts the reconciles in flight, and drops all keys. */
+  isEnabled?(): boolean;
+  watch?(queue: Queue<K>): Unsubscribe[];
+  /** Never runs twice at once for one key. Must send no write once `signal` has aborted. Throws to be retried. */
+  reconcile(key: K, signal: AbortSignal): Promise<Requeue> | Promise<void>;
+}
+
+const FIRST_RETRY_MS = 1_000;
+const MAX_RETRY_MS = 30_000;
+const MAX_URGENT_RETRY_MS = 2_000;
+/** An outage of the API server can fail thousands of keys at once. */
+const LOG_LIMIT = { lines: 10, perMs: 10_000 };
+
+/** For a leader task. Returns the function that stops the loop, which aborts the reconciles in flight. */
+export function startLoop<K extends Key>(reconciler: Reconciler<K>): () => void {
+  const loop = new ReconcileLoop(reconciler);
+  return () => void loop.stop();
+}
+
+/** For the `loops` of a feature. Ends once `signal` has aborted and no reconcile is in flight. */
+export async function runLoop<K extends Key>(reconciler: Reconciler<K>, signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return;
+  const loop = new ReconcileLoop(reconciler);
+  await once(signal, 'abort');
+  await loop.stop();
+}
+
+/** The `list` and `reconcile` for the objects of one store. `sync` gets the latest version, if it still needs work. */
+export const forObjects = <T extends KubernetesObject>(
+  store: StoreReader<T>,
+  sync: (object: T, signal: AbortSignal) => ReturnType<Reconciler['reconcile']>,
+  needsWork: (object: T) => boolean = () => true,
+): Pick<Reconciler, 'list' | 'reconcile'> => ({
+  list: () => store.list().flatMap((object) => (needsWork(object) ? object.metadata : [])),
+  reconcile({ uid = '' }, signal) {
+    const object = store.getByUid(uid);
+    return object !== undefined && needsWork(object) ? sync(object, signal) : Promise.resolve();
+  },
+});
+
+interface Entry<K> {
+  key: K;
+  failures: number;
+  conflicts: number;
+  run?: Promise<void>;
+  /** The most pressing event since the last reconcile began. */
+  event?: keyof Queue;
+  /** Set while the key is neither queued nor running. */
+  wait?: Wait & { timer: NodeJS.Timeout };
+}
+
+type Wait = { afterMs: number; isBackoff?: boolean };
+
+const idOf = ({ kind, namespace, name, uid }: Key): string => uid ?? `${kind}/${namespace}/${name}`;
+
+const endsWait = (event: keyof Queue | undefined, wait: Wait | undefined): boolean =>
+  event === 'interrupt' || (event === 'add' && !wait?.isBackoff);
+
+class ReconcileLoop<K extends Key> {
+  readonly #reconciler: Reconciler<K>;
+  readonly #entries = new Map<string, Entry<K>>();
+  readonly #limit: LimitFunction;
+  readonly #subscriptions: Unsubscribe[];
+  readonly #resyncTimer: NodeJS.Timeout | undefined;
+  /** Aborted while the loop is disabled, and once it has stopped. */
+  #active = new AbortController();
+  #logged = { lines: 0, sinceMs: performance.now() };
+
+  constructor(reconciler: Reconciler<K>) {
+    this.#reconciler = reconciler;
+    this.#limit = pLimit(reconciler.concurrency ?? Number.POSITIVE_INFINITY);
+    const queue: Queue<K> = { add: (key) => this.#add(key, 'add'), interrupt: (key) => this.#add(key, 'interrupt') };
+    this.#subscriptions = reconciler.watch?.(queue) ?? [];
+    if (reconciler.resyncMs !== undefined) this.#resyncTimer = setInterval(() => this.#resync(), reconciler.resyncMs);
+    this.#resync();
+  }
+
+  async stop(): Promise<void> {
+    for (const unsubscribe of this.#subscriptions) unsubscribe();
+    clearInterval(this.#resyncTimer);
+    this.#abort();
+    await Promise.all([...this.#entries.values()].map(({ run }) => run));
+  }
+
+  #abort(): void {
+    this.#active.abort();
+    for (const [id, { wait }] of this.#entries) {
+      clearTimeout(wait?.timer);
+      if (wait !== undefined) this.#entries.delete(id);
+    }
+  }
+
+  #resync(): void {
+    if (this.#reconciler.isEnabled?.() === false) this.#abort();
+    else if (this.#active.signal.aborted) this.#active = new AbortController();
+    if (this.#active.signal.aborted) return;
+    try {
+      for (const key of this.#reconciler.list()) this.#add(key, undefined);
+    } catch (error) {
+      this.#warn(error);
+    }
+  }
+
+  #add(key: K, event: keyof Queue | undefined): void {
+    if (this.#active.signal.aborted) return;
+    const entry = this.#entries.get(idOf(key));
+    if (entry === undefined) this.#enqueue({ key, failures: 0, conflicts: 0 });
+    else if (entry.wait === undefined) entry.event = event === 'interrupt' ? event : (entry.event ?? event);
+    else if (endsWait(event, entry.wait)) this.#enqueue(entry);
+  }
+
+  #enqueue(entry: Entry<K>): void {
+    const { signal } = this.#active;
+    const id = idOf(entry.key);
+    this.#entries.set(id, entry);
+    clearTimeout(entry.wait?.timer);
+    entry.wait = undefined;
+    entry.run = this.#limit(async () => {
+      entry.event = undefined;
+      const wait = signal.aborted ? undefined : await this.#reconcile(entry, signal);
+      if (!signal.aborted && endsWait(entry.event, wait)) this.#enqueue(entry);
+      else if (signal.aborted || wait === undefined) this.#entries.delete(id);
+      else entry.wait = { ...wait, timer: setTimeout(() => this.#enqueue(entry), wait.afterMs) };
+    });
+  }
+
+  async #reconcile(entry: Entry<K>, signal: AbortSignal): Promise<Wait | undefined> {
+    try {
+      const requeue = await this.#reconciler.reconcile(entry.key, signal);
+      entry.failures = 0;
+      entry.conflicts = 0;
+      return requeue ?? undefined;
+    } catch (error) {
+      const maxMs = this.#reconciler.isUrgent ? MAX_URGENT_RETRY_MS : MAX_RETRY_MS;
+      // The cache is behind, and the event that updates it ends this wait.
+      if (isApiError(error, 'conflict', 'notFound', 'alreadyExists'))
+        return { afterMs: backoffMs(entry.conflicts++, FIRST_RETRY_MS, maxMs) };
+      if (!signal.aborted) this.#warn(error, entry.key);
+      return { afterMs: backoffMs(entry.failures++, FIRST_RETRY_MS, maxMs), isBackoff: true };
+    }
+  }
+
+  #warn(error: unknown, { kind, namespace, name }: Partial<Key> = {}): void {
+    const { log, failureMessage } = this.#reconciler;
+    const nowMs = performance.now();
+    if (nowMs - this.#logged.sinceMs >= LOG_LIMIT.perMs) this.#logged = { lines: 0, sinceMs: nowMs };
+    if (this.#logged.lines++ < LOG_LIMIT.lines)
+      log.warn({ kind, namespace, name, problem: formatTemporalError(error) }, failureMessage);
+  }
+}
