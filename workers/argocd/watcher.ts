@@ -4,12 +4,11 @@ import { type Application, REFRESH_ANNOTATION } from '../../core/argocd/applicat
 import { chooseIntervention, type SyncIntervention } from '../../core/argocd/superseded-sync.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { pause } from '../../kubernetes/deadline.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch, type PatchBody } from '../../kubernetes/patches.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
 import { WatchGroup } from '../../kubernetes/watch-group.ts';
+import { type Key, startLoop } from '../reconcile-loop.ts';
 
 const applications: ResourceType<Application> = {
   group: 'argoproj.io',
@@ -20,7 +19,6 @@ const applications: ResourceType<Application> = {
 };
 
 const REFRESH_TIMEOUT_MS = 60_000;
-const RETRY_MS = 5_000;
 
 const REFRESH: PatchBody = { metadata: { annotations: { [REFRESH_ANNOTATION]: 'normal' } } };
 const PATCHES: Record<SyncIntervention, PatchBody> = {
@@ -39,9 +37,7 @@ export class ArgoCdWatcher {
   readonly #log: Logger;
   readonly #store = new ObjectStore<Application>();
   readonly #watches: WatchGroup;
-  readonly #stopped = new AbortController();
-  /** The names of the applications that are being handled. */
-  readonly #busy = new Set<string>();
+  #stopLoop: (() => void) | undefined;
 
   constructor(client: KubernetesClient, log: Logger) {
     this.#client = client;
@@ -50,11 +46,12 @@ export class ArgoCdWatcher {
   }
 
   start(namespace: string): void {
-    this.#store.onChange(({ object }) => {
-      const { name } = object.metadata;
-      if (this.#busy.has(name) || chooseIntervention(object) === undefined) return;
-      this.#busy.add(name);
-      void this.#handle({ namespace, name });
+    this.#stopLoop = startLoop<Key>({
+      log: this.#log,
+      failureMessage: 'cannot end a superseded sync; retrying',
+      list: () => [],
+      watch: ({ add }) => [this.#store.onChange(({ object }) => add({ namespace, name: object.metadata.name }))],
+      reconcile: (ref, signal) => this.#intervene(ref, signal),
     });
     const onWatchError = (error: Error): void =>
       this.#log.warn({ problem: formatErrorLine(error) }, 'cannot watch Applications; retrying');
@@ -62,38 +59,17 @@ export class ArgoCdWatcher {
   }
 
   async stop(): Promise<void> {
-    this.#stopped.abort();
+    this.#stopLoop?.();
     await this.#watches.stop();
-  }
-
-  async #handle(ref: { namespace: string; name: string }): Promise<void> {
-    const { signal } = this.#stopped;
-    while (!signal.aborted && this.#choose(ref) !== undefined) {
-      try {
-        await this.#intervene(ref);
-      } catch (error) {
-        if (signal.aborted || isApiError(error, 'conflict')) continue;
-        this.#log.warn(
-          { application: ref.name, problem: formatErrorLine(error) },
-          'cannot end a superseded sync; retrying',
-        );
-        await pause(RETRY_MS, signal);
-      }
-    }
-    this.#busy.delete(ref.name);
-  }
-
-  #choose(ref: { namespace: string; name: string }): SyncIntervention | undefined {
-    const application = this.#store.get(ref);
-    return application && chooseIntervention(application);
   }
 
   /**
    * The stored comparison can be older than the sync's last wave, or than the commit that a person has synced. Acting on
    * it would end a sync that no other follows, so Argo CD compares again first.
    */
-  async #intervene(ref: { namespace: string; name: string }): Promise<void> {
-    const { signal } = this.#stopped;
+  async #intervene(ref: Key, signal: AbortSignal): Promise<void> {
+    const cached = this.#store.get(ref);
+    if (cached === undefined || chooseIntervention(cached) === undefined) return;
     const options = { timeoutMs: REFRESH_TIMEOUT_MS, signal };
     const refresh = mergePatch({}, REFRESH);
     const { resourceVersion = '' } = (await this.#client.patch(applications, ref, refresh, { signal })).metadata;

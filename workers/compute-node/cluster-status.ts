@@ -2,32 +2,24 @@
 import type { ClusterRegistry } from '../../activities/compute-node/clusters/registry.ts';
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import { SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
-import { formatErrorLine } from '../../core/errors.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { stampConditions } from '../../core/util/conditions.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
-import { pause } from '../../kubernetes/deadline.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { computeClusters } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
+import { forObjects, startLoop } from '../reconcile-loop.ts';
 
 const INTERVAL_MS = 2_000;
 
-export async function reportClusterStatuses(
-  ports: VmPorts,
-  store: StoreReader<ComputeCluster>,
-  signal: AbortSignal,
-): Promise<void> {
-  const onError = (error: unknown): void => {
-    if (!isApiError(error, 'conflict', 'notFound', 'aborted'))
-      ports.log.warn({ problem: formatErrorLine(error) }, 'failed to write the status of a ComputeCluster');
-  };
-  while (!signal.aborted) {
-    await Promise.all(store.list().map((cluster) => report(ports, cluster, signal).catch(onError)));
-    await pause(INTERVAL_MS, signal);
-  }
-}
+/** Returns the function that stops it. */
+export const reportClusterStatuses = (ports: VmPorts, store: StoreReader<ComputeCluster>): (() => void) =>
+  startLoop({
+    log: ports.log,
+    failureMessage: 'failed to write the status of a ComputeCluster',
+    resyncMs: INTERVAL_MS,
+    ...forObjects(store, (cluster, signal) => report(ports, cluster, signal)),
+  });
 
 async function report(
   { client, clusters, computeNodes, nowMs }: VmPorts,

@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { ClusterEntry } from '../../activities/compute-node/clusters/registry.ts';
 import { SETTLE_MS } from '../../core/compute-node/disks/compute-disk-writes.ts';
@@ -11,7 +11,10 @@ import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
 import { computeNode } from '../../test/support/fixtures/compute-nodes.ts';
 import { apiError, FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
-import { ComputeDiskSync, type DiskSyncPorts } from './compute-disks.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
+import { type DiskSyncPorts, syncComputeDisks } from './compute-disks.ts';
+
+useTestClock('manual');
 
 const ID = '0b0e7d0c-3f0a-4a53-9c57-6d1f0c2a8e11';
 const DISK: LocalDisk = { id: ID, owner: { namespace: 'team', name: 'db' } };
@@ -62,14 +65,13 @@ function createFixture() {
   fill(namespaces, { metadata: { name: 'team' } });
   const registry = { list: () => clusters as unknown as ClusterEntry[] };
   const ports = { ...stores, namespaces, client, log: { warn }, clusters: registry } as unknown as DiskSyncPorts;
-  const sync = new ComputeDiskSync(ports, new AbortController().signal);
+  onTestFinished(syncComputeDisks(ports));
   const listed = () => client.all<ComputeDisk>('computedisks');
-  let nowMs = 0;
-  /** Syncs once per second, and returns the keys of the ComputeDisks. */
-  const run = async (durationMs = SETTLE_MS + 1000) => {
-    for (const endMs = nowMs + durationMs; nowMs < endMs; nowMs += 1000) {
+  /** Updates the cache once per second, and returns the keys of the ComputeDisks. The loop plans every 2 s. */
+  const run = async (durationMs = SETTLE_MS + 3000) => {
+    for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 1000) {
       fill(stores.computeDisks, ...listed());
-      await sync.sync(nowMs);
+      await vi.advanceTimersByTimeAsync(1000);
     }
     return listed().map(keyOf).toSorted();
   };
@@ -129,6 +131,16 @@ test('a refused write is retried with backoff, and delays no other', async () =>
   client.fail({ verb: 'create', name: ID, error: apiError('forbidden', 'exceeded quota'), times: 8 });
   expect(await run(60_000)).toEqual(['team/vm-web-1']);
   expect(warn.mock.calls.length).toBeLessThan(8);
-  expect(warn.mock.calls[0]?.[0]).toEqual({ computeDisk: `team/${ID}`, problem: 'exceeded quota' });
+  expect(warn.mock.calls[0]?.[0]).toEqual({ namespace: 'team', name: ID, problem: 'exceeded quota' });
   expect(await run(600_000)).toEqual(BOTH);
+});
+
+test('an update that the API server does not store is repeated with backoff', async () => {
+  const { run, client, clusters, listed } = createFixture();
+  await run();
+  const patch = vi.spyOn(client, 'patch').mockImplementation(async () => listed()[0] as never);
+  clusters[0]!.name = 'west';
+  await run(60_000);
+  // Two disks, each after 0, 1, 3, 7, 15 and 31 s.
+  expect(patch).toHaveBeenCalledTimes(12);
 });

@@ -5,29 +5,26 @@ import type { ClusterEntry } from '../../activities/compute-node/clusters/regist
 import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import {
   type DiskWrite,
+  hasSameSpec,
   planWrites,
   trackWanted,
   type Wanted,
 } from '../../core/compute-node/disks/compute-disk-writes.ts';
 import { describeDisks, keyOf, type UnheldDisk } from '../../core/compute-node/disks/compute-disks.ts';
 import { type DiskRef, indexHolders } from '../../core/compute-node/disks/disk.ts';
-import { formatErrorLine } from '../../core/errors.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
 import type { ComputeDisk } from '../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { Backoff } from '../../kubernetes/backoff.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
-import { pause } from '../../kubernetes/deadline.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { computeDisks, namespaces } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { waitUntilInstalled } from '../optional-resource.ts';
+import { startLoop } from '../reconcile-loop.ts';
 
 const INTERVAL_MS = 2_000;
-const BACKOFF = { firstMs: INTERVAL_MS, maxMs: 120_000 };
 
 export interface DiskSyncPorts extends Pick<VmPorts, 'client' | 'log' | 'computeNodes'> {
   clusters: Pick<VmPorts['clusters'], 'list'>;
@@ -49,14 +46,9 @@ export function setUpComputeDisks(
     caches.fill(computeDisks, stores.computeDisks);
     caches.fill(namespaces, stores.namespaces);
   };
-  const lead = (): (() => void) => {
-    const stopped = new AbortController();
-    void new ComputeDiskSync({ ...vmPorts, ...stores }, stopped.signal).run();
-    return () => stopped.abort();
-  };
   return {
     loops: [(signal) => waitUntilInstalled(shared, computeDisks, signal).then(fillStores, () => undefined)],
-    leaderTasks: [lead],
+    leaderTasks: [() => syncComputeDisks({ ...vmPorts, ...stores })],
   };
 }
 
@@ -66,68 +58,56 @@ function trimNamespace({
   return { metadata: { name, uid, resourceVersion, deletionTimestamp } };
 }
 
-export class ComputeDiskSync {
-  readonly #ports: DiskSyncPorts;
-  readonly #signal: AbortSignal;
-  #wanted: Wanted = new Map();
-  /** By object, for as long as it needs a write. A refused write, as by a quota, then delays no other. */
-  #retries = new Map<string, { backoff: Backoff; notBeforeMs: number }>();
-
-  constructor(ports: DiskSyncPorts, signal: AbortSignal) {
-    this.#ports = ports;
-    this.#signal = signal;
-  }
-
-  async run(): Promise<void> {
-    while (!this.#signal.aborted) {
-      await this.sync(performance.now());
-      await pause(INTERVAL_MS, this.#signal);
-    }
-  }
-
-  async sync(nowMs: number): Promise<void> {
-    const writes = this.#plan(nowMs).map((write) => {
-      const key = keyOf(write.object);
-      return { write, key, retry: this.#retries.get(key) ?? { backoff: new Backoff(BACKOFF), notBeforeMs: 0 } };
-    });
-    this.#retries = new Map(writes.map(({ key, retry }) => [key, retry]));
-    for (const { write, key, retry } of writes) {
-      if (nowMs < retry.notBeforeMs || this.#signal.aborted) continue;
-      retry.notBeforeMs = nowMs + retry.backoff.next();
-      await send(this.#ports.client, write, this.#signal).catch((error: unknown) => {
-        if (!isApiError(error, 'alreadyExists', 'conflict', 'notFound', 'aborted'))
-          this.#ports.log.warn({ computeDisk: key, problem: formatErrorLine(error) }, 'failed to write a ComputeDisk');
-      });
-    }
-  }
-
-  #plan(nowMs: number): DiskWrite[] {
-    const ports = this.#ports;
-    const stores = [ports.computeNodes, ports.computeClusters, ports.computeDisks, ports.namespaces];
+/** Returns the function that stops it. */
+export function syncComputeDisks(ports: DiskSyncPorts): () => void {
+  const stores = [ports.computeNodes, ports.computeClusters, ports.computeDisks, ports.namespaces];
+  let wanted: Wanted = new Map();
+  let writes = new Map<string, DiskWrite>();
+  const isActive = (name: string): boolean => {
+    const namespace = ports.namespaces.get({ name });
+    return namespace !== undefined && !isTerminating(namespace);
+  };
+  const plan = (nowMs: number): DiskWrite[] => {
     if (!stores.every((store) => store.isFresh())) {
-      this.#wanted = new Map();
+      wanted = new Map();
       return [];
     }
-    const isActive = (name: string): boolean => {
-      const namespace = ports.namespaces.get({ name });
-      return namespace !== undefined && !isTerminating(namespace);
-    };
     const { disks, isUnobservable } = observeDisks(ports.clusters.list(), ports.computeNodes.list());
-    this.#wanted = trackWanted(this.#wanted, describeDisks(disks, isActive), nowMs);
-    return planWrites({ wanted: this.#wanted, existing: ports.computeDisks.list(), isUnobservable, nowMs });
-  }
+    wanted = trackWanted(wanted, describeDisks(disks, isActive), nowMs);
+    return planWrites({ wanted, existing: ports.computeDisks.list(), isUnobservable, nowMs });
+  };
+  return startLoop({
+    log: ports.log,
+    failureMessage: 'failed to write a ComputeDisk',
+    concurrency: 1,
+    resyncMs: INTERVAL_MS,
+    list() {
+      writes = new Map(plan(performance.now()).map((write) => [keyOf(write.object), write]));
+      return [...writes.values()].map(({ object: { metadata } }) => ({
+        namespace: metadata.namespace,
+        name: metadata.name,
+      }));
+    },
+    async reconcile(metadata, signal) {
+      const write = writes.get(keyOf({ metadata }));
+      if (write !== undefined) await send(ports.client, write, signal);
+    },
+  });
 }
 
-function send(client: KubernetesClient, { verb, object }: DiskWrite, signal: AbortSignal): Promise<unknown> {
+async function send(client: KubernetesClient, { verb, object }: DiskWrite, signal: AbortSignal): Promise<unknown> {
   switch (verb) {
     case 'create':
-      return client.create(computeDisks, object, { signal });
+      return await client.create(computeDisks, object, { signal });
     case 'update': {
       const operations = [{ op: 'replace', path: '/spec', value: object.spec }] as const;
-      return client.patch(computeDisks, object.metadata, { kind: 'json', operations }, { signal });
+      const stored = await client.patch(computeDisks, object.metadata, { kind: 'json', operations }, { signal });
+      // An older CRD prunes fields. As a success, the write would be repeated without backoff.
+      if (!hasSameSpec(stored, object)) throw new Error('the API server stored a different spec');
+      return stored;
     }
     case 'delete':
-      return client.delete(computeDisks, object.metadata, { uid: object.metadata.uid, signal });
+      return await client.delete(computeDisks, object.metadata, { uid: object.metadata.uid, signal });
   }
 }
 

@@ -38,9 +38,7 @@ export function createVmController(
         if (reason === 'deleted') queue.forget(computeNodeId(vm));
       };
       // ComputeClusters have no workflow, so the leader writes their status itself.
-      const stopped = new AbortController();
-      void reportClusterStatuses(ports, computeClusters, stopped.signal);
-      return [addVmEventHandlers({ ports, changes, enqueue }), () => stopped.abort()];
+      return [addVmEventHandlers({ ports, changes, enqueue }), reportClusterStatuses(ports, computeClusters)];
     },
     expectedIds: () => ports.computeNodes.list().map(({ metadata }) => computeNodeId(metadata)),
     requestIntervalMs: REQUEST_INTERVAL_MS,

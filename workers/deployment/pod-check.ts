@@ -8,55 +8,44 @@ import { CONTROLLER_INDEX } from '../../activities/ports.ts';
 import { judgePods, listSuspectSets, withAttention } from '../../core/deployment/attention.ts';
 import { conditionsOf } from '../../core/deployment/conditions.ts';
 import { hasCanaryAnnotation } from '../../core/deployment/forms.ts';
-import { formatErrorLine } from '../../core/errors.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { formatLabelSelector } from '../../core/util/label-selector.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
-import { pause } from '../../kubernetes/deadline.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
+import { forObjects, startLoop } from '../reconcile-loop.ts';
 
 const SCAN_INTERVAL_MS = 5_000;
-/** The time between two checks of a Deployment doubles up to this, because a broken one can stay so for weeks. */
-const MAX_INTERVAL_MS = 20_000;
 
-interface Schedule {
-  dueAtMs: number;
-  intervalMs: number;
-}
+/** Checks 5, 10 and 20 s after the first scan, and then every 20 s, because a broken Deployment can stay so for weeks. */
+const isDue = (scans = 0): boolean => scans > 0 && (scans <= 2 || scans % 4 === 0);
 
 /** Returns the function that stops it. */
 export function startPodCheck(ports: DeploymentPorts): () => void {
-  const stopped = new AbortController();
-  void scanRepeatedly(ports, stopped.signal);
-  return () => stopped.abort();
-}
-
-async function scanRepeatedly(ports: DeploymentPorts, signal: AbortSignal): Promise<void> {
-  let schedules = new Map<string | undefined, Schedule>();
-  while (await pause(SCAN_INTERVAL_MS, signal)) {
-    if (ports.nativeController() !== 'stopped') continue;
-    const next: typeof schedules = new Map();
-    for (const deployment of ports.deployments.list().filter(hasCanaryAnnotation)) {
-      const { uid, namespace, name } = deployment.metadata;
-      const sets = [...ports.replicaSets.byIndex(CONTROLLER_INDEX, uid ?? '')];
-      if (listSuspectSets(deployment, sets).length === 0) continue;
-      const schedule = schedules.get(uid);
-      next.set(uid, schedule ?? { dueAtMs: 0, intervalMs: SCAN_INTERVAL_MS / 2 });
-      if (schedule === undefined || ports.nowMs() < schedule.dueAtMs) continue;
-      schedule.intervalMs = Math.min(MAX_INTERVAL_MS, 2 * schedule.intervalMs);
-      schedule.dueAtMs = ports.nowMs() + schedule.intervalMs;
-      await checkPods(ports, deployment, sets, signal).catch((error: unknown) => {
-        if (signal.aborted || isApiError(error, 'conflict', 'notFound')) return;
-        ports.log.warn(
-          { namespace, name, problem: formatErrorLine(error) },
-          'failed to check the pods of a Deployment',
-        );
-      });
-    }
-    schedules = next;
-  }
+  const setsOf = ({ metadata }: Deployment) => [...ports.replicaSets.byIndex(CONTROLLER_INDEX, metadata.uid ?? '')];
+  const isSuspect = (deployment: Deployment): boolean =>
+    ports.nativeController() === 'stopped' &&
+    hasCanaryAnnotation(deployment) &&
+    listSuspectSets(deployment, setsOf(deployment)).length > 0;
+  const suspects = forObjects(
+    ports.deployments,
+    (each, signal) => checkPods(ports, each, setsOf(each), signal),
+    isSuspect,
+  );
+  /** By UID, the number of scans since the Deployment became suspect. */
+  let scans = new Map<string | undefined, number>();
+  return startLoop({
+    log: ports.log,
+    failureMessage: 'failed to check the pods of a Deployment',
+    concurrency: 1,
+    resyncMs: SCAN_INTERVAL_MS,
+    list() {
+      const keys = suspects.list();
+      scans = new Map(keys.map(({ uid }) => [uid, (scans.get(uid) ?? -1) + 1]));
+      return keys.filter(({ uid }) => isDue(scans.get(uid)));
+    },
+    reconcile: suspects.reconcile,
+  });
 }
 
 async function checkPods(

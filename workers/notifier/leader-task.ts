@@ -1,6 +1,6 @@
 /**
- * Runs a status loop for each Notifier, and an event watch for each namespace that has one. Other namespaces cost
- * nothing, and an event cannot reach a Notifier outside its own.
+ * Keeps the status of each Notifier current, and watches the events of each namespace that has one. Other namespaces
+ * cost nothing, and an event cannot reach a Notifier outside its own.
  */
 
 import { type ReceiverPorts, resolveReceiver } from '../../activities/notifier/receiver.ts';
@@ -10,7 +10,6 @@ import { classify } from '../../core/notifier/classify.ts';
 import { planStatus } from '../../core/notifier/status.ts';
 import type { RecordedEvent } from '../../core/notifier/types.ts';
 import type { Notifier } from '../../crds/notifier.ts';
-import { pause } from '../../kubernetes/deadline.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { EVENT_SOURCE } from '../../kubernetes/event-format.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
@@ -19,7 +18,9 @@ import { events, notifiers, type ResourceType } from '../../kubernetes/resource-
 import { ApiServerProber } from '../../kubernetes/server-health.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
+import { hasChanged } from '../dispatch/predicates.ts';
 import type { FeaturePorts } from '../feature.ts';
+import { forObjects, startLoop } from '../reconcile-loop.ts';
 import { type DispatchPorts, NotificationDispatcher } from './dispatch.ts';
 
 const READY_INTERVAL_MS = 30_000;
@@ -29,31 +30,32 @@ const NOT_READY_INTERVAL_MS = 5_000;
 export function startNotifying(ports: StatusPorts & EventWatchPorts): () => void {
   const prober = new ApiServerProber(ports.client);
   const watches = new Map<string, EventWatch>();
-  const loops = new Map<string, AbortController>();
-  const start = ({ metadata: { namespace = '', uid = '' } }: Notifier): void => {
-    const watch = watches.get(namespace) ?? watchEvents(ports, namespace, prober);
-    const loop = new AbortController();
-    watches.set(namespace, watch);
-    loops.get(uid)?.abort();
-    loops.set(uid, loop);
-    void runStatusLoop(ports, uid, watch, loop.signal);
+  const updateWatch = ({ metadata: { namespace = '' } }: Notifier): void => {
+    const watch = watches.get(namespace);
+    if (ports.notifiers.byIndex(NAMESPACE_INDEX, namespace).length === 0) {
+      watch?.stop();
+      watches.delete(namespace);
+    } else if (watch === undefined) watches.set(namespace, watchEvents(ports, namespace, prober));
   };
-  const stop = ({ metadata: { namespace = '', uid = '' } }: Notifier): void => {
-    loops.get(uid)?.abort();
-    loops.delete(uid);
-    if (ports.notifiers.byIndex(NAMESPACE_INDEX, namespace).length > 0) return;
-    watches.get(namespace)?.stop();
-    watches.delete(namespace);
-  };
-  const unsubscribe = ports.notifiers.onChange((change) => {
-    const { kind, object } = change;
-    if (kind === 'deleted') stop(object);
-    else if (kind === 'added' || change.previous.metadata.generation !== object.metadata.generation) start(object);
+  ports.notifiers.list().forEach(updateWatch);
+  const stopLoop = startLoop({
+    log: ports.log,
+    failureMessage: 'failed to check a Notifier; retrying',
+    watch: ({ interrupt }) => [
+      ports.notifiers.onChange((change) => {
+        updateWatch(change.object);
+        if (hasChanged(change, ({ metadata }) => metadata.generation)) interrupt(change.object.metadata);
+      }),
+    ],
+    ...forObjects(ports.notifiers, async (notifier, signal) => {
+      const watch = watches.get(notifier.metadata.namespace ?? '');
+      const isReady = watch !== undefined && (await syncStatus(ports, notifier, watch, signal));
+      // It polls, because the controller may not watch Secrets.
+      return { afterMs: isReady ? READY_INTERVAL_MS : NOT_READY_INTERVAL_MS };
+    }),
   });
-  for (const notifier of ports.notifiers.list()) start(notifier);
   return () => {
-    unsubscribe();
-    for (const loop of loops.values()) loop.abort();
+    stopLoop();
     for (const watch of watches.values()) watch.stop();
   };
 }
@@ -112,25 +114,7 @@ interface StatusPorts extends Pick<FeaturePorts, 'client' | 'log' | 'nowMs'>, Pi
   notifiers: StoreReader<Notifier>;
 }
 
-/**
- * Keeps a Notifier's `Ready` condition current. It polls, because the controller may not watch Secrets. Runs until the
- * signal aborts or the Notifier is gone.
- */
-async function runStatusLoop(ports: StatusPorts, uid: string, watch: EventWatch, signal: AbortSignal): Promise<void> {
-  for (;;) {
-    const notifier = ports.notifiers.getByUid(uid);
-    if (notifier === undefined) return;
-    const isReady = await syncStatus(ports, notifier, watch, signal).catch((error: unknown) => {
-      const { namespace, name } = notifier.metadata;
-      if (!signal.aborted)
-        ports.log.warn({ namespace, name, problem: formatErrorLine(error) }, 'failed to check a Notifier; retrying');
-      return false;
-    });
-    if (!(await pause(isReady ? READY_INTERVAL_MS : NOT_READY_INTERVAL_MS, signal))) return;
-  }
-}
-
-/** Returns whether the Notifier is ready. */
+/** Updates the `Ready` condition, and returns whether it is true. */
 async function syncStatus(
   ports: StatusPorts,
   notifier: Notifier,

@@ -17,7 +17,7 @@ export interface DiskWrite {
   object: ComputeDisk;
 }
 
-const hasSameSpec = (a: ComputeDisk, b: ComputeDisk): boolean => canonicalJson(a.spec) === canonicalJson(b.spec);
+export const hasSameSpec = (a: ComputeDisk, b: ComputeDisk): boolean => canonicalJson(a.spec) === canonicalJson(b.spec);
 
 export function trackWanted(previous: Wanted, objects: readonly ComputeDisk[], nowMs: number): Wanted {
   return new Map(

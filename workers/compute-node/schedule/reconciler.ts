@@ -17,12 +17,11 @@ import { planRun } from '../../../core/compute-node/schedule/run.ts';
 import { planScheduleStatus } from '../../../core/compute-node/schedule/status.ts';
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
-import { pause } from '../../../kubernetes/deadline.ts';
-import { isApiError } from '../../../kubernetes/errors.ts';
 import { recordWarning } from '../../../kubernetes/event-recorder.ts';
 import { computeBackupSchedules } from '../../../kubernetes/resource-types.ts';
 import { computeBackupScheduleId } from '../../../workflows/ids.ts';
 import type { LeaderTask } from '../../leader/election.ts';
+import { type Key, type Requeue, runLoop } from '../../reconcile-loop.ts';
 import { formatTemporalError } from '../../temporal/format-error.ts';
 import { deleteSchedule, ensureSchedule, listSchedules, triggerSchedule } from './temporal-schedules.ts';
 
@@ -34,99 +33,94 @@ const ORPHAN_SCAN_MS = 300_000;
 /** Until then, a run is left to the Temporal Schedule. */
 const MISSED_AFTER_MS = 10_000;
 
-/** The latest sync of one Temporal Schedule. */
+/** The latest sync of one Temporal Schedule. One that only the orphan scan has found has no `input`. */
 interface Sync {
   key: ScheduleKey;
-  input: string;
+  input?: string;
   atMs: number;
-  problem: Cause | undefined;
+  problem?: Cause;
 }
 
-/** `temporal` resolves once this process has connected. */
-export function reconcileSchedules(ports: VmPorts, temporal: Promise<Client>): LeaderTask {
+/** `connecting` resolves once this process has reached Temporal. */
+export function reconcileSchedules(ports: VmPorts, connecting: Promise<Client>): LeaderTask {
   return () => {
     const stopped = new AbortController();
-    void temporal.then((client) => new ScheduleReconciler(ports, client, stopped.signal).run());
+    void connecting.then((temporal) => runLoops(ports, temporal, stopped.signal));
     return () => stopped.abort();
   };
 }
 
-class ScheduleReconciler {
-  readonly #ports: VmPorts;
-  readonly #temporal: Client;
-  readonly #signal: AbortSignal;
-  readonly #syncs = new Map<string, Sync>();
-  #scannedAtMs = Number.NEGATIVE_INFINITY;
-
-  constructor(ports: VmPorts, temporal: Client, signal: AbortSignal) {
-    this.#ports = ports;
-    this.#temporal = temporal;
-    this.#signal = signal;
-  }
-
-  async run(): Promise<void> {
-    const onError = (error: unknown): void => {
-      if (!this.#signal.aborted && !isApiError(error, 'conflict', 'notFound'))
-        this.#ports.log.warn({ problem: formatTemporalError(error) }, 'failed to sync a ComputeBackupSchedule');
-    };
-    while (!this.#signal.aborted) {
-      await Promise.all(observeCachedSchedules(this.#ports).map((each) => this.#reconcile(each).catch(onError)));
-      if (this.#ports.schedules.isSynced) await this.#deleteOrphans().catch(onError);
-      await pause(INTERVAL_MS, this.#signal);
-    }
-  }
-
-  async #reconcile(observation: ScheduleObservation): Promise<void> {
-    const { namespace = '', name, uid } = observation.schedule.metadata;
-    const key = { namespace, name };
+function runLoops(ports: VmPorts, temporal: Client, stopped: AbortSignal): void {
+  const syncs = new Map<string, Sync>();
+  let observations = new Map<string, ScheduleObservation>();
+  const list = (): ScheduleKey[] => {
+    const observed = observeCachedSchedules(ports);
+    observations = new Map(observed.map((each) => [computeBackupScheduleId(each.schedule.metadata), each]));
+    return [...observed.map(keyOf), ...[...syncs.values()].map(({ key }) => key)];
+  };
+  const reconcile = async (key: ScheduleKey, signal: AbortSignal): Promise<void> => {
     const id = computeBackupScheduleId(key);
-    const input = JSON.stringify([uid, checkSchedule(observation)]);
-    let sync = this.#syncs.get(id);
-    if (sync?.input !== input || performance.now() - sync.atMs >= RESYNC_MS) {
-      const problem = await this.#syncTemporal(key, observation);
-      sync = { key, input, problem, atMs: performance.now() };
-      this.#syncs.set(id, sync);
+    const [observation, last] = [observations.get(id), syncs.get(id)];
+    if (ports.schedules.get(key) === undefined) {
+      await deleteSchedule(temporal, key);
+      syncs.delete(id);
+    } else if (observation !== undefined) {
+      const input = JSON.stringify([observation.schedule.metadata.uid, checkSchedule(observation)]);
+      if (last?.input !== input || performance.now() - last.atMs >= RESYNC_MS) {
+        const problem = await syncTemporal(ports, temporal, observation, signal);
+        syncs.set(id, { key, input, problem, atMs: performance.now() });
+      }
+      await writeStatus(ports, observation, syncs.get(id)?.problem, signal);
     }
-    await this.#writeStatus(observation, sync.problem);
-  }
+  };
+  /** Leaves the deletion to `reconcile`, so that it cannot overtake the sync of a recreated object. */
+  const findOrphans = async (): Promise<Requeue> => {
+    for (const key of await listSchedules(temporal))
+      if (ports.schedules.get(key) === undefined) syncs.set(computeBackupScheduleId(key), { key, atMs: 0 });
+    return { afterMs: ORPHAN_SCAN_MS };
+  };
+  const options = { log: ports.log, failureMessage: 'failed to sync a ComputeBackupSchedule', resyncMs: INTERVAL_MS };
+  const listScans = (): Key[] => (ports.schedules.isSynced ? [{ name: 'orphans' }] : []);
+  void runLoop({ ...options, list, reconcile }, stopped);
+  void runLoop({ ...options, list: listScans, reconcile: findOrphans }, stopped);
+}
 
-  async #syncTemporal(key: ScheduleKey, observation: ScheduleObservation): Promise<Cause | undefined> {
-    const cron = checkSchedule(observation);
-    try {
-      await ('reason' in cron ? deleteSchedule(this.#temporal, key) : ensureSchedule(this.#temporal, key, cron));
-      const missed = planRun(observation, this.#ports.nowMs() - MISSED_AFTER_MS);
-      if (missed !== undefined) await triggerSchedule(this.#temporal, key);
-      return undefined;
-    } catch (error) {
-      // Node.js also accepts offsets, and names in the wrong case.
-      if (error instanceof TypeError) return invalidTimeZone(observation.schedule.spec.timeZone);
-      const problem = formatTemporalError(error instanceof Error ? (error.cause ?? error) : error);
-      return { reason: 'TemporalUnavailable', message: `The Temporal Schedule cannot be synced: ${problem}` };
-    }
-  }
+const keyOf = ({ schedule: { metadata } }: ScheduleObservation): ScheduleKey => ({
+  namespace: metadata.namespace ?? '',
+  name: metadata.name,
+});
 
-  async #writeStatus(observation: ScheduleObservation, temporalProblem: Cause | undefined): Promise<void> {
-    const { client, recorder, nowMs } = this.#ports;
-    const { schedule } = observation;
-    const status = planScheduleStatus(observation, temporalProblem, nowMs());
-    if (canonicalJson(status) === canonicalJson(schedule.status)) return;
-    await client.replaceStatus(computeBackupSchedules, { ...schedule, status }, { signal: this.#signal });
-    const { reason, message = '' } = findCondition(status.conditions, 'Stalled') ?? {};
-    if (reason !== undefined && reason !== findCondition(schedule.status?.conditions, 'Stalled')?.reason)
-      recordWarning(recorder, schedule, FAIL_ACTION, { reason, message });
+async function syncTemporal(
+  { nowMs }: VmPorts,
+  temporal: Client,
+  observation: ScheduleObservation,
+  signal: AbortSignal,
+): Promise<Cause | undefined> {
+  const [key, cron] = [keyOf(observation), checkSchedule(observation)];
+  try {
+    await ('reason' in cron ? deleteSchedule(temporal, key) : ensureSchedule(temporal, key, cron));
+    const missed = planRun(observation, nowMs() - MISSED_AFTER_MS);
+    if (missed !== undefined && !signal.aborted) await triggerSchedule(temporal, key);
+    return undefined;
+  } catch (error) {
+    // Node.js also accepts offsets, and names in the wrong case.
+    if (error instanceof TypeError) return invalidTimeZone(observation.schedule.spec.timeZone);
+    const problem = formatTemporalError(error instanceof Error ? (error.cause ?? error) : error);
+    return { reason: 'TemporalUnavailable', message: `The Temporal Schedule cannot be synced: ${problem}` };
   }
+}
 
-  /** A deletion that fails is left to the next scan. Meanwhile, a run without an object does nothing. */
-  async #deleteOrphans(): Promise<void> {
-    const keys = [...this.#syncs.values()].map(({ key }) => key);
-    if (performance.now() - this.#scannedAtMs >= ORPHAN_SCAN_MS) {
-      this.#scannedAtMs = performance.now();
-      keys.push(...(await listSchedules(this.#temporal)));
-    }
-    for (const key of keys) {
-      if (this.#signal.aborted || this.#ports.schedules.get(key) !== undefined) continue;
-      this.#syncs.delete(computeBackupScheduleId(key));
-      await deleteSchedule(this.#temporal, key);
-    }
-  }
+async function writeStatus(
+  { client, recorder, nowMs }: VmPorts,
+  observation: ScheduleObservation,
+  temporalProblem: Cause | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  const { schedule } = observation;
+  const status = planScheduleStatus(observation, temporalProblem, nowMs());
+  if (canonicalJson(status) === canonicalJson(schedule.status)) return;
+  await client.replaceStatus(computeBackupSchedules, { ...schedule, status }, { signal });
+  const { reason, message = '' } = findCondition(status.conditions, 'Stalled') ?? {};
+  if (reason !== undefined && reason !== findCondition(schedule.status?.conditions, 'Stalled')?.reason)
+    recordWarning(recorder, schedule, FAIL_ACTION, { reason, message });
 }
