@@ -1,24 +1,20 @@
 /** The leader's loop that publishes the addresses of pods, and offers those of fleets. It needs no Temporal. */
 
-import pLimit from 'p-limit';
 import { CONTROLLER_INDEX, NODE_INDEX, type Ports } from '../../activities/ports.ts';
 import { getCachedOwner } from '../../activities/workload/kinds.ts';
 import { stateOf } from '../../core/claims/claim.ts';
 import { offersPods, planOffer } from '../../core/claims/offer.ts';
 import { findAbortedRevision } from '../../core/claims/spent.ts';
-import { formatErrorLine } from '../../core/errors.ts';
 import { isActive, isReady } from '../../core/pods/predicates.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { isApiError } from '../../kubernetes/errors.ts';
 import type { PatchBody } from '../../kubernetes/patches.ts';
 import { pods as podType } from '../../kubernetes/resource-types.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
-import type { LeaderTask } from '../leader/election.ts';
+import { type Key, startLoop } from '../reconcile-loop.ts';
 
 const MAX_CONCURRENT_PATCHES = 16;
-const RETRY_MS = 2_000;
 const RECHECK_MS = 250;
 
 /** The fields that can withdraw an offer. The pods that wait for one are checked again anyway. */
@@ -27,101 +23,72 @@ const offerProjection = (workload: GameDeployment): string =>
 
 type OfferPorts = Pick<Ports, 'client' | 'stores' | 'log' | 'nowMs'>;
 
-export const offerPods =
-  (ports: OfferPorts): LeaderTask =>
-  () =>
-    new OfferLoop(ports).start();
+/** Returns the function that stops it. */
+export function offerPods(ports: OfferPorts): () => void {
+  const { pods, nodes, gameDeployments } = ports.stores;
+  const offers = new Offers(ports);
+  const keysOf = (list: readonly Pod[]): Key[] => list.filter((pod) => offers.plan(pod)).map((pod) => pod.metadata);
+  return startLoop({
+    log: ports.log,
+    failureMessage: 'failed to label or annotate pods; retrying',
+    concurrency: MAX_CONCURRENT_PATCHES,
+    isUrgent: true,
+    resyncMs: RECHECK_MS,
+    list: () => keysOf(offers.takeWaiting()),
+    // Most events need no patch, and never reach the queue.
+    watch: ({ add, interrupt }) => [
+      pods.onChange(({ kind, object }) => {
+        if (kind !== 'deleted' && offers.plan(object)) interrupt(object.metadata);
+      }),
+      nodes.onChange(({ object }) => keysOf(pods.byIndex(NODE_INDEX, object.metadata.name)).forEach(add)),
+      gameDeployments.onChange((change) => {
+        if (hasChanged(change, offerProjection))
+          keysOf(pods.byIndex(CONTROLLER_INDEX, change.object.metadata.uid ?? '')).forEach(add);
+      }),
+    ],
+    reconcile: ({ uid = '' }, signal) => offers.patch(uid, signal),
+  });
+}
 
-class OfferLoop {
+class Offers {
   readonly #ports: OfferPorts;
-  readonly #stopped = new AbortController();
-  readonly #limit = pLimit(MAX_CONCURRENT_PATCHES);
-  /** The UIDs of the pods whose patch is queued or in flight. */
-  readonly #busy = new Set<string>();
   /** A store keeps an object until its pod changes, and another patch of it would only conflict. */
   readonly #patched = new WeakSet<Pod>();
-  /** Ready pods of fleets that are not offered. Time alone can change that, as with `minReadySeconds`. */
-  readonly #waiting = new Set<string>();
-  readonly #failed = new Set<string>();
-  #problem: string | undefined;
+  /**
+   * The UIDs to check without an event: at first all, and then the ready pods of fleets that are not offered. Time alone
+   * can change that, as with `minReadySeconds`.
+   */
+  readonly #waiting: Set<string | undefined>;
 
   constructor(ports: OfferPorts) {
     this.#ports = ports;
+    this.#waiting = new Set(ports.stores.pods.list().map(({ metadata }) => metadata.uid));
   }
 
-  /** Returns the function that stops the loop. */
-  start(): () => void {
-    const { pods, nodes, gameDeployments } = this.#ports.stores;
-    const checkAll = (list: readonly Pod[]): void => {
-      for (const pod of list) this.#check(pod.metadata.uid);
-    };
-    const subscriptions = [
-      pods.onChange(({ object }) => this.#check(object.metadata.uid)),
-      nodes.onChange(({ object }) => checkAll(pods.byIndex(NODE_INDEX, object.metadata.name))),
-      gameDeployments.onChange((change) => {
-        if (hasChanged(change, offerProjection))
-          checkAll(pods.byIndex(CONTROLLER_INDEX, change.object.metadata.uid ?? ''));
-      }),
-    ];
-    const timers = [setInterval(() => this.#retry(), RETRY_MS), setInterval(() => this.#recheck(), RECHECK_MS)];
-    checkAll(pods.list());
-    return () => {
-      for (const unsubscribe of subscriptions) unsubscribe();
-      for (const timer of timers) clearInterval(timer);
-      this.#stopped.abort();
-    };
+  takeWaiting(): Pod[] {
+    const pods = [...this.#waiting].flatMap((uid = '') => this.#ports.stores.pods.getByUid(uid) ?? []);
+    this.#waiting.clear();
+    return pods;
   }
 
-  #plan(uid: string): { pod: Pod; body: object } | undefined {
+  /** Returns the patch that the pod needs, if any. */
+  plan(pod: Pod): object | undefined {
+    if (this.#patched.has(pod)) return undefined;
     const { stores, nowMs } = this.#ports;
-    const pod = stores.pods.getByUid(uid);
-    if (pod === undefined || this.#patched.has(pod) || this.#stopped.signal.aborted) return undefined;
     const owner = getCachedOwner(stores, pod);
     const workload = isControlledBy(pod, owner?.metadata.uid) ? owner : undefined;
     const node = pod.spec.nodeName ? stores.nodes.get({ name: pod.spec.nodeName }) : undefined;
-    if (offersPods(workload) && stateOf(pod) === undefined && isActive(pod) && isReady(pod)) this.#waiting.add(uid);
-    const body = planOffer({ pod, workload, node, nowMs: nowMs() });
-    return body && { pod, body };
-  }
-
-  #check(uid = ''): void {
-    if (this.#busy.has(uid) || this.#failed.has(uid) || this.#plan(uid) === undefined) return;
-    this.#busy.add(uid);
-    void this.#limit(() => this.#patch(uid)).then(() => {
-      this.#busy.delete(uid);
-      this.#check(uid);
-    });
+    if (offersPods(workload) && stateOf(pod) === undefined && isActive(pod) && isReady(pod))
+      this.#waiting.add(pod.metadata.uid);
+    return planOffer({ pod, workload, node, nowMs: nowMs() });
   }
 
   /** Plans again, because the pod may have changed in the queue. */
-  async #patch(uid: string): Promise<void> {
-    const planned = this.#plan(uid);
-    if (planned === undefined) return;
-    const { pod, body } = planned;
-    try {
-      const patch = { kind: 'merge', body: body as PatchBody } as const;
-      await this.#ports.client.patch(podType, pod.metadata, patch, { signal: this.#stopped.signal });
-    } catch (error) {
-      if (!isApiError(error, 'conflict', 'notFound')) {
-        this.#failed.add(uid);
-        this.#problem = formatErrorLine(error);
-        return;
-      }
-    }
+  async patch(uid: string, signal: AbortSignal): Promise<void> {
+    const pod = this.#ports.stores.pods.getByUid(uid);
+    const body = pod && this.plan(pod);
+    if (pod === undefined || body === undefined) return;
+    await this.#ports.client.patch(podType, pod.metadata, { kind: 'merge', body: body as PatchBody }, { signal });
     this.#patched.add(pod);
-  }
-
-  #recheck(): void {
-    const uids = [...this.#waiting];
-    this.#waiting.clear();
-    for (const uid of uids) this.#check(uid);
-  }
-
-  #retry(): void {
-    const uids = [...this.#failed];
-    if (uids.length === 0) return;
-    this.#ports.log.warn({ pods: uids.length, problem: this.#problem }, 'failed to label or annotate pods; retrying');
-    this.#failed.clear();
-    for (const uid of uids) this.#check(uid);
   }
 }

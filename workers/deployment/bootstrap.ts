@@ -1,15 +1,9 @@
-/**
- * Rolls out Deployments without Temporal, in the namespaces that Temporal itself depends on. Otherwise neither cluster DNS
- * nor a Temporal in the same cluster could be installed or repaired in replace mode. Every replica does this, which the
- * preconditions on each write make safe.
- */
-import { setTimeout as delay } from 'node:timers/promises';
 import { type DeploymentPorts, readCachedInput } from '../../activities/deployment/ports.ts';
 import { DeploymentSync } from '../../activities/deployment/sync.ts';
 import { hasCanaryAnnotation } from '../../core/deployment/forms.ts';
 import { planDeployment } from '../../core/deployment/planner.ts';
-import { formatErrorLine } from '../../core/errors.ts';
 import type { Deployment } from '../../crds/deployment.ts';
+import { forObjects, type Reconciler } from '../reconcile-loop.ts';
 import { isProbe } from './native-controller.ts';
 
 const SCAN_INTERVAL_MS = 1_000;
@@ -18,33 +12,25 @@ const SCAN_INTERVAL_MS = 1_000;
 export const isBootstrapped = (deployment: Deployment, namespaces: string[]): boolean =>
   namespaces.includes(deployment.metadata.namespace ?? '') && !hasCanaryAnnotation(deployment);
 
-/** Ends when `signal` aborts. */
-export async function runBootstrap(
+export function bootstrapDeployments(
   ports: DeploymentPorts,
-  { namespaces, isTemporalDown }: { namespaces: string[]; isTemporalDown: () => boolean },
-  signal: AbortSignal,
-): Promise<void> {
-  const running = new Map<string | undefined, AbortController>();
+  namespaces: string[],
+  isTemporalDown: () => boolean,
+): Reconciler {
   const needsSync = (deployment: Deployment): boolean =>
     isBootstrapped(deployment, namespaces) &&
-    !(running.has(deployment.metadata.uid) || isProbe(deployment)) &&
+    !isProbe(deployment) &&
     planDeployment({ ...readCachedInput(ports, deployment), isBootstrap: true }).action !== undefined;
-  const start = ({ metadata: { namespace = '', name, uid } }: Deployment): void => {
-    const stopped = new AbortController();
-    running.set(uid, stopped);
+  const sync = async ({ metadata: { namespace = '', name } }: Deployment, signal: AbortSignal): Promise<void> => {
     ports.log.info({ namespace, name }, 'syncing a Deployment without Temporal');
-    void new DeploymentSync(ports, undefined, stopped.signal)
-      .run({ namespace, name, isResync: false })
-      .catch((error: unknown) => {
-        if (!stopped.signal.aborted)
-          ports.log.warn({ namespace, name, problem: formatErrorLine(error) }, 'failed to sync a Deployment; retrying');
-      })
-      .finally(() => running.delete(uid));
+    await new DeploymentSync(ports, undefined, signal).run({ namespace, name, isResync: false });
   };
-  for (let isRunning = true; isRunning; ) {
-    isRunning = await delay(SCAN_INTERVAL_MS, true, { signal }).catch(() => false);
-    if (isRunning && isTemporalDown() && ports.nativeController() === 'stopped')
-      ports.deployments.list().filter(needsSync).forEach(start);
-    else for (const stopped of running.values()) stopped.abort();
-  }
+  return {
+    log: ports.log,
+    failureMessage: 'failed to sync a Deployment; retrying',
+    isUrgent: true,
+    resyncMs: SCAN_INTERVAL_MS,
+    isEnabled: () => isTemporalDown() && ports.nativeController() === 'stopped',
+    ...forObjects(ports.deployments, sync, needsSync),
+  };
 }

@@ -16,15 +16,16 @@ import { deployments, imageLoaders, replicaSets } from '../../kubernetes/resourc
 import { rolloutId } from '../../workflows/ids.ts';
 import { DEPLOYMENT_QUEUE } from '../../workflows/queues.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
+import { PolicyCheck } from '../policy-check.ts';
+import { runLoop } from '../reconcile-loop.ts';
 import { createRolloutRuns } from '../temporal/rollout-runs.ts';
 import { trimReplicaSet } from '../trim.ts';
-import { runBootstrap } from './bootstrap.ts';
+import { bootstrapDeployments } from './bootstrap.ts';
 import type { DeploymentConfig } from './config.ts';
 import { createDeploymentController } from './controller.ts';
 import { NativeControllerDetector } from './native-controller.ts';
 import { startPodCheck } from './pod-check.ts';
-import { PolicyCheck } from './policy-check.ts';
-import { runScaleOut } from './scale-out.ts';
+import { scaleOutDeployments } from './scale-out.ts';
 import { watchTraffic } from './traffic-caches.ts';
 import { startTrafficGuard } from './traffic-guard.ts';
 
@@ -39,8 +40,8 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
   await checkInstalled(shared.client, config.deployments);
   const native = new NativeControllerDetector();
   const policies = {
-    annotation: new PolicyCheck(shared.client, REPLICA_SET_POLICY),
-    paused: new PolicyCheck(shared.client, UNPAUSE_POLICY),
+    annotation: new PolicyCheck(shared, REPLICA_SET_POLICY),
+    paused: new PolicyCheck(shared, UNPAUSE_POLICY),
   };
   const traffic = await watchTraffic(context);
   const ports: DeploymentPorts = {
@@ -61,6 +62,7 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
   exposeBlocked(shared.metrics.registry, ports);
   const rescans = new EventTarget();
   const rescan = (): void => void rescans.dispatchEvent(new Event('rescan'));
+  for (const policy of Object.values(policies)) policy.onChange(rescan);
   return {
     loops: [...traffic.loops, ...listLoops(context, ports, { native, policies, rescan })],
     leaderTasks: [() => startPodCheck(ports), () => startTrafficGuard(ports)],
@@ -91,14 +93,14 @@ function listLoops(
   const isTemporalDown = (): boolean => temporalHealth.problem !== undefined;
   if (ports.mode === 'opt-in')
     return [
-      (signal) => policies.annotation.run(rescan, signal),
-      (signal) => policies.paused.run(rescan, signal),
-      (signal) => runScaleOut(ports, { namespaces: [], isInOutageMode }, signal),
+      (signal) => policies.annotation.run(signal),
+      (signal) => policies.paused.run(signal),
+      (signal) => runLoop(scaleOutDeployments(ports, [], isInOutageMode), signal),
     ];
   return [
     (signal) => native.run(ports, rescan, signal),
-    (signal) => runBootstrap(ports, { namespaces, isTemporalDown }, signal),
-    (signal) => runScaleOut(ports, { namespaces, isInOutageMode }, signal),
+    (signal) => runLoop(bootstrapDeployments(ports, namespaces, isTemporalDown), signal),
+    (signal) => runLoop(scaleOutDeployments(ports, namespaces, isInOutageMode), signal),
   ];
 }
 

@@ -3,10 +3,11 @@
 import type { Client } from '@temporalio/client';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { listCachedWorkloads, type WorkloadKind, workloadStoreOf } from '../../activities/workload/kinds.ts';
+import type { GameDeployment } from '../../crds/game-deployment.ts';
 import { versionMemo } from '../../workflows/workload/version.ts';
-import type { ClaimPolicyCheck } from '../claims/policy-check.ts';
 import { buildWake, type Controller } from '../dispatch/controller.ts';
 import { SpecChangeLimiter } from '../dispatch/spec-change-limiter.ts';
+import type { PolicyCheck } from '../policy-check.ts';
 import { addWorkloadEventHandlers } from './event-handlers.ts';
 import { createLongNameScan, warnAboutLongNames } from './long-names.ts';
 import { hasUnreleasedPods } from './orphaned-pods.ts';
@@ -15,10 +16,12 @@ import { workloadSpecChanges } from './spec-changes.ts';
 import { findStaleKeys, isSettledWorkload } from './staleness.ts';
 import { reportStuckWorkflows } from './stuck-workflows.ts';
 
+export const isFleet = ({ spec }: GameDeployment): boolean => spec?.fleet !== undefined;
+
 export function createWorkloadController(
   ports: RecorderPorts,
   temporal: Client,
-  claimPolicy: Pick<ClaimPolicyCheck, 'onChange'>,
+  claimPolicy: Pick<PolicyCheck, 'onChange'>,
 ): Controller<WorkloadKind> {
   const { stores } = ports;
   const limiter = new SpecChangeLimiter(workloadSpecChanges(stores));
@@ -43,7 +46,10 @@ export function createWorkloadController(
       limiter.start(({ key, reason }) => queue.enqueue(key, reason, 'object')),
       ...addWorkloadEventHandlers(stores, queue, (workload) => isSettledWorkload(ports, workload)),
       ...warnAboutLongNames(ports),
-      claimPolicy.onChange((fleet) => queue.enqueue(workloadKey(fleet), 'claim-policy', 'object')),
+      claimPolicy.onChange(() => {
+        for (const fleet of stores.gameDeployments.list().filter(isFleet))
+          queue.enqueue(workloadKey(fleet), 'claim-policy', 'object');
+      }),
     ],
     expectedIds: () => listCachedWorkloads(stores).map(workloadKey),
     scans: [

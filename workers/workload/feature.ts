@@ -11,27 +11,28 @@ import { createBookkeepingActivities, createWaveActivities } from '../../activit
 import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { hasOutageCondition } from '../../core/workload/outage/status.ts';
+import { CLAIM_POLICY } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { WaveSinks } from '../../workflows/workload/waves.ts';
 import { warnAboutBareSelectors } from '../bare-selectors.ts';
 import { offerPods } from '../claims/offers.ts';
-import { ClaimPolicyCheck } from '../claims/policy-check.ts';
 import type { ControllerConfig } from '../config.ts';
 import type { Feature, FeatureContext, TaskQueueOptions, Temporal } from '../feature.ts';
 import { OutageMode } from '../outage/mode.ts';
+import { PolicyCheck } from '../policy-check.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { createRolloutRuns } from '../temporal/rollout-runs.ts';
 import { copyChangeCauses } from './change-causes.ts';
 import { protectClaims } from './claim-protection.ts';
-import { createWorkloadController } from './controller.ts';
+import { createWorkloadController, isFleet } from './controller.ts';
 
 /** Time for a wave of writes to finish at shutdown. An unfinished wave is retried on another worker. */
 const WRITE_GRACE_TIME = '10 seconds';
 
 export function setUpWorkloads({ config, ports, temporalHealth }: FeatureContext): Feature {
   const outageMode = new OutageMode(ports, temporalHealth, config.outageAfterMs);
-  const claimPolicy = new ClaimPolicyCheck(ports);
+  const claimPolicy = new PolicyCheck(ports, CLAIM_POLICY);
   const openGates = async (signal: AbortSignal): Promise<void> => {
     const opener = startGateOpener({ ...ports, isTemporalUnavailable: () => temporalHealth.problem !== undefined });
     await once(signal, 'abort');
@@ -45,13 +46,13 @@ export function setUpWorkloads({ config, ports, temporalHealth }: FeatureContext
     runs: createRolloutRuns(client),
   });
   return {
-    loops: [openGates, (signal) => claimPolicy.run(signal)],
+    loops: [openGates, (signal) => claimPolicy.runFor(ports.stores.gameDeployments, isFleet, signal)],
     leaderTasks: [
       warnAboutBareSelectors(ports.recorder, ports.stores.gameDeployments),
       warnAboutBareSelectors(ports.recorder, ports.stores.gameStatefulSets),
-      copyChangeCauses(ports),
-      protectClaims(ports),
-      offerPods(ports),
+      () => copyChangeCauses(ports),
+      () => protectClaims(ports),
+      () => offerPods(ports),
       () => outageMode.lead(),
     ],
     workers: (temporal) => listQueues(portsFor(temporal), temporal.checkpointed, config),
