@@ -37,3 +37,26 @@ test('the sweep reads only the targets with a Command that it will have to delet
   await vi.advanceTimersByTimeAsync(60_000);
   expect(read).not.toHaveBeenCalled();
 });
+
+test("a failing Command holds back the later ones, and only a new Command ends the target's backoff", async () => {
+  vi.setSystemTime(CREATED_MS);
+  let store = new ObjectStore<Command>();
+  const createStore = (options: StoreOptions<Command>) => (store = new ObjectStore(options));
+  const put = (name: string, seconds: number) =>
+    store.apply('ADDED', { ...aCommand(), metadata: { name, uid: name, creationTimestamp: at(seconds) } });
+  const attempts: [string, number][] = [];
+  const get = async (_: unknown, { name }: { name: string }) => {
+    attempts.push([name, Date.now() - CREATED_MS]);
+    // An attempt can write to its Command before it fails.
+    put('first', 0);
+    throw new Error('unavailable');
+  };
+  const ports = { client: { get }, log: { warn: vi.fn() }, nowMs: () => Date.now() };
+  const feature = setUpCommands({ ports, caches: { createStore } } as unknown as FeatureContext);
+  for (const start of feature.leaderTasks ?? []) onTestFinished(start());
+  put('first', 0);
+  await vi.advanceTimersByTimeAsync(3_500);
+  put('second', 3);
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(attempts).toEqual([0, 1_000, 3_000, 3_500, 5_500].map((ms) => ['first', ms]));
+});

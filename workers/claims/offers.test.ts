@@ -1,0 +1,61 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { isOffered } from '../../core/claims/claim.ts';
+import { controllerReferenceTo } from '../../core/util/ownership.ts';
+import { apiError, FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
+import { aPod, aWorkload, NOW } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
+import { offerPods } from './offers.ts';
+
+useTestClock('manual');
+
+/** A fleet with one pod, which has just become ready. */
+function createFixture(minReadySeconds = 0) {
+  vi.setSystemTime(NOW);
+  const [cluster, log] = [new FakeCluster(), { info: vi.fn(), warn: vi.fn() }];
+  const fleet = cluster.put('gamedeployments', aWorkload({ fleet: { maxPods: 9 }, minReadySeconds }));
+  cluster.put('nodes', { metadata: { name: 'node-1' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } });
+  const pod = aPod('r2', 'lobby-a').readyFor(0).build();
+  cluster.put('pods', { ...pod, metadata: { ...pod.metadata, ownerReferences: [controllerReferenceTo(fleet)] } });
+  const start = () => onTestFinished(offerPods({ client: cluster, stores: cluster.stores, log, nowMs: Date.now }));
+  /** Returns whether the pod is offered after that time, and the number of requests so far. */
+  const after = async (ms: number) => {
+    await vi.advanceTimersByTimeAsync(ms);
+    return [isOffered(cluster.pod('lobby-a')!), cluster.requests.length];
+  };
+  return { cluster, log, start, after };
+}
+
+test('offers a pod at once, and patches it only once while the cache is behind', async () => {
+  const { cluster, start, after } = createFixture();
+  cluster.isWatchPaused = true;
+  start();
+  expect(await after(0)).toEqual([true, 1]);
+  expect(await after(60_000)).toEqual([true, 1]);
+});
+
+test('offers a pod without an event when minReadySeconds has passed', async () => {
+  const { start, after } = createFixture(9);
+  start();
+  expect(await after(8_900)).toEqual([false, 0]);
+  expect(await after(350)).toEqual([true, 1]);
+});
+
+test('retries a refused patch every 2 s, and at once when the pod changes', async () => {
+  const { cluster, start, after } = createFixture();
+  cluster.fail({ verb: 'patch', error: apiError('forbidden'), times: 6 });
+  start();
+  expect(await after(9_500)).toEqual([false, 6]);
+  cluster.touch('lobby-a');
+  expect(await after(0)).toEqual([true, 7]);
+});
+
+test('after a conflict, offers the pod as soon as the cache shows its new version', async () => {
+  const { cluster, log, start, after } = createFixture();
+  cluster.isWatchPaused = true;
+  cluster.touch('lobby-a');
+  start();
+  expect(await after(900)).toEqual([false, 1]);
+  cluster.catchUp();
+  expect(await after(0)).toEqual([true, 2]);
+  expect(log.warn).not.toHaveBeenCalled();
+});
