@@ -36,7 +36,7 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
   const { kubeconfig, args = [], nodeFlags = [], env, onCrash = () => {} } = options;
   const { entry = entryOf(dirname(import.meta.dirname)) } = options;
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-dashboard-'));
-  const watchdog = startWatchdog();
+  const watchdog = startWatchdog(folder);
   const findUrl = (): string | undefined => PRINTED_URL.exec(server.tail())?.[0];
   const spec = {
     name: 'dashboard',
@@ -49,8 +49,8 @@ export async function startDashboard(options: DashboardOptions): Promise<Dashboa
   const server: ServerProcess = new ServerProcess(spec, watchdog, onCrash);
   const stop = async (): Promise<void> => {
     await server.stop();
-    watchdog.close();
     rmSync(folder, { recursive: true, force: true });
+    watchdog.close();
   };
   try {
     await server.start();

@@ -106,17 +106,19 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     postgres: options.postgres,
   };
   writeConfigurations(dir, ports, options.audit ?? 'bodies');
-  const watchdog = startWatchdog();
+  const watchdog = startWatchdog(options.dir === undefined ? dir : undefined);
   const cluster = realNodes
     ? new RealCluster(context, (spec) => new ServerProcess(spec, watchdog, onCrash))
     : undefined;
   const processes = await makeProcesses(context, watchdog, onCrash, cluster);
   const shutDown = async (keepDir: boolean) => {
+    if (keepDir) watchdog.keepFolder();
     await stopProcesses(processes);
     await cluster?.stop();
-    watchdog.close();
     await api.close();
+    // The watchdog would remove it too, but the caller could not wait for that.
     if (!keepDir) await rm(dir, { recursive: true, force: true });
+    watchdog.close();
   };
   const start = async () => {
     await cluster?.startNetwork();

@@ -2,7 +2,6 @@
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type BackupTask, type ResticReport, SOURCE_FILE, TASK_FILE } from '../../core/compute-node/restic/protocol.ts';
@@ -11,6 +10,7 @@ import { buildBinaries } from '../../devstack/build.ts';
 import { onPath, type Prerequisite } from '../../devstack/prerequisites.ts';
 import { run } from '../../devstack/run.ts';
 import { S3_PREREQUISITES, startS3 } from '../../devstack/s3.ts';
+import { withScratch } from '../../devstack/scratch.ts';
 import { GUEST_PREREQUISITES } from '../../devstack/vm/guest.ts';
 import { writeAtomically } from '../../vm-agent/files.ts';
 import type { RunOptions } from '../contenders.ts';
@@ -115,8 +115,10 @@ async function withRepository<T>(
   }
 }
 
-export async function measureBackup(count: number, dataMiB: number, options: RunOptions): Promise<BackupResult> {
-  const dir = mkdtempSync(join(tmpdir(), 'holdfast-bench-'));
+export const measureBackup = (count: number, dataMiB: number, options: RunOptions): Promise<BackupResult> =>
+  withScratch((dir) => measureIn(dir, count, dataMiB, options));
+
+async function measureIn(dir: string, count: number, dataMiB: number, options: RunOptions): Promise<BackupResult> {
   const [small, large] = [
     new HostVm(join(dir, 'small'), options.signal),
     new HostVm(join(dir, 'large'), options.signal),
@@ -136,6 +138,5 @@ export async function measureBackup(count: number, dataMiB: number, options: Run
     return { dataMiB, rounds, pausesMs: [await small.stop(), await large.stop()].flatMap(readPauses) };
   } finally {
     for (const vm of [small, large]) vm.kill();
-    rmSync(dir, { recursive: true, force: true, maxRetries: 5 });
   }
 }

@@ -4,10 +4,11 @@
  * Usage: suite.ts [--quick | --full] [unit | integration] [vitest arguments, such as a folder or --shard=1/3]
  */
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
+import { existsSync, readFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { formatElapsed } from '../../devstack/build.ts';
+import { withScratch } from '../../devstack/scratch.ts';
 import { buildTestImages } from '../e2e/images.ts';
 import { preparePrograms } from './programs.ts';
 import { addTallies, EMPTY, formatTally, type Tally, tallyCheck, tallyReport } from './tally.ts';
@@ -35,18 +36,17 @@ function checkPart({ name, command }: (typeof CHECKS)[number]): Part {
 
 /** Runs the vitest projects whose names start with `project`. `args`, such as a file filter, are passed to vitest. */
 function vitestPart(project: string, args: readonly string[]): Part {
-  return async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'holdfast-report-'));
-    const path = join(folder, 'report.json');
-    const reporters = ['default', 'json', join(import.meta.dirname, 'duration-reporter.ts')];
-    const output = [...reporters.map((reporter) => `--reporter=${reporter}`), `--outputFile.json=${path}`];
-    // A filter or a shard may select no file of this project.
-    const selection = args.length > 0 ? ['--passWithNoTests', ...args] : [];
-    const exitCode = await run(['vitest', 'run', '--project', `${project}*`, ...output, ...selection]);
-    const report = existsSync(path) ? readFileSync(path, 'utf8') : undefined;
-    rmSync(folder, { recursive: true, force: true });
-    return tallyReport(project, report, exitCode);
-  };
+  return () =>
+    withScratch(async (folder) => {
+      const path = join(folder, 'report.json');
+      const reporters = ['default', 'json', join(import.meta.dirname, 'duration-reporter.ts')];
+      const output = [...reporters.map((reporter) => `--reporter=${reporter}`), `--outputFile.json=${path}`];
+      // A filter or a shard may select no file of this project.
+      const selection = args.length > 0 ? ['--passWithNoTests', ...args] : [];
+      const exitCode = await run(['vitest', 'run', '--project', `${project}*`, ...output, ...selection]);
+      const report = existsSync(path) ? readFileSync(path, 'utf8') : undefined;
+      return tallyReport(project, report, exitCode);
+    });
 }
 
 function run([program = '', ...args]: readonly string[]): Promise<number> {

@@ -91,26 +91,32 @@ test('the environment file gives access to every server, and SIGTERM stops them 
   expect(existsSync(env.DEVSTACK_DIR ?? '')).toBe(false);
 });
 
-test('SIGINT to the process group of `npm run devstack` removes its folder', async () => {
+/** Starts etcd as `npm run devstack` would, in a process group of its own. */
+async function startGroup(): Promise<{ group: number; dir: string; exit: Promise<unknown[]> }> {
   const envFile = join(scratch, 'env');
   const args = ['--', 'devstack/bootstrap.mjs', 'devstack/main.ts', '--components=etcd', `--env-file=${envFile}`];
   const child = spawn(process.execPath, args, { stdio: 'ignore', detached: true });
   onTestFinished(() => void child.kill());
   const exit = once(child, 'exit');
   await eventually('the environment file', () => existsSync(envFile));
-  process.kill(-child.pid!, 'SIGINT');
+  return { group: -child.pid!, dir: parseEnvironment(readFileSync(envFile, 'utf8')).DEVSTACK_DIR!, exit };
+}
+
+test.each(['SIGINT', 'SIGTERM', 'SIGHUP'])('%s to the process group removes the folder', async (signal) => {
+  const { group, dir, exit } = await startGroup();
+  process.kill(group, signal);
   expect(await exit).toEqual([0, null]);
-  expect(existsSync(parseEnvironment(readFileSync(envFile, 'utf8')).DEVSTACK_DIR!)).toBe(false);
+  expect(existsSync(dir)).toBe(false);
 });
 
-test('the servers exit when the devstack is killed', async () => {
+test('the servers exit and the folder is removed when the devstack is killed', async () => {
   const { child, exit, env } = await startReady('--components', 'kube-apiserver,prometheus');
   const dir = env.DEVSTACK_DIR ?? '';
   expect(findProcesses(dir).length).toBe(3);
   child.kill('SIGKILL');
   await exit;
   await waitUntilNoneLeft(dir);
-  rmSync(dir, { recursive: true });
+  await eventually('the folder is gone', () => !existsSync(dir));
 });
 
 test('exits with the last log lines of a server that exits unexpectedly', async () => {
