@@ -1,16 +1,18 @@
 /** `holdfast get`: lists all objects or those of one kind, or describes one object, once or continuously (`--watch`). */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
+import type { TemporalOrError } from '../client/connections.ts';
+import { findNamespacesOf } from '../client/objects.ts';
 import { readOverview } from '../client/overview/read.ts';
 import { TARGET_KINDS } from '../client/overview/types.ts';
 import { findMembership } from '../client/release/membership.ts';
 import { readReleaseOverview } from '../client/release/overview.ts';
 import { readRolloutOverview } from '../client/rollout/overview.ts';
-import { isWorkloadKind } from '../client/workload/adapters.ts';
 import type { WorkloadKey } from '../client/workload/view.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import type { ReleaseKey } from '../core/release/types.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
+import { isApiError } from '../kubernetes/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { readList } from './lists.ts';
 import {
@@ -21,12 +23,20 @@ import {
   temporalNamespaceOf,
   toTargetArgs,
 } from './options.ts';
-import { addOutputOption, type CliOutput, type Format, formatOutput, type OutputFlags, readFormat } from './output.ts';
+import {
+  addOutputOption,
+  type CliOutput,
+  type Format,
+  formatOutput,
+  type OutputFlags,
+  printWarnings,
+  readFormat,
+} from './output.ts';
 import { renderOverview } from './overview-page.ts';
 import { renderRelease } from './release/page.ts';
 import { renderRollout } from './rollout-page.ts';
 import { Screen } from './screen.ts';
-import { parseOverviewKinds, parseTarget } from './targets.ts';
+import { isWorkloadOrRelease, parseOverviewKinds, parseTarget, type Target } from './targets.ts';
 import { optionalTemporalConnector } from './temporal.ts';
 import { listWidth, terminalWidth } from './terminal.ts';
 
@@ -46,6 +56,7 @@ Examples:
   holdfast get gd/lobby                    show the steps, pods and conditions of a rollout
   holdfast get gamedeployment lobby -w     watch the same rollout
   holdfast get gamedeployments -A          list GameDeployments in all namespaces
+  holdfast get gd/lobby -A                 show each GameDeployment named lobby, in any namespace
   holdfast get gsts/arena                  show the rollout of a GameStatefulSet
   holdfast get release/shards              show the stages of a Release, and what it waits for
   holdfast get releases                    list Releases
@@ -72,7 +83,10 @@ export function addGetCommand(program: Command): void {
     )
     .argument('[name]', 'name of the object, if the first argument is only a kind')
     .option('-w, --watch', 'keep running and refresh the output when it changes')
-    .option('-A, --all-namespaces', 'list objects in all namespaces')
+    .option(
+      '-A, --all-namespaces',
+      'look in all namespaces; a name shows every object that has it, in JSON and YAML as a list if there are several',
+    )
     .option('-l, --selector <labels>', 'list only objects that match this label selector, such as team=core')
     .addHelpText('after', EXAMPLES);
   addTemporalOptions(addClusterOptions(addNamespaceOption(addOutputOption(command)))).action(
@@ -105,40 +119,64 @@ async function get(args: string[], flags: GetFlags): Promise<void> {
   if (target.name !== undefined && flags.selector !== undefined)
     throw new UserFacingError('--selector cannot be combined with a name', { exitCode: 2 });
   await withCluster(flags, async (client, namespace) => {
-    const scope = flags.allNamespaces === true ? undefined : namespace;
     const { kind, name } = target;
-    if (isWorkloadKind(kind) && name !== undefined) await showRollout(client, { kind, namespace, name }, flags, format);
-    else if (kind === 'Release' && name !== undefined) await showRelease(client, { namespace, name }, flags, format);
-    else await show(() => readList(client, target, { namespace: scope, labelSelector: flags.selector }), flags, format);
-  });
-}
-
-async function showRollout(client: KubernetesClient, key: WorkloadKey, flags: GetFlags, format: Format): Promise<void> {
-  await optionalTemporalConnector(flags)(async (temporal) => {
-    const read = async (): Promise<CliOutput> => {
-      const loaded = await readRolloutOverview(client, temporal, key);
-      const overview = { ...loaded, temporalNamespace: loaded.temporalNamespace ?? flags.temporalNamespace };
-      const { metadata, spec, status } = overview.workload;
-      const identity = { ...key, generation: metadata.generation, replicas: spec.replicas };
-      const { rollout, revisions, commands, claims } = overview;
-      const release = findMembership(overview.workload, rollout);
-      const data = { ...identity, rollout, revisions, commands, claims, release, status };
-      return { text: renderRollout(overview, Date.now(), terminalWidth()), data };
+    if (name === undefined || !isWorkloadOrRelease(kind)) {
+      const selection = { namespace: flags.allNamespaces ? undefined : namespace, labelSelector: flags.selector };
+      return await show(() => readList(client, target, selection), flags, format);
+    }
+    const showPages = (readPage: PageReader): Promise<void> => {
+      const read = flags.allNamespaces ? inAllNamespaces(client, { kind, name }, readPage) : readPage;
+      return show(() => read(namespace), flags, format);
     };
-    await show(read, flags, format);
+    if (kind === 'Release') return await showPages((each) => readReleasePage(client, { namespace: each, name }, flags));
+    await optionalTemporalConnector(flags)((temporal) =>
+      showPages((each) => readRolloutPage(client, temporal, { kind, namespace: each, name }, flags)),
+    );
   });
 }
 
-async function showRelease(client: KubernetesClient, key: ReleaseKey, flags: GetFlags, format: Format): Promise<void> {
-  const temporalNamespace = temporalNamespaceOf(flags);
-  const read = async (): Promise<CliOutput> => {
-    const overview = await readReleaseOverview(client, key);
-    const { release, outcome, commands } = overview;
-    const { kind, metadata, spec, status } = release;
-    const data = { kind, ...key, generation: metadata.generation, version: spec.version, outcome, commands, status };
-    return { text: renderRelease(overview, { nowMs: Date.now(), width: terminalWidth(), temporalNamespace }), data };
+type PageReader = (namespace: string) => Promise<CliOutput>;
+
+/** The data of a single match is no list, as without `-A`. A user who may not search gets their own namespace. */
+function inAllNamespaces(client: KubernetesClient, { kind, name }: Required<Target>, readPage: PageReader): PageReader {
+  let maySearch = true;
+  return async (ownNamespace) => {
+    if (!maySearch) return await readPage(ownNamespace);
+    const namespaces = await findNamespacesOf(client, kind, name).catch((error: unknown) => {
+      if (!isApiError(error, 'forbidden')) throw error;
+      maySearch = false;
+      printWarnings([`you may not search all namespaces; looking only in ${ownNamespace}`]);
+      return [ownNamespace];
+    });
+    const pages = await Promise.all(namespaces.map(readPage));
+    const data = pages.map((page) => page.data);
+    return { text: pages.map(({ text }) => text).join('\n\n'), data: data.length === 1 ? data[0] : data };
   };
-  await show(read, flags, format);
+}
+
+async function readRolloutPage(
+  client: KubernetesClient,
+  temporal: TemporalOrError,
+  key: WorkloadKey,
+  flags: GetFlags,
+): Promise<CliOutput> {
+  const loaded = await readRolloutOverview(client, temporal, key);
+  const overview = { ...loaded, temporalNamespace: loaded.temporalNamespace ?? flags.temporalNamespace };
+  const { metadata, spec, status } = overview.workload;
+  const identity = { ...key, generation: metadata.generation, replicas: spec.replicas };
+  const { rollout, revisions, commands, claims } = overview;
+  const release = findMembership(overview.workload, rollout);
+  const data = { ...identity, rollout, revisions, commands, claims, release, status };
+  return { text: renderRollout(overview, Date.now(), terminalWidth()), data };
+}
+
+async function readReleasePage(client: KubernetesClient, key: ReleaseKey, flags: GetFlags): Promise<CliOutput> {
+  const overview = await readReleaseOverview(client, key);
+  const { release, outcome, commands } = overview;
+  const { kind, metadata, spec, status } = release;
+  const data = { kind, ...key, generation: metadata.generation, version: spec.version, outcome, commands, status };
+  const temporalNamespace = temporalNamespaceOf(flags);
+  return { text: renderRelease(overview, { nowMs: Date.now(), width: terminalWidth(), temporalNamespace }), data };
 }
 
 /** Prints once, or with `--watch` until interrupted. A read that fails while watching is reported and retried. */

@@ -190,6 +190,7 @@ function renderList<T extends KubernetesObject>(items: T[], columns: Columns<T>,
 
 /** Appends the measurements if a HookRun was requested by name. */
 function appendMeasurements({ text, data }: { text: string; data: HookRun[] }, name: string | undefined) {
-  const pages = name === undefined ? [] : data.map((run) => renderHookRun(run, Date.now(), listWidth()));
+  const title = ({ metadata }: HookRun): string => (data.length > 1 ? `HookRun ${metadata.namespace}/${name}\n` : '');
+  const pages = name === undefined ? [] : data.map((run) => title(run) + renderHookRun(run, Date.now(), listWidth()));
   return { text: [text, ...pages.filter((page) => page !== '')].join('\n\n'), data };
 }

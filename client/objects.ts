@@ -60,10 +60,14 @@ export const listHookRuns = (client: KubernetesClient, query: ObjectQuery): Prom
 export const listImageLoaders = (client: KubernetesClient, query: ObjectQuery): Promise<ImageLoader[]> =>
   listObjects(client, imageLoaders, query);
 
-export async function listNames(client: KubernetesClient, kind: ObjectKind, namespace: string): Promise<string[]> {
-  const type: ResourceType = isWorkloadKind(kind) ? adapterOf(kind).type : OTHER_TYPES[kind];
-  return namesOf(await listObjects(client, type, { namespace }));
-}
+const typeOf = (kind: ObjectKind): ResourceType => (isWorkloadKind(kind) ? adapterOf(kind).type : OTHER_TYPES[kind]);
+
+export const listNames = async (client: KubernetesClient, kind: ObjectKind, namespace: string): Promise<string[]> =>
+  namesOf(await listObjects(client, typeOf(kind), { namespace }));
+
+/** @throws UserFacingError if no namespace has an object of that name. */
+export const findNamespacesOf = async (client: KubernetesClient, kind: ObjectKind, name: string): Promise<string[]> =>
+  (await listObjects(client, typeOf(kind), { name })).map(({ metadata }) => metadata.namespace ?? '');
 
 export const listNamespaceNames = async (client: KubernetesClient): Promise<string[]> =>
   namesOf(await listObjects(client, namespaces, {}));

@@ -55,7 +55,7 @@ export function addRecoverCommand(parent: Command): void {
     .option('--backup <name>', 'for one named VM: use this backup instead of the newest')
     .option('--force', 'for a deleted Node: confirm that its machine is off')
     .option('--dry-run', "show each VM's backup, and change nothing")
-    .option('-A, --all-namespaces', 'recover the VMs of all namespaces');
+    .option('-A, --all-namespaces', 'recover the VMs of all namespaces; not with names');
   addRequestOptions(command, `${TIMEOUT_SECONDS}`)
     .addHelpText('after', HELP)
     .action((names: string[], flags: RecoverFlags) =>
@@ -70,7 +70,8 @@ function findUsageError(names: string[], { node, backup, allNamespaces }: Recove
   const input = parseRecoverCommandInput({ node, backup });
   if (typeof input === 'string') return `--${input}`;
   if (backup !== undefined && names.length !== 1) return '--backup needs the name of exactly one VM';
-  return allNamespaces && names.length > 0 ? '--all-namespaces cannot be used with the names of VMs' : undefined;
+  if (!allNamespaces || names.length === 0) return undefined;
+  return '--all-namespaces cannot be used with the names of VMs, which several namespaces may have: use --namespace';
 }
 
 async function runRecoverCommand(names: string[], flags: RecoverFlags): Promise<void> {

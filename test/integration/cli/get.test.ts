@@ -1,0 +1,77 @@
+/** `holdfast get` on objects that no controller has seen. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { findPorts } from '../../../devstack/ports.ts';
+import type { Devstack } from '../../../devstack/stack.ts';
+import { type Commands, commandsFor } from '../../support/commands.ts';
+import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
+import { createAccount } from '../commands/accounts.ts';
+import { gameDeployment, Installation } from '../workers/installation.ts';
+
+const OTHER = `${NAMESPACE}-other`;
+/** Other files use the same API server, so the names must be unique there. */
+const [ONCE, TWICE] = [`once-${NAMESPACE}`, `twice-${NAMESPACE}`];
+
+const { apiVersion, spec } = gameDeployment('lobby', 'game:1');
+const { selector, template } = spec;
+const PAGES = [
+  { kind: 'GameDeployment', apiVersion, spec },
+  { kind: 'GameStatefulSet', apiVersion, spec: { selector, template, serviceName: 'lobby' } },
+  { kind: 'Deployment', apiVersion: 'apps/v1', spec: { selector, template } },
+  { kind: 'Release', apiVersion: 'holdfast.dev/v1alpha1', spec: { version: '1', stages: [{ name: 'all', selector }] } },
+];
+const HOOK_RUN = {
+  kind: 'HookRun',
+  apiVersion,
+  spec: { metrics: [{ name: 'players', provider: { web: { url: 'http://game.test', jsonPath: '{$.n}' } } }] },
+};
+
+let stack: Devstack;
+let commands: Commands;
+
+beforeAll(async () => {
+  stack = await startTestCluster();
+  const { closed } = await findPorts(['closed']);
+  commands = commandsFor({ ...stack.env, TEMPORAL_ADDRESS: `127.0.0.1:${closed}` }, NAMESPACE);
+  await commands.kubectl('create', 'namespace', OTHER);
+  const places = [
+    { namespace: OTHER, name: ONCE },
+    { namespace: OTHER, name: TWICE },
+    { namespace: NAMESPACE, name: TWICE },
+  ];
+  const items = [...PAGES, HOOK_RUN].flatMap((object) => places.map((metadata) => ({ ...object, metadata })));
+  await commands.apply({ apiVersion: 'v1', kind: 'List', items });
+});
+afterAll(() => stack?.stop());
+
+describe('a name with --all-namespaces', () => {
+  const get = (...args: string[]) => commands.holdfast('get', ...args, '-A');
+
+  test.each(PAGES)('finds a $kind in another namespace, and prints it as --namespace does', async ({ kind }) => {
+    expect(await get(kind, ONCE)).toContain(`${kind} ${OTHER}/${ONCE}`);
+    expect(await get(kind, ONCE, '-ojson')).toBe(await commands.holdfast('get', kind, ONCE, '-n', OTHER, '-ojson'));
+  });
+
+  test.each([...PAGES, HOOK_RUN])('shows every $kind of that name', async ({ kind }) => {
+    const text = await get(`${kind}/${TWICE}`);
+    for (const namespace of [NAMESPACE, OTHER]) expect(text).toContain(`${kind} ${namespace}/${TWICE}`);
+    expect(JSON.parse(await get(kind, TWICE, '-ojson'))).toMatchObject([{ kind }, { kind }]);
+  });
+
+  test('fails if no namespace has it', async () => {
+    const stderr = `holdfast: There is no gamedeployment/${NAMESPACE} in any namespace\n`;
+    expect(await commands.tryHoldfast('get', 'gd', NAMESPACE, '-A')).toEqual({ code: 1, stdout: '', stderr });
+  });
+
+  test('shows a user who may read one namespace the object there, with a warning', async () => {
+    const rules = [{ apiGroups: ['*'], resources: ['*'], verbs: ['get', 'list'] }];
+    const reader = await createAccount(new Installation(stack), 'reader', rules, NAMESPACE);
+    const { code, stdout, stderr } = await reader.holdfast(`get gd/${TWICE} -A -ojson`);
+    expect(stderr).toBe(`holdfast: warning: you may not search all namespaces; looking only in ${NAMESPACE}\n`);
+    expect([code, JSON.parse(stdout).namespace]).toEqual([0, NAMESPACE]);
+  });
+
+  test('is refused by a command that changes things', async () => {
+    const { code, stderr } = await commands.tryHoldfast('vm', 'recover', 'db', '--node=node-1', '-A');
+    expect([code, stderr]).toEqual([2, expect.stringContaining('several namespaces may have: use --namespace')]);
+  });
+});
