@@ -11,7 +11,7 @@ import { withCluster } from './cluster.ts';
 import { controllerObjects } from './install.ts';
 import { addClusterOptions, addTemporalOptions, type ClusterFlags, type TemporalFlags } from './options.ts';
 import { addOutputOption, formatOutput, type OutputFlags, readFormat } from './output.ts';
-import { temporalConnector } from './temporal.ts';
+import { optionalTemporalConnector } from './temporal.ts';
 import { terminalWidth, wrapText } from './terminal.ts';
 
 interface DoctorFlags extends ClusterFlags, TemporalFlags, OutputFlags {
@@ -55,7 +55,7 @@ async function doctor(flags: DoctorFlags): Promise<void> {
     const context = { client, installation, version: readVersion(), nowMs: Date.now() };
     if (flags.beforeUninstall) return checkBeforeUninstall({ ...context, expected: await objectsFor(ALL_FEATURES) });
     const expected = installation.isMember ? vmAccessObjects() : await objectsFor(installation.features);
-    return diagnose({ ...context, expected }, temporalConnector(flags));
+    return diagnose({ ...context, expected }, optionalTemporalConnector(flags));
   });
   const problems = findings.filter(({ status }) => status === 'problem').length;
   process.stdout.write(

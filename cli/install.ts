@@ -30,6 +30,7 @@ import { writePausedObjects } from '../manifests/write-paused.ts';
 import { readConfig } from '../workers/config.ts';
 import { addVmInstallOptions, type VmInstallFlags, vmObjects } from './install-vms.ts';
 import { addClusterOptions, addTemporalOptions, type ClusterFlags, type TemporalFlags } from './options.ts';
+import { connectCommand } from './temporal.ts';
 
 interface InstallFlags extends ClusterFlags, TemporalFlags, VmInstallFlags {
   deleteProtection?: boolean;
@@ -234,11 +235,8 @@ async function waitUntilEstablished(client: KubernetesClient, name: string): Pro
 }
 
 async function installTemporal(flags: TemporalFlags): Promise<void> {
-  const [{ connectTemporal }, { registerSearchAttributes }] = await Promise.all([
-    import('../workers/temporal/connection.ts'),
-    import('../workers/temporal/search-attributes.ts'),
-  ]);
-  const temporal = await connectTemporal({ ...flags, identity: 'holdfast install' });
+  const { registerSearchAttributes } = await import('../workers/temporal/search-attributes.ts');
+  const temporal = await connectCommand({ ...flags, identity: 'holdfast install' });
   try {
     const names = await registerSearchAttributes(temporal);
     const outcome = names.length === 0 ? 'are registered already' : `registered: ${names.join(', ')}`;

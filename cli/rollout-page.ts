@@ -1,6 +1,7 @@
 /** Renders a workload and its rollout for `holdfast get`. */
 import { describeClaims } from '../client/claims/describe.ts';
 import { printable } from '../client/compute-node/status-text.ts';
+import { NO_TEMPORAL_ADDRESS } from '../client/connections.ts';
 import { describeTrouble } from '../client/overview/verdict.ts';
 import { findMembership } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
@@ -98,7 +99,8 @@ function renderRolloutHeader({ workload, rollout }: RolloutOverview, nowMs: numb
       const summary = hasOpenRollout(workload.status)
         ? `Rollout ${formatCourse(currentRevision, updateRevision)}`
         : `At ${currentRevision}`;
-      return [`${summary}, according to the workload status`, `Temporal: ${rollout.why}`];
+      const problem = rollout.why === NO_TEMPORAL_ADDRESS ? [] : [`Temporal: ${rollout.why}`];
+      return [`${summary}, according to the workload status`, ...problem];
     }
     case 'run': {
       const { view, fromRevision, toRevision, blocked } = rollout.report;

@@ -9,6 +9,9 @@ import type { KubernetesClient } from '../kubernetes/client.ts';
 /** A client, or the message of the failed connection. Reads then fall back to what Kubernetes knows. */
 export type TemporalOrError = Client | string;
 
+/** Takes the place of the error if only the default address was tried. Most users need no route to Temporal. */
+export const NO_TEMPORAL_ADDRESS = 'TEMPORAL_ADDRESS is not set';
+
 export type WithTemporal = <T>(use: (temporal: TemporalOrError) => Promise<T>) => Promise<T>;
 export type WithCluster = <T>(use: (client: KubernetesClient) => Promise<T>) => Promise<T>;
 

@@ -54,6 +54,9 @@ export function describeConnectionError(error: unknown): string {
 
 function describeCode(code: string, error: unknown): string | undefined {
   const name = hostnameOf(error);
+  if (code === 'ECONNREFUSED') return 'the connection is refused';
+  if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH') return 'there is no route to the host';
+  if (code === 'ETIMEDOUT') return 'no response';
   if (code === 'ENOTFOUND') return `there is no host ${name}`;
   if (code === 'EAI_AGAIN') return `the host ${name} cannot be looked up now`;
   if (CLIENT_CERT_REJECTED.test(code)) return 'the server rejected the client certificate';

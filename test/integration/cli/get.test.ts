@@ -1,5 +1,7 @@
 /** `holdfast get` on objects that no controller has seen. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { Socket } from 'node:net';
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { runCommand } from '../../../cli/command.ts';
 import { findPorts } from '../../../devstack/ports.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
@@ -73,5 +75,42 @@ describe('a name with --all-namespaces', () => {
   test('is refused by a command that changes things', async () => {
     const { code, stderr } = await commands.tryHoldfast('vm', 'recover', 'db', '--node=node-1', '-A');
     expect([code, stderr]).toEqual([2, expect.stringContaining('several namespaces may have: use --namespace')]);
+  });
+});
+
+describe('without Temporal', () => {
+  afterEach(() => {
+    vi.unstubAllEnvs();
+    vi.restoreAllMocks();
+  });
+
+  /** Runs in this thread, where the default port can be made to refuse: the machine may run a Temporal there. */
+  async function runWithOnlyKubeconfig(...args: string[]): Promise<string> {
+    for (const name of Object.keys(process.env)) if (name.startsWith('TEMPORAL_')) vi.stubEnv(name, undefined);
+    vi.stubEnv('TEMPORAL_CONFIG_FILE', `${stack.dir}/no-such-file.toml`);
+    const { connect } = Socket.prototype;
+    vi.spyOn(Socket.prototype, 'connect').mockImplementation(function (this: Socket, ...options) {
+      if (!JSON.stringify(options, ['port']).includes(':7233}')) return connect.apply(this, options);
+      return this.destroy(Object.assign(new Error('refused'), { code: 'ECONNREFUSED' }));
+    });
+    const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+    await runCommand([process.execPath, 'holdfast', ...args, '--kubeconfig', stack.kubeconfig]);
+    return write.mock.calls.map(([text]) => text).join('');
+  }
+
+  test('the page reports no problem if no address is set', async () => {
+    const page = await runWithOnlyKubeconfig('get', 'gd', TWICE);
+    expect(page).toContain('according to the workload status');
+    expect(page).not.toMatch(/Temporal:|TEMPORAL_ADDRESS|ECONNREFUSED/);
+  });
+
+  test('the JSON says that no address is set', async () => {
+    const { rollout } = JSON.parse(await runWithOnlyKubeconfig('get', 'gd', TWICE, '-ojson'));
+    expect(rollout).toEqual({ from: 'status', why: 'TEMPORAL_ADDRESS is not set' });
+  });
+
+  test('the page reports an address that is set and does not answer', async () => {
+    const page = (await commands.holdfast('get', 'gd', TWICE)).replace(/\s+/g, ' ');
+    expect(page).toMatch(/Temporal: Cannot connect to Temporal at 127\.0\.0\.1:\d+ .*: the connection is refused/);
   });
 });
