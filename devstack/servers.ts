@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { request } from 'undici';
 import type { ApiCall } from './api.ts';
+import type { AuditDetail } from './audit-policy.ts';
 import { type BinaryName, hasOldEtcd, type KubernetesVersion } from './binaries.ts';
 import { childEnvironment } from './child-environment.ts';
 import type { Credentials } from './credentials.ts';
@@ -60,6 +61,7 @@ export interface ServerContext {
   binaries: Record<BinaryName, string>;
   credentials: Credentials;
   api: ApiCall;
+  audit: AuditDetail;
   components: readonly ComponentName[];
   realNodes: number;
   kubernetes: KubernetesVersion;
@@ -113,6 +115,7 @@ function describeApiserver({
   ports,
   credentials,
   api,
+  audit,
   components,
   realNodes,
   kubernetes,
@@ -141,6 +144,8 @@ function describeApiserver({
     // Disable rotation, so that readers tailing the file miss no events.
     '--audit-log-maxsize=0',
   ];
+  // The audit checker looks in etcd's history for the outcome of a write that is logged as a timeout.
+  if (audit === 'bodies') args.push('--etcd-compaction-interval=6h');
   // Without the controller-manager there is no default ServiceAccount, and admission would reject pods.
   if (!components.includes('kube-controller-manager')) args.push('--disable-admission-plugins=ServiceAccount');
   // On conda-forge's old etcd a watch-list fails inside the stream, and kwok does not fall back to a plain watch then.

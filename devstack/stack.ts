@@ -104,8 +104,9 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     withoutDeploymentController: options.withoutDeploymentController,
     withoutReplicaSetController: options.withoutReplicaSetController,
     postgres: options.postgres,
+    audit: options.audit ?? 'bodies',
   };
-  writeConfigurations(dir, ports, options.audit ?? 'bodies');
+  writeConfigurations(dir, ports, context.audit);
   const watchdog = startWatchdog(options.dir === undefined ? dir : undefined);
   const cluster = realNodes
     ? new RealCluster(context, (spec) => new ServerProcess(spec, watchdog, onCrash))

@@ -120,8 +120,6 @@ test('no claim is granted twice or disrupted by rollouts, aborts, scale-in, evic
   const claimants = await connectClaimants(operator, CLAIMANTS);
   watch = new FleetWatch(claimants[0]!, FLEET);
   onTestFinished(() => watch.stop());
-  const watched: Pod[] = [];
-  watch.onChange = (pod) => watched.push(pod);
   await operator.apply(FLEET);
   await eventually('the buffer is full', () => watch.free.size === REPLICAS);
 
@@ -137,7 +135,7 @@ test('no claim is granted twice or disrupted by rollouts, aborts, scale-in, evic
   });
   await eventually('the buffer is full again', () => watch.free.size === REPLICAS && unclaimed().length === REPLICAS);
 
-  const { granted, violations } = await auditClaims(operator, watched);
+  const { granted, violations } = await auditClaims(operator);
   console.log(`${granted.length} claims during ${longMatches.length} disturbances:`, traffic.counts);
   expect(violations).toEqual([]);
   expect(granted.toSorted()).toEqual(traffic.granted.toSorted());

@@ -1,6 +1,5 @@
 /** A stack for one fleet, with a scheduler for its host ports. */
 import { onTestFinished } from 'vitest';
-import type { Pod } from '../../crds/kubernetes.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
 import { createAccount } from '../integration/commands/accounts.ts';
 import { Installation } from '../integration/workers/installation.ts';
@@ -26,5 +25,5 @@ export async function connectClaimants({ stack }: OperatorFixture, count: number
   });
 }
 
-export const auditClaims = async ({ stack }: OperatorFixture, watched?: readonly Pod[]): Promise<ClaimAudit> =>
-  checkClaims(await readAuditLog(stack.auditLogPath), CLAIMANT, watched);
+export const auditClaims = async ({ stack }: OperatorFixture): Promise<ClaimAudit> =>
+  checkClaims(await readAuditLog(stack.auditLogPath), CLAIMANT);

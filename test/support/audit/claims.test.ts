@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import type { Pod } from '../../../crds/kubernetes.ts';
 import { checkClaims } from './claims.ts';
 import { AuditLogBuilder } from './log-builder.ts';
 
@@ -36,24 +35,4 @@ test.each<[string, AuditLogBuilder]>([
   ['is offered during a move', offer(ready()).setGate('a', 'False')],
 ])('reports a pod that %s', (problem, log) => {
   expect(checkClaims(log.events, 'claimant').violations).toEqual([expect.stringContaining(problem)]);
-});
-
-/** The write at `index` from the end was stored, but its client died before the response. */
-function timeOut({ events }: AuditLogBuilder, index: number) {
-  const lost = events.at(index)!;
-  const timeout = { ...lost, responseStatus: { code: 504 }, responseObject: { kind: 'Status', metadata: {} } };
-  return { events: events.with(index, timeout), stored: lost.responseObject as unknown as Pod };
-}
-
-test('an offer that the log shows as a timeout counts only if the watch has delivered it', () => {
-  const { events, stored } = timeOut(claimed(), -2);
-  expect(checkClaims(events, 'claimant', [stored])).toEqual({ granted: ['a/one'], violations: [] });
-  expect(checkClaims(events, 'claimant').violations).toEqual([expect.stringContaining('while it is not free')]);
-});
-
-test('reports a disruption that the log shows as a timeout', () => {
-  const { events, stored } = timeOut(mark(claimed()), -1);
-  expect(checkClaims(events, 'claimant', [stored]).violations).toEqual([
-    expect.stringContaining('marked while claimed'),
-  ]);
 });

@@ -23,18 +23,10 @@ const isMarked = ({ metadata: { annotations = {} } }: Pod) =>
 const isPodWrite = ({ objectRef }: AuditEvent): boolean =>
   objectRef?.resource === 'pods' && (objectRef.subresource ?? 'status') === 'status';
 
-/**
- * If a client dies during a write, the log has a timeout although the write may be stored. A test that kills a client must
- * therefore pass `watched`, every version of the pods that a watch has delivered.
- */
-export function checkClaims(
-  events: readonly AuditEvent[],
-  claimantAgent: string,
-  watched: readonly Pod[] = [],
-): ClaimAudit {
+export function checkClaims(events: readonly AuditEvent[], claimantAgent: string): ClaimAudit {
   const audit: ClaimAudit = { granted: [], violations: [] };
   const replay = new PodReplay();
-  for (const write of orderWrites(addUnloggedWrites(events.filter(isPodWrite), watched))) {
+  for (const write of orderWrites(events.filter(isPodWrite))) {
     const { verb, userAgent = '', auditID } = write.event;
     for (const change of replay.changesOf(write)) {
       replay.apply(change, { isOurs: false, atMs: write.respondedMs, minReadySeconds: 0 });
@@ -51,26 +43,6 @@ export function checkClaims(
   }
   return audit;
 }
-
-function addUnloggedWrites(events: readonly AuditEvent[], watched: readonly Pod[]): AuditEvent[] {
-  const logged = new Set(events.map(({ responseObject }) => responseObject?.metadata?.resourceVersion));
-  const unlogged = watched.filter(({ metadata }) => !logged.has(metadata.resourceVersion));
-  return [...events, ...unlogged.map(toUnloggedWrite)];
-}
-
-/** Its time does not matter, because the resourceVersion orders it. */
-const toUnloggedWrite = (pod: Pod): AuditEvent => ({
-  auditID: 'none',
-  stage: 'ResponseComplete',
-  verb: 'write',
-  requestURI: '',
-  userAgent: 'an unknown client',
-  objectRef: { resource: 'pods', namespace: pod.metadata.namespace, name: pod.metadata.name },
-  responseStatus: { code: 200 },
-  responseObject: { ...pod },
-  requestReceivedTimestamp: '',
-  stageTimestamp: '',
-});
 
 function findClaimProblem(pod: Pod): string | undefined {
   if (stateOf(pod) === 'claimed') return 'is claimed twice';

@@ -170,7 +170,10 @@ export class AuditLogBuilder {
 
   delete(name: string, by = CONTROLLER): this {
     const pod = structuredClone(this.#pods.get(name)!);
-    pod.metadata.deletionTimestamp = new Date(this.#nowMs).toISOString();
+    Object.assign(pod.metadata, {
+      deletionTimestamp: new Date(this.#nowMs).toISOString(),
+      deletionGracePeriodSeconds: 30,
+    });
     return this.#writePod('delete', 'pods', name, by, pod);
   }
 

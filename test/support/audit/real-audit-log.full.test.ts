@@ -1,5 +1,6 @@
 /** Runs the checker on a real API server's audit log. kwok acts as the kubelet and the test acts as the controller. */
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { request } from 'undici';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -8,7 +9,8 @@ import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { isStartedFrom } from '../container-images.ts';
 import { eventually } from '../eventually.ts';
 import { type FaultProxy, startFaultProxy } from '../faults/proxy.ts';
-import { assertNoViolations, checkAuditLog } from './checker.ts';
+import { type AuditEvent, readAuditLog } from './audit-log.ts';
+import { assertNoViolations, checkAuditEvents, checkAuditLog, isHoldfast } from './checker.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const WORKLOADS = '/apis/tkex.tencent.com/v1alpha1/namespaces/default/gamedeployments';
@@ -156,4 +158,25 @@ test('checks a delayed write once the API server accepts it', async () => {
   await deleting;
   const after = (await checkAuditLog(stack.auditLogPath)).checked;
   expect(after.disruptions).toBe(before.disruptions + 1);
+});
+
+/** No test can kill a client at the instant of the commit, so this edits a copy of the log. */
+test('finds out from the API server whether a write that is logged as 504 was stored', async () => {
+  await eventually('the deleted pod is gone', async () => (await stack.api('GET', `${PODS}/lobby-h`)).status === 404);
+  await createPod('lobby-i');
+  await untilReady('lobby-i');
+  const events = await readAuditLog(stack.auditLogPath);
+  const want = checkAuditEvents(events);
+  expect(want.violations).not.toEqual([]);
+  const check = async (edited: AuditEvent[]) => {
+    const path = join(stack.dir, 'edited.jsonl');
+    await writeFile(path, edited.map((event) => `${JSON.stringify(event)}\n`).join(''));
+    return await checkAuditLog(path);
+  };
+  for (const event of events.filter(isHoldfast)) {
+    const timeout = { ...event, responseStatus: { code: 504 }, responseObject: { kind: 'Status' } };
+    expect(await check(events.map((each) => (each === event ? timeout : each))), event.requestURI).toEqual(want);
+    // An attempt before the one that the API server accepted.
+    expect(await check([{ ...timeout, auditID: 'lost' }, ...events]), event.requestURI).toEqual(want);
+  }
 });
