@@ -1,10 +1,11 @@
-/** `holdfast admission`: serves the admission webhooks without a controller. */
 import type { Command } from 'commander';
 import { ADMISSION_PROCESS_SETTINGS, type Flags, readAdmissionProcessConfig } from '../workers/config.ts';
 import { Shutdown } from '../workers/shutdown.ts';
-import { addClusterOptions } from './options.ts';
+import { type NamespaceFlags, withCluster } from './cluster.ts';
+import { addClusterOptions, addNamespaceOption } from './options.ts';
 import { addSettingOptions, toKebabCaseFlags, waitForStopSignal } from './server-process.ts';
 
+/** `holdfast admission`: serves the admission webhooks without a controller. */
 export function addAdmissionCommand(program: Command): void {
   const command = program
     .command('admission')
@@ -32,4 +33,23 @@ async function runAdmission(flags: Flags): Promise<void> {
   } finally {
     await shutdown.run();
   }
+}
+
+/** `holdfast admission-certificate`: the Job that the chart runs under Argo CD and `helm template`. */
+export function addAdmissionCertificateCommand(program: Command): void {
+  const command = program
+    .command('admission-certificate', { hidden: true })
+    .description(
+      "Stores the admission server's first certificate, and makes the webhooks trust it. The chart runs this.",
+    )
+    .argument('<secret>', 'the Secret to create, unless it exists')
+    .argument('<dir>', 'a directory with ca.crt, tls.crt and tls.key')
+    .argument('<job>', "this Job's name, which the webhook configuration must have in an annotation");
+  addNamespaceOption(addClusterOptions(command)).action(
+    async (name: string, dir: string, job: string, flags: NamespaceFlags) => {
+      const { keepCertificate } = await import('../workers/admission/keep-certificate.ts');
+      await withCluster(flags, (client, namespace) => keepCertificate(client, { namespace, name }, dir, job));
+      process.stdout.write(`The webhooks trust the certificate in secret/${name}.\n`);
+    },
+  );
 }

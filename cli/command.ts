@@ -1,9 +1,7 @@
 /** Assembles the `holdfast` commands. */
 import type { Command } from 'commander';
-import { addAdmissionCommand } from './admission.ts';
-import { addAdmissionCertificateCommand } from './admission-certificate.ts';
-import { addArgoCdConfigCommand } from './argocd-config.ts';
-import { addArgoCdWatcherCommand } from './argocd-watcher.ts';
+import { addAdmissionCertificateCommand, addAdmissionCommand } from './admission.ts';
+import { addArgoCdConfigCommand, addArgoCdWatcherCommand } from './argocd.ts';
 import { addClaimCommands } from './claims.ts';
 import { rejectForeignCommand } from './command-hints.ts';
 import { addCompletionCommand, COMPLETE_COMMAND, printCandidates } from './completion/command.ts';

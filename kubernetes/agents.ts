@@ -2,9 +2,11 @@
  * Connection pools for one API server. Watches have their own pool so that they cannot starve other requests. The pools
  * are recreated only when the endpoint or TLS credentials change.
  */
+
+import { subscribe } from 'node:diagnostics_channel';
+import { type ClientHttp2Stream, constants } from 'node:http2';
 import type { LookupFunction } from 'node:net';
 import { Agent, type Dispatcher, ProxyAgent } from 'undici';
-import { cancelAbandonedStreams } from './abandoned-streams.ts';
 import type { RestConfig } from './credentials.ts';
 
 /** An HTTP/2 connection that misses a ping is dropped one interval later, so detection takes at most 4 s. */
@@ -78,4 +80,26 @@ function openPool(config: RestConfig, options: Agent.Options, lookup: LookupFunc
   if (config.proxyUrl === undefined) return new Agent({ ...options, connect });
   if (!/^https?:/.test(config.proxyUrl)) throw new Error('only http and https proxies are supported (proxy-url)');
   return new ProxyAgent({ ...options, uri: config.proxyUrl, requestTls: config.tls, proxyTls: { lookup } });
+}
+
+/**
+ * Works around a bug in undici 8.13. If an HTTP/2 request is aborted in the tick in which it was sent, undici destroys
+ * the stream before Node has sent RST_STREAM, so the server still responds. Node takes that response for a server push
+ * and creates a new stream, which nobody listens to. That stream keeps the watch open on the server, and its 'error'
+ * event crashes the process when the connection breaks or is closed.
+ */
+let isSubscribed = false;
+
+/** Applies to all HTTP/2 clients in the process, because undici does not expose its sessions. None uses server push. */
+function cancelAbandonedStreams(): void {
+  if (isSubscribed) return;
+  isSubscribed = true;
+  subscribe('http2.client.stream.created', (message) => {
+    const { stream } = message as { stream: ClientHttp2Stream };
+    const wasRequested = stream.sentHeaders !== undefined;
+    if (wasRequested) return;
+    // The connection can still fail before the stream has closed.
+    stream.on('error', () => {});
+    stream.close(constants.NGHTTP2_CANCEL);
+  });
 }

@@ -26,9 +26,9 @@ import {
   type ResourceType,
 } from '../kubernetes/resource-types.ts';
 import { ObjectStore, type StoreOptions } from '../kubernetes/store.ts';
+import type { StoreReader } from '../kubernetes/store-reader.ts';
 import { WatchGroup } from '../kubernetes/watch-group.ts';
 import { noteBareSelector } from './bare-selectors.ts';
-import { whenSynced } from './initial-sync.ts';
 import { trimClaim, trimNode, trimPod, trimRevision } from './trim.ts';
 
 export interface CachePorts {
@@ -108,4 +108,28 @@ export function watchSharedStores(caches: Caches): Stores {
     persistentVolumeClaims: caches.watch(persistentVolumeClaims, { indexes: namespaceIndex, trim: trimClaim }),
     nodes: caches.watch(nodes, { trim: trimNode }),
   };
+}
+
+export const MAX_SYNC_STALL_MS = 120_000;
+const POLL_INTERVAL_MS = 1_000;
+
+/**
+ * Waits for the first list of each store. A large cluster may take long, so only a lack of progress is an error.
+ * @throws UserFacingError if no store makes progress for MAX_SYNC_STALL_MS. @throws the signal's reason.
+ */
+export async function whenSynced(stores: StoreReader<KubernetesObject>[], signal?: AbortSignal): Promise<void> {
+  let furthest = 0;
+  let deadline = performance.now() + MAX_SYNC_STALL_MS;
+  for (const store of stores) {
+    while (!(await store.waitFor(() => store.isSynced, { timeoutMs: POLL_INTERVAL_MS, signal }))) {
+      // A list that keeps failing partway restarts its count, so it does not pass for progress.
+      const listed = stores.reduce((sum, { listedCount }) => sum + listedCount, 0);
+      if (listed > furthest) deadline = performance.now() + MAX_SYNC_STALL_MS;
+      furthest = Math.max(furthest, listed);
+      if (performance.now() >= deadline)
+        throw new UserFacingError(
+          `The caches did not sync, and made no progress for ${MAX_SYNC_STALL_MS / 1000} s: see the log above`,
+        );
+    }
+  }
 }

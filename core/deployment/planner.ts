@@ -9,6 +9,7 @@ import { revisionLabelValue } from '../hooks/names.ts';
 import { isTerminal } from '../hooks/phases.ts';
 import { NEEDS_ATTENTION } from '../outcome/attention.ts';
 import { isTerminating } from '../pods/predicates.ts';
+import { findCondition } from '../util/conditions.ts';
 import { matchesLabelSelector } from '../util/label-selector.ts';
 import { hasController, isControlledBy } from '../util/ownership.ts';
 import { WORKLOAD_REVISION_LABEL } from '../well-known-keys.ts';
@@ -22,9 +23,10 @@ import { isComplete } from './native-status.ts';
 import { findAnnotationChanges } from './new-replica-set.ts';
 import { OUTCOME_LABEL } from './replica-sets.ts';
 import { isCompleted, readRecord, withRecord } from './rollout-record.ts';
+import { type RolloutSignal, specKeyOf } from './rollout-spec.ts';
 import { OWN_CONDITIONS } from './rollout-status.ts';
-import { planSignal } from './signals.ts';
 import { planSizes } from './sizes.ts';
+import { findDeploymentSkipReason } from './skip-steps.ts';
 import { buildSnapshot, exists, type Snapshot } from './snapshot.ts';
 import { onlyUpdatesCounts, planStatus } from './status.ts';
 import { isBackAtRest } from './traffic/sizes.ts';
@@ -183,4 +185,27 @@ function planOptOut({ deployment, replicaSets, obstacle }: DeploymentInput): Dep
   if (conditions.length === conditionsOf(deployment).length) return undefined;
   const status = { ...deployment.status, conditions };
   return readRecord(deployment) ? { type: 'end-rollout', status } : { type: 'write-status', status, events: [] };
+}
+
+/** Plans the next message to a Deployment's rollout workflow. It is sent only once the status is up to date. */
+function planSignal(snapshot: Snapshot): RolloutSignal | undefined {
+  const { input, record, isRecordNew, rolloutSpec: spec, problem, isReached, newSet } = snapshot;
+  if (record === undefined || isRecordNew || input.isBootstrap || problem !== undefined) return undefined;
+  if (isCompleted(record)) return undefined;
+  if (record.last === undefined)
+    return { type: 'start-rollout', record, spec, skipReason: findDeploymentSkipReason(snapshot) };
+  if (record.spec !== specKeyOf(spec)) return { type: 'send-revise', record, spec };
+  if (record.traffic?.isInterrupted) return { type: 'send-interrupted', record };
+  if (mustAbortAtDeadline(snapshot)) return { type: 'send-deadline-exceeded', record };
+  const isDue = record.reached !== record.last.sequence && !record.last.allowance.paused;
+  return isReached && !snapshot.awaitsReplicas && isDue && record.to === newSet.metadata.name
+    ? { type: 'send-reached', record }
+    : undefined;
+}
+
+function mustAbortAtDeadline({ form, deployment, record, stable, isHeld, isReached }: Snapshot): boolean {
+  if (record?.last?.view.abortsAtDeadline !== true || stable === undefined || isHeld || isReached) return false;
+  // In the paused form, `Progressing` belongs to the native controller, and may be about an earlier rollout.
+  const type = form === 'paused' ? 'Stalled' : 'Progressing';
+  return findCondition(conditionsOf(deployment), type)?.reason === 'ProgressDeadlineExceeded';
 }

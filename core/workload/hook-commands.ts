@@ -18,7 +18,7 @@ const TIMESTAMP_FIELDS: Record<HookCommand, keyof HookCommandTimes> = {
   abort: 'abortedAtMs',
 };
 
-/** The messages in this file become notices. Before rewording one, see workflows/workload/notice-migration.ts. */
+/** The messages in this file become notices. Before rewording one, see workflows/workload/carried-state.ts. */
 const RESPONSES: Record<HookCommand, (pods: string) => string> = {
   retry: (pods) => `failed hooks of ${pods} will be retried`,
   skip: (pods) => `failed hooks of ${pods} will be skipped`,

@@ -113,7 +113,7 @@ export interface WorkloadState {
   signals: number;
   /**
    * Recent commands and ignored signals, for the Temporal UI. Rewording one needs an entry in
-   * workflows/workload/notice-migration.ts.
+   * workflows/workload/carried-state.ts.
    */
   notices: string[];
 }

@@ -1,6 +1,9 @@
 /** Runs the one task of a restic pod, and reports its result. */
+
+import { createCipheriv, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { UserDataTask } from '../../core/compute-node/restic/protocol.ts';
 import {
   MAX_REPORT_BYTES,
   type ResticDirectories,
@@ -13,13 +16,12 @@ import { log } from '../log.ts';
 import { backUp, type StageDisks } from './backup.ts';
 import type { TaskContext } from './context.ts';
 import { list } from './list.ts';
-import { jsonBytes } from './record.ts';
+import { jsonBytes, readRecord } from './record.ts';
 import { Reporter } from './reporter.ts';
-import { openRepository } from './repository.ts';
+import { openRepository, shortId } from './repository.ts';
 import { parseJson, Restic } from './restic.ts';
 import { restore } from './restore.ts';
 import { TIME_LIMITS, type TimeLimits } from './stall.ts';
-import { sealUserData } from './user-data.ts';
 
 export interface TaskOptions {
   directories: ResticDirectories;
@@ -77,4 +79,14 @@ async function perform(
     default:
       throw new VmError('InvalidTask', 'The agent image does not know this kind of task. Upgrade the image');
   }
+}
+
+/** Encrypts the bytes of the user data, as `ResticReport.sealedUserData` describes. */
+async function sealUserData({ snapshot, key }: UserDataTask, restic: Restic): Promise<string> {
+  const { userData } = await readRecord(restic, snapshot);
+  if (userData === undefined) throw new VmError('SnapshotMismatch', `Snapshot ${shortId(snapshot)} has no user data`);
+  const nonce = randomBytes(12);
+  const cipher = createCipheriv('aes-256-gcm', Buffer.from(key, 'base64'), nonce);
+  const ciphertext = Buffer.concat([cipher.update(Buffer.from(userData, 'base64')), cipher.final()]);
+  return Buffer.concat([nonce, cipher.getAuthTag(), ciphertext]).toString('base64');
 }

@@ -1,13 +1,13 @@
 /** Runs this agent's side of one transfer at a time, as a part of each step of the agent's loop. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { TransferRequest } from '../../core/compute-node/transfer.ts';
+import type { TransferReport, TransferRequest } from '../../core/compute-node/transfer.ts';
 import { type Cause, causeOf, hasCode, messageOf } from '../failure.ts';
 import { log } from '../log.ts';
 import { MAX_LIST_LENGTH } from '../network/connections.ts';
 import type { Machine } from '../qemu/machine.ts';
 import { QmpSilence } from '../qemu/qmp.ts';
 import { type AnyAttempt, AttemptStore } from './attempt-store.ts';
-import { beginAttempt } from './begin.ts';
+import type { TargetRecord } from './disk-record.ts';
 import { DiskRecord } from './disk-record.ts';
 import { cutConnections } from './helper.ts';
 import { createKey, isSigned, sign } from './keys.ts';
@@ -192,4 +192,33 @@ function failureOf(error: unknown, { role }: AnyAttempt): Cause {
   const isFull = hasCode(error, 'ENOSPC', 'EDQUOT') || messageOf(error).includes('No space left');
   const { reason, message = '' } = causeOf(error, isFull ? `${role}Full` : `${role}Failed`);
   return { reason, message: message.slice(0, 1000) };
+}
+
+interface BeginInput {
+  request: TransferRequest;
+  /** The last report that was stored with the disk. */
+  previous?: TransferReport;
+  record: TargetRecord;
+  privateKey: string;
+  nowMs: number;
+}
+
+/**
+ * The first state of an attempt that this process does not know. An attempt that had begun has lost its keys and its qemu.
+ * Unless the files say otherwise, it has failed.
+ */
+export function beginAttempt({ request, previous, record, privateKey, nowMs }: BeginInput): AnyAttempt {
+  const { id, role, mode, order } = request;
+  const known = previous?.id === id ? previous : undefined;
+  const interrupted: Cause = {
+    reason: `${role}Restarted`,
+    message: `The ${role.toLowerCase()}'s pod or node was restarted during the copy. Try again`,
+  };
+  const hasEnded = known?.state === 'rolledBack' || known?.state === 'refused' || record === 'refused';
+  const earlier = known?.reason === undefined ? undefined : { reason: known.reason, message: known.message };
+  const failure = hasEnded || order ? earlier : interrupted;
+  const base = { id, mode, privateKey };
+  if (role === 'Target')
+    return known || record !== 'none' ? { ...base, role, stage: 'refusing', failure } : { ...base, role, stage: 'new' };
+  return { ...base, role, sinceMs: nowMs, ...(known ? { stage: 'rolledBack', failure } : { stage: 'new' }) };
 }

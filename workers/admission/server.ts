@@ -1,15 +1,17 @@
 /** The HTTPS server that the API server calls. Each plugin is served at `POST /<name>`. */
 import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
+import { createSecureContext, type Server } from 'node:tls';
 import { z } from 'zod';
 import { HOOK_REFUSAL, isHookRequest } from '../../activities/hooks/http/hook-header.ts';
 import type { Logger } from '../../activities/ports.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
-import { readKeyPair, reloadKeyPair } from './certificate.ts';
 import type { AdmissionConfig } from './config.ts';
 import {
   type AdmissionPlugin,
@@ -140,4 +142,38 @@ function buildResponse(request: AdmissionRequest, verdict: Verdict): object {
     kind: 'AdmissionReview',
     response: { uid: request.uid, allowed: verdict.allowed, ...details },
   };
+}
+
+interface KeyPair {
+  cert: string;
+  key: string;
+}
+
+/** @throws UserFacingError if a file is missing or invalid, or if the two do not match. */
+async function readKeyPair(dir: string): Promise<KeyPair> {
+  try {
+    const cert = await readFile(join(dir, 'tls.crt'), 'utf8');
+    const key = await readFile(join(dir, 'tls.key'), 'utf8');
+    if (cert === '' || key === '') throw new Error('a file is empty');
+    createSecureContext({ cert, key });
+    return { cert, key };
+  } catch (cause) {
+    const message = `Cannot load tls.crt and tls.key from ${dir} (--admission-cert-dir): ${formatErrorLine(cause)}`;
+    throw new UserFacingError(message, { cause });
+  }
+}
+
+/** Polls until the server closes. The kubelet updates a Secret volume by swapping a symlink, which file watches miss. */
+function reloadKeyPair(server: Server, dir: string, intervalMs: number, log: Logger): void {
+  let loaded: string | undefined;
+  const timer = setInterval(async () => {
+    try {
+      const pair = await readKeyPair(dir);
+      if (pair.cert !== loaded) server.setSecureContext(pair);
+      loaded = pair.cert;
+    } catch (error) {
+      log.warn({ problem: formatErrorLine(error) }, 'keeping the previous admission certificate');
+    }
+  }, intervalMs);
+  server.once('close', () => clearInterval(timer));
 }

@@ -1,16 +1,20 @@
 /** A Deployment gets a workflow when it has work, or its rollout needs repair. The workflow then completes. */
 import { setImmediate } from 'node:timers/promises';
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
+import { readCachedInput } from '../../activities/deployment/ports.ts';
 import { readRecord } from '../../core/deployment/rollout-record.ts';
+import { isSpecChangePending, maySpecChangeWait } from '../../core/deployment/spec-change.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { awaitedHookRuns } from '../../core/rollout/view.ts';
+import { controllerOf } from '../../core/util/ownership.ts';
 import { restoreName } from '../../core/util/workflow-id.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { deploymentId } from '../../workflows/ids.ts';
 import type { Controller } from '../dispatch/controller.ts';
+import type { SpecChanges } from '../dispatch/spec-change-limiter.ts';
 import { SpecChangeLimiter } from '../dispatch/spec-change-limiter.ts';
+import { WorkflowIds } from '../dispatch/workflow-ids.ts';
 import { DeploymentEventHandlers, needsWorkflow } from './event-handlers.ts';
-import { DEPLOYMENT_IDS, deploymentSpecChanges } from './spec-changes.ts';
 import { warnAboutSpecs } from './spec-warnings.ts';
 
 const REQUEST_INTERVAL_MS = 250;
@@ -82,3 +86,22 @@ function awaitsEndedHook({ hookRuns }: DeploymentPorts, deployment: Deployment):
     return run === undefined || isTerminal(run.status?.phase);
   });
 }
+
+const DEPLOYMENT_IDS = new WorkflowIds(['Deployment'], deploymentId);
+
+/** Tells the spec change limiter which Deployments may wait. */
+export const deploymentSpecChanges = (ports: DeploymentPorts): SpecChanges<Deployment> => ({
+  findPending(key) {
+    const ref = DEPLOYMENT_IDS.parse(key);
+    const deployment = ref && ports.deployments.get({ ...ref, name: restoreName(ref, ports.deployments) });
+    return deployment && isSpecChangePending(readCachedInput(ports, deployment)) ? deployment : undefined;
+  },
+  mayWait: (deployment) => maySpecChangeWait(readCachedInput(ports, deployment)),
+  watch: (recheck) => [
+    ports.deployments.onChange(({ object }) => recheck(deploymentId(object.metadata))),
+    ports.replicaSets.onChange(({ object }) => {
+      const owner = ports.deployments.getByUid(controllerOf(object)?.uid ?? '');
+      recheck(owner && deploymentId(owner.metadata));
+    }),
+  ],
+});

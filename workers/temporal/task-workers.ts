@@ -1,13 +1,15 @@
 /** The Temporal workers of this process. Each task queue has one, with its own slots and shutdown grace time. */
+
+import type { Client } from '@temporalio/client';
 import { AsyncCompletionClient } from '@temporalio/client';
 import { type NativeConnection, Worker, type WorkerOptions } from '@temporalio/worker';
 import { CheckpointedActivities } from '../../activities/checkpointed.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
+import type { WorkflowSignaler } from '../../activities/signal-workflow.ts';
 import { createSignalActivities } from '../../activities/signal-workflow.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { ControllerConfig } from '../config.ts';
 import type { Feature, Temporal } from '../feature.ts';
-import { createSignalSender } from './signal-sender.ts';
 import { createSignalSinks } from './signal-sinks.ts';
 
 export interface TaskWorkersOptions {
@@ -90,3 +92,9 @@ export function buildWorkerOptions(
   }
   return [...byQueue.values()];
 }
+
+/** Sends signals with the Temporal client, for the activity that signals another workflow (`tell`). */
+export const createSignalSender = ({ workflow }: Pick<Client, 'workflow'>): WorkflowSignaler => ({
+  signal: ({ workflowId, signal: name, message }, signal) =>
+    workflow.withAbortSignal(signal, () => workflow.getHandle(workflowId).signal(name, message)),
+});

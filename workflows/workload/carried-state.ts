@@ -1,6 +1,5 @@
 /** The workload state in the input of continue-as-new. Released histories store some fields under other names. */
 import type { WorkloadState } from '../../core/workload/state.ts';
-import { migrateNotices } from './notice-migration.ts';
 
 const STORED_NAMES = {
   needsReconcile: 'isRung',
@@ -26,3 +25,31 @@ export const toCarriedState = (state: WorkloadState): CarriedState => renameKeys
 
 export const fromCarriedState = (carried: CarriedState): WorkloadState =>
   migrateNotices(renameKeys(carried, STATE_NAMES) as WorkloadState);
+
+/**
+ * Rewrites the notices that release 0.1.0 carried through continue-as-new. Notices are part of the status digest, so a
+ * repeated notice in new wording would count as a change and schedule an activity that is not in the history.
+ */
+const REWORDINGS: [released: RegExp, current: string][] = [
+  [/ are asked again$/, ' will be retried'],
+  [/ are passed$/, ' will be skipped'],
+  [/hooks that run for (.*) are ended,/, 'running hooks of $1 will be terminated'],
+  [/for hooks of pods; what is for its rollout goes to/, 'for lifecycle hooks; send rollout commands to'],
+  [/^(signal \w+ was) refused/, '$1 rejected'],
+  [/^(rollout \S+) could not be told/, 'could not signal $1'],
+];
+
+const reword = (notice: string): string =>
+  REWORDINGS.reduce((text, [released, current]) => text.replace(released, current), notice);
+
+export function migrateNotices(state: WorkloadState): WorkloadState {
+  const sent = { ...state.sent, report: migrateDigest(state.sent.report) };
+  return { ...state, notices: state.notices.map(reword), sent };
+}
+
+/** The format is that of `reportDigest`. */
+function migrateDigest(digest: string): string {
+  if (digest === '') return digest;
+  const [own, observed, isMoving, notices] = JSON.parse(digest) as [unknown, unknown, boolean, string[]];
+  return JSON.stringify([own, observed, isMoving, notices.map(reword)]);
+}

@@ -3,7 +3,9 @@ import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { COMMANDS_PATH, type CommandBody, EDITS_PATH, type EditBody } from '../../protocol/api.ts';
 import type { Action, Edit, ObjectPage } from '../../protocol/pages.ts';
-import { Confirmation } from './confirmation.tsx';
+import { Facts } from '../parts/facts.tsx';
+import { Message } from '../parts/message.tsx';
+import { Dialog } from './dialog.tsx';
 import { EditDialog } from './edit-dialog.tsx';
 import { post } from './post.ts';
 import { type Report, Toast } from './toast.tsx';
@@ -84,5 +86,38 @@ export function Actions({ page, controls }: { page: ObjectPage; controls: Contro
       </div>
       {controls.overlay}
     </>
+  );
+}
+
+interface ConfirmationProps {
+  action: Action;
+  page: ObjectPage;
+  isLive: boolean;
+  onConfirm(reason: string | undefined): void;
+  onCancel(): void;
+}
+
+function Confirmation({ action, page, isLive, onConfirm, onCancel }: ConfirmationProps): JSX.Element {
+  const reason = useRef<HTMLInputElement>(null);
+  // The command is bound to what was on screen at the click, so the dialog must not follow the page.
+  const { subject = [] } = useRef(page).current;
+  const { label, consequence, step, stage, emphasis } = action;
+  const position = stage !== undefined ? `, at stage ${stage}` : step !== undefined ? `, at step ${step}` : '';
+  return (
+    <Dialog
+      {...{ target: page, position, onCancel }}
+      title={`${label.includes(' ') ? `${label} for` : label} ${page.name}?`}
+      confirm={{ label, isDanger: emphasis === 'danger', isOff: !isLive }}
+      onConfirm={() => onConfirm(reason.current?.value.trim() || undefined)}
+    >
+      <p id="dialog-text">
+        <Message text={consequence ?? ''} />
+      </p>
+      {subject.length > 0 && <Facts facts={subject} />}
+      <label class="field">
+        <span>Reason (optional)</span>
+        <input ref={reason} maxLength={1024} autoComplete="off" placeholder="Recorded with your name" />
+      </label>
+    </Dialog>
   );
 }

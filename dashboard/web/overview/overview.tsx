@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { Content, OverviewPage, Row } from '../../protocol/pages.ts';
 import { Empty, Loading } from '../parts/empty.tsx';
 import { Icon } from '../parts/icon.tsx';
@@ -9,7 +9,6 @@ import { type OverviewFilter, overviewUrl } from '../routes.ts';
 import { Filters } from './filters.tsx';
 import { OverviewRow } from './row.tsx';
 import { type Group, selectRows } from './select.ts';
-import { useOverviewKeys } from './shortcuts.ts';
 
 /** Drawing thousands of rows would delay every update. The search covers all of them. */
 const PAGE_SIZE = 100;
@@ -146,3 +145,25 @@ const NoMatch = ({ filter: { namespace } }: { filter: OverviewFilter }): JSX.Ele
     <a href={overviewUrl({ namespace })}>Clear the filters</a>
   </Empty>
 );
+
+/** `/` goes to the search. From there, the arrow keys move between the rows. */
+function useOverviewKeys(): void {
+  useEffect(() => {
+    addEventListener('keydown', onKey);
+    return () => removeEventListener('keydown', onKey);
+  }, []);
+}
+
+function onKey(event: KeyboardEvent): void {
+  const { key, target } = event;
+  if (event.ctrlKey || event.metaKey || event.altKey || !(target instanceof HTMLElement)) return;
+  const search = document.querySelector<HTMLElement>('input[type=search]');
+  const order = [search, ...document.querySelectorAll<HTMLElement>('.row-link')];
+  const index = order.indexOf(target);
+  const offset = { ArrowDown: 1, ArrowUp: -1 }[key];
+  const isSearchKey = key === '/' && !target.matches('input, select');
+  const next = isSearchKey ? search : offset && index >= 0 ? order[index + offset] : undefined;
+  if (!next) return;
+  event.preventDefault();
+  next.focus();
+}

@@ -10,7 +10,7 @@ import type {
 } from '../../../activities/rollout/types.ts';
 import { createSignalActivities } from '../../../activities/signal-workflow.ts';
 import type { CommandInput, RolloutCommand, Step } from '../../../core/rollout/types.ts';
-import { createSignalSender } from '../../../workers/temporal/signal-sender.ts';
+import { createSignalSender } from '../../../workers/temporal/task-workers.ts';
 import { rolloutId, workloadId } from '../../../workflows/ids.ts';
 import { MOVE_QUEUE, WORKFLOW_QUEUE } from '../../../workflows/queues.ts';
 import { type RolloutReport, rolloutState } from '../../../workflows/rollout/query.ts';

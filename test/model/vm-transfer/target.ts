@@ -1,6 +1,5 @@
 /** The target's pod in the model of a move: the real state machine, with a model of qemu and of the actions. */
 import type { TransferReport, TransferRequest } from '../../../core/compute-node/transfer.ts';
-import { beginAttempt } from '../../../vm-agent/transfer/begin.ts';
 import type { TargetRecord } from '../../../vm-agent/transfer/disk-record.ts';
 import {
   decideTarget,
@@ -8,6 +7,7 @@ import {
   type TargetAttempt,
   targetState,
 } from '../../../vm-agent/transfer/target/decide.ts';
+import { beginAttempt } from '../../../vm-agent/transfer/transfers.ts';
 import type { Answer } from '../../../vm-agent/transfer/types.ts';
 
 export class TargetPod {

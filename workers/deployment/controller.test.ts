@@ -5,8 +5,7 @@ import { DeploymentCaches } from '../../test/support/fixtures/deployment-caches.
 import { NOW, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
 import { MAX_STARTING_WORKLOADS, SpecChangeLimiter } from '../dispatch/spec-change-limiter.ts';
 import { WorkQueue } from '../dispatch/work-queue.ts';
-import { createDeploymentController } from './controller.ts';
-import { deploymentSpecChanges } from './spec-changes.ts';
+import { createDeploymentController, deploymentSpecChanges } from './controller.ts';
 
 let caches: DeploymentCaches;
 let limiter: SpecChangeLimiter<Deployment>;

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test, vi } from 'vitest';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { ObjectStore } from '../kubernetes/store.ts';
-import { MAX_SYNC_STALL_MS, whenSynced } from './initial-sync.ts';
+import { MAX_SYNC_STALL_MS, whenSynced } from './caches.ts';
 
 const OBJECT = { metadata: { name: 'a', uid: 'a', resourceVersion: '1' } };
 

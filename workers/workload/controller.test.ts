@@ -4,7 +4,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import { EventHandlerFixture, lobby, pod } from '../../test/support/fixtures/event-handlers.ts';
 import { MAX_STARTING_WORKLOADS, SLOT_TIMEOUT_MS, SpecChangeLimiter } from '../dispatch/spec-change-limiter.ts';
 import type { ReconcileRequest } from '../dispatch/work-queue.ts';
-import { workloadSpecChanges } from './spec-changes.ts';
+import { workloadSpecChanges } from './controller.ts';
 
 const LOBBY = { key: 'gamedeployment/default/lobby', reason: 'modified' };
 
