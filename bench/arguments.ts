@@ -70,7 +70,7 @@ export interface BenchArguments extends SpeedOptions {
   dashboard: { workloads: number; pods: number; pageLoads: number };
   /** How often the `vm` part repeats each measurement. */
   vmRounds: number;
-  /** How many live moves the `migration` part makes on each side. */
+  /** How many live migrations the `migration` part makes on each side. */
   migrationRounds: number;
   /** The data on each disk of the `backup` part. */
   backupMiB: number;
@@ -146,7 +146,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
   --page-loads N     dashboard: page loads of the memory measurement (default 1000)
   --vm-rounds N      vm: repetitions of each measurement (default 5)
   --migration-rounds N
-                     migration: live moves on each side (default 3)
+                     migration: live migrations on each side (default 3)
   --backup-mib N     backup: MiB of data on the disk, up to 2048 (default 1024)
   --downtime-rounds N
                      downtime: repetitions of each update (default 3)

@@ -2,7 +2,6 @@
 
 import { z } from 'zod';
 import { API_GROUP, GAME_STATEFUL_SET } from './api.ts';
-import { claimTemplateNamesImmutable, claimTemplatesSchema } from './claim-template.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { hostPorts } from './host-ports.ts';
 import { count, intOrCappedPercent, isDnsLabel, isDnsLabelInCel, podsOrPercent } from './primitives.ts';
@@ -14,6 +13,7 @@ import {
   UPDATE_TYPE_DESCRIPTION,
   updateStrategyFields,
 } from './update-strategy.ts';
+import { volumeClaimTemplateNamesImmutable, volumeClaimTemplatesSchema } from './volume-claim-template.ts';
 import { disableReadinessGate, lifecycleHookFields, replicaFields, revisionHistoryLimit } from './workload-spec.ts';
 import { SHARED_COLUMNS, UNOBSERVED_STATUS, workloadStatusFields } from './workload-status.ts';
 
@@ -72,7 +72,7 @@ const gameStatefulSetSpecSchema = withRules(
   z.object({
     ...replicaFields,
     hostPorts,
-    volumeClaimTemplates: claimTemplatesSchema
+    volumeClaimTemplates: volumeClaimTemplatesSchema
       .optional()
       .describe(
         "Templates for each pod's PersistentVolumeClaims, which are named `<template>-<workload>-<ordinal>` and " +
@@ -111,7 +111,7 @@ const gameStatefulSetSpecSchema = withRules(
       .optional()
       .describe('Ordinals to skip. For example, with `[1]` three replicas have the ordinals 0, 2 and 3.'),
   }),
-  [...selectorMatchesTemplate, claimTemplateNamesImmutable],
+  [...selectorMatchesTemplate, volumeClaimTemplateNamesImmutable],
 );
 
 const gameStatefulSetStatusSchema = z.object({

@@ -13,7 +13,7 @@ import type { VmPorts } from './ports.ts';
 
 const NO_STORAGE: ClusterStorage = {
   isKnown: false,
-  findClaim: () => undefined,
+  findVolumeClaim: () => undefined,
   findDisks: () => [],
   findLocalDisks: () => [],
   podsUsing: () => [],

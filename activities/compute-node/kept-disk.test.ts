@@ -30,7 +30,7 @@ test.for([
   ['Accepted', 'Missing', []],
   ['Accepted', 'NotReady', [expect.stringMatching(/copy on node other.*can be deleted/)]],
   ['Refused', 'Missing', MAY_BE_NEWER],
-] as const)('DiskLeftBehind after a move that was %s, with the other node %s', async ([phase, node, expected]) => {
+] as const)('DiskLeftBehind after a migration that was %s, with the other node %s', async ([phase, node, expected]) => {
   const { vm, instance, ports, leftBehind } = migrating({ phase, isForced: phase === 'Refused' });
   await releasePeer(ports, { destroy() {} } as never, vm, { ...instance, peer: { kind: 'instance', node } });
   expect(leftBehind()).toEqual(expected);

@@ -5,7 +5,7 @@ import { diskName, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
 import { fail, keepsDisk, withCause } from '../../core/compute-node/migration/advance.ts';
 import { asPeer, swapSides, toTargetPlacement } from '../../core/compute-node/migration/peer.ts';
 import { asStandby, swapWithStandby } from '../../core/compute-node/migration/reattach.ts';
-import { enterPhase, isUndecided, keepsClaim } from '../../core/compute-node/migration/record.ts';
+import { enterPhase, isUndecided, keepsVolumeClaim } from '../../core/compute-node/migration/record.ts';
 import { listRelays } from '../../core/compute-node/migration/steps.ts';
 import { type MigrationAttempt, placeTarget, TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import type { Instance, PlacedVm } from '../../core/compute-node/observation.ts';
@@ -62,7 +62,7 @@ function describeTarget(vm: PlacedVm, allocation: Allocation, placedAt: string):
   // Even without a copy the pod needs a new name, because kubectl drain retries an eviction until that name is gone.
   const instanceId = randomUUID();
   const { adoptedBy = placement.instanceId, owner, state } = placement;
-  if (keepsClaim(vm)) return { standby: { ...allocation, instanceId, adoptedBy, owner, state, placedAt } };
+  if (keepsVolumeClaim(vm)) return { standby: { ...allocation, instanceId, adoptedBy, owner, state, placedAt } };
   const peer = toTargetPlacement(vm, allocation, { instanceId, placedAt });
   return { peer, targetInstanceId: peer.instanceId, power: { state: power.state, sequence: power.sequence } };
 }
@@ -84,7 +84,7 @@ export async function relay(provider: VmProvider, vm: PlacedVm, instance: Instan
 
 /** One write makes the target the VM's placement. After a copy, nothing that fails later undoes it. */
 export async function adoptTarget(ports: VmPorts, vm: PlacedVm): Promise<void> {
-  if (keepsClaim(vm)) {
+  if (keepsVolumeClaim(vm)) {
     await writeStatus(ports, vm, swapWithStandby(vm, ports.nowMs()));
     return;
   }

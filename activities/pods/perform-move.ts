@@ -21,7 +21,7 @@ import type { MoveResultCollector } from './move-results.ts';
 import type { NewPodGates } from './new-pod-gates.ts';
 import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing } from './patches.ts';
 import { resizePod } from './resize.ts';
-import { createClaims } from './volume-claims.ts';
+import { createVolumeClaims } from './volume-claims.ts';
 import type { WriteOutcome } from './write-outcome.ts';
 import { createPod, deletePod, type PodPatch, patchPod, type WriteTools } from './writes.ts';
 
@@ -80,7 +80,7 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
   const revision = input.revisions.find(({ name }) => name === item.revision);
   if (revision === undefined) throw new RevisionMissing(`Revision ${item.revision} is not recorded.`);
   const claimFailure =
-    item.claims === undefined ? undefined : await createClaims(item.claims, item.pod, { ...context, workload });
+    item.claims === undefined ? undefined : await createVolumeClaims(item.claims, item.pod, { ...context, workload });
   const plain = withHostPorts(withIndex(newPod(workload, revision, item.pod), item), item.hostPorts);
   const pod = injectLoader(plain, revision, context.ports);
   const outcome = claimFailure ?? (await createPod(context.tools, pod));

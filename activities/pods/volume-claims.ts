@@ -1,7 +1,7 @@
 /** Creates a pod's PersistentVolumeClaims before the pod. Never changes or deletes an existing claim. */
 
 import { isGameStatefulSet } from '../../core/kinds.ts';
-import { newClaim } from '../../core/pods/volume-claims.ts';
+import { newVolumeClaim } from '../../core/pods/volume-claims.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -10,7 +10,7 @@ import type { MoveResultCollector } from './move-results.ts';
 import { classifyWriteError, type WriteOutcome } from './write-outcome.ts';
 import type { WriteTools } from './writes.ts';
 
-interface ClaimContext {
+interface VolumeClaimContext {
   tools: WriteTools;
   workload: GameWorkload;
   results: MoveResultCollector;
@@ -19,25 +19,25 @@ interface ClaimContext {
 /**
  * Creates the named claims. Returns undefined if all of them now exist, and otherwise the outcome of the pod's create.
  */
-export async function createClaims(
+export async function createVolumeClaims(
   names: string[],
   pod: string,
-  context: ClaimContext,
+  context: VolumeClaimContext,
 ): Promise<WriteOutcome | undefined> {
   const { workload } = context;
   for (const name of names) {
-    const claim = isGameStatefulSet(workload) ? newClaim(workload, pod, name) : undefined;
+    const claim = isGameStatefulSet(workload) ? newVolumeClaim(workload, pod, name) : undefined;
     // The claim template may have been removed since planning. The next plan then uses the new spec.
     const failure: WriteOutcome | undefined =
-      claim === undefined ? { result: 'moved' } : await createClaim(claim, context);
+      claim === undefined ? { result: 'moved' } : await createVolumeClaim(claim, context);
     if (failure !== undefined) return failure;
   }
   return undefined;
 }
 
-async function createClaim(
+async function createVolumeClaim(
   claim: KubernetesObject,
-  { tools, results }: ClaimContext,
+  { tools, results }: VolumeClaimContext,
 ): Promise<WriteOutcome | undefined> {
   // Claims are never deleted, so creating one requires state as fresh as creating its pod does.
   if (!tools.fence.isOpen(true)) return { result: 'moved' };
@@ -53,12 +53,12 @@ async function createClaim(
     const failure = classifyWriteError(error);
     const isRejected = failure.kind === 'refused' || failure.kind === 'invalid';
     if (isRejected) return { result: 'refused', message: `claim ${claim.metadata.name}: ${failure.message}` };
-    return failure.kind === 'indeterminate' ? await verifyClaimExists(claim, tools) : { result: 'moved' };
+    return failure.kind === 'indeterminate' ? await verifyVolumeClaimExists(claim, tools) : { result: 'moved' };
   }
 }
 
 /** Reads the claim after a create without a response. A late commit is harmless: the pod waits for the next plan. */
-async function verifyClaimExists(
+async function verifyVolumeClaimExists(
   { metadata }: KubernetesObject,
   { client }: WriteTools,
 ): Promise<WriteOutcome | undefined> {

@@ -5,7 +5,7 @@
 
 import { isGameStatefulSet } from '../../core/kinds.ts';
 import type { Revision } from '../../core/pods/new-pod.ts';
-import { claimNames, newClaim } from '../../core/pods/volume-claims.ts';
+import { newVolumeClaim, volumeClaimNames } from '../../core/pods/volume-claims.ts';
 import { dryRunPodName } from '../../core/revisions/dry-run.ts';
 import { toWorkloadFieldPath } from '../../core/revisions/dry-run-field.ts';
 import { findUnknownTemplateFields } from '../../core/revisions/unknown-fields.ts';
@@ -53,7 +53,7 @@ async function findUnknownClaimFields(
   signal: AbortSignal,
 ): Promise<string[]> {
   const pod = dryRunPodName(set);
-  const claims = claimNames(set, pod).flatMap((name) => newClaim(set, pod, name) ?? []);
+  const claims = volumeClaimNames(set, pod).flatMap((name) => newVolumeClaim(set, pod, name) ?? []);
   const fields: string[] = [];
   for (const [index, claim] of claims.entries()) {
     const warnings: string[] = [];

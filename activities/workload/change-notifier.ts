@@ -3,7 +3,7 @@
 import { isGameStatefulSet } from '../../core/kinds.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
 import { isNodeReady } from '../../core/pods/predicates.ts';
-import { isClaimOf } from '../../core/pods/volume-claims.ts';
+import { isVolumeClaimOf } from '../../core/pods/volume-claims.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node } from '../../crds/kubernetes.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
@@ -73,7 +73,7 @@ export class ChangeNotifier {
     if (!isGameStatefulSet(workload)) return () => undefined;
     const { namespace = '' } = workload.metadata;
     return persistentVolumeClaims.subscribe(NAMESPACE_INDEX, namespace, ({ object: { metadata } }) => {
-      if (isClaimOf(workload, metadata.name)) this.#recordChange();
+      if (isVolumeClaimOf(workload, metadata.name)) this.#recordChange();
     });
   }
 

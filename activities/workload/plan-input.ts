@@ -24,7 +24,7 @@ import { CONTROLLER_INDEX, type Ports } from '../ports.ts';
 import { planByKind, workloadStoreOf, workloadTypeOf } from './kinds.ts';
 import type { PodSample } from './pod-sampler.ts';
 import {
-  createClaimFinder,
+  createVolumeClaimFinder,
   findOtherPortUsers,
   findTakenNames,
   getCachedRelatedObjects,
@@ -200,7 +200,7 @@ function buildObservedState(
     takenNames: findTakenNames(ports.stores, workload, related),
     nodes: summarizeNodes(ports.stores, pods),
     ...(ports.stores.nodes.isFresh() ? {} : { areNodesStale: true as const }),
-    findClaim: createClaimFinder(ports.stores, key.namespace, related),
+    findVolumeClaim: createVolumeClaimFinder(ports.stores, key.namespace, related),
     ...(workload.spec.hostPorts && { findOtherPortUsers: (port) => findOtherPortUsers(ports.stores, workload, port) }),
     hookRuns,
     hookTemplates: hookTemplatesOf(ports.stores, key.namespace),

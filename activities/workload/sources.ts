@@ -6,7 +6,7 @@ import { ordinalOf } from '../../core/pods/ordinals.ts';
 import { restoreBarePauses } from '../../core/rollout/bare-pauses.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
 import { summarizeNode } from '../../core/workload/plan/node-summary.ts';
-import type { ClaimSummary, NodeSummary } from '../../core/workload/plan/types.ts';
+import type { NodeSummary, VolumeClaimSummary } from '../../core/workload/plan/types.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
@@ -40,7 +40,7 @@ export interface RelatedObjects {
   claims?: KubernetesObject[];
 }
 
-const mountsClaims = (workload: GameWorkload): boolean =>
+const mountsVolumeClaims = (workload: GameWorkload): boolean =>
   isGameStatefulSet(workload) && (workload.spec.volumeClaimTemplates ?? []).length > 0;
 
 /** Consistent read. Returns undefined if the workload does not exist. */
@@ -113,7 +113,7 @@ export async function listRelatedObjects(
     listPods(ports, workload, signal),
     listRevisions(ports, workload, signal),
     client.list(hookRunType, { namespace, signal }),
-    mountsClaims(workload) ? client.list(persistentVolumeClaims, { namespace, signal }) : undefined,
+    mountsVolumeClaims(workload) ? client.list(persistentVolumeClaims, { namespace, signal }) : undefined,
   ]);
   const isOwn = (object: KubernetesObject) => isControlledBy(object, uid);
   const ownRevisions = revisions.filter(isOwn);
@@ -154,11 +154,11 @@ export function summarizeNodes(stores: Stores, pods: Pod[]): Record<string, Node
 }
 
 /** Looks claims up by name, because a large GameStatefulSet has thousands, and a plan needs only a few. */
-export function createClaimFinder(
+export function createVolumeClaimFinder(
   { persistentVolumeClaims: store }: Stores,
   namespace: string,
   { claims }: RelatedObjects,
-): (name: string) => ClaimSummary | undefined {
+): (name: string) => VolumeClaimSummary | undefined {
   const listed = claims && new Map(claims.map((claim) => [claim.metadata.name, claim]));
   return (name) => {
     const claim = listed ? listed.get(name) : store.get({ namespace, name });

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type BackupTask, type ResticReport, SOURCE_FILE, TASK_FILE } from '../../core/compute-node/restic/protocol.ts';
-import type { RecordedClaim } from '../../crds/compute/backup-snapshot.ts';
+import type { RecordedVolumeClaim } from '../../crds/compute/backup-snapshot.ts';
 import { buildBinaries } from '../../devstack/build.ts';
 import { onPath, type Prerequisite } from '../../devstack/prerequisites.ts';
 import { run } from '../../devstack/run.ts';
@@ -32,7 +32,7 @@ interface Repository {
   signal?: AbortSignal;
 }
 
-const CLAIM: RecordedClaim = {
+const CLAIM: RecordedVolumeClaim = {
   name: 'data',
   dataDisk: 'data',
   sizeBytes: 0,

@@ -3,7 +3,7 @@ import { run } from '../../devstack/run.ts';
 import type { Devstack } from '../../devstack/stack.ts';
 import { enterNode } from '../vm/bare-qemu.ts';
 
-/** Of one live move. Seconds count from the request. */
+/** Of one live migration. Seconds count from the request. */
 export interface LiveMove {
   pauseMs: number;
   resumedSeconds: number;

@@ -13,7 +13,7 @@ import { type Baseline, copySparse, moveBareLive, moveBareStopped } from './bare
 import { type LiveMove, readDataBytes } from './instruments.ts';
 import { moveVm, moveVmLive, type VmMove } from './vm-move.ts';
 
-/** The figures of live moves are medians. */
+/** The figures of live migrations are medians. */
 export interface MigrationResult {
   rounds: number;
   diskGiB: number;

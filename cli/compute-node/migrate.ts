@@ -35,7 +35,7 @@ interface MigrateFlags extends RequestFlags {
 const MIGRATION_TIMEOUT_SECONDS = 3600;
 
 const HELP = `
-Ctrl-C and --timeout end only the waiting: the move continues.
+Ctrl-C and --timeout end only the waiting: the migration continues.
 
 Examples:
   holdfast vm migrate db-1 --reason "node repair"
@@ -50,7 +50,10 @@ export function addMigrateCommand(parent: Command): void {
     .option('--node <name>', 'node to move to (default: the best one)')
     .option('--restart', 'copy the disk while the guest runs, then reboot it once instead of moving it live')
     .addOption(
-      new Option('--abort', 'give up the current move, and keep the VM on its node').conflicts(['node', 'restart']),
+      new Option('--abort', 'give up the current migration, and keep the VM on its node').conflicts([
+        'node',
+        'restart',
+      ]),
     )
     .option(
       '--force',
@@ -70,7 +73,7 @@ async function runMigrateCommand(vmName: string, flags: MigrateFlags): Promise<v
     const command = await sendRequest(flags, vm, flags.abort ? 'abortMigration' : 'migrate', input);
     process.stdout.write(`computenode/${vmName} ${flags.abort ? 'abort' : 'migrate'} requested\n`);
     if (!flags.wait) return;
-    if (!flags.abort) process.stdout.write('Ctrl-C leaves the move running. To give it up, use --abort.\n');
+    if (!flags.abort) process.stdout.write('Ctrl-C leaves the migration running. To give it up, use --abort.\n');
     process.stdout.write(`computenode/${vmName} ${await follow(client, vm, command, timeoutSeconds)}\n`);
   });
 }
@@ -93,7 +96,7 @@ async function follow(
   const progress = new MigrationProgress(process.stdout);
   let migration = vm.status?.migration;
   const { status } = await waitForOutcome(client, vm, {
-    failure: `computenode/${vm.metadata.name} did not ${isAbort ? 'abort its move' : 'migrate'}`,
+    failure: `computenode/${vm.metadata.name} did not ${isAbort ? 'abort its migration' : 'migrate'}`,
     timeoutSeconds,
     judge(current, waitedMs) {
       if (current.metadata.uid === command.uid && current.status?.migration?.sequence === command.sequence) {
@@ -104,7 +107,7 @@ async function follow(
     },
     describe: describeState,
   }).finally(() => progress.end());
-  if (isAbort) return `stays on node ${status?.placement?.node}: its move was aborted`;
+  if (isAbort) return `stays on node ${status?.placement?.node}: its migration was aborted`;
   return migration?.phase === 'Completed'
     ? `migrated ${describeCompletedMigration(migration)}`
     : `migrated to node ${status?.placement?.node}`;
@@ -113,6 +116,6 @@ async function follow(
 function describeState(vm: ComputeNode): string {
   const migration = activeMigration(vm);
   return migration
-    ? `The move is in phase ${describeMigrationPhase(migration)}`
+    ? `The migration is in phase ${describeMigrationPhase(migration)}`
     : `It is on node ${vm.status?.placement?.node}, and ${describePhase(vm.status)}`;
 }

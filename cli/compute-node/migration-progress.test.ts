@@ -9,11 +9,11 @@ const reach = (phase: Migration['phase'], fields: Partial<Migration> = {}): Migr
 const copying = (gib: number, memoryRemainingBytes?: number): Migration =>
   reach('Copying', { progress: { diskBytes: gib * GIB, diskTotalBytes: 20 * GIB, memoryRemainingBytes } });
 
-/** The moves are read three seconds apart. */
-function print(moves: Migration[], terminal = {}): string {
+/** The migrations are read three seconds apart. */
+function print(migrations: Migration[], terminal = {}): string {
   let text = '';
   const progress = new MigrationProgress({ write: (more) => (text += more), ...terminal });
-  for (const [index, move] of moves.entries()) progress.show(move, index * 3_000);
+  for (const [index, move] of migrations.entries()) progress.show(move, index * 3_000);
   progress.end();
   return text;
 }

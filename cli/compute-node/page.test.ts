@@ -122,7 +122,7 @@ test.each<[Partial<Migration>, string]>([
     { phase: 'Failed', mode: 'Restart', reason: 'Aborted', message: 'by ana' },
     'Last move:  from node n1 to node n2, with a reboot; Failed 4m ago: by ana (Aborted)',
   ],
-])('shows the move %j', (fields, want) => {
+])('shows the migration %j', (fields, want) => {
   const migration = migrationRecord(fields, ['Pending', fields.phase ?? 'Completed']);
   expect(
     renderComputeNode(computeNode('db', {}, { migration }), NOW)

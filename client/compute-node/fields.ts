@@ -1,5 +1,5 @@
 /** Describes the settings and the state of a VM, as labeled texts. */
-import { claimInUse } from '../../core/compute-node/restore/overrides.ts';
+import { volumeClaimInUse } from '../../core/compute-node/restore/overrides.ts';
 import type { Placement } from '../../crds/compute/allocation.ts';
 import type { ComputeNode, ComputeNodeSpec } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
@@ -50,7 +50,7 @@ function describeRoot({ spec: { root }, status }: ComputeNode): string {
 function describeDataDisks(vm: ComputeNode): string | undefined {
   const { spec, status } = vm;
   const format = (disks: ComputeNodeSpec['dataDisks'] = []): string =>
-    disks.map(({ name, claimName }) => `${name} on claim ${claimInUse(vm, claimName)}`).join(', ') || 'none';
+    disks.map(({ name, claimName }) => `${name} on claim ${volumeClaimInUse(vm, claimName)}`).join(', ') || 'none';
   const machine = status?.placement?.machine;
   if (!spec.dataDisks?.length && !machine?.dataDisks?.length) return undefined;
   return besideSpec(machine && format(machine.dataDisks), format(spec.dataDisks));

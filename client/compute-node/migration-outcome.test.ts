@@ -38,7 +38,7 @@ test.each<[MigrationCommandName, Partial<Migration>, CommandOutcome]>([
   ['migrate', { phase: 'Completed' }, 'done'],
   ['migrate', { phase: 'Refused', ...FULL }, 'pending'],
   ['migrate', { phase: 'Failed', ...FULL }, { failure: 'no space left (TargetDiskFull). It is still on node n1' }],
-  ['migrate', { sequence: 2 }, failure('a later move')],
+  ['migrate', { sequence: 2 }, failure('a later migration')],
   ['abortMigration', { phase: 'Aborting' }, 'pending'],
   ['abortMigration', { phase: 'Failed', ...FULL }, 'done'],
   ['abortMigration', { phase: 'Accepted' }, failure('too late, and the VM is now on node n2')],
@@ -67,7 +67,7 @@ test.each<[MigrationCommandName, string, CommandOutcome]>([
 
 test('a waiting move that was redirected does not fail for the reason that it waited for', () => {
   const lastSeen = migrationRecord({ phase: 'Pending', reason: 'NoCapacity' });
-  expect(outcomeOf('migrate', { sequence: 2 }, 'Running', lastSeen)).toEqual(failure('a later move'));
+  expect(outcomeOf('migrate', { sequence: 2 }, 'Running', lastSeen)).toEqual(failure('a later migration'));
 });
 
 test('a new VM with the same name does not count', () => {

@@ -7,7 +7,7 @@ import type { Migration } from '../../crds/compute/migration.ts';
 import type { AcceptedCommand, CommandOutcome } from './commands.ts';
 import { describeCause, describePhase } from './status-text.ts';
 
-const REPLACED: CommandOutcome = { failure: 'a later move replaced this one' };
+const REPLACED: CommandOutcome = { failure: 'a later migration replaced this one' };
 const UNSETTLED_PHASES: readonly ComputeNodeStatus['phase'][] = ['Provisioning', 'Starting', 'Restarting'];
 
 /** `lastSeen` is the latest state of the command's migration, or of an earlier one if that has not been seen. */
@@ -33,7 +33,7 @@ export function migrationOutcome(
   if (hasMigrated) return bootOutcome(status);
   // A command can redirect a migration that waits.
   if (own.phase === 'Pending') return REPLACED;
-  return { failure: `${describeCause(own) || 'the move was given up'}. ${describeLocation(own, status)}` };
+  return { failure: `${describeCause(own) || 'the migration was given up'}. ${describeLocation(own, status)}` };
 }
 
 /** A VM that keeps its claim stays on a failed target if its old node is gone. */

@@ -1,13 +1,13 @@
 /** Builds the ComputeNode and the claims that bring back the VM of a snapshot. */
 import { z } from 'zod';
-import { claimGiBFor, claimMiBFor } from '../../core/compute-node/disks/claim-size.ts';
+import { volumeClaimGiBFor, volumeClaimMiBFor } from '../../core/compute-node/disks/volume-claim-size.ts';
 import { RESTORE_OF_ANNOTATION } from '../../core/compute-node/restic/listed.ts';
 import { dataDiskFile, ROOT_FILE } from '../../core/compute-node/restic/record.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import { parseObject } from '../../core/util/plain-json.ts';
 import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import { COMPUTE_API_VERSION, COMPUTE_NODE } from '../../crds/api.ts';
-import type { BackupSnapshotStatus, RecordedClaim } from '../../crds/compute/backup-snapshot.ts';
+import type { BackupSnapshotStatus, RecordedVolumeClaim } from '../../crds/compute/backup-snapshot.ts';
 import { type ComputeNode, type ComputeNodeSpec, computeNodeSpecSchema } from '../../crds/compute/compute-node.ts';
 import type { PersistentVolumeClaim } from '../../crds/kubernetes.ts';
 import { printable } from './status-text.ts';
@@ -114,7 +114,7 @@ function buildRoot(context: Context, root: Root): { root: Root; claims: Persiste
   // Without a size, the disk keeps exactly the one that it has.
   const sizeGiB = root.sizeGiB === undefined ? undefined : neededGiB;
   if (root.claimName !== undefined) {
-    const sizeBytes = Math.max(recorded?.sizeBytes ?? 0, claimGiBFor(sizeGiB ?? 0) * 1024 * MIB);
+    const sizeBytes = Math.max(recorded?.sizeBytes ?? 0, volumeClaimGiBFor(sizeGiB ?? 0) * 1024 * MIB);
     const wanted = { accessModes: [], ...recorded, name: root.claimName, sizeBytes };
     const claim = buildClaim(context, { ...wanted, volumeMode: 'Filesystem' }, diskMiB);
     return { root: { ...root, sizeGiB, claimName: claim.metadata.name }, claims: [claim] };
@@ -126,11 +126,11 @@ function buildRoot(context: Context, root: Root): { root: Root; claims: Persiste
   return { root: { storage: 'PersistentVolumeClaim', sizeGiB: neededGiB, storageClassName }, claims: [] };
 }
 
-function buildClaim(context: Context, recorded: RecordedClaim, diskMiB: number): PersistentVolumeClaim {
+function buildClaim(context: Context, recorded: RecordedVolumeClaim, diskMiB: number): PersistentVolumeClaim {
   const { namespace, name, snapshot, storageClass } = context;
   const { volumeMode, dataDisk } = recorded;
   const newName = dataDisk === undefined ? `${name}-root` : `${name}-data-${dataDisk}`;
-  const neededMiB = volumeMode === 'Block' ? diskMiB : claimMiBFor(diskMiB);
+  const neededMiB = volumeMode === 'Block' ? diskMiB : volumeClaimMiBFor(diskMiB);
   const sizeMiB = Math.max(Math.ceil(recorded.sizeBytes / MIB), neededMiB);
   // The restic pod mounts the claim beside the VM's pod.
   const modes = recorded.accessModes.map((mode) => (mode === 'ReadWriteOncePod' ? 'ReadWriteOnce' : mode));

@@ -1,13 +1,13 @@
 /** The CRDs' transition rules, for a client dry run. They exist only in CEL, which the API server evaluates. */
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { fieldsOf, isFields } from '../../core/util/plain-json.ts';
-import { claimTemplateNamesImmutable } from '../../crds/claim-template.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import { immutable } from '../../crds/compute/rules.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { StructuralSchema } from '../../crds/structural.ts';
+import { volumeClaimTemplateNamesImmutable } from '../../crds/volume-claim-template.ts';
 
 const differs = (left: unknown, right: unknown): boolean => canonicalJson(left) !== canonicalJson(right);
 
@@ -42,7 +42,7 @@ function checkKind(live: KubernetesObject, next: KubernetesObject): string[] {
     case 'ComputeNode':
       return checkVm(live as ComputeNode, next as ComputeNode);
     case 'GameStatefulSet':
-      return checkClaims(live as GameStatefulSet, next as GameStatefulSet);
+      return checkVolumeClaims(live as GameStatefulSet, next as GameStatefulSet);
     case 'Deployment':
       return checkDeployment(live as Deployment, next as Deployment);
     default:
@@ -63,11 +63,11 @@ function checkVm({ spec: before, status }: ComputeNode, { spec: after }: Compute
   ];
 }
 
-function checkClaims(before: GameStatefulSet, after: GameStatefulSet): string[] {
+function checkVolumeClaims(before: GameStatefulSet, after: GameStatefulSet): string[] {
   const namesOf = ({ spec }: GameStatefulSet): unknown[] =>
     (spec.volumeClaimTemplates ?? []).map(({ metadata }) => metadata?.name);
   const isKept = namesOf(before).every((name) => namesOf(after).includes(name));
-  return isKept ? [] : [`spec.volumeClaimTemplates: ${claimTemplateNamesImmutable.message}`];
+  return isKept ? [] : [`spec.volumeClaimTemplates: ${volumeClaimTemplateNamesImmutable.message}`];
 }
 
 function checkDeployment({ spec: before }: Deployment, { spec: after }: Deployment): string[] {

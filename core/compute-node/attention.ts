@@ -58,7 +58,7 @@ function findFailure(
 ): Attention | undefined {
   const hasCrashed = phase === 'Stopped' && isCrash(reason) && vm.spec.powerState !== 'Stopped';
   if (isWarningPhase(phase) || hasCrashed) return { reason, message: message ?? `The VM is ${phase}` };
-  // A move is how a drain gets unblocked.
+  // A migration is how a drain gets unblocked.
   if (activeMigration(vm) !== undefined) return undefined;
   const alert = ALERTS.map((type) => findCondition(conditions, type)).find(
     (each) => each && deservesWarningEvent(each),

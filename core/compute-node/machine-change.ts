@@ -16,7 +16,7 @@ import { type Instance, type PlacedVm, readAnnotation } from './observation.ts';
 import { guestMemoryOfRelease02 } from './overhead.ts';
 import { targetNodeOf } from './pod/node-affinity.ts';
 import type { VmDefinition } from './protocol.ts';
-import { withClaimsOfSpec } from './restore/overrides.ts';
+import { withVolumeClaimsOfSpec } from './restore/overrides.ts';
 
 /** A quota can take a moment to notice that the old pod is gone. */
 const REFUSAL_GRACE_MS = 20_000;
@@ -44,7 +44,7 @@ export function listChangedFields(vm: ComputeNode, { machine }: Allocation): str
   const { spec } = vm;
   const networkMode = spec.network.mode;
   const wanted = Object.entries(describeMachine({ ...spec, ...spec.resources, networkMode }));
-  const accepted = Object.values(describeMachine({ networkMode, ...withClaimsOfSpec(vm, machine) }));
+  const accepted = Object.values(describeMachine({ networkMode, ...withVolumeClaimsOfSpec(vm, machine) }));
   return wanted.flatMap(([field, value], index) =>
     canonicalJson(value) === canonicalJson(accepted[index]) ? [] : field,
   );
@@ -57,7 +57,7 @@ export function hashMachines(vm: ComputeNode): { template: string; stable: strin
     shortHash(canonicalJson(describeMachine({ networkMode: spec.network.mode, ...machine })));
   const wanted = { ...spec, ...spec.resources };
   const placed = status?.placement?.machine;
-  return { template: hash(wanted), stable: hash(placed ? withClaimsOfSpec(vm, placed) : wanted) };
+  return { template: hash(wanted), stable: hash(placed ? withVolumeClaimsOfSpec(vm, placed) : wanted) };
 }
 
 export const matchesSpec = (vm: ComputeNode, allocation: Allocation): boolean =>

@@ -7,7 +7,7 @@ import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.t
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { VmBackups } from './backup/side.ts';
-import type { Claim } from './disks/disk.ts';
+import type { VolumeClaim } from './disks/disk.ts';
 import { INSTANCE_LABEL, POWER_REQUEST_ANNOTATION } from './names.ts';
 import type { FailedNodeAgent } from './node-failure.ts';
 import type { NodeRuntime, PowerRequest, PowerStatus } from './protocol.ts';
@@ -49,7 +49,7 @@ export interface Instance {
   /** Absent until the agent of this pod has reported. */
   agent?: PowerStatus;
   /** The VM's claims that exist, and those still marked as used by it. Absent if the cluster's claims are not listed. */
-  claims?: Claim[];
+  claims?: VolumeClaim[];
   /** True if the PodDisruptionBudget is known to be missing or edited. */
   lacksBudget?: boolean;
   /** If the spec differs from the placement: its allocation on the same node, or why there is none. Absent if unknown. */

@@ -4,7 +4,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { hasReleaseLabel } from '../release-label.ts';
 import { isHeldByCopy } from './backup/active-copy.ts';
 import { isNodeLocal } from './disks/disk.ts';
-import { findTerminatingClaim } from './disks/protection.ts';
+import { findTerminatingVolumeClaim } from './disks/protection.ts';
 import { isPodOutdated, needsSameAddress } from './machine-change.ts';
 import { isReattaching } from './migration/record.ts';
 import { deliveredSequence, type Instance, isPoweredOff, type PlacedVm } from './observation.ts';
@@ -28,7 +28,7 @@ interface ReplaceRule {
 const REPLACE_RULES: readonly ReplaceRule[] = [
   {
     name: 'a claim is being deleted',
-    when: ({ vm, instance }) => findTerminatingClaim(vm, instance) !== undefined,
+    when: ({ vm, instance }) => findTerminatingVolumeClaim(vm, instance) !== undefined,
     replace: false,
   },
   { name: 'a copy holds the pod', when: ({ vm, instance }) => isHeldByCopy(vm, instance), replace: false },

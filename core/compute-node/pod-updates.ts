@@ -6,7 +6,7 @@ import { containerStatusOf } from '../pods/containers.ts';
 import { restartsSidecars } from '../pods/kubelet-features.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { toDefinition } from './definition.ts';
-import { findTerminatingClaim } from './disks/protection.ts';
+import { findTerminatingVolumeClaim } from './disks/protection.ts';
 import { isPodOfPlacement } from './machine-change.ts';
 import { cordonPolicyOf, findMigrationBlocker } from './migration/eligibility.ts';
 import { activeMigration } from './migration/record.ts';
@@ -71,7 +71,7 @@ export function metadataPatch(
     activeMigration(vm) !== undefined ||
     (cordonPolicyOf(vm, instance) !== 'Stay' && findMigrationBlocker(vm) === undefined);
   const isEvictable =
-    staysOff && !mayMigrate && !vm.status.activeCopy && findTerminatingClaim(vm, instance) === undefined;
+    staysOff && !mayMigrate && !vm.status.activeCopy && findTerminatingVolumeClaim(vm, instance) === undefined;
   // After the restore of an older status, the pod may have no room or no volumes for the placement's machine.
   const definition = isPodOfPlacement(vm, pod) && {
     [DEFINITION_ANNOTATION]: canonicalJson(toDefinition(vm, vm.status.placement, instance)),

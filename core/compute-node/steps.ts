@@ -4,13 +4,13 @@ import { isTerminating } from '../pods/predicates.ts';
 import { isHeldByCopy } from './backup/active-copy.ts';
 import { explainAwaitedBackup } from './backup/last-backup.ts';
 import { isCopy } from './disks/disk.ts';
-import { claimExpansion } from './disks/growth.ts';
-import { listClaimPatches } from './disks/protection.ts';
+import { volumeClaimExpansion } from './disks/growth.ts';
+import { listVolumeClaimPatches } from './disks/protection.ts';
 import { isPodOutdated, needsReservation } from './machine-change.ts';
 import { awaitsRollBack } from './migration/advance.ts';
 import { isAlive, isReceiver, isReplacingReceiver } from './migration/peer.ts';
 import { isDetached, isDetaching, nextDetachedStep, nextStandbyStep } from './migration/reattach.ts';
-import { activeMigration, isUndecided, keepsClaim } from './migration/record.ts';
+import { activeMigration, isUndecided, keepsVolumeClaim } from './migration/record.ts';
 import { isHeldByCordon, MIGRATION_STEPS, needsTarget, nextReleaseStep, nextTransferStep } from './migration/steps.ts';
 import { ABANDON_ANNOTATION, FINALIZER, RESTORE_ANNOTATION } from './names.ts';
 import {
@@ -64,7 +64,7 @@ function nextInstanceStep(vm: PlacedVm, instance: Instance, nowMs: number): Step
   const { pod, peer } = instance;
   if (isDetaching(vm))
     return isDetached(vm, instance) ? nextDetachedStep(vm, instance) : nextRemovalStep(vm, instance, true, nowMs);
-  if (isUndecided(vm.status.migration) && !keepsClaim(vm)) return nextTransferStep(vm, instance, nowMs);
+  if (isUndecided(vm.status.migration) && !keepsVolumeClaim(vm)) return nextTransferStep(vm, instance, nowMs);
   const isLeaving = isTerminating(vm) || vm.status.placement.state === 'Releasing';
   const isSettled = !isLeaving && (pod === undefined || isAlive(pod));
   // The upkeep comes last, because a step that keeps failing blocks those after it.
@@ -171,11 +171,13 @@ export const keepsStepError = (failed: string | undefined, next: Step | undefine
 
 function nextUpkeepStep(vm: PlacedVm, instance: Instance, nowMs: number): Step | undefined {
   const lacksBudget = instance.pod !== undefined && instance.lacksBudget === true;
-  if (lacksBudget || listClaimPatches(vm, instance).length > 0) return 'protectVm';
+  if (lacksBudget || listVolumeClaimPatches(vm, instance).length > 0) return 'protectVm';
   if (needsTarget(vm, instance)) return 'placeVmTarget';
   // The claims have the mark of this instance by now, so the release of the standby leaves them protected.
   return (
-    nextStandbyStep(vm) ?? nextRestoreStep(vm, instance, nowMs) ?? (claimExpansion(vm, instance) && 'expandVmClaim')
+    nextStandbyStep(vm) ??
+    nextRestoreStep(vm, instance, nowMs) ??
+    (volumeClaimExpansion(vm, instance) && 'expandVmClaim')
   );
 }
 

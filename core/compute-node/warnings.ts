@@ -5,7 +5,7 @@ import { findCondition } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
 import { isNodeLocal } from './disks/disk.ts';
 import { explainSize } from './disks/growth.ts';
-import { findTerminatingClaim } from './disks/protection.ts';
+import { findTerminatingVolumeClaim } from './disks/protection.ts';
 import { listChangedFields } from './machine-change.ts';
 import { explainBlockedDrain } from './migration/cordon.ts';
 import { NAME_LABEL } from './names.ts';
@@ -18,7 +18,7 @@ import {
   type Vm,
   type VmObservation,
 } from './observation.ts';
-import { explainReplacedClaims } from './restore/recover.ts';
+import { explainReplacedVolumeClaims } from './restore/recover.ts';
 import { explainPartialRestore } from './restore/summary.ts';
 
 const MAX_NAMES = 3;
@@ -30,7 +30,7 @@ const OF_INSTANCE: Record<string, (vm: PlacedVm, instance: Instance) => Cause | 
   DiskAtRisk: explainRisk,
   DrainBlocked: explainBlockedDrain,
   PartlyRestored: explainPartialRestore,
-  ClaimReplaced: explainReplacedClaims,
+  ClaimReplaced: explainReplacedVolumeClaims,
 };
 
 const OF_LEFTOVERS: Record<string, (leftovers: Leftovers, vm: Vm) => Cause | undefined> = {
@@ -76,7 +76,7 @@ function explainBlockedChange(vm: PlacedVm, { change }: Instance): Cause | undef
 }
 
 function explainRisk(vm: PlacedVm, instance: Instance): Cause | undefined {
-  const claim = findTerminatingClaim(vm, instance);
+  const claim = findTerminatingVolumeClaim(vm, instance);
   if (claim === undefined) return explainNodeRemoval(vm, instance);
   return {
     reason: 'ClaimTerminating',

@@ -4,7 +4,7 @@ import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
 import { pruneProtectionFor } from '../argocd/prune-protection.ts';
 import type { Revision } from './new-pod.ts';
 import { newPod } from './new-pod.ts';
-import { newClaim } from './volume-claims.ts';
+import { newVolumeClaim } from './volume-claims.ts';
 
 const workload = (disableReadinessGate?: boolean): GameDeployment => ({
   apiVersion: 'tkex.tencent.com/v1alpha1',
@@ -121,7 +121,7 @@ describe('newPod for a GameStatefulSet', () => {
   });
 
   it('builds claims with the template and selector labels and no owner', () => {
-    expect(newClaim(set, 'lobby-0', 'data-lobby-0')).toEqual({
+    expect(newVolumeClaim(set, 'lobby-0', 'data-lobby-0')).toEqual({
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
       metadata: {
@@ -132,6 +132,6 @@ describe('newPod for a GameStatefulSet', () => {
       },
       spec: { storageClassName: 'ssd' },
     });
-    expect(newClaim(set, 'lobby-0', 'other-lobby-0')).toBeUndefined();
+    expect(newVolumeClaim(set, 'lobby-0', 'other-lobby-0')).toBeUndefined();
   });
 });

@@ -2,9 +2,10 @@
  * The PersistentVolumeClaims of a GameStatefulSet. They are created before the pod that mounts them. They have no owner
  * and are never deleted, so that a recreated pod keeps its data.
  */
-import type { ClaimTemplate } from '../../crds/claim-template.ts';
+
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { KubernetesObject, ObjectMeta, Pod, PodSpec } from '../../crds/kubernetes.ts';
+import type { VolumeClaimTemplate } from '../../crds/volume-claim-template.ts';
 import { pruneProtectionFor } from '../argocd/prune-protection.ts';
 import { ordinalOf } from './ordinals.ts';
 
@@ -19,23 +20,23 @@ interface Volume {
 }
 
 /** `<claim>-<set>-<ordinal>`. */
-const claimName = ({ metadata }: ClaimTemplate, pod: string): string => `${metadata.name}-${pod}`;
+const claimName = ({ metadata }: VolumeClaimTemplate, pod: string): string => `${metadata.name}-${pod}`;
 
-const templatesOf = ({ spec }: GameStatefulSet): ClaimTemplate[] => spec.volumeClaimTemplates ?? [];
+const templatesOf = ({ spec }: GameStatefulSet): VolumeClaimTemplate[] => spec.volumeClaimTemplates ?? [];
 
 /** Names of the claims of one pod, in the order of their templates. */
-export const claimNames = (set: GameStatefulSet, pod: string): string[] =>
+export const volumeClaimNames = (set: GameStatefulSet, pod: string): string[] =>
   templatesOf(set).map((template) => claimName(template, pod));
 
 /** Whether `name` is the claim name for some ordinal of this GameStatefulSet, even one that no longer has a pod. */
-export const isClaimOf = (set: GameStatefulSet, name: string): boolean =>
+export const isVolumeClaimOf = (set: GameStatefulSet, name: string): boolean =>
   templatesOf(set).some(({ metadata }) => {
     const pod = name.startsWith(`${metadata.name}-`) ? name.slice(metadata.name.length + 1) : '';
     return ordinalOf(set.metadata.name, pod) !== undefined;
   });
 
 /** Builds the pod's claim `name`. Undefined if no claim template produces that name. */
-export function newClaim(set: GameStatefulSet, pod: string, name: string): PersistentVolumeClaim | undefined {
+export function newVolumeClaim(set: GameStatefulSet, pod: string, name: string): PersistentVolumeClaim | undefined {
   const template = templatesOf(set).find((candidate) => claimName(candidate, pod) === name);
   if (template === undefined) return undefined;
   const { labels, annotations } = template.metadata as Pick<ObjectMeta, 'labels' | 'annotations'>;
@@ -65,7 +66,7 @@ export function volumesWithClaims(set: GameStatefulSet, pod: string, spec: PodSp
 }
 
 /** The pod's own claims that it mounts. A pod created before a claim template was added lacks that claim. */
-export function mountedClaims(set: GameStatefulSet, pod: Pod): string[] {
+export function mountedVolumeClaims(set: GameStatefulSet, pod: Pod): string[] {
   const mounted = new Set(volumesOf(pod.spec).map((volume) => volume.persistentVolumeClaim?.claimName));
-  return claimNames(set, pod.metadata.name).filter((name) => mounted.has(name));
+  return volumeClaimNames(set, pod.metadata.name).filter((name) => mounted.has(name));
 }

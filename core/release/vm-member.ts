@@ -110,7 +110,7 @@ function judgeChange(vm: ComputeNode): Verdict {
     return { state: 'Updating', deadline };
   }
   if (vm.status?.activeCopy !== undefined) return { state: 'Pending', cause: 'a backup is under way' };
-  if (activeMigration(vm) !== undefined) return { state: 'Pending', cause: 'a move is under way' };
+  if (activeMigration(vm) !== undefined) return { state: 'Pending', cause: 'a migration is under way' };
   // A request to an unreachable VM would be carried out at any later time, whatever the windows say.
   const takesRequests = phase === 'Running' || phase === 'Failed';
   return takesRequests ? { state: 'Waiting', cause: upgrade } : { state: 'Pending', cause: describePhase(vm) };

@@ -20,7 +20,7 @@ import { newPod } from '../pods/new-pod.ts';
 import { withoutUnset } from '../pods/normalize-template.ts';
 import { withPodDefaults } from '../pods/pod-defaults.ts';
 import { INDEX_VARIABLE } from '../pods/pod-index.ts';
-import { isClaimOf } from '../pods/volume-claims.ts';
+import { isVolumeClaimOf } from '../pods/volume-claims.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { type Fields, fieldsOf, isFields, mapField, mapItems, mapObject } from '../util/plain-json.ts';
 import { READINESS_GATE } from '../well-known-keys.ts';
@@ -96,6 +96,6 @@ const withoutClaimName = (workload: GameWorkload) => (volume: Fields) =>
     volume,
     'persistentVolumeClaim',
     mapObject(({ claimName, ...claim }) =>
-      isGameStatefulSet(workload) && isClaimOf(workload, String(claimName)) ? claim : { claimName, ...claim },
+      isGameStatefulSet(workload) && isVolumeClaimOf(workload, String(claimName)) ? claim : { claimName, ...claim },
     ),
   );

@@ -38,7 +38,7 @@ export const placementSchema = allocationSchema.extend({
   instanceId: name.describe('Identifies the disk and the objects that belong to this placement.'),
   adoptedBy: name
     .optional()
-    .describe('After a move without a copy: the instance ID under which the VM first used its claim.'),
+    .describe('After a migration without a copy: the instance ID under which the VM first used its claim.'),
   owner: name
     .optional()
     .describe('`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk.'),

@@ -50,4 +50,4 @@ export const backupSnapshotSchema = z.object({
 
 export type BackupSnapshotStatus = z.infer<typeof backupSnapshotSchema>;
 export type RecordedVm = z.infer<typeof vmSchema>;
-export type RecordedClaim = z.infer<typeof claimSchema>;
+export type RecordedVolumeClaim = z.infer<typeof claimSchema>;

@@ -108,7 +108,7 @@ export const computeNodeStatusSchema = z
     proposedPlacement: allocationSchema
       .optional()
       .describe('A placement that is being checked against concurrent ones.'),
-    migration: migrationSchema.optional().describe('The latest move to another node.'),
+    migration: migrationSchema.optional().describe('The latest migration to another node.'),
     diskAliases: z
       .array(name)
       .max(8)

@@ -139,7 +139,7 @@ export const computeNodeSpecSchema = withRules(
     placement: placementSchema
       .optional()
       .describe(
-        'Constraints on the cluster and node, and on the target of a move. Only a change of `nodeName` causes a move.',
+        'Constraints on the cluster and node, and on the target of a migration. Only a change of `nodeName` causes a migration.',
       ),
     podLabels: labelMap.optional().describe('Additional labels of the pod, for Services and NetworkPolicies.'),
     powerState: z

@@ -19,8 +19,8 @@ export const migrationPolicySchema = z.object({
 export const transferProgressSchema = z.object({
   diskBytes: bytes.describe('How much of the disk has been copied, including its holes.'),
   diskTotalBytes: bytes.describe('The size of the disk, plus what the guest has written since the copy began.'),
-  memoryRemainingBytes: bytes.optional().describe('How much memory is still to be sent, in a live move.'),
-  pauseMs: count.optional().describe('How long the guest was paused, in a live move.'),
+  memoryRemainingBytes: bytes.optional().describe('How much memory is still to be sent, in a live migration.'),
+  pauseMs: count.optional().describe('How long the guest was paused, in a live migration.'),
 });
 
 export const MIGRATION_PHASES = [
@@ -44,18 +44,22 @@ const transitionSchema = z.object({
 });
 
 export const migrationSchema = z.object({
-  sequence: count.describe('Increases with each move.'),
-  cause: z.enum(['Command', 'Cordon']).describe('What asked for the move.'),
+  sequence: count.describe('Increases with each migration.'),
+  cause: z.enum(['Command', 'Cordon']).describe('What asked for the migration.'),
   strategy: z.enum(['Live', 'LiveOrRestart', 'Restart']).describe('How a running guest may be moved.'),
   requestedNode: name.optional().describe('The node that the command named.'),
   mode: z.enum(['Live', 'Restart', 'Stopped']).optional().describe('How the VM moves. Known once there is a target.'),
-  phase: phase.describe('The move has ended in `Completed` or `Failed`. From `Accepted` on, the target has the disk.'),
-  reason: name.optional().describe('Why the move waits, or why it is given up, in CamelCase.'),
+  phase: phase.describe(
+    'The migration has ended in `Completed` or `Failed`. From `Accepted` on, the target has the disk.',
+  ),
+  reason: name.optional().describe('Why the migration waits, or why it is given up, in CamelCase.'),
   message: message.optional().describe('Human-readable form of `reason`.'),
   transitions: z.array(transitionSchema).max(MIGRATION_PHASES.length).describe('The phases so far, in order.'),
   sourceNode: name.describe('The node that the VM leaves.'),
   targetNode: name.optional().describe('The node that it moves to.'),
-  targetInstanceId: name.optional().describe('The instance ID of the target. It identifies the move to the agents.'),
+  targetInstanceId: name
+    .optional()
+    .describe('The instance ID of the target. It identifies the migration to the agents.'),
   progress: transferProgressSchema.optional().describe('The latest report of the source.'),
   peer: placementSchema
     .optional()
@@ -71,10 +75,12 @@ export const migrationSchema = z.object({
       sequence: count.describe('Its `power.sequence`.'),
     })
     .optional()
-    .describe('The power request that both pods keep until the move is decided. A later request aborts the move.'),
-  removedDisk: name.optional().describe('The copy of the root disk that a move deleted last.'),
+    .describe(
+      'The power request that both pods keep until the migration is decided. A later request aborts the migration.',
+    ),
+  removedDisk: name.optional().describe('The copy of the root disk that a migration deleted last.'),
   isForced: z.boolean().optional().describe('True if the source may take its disk back from a target that is fenced.'),
-  failures: count.optional().describe('The moves that have failed since the node was cordoned.'),
+  failures: count.optional().describe('The migrations that have failed since the node was cordoned.'),
   lastCommandAt: timestamp.optional().describe('Time of the latest command. Earlier commands are not applied again.'),
 });
 

@@ -29,4 +29,4 @@ export const recoverySchema = z.object({
 });
 
 export type Recovery = z.infer<typeof recoverySchema>;
-export type ReplacedClaim = z.infer<typeof replacedClaimSchema>;
+export type ReplacedVolumeClaim = z.infer<typeof replacedClaimSchema>;

@@ -625,7 +625,7 @@ spec:
                         - Live
                         - LiveOrRestart
                 placement:
-                  description: Constraints on the cluster and node, and on the target of a move. Only a change of `nodeName` causes a move.
+                  description: Constraints on the cluster and node, and on the target of a migration. Only a change of `nodeName` causes a migration.
                   type: object
                   properties:
                     clusterSelector:
@@ -1240,7 +1240,7 @@ spec:
                       maxLength: 253
                       description: Identifies the disk and the objects that belong to this placement.
                     adoptedBy:
-                      description: "After a move without a copy: the instance ID under which the VM first used its claim."
+                      description: "After a migration without a copy: the instance ID under which the VM first used its claim."
                       type: string
                       maxLength: 253
                     owner:
@@ -1667,7 +1667,7 @@ spec:
                       type: string
                       maxLength: 253
                 migration:
-                  description: The latest move to another node.
+                  description: The latest migration to another node.
                   type: object
                   required:
                     - sequence
@@ -1679,7 +1679,7 @@ spec:
                   properties:
                     sequence:
                       type: integer
-                      description: Increases with each move.
+                      description: Increases with each migration.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
@@ -1688,7 +1688,7 @@ spec:
                       enum:
                         - Command
                         - Cordon
-                      description: What asked for the move.
+                      description: What asked for the migration.
                     strategy:
                       type: string
                       enum:
@@ -1720,9 +1720,9 @@ spec:
                         - Aborting
                         - Refused
                         - Failed
-                      description: The move has ended in `Completed` or `Failed`. From `Accepted` on, the target has the disk.
+                      description: The migration has ended in `Completed` or `Failed`. From `Accepted` on, the target has the disk.
                     reason:
-                      description: Why the move waits, or why it is given up, in CamelCase.
+                      description: Why the migration waits, or why it is given up, in CamelCase.
                       type: string
                       maxLength: 253
                     message:
@@ -1767,7 +1767,7 @@ spec:
                       type: string
                       maxLength: 253
                     targetInstanceId:
-                      description: The instance ID of the target. It identifies the move to the agents.
+                      description: The instance ID of the target. It identifies the migration to the agents.
                       type: string
                       maxLength: 253
                     progress:
@@ -1788,12 +1788,12 @@ spec:
                           minimum: 0
                           format: int64
                         memoryRemainingBytes:
-                          description: How much memory is still to be sent, in a live move.
+                          description: How much memory is still to be sent, in a live migration.
                           type: integer
                           minimum: 0
                           format: int64
                         pauseMs:
-                          description: How long the guest was paused, in a live move.
+                          description: How long the guest was paused, in a live migration.
                           type: integer
                           minimum: 0
                           maximum: 2147483647
@@ -1998,7 +1998,7 @@ spec:
                           maxLength: 253
                           description: Identifies the disk and the objects that belong to this placement.
                         adoptedBy:
-                          description: "After a move without a copy: the instance ID under which the VM first used its claim."
+                          description: "After a migration without a copy: the instance ID under which the VM first used its claim."
                           type: string
                           maxLength: 253
                         owner:
@@ -2217,7 +2217,7 @@ spec:
                           maxLength: 253
                           description: Identifies the disk and the objects that belong to this placement.
                         adoptedBy:
-                          description: "After a move without a copy: the instance ID under which the VM first used its claim."
+                          description: "After a migration without a copy: the instance ID under which the VM first used its claim."
                           type: string
                           maxLength: 253
                         owner:
@@ -2237,7 +2237,7 @@ spec:
                           format: date-time
                           description: Time of the decision.
                     power:
-                      description: The power request that both pods keep until the move is decided. A later request aborts the move.
+                      description: The power request that both pods keep until the migration is decided. A later request aborts the migration.
                       type: object
                       required:
                         - state
@@ -2256,14 +2256,14 @@ spec:
                           maximum: 2147483647
                           format: int32
                     removedDisk:
-                      description: The copy of the root disk that a move deleted last.
+                      description: The copy of the root disk that a migration deleted last.
                       type: string
                       maxLength: 253
                     isForced:
                       description: True if the source may take its disk back from a target that is fenced.
                       type: boolean
                     failures:
-                      description: The moves that have failed since the node was cordoned.
+                      description: The migrations that have failed since the node was cordoned.
                       type: integer
                       minimum: 0
                       maximum: 2147483647
@@ -2704,7 +2704,7 @@ spec:
                           maxLength: 253
                           description: Identifies the disk and the objects that belong to this placement.
                         adoptedBy:
-                          description: "After a move without a copy: the instance ID under which the VM first used its claim."
+                          description: "After a migration without a copy: the instance ID under which the VM first used its claim."
                           type: string
                           maxLength: 253
                         owner:

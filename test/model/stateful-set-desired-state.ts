@@ -4,11 +4,11 @@ import type { Revision } from '../../core/pods/new-pod.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
 import { firstOrdinals, ordinalPodName } from '../../core/pods/ordinals.ts';
 import { isReady } from '../../core/pods/predicates.ts';
-import { claimNames } from '../../core/pods/volume-claims.ts';
+import { volumeClaimNames } from '../../core/pods/volume-claims.ts';
 import { NODE_LOST_ANNOTATION } from '../../core/well-known-keys.ts';
 import { isOrdered, resolveStatefulSetBudgets } from '../../core/workload/plan/game-stateful-set/limits.ts';
 import { planGameStatefulSet } from '../../core/workload/plan/game-stateful-set/planner.ts';
-import type { ClaimSummary, NodeSummary, Plan } from '../../core/workload/plan/types.ts';
+import type { NodeSummary, Plan, VolumeClaimSummary } from '../../core/workload/plan/types.ts';
 import type { GameStatefulSet, GameStatefulSetSpec } from '../../crds/game-stateful-set.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { conditionAt, withCondition } from './api-server.ts';
@@ -25,7 +25,7 @@ export class ModelStatefulSet extends ModelWorkload<GameStatefulSet> {
   /** Whether pods on unreachable nodes may be force-deleted. */
   readonly #isForceAllowed: boolean;
   /** The claims at the previous observation. */
-  #claims: Record<string, ClaimSummary> = {};
+  #claims: Record<string, VolumeClaimSummary> = {};
   #isNodeGone = false;
 
   constructor(env: ModelEnvironment, fakeHooks = new RandomHooks(env.random)) {
@@ -95,7 +95,7 @@ export class ModelStatefulSet extends ModelWorkload<GameStatefulSet> {
     const claims = this.#observeClaims();
     const input = {
       ...this.planInput(observation),
-      findClaim: (name: string) => claims[name],
+      findVolumeClaim: (name: string) => claims[name],
       nodes: this.#observeNodes(),
     };
     return this.runPlanner(input, planGameStatefulSet);
@@ -112,7 +112,7 @@ export class ModelStatefulSet extends ModelWorkload<GameStatefulSet> {
   }
 
   /** A lagging cache may show deleted claims. It always shows the claims that the controller created. */
-  #observeClaims(): Record<string, ClaimSummary> {
+  #observeClaims(): Record<string, VolumeClaimSummary> {
     const now = Object.fromEntries(this.env.api.claims);
     const observed = this.env.random.chance(0.3) ? { ...now, ...this.#claims } : now;
     this.#claims = now;
@@ -164,6 +164,6 @@ export class ModelStatefulSet extends ModelWorkload<GameStatefulSet> {
 
   #hasClaims(pods: string[]): boolean {
     const { claims } = this.env.api;
-    return pods.flatMap((pod) => claimNames(this.workload, pod)).every((name) => claims.has(name));
+    return pods.flatMap((pod) => volumeClaimNames(this.workload, pod)).every((name) => claims.has(name));
   }
 }

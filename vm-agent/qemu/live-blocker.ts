@@ -13,7 +13,7 @@ export function findLiveBlocker(qemuArguments: readonly string[]): PowerStatus['
     return {
       reason: 'RestartRequired',
       message:
-        'An earlier agent started this emulated guest, and qemu could corrupt its memory in a live move. Restart the VM once',
+        'An earlier agent started this emulated guest, and qemu could corrupt its memory in a live migration. Restart the VM once',
     };
   return undefined;
 }

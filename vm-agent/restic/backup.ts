@@ -82,7 +82,7 @@ async function copyFromVm(id: string, context: TaskContext, stage: StageDisks): 
   }
 }
 
-/** Has no time limit, because the VM may be busy with a move or another backup. */
+/** Has no time limit, because the VM may be busy with a migration or another backup. */
 async function waitForSource({ directories, signal }: TaskContext): Promise<SnapshotSource> {
   const path = join(directories.podInfo, SOURCE_FILE);
   for (;;) {

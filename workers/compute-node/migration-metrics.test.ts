@@ -31,7 +31,7 @@ test('only a VM that needs a person has a series of its own, and only for that t
   expect(await scrape(registry)).toEqual([]);
 });
 
-test('a move is counted by the write that ends it', async () => {
+test('a migration is counted by the write that ends it', async () => {
   const registry = new Registry();
   const onStatusWritten = countEndedMigrations(registry);
   const progress = { diskBytes: 1, diskTotalBytes: 1, pauseMs: 250 };

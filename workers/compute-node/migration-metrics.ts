@@ -18,14 +18,14 @@ export function exposeMigrationGauges(registry: Registry, listVms: () => readonl
     listVms()
       .filter(isListed)
       .map(({ metadata: { namespace = '', name } }) => [{ namespace, name }, 1]);
-  gauge('holdfast_computenode_migrations', 'Number of moves that have not ended.', ['phase'], () =>
+  gauge('holdfast_computenode_migrations', 'Number of migrations that have not ended.', ['phase'], () =>
     listVms()
       .flatMap((vm) => activeMigration(vm) ?? [])
       .map(({ phase }) => [{ phase }, 1]),
   );
   gauge(
     'holdfast_computenode_migration_in_doubt',
-    '1 while the source of a move has yielded the disk and the target does not answer; otherwise absent.',
+    '1 while the source of a migration has yielded the disk and the target does not answer; otherwise absent.',
     ['namespace', 'name'],
     () => vmsWhere((vm) => activeMigration(vm)?.reason === MIGRATION_IN_DOUBT),
   );
@@ -41,20 +41,20 @@ export function countEndedMigrations(registry: Registry): VmPorts['onStatusWritt
   const registers = [registry];
   const results = new Counter({
     name: 'holdfast_computenode_migration_results_total',
-    help: 'Moves that have ended. result is Completed or Failed; mode is empty if the move never had a target.',
+    help: 'Migrations that have ended. result is Completed or Failed; mode is empty if the migration never had a target.',
     labelNames: ['mode', 'result'],
     registers,
   });
   const duration = new Histogram({
     name: 'holdfast_computenode_migration_duration_seconds',
-    help: 'Duration of a completed move, without the phase Pending.',
+    help: 'Duration of a completed migration, without the phase Pending.',
     labelNames: ['mode'],
     buckets: [10, 30, 60, 120, 300, 600, 1800, 3600, 14_400],
     registers,
   });
   const pause = new Histogram({
     name: 'holdfast_computenode_migration_pause_seconds',
-    help: 'How long the guest was paused in a completed live move.',
+    help: 'How long the guest was paused in a completed live migration.',
     buckets: [0.05, 0.1, 0.2, 0.3, 0.5, 1, 2, 5, 30],
     registers,
   });

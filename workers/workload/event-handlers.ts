@@ -9,7 +9,7 @@ import {
   workloadStoreOf,
 } from '../../activities/workload/kinds.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
-import { isClaimOf } from '../../core/pods/volume-claims.ts';
+import { isVolumeClaimOf } from '../../core/pods/volume-claims.ts';
 import { RECORD_ANNOTATION, readRecord } from '../../core/prewarm/record.ts';
 import { isOptedIn } from '../../core/prewarm/settings.ts';
 import { getReferencedRevisionNames } from '../../core/revisions/revisions.ts';
@@ -54,7 +54,7 @@ export function addWorkloadEventHandlers(
     stores.controllerRevisions.onChange((change) => onPrewarmProgress(queue, change)),
     stores.hookRuns.onChange((change) => onHookRunChange(queue, change)),
     stores.hookTemplates.onChange((change) => onTemplateChange(queue, stores, change)),
-    stores.persistentVolumeClaims.onChange((change) => onClaimChange(queue, stores, change)),
+    stores.persistentVolumeClaims.onChange((change) => onVolumeClaimChange(queue, stores, change)),
     stores.nodes.onChange((change) => onNodeChange(queue, stores, change)),
   ];
 }
@@ -135,11 +135,15 @@ function onTemplateChange(queue: EventQueue, stores: Stores, change: StoreChange
 }
 
 /** A pod may be waiting for a claim's deletion, or may have lost its claim. Pod events already cover new claims. */
-function onClaimChange(queue: EventQueue, { gameStatefulSets }: Stores, change: StoreChange<KubernetesObject>): void {
+function onVolumeClaimChange(
+  queue: EventQueue,
+  { gameStatefulSets }: Stores,
+  change: StoreChange<KubernetesObject>,
+): void {
   if (change.kind !== 'deleted') return;
   const { namespace = '', name } = change.object.metadata;
   for (const statefulSet of gameStatefulSets.byIndex(NAMESPACE_INDEX, namespace))
-    if (isClaimOf(statefulSet, name)) queue.enqueue(workloadKey(statefulSet), 'claim', 'related');
+    if (isVolumeClaimOf(statefulSet, name)) queue.enqueue(workloadKey(statefulSet), 'claim', 'related');
 }
 
 function onNodeChange(queue: EventQueue, { pods }: Stores, change: StoreChange<Node>): void {

@@ -24,8 +24,8 @@ import { PolicyCheck } from '../policy-check.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { createRolloutRuns } from '../temporal/rollout-runs.ts';
 import { copyChangeCauses } from './change-causes.ts';
-import { protectClaims } from './claim-protection.ts';
 import { createWorkloadController, isFleet } from './controller.ts';
+import { protectVolumeClaims } from './volume-claim-protection.ts';
 
 /** Time for a wave of writes to finish at shutdown. An unfinished wave is retried on another worker. */
 const WRITE_GRACE_TIME = '10 seconds';
@@ -51,7 +51,7 @@ export function setUpWorkloads({ config, ports, temporalHealth }: FeatureContext
       warnAboutBareSelectors(ports.recorder, ports.stores.gameDeployments),
       warnAboutBareSelectors(ports.recorder, ports.stores.gameStatefulSets),
       () => copyChangeCauses(ports),
-      () => protectClaims(ports),
+      () => protectVolumeClaims(ports),
       () => offerPods(ports),
       () => outageMode.lead(),
     ],

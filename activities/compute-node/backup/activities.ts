@@ -3,7 +3,7 @@ import { BACKUP_FINALIZER } from '../../../core/compute-node/backup/names.ts';
 import { type Backup, findTransferVm, isComplete } from '../../../core/compute-node/backup/observation.ts';
 import { isSettled } from '../../../core/compute-node/backup/plan.ts';
 import { requestPatch } from '../../../core/compute-node/backup/pod.ts';
-import { type BackupStep, listUnwantedClaims } from '../../../core/compute-node/backup/steps.ts';
+import { type BackupStep, listUnwantedVolumeClaims } from '../../../core/compute-node/backup/steps.ts';
 import { sourcePatch } from '../../../core/compute-node/backup/upload-task.ts';
 import { isPlaced } from '../../../core/compute-node/observation.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
@@ -41,7 +41,7 @@ const HANDLERS: Record<BackupStep, (snapshot: BackupSnapshot, ports: VmPorts) =>
     if (pod !== undefined) await snapshot.connection?.backups.deletePod(pod);
   },
   async deleteBackupClaim({ backup, observation, connection }) {
-    for (const name of listUnwantedClaims(backup, observation))
+    for (const name of listUnwantedVolumeClaims(backup, observation))
       await connection?.backups.deleteClaim({ namespace: backup.metadata.namespace, name });
   },
   removeBackupFinalizer: ({ backup }, ports) => setFinalizers(ports, backup, []),

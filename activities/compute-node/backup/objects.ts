@@ -3,18 +3,22 @@
 import {
   BACKUP_LABEL,
   backupPodName,
-  newClaimName,
+  newVolumeClaimName,
   RECORD_ANNOTATION,
 } from '../../../core/compute-node/backup/names.ts';
 import { type Backup, type BackupObjects, isComplete } from '../../../core/compute-node/backup/observation.ts';
-import { type BackupPodInput, renderBackupClaim, renderBackupPod } from '../../../core/compute-node/backup/pod.ts';
+import {
+  type BackupPodInput,
+  renderBackupPod,
+  renderBackupVolumeClaim,
+} from '../../../core/compute-node/backup/pod.ts';
 import { toRecord } from '../../../core/compute-node/backup/record.ts';
 import type { Side } from '../../../core/compute-node/backup/side.ts';
-import { listAttachedClaims, toRecordedClaim } from '../../../core/compute-node/backup/upload-task.ts';
+import { listAttachedVolumeClaims, toRecordedVolumeClaim } from '../../../core/compute-node/backup/upload-task.ts';
 import type { StoredVm } from '../../../core/compute-node/observation.ts';
 import type { PodPatch } from '../../../core/compute-node/pod-updates.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
-import type { RecordedClaim } from '../../../crds/compute/backup-snapshot.ts';
+import type { RecordedVolumeClaim } from '../../../crds/compute/backup-snapshot.ts';
 import {
   type BackupRecord,
   backupRecordSchema,
@@ -74,10 +78,10 @@ export class ClusterBackups {
   }
 
   /** What the record of a backup needs. The cache has no Secrets, and only a part of each claim. */
-  async readVmObjects(vm: StoredVm): Promise<{ claims: RecordedClaim[]; secret: Secret | undefined }> {
+  async readVmObjects(vm: StoredVm): Promise<{ claims: RecordedVolumeClaim[]; secret: Secret | undefined }> {
     const { namespace } = vm.metadata;
-    const claims = listAttachedClaims(vm).map(async (use) =>
-      toRecordedClaim(use, await this.#client.get(persistentVolumeClaims, { namespace, name: use.name })),
+    const claims = listAttachedVolumeClaims(vm).map(async (use) =>
+      toRecordedVolumeClaim(use, await this.#client.get(persistentVolumeClaims, { namespace, name: use.name })),
     );
     return { claims: await Promise.all(claims), secret: await findObject(this.#client, secrets, instanceMetadata(vm)) };
   }
@@ -91,7 +95,7 @@ export class ClusterBackups {
   /** The VM's pod is in the same namespace, so the agent's ServiceAccount exists. */
   async create(input: Omit<BackupPodInput, 'limitRanges'>): Promise<void> {
     const { backup, vm } = input;
-    if (!isComplete(backup)) await this.#ensureOwn(backup, persistentVolumeClaims, renderBackupClaim(backup, vm));
+    if (!isComplete(backup)) await this.#ensureOwn(backup, persistentVolumeClaims, renderBackupVolumeClaim(backup, vm));
     await withLimitRanges(
       this.#client,
       backup.metadata.namespace ?? '',
@@ -132,7 +136,7 @@ export class ClusterBackups {
 export const podRefOf = ({ namespace, name }: ObjectRef): ObjectRef => ({ namespace, name: backupPodName(name) });
 
 function claimRefsOf({ metadata, status }: ComputeNodeBackup): ObjectRef[] {
-  const names = new Set([newClaimName(metadata), status?.claimName ?? []].flat());
+  const names = new Set([newVolumeClaimName(metadata), status?.claimName ?? []].flat());
   return [...names].map((name) => ({ namespace: metadata.namespace, name }));
 }
 

@@ -4,7 +4,7 @@ import {
   type BackupObjects,
   type BackupObservation,
   isComplete,
-  type MarkedClaim,
+  type MarkedVolumeClaim,
   type ObservedVm,
 } from '../../../core/compute-node/backup/observation.ts';
 import { findVolumeNode, isInClusterOf } from '../../../core/compute-node/backup/shared-node.ts';
@@ -50,7 +50,7 @@ export function observeCached(ports: VmPorts, backup: ComputeNodeBackup): Backup
 export async function observe(ports: VmPorts, backup: ComputeNodeBackup): Promise<ObservedBackup> {
   const repository = await readRepository(ports, backup);
   const vms = (await listCurrentVms(ports, backup)).map((vm) => observeVm(ports, vm));
-  const found: MarkedClaim[] = [];
+  const found: MarkedVolumeClaim[] = [];
   for (const { backups, ...location } of listSearched(ports, backup))
     for (const claim of await backups.listMarked(backup.metadata)) found.push({ ...location, ...claim });
   const access = findCluster(ports, backup);
@@ -82,7 +82,7 @@ function locate(
 ): Pick<BackupObjects, 'clusterUid' | 'claimNode' | 'diskNode'> {
   const { namespace = '' } = backup.metadata;
   const nodeOf = (claimName = ''): string | undefined =>
-    findVolumeNode(cache.storage.findClaim(namespace, claimName), cache.nodes);
+    findVolumeNode(cache.storage.findVolumeClaim(namespace, claimName), cache.nodes);
   const own = { clusterUid: uid, claimNode: nodeOf(backup.status?.claimName) };
   const vm = ports.computeNodes.get({ namespace, name: backup.spec.computeNode });
   if (vm === undefined || !isPlaced(vm) || !isInClusterOf(backup, vm)) return own;
@@ -104,7 +104,7 @@ function unobserved(
 function listSearched(
   ports: VmPorts,
   backup: ComputeNodeBackup,
-): (Pick<MarkedClaim, 'cluster' | 'clusterUid'> & { backups: ClusterBackups })[] {
+): (Pick<MarkedVolumeClaim, 'cluster' | 'clusterUid'> & { backups: ClusterBackups })[] {
   if (isComplete(backup) || backup.spec.repository !== undefined) return [];
   return ports.clusters
     .list()

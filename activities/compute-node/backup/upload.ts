@@ -1,5 +1,5 @@
 /** Observes the repository and the restic pod of a backup, and creates that pod. */
-import { BACKUP_LABEL, stageClaimName } from '../../../core/compute-node/backup/names.ts';
+import { BACKUP_LABEL, stageVolumeClaimName } from '../../../core/compute-node/backup/names.ts';
 import type { BackupObjects, ObservedRepository } from '../../../core/compute-node/backup/observation.ts';
 import { toUploadPod, type UploadInput } from '../../../core/compute-node/backup/upload-task.ts';
 import { USER_DATA_KEY } from '../../../core/compute-node/names.ts';
@@ -48,7 +48,7 @@ export function toUploadObjects(
   found: ResticPod | undefined,
 ): BackupObjects {
   const restic = found?.pod.metadata.labels?.[BACKUP_LABEL] === name ? found : undefined;
-  const isStageBound = cache.storage.findClaim(namespace, stageClaimName(name))?.capacityMiB !== undefined;
+  const isStageBound = cache.storage.findVolumeClaim(namespace, stageVolumeClaimName(name))?.capacityMiB !== undefined;
   return { kind: 'objects', clusterUid: uid, claims: [], markedClaims: [], ...restic, isStageBound };
 }
 

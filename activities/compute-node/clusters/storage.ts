@@ -1,6 +1,6 @@
 /** The claims, volumes and node-local disks of one cluster that runs VMs. */
 import { BACKUP_LABEL, RECORD_ANNOTATION } from '../../../core/compute-node/backup/names.ts';
-import { type Claim, type Disk, type DiskRef, diskKey } from '../../../core/compute-node/disks/disk.ts';
+import { type Disk, type DiskRef, diskKey, type VolumeClaim } from '../../../core/compute-node/disks/disk.ts';
 import {
   DISK_OWNER_ANNOTATION,
   INSTANCE_LABEL,
@@ -15,7 +15,7 @@ import { isTerminating } from '../../../core/pods/predicates.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import type { StoreReader } from '../../../kubernetes/store-reader.ts';
-import { readClaimOwner } from '../qemu/reports.ts';
+import { readVolumeClaimOwner } from '../qemu/reports.ts';
 import type { CachedPod } from './cached-pod.ts';
 
 const ownerKey = ({ namespace, name }: Partial<DiskOwner>): string => `${namespace}/${name}`;
@@ -50,7 +50,7 @@ export class StorageCache implements ClusterStorage {
     return this.claims.isSynced && this.volumes.isSynced;
   }
 
-  findClaim(namespace: string, name: string): Claim | undefined {
+  findVolumeClaim(namespace: string, name: string): VolumeClaim | undefined {
     const claim = this.claims.get({ namespace, name });
     if (claim === undefined) return undefined;
     const { metadata, spec, status } = claim;
@@ -66,7 +66,7 @@ export class StorageCache implements ClusterStorage {
       nodeTerms: volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms,
       usedBy: metadata.labels?.[USED_BY_LABEL],
       backup: metadata.labels?.[BACKUP_LABEL],
-      owner: readClaimOwner(claim),
+      owner: readVolumeClaimOwner(claim),
     };
   }
 
@@ -137,13 +137,13 @@ const managedDisksOf = (claim: PersistentVolumeClaim): Disk[] => (isManaged(clai
 
 /** The replacement of a data disk's claim has an alias, although it is no root disk. */
 const namedDisksOf = (claim: PersistentVolumeClaim): Disk[] =>
-  isManaged(claim) || readClaimOwner(claim)?.aliases !== undefined ? disksOf(claim) : [];
+  isManaged(claim) || readVolumeClaimOwner(claim)?.aliases !== undefined ? disksOf(claim) : [];
 
 function disksOf(claim: PersistentVolumeClaim): Disk[] {
   if (isTerminating(claim)) return [];
   const { namespace = '', name, labels = {} } = claim.metadata;
   // A backup can be restored into another namespace, and the claims of 0.2 have no annotation.
-  const owner = { name: labels[NAME_LABEL] ?? '', ...readClaimOwner(claim), namespace };
+  const owner = { name: labels[NAME_LABEL] ?? '', ...readVolumeClaimOwner(claim), namespace };
   return [{ name, namespace, claimName: name, owner }];
 }
 

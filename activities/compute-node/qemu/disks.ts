@@ -1,7 +1,7 @@
 /** Creates, protects, expands and deletes the disks of VMs. */
 import { rootDiskOf, usesExistingDisk } from '../../../core/compute-node/disks/disk.ts';
-import { claimExpansion } from '../../../core/compute-node/disks/growth.ts';
-import { listClaimNames, listClaimPatches } from '../../../core/compute-node/disks/protection.ts';
+import { volumeClaimExpansion } from '../../../core/compute-node/disks/growth.ts';
+import { listVolumeClaimNames, listVolumeClaimPatches } from '../../../core/compute-node/disks/protection.ts';
 import { upcomingPlacement } from '../../../core/compute-node/machine-change.ts';
 import { SYSTEM_NAMESPACE, USED_BY_LABEL } from '../../../core/compute-node/names.ts';
 import type { Instance, PlacedVm, StoredVm } from '../../../core/compute-node/observation.ts';
@@ -16,7 +16,7 @@ import { mergePatch, type PatchBody } from '../../../kubernetes/patches.ts';
 import { type ObjectRef, persistentVolumeClaims, pods } from '../../../kubernetes/resource-types.ts';
 import type { StorageCache } from '../clusters/storage.ts';
 import { DELETING_DISK, StepError } from '../provider.ts';
-import { claimResources, renderClaim } from './objects.ts';
+import { renderVolumeClaim, volumeClaimResources } from './objects.ts';
 import { ensure, remove, whenCached } from './writes.ts';
 
 export class VmDisks {
@@ -30,12 +30,14 @@ export class VmDisks {
 
   observe(vm: StoredVm): Instance['claims'] {
     if (!this.#storage.isKnown) return undefined;
-    return this.#listClaimNames(vm).flatMap((name) => this.#storage.findClaim(vm.metadata.namespace ?? '', name) ?? []);
+    return this.#listVolumeClaimNames(vm).flatMap(
+      (name) => this.#storage.findVolumeClaim(vm.metadata.namespace ?? '', name) ?? [],
+    );
   }
 
-  #listClaimNames(vm: StoredVm): string[] {
+  #listVolumeClaimNames(vm: StoredVm): string[] {
     const marked = this.#storage.listMarkedClaims(vm.metadata.namespace ?? '', vm.status.placement.instanceId);
-    return [...new Set([...listClaimNames(vm), ...marked])];
+    return [...new Set([...listVolumeClaimNames(vm), ...marked])];
   }
 
   /** Creates a new root claim. @throws StepError if a disk of the next pod is gone. */
@@ -44,7 +46,7 @@ export class VmDisks {
     const { claimName } = rootDiskOf(vm, placement);
     if (claimName !== undefined && !(await this.#hasClaim(vm, claimName))) {
       if (vm.status.bootCount > 0 || usesExistingDisk(vm)) throw goneError('spec.root', claimName);
-      await ensure(this.#client, persistentVolumeClaims, renderClaim(vm));
+      await ensure(this.#client, persistentVolumeClaims, renderVolumeClaim(vm));
     }
     for (const disk of placement.machine?.dataDisks ?? [])
       if (!(await this.#hasClaim(vm, disk.claimName))) throw goneError('spec.dataDisks', disk.claimName);
@@ -60,7 +62,7 @@ export class VmDisks {
     });
     if (claim === undefined) throw goneError('spec.root', name);
     const { storageClassName, resources } = claim.spec ?? {};
-    const rendered = renderClaim(target);
+    const rendered = renderVolumeClaim(target);
     await ensure(this.#client, persistentVolumeClaims, {
       ...rendered,
       spec: { ...(rendered.spec as object), storageClassName, resources },
@@ -73,14 +75,15 @@ export class VmDisks {
   }
 
   async protect(vm: PlacedVm, instance: Instance): Promise<void> {
-    for (const { name, metadata } of listClaimPatches(vm, instance)) await this.#patchClaim(vm, name, { metadata });
+    for (const { name, metadata } of listVolumeClaimPatches(vm, instance))
+      await this.#patchClaim(vm, name, { metadata });
   }
 
   async expand(vm: PlacedVm, instance: Instance): Promise<void> {
-    const expansion = claimExpansion(vm, instance);
+    const expansion = volumeClaimExpansion(vm, instance);
     if (expansion === undefined) return;
     try {
-      await this.#patchClaim(vm, expansion.name, { spec: { resources: claimResources(expansion.sizeGiB) } });
+      await this.#patchClaim(vm, expansion.name, { spec: { resources: volumeClaimResources(expansion.sizeGiB) } });
     } catch (error) {
       if (!isApiError(error, 'forbidden', 'invalid')) throw error;
       const message = `spec.root.sizeGiB needs a claim of ${expansion.sizeGiB}Gi, which was refused: ${error.message}`;
@@ -97,7 +100,7 @@ export class VmDisks {
   async release(vm: PlacedVm, instance: Instance, keepDisk: boolean): Promise<void> {
     const { namespace } = vm.metadata;
     const { placement } = vm.status;
-    for (const name of this.#listClaimNames(vm)) await this.#unmark({ namespace, name }, placement.instanceId);
+    for (const name of this.#listVolumeClaimNames(vm)) await this.#unmark({ namespace, name }, placement.instanceId);
     const { claimName } = rootDiskOf(vm, placement);
     if (claimName !== undefined) {
       if (!keepDisk) await remove(this.#client, persistentVolumeClaims, { namespace, name: claimName });

@@ -1,7 +1,7 @@
 /** The objects that a VM's pod depends on. None has an owner reference, so the garbage collector cannot delete a disk. */
 import { toGuestConfig } from '../../../core/compute-node/definition.ts';
-import { claimGiBFor } from '../../../core/compute-node/disks/claim-size.ts';
-import { rootClaimMarks } from '../../../core/compute-node/disks/protection.ts';
+import { rootVolumeClaimMarks } from '../../../core/compute-node/disks/protection.ts';
+import { volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
 import {
   AGENT_ACCOUNT,
   GUEST_CONFIG_KEY,
@@ -34,17 +34,21 @@ export function renderSecret(vm: PlacedVm, userData: Buffer | undefined): Secret
   return { metadata: instanceMetadata(vm), immutable: true, data };
 }
 
-export const claimResources = (sizeGiB: number): { requests: { storage: string } } => ({
+export const volumeClaimResources = (sizeGiB: number): { requests: { storage: string } } => ({
   requests: { storage: `${sizeGiB}Gi` },
 });
 
-export function renderClaim(vm: PlacedVm): Manifest {
+export function renderVolumeClaim(vm: PlacedVm): Manifest {
   const { sizeGiB = 0, storageClassName } = vm.spec.root;
   const metadata = instanceMetadata(vm);
-  const { labels, annotations } = rootClaimMarks(vm);
+  const { labels, annotations } = rootVolumeClaimMarks(vm);
   return {
     metadata: { ...metadata, labels: { ...metadata.labels, ...labels }, annotations },
-    spec: { accessModes: ['ReadWriteOnce'], storageClassName, resources: claimResources(claimGiBFor(sizeGiB)) },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      storageClassName,
+      resources: volumeClaimResources(volumeClaimGiBFor(sizeGiB)),
+    },
   };
 }
 

@@ -105,7 +105,7 @@ export function parseAnnotation<T>({ metadata }: KubernetesObject, key: string, 
   }
 }
 
-export const readClaimOwner = (claim: KubernetesObject): DiskOwner | undefined =>
+export const readVolumeClaimOwner = (claim: KubernetesObject): DiskOwner | undefined =>
   parseAnnotation(claim, DISK_OWNER_ANNOTATION, ownerSchema);
 
 export const readPowerStatus = (pod: Pod): PowerStatus | undefined =>

@@ -1,8 +1,8 @@
 /** Carries out the steps of a recovery from a dead node. */
 import { randomUUID } from 'node:crypto';
-import { claimGiBFor } from '../../../core/compute-node/disks/claim-size.ts';
 import { isNodeLocal } from '../../../core/compute-node/disks/disk.ts';
-import { listClaimNames, replacementMarks } from '../../../core/compute-node/disks/protection.ts';
+import { listVolumeClaimNames, replacementMarks } from '../../../core/compute-node/disks/protection.ts';
+import { volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
 import { instanceName, USED_BY_LABEL, USER_DATA_KEY } from '../../../core/compute-node/names.ts';
 import type { Cause, PlacedVm } from '../../../core/compute-node/observation.ts';
 import { withoutChange } from '../../../core/compute-node/placement/change.ts';
@@ -32,11 +32,11 @@ import { readPlacementInput } from '../inventory.ts';
 import { reportKeptDisk } from '../kept-disk.ts';
 import type { VmPorts } from '../ports.ts';
 import { DELETING_DISK, StepError } from '../provider.ts';
-import { instanceMetadata, renderClaim, renderSecret } from '../qemu/objects.ts';
+import { instanceMetadata, renderSecret, renderVolumeClaim } from '../qemu/objects.ts';
 import { ensure, remove } from '../qemu/writes.ts';
 import { confirm } from '../reserve.ts';
 import { recordVmEvent, writeStatus } from '../status.ts';
-import { findClaim, type StepContext } from './steps.ts';
+import { findVolumeClaim, type StepContext } from './steps.ts';
 
 export const findBackup = (
   { backups }: VmPorts,
@@ -119,10 +119,10 @@ async function createObjects(context: StepContext, previous: PlacedVm): Promise<
   const restore = activeRestore(vm);
   if (restore === undefined) return;
   for (const disk of listPendingDisks(vm, restore))
-    if (listClaimNames(vm).includes(disk.volume)) await createClaim(context, previous, restore, disk);
+    if (listVolumeClaimNames(vm).includes(disk.volume)) await createVolumeClaim(context, previous, restore, disk);
 }
 
-async function createClaim(
+async function createVolumeClaim(
   context: StepContext,
   previous: PlacedVm,
   restore: Restore,
@@ -130,10 +130,10 @@ async function createClaim(
 ): Promise<void> {
   const { connection, vm, instance } = context;
   // A quota that the claim has filled would refuse it before the API server finds the duplicate.
-  if ((await findClaim(context, disk.volume)) !== undefined) return;
+  if ((await findVolumeClaim(context, disk.volume)) !== undefined) return;
   const isSameDisk = ({ dataDisk }: Partial<RestoredDisk>): boolean => dataDisk === disk.dataDisk;
   const lostName = listPlacedDisks(previous).find(isSameDisk)?.volume;
-  const lost = lostName === undefined ? undefined : await findClaim(context, lostName);
+  const lost = lostName === undefined ? undefined : await findVolumeClaim(context, lostName);
   const recorded = instance.source?.backup?.status?.snapshot?.vm.claims.find(isSameDisk);
   const volumeMode = vm.status.placement.machine?.dataDisks?.find(({ name }) => name === disk.dataDisk)?.volumeMode;
   const requestMiB = Math.max(
@@ -142,9 +142,9 @@ async function createClaim(
   );
   // The lost volume may have been larger than its claim asked for.
   const diskMiB = (bytesOf(restore, disk) ?? 0) / 2 ** 20;
-  const storage = requestMiB >= diskMiB ? `${requestMiB}Mi` : `${claimGiBFor(diskMiB / 1024)}Gi`;
+  const storage = requestMiB >= diskMiB ? `${requestMiB}Mi` : `${volumeClaimGiBFor(diskMiB / 1024)}Gi`;
   const { labels, annotations } =
-    disk.dataDisk === undefined ? renderClaim(vm).metadata : replacementMarks(vm, disk.volume);
+    disk.dataDisk === undefined ? renderVolumeClaim(vm).metadata : replacementMarks(vm, disk.volume);
   const claim = {
     metadata: {
       namespace: vm.metadata.namespace,
@@ -163,7 +163,7 @@ async function createClaim(
   try {
     await ensure(connection.client, persistentVolumeClaims, claim);
   } catch (error) {
-    if (!isApiError(error, 'forbidden') || lost === undefined || listClaimNames(vm).includes(lost.metadata.name))
+    if (!isApiError(error, 'forbidden') || lost === undefined || listVolumeClaimNames(vm).includes(lost.metadata.name))
       throw error;
     // The lost claim may fill a quota, and nobody can delete it while it has the label.
     if (lost.metadata.labels?.[USED_BY_LABEL] === previous.status.placement.instanceId) {
@@ -180,9 +180,9 @@ async function createClaim(
 /** Only the claims that an earlier attempt has created. Their annotation shows that no guest has written to them. */
 async function deleteUnusedClaims(context: StepContext, previous: PlacedVm): Promise<void> {
   const prefix = instanceName(previous.metadata.name, previous.status.placement.instanceId);
-  for (const name of listClaimNames(previous)) {
-    if (!name.startsWith(prefix) || listClaimNames(context.vm).includes(name)) continue;
-    const { metadata } = (await findClaim(context, name)) ?? {};
+  for (const name of listVolumeClaimNames(previous)) {
+    if (!name.startsWith(prefix) || listVolumeClaimNames(context.vm).includes(name)) continue;
+    const { metadata } = (await findVolumeClaim(context, name)) ?? {};
     if (metadata?.annotations?.[RESTORE_OF_ANNOTATION] !== undefined)
       await remove(context.connection.client, persistentVolumeClaims, metadata, { uid: metadata.uid });
   }

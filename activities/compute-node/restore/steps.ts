@@ -1,8 +1,8 @@
 /** Carries out the steps of a restore from a repository. */
 import { createDecipheriv, randomBytes, randomUUID } from 'node:crypto';
-import { claimGiBFor } from '../../../core/compute-node/disks/claim-size.ts';
 import { rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
-import { listClaimNames } from '../../../core/compute-node/disks/protection.ts';
+import { listVolumeClaimNames } from '../../../core/compute-node/disks/protection.ts';
+import { volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
 import { CORDON_TAINT } from '../../../core/compute-node/names.ts';
 import type { Instance, PlacedVm } from '../../../core/compute-node/observation.ts';
 import { affinityTo } from '../../../core/compute-node/pod/node-affinity.ts';
@@ -71,7 +71,10 @@ async function store({ ports, vm }: StepContext, restore: Restore): Promise<void
   await writeStatus(ports, vm, { ...vm.status, restore });
 }
 
-export const findClaim = ({ connection, vm }: StepContext, name: string): Promise<PersistentVolumeClaim | undefined> =>
+export const findVolumeClaim = (
+  { connection, vm }: StepContext,
+  name: string,
+): Promise<PersistentVolumeClaim | undefined> =>
   findObject(connection.client, persistentVolumeClaims, { namespace: vm.metadata.namespace, name });
 
 /** The task is stored last. The planner deletes a pod without one, which may lack its Secret or overlap a prune. */
@@ -122,7 +125,7 @@ export async function restoreDisks(context: StepContext, restore: Restore): Prom
     disks,
     dataDisks,
     root: root ? rootDiskOf(vm, placement) : undefined,
-    stage: stagedBytes === 0 ? undefined : { sizeGiB: claimGiBFor(stagedBytes / 2 ** 30), storageClassName },
+    stage: stagedBytes === 0 ? undefined : { sizeGiB: volumeClaimGiBFor(stagedBytes / 2 ** 30), storageClassName },
     task: {
       kind: 'Restore',
       restoreId: restore.id,
@@ -137,7 +140,7 @@ export async function restoreDisks(context: StepContext, restore: Restore): Prom
 /** @throws StepError until the user has chosen, because nothing shows whether a block volume is empty. */
 async function keepsBlockVolume(context: StepContext, { snapshot }: Restore, disk: RestoredDisk): Promise<boolean> {
   const { metadata, status } = context.vm;
-  const claim = await findClaim(context, disk.volume);
+  const claim = await findVolumeClaim(context, disk.volume);
   if (awaitedSnapshotOf(claim) === snapshot) return false;
   if (status.recovery !== undefined || claim?.metadata.annotations?.[RESTORED_ANNOTATION] !== undefined) return true;
   const annotate = `kubectl annotate --overwrite -n ${metadata.namespace} pvc ${disk.volume}`;
@@ -214,8 +217,8 @@ export async function deleteRestorePod(
 /** The annotations go first: once the guest has written to a block volume, no restore may overwrite it. */
 export async function completeRestore(context: StepContext, restore: Restore): Promise<void> {
   const { ports, connection, vm } = context;
-  for (const name of listClaimNames(vm)) {
-    const claim = await findClaim(context, name);
+  for (const name of listVolumeClaimNames(vm)) {
+    const claim = await findVolumeClaim(context, name);
     if (claim?.metadata.annotations?.[RESTORE_OF_ANNOTATION] === undefined) continue;
     const patch = mergePatch(
       {},

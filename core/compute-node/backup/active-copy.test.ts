@@ -21,8 +21,8 @@ function offered(offering = [offer], status: object = {}, changes: Changes = {})
 test.each([
   ['the oldest offer', offered([offer, older]), 'older'],
   ['no other offer during a copy', offered([offer, older], { activeCopy }), 't'],
-  ['a copy before a move that has not begun', offered([offer], { migration: { phase: 'Pending' } }), 't'],
-  ['nothing during a move', offered([offer], { migration: { phase: 'Preparing' } }), undefined],
+  ['a copy before a migration that has not begun', offered([offer], { migration: { phase: 'Pending' } }), 't'],
+  ['nothing during a migration', offered([offer], { migration: { phase: 'Preparing' } }), undefined],
   [
     'nothing while the pod of the backup starts',
     offered([backupWith({ transfer: transferAt('Starting') })]),
@@ -55,7 +55,7 @@ test('a VM exports its disks for a restic pod, and is free once that pod has the
   expect(recordActiveCopy(...at('Sent'))).toBeUndefined();
 });
 
-test('a move waits for a copy', () => {
+test('a migration waits for a copy', () => {
   expect(findObstacle(...offered())).toBeUndefined();
   expect(findObstacle(...offered([offer], { activeCopy }))?.reason).toBe('WaitingForCopy');
 });

@@ -101,7 +101,7 @@ function explainStart({ backup, own: { pod, agent } }: BackupAttempt): Cause {
   const subject = `Pod ${backupPodName(backup.metadata.name)}`;
   const scheduled = pod && conditionOf(pod, 'PodScheduled');
   if (scheduled?.status === 'False' && scheduled.message?.includes('unbound immediate PersistentVolumeClaims'))
-    return explainUnboundClaim(backup, backup.status.claimName);
+    return explainUnboundVolumeClaim(backup, backup.status.claimName);
   if (scheduled?.status === 'False')
     return { reason: 'Unschedulable', message: `${subject} cannot be scheduled: ${scheduled.message}` };
   if (agent?.state === 'failed')
@@ -110,7 +110,10 @@ function explainStart({ backup, own: { pod, agent } }: BackupAttempt): Cause {
   return (pod && findContainerProblem(pod)) ?? { reason: 'WaitingForPod', message };
 }
 
-export function explainUnboundClaim({ spec: { storageClassName } }: Backup, claimName: string | undefined): Cause {
+export function explainUnboundVolumeClaim(
+  { spec: { storageClassName } }: Backup,
+  claimName: string | undefined,
+): Cause {
   const advice =
     storageClassName === undefined
       ? 'the cluster has a default StorageClass, or set spec.storageClassName'

@@ -17,7 +17,7 @@ export const GUEST_CONFIG_ANNOTATION = `${KEY_PREFIX}guest-config`;
 export const backupPodName = (backup: string): string => `backup-${backup}-${shortHash(backup)}`;
 
 /** With the UID, a new backup never writes to the claim that an earlier one of its name has left. */
-export const newClaimName = ({ name, uid = '' }: ObjectMeta): string => `backup-${name}-${uid.slice(0, 8)}`;
+export const newVolumeClaimName = ({ name, uid = '' }: ObjectMeta): string => `backup-${name}-${uid.slice(0, 8)}`;
 
 /** Kubernetes names the claim of an ephemeral volume after the pod and the volume. */
-export const stageClaimName = (backup: string): string => `${backupPodName(backup)}-stage`;
+export const stageVolumeClaimName = (backup: string): string => `${backupPodName(backup)}-stage`;

@@ -52,7 +52,7 @@ export interface ObservedRepository {
 }
 
 /** A claim with the backup's label and the record of a complete backup. */
-export interface MarkedClaim {
+export interface MarkedVolumeClaim {
   cluster: string;
   clusterUid: string;
   claimName: string;
@@ -65,7 +65,7 @@ export interface BackupObservation {
   /** The VM of the spec, or once the backup is complete, those that are to be restored from it. */
   vms: ObservedVm[];
   /** In all clusters. Looked for only while the status is not that of a complete backup. */
-  found?: MarkedClaim[];
+  found?: MarkedVolumeClaim[];
   /** Set if the backup has `spec.repository`. */
   repository?: ObservedRepository;
 }

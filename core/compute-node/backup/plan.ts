@@ -17,7 +17,7 @@ import {
   type BackupSummary,
   isComplete,
 } from './observation.ts';
-import { adoptClaim } from './record.ts';
+import { adoptVolumeClaim } from './record.ts';
 import { advanceRestores, listDependents } from './restores.ts';
 import { sharesNode } from './shared-node.ts';
 import { type BackupStep, nextBackupStep } from './steps.ts';
@@ -37,7 +37,7 @@ export function planBackup(
   const initial: Backup = { ...stored, status: { ...stored.status, observedGeneration: stored.metadata.generation } };
   const { repository } = observation;
   if (repository !== undefined) return planUpload(initial, { ...observation, repository }, options);
-  const adopted = adoptClaim(initial, observation.found);
+  const adopted = adoptVolumeClaim(initial, observation.found);
   // The objects that were observed are those of the status before the adoption.
   if (adopted !== initial.status)
     return planBackup({ ...stored, status: adopted }, { cluster: { kind: 'stale' }, vms: [] }, options);
@@ -86,18 +86,18 @@ function advance(backup: Backup, observation: BackupObservation, options: Backup
   }
   if (cluster.kind !== 'objects') return status;
   // A claim that returns may have the disk.
-  if (lacksClaim(backup, observation))
+  if (lacksVolumeClaim(backup, observation))
     return { ...status, transfer: undefined, failedRestores: undefined, isDiskMissing: undefined, node: undefined };
   if (status.isDiskMissing) return status;
   const found = { ...status, clusterUid: cluster.clusterUid, node: cluster.claimNode };
   return { ...found, ...advanceRestores({ ...backup, status: found }, cluster, vms, options) };
 }
 
-const lacksClaim = ({ status }: Backup, { cluster }: BackupObservation): boolean =>
+const lacksVolumeClaim = ({ status }: Backup, { cluster }: BackupObservation): boolean =>
   cluster.kind === 'objects' && !cluster.claims.includes(status.claimName ?? '');
 
 const isClaimRemoved = (backup: Backup, observation: BackupObservation): boolean =>
-  backup.status.phase === 'Failed' && lacksClaim(backup, observation);
+  backup.status.phase === 'Failed' && lacksVolumeClaim(backup, observation);
 
 function summarize(backup: Backup, observation: BackupObservation): BackupSummary {
   const { phase = 'Pending', reason, message, claimName, cluster, source } = backup.status;
@@ -115,7 +115,7 @@ function summarize(backup: Backup, observation: BackupObservation): BackupSummar
       reason: DISK_MISSING,
       message: `PersistentVolumeClaim ${claimName} in cluster ${cluster} has no disk`,
     };
-  if (lacksClaim(backup, observation))
+  if (lacksVolumeClaim(backup, observation))
     return {
       phase: 'Lost',
       reason: 'ClaimMissing',
@@ -135,7 +135,7 @@ function explainDeletion(backup: Backup, observation: BackupObservation): Partia
   if (cluster.kind === 'stale') return { reason, message };
   const advice = `To leave its pod and claim behind, annotate the ComputeNodeBackup with ${ABANDON_ANNOTATION}=true`;
   if (cluster.kind === 'unreachable') return { reason: 'DeletionBlocked', message: `${cluster.message}. ${advice}` };
-  const readers = isComplete(backup) && !lacksClaim(backup, observation) ? listDependents(backup, vms) : [];
+  const readers = isComplete(backup) && !lacksVolumeClaim(backup, observation) ? listDependents(backup, vms) : [];
   const [reader] = readers.map(({ vm }) => vm.metadata.name).sort();
   if (reader !== undefined)
     return {

@@ -4,7 +4,7 @@ import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
-import { claimGiBFor } from '../disks/claim-size.ts';
+import { volumeClaimGiBFor } from '../disks/volume-claim-size.ts';
 import {
   AGENT_ACCOUNT,
   AGENT_CONTAINER,
@@ -39,11 +39,11 @@ export interface BackupPodInput {
 }
 
 /** It has room for a size that the disk may reach before the copy begins. */
-export function renderBackupClaim(
+export function renderBackupVolumeClaim(
   { metadata, spec, status }: Backup,
   vm: ComputeNode,
 ): KubernetesObject & { spec: object } {
-  const sizeGiB = claimGiBFor(Math.max(status.sizeGiB ?? 0, vm.spec.root.sizeGiB ?? 0));
+  const sizeGiB = volumeClaimGiBFor(Math.max(status.sizeGiB ?? 0, vm.spec.root.sizeGiB ?? 0));
   return {
     metadata: {
       namespace: metadata.namespace,

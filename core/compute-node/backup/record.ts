@@ -4,7 +4,7 @@
  */
 import type { BackupRecord, BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
 import { isTerminating } from '../../pods/predicates.ts';
-import { type Backup, isComplete, type MarkedClaim } from './observation.ts';
+import { type Backup, isComplete, type MarkedVolumeClaim } from './observation.ts';
 
 export function toRecord({ spec, status }: Backup): BackupRecord {
   const { startedAt, completedAt = '', sizeGiB, firmware, source } = status;
@@ -12,11 +12,11 @@ export function toRecord({ spec, status }: Backup): BackupRecord {
 }
 
 /** Returns the status of the backup in its own claim, or else of the latest one of its name and VM, if there is one. */
-export function adoptClaim(backup: Backup, found: readonly MarkedClaim[] = []): BackupStatus {
+export function adoptVolumeClaim(backup: Backup, found: readonly MarkedVolumeClaim[] = []): BackupStatus {
   const { spec, status } = backup;
   if (isComplete(backup) || isTerminating(backup)) return status;
   // An attempt in another cluster would leave its pod and claim there.
-  const mayAdopt = ({ record, clusterUid }: MarkedClaim): boolean =>
+  const mayAdopt = ({ record, clusterUid }: MarkedVolumeClaim): boolean =>
     status.phase !== 'Failed' &&
     record.computeNode === spec.computeNode &&
     (status.clusterUid ?? clusterUid) === clusterUid;

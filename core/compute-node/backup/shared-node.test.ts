@@ -40,7 +40,7 @@ test('a backup warns once, and has a condition while it shares its node with the
   expect(observe({ ...MARKED_CLAIM, claimNode: 'n', diskNode: 'm' })).toEqual(['n', ['Ready'], []]);
 });
 
-test('a move does not avoid the backups of an earlier VM of its name', () => {
+test('a migration does not avoid the backups of an earlier VM of its name', () => {
   const backups = ['u', 'earlier'].map((uuid) =>
     backupWith({ ...COMPLETED, node: `of-${uuid}`, source: { uuid, mac: '' } }),
   );

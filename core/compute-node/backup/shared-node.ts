@@ -3,7 +3,7 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { Condition, Node } from '../../../crds/kubernetes.ts';
 import { findCondition } from '../../util/conditions.ts';
-import type { Claim } from '../disks/disk.ts';
+import type { VolumeClaim } from '../disks/disk.ts';
 import type { Backup, BackupObservation } from './observation.ts';
 
 export const SHARES_NODE = 'SharesNode';
@@ -17,7 +17,7 @@ interface Nodes {
 const NODE_KEY = /^metadata\.name$|[./](hostname|node|node-?name|node-?id)$/i;
 
 /** The one node that can reach the claim's volume. Undefined for network storage. */
-export function findVolumeNode(claim: Pick<Claim, 'nodeTerms'> | undefined, nodes: Nodes): string | undefined {
+export function findVolumeNode(claim: Pick<VolumeClaim, 'nodeTerms'> | undefined, nodes: Nodes): string | undefined {
   const [term, ...alternatives] = claim?.nodeTerms ?? [];
   if (term === undefined || alternatives.length > 0) return undefined;
   const pin = [...(term.matchFields ?? []), ...(term.matchExpressions ?? [])].find(

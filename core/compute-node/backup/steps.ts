@@ -37,7 +37,7 @@ function nextObjectStep(
   const needsRecord = isComplete(backup) && claims.includes(claimName) && !markedClaims.includes(claimName);
   if (needsRecord && !isTerminating(backup)) return 'markBackupClaim';
   if (pod !== undefined && !isPodOfTransfer(backup, pod) && !isTerminating(pod)) return 'deleteBackupPod';
-  if (listUnwantedClaims(backup, observation).length > 0) return 'deleteBackupClaim';
+  if (listUnwantedVolumeClaims(backup, observation).length > 0) return 'deleteBackupClaim';
   if (transfer === undefined)
     return isTerminating(backup) && pod === undefined && claims.length === 0 ? 'removeBackupFinalizer' : undefined;
   if (pod === undefined) return transfer.stage === 'Creating' ? 'createBackupPod' : undefined;
@@ -45,7 +45,7 @@ function nextObjectStep(
 }
 
 /** A claim other than `status.claimName` was created before the status of a restored object was written. A complete one goes only with the object. */
-export function listUnwantedClaims(backup: Backup, { cluster, vms }: BackupObservation): string[] {
+export function listUnwantedVolumeClaims(backup: Backup, { cluster, vms }: BackupObservation): string[] {
   const { claimName, transfer } = backup.status;
   const isKept = isComplete(backup) && (!isTerminating(backup) || listDependents(backup, vms).length > 0);
   const wanted = isKept || transfer !== undefined ? claimName : undefined;

@@ -3,7 +3,7 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { advanceAttempt, newTransfer } from './attempt.ts';
-import { newClaimName } from './names.ts';
+import { newVolumeClaimName } from './names.ts';
 import {
   type Backup,
   type BackupObservation,
@@ -49,7 +49,7 @@ function begin(backup: Backup, source: ObservedVm | undefined, options: BackupPl
   if (obstacle !== undefined || source === undefined || placement === undefined) return { ...pending, ...obstacle };
   const transfer = newTransfer(source, options);
   const { cluster, clusterUid } = placement;
-  const claimName = newClaimName(backup.metadata);
+  const claimName = newVolumeClaimName(backup.metadata);
   return { ...pending, ...describeVm(source.vm), startedAt: transfer.since, cluster, clusterUid, claimName, transfer };
 }
 

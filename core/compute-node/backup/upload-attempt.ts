@@ -10,7 +10,7 @@ import {
   awaitPod,
   type BackupAttempt,
   enter,
-  explainUnboundClaim,
+  explainUnboundVolumeClaim,
   failed,
   findInterruption,
   podLost,
@@ -18,7 +18,7 @@ import {
   vmDeleted,
   wait,
 } from './attempt.ts';
-import { backupPodName, stageClaimName } from './names.ts';
+import { backupPodName, stageVolumeClaimName } from './names.ts';
 import { type BackupObjects, isPodOfTransfer, type ObservedRepository, type ObservedVm } from './observation.ts';
 import { findVmObstacle } from './obstacles.ts';
 import { findRepositoryObstacle } from './queue.ts';
@@ -85,7 +85,7 @@ function followStart(attempt: UploadAttempt, source: ObservedVm, task: TaskOutco
 /** A claim can also be waiting for a pod that fits nowhere, so the scheduler's message stays. */
 function explainStart({ backup, own }: UploadAttempt, cause: Cause): Cause {
   if (own.isStageBound || own.pod?.spec.nodeName !== undefined || cause.reason === 'PodLost') return cause;
-  const { reason, message } = explainUnboundClaim(backup, stageClaimName(backup.metadata.name));
+  const { reason, message } = explainUnboundVolumeClaim(backup, stageVolumeClaimName(backup.metadata.name));
   return { reason, message: cause.reason === 'Unschedulable' ? `${message}. ${cause.message}` : message };
 }
 

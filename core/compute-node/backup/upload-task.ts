@@ -1,11 +1,11 @@
 /** What the restic pod of a backup is told: the record of the VM, the size of the stage, and where to read the disks. */
-import type { RecordedClaim } from '../../../crds/compute/backup-snapshot.ts';
+import type { RecordedVolumeClaim } from '../../../crds/compute/backup-snapshot.ts';
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { shortHash } from '../../util/hash.ts';
-import { claimGiBFor } from '../disks/claim-size.ts';
 import { rootDiskOf } from '../disks/disk.ts';
+import { volumeClaimGiBFor } from '../disks/volume-claim-size.ts';
 import { addressOf, type StoredVm } from '../observation.ts';
 import { toMiB } from '../placement/requests.ts';
 import { userTolerations } from '../pod/vm-pod.ts';
@@ -14,20 +14,20 @@ import type { NodeRuntime } from '../protocol.ts';
 import { SCHEDULE_LABEL } from '../restic/listed.ts';
 import type { ResticPodInput } from '../restic/pod.ts';
 import { type BackupTask, SNAPSHOT_SOURCE_ANNOTATION } from '../restic/protocol.ts';
-import { claimInSpec } from '../restore/overrides.ts';
+import { volumeClaimInSpec } from '../restore/overrides.ts';
 import type { SnapshotSource } from '../snapshot.ts';
 import { BACKUP_LABEL, backupPodName } from './names.ts';
 import { type Backup, findTransferVm, type ObservedVm } from './observation.ts';
 import { snapshotReportOf } from './reports.ts';
 
-type ClaimUse = Pick<RecordedClaim, 'name' | 'dataDisk'>;
+type ClaimUse = Pick<RecordedVolumeClaim, 'name' | 'dataDisk'>;
 
 export interface UploadInput {
   backup: Backup;
   repository: ComputeBackupRepository;
   vm: StoredVm;
   runtime: NodeRuntime;
-  claims: RecordedClaim[];
+  claims: RecordedVolumeClaim[];
   /** Base64. */
   userData: string | undefined;
 }
@@ -40,7 +40,7 @@ export function hashDisks({ vm: { spec, status }, instance }: ObservedVm): strin
   return shortHash(canonicalJson({ pod: instance?.pod?.metadata.uid, root, dataDisks, claims: claims?.sort() }));
 }
 
-export function listAttachedClaims(vm: StoredVm): ClaimUse[] {
+export function listAttachedVolumeClaims(vm: StoredVm): ClaimUse[] {
   const { placement } = vm.status;
   const { claimName: root } = rootDiskOf(vm, placement);
   const data = (placement.machine?.dataDisks ?? []).map(({ name, claimName }) => ({ name: claimName, dataDisk: name }));
@@ -48,7 +48,7 @@ export function listAttachedClaims(vm: StoredVm): ClaimUse[] {
 }
 
 /** A guest sees all of a block volume. A disk file is sized by the request, and its file system can be far larger. */
-export function toRecordedClaim(use: ClaimUse, { spec, status }: PersistentVolumeClaim): RecordedClaim {
+export function toRecordedVolumeClaim(use: ClaimUse, { spec, status }: PersistentVolumeClaim): RecordedVolumeClaim {
   const { volumeMode = 'Filesystem', accessModes = [], storageClassName, resources } = spec ?? {};
   const size = (volumeMode === 'Block' && status?.capacity?.storage) || resources?.requests?.storage;
   return { ...use, sizeBytes: toMiB(size) * 2 ** 20, storageClassName, volumeMode, accessModes };
@@ -59,7 +59,7 @@ function toManifest(vm: StoredVm): string {
   const { metadata, spec, status } = vm;
   const dataDisks = status.placement.machine?.dataDisks?.map(({ name, claimName }) => ({
     name,
-    claimName: claimInSpec(vm, claimName),
+    claimName: volumeClaimInSpec(vm, claimName),
   }));
   return JSON.stringify({ labels: metadata.labels ?? {}, spec: { ...spec, dataDisks } });
 }
@@ -77,7 +77,10 @@ export function toUploadPod(input: UploadInput): ResticPodInput & { task: Backup
     name: backupPodName(name),
     labels: { [BACKUP_LABEL]: name },
     tolerations: userTolerations(vm),
-    stage: { sizeGiB: claimGiBFor(rootGiB + dataBytes / 2 ** 30), storageClassName: backup.spec.storageClassName },
+    stage: {
+      sizeGiB: volumeClaimGiBFor(rootGiB + dataBytes / 2 ** 30),
+      storageClassName: backup.spec.storageClassName,
+    },
     task: {
       kind: 'Backup',
       id: backup.status.transfer?.id ?? '',

@@ -8,7 +8,7 @@ import { listBackupEvents } from './events.ts';
 import type { Backup, BackupObjects, BackupObservation, ObservedRepository } from './observation.ts';
 import { planBackup } from './plan.ts';
 import { isQueued } from './queue.ts';
-import { hashDisks, toRecordedClaim } from './upload-task.ts';
+import { hashDisks, toRecordedVolumeClaim } from './upload-task.ts';
 
 const ACTIVE = { activeCopy: { id: 't', backup: 'monday', role: 'Source' } };
 const IN_CLUSTER = { cluster: 'local', clusterUid: 'c' };
@@ -253,5 +253,5 @@ test.each([
 ] as const)('a %s claim of 1Gi on a volume of 8Gi is recorded with %i GiB', (volumeMode, sizeGiB) => {
   const spec = { volumeMode, resources: { requests: { storage: '1Gi' } } };
   const claim = { metadata: { name: 'logs' }, spec, status: { capacity: { storage: '8Gi' } } };
-  expect(toRecordedClaim({ name: 'logs' }, claim).sizeBytes).toBe(sizeGiB * 2 ** 30);
+  expect(toRecordedVolumeClaim({ name: 'logs' }, claim).sizeBytes).toBe(sizeGiB * 2 ** 30);
 });

@@ -59,7 +59,7 @@ test('a replaced root claim is refused only to the VM that had it', () => {
       ? [{ name: 'new', claimName: 'new', namespace: 'default', owner }]
       : [];
   cluster.storage = { ...cluster.storage, isKnown: true };
-  cluster.storage.findClaim = (_, name) => ({
+  cluster.storage.findVolumeClaim = (_, name) => ({
     name,
     volumeMode: 'Filesystem',
     isTerminating: false,

@@ -23,7 +23,7 @@ export function listNamedDisks({ metadata: { namespace = '' }, spec }: ComputeNo
   if (name === undefined) return [];
   const disks = storage.findDisks(name).filter(({ owner }) => owner?.namespace === namespace);
   // The field also takes a claim that Holdfast did not create.
-  const claim = isUuid(name) ? undefined : storage.findClaim(namespace, name);
+  const claim = isUuid(name) ? undefined : storage.findVolumeClaim(namespace, name);
   if (claim !== undefined && !claim.isManaged && !claim.isTerminating && !disks.some((disk) => disk.name === name))
     disks.push({ name, namespace, claimName: name });
   // An offline disk may have the newest data, unless another is known to have replaced it.
@@ -55,7 +55,7 @@ export function chooseDisk(vm: ComputeNode, disks: readonly Disk[]): Disk | Disk
 }
 
 /** Refuses a claim that a recovery has replaced. A placed VM has that in its status, and uses the replacement. */
-export function rejectReplacedClaim(
+export function rejectReplacedVolumeClaim(
   vm: ComputeNode,
   storage: ClusterStorage,
   field: string,
@@ -66,7 +66,10 @@ export function rejectReplacedClaim(
   const replacements = storage
     .findDisks(name)
     .filter((disk) => 'namespace' in disk && disk.namespace === namespace && disk.name !== name);
-  if (replacements.length === 0 || !isCreatedAgain(vm, [...replacements, storage.findClaim(namespace, name) ?? {}]))
+  if (
+    replacements.length === 0 ||
+    !isCreatedAgain(vm, [...replacements, storage.findVolumeClaim(namespace, name) ?? {}])
+  )
     return undefined;
   const names = replacements
     .map((disk) => disk.name)

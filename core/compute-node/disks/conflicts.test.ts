@@ -4,7 +4,7 @@ import { clusterInventory, withPlacement } from '../../../test/support/fixtures/
 import { INSTANCE_LABEL } from '../names.ts';
 import type { PlacedVm } from '../observation.ts';
 import { findRival, isRootDiskTaken } from './conflicts.ts';
-import { type Claim, indexHolders } from './disk.ts';
+import { indexHolders, type VolumeClaim } from './disk.ts';
 
 const HEIR = withPlacement(computeNode('heir'), { diskId: 'instance-db' });
 const podOf = (instanceId: string) => ({
@@ -29,7 +29,10 @@ test.for([
 
 test('of two VMs that hold one claim, the one that it is marked for gets a pod', () => {
   const vms = ['a', 'b'].map((name) => withPlacement(computeNode(name), { claimName: 'shared' }) as PlacedVm);
-  const storage = { ...clusterInventory('a').storage, findClaim: () => ({ usedBy: 'instance-b' }) as Claim };
+  const storage = {
+    ...clusterInventory('a').storage,
+    findVolumeClaim: () => ({ usedBy: 'instance-b' }) as VolumeClaim,
+  };
   const rivals = vms.map((vm) =>
     findRival({ vm, storage, findHolder: indexHolders(vms.filter((each) => each !== vm)) }),
   );

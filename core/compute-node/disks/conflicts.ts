@@ -40,12 +40,12 @@ function findOtherVmPod({ vm, storage }: Context, disk: DiskRef): string | undef
 }
 
 function lastOwnerOf({ vm, storage }: Context, disk: DiskRef): string | undefined {
-  if (disk.diskId === undefined) return storage.findClaim(disk.namespace, disk.claimName)?.owner?.name;
+  if (disk.diskId === undefined) return storage.findVolumeClaim(disk.namespace, disk.claimName)?.owner?.name;
   return storage.findLocalDisks(disk.diskId).find(({ node }) => node === vm.status.placement.node)?.owner?.name;
 }
 
 function wasLastUsedHere(context: Context, disk: DiskRef): boolean {
   const { vm, storage } = context;
   if (disk.diskId !== undefined) return lastOwnerOf(context, disk) === vm.metadata.name;
-  return storage.findClaim(disk.namespace, disk.claimName)?.usedBy === vm.status.placement.instanceId;
+  return storage.findVolumeClaim(disk.namespace, disk.claimName)?.usedBy === vm.status.placement.instanceId;
 }

@@ -21,7 +21,7 @@ export type Disk = {
   | { namespace: string; claimName: string; diskId?: undefined }
 );
 
-export interface Claim {
+export interface VolumeClaim {
   name: string;
   volumeMode: 'Filesystem' | 'Block';
   isTerminating: boolean;

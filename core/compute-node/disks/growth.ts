@@ -3,15 +3,15 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { DEFINITION_ANNOTATION } from '../names.ts';
 import { type Cause, type Instance, type PlacedVm, readAnnotation, type Vm } from '../observation.ts';
 import type { VmDefinition } from '../protocol.ts';
-import { claimGiBFor, diskSizeFor } from './claim-size.ts';
-import { type Claim, isNodeLocal, rootDiskOf, usesExistingDisk } from './disk.ts';
+import { isNodeLocal, rootDiskOf, usesExistingDisk, type VolumeClaim } from './disk.ts';
 import { CLAIMS_UNKNOWN } from './resolve.ts';
+import { diskSizeFor, volumeClaimGiBFor } from './volume-claim-size.ts';
 
 type Claims = Pick<Instance, 'claims'>;
 
 const FIELD = 'spec.root.sizeGiB';
 
-const rootClaimOf = (vm: PlacedVm, { claims }: Claims): Claim | undefined =>
+const rootClaimOf = (vm: PlacedVm, { claims }: Claims): VolumeClaim | undefined =>
   claims?.find(({ name }) => name === rootDiskOf(vm, vm.status.placement).claimName);
 
 /** Undefined while the claim has no room. A disk that outgrew its claim would pause the guest once it is full. */
@@ -19,7 +19,7 @@ export function allowedSizeGiB(vm: PlacedVm, instance: Claims): number | undefin
   const { sizeGiB } = vm.spec.root;
   const { placement, rootSizeGiB = 0 } = vm.status;
   if (sizeGiB === undefined || isNodeLocal(vm, placement) || rootSizeGiB >= sizeGiB) return sizeGiB;
-  const hasRoom = (rootClaimOf(vm, instance)?.capacityMiB ?? 0) >= claimGiBFor(sizeGiB) * 1024;
+  const hasRoom = (rootClaimOf(vm, instance)?.capacityMiB ?? 0) >= volumeClaimGiBFor(sizeGiB) * 1024;
   return hasRoom ? sizeGiB : undefined;
 }
 
@@ -40,11 +40,11 @@ export function importedSizeGiB(vm: Vm, pod: Pod | undefined): number | undefine
 }
 
 /** The request that the root claim should get now. Another tool may manage a claim that Holdfast did not create. */
-export function claimExpansion(vm: PlacedVm, instance: Claims): { name: string; sizeGiB: number } | undefined {
+export function volumeClaimExpansion(vm: PlacedVm, instance: Claims): { name: string; sizeGiB: number } | undefined {
   const claim = rootClaimOf(vm, instance);
   const { sizeGiB = 0 } = vm.spec.root;
   if (!claim?.isManaged || claim.capacityMiB === undefined || sizeGiB <= (vm.status.rootSizeGiB ?? 0)) return undefined;
-  const needed = claimGiBFor(sizeGiB);
+  const needed = volumeClaimGiBFor(sizeGiB);
   return Math.max(claim.capacityMiB, claim.requestMiB) < needed * 1024
     ? { name: claim.name, sizeGiB: needed }
     : undefined;
@@ -70,7 +70,7 @@ export function explainSize(vm: PlacedVm, instance: Instance): Cause | undefined
   if (allowedSizeGiB(vm, instance) === undefined) {
     const { claimName } = rootDiskOf(vm, vm.status.placement);
     const advice = rootClaimOf(vm, instance)?.isManaged ? 'See its events' : 'Raise its request';
-    const problem = `PersistentVolumeClaim ${claimName} needs a capacity of ${claimGiBFor(sizeGiB)}Gi. ${advice}`;
+    const problem = `PersistentVolumeClaim ${claimName} needs a capacity of ${volumeClaimGiBFor(sizeGiB)}Gi. ${advice}`;
     return {
       reason: 'WaitingForClaim',
       message: `${FIELD}: ${instance.claims === undefined ? CLAIMS_UNKNOWN : problem}`,

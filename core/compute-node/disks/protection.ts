@@ -4,16 +4,16 @@ import { canonicalJson } from '../../util/canonical-json.ts';
 import { DISK_OWNER_ANNOTATION, USED_BY_LABEL } from '../names.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import type { DiskOwner } from '../protocol.ts';
-import { claimInSpec } from '../restore/overrides.ts';
+import { volumeClaimInSpec } from '../restore/overrides.ts';
 import { listAliases } from './aliases.ts';
-import { type Claim, listDisksOf, rootDiskOf } from './disk.ts';
+import { listDisksOf, rootDiskOf, type VolumeClaim } from './disk.ts';
 
-export interface ClaimPatch {
+export interface VolumeClaimPatch {
   name: string;
   metadata: { labels: Record<string, string | null>; annotations?: Record<string, string> };
 }
 
-export const listClaimNames = (vm: ComputeNode): string[] => [
+export const listVolumeClaimNames = (vm: ComputeNode): string[] => [
   ...new Set(listDisksOf(vm).flatMap(({ claimName }) => claimName ?? [])),
 ];
 
@@ -24,7 +24,7 @@ function toOwner(vm: PlacedVm): DiskOwner {
 }
 
 /** The next VM on this disk takes its identity from the annotation. */
-export const rootClaimMarks = (vm: PlacedVm): Record<'labels' | 'annotations', Record<string, string>> => ({
+export const rootVolumeClaimMarks = (vm: PlacedVm): Record<'labels' | 'annotations', Record<string, string>> => ({
   labels: { [USED_BY_LABEL]: vm.status.placement.instanceId },
   annotations: { [DISK_OWNER_ANNOTATION]: canonicalJson(toOwner(vm)) },
 });
@@ -35,28 +35,28 @@ export function replacementMarks(
   claimName: string,
 ): { labels?: undefined; annotations: Record<string, string> } {
   const { namespace = '', name } = vm.metadata;
-  const owner: DiskOwner = { namespace, name, aliases: [claimInSpec(vm, claimName)] };
+  const owner: DiskOwner = { namespace, name, aliases: [volumeClaimInSpec(vm, claimName)] };
   return { annotations: { [DISK_OWNER_ANNOTATION]: canonicalJson(owner) } };
 }
 
-export function listClaimPatches(vm: PlacedVm, { claims = [], pod }: Instance): ClaimPatch[] {
+export function listVolumeClaimPatches(vm: PlacedVm, { claims = [], pod }: Instance): VolumeClaimPatch[] {
   const { placement } = vm.status;
-  const needed = listClaimNames(vm);
+  const needed = listVolumeClaimNames(vm);
   const rootName = rootDiskOf(vm, placement).claimName;
-  return claims.flatMap(({ name, usedBy, owner }): ClaimPatch[] => {
+  return claims.flatMap(({ name, usedBy, owner }): VolumeClaimPatch[] => {
     const isMarked = usedBy === placement.instanceId;
     if (!needed.includes(name)) return isMarked ? [{ name, metadata: { labels: { [USED_BY_LABEL]: null } } }] : [];
     // If a restore has left two VMs with one claim, only one of them gets a pod.
     if (!isMarked && usedBy !== undefined && pod === undefined) return [];
-    const marks = rootClaimMarks(vm);
+    const marks = rootVolumeClaimMarks(vm);
     if (name !== rootName) return isMarked ? [] : [{ name, metadata: { labels: marks.labels } }];
     return isMarked && canonicalJson(owner) === canonicalJson(toOwner(vm)) ? [] : [{ name, metadata: marks }];
   });
 }
 
 /** Only the VM's pod keeps such a claim from being removed. */
-export const findTerminatingClaim = (
+export const findTerminatingVolumeClaim = (
   vm: PlacedVm,
   { claims, pod }: Pick<Instance, 'claims' | 'pod'>,
-): Claim | undefined =>
-  pod && claims?.find(({ name, isTerminating }) => isTerminating && listClaimNames(vm).includes(name));
+): VolumeClaim | undefined =>
+  pod && claims?.find(({ name, isTerminating }) => isTerminating && listVolumeClaimNames(vm).includes(name));

@@ -10,7 +10,7 @@ import {
 import { onOwnNode, placeChange, withoutChange } from '../placement/change.ts';
 import { place } from '../placement/place.ts';
 import type { ClusterStorage, NodeInventory } from '../placement/types.ts';
-import { type Claim, isCopy } from './disk.ts';
+import { isCopy, type VolumeClaim } from './disk.ts';
 
 const [OWN, FOREIGN, UNOWNED, COPIED] = [1, 2, 3, 4].map((digit) => `00000000-0000-4000-8000-00000000000${digit}`);
 const OWNER = { namespace: 'default', name: 'old', uuid: 'u' };
@@ -20,7 +20,7 @@ const LOCAL = new Map([
   [UNOWNED, { node: 'n2' }],
   ['instance-vm', { node: 'n2' }],
 ]);
-const CLAIMS: Record<string, Partial<Claim>> = {
+const CLAIMS: Record<string, Partial<VolumeClaim>> = {
   free: {},
   pinned: { nodeTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['n2'] }] }] },
   leaving: { isTerminating: true },
@@ -28,7 +28,7 @@ const CLAIMS: Record<string, Partial<Claim>> = {
 };
 const STORAGE: ClusterStorage = {
   isKnown: true,
-  findClaim: (_namespace, name) =>
+  findVolumeClaim: (_namespace, name) =>
     CLAIMS[name] && {
       name,
       volumeMode: 'Filesystem',
@@ -120,7 +120,7 @@ test('of two copies of a directory, the user chooses one', () => {
   expect(placeCopy('n2')).toMatchObject({ allocation: { node: 'n2' } });
 });
 
-test('a blocked change does not block a move', () => {
+test('a blocked change does not block a migration', () => {
   const machine = { vcpus: 1, memoryMiB: 128 };
   const vm = withPlacement(computeNode('vm', { ...data('missing'), placement: { nodeName: 'n2' } }), { machine });
   expect(place(inputOf(withoutChange(vm)))).toMatchObject({ allocation: { node: 'n2', machine } });

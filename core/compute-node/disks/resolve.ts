@@ -4,24 +4,24 @@ import type { Allocation, AttachedDisk } from '../../../crds/compute/allocation.
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { NodeSelectorTerm } from '../../../crds/kubernetes.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
-import { keepsClaim } from '../migration/record.ts';
+import { keepsVolumeClaim } from '../migration/record.ts';
 import { INSTANCE_LABEL } from '../names.ts';
 import type { ClusterInventory, NodeInventory } from '../placement/types.ts';
 import { isUuid } from '../pod/layout.ts';
 import { DISK_MISSING, type DiskOwner } from '../protocol.ts';
-import { claimInUse } from '../restore/overrides.ts';
+import { volumeClaimInUse } from '../restore/overrides.ts';
 import { isRestorePodOf } from '../restore/record.ts';
-import { chooseDisk, listNamedDisks, nameWithNode, rejectReplacedClaim } from './aliases.ts';
-import { diskSizeFor } from './claim-size.ts';
+import { chooseDisk, listNamedDisks, nameWithNode, rejectReplacedVolumeClaim } from './aliases.ts';
 import {
-  type Claim,
   type DiskRef,
   type DiskRejection,
   type FindHolder,
   hasNoDiskYet,
   isNodeLocal,
   rootDiskOf,
+  type VolumeClaim,
 } from './disk.ts';
+import { diskSizeFor } from './volume-claim-size.ts';
 
 /** A disk that limits the VM to some nodes. */
 interface Found {
@@ -54,12 +54,13 @@ export function resolveDisks(context: Context): ResolvedDisks | DiskRejection {
   const placement = vm.status?.placement;
   const rootClaim = placement === undefined ? root.root.claimName : rootDiskOf(vm, placement).claimName;
   for (const [index, { name, claimName: nameInSpec }] of (vm.spec.dataDisks ?? []).entries()) {
-    const claimName = claimInUse(vm, nameInSpec);
+    const claimName = volumeClaimInUse(vm, nameInSpec);
     const field = `spec.dataDisks[${index}].claimName`;
     if (claimName === rootClaim)
       return { reason: 'DiskInUse', message: `${field}: PersistentVolumeClaim ${claimName} has the root disk` };
     const claim =
-      rejectReplacedClaim(vm, context.cluster.storage, field, claimName) ?? resolveClaim(context, field, claimName);
+      rejectReplacedVolumeClaim(vm, context.cluster.storage, field, claimName) ??
+      resolveClaim(context, field, claimName);
     if ('reason' in claim) return claim;
     const { volumeMode, requestMiB } = claim;
     const size = volumeMode === 'Filesystem' && { sizeMiB: diskSizeFor(requestMiB) };
@@ -75,7 +76,7 @@ function resolveRoot(context: Context): RootResult {
   const { vm, cluster } = context;
   const placement = vm.status?.placement;
   if (placement === undefined) return resolveNewRoot(context);
-  if (context.isMigrating) return keepsClaim(vm) ? resolveNewRoot(context) : { root: {}, found: [] };
+  if (context.isMigrating) return keepsVolumeClaim(vm) ? resolveNewRoot(context) : { root: {}, found: [] };
   const root = { diskId: placement.diskId, claimName: placement.claimName };
   const isSameCluster = placement.clusterUid === cluster.uid;
   const cannotTell = isSameCluster && (isNodeLocal(vm, placement) || !cluster.storage.isKnown);
@@ -93,8 +94,8 @@ function resolveNewRoot(context: Context): RootResult {
   const { disk, claimName } = context.vm.spec.root;
   if (claimName !== undefined)
     return (
-      rejectReplacedClaim(context.vm, context.cluster.storage, 'spec.root.claimName', claimName) ??
-      resolveRootClaim(context, 'spec.root.claimName', claimInUse(context.vm, claimName))
+      rejectReplacedVolumeClaim(context.vm, context.cluster.storage, 'spec.root.claimName', claimName) ??
+      resolveRootClaim(context, 'spec.root.claimName', volumeClaimInUse(context.vm, claimName))
     );
   if (disk === undefined) return { root: {}, found: [] };
   const field = 'spec.root.disk';
@@ -150,12 +151,12 @@ function resolveRootClaim(context: Context, field: string, claimName: string): R
   return { root: { claimName }, owner: claim.owner, found: [foundClaim(field, claim)] };
 }
 
-function resolveClaim(context: Context, field: string, claimName: string): Claim | DiskRejection {
+function resolveClaim(context: Context, field: string, claimName: string): VolumeClaim | DiskRejection {
   const { storage } = context.cluster;
   const namespace = namespaceOf(context);
   if (!storage.isKnown) return { reason: 'ClaimsUnknown', message: `${field}: ${CLAIMS_UNKNOWN}` };
   const subject = `${field}: PersistentVolumeClaim ${claimName}`;
-  const claim = storage.findClaim(namespace, claimName);
+  const claim = storage.findVolumeClaim(namespace, claimName);
   if (claim === undefined) return { reason: 'DiskNotFound', message: `${subject} does not exist` };
   if (claim.isTerminating) return { reason: 'InvalidClaim', message: `${subject} is being deleted` };
   if (claim.backup !== undefined)
@@ -185,7 +186,7 @@ function findUser({ vm, cluster, findHolder }: Context, subject: string, disk: D
 
 const namespaceOf = ({ vm }: Context): string => vm.metadata.namespace ?? '';
 
-const foundClaim = (field: string, { nodeTerms }: Claim): Found => ({
+const foundClaim = (field: string, { nodeTerms }: VolumeClaim): Found => ({
   field,
   reaches: (node) => nodeTerms?.some((term) => matchesTerm(term, node)) ?? true,
 });

@@ -5,7 +5,7 @@ import type { Cause, Instance, PlacedVm } from '../observation.ts';
 import { findContainerProblem } from '../pod-problems.ts';
 import { mustLeave } from './cordon.ts';
 import { isAlive, reportOf } from './peer.ts';
-import { keepsClaim, msInPhase } from './record.ts';
+import { keepsVolumeClaim, msInPhase } from './record.ts';
 
 export interface Clock {
   nowMs: number;
@@ -24,7 +24,7 @@ const REBOOT_FORBIDDEN: Cause = {
 const POWER_CHANGED: Cause = { reason: 'PowerChanged', message: 'A start, stop or restart came first' };
 export const TARGET_CORDONED: Cause = { reason: 'TargetCordoned', message: 'The target node was cordoned' };
 /** One side has given up, and the report with the reason has not arrived. */
-export const AGENT_GAVE_UP: Cause = { reason: 'TransferFailed', message: 'An agent ended the move' };
+export const AGENT_GAVE_UP: Cause = { reason: 'TransferFailed', message: 'An agent ended the migration' };
 
 /** False if the migration was only called off, which says nothing about the next one. */
 export const countsAsFailure = ({ reason }: Pick<Migration, 'reason'>): boolean =>
@@ -85,11 +85,11 @@ export function findSlowStart(
 ): Cause | undefined {
   const { stepError } = vm.status;
   const prefix = `The pod on node ${migration.targetNode}`;
-  const step = keepsClaim(vm) ? 'createVmPod' : 'createVmTarget';
+  const step = keepsVolumeClaim(vm) ? 'createVmPod' : 'createVmTarget';
   if (stepError?.step === step && clock.nowMs - Date.parse(stepError.since ?? '') > REFUSAL_GRACE_MS)
     return { reason: 'PodRefused', message: `${prefix} cannot be created: ${stepError.message}` };
   // Without a copy, the target's time begins once the guest has shut down.
-  const waitedMs = keepsClaim(vm)
+  const waitedMs = keepsVolumeClaim(vm)
     ? clock.nowMs - Date.parse(vm.status.placement.placedAt)
     : msInPhase(migration, clock.nowMs);
   if (waitedMs <= clock.schedulingTimeoutMs) return undefined;

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { type MoveChanges, movingVm } from '../../../test/support/fixtures/moving-vm.ts';
+import { type MigrationChanges, migratingVm } from '../../../test/support/fixtures/migrating-vm.ts';
 import { LONG_AGO, NOW, OPTIONS } from '../../../test/support/fixtures/vm-scenario.ts';
 import { planVm } from '../plan.ts';
 import { TRANSFER_STATES } from '../transfer.ts';
 import { asPeer, peerInstance } from './peer.ts';
 import { requestFor } from './requests.ts';
 
-function plan(changes: MoveChanges) {
-  const { vm, instance } = movingVm(changes);
+function plan(changes: MigrationChanges) {
+  const { vm, instance } = migratingVm(changes);
   const { status, step } = planVm(vm, instance, OPTIONS);
   const planned = { ...vm, status } as typeof vm;
   const target = asPeer(planned);
@@ -44,7 +44,7 @@ test('the source gets its disk back, and the target is removed, only if the targ
         }
 });
 
-test.for<[string, MoveChanges, object]>([
+test.for<[string, MigrationChanges, object]>([
   ['runs', { source: 'copying' }, { phase: 'Copying', step: undefined, toSource: { transfer: { role: 'Source' } } }],
   [
     'is in doubt',
@@ -178,7 +178,7 @@ test.for<[string, MoveChanges, object]>([
     { migration: { phase: 'Aborting' }, podStatus: { phase: 'Failed' }, podMetadata: { creationTimestamp: NOW } },
     { step: undefined },
   ],
-])('a move that %s', ([, changes, expected]) => {
+])('a migration that %s', ([, changes, expected]) => {
   expect(plan(changes)).toMatchObject(expected);
 });
 
@@ -204,12 +204,18 @@ test.for([
   (migration) => {
     const agent = { transfer: { id: 't', state: 'rolledBack', reason: 'SourceFailed' } };
     const peer = { agent: { transfer: { id: 't', state: 'refused', reason: 'MigrationFailed' } } };
-    expect(plan({ agent, peer, migration } as MoveChanges)).toMatchObject({ phase: 'Refused', reason: 'SourceFailed' });
+    expect(plan({ agent, peer, migration } as MigrationChanges)).toMatchObject({
+      phase: 'Refused',
+      reason: 'SourceFailed',
+    });
   },
 );
 
 test('a waiting move shows the step that fails before it', () => {
-  const { vm, instance } = movingVm({ migration: { ...WAITING, strategy: 'Restart' }, runtime: { agentImage: 'new' } });
+  const { vm, instance } = migratingVm({
+    migration: { ...WAITING, strategy: 'Restart' },
+    runtime: { agentImage: 'new' },
+  });
   vm.status.stepError = { step: 'upgradeVmPod', reason: 'RequestRejected', message: 'denied' };
   expect(planVm(vm, instance, OPTIONS).status.migration).toMatchObject({ phase: 'Pending', reason: 'RequestRejected' });
 });

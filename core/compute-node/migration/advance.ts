@@ -107,7 +107,10 @@ function advancePending(vm: PlacedVm, instance: Instance, migration: Migration, 
 function findEndOfWait(migration: Migration, obstacle: Obstacle | undefined, nowMs: number): Cause | undefined {
   if (obstacle?.isLasting) return obstacle;
   if (msInPhase(migration, nowMs) <= COMMAND_EXPIRY_MS) return undefined;
-  return { reason: 'Expired', message: `The move did not begin within an hour. ${migration.message ?? ''}`.trim() };
+  return {
+    reason: 'Expired',
+    message: `The migration did not begin within an hour. ${migration.message ?? ''}`.trim(),
+  };
 }
 
 export const withCause = (migration: Migration, cause: Cause | undefined): Migration => ({

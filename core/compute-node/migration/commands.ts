@@ -7,7 +7,14 @@ import type { MigrationCommand } from '../commands.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import { type Instance, isPlaced } from '../observation.ts';
 import { fail, withCause } from './advance.ts';
-import { ABORTED, activeMigration, beginMigration, enterPhase, keepsClaim, MIGRATION_IN_DOUBT } from './record.ts';
+import {
+  ABORTED,
+  activeMigration,
+  beginMigration,
+  enterPhase,
+  keepsVolumeClaim,
+  MIGRATION_IN_DOUBT,
+} from './record.ts';
 
 /** Returns the new record, or why the command is refused. Applying a command again changes nothing. */
 export function applyMigrationCommand(
@@ -28,7 +35,7 @@ function migrate(vm: ComputeNode, { node, restart }: MigrationCommand, nowMs: nu
   const { placement, migration, phase, power, conditions } = vm.status;
   const active = activeMigration(vm);
   // A migration that still waits has no target, so a user can redirect it, or allow a reboot.
-  if (active !== undefined && active.phase !== 'Pending') return `A move is under way, in phase ${active.phase}`;
+  if (active !== undefined && active.phase !== 'Pending') return `A migration is under way, in phase ${active.phase}`;
   if (node === placement.node) return `node: the VM is already on node ${node}`;
   const live = findCondition(conditions, 'LiveMigratable');
   if (!restart && phase === 'Running' && power?.state === 'Running' && live?.status === 'False')
@@ -45,15 +52,18 @@ function abort(
   nowMs: number,
 ): Migration | string {
   const migration = activeMigration(vm);
-  if (migration === undefined) return 'No move is under way';
+  if (migration === undefined) return 'No migration is under way';
   const { phase, targetNode } = migration;
   if (phase === 'Accepted') return `It is too late: node ${targetNode} has the VM`;
   // The reason also keeps a cordon from starting the next migration.
-  const aborted = withCause(migration, { reason: ABORTED, message: `The move was aborted${by ? ` by ${by}` : ''}` });
+  const aborted = withCause(migration, {
+    reason: ABORTED,
+    message: `The migration was aborted${by ? ` by ${by}` : ''}`,
+  });
   if (phase === 'Pending') return fail(aborted, instance ?? {}, nowMs);
   if (phase === 'Refused') return aborted;
   // Without a copy there is no disk to take back.
-  if (keepsClaim(vm)) return enterPhase(aborted, 'Aborting', nowMs);
+  if (keepsVolumeClaim(vm)) return enterPhase(aborted, 'Aborting', nowMs);
   if (force && !instance?.peer?.isFenced)
     return `force: node ${targetNode} may be running the VM. Power it off, wait until it is not ready, and give it the taint ${OUT_OF_SERVICE_TAINT}`;
   const isForced = force || migration.isForced;

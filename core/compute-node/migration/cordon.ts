@@ -42,7 +42,7 @@ function findRefusal(vm: PlacedVm, instance: Instance): Cause | undefined {
   const blocker = findMigrationBlocker(vm) ?? (isOff || mayRestart ? undefined : findLiveBlocker(vm, instance));
   if (blocker !== undefined || last?.failures === undefined) return blocker;
   const advice = `Run holdfast vm migrate${instance.isBeingRemoved ? '' : ', or uncordon the node and drain it again'}`;
-  if (last.reason === ABORTED) return { reason: ABORTED, message: `The move was aborted. ${advice}` };
+  if (last.reason === ABORTED) return { reason: ABORTED, message: `The migration was aborted. ${advice}` };
   if (last.failures < MAX_FAILURES || (mayRestart && last.mode === 'Live')) return undefined;
   return { reason: 'TooManyFailures', message: `${last.failures} moves have failed. ${advice}. ${last.message}` };
 }

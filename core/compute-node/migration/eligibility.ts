@@ -5,7 +5,7 @@ import { hasNoDiskYet } from '../disks/disk.ts';
 import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { usesHostCpu } from '../placement/cpu.ts';
 import { isAlive } from './peer.ts';
-import { keepsClaim } from './record.ts';
+import { keepsVolumeClaim } from './record.ts';
 
 /** A node that is deleted takes the guest and a node-local disk along, so a reboot is the better default there. */
 export const cordonPolicyOf = ({ spec }: Vm, { isBeingRemoved }: Pick<Instance, 'isBeingRemoved'>): CordonPolicy =>
@@ -20,7 +20,7 @@ export function findMigrationBlocker(vm: Vm): Cause | undefined {
 export function findLiveBlocker(vm: PlacedVm, instance: Instance): Cause | undefined {
   const { network } = vm.spec;
   const { machine, node } = vm.status.placement;
-  if (keepsClaim(vm))
+  if (keepsVolumeClaim(vm))
     return { reason: 'ExistingClaim', message: 'Two pods cannot both have the claim of spec.root.claimName' };
   if ((machine?.networkMode ?? network.mode) === 'Bridge')
     return {
@@ -62,12 +62,12 @@ export function findObstacle({ status }: PlacedVm, instance: Instance): Obstacle
   if (activeCopy !== undefined)
     return {
       reason: 'WaitingForCopy',
-      message: `The move begins once the copy of ComputeNodeBackup ${activeCopy.backup} has ended`,
+      message: `The migration begins once the copy of ComputeNodeBackup ${activeCopy.backup} has ended`,
     };
   const isCurrent = isAlive(pod) && agent?.sequence === power.sequence && power.restart?.result !== 'Pending';
   if (isCurrent && (agent.state === 'running' ? power.state === 'Running' : isPoweredOff(instance))) return undefined;
   const isBroken = (phase === 'Failed' || phase === 'Lost') && power.state === 'Running';
   return isBroken
     ? { reason: 'GuestNotRunning', message: `The VM is ${phase}. Stop it, and then move it`, isLasting: true }
-    : { reason: 'WaitingForGuest', message: 'The move begins once the VM is running or stopped' };
+    : { reason: 'WaitingForGuest', message: 'The migration begins once the VM is running or stopped' };
 }

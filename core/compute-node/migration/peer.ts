@@ -61,7 +61,7 @@ export function explainStuckPeer({ status }: ComputeNode, { peer }: Instance): C
   if (peer?.node !== 'NotReady' || peer.isFenced) return undefined;
   return {
     reason: 'NodeUnreachable',
-    message: `The move cannot end while node ${status?.migration?.peer?.node} is not ready. If it is powered off, give it the taint ${OUT_OF_SERVICE_TAINT}`,
+    message: `The migration cannot end while node ${status?.migration?.peer?.node} is not ready. If it is powered off, give it the taint ${OUT_OF_SERVICE_TAINT}`,
   };
 }
 

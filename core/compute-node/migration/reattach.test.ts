@@ -60,7 +60,7 @@ test.for<Case>([
     { instance: { isCordoned: true }, migration: { standby: undefined } },
     { phase: 'Failed', failures: 1 },
   ],
-])('on the source, a move without a copy %s', (each) => {
+])('on the source, a migration without a copy %s', (each) => {
   expect(plan('sourceNode', each)).toMatchObject(each[3]);
 });
 
@@ -108,6 +108,6 @@ test.for<Case>([
     { metadata: { deletionTimestamp: NOW } },
     { reason: 'Deleted', step: 'releaseVmPeer' },
   ],
-])('on the target, a move without a copy %s', (each) => {
+])('on the target, a migration without a copy %s', (each) => {
   expect(plan('targetNode', each)).toMatchObject(each[3]);
 });

@@ -4,7 +4,7 @@
  */
 import type { Migration } from '../../../crds/compute/migration.ts';
 import { isTerminating } from '../../pods/predicates.ts';
-import { findTerminatingClaim } from '../disks/protection.ts';
+import { findTerminatingVolumeClaim } from '../disks/protection.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { DISK_MISSING, type PowerStatus } from '../protocol.ts';
@@ -68,7 +68,7 @@ function findReasonToStay(vm: PlacedVm, source: Instance, migration: Migration):
   if (source.standby.isCordoned) return TARGET_CORDONED;
   // Once the guest is shutting down, staying would not save the reboot.
   if (!isAlive(source.pod)) return undefined;
-  const claim = findTerminatingClaim(vm, source);
+  const claim = findTerminatingVolumeClaim(vm, source);
   if (claim === undefined) return findWithdrawal(vm, source, migration);
   return { reason: 'InvalidClaim', message: `PersistentVolumeClaim ${claim.name} is being deleted` };
 }
@@ -103,7 +103,7 @@ function findTargetFailure(vm: PlacedVm, target: Instance, migration: Migration,
 
 function advanceAbort(vm: PlacedVm, instance: Instance, migration: Migration, nowMs: number): Migration {
   if (needsNewTarget(vm, instance, migration)) return migration;
-  const canReturn = hasWayBack(instance) && !findTerminatingClaim(vm, instance);
+  const canReturn = hasWayBack(instance) && !findTerminatingVolumeClaim(vm, instance);
   if (!isOnTarget(vm) || !canReturn) return enterPhase(migration, 'Refused', nowMs);
   if (!isUnaccountedFor(instance)) return migration;
   const { reason, message } = nodeNotReady(migration.targetNode);
@@ -122,7 +122,9 @@ export function needsNewTarget(vm: PlacedVm, instance: Instance, migration: Migr
   // Every node would refuse the pod too, and a recovery waits for the migration to end.
   if (migration.reason === 'PodRefused' || vm.status.recovery?.phase === 'Pending') return false;
   return (
-    !mayHaveRunOnTarget(migration) && instance.pod?.spec.nodeName === undefined && !findTerminatingClaim(vm, instance)
+    !mayHaveRunOnTarget(migration) &&
+    instance.pod?.spec.nodeName === undefined &&
+    !findTerminatingVolumeClaim(vm, instance)
   );
 }
 

@@ -36,8 +36,8 @@ export function enterPhase(migration: Migration, phase: MigrationPhase, nowMs: n
 }
 
 /** The user owns such a claim, so a migration attaches it to the target instead of copying it. */
-export const keepsClaim = ({ spec }: ComputeNode): boolean => spec.root.claimName !== undefined;
+export const keepsVolumeClaim = ({ spec }: ComputeNode): boolean => spec.root.claimName !== undefined;
 
 /** True from the reservation of the target to the end of a migration without a copy. */
 export const isReattaching = (vm: ComputeNode): boolean =>
-  keepsClaim(vm) && (activeMigration(vm)?.phase ?? 'Pending') !== 'Pending';
+  keepsVolumeClaim(vm) && (activeMigration(vm)?.phase ?? 'Pending') !== 'Pending';

@@ -93,7 +93,7 @@ test.for<[string, Parameters<typeof choose>, string | RegExp]>([
     ['Restart', {}, { ...resized(256), failures: 1 }],
     'Restart to n2 with 128 MiB',
   ],
-])('a move to %s', ([, input, expected]) => {
+])('a migration to %s', ([, input, expected]) => {
   expect(choose(...input)).toMatch(expected);
 });
 

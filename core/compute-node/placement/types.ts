@@ -5,7 +5,7 @@ import type { ComputeClusterSpec } from '../../../crds/compute/compute-cluster.t
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Candidate } from '../../../crds/compute/compute-node-status.ts';
 import type { Pod, Taint } from '../../../crds/kubernetes.ts';
-import type { Claim, Disk, DiskRef, DiskRejection } from '../disks/disk.ts';
+import type { Disk, DiskRef, DiskRejection, VolumeClaim } from '../disks/disk.ts';
 import type { DiskOwner, NodeReport, NumaNode } from '../protocol.ts';
 
 export interface Resources {
@@ -41,7 +41,7 @@ export interface NodeFailure {
 export interface ClusterStorage {
   /** False until the claims and volumes are listed, which the RBAC of 0.2 forbids. */
   readonly isKnown: boolean;
-  findClaim(namespace: string, name: string): Claim | undefined;
+  findVolumeClaim(namespace: string, name: string): VolumeClaim | undefined;
   /** There are several if a user has copied the directory to another node. */
   findLocalDisks(id: string): { node: string; owner?: DiskOwner }[];
   /** The disks of all namespaces that have this name or alias, including offline ones. */

@@ -2,11 +2,11 @@
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { RestoredDisk } from '../../../crds/compute/restore.ts';
 import type { NodeSelectorTerm } from '../../../crds/kubernetes.ts';
-import { type Claim, isNodeLocal } from '../disks/disk.ts';
+import { isNodeLocal, type VolumeClaim } from '../disks/disk.ts';
 import { CLAIMS_UNKNOWN } from '../disks/resolve.ts';
 import type { Cause, Instance, StoredVm } from '../observation.ts';
 import { findNewestGoodBackup, isGoodBackup } from '../restic/listed.ts';
-import { claimInUse } from './overrides.ts';
+import { volumeClaimInUse } from './overrides.ts';
 import { activeRestore, bytesOf, fieldOf, listPlacedDisks } from './record.ts';
 
 /** The topology keys of local volumes, such as kubernetes.io/hostname, topology.topolvm.io/node and openebs.io/nodeid. */
@@ -23,7 +23,7 @@ const isOneNode = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm
  * A claim that is no longer bound was deleted and created again, and is empty. A hostPath volume without node affinity
  * survives: it may be a shared mount, whose data is newer than any backup.
  */
-function isLost(claim: Claim | undefined, node: string): boolean {
+function isLost(claim: VolumeClaim | undefined, node: string): boolean {
   if (claim === undefined || claim.isTerminating || claim.capacityMiB === undefined) return true;
   const [term, ...others] = claim.nodeTerms ?? [];
   return term !== undefined && others.length === 0 && isOneNode(term, node);
@@ -33,7 +33,7 @@ function isLost(claim: Claim | undefined, node: string): boolean {
 function listWantedDisks(vm: StoredVm): RestoredDisk[] {
   return listPlacedDisks(vm).flatMap((disk) => {
     if (disk.dataDisk === undefined) return disk;
-    const wanted = vm.spec.dataDisks?.find(({ claimName }) => claimInUse(vm, claimName) === disk.volume);
+    const wanted = vm.spec.dataDisks?.find(({ claimName }) => volumeClaimInUse(vm, claimName) === disk.volume);
     return wanted === undefined ? [] : { ...disk, dataDisk: wanted.name };
   });
 }

@@ -2,16 +2,16 @@
 import type { Allocation, Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
-import type { Recovery, ReplacedClaim } from '../../../crds/compute/recovery.ts';
+import type { Recovery, ReplacedVolumeClaim } from '../../../crds/compute/recovery.ts';
 import type { RestoredDisk } from '../../../crds/compute/restore.ts';
 import { rootDiskOf } from '../disks/disk.ts';
 import { nodeNotReady } from '../migration/abort.ts';
 import { fail, withCause } from '../migration/advance.ts';
 import { toTargetPlacement } from '../migration/peer.ts';
-import { activeMigration, keepsClaim } from '../migration/record.ts';
+import { activeMigration, keepsVolumeClaim } from '../migration/record.ts';
 import { instanceName } from '../names.ts';
 import type { PlacedVm } from '../observation.ts';
-import { claimInSpec, listReplacedClaims, wantedNodeOf } from './overrides.ts';
+import { listReplacedVolumeClaims, volumeClaimInSpec, wantedNodeOf } from './overrides.ts';
 import { activeRestore, beginRestore, listPlacedDisks } from './record.ts';
 import { isHalted } from './recover.ts';
 
@@ -67,13 +67,13 @@ function toPlacement(vm: PlacedVm, plan: RecoveryPlan, allocation: Allocation, i
   };
 }
 
-function replaceClaims(vm: PlacedVm, plan: RecoveryPlan, disks: readonly RestoredDisk[]): ReplacedClaim[] {
+function replaceClaims(vm: PlacedVm, plan: RecoveryPlan, disks: readonly RestoredDisk[]): ReplacedVolumeClaim[] {
   const added = disks.flatMap(({ dataDisk, volume }) => {
     const lost = findLost(plan, dataDisk);
-    const name = lost && (dataDisk === undefined ? vm.spec.root.claimName : claimInSpec(vm, lost.volume));
+    const name = lost && (dataDisk === undefined ? vm.spec.root.claimName : volumeClaimInSpec(vm, lost.volume));
     return name === undefined ? [] : { name, replacement: volume };
   });
-  return [...listReplacedClaims(vm).filter(({ name }) => !added.some((each) => each.name === name)), ...added];
+  return [...listReplacedVolumeClaims(vm).filter(({ name }) => !added.some((each) => each.name === name)), ...added];
 }
 
 /** `allocation` is that of `withoutLostDisks`. */
@@ -91,7 +91,7 @@ export function toRecoveredStatus(
   const restore = backup && lost.length > 0 ? beginRestore(identity.instanceId, backup) : undefined;
   const isRootLost = findLost(plan, undefined) !== undefined;
   // A root disk that was yielded gets its name back only from the request of a Refused migration.
-  const needsTakeBack = !isRootLost && !keepsClaim(vm) && status.migration?.phase === 'Refused';
+  const needsTakeBack = !isRootLost && !keepsVolumeClaim(vm) && status.migration?.phase === 'Refused';
   const migration = needsTakeBack ? undefined : activeMigration(vm);
   return {
     ...status,

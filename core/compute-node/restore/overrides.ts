@@ -1,7 +1,7 @@
 /** The parts of a spec that name what a dead node took along. The status overrides them, so the manifest stays valid. */
 import type { Machine } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { ReplacedClaim } from '../../../crds/compute/recovery.ts';
+import type { ReplacedVolumeClaim } from '../../../crds/compute/recovery.ts';
 import { listDisksOf } from '../disks/disk.ts';
 
 export function wantedNodeOf({ spec, status }: ComputeNode): string | undefined {
@@ -9,25 +9,25 @@ export function wantedNodeOf({ spec, status }: ComputeNode): string | undefined 
   return nodeName === status?.recovery?.ignoredNodeName ? undefined : nodeName;
 }
 
-export const namesClaim = ({ spec }: ComputeNode, name: string): boolean =>
+export const namesVolumeClaim = ({ spec }: ComputeNode, name: string): boolean =>
   spec.root.claimName === name || spec.dataDisks?.some(({ claimName }) => claimName === name) === true;
 
 /** An entry ends once the spec names the replacement, or the disk has left both the spec and the pod. */
-export const listReplacedClaims = (vm: ComputeNode): ReplacedClaim[] =>
+export const listReplacedVolumeClaims = (vm: ComputeNode): ReplacedVolumeClaim[] =>
   (vm.status?.recovery?.replacedClaims ?? []).filter(
     ({ name, replacement }) =>
-      !namesClaim(vm, replacement) &&
-      (namesClaim(vm, name) || listDisksOf(vm).some(({ claimName }) => claimName === replacement)),
+      !namesVolumeClaim(vm, replacement) &&
+      (namesVolumeClaim(vm, name) || listDisksOf(vm).some(({ claimName }) => claimName === replacement)),
   );
 
-export const claimInUse = (vm: ComputeNode, nameInSpec: string): string =>
-  listReplacedClaims(vm).find(({ name }) => name === nameInSpec)?.replacement ?? nameInSpec;
+export const volumeClaimInUse = (vm: ComputeNode, nameInSpec: string): string =>
+  listReplacedVolumeClaims(vm).find(({ name }) => name === nameInSpec)?.replacement ?? nameInSpec;
 
-export const claimInSpec = (vm: ComputeNode, nameInUse: string): string =>
-  listReplacedClaims(vm).find(({ replacement }) => replacement === nameInUse)?.name ?? nameInUse;
+export const volumeClaimInSpec = (vm: ComputeNode, nameInUse: string): string =>
+  listReplacedVolumeClaims(vm).find(({ replacement }) => replacement === nameInUse)?.name ?? nameInUse;
 
 /** For comparisons with the spec. */
-export const withClaimsOfSpec = (vm: ComputeNode, machine: Machine): Machine => ({
+export const withVolumeClaimsOfSpec = (vm: ComputeNode, machine: Machine): Machine => ({
   ...machine,
-  dataDisks: machine.dataDisks?.map((disk) => ({ ...disk, claimName: claimInSpec(vm, disk.claimName) })),
+  dataDisks: machine.dataDisks?.map((disk) => ({ ...disk, claimName: volumeClaimInSpec(vm, disk.claimName) })),
 });

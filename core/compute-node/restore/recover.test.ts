@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { migratingVm } from '../../../test/support/fixtures/migrating-vm.ts';
 import { migrationRecord } from '../../../test/support/fixtures/migration-record.ts';
-import { movingVm } from '../../../test/support/fixtures/moving-vm.ts';
 import { repositoryBackup } from '../../../test/support/fixtures/repository-backup.ts';
 import { type Changes, NOW, OPTIONS, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
 import { parseRecoverCommandInput } from '../commands.ts';
@@ -10,8 +10,8 @@ import type { Instance, PlacedVm } from '../observation.ts';
 import { planVm } from '../plan.ts';
 import { findLostDisks } from './lost-disks.ts';
 import { toRecoveredStatus } from './new-placement.ts';
-import { claimInUse, wantedNodeOf } from './overrides.ts';
-import { applyRecoverCommand, explainReplacedClaims } from './recover.ts';
+import { volumeClaimInUse, wantedNodeOf } from './overrides.ts';
+import { applyRecoverCommand, explainReplacedVolumeClaims } from './recover.ts';
 
 const DEAD = { node: 'NotReady', isFenced: true, pod: undefined, agent: undefined } as const;
 const BACKUP = repositoryBackup(1, ['data'], { uuid: 'u' });
@@ -68,7 +68,7 @@ test.for<[string, boolean, object]>([
   ['of a zone', false, pinned('topology.kubernetes.io/zone', 'a')],
   ['with a replica on another node', false, pinned('linbit.com/hostname', 'n', 'n2')],
 ])('a volume %s is replaced: %s', ([, isLost, claim]) => {
-  expect(claimInUse(recovered(onDeadNode(WITH_DATA, claim)), 'c')).toBe(isLost ? 'vm-db-i2-data' : 'c');
+  expect(volumeClaimInUse(recovered(onDeadNode(WITH_DATA, claim)), 'c')).toBe(isLost ? 'vm-db-i2-data' : 'c');
 });
 
 test('the VM is placed only once its pod is gone, and not after its node has returned', () => {
@@ -85,7 +85,7 @@ test('the VM is placed only once its pod is gone, and not after its node has ret
 });
 
 test('a target that has accepted the disk wins over the backup', () => {
-  const { vm, instance } = movingVm({ target: 'accepted', instance: DEAD });
+  const { vm, instance } = migratingVm({ target: 'accepted', instance: DEAD });
   vm.status.recovery = PENDING;
   expect(planVm(vm, instance, OPTIONS).step).toBe('adoptVmTarget');
 });
@@ -93,11 +93,14 @@ test('a target that has accepted the disk wins over the backup', () => {
 test.for([
   ['Failed', ON_NODE],
   ['Refused', {}],
-] as const)('a move that awaits its source is %s, so that only a surviving disk is taken back', ([phase, claim]) => {
-  const dead = onDeadNode({ placement: { claimName: 'c' } }, claim);
-  dead.vm.status.migration = migrationRecord({ phase: 'Refused' });
-  expect(recovered(dead).status.migration?.phase).toBe(phase);
-});
+] as const)(
+  'a migration that awaits its source is %s, so that only a surviving disk is taken back',
+  ([phase, claim]) => {
+    const dead = onDeadNode({ placement: { claimName: 'c' } }, claim);
+    dead.vm.status.migration = migrationRecord({ phase: 'Refused' });
+    expect(recovered(dead).status.migration?.phase).toBe(phase);
+  },
+);
 
 test('a repeated command leaves a restore alone unless that fails', () => {
   const vm = recovered(onDeadNode());
@@ -155,5 +158,5 @@ test('a deleted Node needs force, which does not replace the taint of one that e
 
 test('a replaced root claim asks for no edit of the existing VM', () => {
   const vm = recovered(onDeadNode({ spec: { root: { claimName: 'c' } }, placement: { claimName: 'c' } }));
-  expect(explainReplacedClaims(vm)?.message).toMatch(/instead of c.*needs no edit.*next create/);
+  expect(explainReplacedVolumeClaims(vm)?.message).toMatch(/instead of c.*needs no edit.*next create/);
 });

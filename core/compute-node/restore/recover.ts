@@ -24,7 +24,7 @@ import {
   type VmObservation,
 } from '../observation.ts';
 import { findLostDisks } from './lost-disks.ts';
-import { listReplacedClaims } from './overrides.ts';
+import { listReplacedVolumeClaims } from './overrides.ts';
 import { activeRestore } from './record.ts';
 
 export const RECOVERY_STEPS = ['recoverVm', 'replaceVmObjects'] as const;
@@ -97,7 +97,7 @@ export function advanceRecovery(vm: Vm, observation: VmObservation): Recovery | 
   const { ignoredNodeName: ignored } = recovery;
   const isStillFenced = placement?.node === recovery.node && (observation.kind !== 'instance' || observation.isFenced);
   const isCancelled = isRecoveryPending(vm) && (isTerminating(vm) || !(isStillFenced || activeRestore(vm)));
-  const replacedClaims = listReplacedClaims(vm);
+  const replacedClaims = listReplacedVolumeClaims(vm);
   return {
     ...recovery,
     phase: isCancelled ? 'Cancelled' : recovery.phase,
@@ -124,7 +124,7 @@ export function summarizeRecovery(
   const { stepError, migration, placement } = vm.status;
   if (stepError !== undefined) return { phase: 'Failed', reason: stepError.reason, message: stepError.message };
   if (migration?.peer !== undefined) {
-    const message = `Waiting for node ${migration.peer.node} to end a move. If it is dead too, give it the taint ${OUT_OF_SERVICE_TAINT}, and run holdfast vm migrate --abort --force`;
+    const message = `Waiting for node ${migration.peer.node} to end a migration. If it is dead too, give it the taint ${OUT_OF_SERVICE_TAINT}, and run holdfast vm migrate --abort --force`;
     return { ...RECOVERING, message };
   }
   if (observation.node === 'NotReady' && !observation.isFenced)
@@ -163,8 +163,8 @@ export function halted(vm: Vm, observation: VmObservation): Condition | undefine
   return isOff ? { type: HALTED, status: 'True', reason: HALTED, message } : undefined;
 }
 
-export function explainReplacedClaims(vm: Vm): Cause | undefined {
-  const pairs = listReplacedClaims(vm).map(({ name, replacement }) => `${replacement} instead of ${name}`);
+export function explainReplacedVolumeClaims(vm: Vm): Cause | undefined {
+  const pairs = listReplacedVolumeClaims(vm).map(({ name, replacement }) => `${replacement} instead of ${name}`);
   if (pairs.length === 0) return undefined;
   return {
     reason: 'NodeLost',

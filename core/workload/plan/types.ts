@@ -99,7 +99,7 @@ export interface UnresolvedWrite {
 }
 
 /** The PersistentVolumeClaim fields that the planner uses. */
-export interface ClaimSummary {
+export interface VolumeClaimSummary {
   isTerminating: boolean;
   deletedAtMs?: number;
 }
@@ -171,7 +171,7 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> {
   /** The node cache may be out of date, so `nodes` must not be used to justify a force deletion. */
   areNodesStale?: true;
   /** Finds a PersistentVolumeClaim of a GameStatefulSet's pod. */
-  findClaim?: (name: string) => ClaimSummary | undefined;
+  findVolumeClaim?: (name: string) => VolumeClaimSummary | undefined;
   /** Finds the pods of other workloads that were given this host port. */
   findOtherPortUsers?: (port: number) => readonly Pod[];
   hookRuns: HookRun[];

@@ -4983,7 +4983,7 @@ spec:
                         - Live
                         - LiveOrRestart
                 placement:
-                  description: Constraints on the cluster and node, and on the target of a move. Only a change of `nodeName` causes a move.
+                  description: Constraints on the cluster and node, and on the target of a migration. Only a change of `nodeName` causes a migration.
                   type: object
                   properties:
                     clusterSelector:
@@ -5598,7 +5598,7 @@ spec:
                       maxLength: 253
                       description: Identifies the disk and the objects that belong to this placement.
                     adoptedBy:
-                      description: "After a move without a copy: the instance ID under which the VM first used its claim."
+                      description: "After a migration without a copy: the instance ID under which the VM first used its claim."
                       type: string
                       maxLength: 253
                     owner:
@@ -6025,7 +6025,7 @@ spec:
                       type: string
                       maxLength: 253
                 migration:
-                  description: The latest move to another node.
+                  description: The latest migration to another node.
                   type: object
                   required:
                     - sequence
@@ -6037,7 +6037,7 @@ spec:
                   properties:
                     sequence:
                       type: integer
-                      description: Increases with each move.
+                      description: Increases with each migration.
                       minimum: 0
                       maximum: 2147483647
                       format: int32
@@ -6046,7 +6046,7 @@ spec:
                       enum:
                         - Command
                         - Cordon
-                      description: What asked for the move.
+                      description: What asked for the migration.
                     strategy:
                       type: string
                       enum:
@@ -6078,9 +6078,9 @@ spec:
                         - Aborting
                         - Refused
                         - Failed
-                      description: The move has ended in `Completed` or `Failed`. From `Accepted` on, the target has the disk.
+                      description: The migration has ended in `Completed` or `Failed`. From `Accepted` on, the target has the disk.
                     reason:
-                      description: Why the move waits, or why it is given up, in CamelCase.
+                      description: Why the migration waits, or why it is given up, in CamelCase.
                       type: string
                       maxLength: 253
                     message:
@@ -6125,7 +6125,7 @@ spec:
                       type: string
                       maxLength: 253
                     targetInstanceId:
-                      description: The instance ID of the target. It identifies the move to the agents.
+                      description: The instance ID of the target. It identifies the migration to the agents.
                       type: string
                       maxLength: 253
                     progress:
@@ -6146,12 +6146,12 @@ spec:
                           minimum: 0
                           format: int64
                         memoryRemainingBytes:
-                          description: How much memory is still to be sent, in a live move.
+                          description: How much memory is still to be sent, in a live migration.
                           type: integer
                           minimum: 0
                           format: int64
                         pauseMs:
-                          description: How long the guest was paused, in a live move.
+                          description: How long the guest was paused, in a live migration.
                           type: integer
                           minimum: 0
                           maximum: 2147483647
@@ -6356,7 +6356,7 @@ spec:
                           maxLength: 253
                           description: Identifies the disk and the objects that belong to this placement.
                         adoptedBy:
-                          description: "After a move without a copy: the instance ID under which the VM first used its claim."
+                          description: "After a migration without a copy: the instance ID under which the VM first used its claim."
                           type: string
                           maxLength: 253
                         owner:
@@ -6575,7 +6575,7 @@ spec:
                           maxLength: 253
                           description: Identifies the disk and the objects that belong to this placement.
                         adoptedBy:
-                          description: "After a move without a copy: the instance ID under which the VM first used its claim."
+                          description: "After a migration without a copy: the instance ID under which the VM first used its claim."
                           type: string
                           maxLength: 253
                         owner:
@@ -6595,7 +6595,7 @@ spec:
                           format: date-time
                           description: Time of the decision.
                     power:
-                      description: The power request that both pods keep until the move is decided. A later request aborts the move.
+                      description: The power request that both pods keep until the migration is decided. A later request aborts the migration.
                       type: object
                       required:
                         - state
@@ -6614,14 +6614,14 @@ spec:
                           maximum: 2147483647
                           format: int32
                     removedDisk:
-                      description: The copy of the root disk that a move deleted last.
+                      description: The copy of the root disk that a migration deleted last.
                       type: string
                       maxLength: 253
                     isForced:
                       description: True if the source may take its disk back from a target that is fenced.
                       type: boolean
                     failures:
-                      description: The moves that have failed since the node was cordoned.
+                      description: The migrations that have failed since the node was cordoned.
                       type: integer
                       minimum: 0
                       maximum: 2147483647
@@ -7062,7 +7062,7 @@ spec:
                           maxLength: 253
                           description: Identifies the disk and the objects that belong to this placement.
                         adoptedBy:
-                          description: "After a move without a copy: the instance ID under which the VM first used its claim."
+                          description: "After a migration without a copy: the instance ID under which the VM first used its claim."
                           type: string
                           maxLength: 253
                         owner:

@@ -23,7 +23,7 @@ export function testNetworkModes(fixture: VmFixture): void {
     expect((await vm.status()).placement?.node).not.toBe(placement?.node);
   }
 
-  test('a VM changes from Bridge to Nat at a restart, and keeps its settings and its Service in a live move', async () => {
+  test('a VM changes from Bridge to Nat at a restart, and keeps its settings and its Service in a live migration', async () => {
     const readinessProbe = { tcpSocket: { port: GUEST_PORTS.echo }, periodSeconds: 1 };
     const vm = await bootVm(fixture, 'nat', { readinessProbe });
     const firstBoot = await vm.bootId();

@@ -29,15 +29,17 @@ async function createVm(name: string, behavior = 'none'): Promise<{ source: stri
   return { source, target: source === 'node-1' ? 'node-2' : 'node-1' };
 }
 
-test('a move shows each phase and its result, and is counted', async () => {
+test('a migration shows each phase and its result, and is counted', async () => {
   const { source, target } = await createVm('db');
   const output = await holdfast(`vm migrate db --node ${target} --reason repair`);
-  expect(output).toMatch(/Ctrl-C leaves the move running.*^Preparing.*^Copying.*^Switching.*^Yielded.*^Accepted/ms);
+  expect(output).toMatch(
+    /Ctrl-C leaves the migration running.*^Preparing.*^Copying.*^Switching.*^Yielded.*^Accepted/ms,
+  );
   expect(output).toContain(`computenode/db migrated from node ${source} to node ${target}, live, in `);
   expect(await holdfast('get vm db')).toMatch(/^Last move: .*^LiveMigratable +True.*^migrate +\S+:ana .* repair$/ms);
   expect(await metrics()).toContain('holdfast_computenode_migration_results_total{mode="Live",result="Completed"} 1');
   await expect(holdfast(`vm migrate db --node ${target}`)).rejects.toThrow(`already on node ${target}`);
-  await expect(holdfast('vm migrate db --abort')).rejects.toThrow('No move is under way');
+  await expect(holdfast('vm migrate db --abort')).rejects.toThrow('No migration is under way');
 });
 
 test('a failed move gives its reason, and --restart then moves the VM', async () => {
@@ -48,14 +50,14 @@ test('a failed move gives its reason, and --restart then moves the VM', async ()
   expect(await holdfast('vm migrate busy --restart')).toContain('with a reboot');
 });
 
-test('a timeout leaves the move running, and --abort ends it', async () => {
+test('a timeout leaves the migration running, and --abort ends it', async () => {
   const { source } = await createVm('large', 'slow');
   await expect(holdfast('vm migrate large --timeout 1')).rejects.toThrow('within 1 s, but the request stays in effect');
   await plane.whenStatus('large', { migration: { phase: 'Copying' } });
-  expect(await holdfast('vm migrate large --abort')).toContain(`stays on node ${source}: its move was aborted`);
+  expect(await holdfast('vm migrate large --abort')).toContain(`stays on node ${source}: its migration was aborted`);
 });
 
-test('a move in doubt shows in the metrics, and --force needs a fenced node', async () => {
+test('a migration in doubt shows in the metrics, and --force needs a fenced node', async () => {
   await createVm('unsure', 'silent');
   expect(await holdfast('vm migrate unsure --no-wait')).toBe('computenode/unsure migrate requested\n');
   await expect.poll(metrics).toContain('holdfast_computenode_migration_in_doubt{namespace="default",name="unsure"} 1');

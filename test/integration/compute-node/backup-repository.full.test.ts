@@ -1,7 +1,7 @@
 /** Backups with simulated agents. The tests write the reports of the restic pods, and depend on their order. */
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { BACKUP_LABEL, backupPodName, stageClaimName } from '../../../core/compute-node/backup/names.ts';
+import { BACKUP_LABEL, backupPodName, stageVolumeClaimName } from '../../../core/compute-node/backup/names.ts';
 import { SCHEDULE_LABEL } from '../../../core/compute-node/restic/listed.ts';
 import { taskIdOf, taskSecretName } from '../../../core/compute-node/restic/pod.ts';
 import {
@@ -117,7 +117,7 @@ test('a backup records the VM as it runs, frees it for the upload, and leaves no
   });
   await whenBackup(plane, 'monday', { reason: 'ClaimNotBound' });
   await expect
-    .poll(async () => (await plane.get('pvc', stageClaimName('monday'))).spec)
+    .poll(async () => (await plane.get('pvc', stageVolumeClaimName('monday'))).spec)
     .toMatchObject({ storageClassName: 'monday', resources: { requests: { storage: '6Gi' } } });
 
   const { task, source } = await connect('monday');
@@ -176,10 +176,10 @@ test('the disk is kept if that backup fails', async () => {
   expect(await plane.whenEvent('c', 'LastBackupFailed')).toMatchObject({ type: 'Warning' });
 });
 
-test('a move avoids the node of a backup in a claim, and the backup warns if the VM goes there', async () => {
+test('a migration avoids the node of a backup in a claim, and the backup warns if the VM goes there', async () => {
   await plane.deleteVms('db', 'e');
   const { placement } = await plane.whenStatus('d', RUNNING);
-  // Of two empty nodes, a move would otherwise take the first.
+  // Of two empty nodes, a migration would otherwise take the first.
   const [first = '', second] = ['node-1', 'node-2', 'node-3'].filter((name) => name !== placement?.node);
   const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [first] }];
   await createVolume(plane, 'local', { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } });

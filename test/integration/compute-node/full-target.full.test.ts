@@ -1,4 +1,4 @@
-/** A move without a copy whose target has no room for the pod, although placement chose it. */
+/** A migration without a copy whose target has no room for the pod, although placement chose it. */
 import { afterAll, beforeAll, test } from 'vitest';
 import { type ControlPlane, startControlPlane } from './fixture.ts';
 import { createClaim } from './restore-fixture.ts';

@@ -1,4 +1,4 @@
-/** The controller's side of moves, with simulated agents. test/e2e/vm moves real guests. */
+/** The controller's side of migrations, with simulated agents. test/e2e/vm moves real guests. */
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import * as names from '../../../core/compute-node/names.ts';
 import { computeNodes } from '../../../kubernetes/resource-types.ts';
@@ -94,7 +94,7 @@ test('after three failures a drain is reported as blocked, or the guest is reboo
   await whenMove('live', { sequence: 3, phase: 'Failed', reason: 'NotConverging' });
 });
 
-test('an uncordon, a stop, an abort and a deletion each end a move', async () => {
+test('an uncordon, a stop, an abort and a deletion each end a migration', async () => {
   await createVm('db', { migration: { onCordon: 'Live' }, ...behaving('slow') });
   await plane.kubectl('cordon', 'node-1');
   await whenMove('db', { phase: 'Copying' });
@@ -113,7 +113,7 @@ test('an uncordon, a stop, an abort and a deletion each end a move', async () =>
   await whenMove('db', { phase: 'Copying', sequence: 4 });
 });
 
-test('a move that finds no node, or no quota, says why', async () => {
+test('a migration that finds no node, or no quota, says why', async () => {
   await createVm('db');
   await command('db', 'migrate', { node: 'node-9' });
   await whenMove('db', { phase: 'Failed', message: expect.stringContaining('Node node-9 cannot take the VM') });
@@ -170,7 +170,7 @@ test('the claims of a VM are never in two pods, and its root claim is replaced',
   ).toBe(`persistentvolumeclaim/data\npersistentvolumeclaim/${podName}\n`);
 });
 
-test('a move in doubt ends only by force, once the target is fenced and its pod is gone', async () => {
+test('a migration in doubt ends only by force, once the target is fenced and its pod is gone', async () => {
   await createVm('db', behaving('silent'));
   await command('db', 'migrate');
   await plane.whenStatus('db', { phase: 'Unknown', reason: 'MigrationInDoubt' });

@@ -1,4 +1,4 @@
-/** What a move does for a VM's disk: off a node that will be deleted, on the user's claim, and under its old name. */
+/** What a migration does for a VM's disk: off a node that will be deleted, on the user's claim, and under its old name. */
 import { randomUUID } from 'node:crypto';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import * as names from '../../../core/compute-node/names.ts';
@@ -105,7 +105,7 @@ test('a stopped VM that cannot leave such a node warns, and gets a pod that Karp
   await plane.whenStatus('stuck', movedTo('node-2', 'Stopped'));
 });
 
-test('a VM keeps its claim and its user data through a drain, --restart and a move while stopped', async () => {
+test('a VM keeps its claim and its user data through a drain, --restart and a migration while stopped', async () => {
   await plane.kubectl('create', 'secret', 'generic', 'setup', '--from-literal=userdata=hello');
   await createVmOnClaim('shared', undefined, { userDataSecretRef: { name: 'setup' } });
   await plane.kubectl('delete', 'secret', 'setup');
@@ -169,7 +169,7 @@ test('the name of a claim finds it, also after a VM that used a later name has m
   expect((await createVm('copied', { root: { disk: first } })).placement?.claimName).toBe(disk);
 });
 
-test('neither a move nor the deletion warns of a retained disk, although the old node still reports its copy', async () => {
+test('neither a migration nor the deletion warns of a retained disk, although the old node still reports its copy', async () => {
   await createVm('quiet', { deletionPolicy: 'Retain' });
   await reportDisks('node-1', await diskOf('quiet'));
   await migrate('quiet', '--restart');

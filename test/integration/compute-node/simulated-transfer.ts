@@ -1,4 +1,4 @@
-/** The part of a simulated agent that takes part in a move or a backup. It learns of its peer only through the controller. */
+/** The part of a simulated agent that takes part in a migration or a backup. It learns of its peer only through the controller. */
 import type { SnapshotReport, SnapshotRequest } from '../../../core/compute-node/snapshot.ts';
 import type { TransferReport, TransferRequest, TransferState } from '../../../core/compute-node/transfer.ts';
 

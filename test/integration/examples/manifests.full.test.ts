@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { validateHookTemplate } from '../../../core/hooks/validation.ts';
 import { isGameStatefulSet } from '../../../core/kinds.ts';
 import { newPod } from '../../../core/pods/new-pod.ts';
-import { claimNames, newClaim } from '../../../core/pods/volume-claims.ts';
+import { newVolumeClaim, volumeClaimNames } from '../../../core/pods/volume-claims.ts';
 import { KIND_DEFINITIONS, toCustomResourceDefinition } from '../../../crds/definition.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
@@ -45,7 +45,7 @@ function buildPodAndClaims(workload: GameWorkload): KubernetesObject[] {
   const owned = { ...workload, metadata: { ...workload.metadata, uid: 'an-owner' } };
   const pod = newPod(owned, { name: `${name}-1`, number: 1, template: workload.spec.template }, `${name}-0`);
   const claims = isGameStatefulSet(owned)
-    ? claimNames(owned, `${name}-0`).map((claim) => newClaim(owned, `${name}-0`, claim))
+    ? volumeClaimNames(owned, `${name}-0`).map((claim) => newVolumeClaim(owned, `${name}-0`, claim))
     : [];
   return [pod, ...claims.filter((claim) => claim !== undefined)];
 }

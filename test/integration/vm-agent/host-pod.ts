@@ -52,7 +52,7 @@ const DEFINITION: VmDefinition = {
   onCrash: 'Restart',
 };
 
-// Each container has an exit listener, and a test of moves has many pods.
+// Each container has an exit listener, and a test of migrations has many pods.
 process.setMaxListeners(50);
 
 type ContainerName = 'agent' | 'vm';

@@ -26,7 +26,7 @@ async function startPod(disk = bootDisk({ code: FAILING_BOOT_CODE })): Promise<H
 }
 
 describeWith([...HOST_POD_PREREQUISITES, ROOT, OVMF], 'a snapshot', () => {
-  test('has the UEFI variables, outlives the agent, and delays growth and a live move until its release', async () => {
+  test('has the UEFI variables, outlives the agent, and delays growth and a live migration until its release', async () => {
     const pod = await startPod(bootDisk({ efi: 'GPT' }));
     const first = await Snapshot.take(pod);
     const report = await first.expectReport({ pauseMs: expect.any(Number) });

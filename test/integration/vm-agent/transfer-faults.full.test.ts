@@ -42,7 +42,7 @@ async function expectRollBack(relay: Relay, reason?: unknown): Promise<void> {
   expect(acknowledged(relay.pods.Target)).toEqual([]);
 }
 
-describeWith(HOST_POD_PREREQUISITES, 'a move in doubt', () => {
+describeWith(HOST_POD_PREREQUISITES, 'a migration in doubt', () => {
   test("the source continues with its memory if the target's qemu dies, and the target if the source's does", async () => {
     const source = await bootWriter();
     const failed = await Relay.untilInDoubt(source, await startTarget(), LIVE);
@@ -66,7 +66,7 @@ describeWith(HOST_POD_PREREQUISITES, 'a move in doubt', () => {
     await expectWritesOn(target, [source, target].flatMap(acknowledged));
   });
 
-  test('a guest that was shut down for the move boots on the source again, although its policy is to stay off', async () => {
+  test('a guest that was shut down for the migration boots on the source again, although its policy is to stay off', async () => {
     const source = await bootWriter();
     const relay = await Relay.untilInDoubt(source, await startTarget(), RESTART);
     await relay.pods.Target.reboot();
@@ -88,7 +88,7 @@ describeWith(HOST_POD_PREREQUISITES, 'a move in doubt', () => {
   });
 });
 
-describeWith(HOST_POD_PREREQUISITES, 'a move that has not yielded', () => {
+describeWith(HOST_POD_PREREQUISITES, 'a migration that has not yielded', () => {
   test('completes although both agents are killed again and again', async () => {
     const source = await bootWriter();
     const target = await startTarget();
@@ -185,7 +185,7 @@ describeWith(HOST_POD_PREREQUISITES, 'a copy to a receiver that hangs', () => {
   });
 });
 
-describeWith(HOST_POD_PREREQUISITES, 'a live move whose mirror fails while the memory is sent', () => {
+describeWith(HOST_POD_PREREQUISITES, 'a live migration whose mirror fails while the memory is sent', () => {
   test('does not complete, although qemu would', async () => {
     const source = await bootWriter();
     const [disk, memory] = [await Link.open(), await Link.open()];

@@ -128,7 +128,7 @@ describeWith(HOST_POD_PREREQUISITES, 'a transfer of a running guest', () => {
   });
 });
 
-describeWith([...HOST_POD_PREREQUISITES, OVMF], 'a live move of a UEFI guest', () => {
+describeWith([...HOST_POD_PREREQUISITES, OVMF], 'a live migration of a UEFI guest', () => {
   test('keeps its variables', async () => {
     const source = new HostPod({ memoryMiB: 256 });
     writeFileSync(join(source.directories.state, 'root.raw'), bootDisk({ efi: 'GPT' }));

@@ -18,7 +18,7 @@ import {
   resolveBudgets,
   resolvePartition,
 } from '../../../core/workload/plan/limits.ts';
-import type { ClaimSummary, Move, NodeSummary, Plan, PlanInput } from '../../../core/workload/plan/types.ts';
+import type { Move, NodeSummary, Plan, PlanInput, VolumeClaimSummary } from '../../../core/workload/plan/types.ts';
 import { isFirstCreation } from '../../../core/workload/rollout-choice.ts';
 import { allowanceInForce } from '../../../core/workload/state.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';
@@ -116,12 +116,12 @@ export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
     const { stableRevision, backOff, failures, hookCommands } = this.workflows.state;
     const own = { stableRevision, updateRevision: this.#template, backOff, failures, gates: hookCommands };
     const hooks = { hookRuns: this.hooks.runs, hookTemplates: this.hooks.templates };
-    const claims: Record<string, ClaimSummary> = Object.fromEntries(this.api.claims);
+    const claims: Record<string, VolumeClaimSummary> = Object.fromEntries(this.api.claims);
     const input = {
       ...this.planInput(observation),
       ...own,
       ...hooks,
-      findClaim: (name: string) => claims[name],
+      findVolumeClaim: (name: string) => claims[name],
       nodes: this.#nodes(),
     };
     // In production these objects belong to the cache. Freezing them makes a planner that mutates them throw.

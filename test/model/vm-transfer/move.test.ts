@@ -49,7 +49,7 @@ class Move {
     if (isAccepted && source.disk === 'present') return 'both sides have the disk';
     if (source.isGuestRunning && source.disk === 'yielded') return 'the source runs without its disk';
     if (target.qemu === 'running' && !isAccepted) return 'the target runs without the disk';
-    if (isAccepted && this.#wasGivenUp) return 'a move that was given up was accepted';
+    if (isAccepted && this.#wasGivenUp) return 'a migration that was given up was accepted';
     if (target.hasLostMemory) return "the target has accepted without the guest's memory";
     if (source.report?.state === 'accepted' && !isAccepted) return 'the source reports a commit that did not happen';
     return (isAccepted ? target : source).writes === this.#acknowledged ? undefined : 'a write is lost';

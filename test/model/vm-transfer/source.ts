@@ -1,4 +1,4 @@
-/** The source's pod in the model of a move: the real state machine, with a model of qemu and of the actions. */
+/** The source's pod in the model of a migration: the real state machine, with a model of qemu and of the actions. */
 import type { TransferReport, TransferRequest } from '../../../core/compute-node/transfer.ts';
 import { HELPER_ID } from '../../../vm-agent/transfer/helper.ts';
 import { decideSource, enter } from '../../../vm-agent/transfer/source/decide.ts';

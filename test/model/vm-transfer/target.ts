@@ -1,4 +1,4 @@
-/** The target's pod in the model of a move: the real state machine, with a model of qemu and of the actions. */
+/** The target's pod in the model of a migration: the real state machine, with a model of qemu and of the actions. */
 import type { TransferReport, TransferRequest } from '../../../core/compute-node/transfer.ts';
 import type { TargetRecord } from '../../../vm-agent/transfer/disk-record.ts';
 import {
@@ -19,7 +19,7 @@ export class TargetPod {
   report?: TransferReport;
   /** Whether direct calls get through. */
   isReachable = true;
-  /** Whether a live move was accepted without the guest's memory. */
+  /** Whether a live migration was accepted without the guest's memory. */
   hasLostMemory = false;
   #attempt?: TargetAttempt;
   #wasCalled = false;

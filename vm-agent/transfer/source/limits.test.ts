@@ -59,7 +59,7 @@ test('a live pause ends after five seconds, even if qemu does not answer', () =>
   expect([reasonAt(6000), reasonAt(6001)]).toEqual([undefined, 'PauseTooLong']);
 });
 
-test('time ends the wait for the answer to a copy, but never to a move', () => {
+test('time ends the wait for the answer to a copy, but never to a migration', () => {
   const later = { nowMs: 3_600_000, request: {}, gracePeriodSeconds: 0, guest: 'off', launcher: 'ready' } as const;
   const copy = decideSource(attemptIn('sent', { mode: 'Copy', isReleased: true }), { ...later, disk: 'present' });
   expect(copy.attempt).toMatchObject({ stage: 'rolledBack', failure: { reason: 'TargetUnreachable' } });

@@ -1,7 +1,7 @@
 /** Plans the creation of missing GameStatefulSet pods: their ordinals, revisions and volume claims. */
 
 import type { Blocker } from '../../../outcome/reasons.ts';
-import { claimNames } from '../../../pods/volume-claims.ts';
+import { volumeClaimNames } from '../../../pods/volume-claims.ts';
 import { getBatchLimit } from '../create-batch.ts';
 import { getCreateLimit, getRejectedCreateNames, isPodGoneSinceRejection } from '../create-limits.ts';
 import { filterCreatable, getUnresolvedCreateNames } from '../game-deployment/creates.ts';
@@ -125,8 +125,8 @@ function getStableSlots(snapshot: StatefulSetSnapshot, missing: readonly Slot[])
 }
 
 function buildCreateMove(snapshot: StatefulSetSnapshot, slot: Slot, revision: string): Move {
-  const { findClaim, workload } = snapshot.input;
-  const missing = claimNames(workload, slot.name).filter((name) => findClaim?.(name) === undefined);
+  const { findVolumeClaim, workload } = snapshot.input;
+  const missing = volumeClaimNames(workload, slot.name).filter((name) => findVolumeClaim?.(name) === undefined);
   return {
     act: 'create',
     pod: slot.name,
@@ -137,13 +137,13 @@ function buildCreateMove(snapshot: StatefulSetSnapshot, slot: Slot, revision: st
 }
 
 /** A terminating claim belongs to the ordinal's previous pod. A new pod would wait for it and then find it gone. */
-function findTerminatingClaim({ input }: StatefulSetSnapshot, { name }: Slot): string | undefined {
-  return claimNames(input.workload, name).find((claim) => input.findClaim?.(claim)?.isTerminating);
+function findTerminatingVolumeClaim({ input }: StatefulSetSnapshot, { name }: Slot): string | undefined {
+  return volumeClaimNames(input.workload, name).find((claim) => input.findVolumeClaim?.(claim)?.isTerminating);
 }
 
-function buildClaimBlocker({ input }: StatefulSetSnapshot, slot: Slot, claim: string): Blocker {
+function buildVolumeClaimBlocker({ input }: StatefulSetSnapshot, slot: Slot, claim: string): Blocker {
   const message = `Pod ${slot.name} is waiting for PersistentVolumeClaim ${claim} to finish terminating.`;
-  const { deletedAtMs } = input.findClaim?.(claim) ?? {};
+  const { deletedAtMs } = input.findVolumeClaim?.(claim) ?? {};
   return { reason: 'ClaimTerminating', message, pod: slot.name, ...(deletedAtMs && { deletedAtMs }) };
 }
 
@@ -172,10 +172,10 @@ export function planStatefulSetCreates(snapshot: StatefulSetSnapshot, scaleIn: M
   const slots = toFill.filter(({ name }) => !taken.has(name));
   const conflicts = toFill.filter(({ name }) => taken.has(name)).map(buildNameConflictBlocker);
   const waiting = slots.flatMap((slot): Blocker[] => {
-    const claim = findTerminatingClaim(snapshot, slot);
-    return claim === undefined ? [] : [buildClaimBlocker(snapshot, slot, claim)];
+    const claim = findTerminatingVolumeClaim(snapshot, slot);
+    return claim === undefined ? [] : [buildVolumeClaimBlocker(snapshot, slot, claim)];
   });
-  const free = slots.filter((slot) => findTerminatingClaim(snapshot, slot) === undefined);
+  const free = slots.filter((slot) => findTerminatingVolumeClaim(snapshot, slot) === undefined);
   const stableSlots = getStableSlots(snapshot, free);
   const { moves, blockers } = filterCreatable(
     snapshot,

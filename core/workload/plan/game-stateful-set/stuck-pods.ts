@@ -2,7 +2,7 @@
 
 import type { Blocker } from '../../../outcome/reasons.ts';
 import { BROKEN_AFTER_MS } from '../../../pods/predicates.ts';
-import { mountedClaims } from '../../../pods/volume-claims.ts';
+import { mountedVolumeClaims } from '../../../pods/volume-claims.ts';
 import { NODE_LOST_ANNOTATION } from '../../../well-known-keys.ts';
 import { buildMoveBase } from '../hooks/lifecycle-hooks.ts';
 import type { Extras } from '../kind-planner.ts';
@@ -46,9 +46,9 @@ function buildTerminatingBlocker(view: PodView): Blocker {
 }
 
 /** Claims are created only together with their pod, so an unscheduled pod that lacks one must be recreated. */
-function lacksClaim({ input }: StatefulSetSnapshot, view: PodView): boolean {
-  if (view.isScheduled || input.findClaim === undefined) return false;
-  return mountedClaims(input.workload, view.pod).some((name) => input.findClaim?.(name) === undefined);
+function lacksVolumeClaim({ input }: StatefulSetSnapshot, view: PodView): boolean {
+  if (view.isScheduled || input.findVolumeClaim === undefined) return false;
+  return mountedVolumeClaims(input.workload, view.pod).some((name) => input.findVolumeClaim?.(name) === undefined);
 }
 
 export function planStuckPods(snapshot: StatefulSetSnapshot): Extras {
@@ -58,7 +58,7 @@ export function planStuckPods(snapshot: StatefulSetSnapshot): Extras {
   const isDue = (atMs: number) => atMs <= input.nowMs;
   const toForceDelete = terminating.filter((view) => canForceDelete(snapshot, view));
   const unforced = awaited.filter((view) => !canForceDelete(snapshot, view));
-  const withoutClaim = unavailable.filter((view) => lacksClaim(snapshot, view) && !leftOver.has(view));
+  const withoutClaim = unavailable.filter((view) => lacksVolumeClaim(snapshot, view) && !leftOver.has(view));
   const toRecreate = withoutClaim.filter((view) => isDue(view.createdAtMs + BROKEN_AFTER_MS));
   return {
     moves: [

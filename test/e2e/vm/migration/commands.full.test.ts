@@ -1,4 +1,4 @@
-/** A user or the guest wants something else, at each point of a live move. Select cases with -t. */
+/** A user or the guest wants something else, at each point of a live migration. Select cases with -t. */
 
 import { rmSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
@@ -13,7 +13,7 @@ import { Hold, POINTS, type Point } from './holds.ts';
 import { sharedVm, testFault } from './matrix.ts';
 import { Move } from './move.ts';
 
-describeWith(VM_PREREQUISITES, 'a live move', () => {
+describeWith(VM_PREREQUISITES, 'a live migration', () => {
   const fixture = useVmFixture({ realNodes: 2 });
   for (const fault of [ABORT, STOP, RESTART, GUEST_REBOOT]) testFault(fixture, fault);
 

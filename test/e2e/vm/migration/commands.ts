@@ -1,4 +1,4 @@
-/** Faults in which a user or the guest wants something else during a move. */
+/** Faults in which a user or the guest wants something else during a migration. */
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { eventually } from '../../../support/eventually.ts';
@@ -14,7 +14,7 @@ export async function releaseAfterOrder({ vm, sequence, target }: Move, hold: Ho
     const hasOrder = () => target.glob(REQUESTS).some((file) => readFileSync(target.path(file)).includes('"Abort"'));
     await eventually('the target is asked to refuse', hasOrder);
   } else if (point !== 'Adopted') {
-    await eventually('the move is given up', async () => {
+    await eventually('the migration is given up', async () => {
       const { migration } = (await vm.exists()) ? await vm.status() : { migration: undefined };
       return !migration || (migration.sequence === sequence && /Refused|Failed/.test(migration.phase));
     });

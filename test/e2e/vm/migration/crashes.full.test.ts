@@ -1,4 +1,4 @@
-/** A process or a pod ends at each point of a live move, and faults strike a move with a reboot. Select cases with -t. */
+/** A process or a pod ends at each point of a live migration, and faults strike a migration with a reboot. Select cases with -t. */
 
 import { describe } from 'vitest';
 import { VM_PREREQUISITES } from '../../../../devstack/vm/operator.ts';
@@ -8,7 +8,7 @@ import * as crashes from './crashes.ts';
 import { testFault } from './matrix.ts';
 import { testFaultsWithReboot } from './restart.suite.ts';
 
-describeWith(VM_PREREQUISITES, 'a move', () => {
+describeWith(VM_PREREQUISITES, 'a migration', () => {
   const fixture = useVmFixture({ realNodes: 2 });
   describe('that is live', () => {
     for (const fault of Object.values(crashes)) testFault(fixture, fault);

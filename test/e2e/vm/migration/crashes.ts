@@ -1,4 +1,4 @@
-/** Faults in which a process or a pod of a move ends. */
+/** Faults in which a process or a pod of a migration ends. */
 import { eventually } from '../../../support/eventually.ts';
 import { afterCommit, type Fault, MOVES, MOVES_AND_BOOTS, STAYS, STAYS_AND_BOOTS, whileCopying } from './matrix.ts';
 import type { Move } from './move.ts';

@@ -1,5 +1,5 @@
 /**
- * Starts a move and holds it in one phase, with firewall rules and SIGSTOP. Each hold checks that its phase was reached.
+ * Starts a migration and holds it in one phase, with firewall rules and SIGSTOP. Each hold checks that its phase was reached.
  * The agents give up after 30 s without progress, so a fault must follow soon.
  */
 import { globSync, readFileSync } from 'node:fs';
@@ -41,13 +41,13 @@ export class Hold {
     return hold;
   }
 
-  /** Lets the move go on. */
+  /** Lets the migration go on. */
   async release(): Promise<void> {
     if (this.#rules.length > 0) await this.#filter();
     for (const undo of this.#undo.splice(0)) await undo();
   }
 
-  /** Lets the move go on, but drops all packets between the two pods until the test ends. */
+  /** Lets the migration go on, but drops all packets between the two pods until the test ends. */
   async releaseWithoutNetwork(): Promise<void> {
     const { source, target } = this.#move;
     const cut = (from: Side, to: Side) => `-s ${from.podCidr} -d ${to.podCidr} -j DROP`;

@@ -1,4 +1,4 @@
-/** Defines a test for each point of a move at which a fault is injected. The tests of a suite share one VM. */
+/** Defines a test for each point of a migration at which a fault is injected. The tests of a suite share one VM. */
 import { onTestFailed, test } from 'vitest';
 import { GuestVm } from '../../../../devstack/vm/guest-vm.ts';
 import type { VmFixture } from '../fixture.ts';
@@ -14,9 +14,9 @@ export interface Fault {
   name: string;
   /** The possible outcomes, at each point at which the fault can occur. */
   outcomes: Partial<Record<Point, Outcome[]>>;
-  /** The possible values of `status.migration.reason` if the move fails. */
+  /** The possible values of `status.migration.reason` if the migration fails. */
   reasons?: string[];
-  /** Runs before the move begins. */
+  /** Runs before the migration begins. */
   prepare?(move: Move): Promise<void>;
   /** Injects the fault, and releases the hold. */
   inject(move: Move, hold: Hold, point: Point): Promise<unknown>;

@@ -23,7 +23,7 @@ const KINDS = [
 export interface Outcome {
   /** Where the VM ends up. */
   side: 'source' | 'target';
-  /** How often the guest has booted since the move began. */
+  /** How often the guest has booted since the migration began. */
   boots: 0 | 1;
 }
 
@@ -32,11 +32,11 @@ export class Move {
   readonly vm: GuestVm;
   readonly source: Side;
   readonly target: Side;
-  /** Of `status.migration`, once this move has begun. */
+  /** Of `status.migration`, once this migration has begun. */
   readonly sequence: number;
   readonly watch: GuestWatch;
   writer!: GuestWriter;
-  /** Of the guest before the move. */
+  /** Of the guest before the migration. */
   readonly bootId: string;
   readonly #bootCount: number;
 
@@ -51,7 +51,7 @@ export class Move {
     this.#bootCount = before.bootCount;
   }
 
-  /** Starts to write and to watch. The caller then starts the move. */
+  /** Starts to write and to watch. The caller then starts the migration. */
   static async prepare(fixture: VmFixture, vm: GuestVm): Promise<Move> {
     const bootId = await vm.waitForBoot();
     await vm.run(START_HEARTBEAT);
@@ -104,7 +104,7 @@ export class Move {
     return this.vm.waitForMigration(this.sequence, ['Completed', 'Failed']);
   }
 
-  /** Waits for the end of the move and a writing guest. Expects one of `outcomes`, and checks all invariants. */
+  /** Waits for the end of the migration and a writing guest. Expects one of `outcomes`, and checks all invariants. */
   async expectOutcome(...outcomes: Outcome[]): Promise<Migration> {
     const migration = await this.waitForEnd();
     const side = migration.phase === 'Completed' ? 'target' : 'source';

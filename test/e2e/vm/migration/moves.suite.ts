@@ -1,4 +1,4 @@
-/** Each kind of move between two real nodes, without a fault. */
+/** Each kind of migration between two real nodes, without a fault. */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';

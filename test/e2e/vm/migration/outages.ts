@@ -1,4 +1,4 @@
-/** Faults in which something that a move needs is unavailable. */
+/** Faults in which something that a migration needs is unavailable. */
 import { rmSync } from 'node:fs';
 import { expect, onTestFinished } from 'vitest';
 import { DISK_ROOT } from '../../../../core/compute-node/names.ts';

@@ -1,4 +1,4 @@
-/** Faults during a move with a reboot. */
+/** Faults during a migration with a reboot. */
 import type { VmFixture } from '../fixture.ts';
 import { ABORT } from './commands.ts';
 import { SOURCE_AGENT_KILLED, SOURCE_QEMU_KILLED, TARGET_POD_DELETED, TARGET_QEMU_KILLED } from './crashes.ts';

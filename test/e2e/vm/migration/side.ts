@@ -1,4 +1,4 @@
-/** One node's part in a move, as seen from outside: its pod, its processes and its files. */
+/** One node's part in a migration, as seen from outside: its pod, its processes and its files. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {

@@ -1,7 +1,7 @@
 /** Protects existing claims from Argo CD's pruning. Those of releases before 0.4.0 and of the BCS operator need it. */
 import { NAMESPACE_INDEX } from '../../activities/ports.ts';
 import { pruneProtectionFor } from '../../core/argocd/prune-protection.ts';
-import { isClaimOf } from '../../core/pods/volume-claims.ts';
+import { isVolumeClaimOf } from '../../core/pods/volume-claims.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { persistentVolumeClaims } from '../../kubernetes/resource-types.ts';
@@ -11,10 +11,10 @@ import { forObjects, startLoop } from '../reconcile-loop.ts';
 const INTERVAL_MS = 60_000;
 
 /** Returns the function that stops it. */
-export function protectClaims({ client, stores, log }: FeaturePorts): () => void {
+export function protectVolumeClaims({ client, stores, log }: FeaturePorts): () => void {
   const isUnprotected = ({ metadata: { namespace = '', name, annotations } }: KubernetesObject): boolean =>
     Object.keys(pruneProtectionFor(annotations)).length > 0 &&
-    stores.gameStatefulSets.byIndex(NAMESPACE_INDEX, namespace).some((set) => isClaimOf(set, name));
+    stores.gameStatefulSets.byIndex(NAMESPACE_INDEX, namespace).some((set) => isVolumeClaimOf(set, name));
   const protect = async ({ metadata }: KubernetesObject, signal: AbortSignal): Promise<void> => {
     const patch = mergePatch(metadata, { metadata: { annotations: pruneProtectionFor(metadata.annotations) } });
     await client.patch(persistentVolumeClaims, metadata, patch, { signal });

@@ -7,7 +7,7 @@ import { labelMap } from './label.ts';
 import { dnsLabel, isDnsLabelInCel } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 
-const claimTemplateSchema = z.looseObject({
+const volumeClaimTemplateSchema = z.looseObject({
   metadata: z
     .looseObject({
       name: dnsLabel.describe(
@@ -19,9 +19,9 @@ const claimTemplateSchema = z.looseObject({
   spec: z.looseObject({}).describe('A standard PersistentVolumeClaimSpec.'),
 });
 
-export type ClaimTemplate = z.infer<typeof claimTemplateSchema>;
+export type VolumeClaimTemplate = z.infer<typeof volumeClaimTemplateSchema>;
 
-export const claimTemplatesSchema = withRules(z.array(claimTemplateSchema).max(64), [
+export const volumeClaimTemplatesSchema = withRules(z.array(volumeClaimTemplateSchema).max(64), [
   {
     cel: 'self.all(one, self.exists_one(other, other.metadata.name == one.metadata.name))',
     message: 'Two claim templates cannot have the same name.',
@@ -34,7 +34,7 @@ const IS_KEPT =
   'has(self.volumeClaimTemplates) && self.volumeClaimTemplates.exists(now, now.metadata.name == old.metadata.name)';
 
 /** Attached to the spec, so that it also runs if the whole list is removed. An invalid stored name may be corrected. */
-export const claimTemplateNamesImmutable: Rule<unknown> = {
+export const volumeClaimTemplateNamesImmutable: Rule<unknown> = {
   cel: `!has(oldSelf.volumeClaimTemplates) || oldSelf.volumeClaimTemplates.all(old, !${isDnsLabelInCel('old.metadata.name')} || (${IS_KEPT}))`,
   message:
     'No claim template can be renamed or removed, because recreated pods would start without their existing volume.',
