@@ -8,9 +8,9 @@ import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overvi
 import { describeTraffic, type RevisionCount } from '../client/workload/view.ts';
 import { withoutAttention } from '../core/outcome/attention.ts';
 import { readViewText } from '../core/outcome/legacy.ts';
-import { HALTED_ROLLOUT_REASONS } from '../core/outcome/outcome.ts';
 import { findWait } from '../core/outcome/waiting.ts';
 import { describePulls } from '../core/prewarm/progress.ts';
+import { factsOf, isAborted } from '../core/reasons.ts';
 import { isBackgroundEntry } from '../core/rollout/background-hook.ts';
 import { hasOpenRollout, isGateEntry } from '../core/rollout/release-gate.ts';
 import { describeChange, shiftsTraffic } from '../core/rollout/step-parts.ts';
@@ -37,11 +37,8 @@ const HEALTHY_STATUS: Readonly<Record<string, string>> = {
   Degraded: 'False',
 };
 
-const ROLLOUT_REASONS: ReadonlySet<string> = new Set([
-  ...HALTED_ROLLOUT_REASONS,
-  'RolloutInProgress',
-  'PausedByRelease',
-]);
+const isAboutRollout = (reason = ''): boolean =>
+  factsOf(reason).isHalt === true || reason === 'RolloutInProgress' || reason === 'PausedByRelease';
 
 /** Lines are at most `width` long, unless one name is longer. The result has no trailing newline. */
 export function renderRollout(overview: RolloutOverview, nowMs: number, width: number): string {
@@ -159,10 +156,10 @@ function renderSteps(overview: RolloutOverview, nowMs: number, width: number): s
   const log = isRunning ? rollout.report.log : [];
   const stored = workload.status?.pauseConditions?.[0];
   const pause = isRunning ? rollout.report.view.pause : stored && { startedAtMs: Date.parse(stored.startTime ?? '') };
-  const isAborted = isRunning
-    ? rollout.report.view.phase === 'Aborted'
-    : workload.status?.conditions?.some(({ reason }) => reason === 'RolloutAborted') === true;
-  const rows = steps.map((step, position) => buildStepRow(step, position, { index, pause, isAborted, log, nowMs }));
+  const aborted = isRunning ? rollout.report.view.phase === 'Aborted' : isAborted(workload.status);
+  const rows = steps.map((step, position) =>
+    buildStepRow(step, position, { index, pause, isAborted: aborted, log, nowMs }),
+  );
   return formatTable(['', 'STEP', 'WHAT', 'STATE', 'SINCE', 'BY'], rows, { width, overflow: ['BY', 'WHAT'] });
 }
 
@@ -252,7 +249,7 @@ function describeCondition(
 ): string {
   if (reason === 'DeploymentPaused' || (reason === 'Prewarming' && workload.status?.prewarm !== undefined)) return '';
   // The page starts with the message of a running rollout, and has a progress bar.
-  const isInHeader = rollout.from === 'run' && ROLLOUT_REASONS.has(reason);
+  const isInHeader = rollout.from === 'run' && isAboutRollout(reason);
   // The summary of a rollout in progress lacks the number of updated pods.
   const wait = reason === 'RolloutInProgress' ? undefined : findWait(readWaits(workload), type);
   return [isInHeader ? '' : (wait?.summary ?? message.replace(/\.$/, '')), wait?.warning].filter(Boolean).join('. ');

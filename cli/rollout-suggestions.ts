@@ -3,6 +3,7 @@
 import { findMembership, getReleaseCommand } from '../client/release/membership.ts';
 import { getRolloutTarget, type RolloutOverview } from '../client/rollout/overview.ts';
 import { pausedPathOf } from '../client/workload/adapters.ts';
+import { isAborted } from '../core/reasons.ts';
 import { isPausedByBackgroundHook } from '../core/rollout/background-hook.ts';
 import { boundCommand, holdfastCommand, temporalNamespaceFlags } from '../core/rollout/command-text.ts';
 import { wrapCommand, wrapText } from './terminal.ts';
@@ -58,9 +59,8 @@ function readPosition({ workload, rollout }: RolloutState): { isAborted: boolean
     const { phase, pause, stepIndex } = rollout.report.view;
     return { isAborted: phase === 'Aborted', pauseReason: pause?.reason, step: stepIndex };
   }
-  const { conditions = [], pauseConditions = [], currentStepIndex = 0 } = workload.status ?? {};
-  const isAborted = conditions.some(({ reason }) => reason === 'RolloutAborted');
-  return { isAborted, pauseReason: pauseConditions[0]?.reason, step: currentStepIndex };
+  const { pauseConditions = [], currentStepIndex = 0 } = workload.status ?? {};
+  return { isAborted: isAborted(workload.status), pauseReason: pauseConditions[0]?.reason, step: currentStepIndex };
 }
 
 function findFailedHookRun({ rollout }: RolloutState): string | undefined {

@@ -73,7 +73,7 @@ async function reportRejection(
     `The API server rejected the ControllerRevision for this template: ${cause.replace(/\.$/, '')}. No pods change until it is accepted; Holdfast keeps retrying`,
   );
   try {
-    const finding = { reason: REVISION_REFUSED, message };
+    const finding = { reason: REVISION_REFUSED, message } as const;
     if (hasStalledCondition(workload.status?.conditions, { ...finding, generation: workload.metadata.generation }))
       return;
     await reportStalled(ports, workload, finding, {

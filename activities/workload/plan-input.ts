@@ -3,7 +3,6 @@
  * server (docs/write-protocol.md). Used by `observe`, by `report` and when moves are replanned.
  */
 
-import type { Blocker } from '../../core/outcome/reasons.ts';
 import { shouldReleasePod } from '../../core/pods/adoption.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import {
@@ -15,7 +14,7 @@ import {
 } from '../../core/revisions/revisions.ts';
 import { nonDefaultNamespace } from '../../core/rollout/command-text.ts';
 import type { OmittedPods } from '../../core/workload/plan/omitted-pods.ts';
-import type { IssuedPod, Plan, PlanInput, UnresolvedWrite } from '../../core/workload/plan/types.ts';
+import type { Blocker, IssuedPod, Plan, PlanInput, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from '../../core/workload/plan/unresolved-writes.ts';
 import { recoverStable } from '../../core/workload/stable-revision.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';

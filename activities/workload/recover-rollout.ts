@@ -1,8 +1,8 @@
 /** Reads the position of a rollout from the workload's status. */
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
+import { isAborted } from '../../core/reasons.ts';
 import type { ResumePoint } from '../../core/rollout/types.ts';
-import { findCondition } from '../../core/util/conditions.ts';
 import { ATTEMPT_LABEL } from '../../core/well-known-keys.ts';
 import type { PlanInput } from '../../core/workload/plan/types.ts';
 import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
@@ -14,7 +14,6 @@ import type { WorkloadObservation } from './types.ts';
 export function recoverRollout({ workload, input }: ObservedState): NonNullable<WorkloadObservation['recovered']> {
   const { status } = workload;
   const isSameRollout = status?.updateRevision === input.updateRevision;
-  const progressing = findCondition(status?.conditions, 'Progressing');
   const podRevisions = new Set(input.pods.filter(isActive).map(revisionOf));
   const pausedBy = isSameRollout ? getPauseReason(status) : undefined;
   return {
@@ -24,7 +23,7 @@ export function recoverRollout({ workload, input }: ObservedState): NonNullable<
     ...(pausedBy === 'PausedByStepBasedHook' ? findFailedHook(workload, input) : {}),
     ...(isSameRollout ? findBackgroundRun(input, pausedBy) : {}),
     ...(isSameRollout ? findReleaseGate(status) : {}),
-    aborted: isSameRollout && progressing?.reason === 'RolloutAborted',
+    aborted: isSameRollout && isAborted(status),
     partial: podRevisions.has(input.updateRevision) && podRevisions.size > 1,
   };
 }

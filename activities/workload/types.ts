@@ -4,12 +4,13 @@
  */
 
 import type { Attention } from '../../core/outcome/attention.ts';
-import type { Blocker } from '../../core/outcome/reasons.ts';
+import type { Reason } from '../../core/reasons.ts';
 import type { Counts } from '../../core/rollout/messages.ts';
 import type { Allowance, ResumePoint, RolloutView, Safeguards, SkipReason, Step } from '../../core/rollout/types.ts';
 import type { EventNote } from '../../core/util/events.ts';
 import type {
   BackOff,
+  Blocker,
   CreateBackOff,
   HookCommandState,
   IssuedPod,
@@ -153,7 +154,7 @@ export interface WorkloadObservation {
   isQuiet: boolean;
   /** When to observe again even if nothing changes, in epoch milliseconds. */
   lookAgainAtMs?: number;
-  trouble?: Attention;
+  trouble?: Attention<Reason>;
   replacesFailed: number;
   /** The unresolved writes and issued names from the request that this observation did not resolve. */
   unresolved: UnresolvedWrite[];

@@ -2,6 +2,7 @@
 import { claimedAtMs } from '../../core/claims/claim.ts';
 import { type Address, readAddress } from '../../core/pods/host-ports.ts';
 import { revisionOf } from '../../core/pods/predicates.ts';
+import { isAborted } from '../../core/reasons.ts';
 import { fieldsOf } from '../../core/util/plain-json.ts';
 import { formatRfc3339 } from '../../core/util/timestamps.ts';
 import { CLAIM_LABEL } from '../../crds/api.ts';
@@ -46,10 +47,9 @@ export const toClaim = (pod: Pod): Claim => ({
 export function describeClaims({ status = {} }: WorkloadView): string | undefined {
   if (status.fleet === undefined) return undefined;
   const { free, claimed, revisions = [] } = status.fleet;
-  const isAborted = status.conditions?.some(({ reason }) => reason === 'RolloutAborted');
-  const wanted = isAborted ? status.currentRevision : status.updateRevision;
+  const wanted = isAborted(status) ? status.currentRevision : status.updateRevision;
   const others = revisions.reduce((sum, each) => sum + (each.name === wanted ? 0 : each.claimed), 0);
-  const note = others === 0 ? '' : ` (${others} on ${isAborted ? 'aborted or old' : 'old'} revisions)`;
+  const note = others === 0 ? '' : ` (${others} on ${isAborted(status) ? 'aborted or old' : 'old'} revisions)`;
   return `${free} free, ${claimed} claimed${note}`;
 }
 

@@ -4,6 +4,7 @@ import { hasCanaryAnnotation, isPausedForm } from '../../core/deployment/forms.t
 import { isCompleted, readRecord } from '../../core/deployment/rollout-record.ts';
 import { pinOf } from '../../core/deployment/traffic/state.ts';
 import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
+import { isAborted } from '../../core/reasons.ts';
 import { boundCommand } from '../../core/rollout/command-text.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
@@ -70,7 +71,7 @@ async function findOpenRollouts({ client }: DoctorContext): Promise<Finding[]> {
         : { revision: workload.status?.updateRevision, step: workload.status?.currentStepIndex };
     // `promote` does not end the wait for a Release.
     const command = boundCommand(has('PausedByRelease') ? 'skip' : 'promote', workload, position);
-    const finish = has('RolloutAborted') ? 'Run' : `Let it finish, or run \`${command}\` or`;
+    const finish = isAborted(workload.status) ? 'Run' : `Let it finish, or run \`${command}\` or`;
     return problem(`${target} has an open rollout`, `${finish} \`holdfast rollback ${target}\`.`);
   });
   return orOk(findings, 'No rollout is open');

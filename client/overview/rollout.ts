@@ -4,6 +4,7 @@ import { judgeDeployment } from '../../core/deployment/outcome.ts';
 import { isCompleted, readRecord } from '../../core/deployment/rollout-record.ts';
 import type { RolloutOutcome } from '../../core/outcome/outcome.ts';
 import { INITIAL_CREATION } from '../../core/outcome/waiting.ts';
+import { isAborted } from '../../core/reasons.ts';
 import { isPausedByRelease } from '../../core/rollout/release-gate.ts';
 import { toSteps } from '../../core/rollout/steps-hash.ts';
 import type { Step } from '../../core/rollout/types.ts';
@@ -73,7 +74,7 @@ export function fromGameWorkload(workload: GameWorkload): Rollout {
     revision: updateRevision,
     step: steps.length === 0 || isRollback ? undefined : step,
     isRollback,
-    isAborted: status.conditions?.some(({ reason }) => reason === 'RolloutAborted') === true,
+    isAborted: isAborted(status),
     pause: isAtGate ? gate : stopped && { reason: stopped.reason, since: stopped.startTime, until: toTime(endsAtMs) },
     hookRun: status.canary?.currentStepHookRun,
   };

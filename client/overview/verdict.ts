@@ -2,29 +2,11 @@
 import { type Attention, chooseAttention, isFailure, readAttention } from '../../core/outcome/attention.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
 import { toSummary } from '../../core/outcome/waiting.ts';
+import { factsOf } from '../../core/reasons.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
 import { printable } from '../compute-node/status-text.ts';
 import { type Badge, type Row, type Status, TONES } from './types.ts';
-
-/** Any other reason is its own label. */
-const LABELS: Readonly<Record<string, string>> = {
-  RolloutAborted: 'Aborted',
-  ReleaseAborted: 'Aborted',
-  PausedByStepBasedHook: 'Hook failed',
-  GateFailed: 'Hook failed',
-  PostInplaceHookFailed: 'Hook failed',
-  ProgressDeadlineExceeded: 'Past deadline',
-  PodCreateFailed: 'Pods refused',
-  MoveRefused: 'Update refused',
-  PodsUnschedulable: 'Unschedulable',
-  PausedByCanaryPauseStep: 'Paused',
-  PausedByUser: 'Paused',
-  PausedByLostRun: 'Paused',
-  PausedByStage: 'Paused',
-  PausedByMember: 'Paused',
-  DeploymentPaused: 'Paused',
-};
 
 /** `HookFailed` becomes `Hook failed`. */
 export const toWords = (reason: string): string =>
@@ -46,7 +28,7 @@ export function readVerdict(
   const reason = printable(attention.reason);
   return {
     tone: isFailure(attention) ? 'failed' : 'waiting',
-    label: Object.hasOwn(LABELS, reason) ? (LABELS[reason] ?? '') : toWords(reason),
+    label: factsOf(reason).label ?? toWords(reason),
     reason,
     message: printable(toSummary(attention.message)),
     since: attention.since ?? findSince(conditions, 'Stalled', 'True') ?? findSince(conditions, 'Paused', 'True'),

@@ -4,6 +4,7 @@ import { UserFacingError } from '../../core/errors.ts';
 import { findContainer } from '../../core/pods/containers.ts';
 import { diffRevisions, resizeOf } from '../../core/pods/in-place/diff.ts';
 import { equalTemplates } from '../../core/pods/normalize-template.ts';
+import { isAborted } from '../../core/reasons.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { stepsOf } from '../../core/rollout/steps-hash.ts';
 import { isSuspended } from '../../core/suspension.ts';
@@ -79,8 +80,7 @@ const isInProgress = ({ workload: { status = {} }, entries, stable }: History): 
 
 function waitsIfMember({ workload, entries, stable }: History, entry: HistoryEntry): boolean {
   if (entry.name !== stable?.name) return true;
-  const isAborted = workload.status?.conditions?.some(({ reason }) => reason === 'RolloutAborted');
-  return !isAborted && entries.some(({ name, pods }) => pods > 0 && name !== entry.name);
+  return !isAborted(workload.status) && entries.some(({ name, pods }) => pods > 0 && name !== entry.name);
 }
 
 /** Describes the effects of the rollback on pods, one per line. */

@@ -1,6 +1,7 @@
 /** Polls a workload until its rollout has an outcome, or the time is up. */
 
-import { HALTED_ROLLOUT_REASONS, NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
+import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
+import { factsOf } from '../../core/reasons.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import type { WithTemporal } from '../connections.ts';
@@ -81,7 +82,7 @@ export function followRollout(ports: FollowPorts, timeoutMs: number, revision?: 
     settleMs: ({ outcome }) => (outcome.state === 'completed' || outcome.isFromSpec ? 0 : SETTLE_MS),
     async confirm(reading, earlier) {
       const { workload, outcome } = reading;
-      if (!HALTED_ROLLOUT_REASONS.has(outcome.reason)) return { reading };
+      if (!factsOf(outcome.reason).isHalt) return { reading };
       // Without Temporal, every attempt would wait for its timeout.
       const rollout = earlier?.rollout?.from === 'status' ? earlier.rollout : await ports.readRollout(workload);
       const isConfirmed = confirms(rollout, reading);

@@ -2,7 +2,7 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { revisionOf } from '../pods/predicates.ts';
-import { findCondition } from '../util/conditions.ts';
+import { isAborted } from '../reasons.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import { isRetired, stateOf } from './claim.ts';
 
@@ -25,8 +25,7 @@ export interface SpentInput {
 }
 
 export function findAbortedRevision({ status = {} }: GameWorkload): string | undefined {
-  const isAborted = findCondition(status.conditions, 'Progressing')?.reason === 'RolloutAborted';
-  return isAborted && status.updateRevision !== status.currentRevision ? status.updateRevision : undefined;
+  return isAborted(status) && status.updateRevision !== status.currentRevision ? status.updateRevision : undefined;
 }
 
 /** A claimant removes only labels, so the annotation of the offer remains. */

@@ -7,6 +7,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import {
   type Attention,
   chooseAttention,
+  isFailure,
   NEEDS_ATTENTION,
   readAttention,
   toAttentionCondition,
@@ -14,6 +15,7 @@ import {
 } from '../outcome/attention.ts';
 import { describeFailedPods, findPodTrouble, POD_TROUBLE_REASONS, REPEATED_FAILURES } from '../outcome/pod-trouble.ts';
 import { isTerminal } from '../pods/predicates.ts';
+import { factsOf, type Reason } from '../reasons.ts';
 import { findCondition } from '../util/conditions.ts';
 import type { EventNote } from '../util/events.ts';
 import { isControlledBy } from '../util/ownership.ts';
@@ -25,12 +27,6 @@ import { findNewReplicaSet, sizeOf } from './replica-sets.ts';
 import { readRecord } from './rollout-record.ts';
 
 const RECENT_FAILURE_MS = 600_000;
-
-/** Every other reason already has the event of `Paused` or `Stalled`. */
-const EVENT_TYPES: Partial<Record<string, EventNote['type']>> = {
-  ...Object.fromEntries([...POD_TROUBLE_REASONS, 'PodCreateFailed'].map((reason) => [reason, 'Warning'])),
-  DeploymentPaused: 'Normal',
-};
 
 /**
  * The ReplicaSets whose pods may be in trouble, apart from those that are being replaced. A pod in a crash loop can be
@@ -52,7 +48,7 @@ export function judgePods(
   sets: ReplicaSet[],
   pods: Pod[],
   nowMs: number,
-): Attention | undefined {
+): Attention<Reason> | undefined {
   const suspects = listSuspectSets(deployment, sets);
   const own = pods.filter((pod) => suspects.some((set) => isControlledBy(pod, set.metadata.uid)));
   // A ReplicaSet replaces its Failed pods at once, and leaves them behind.
@@ -64,19 +60,20 @@ export function judgePods(
   return findPodTrouble(own, conditionsOf(deployment), nowMs).trouble;
 }
 
-export function findStoredPodTrouble(deployment: Deployment, sets: ReplicaSet[]): Attention | undefined {
+export function findStoredPodTrouble(deployment: Deployment, sets: ReplicaSet[]): Attention<Reason> | undefined {
   const stored = readAttention(conditionsOf(deployment));
-  if (stored === undefined || !POD_TROUBLE_REASONS.includes(stored.reason)) return undefined;
+  const reason = POD_TROUBLE_REASONS.find((each) => each === stored?.reason);
+  if (stored === undefined || reason === undefined) return undefined;
   const foundAtMs = parseTimestampMs(findCondition(conditionsOf(deployment), NEEDS_ATTENTION)?.lastUpdateTime);
   const existed = ({ metadata }: ReplicaSet): boolean => !(parseTimestampMs(metadata.creationTimestamp) > foundAtMs);
-  return listSuspectSets(deployment, sets).some(existed) ? stored : undefined;
+  return listSuspectSets(deployment, sets).some(existed) ? { ...stored, reason } : undefined;
 }
 
 /** `deployment` has the status that is about to be written. */
 export function withAttention(
   deployment: Deployment,
   sets: ReplicaSet[],
-  podTrouble: Attention | undefined,
+  podTrouble: Attention<Reason> | undefined,
   nowMs: number,
 ): { conditions: DeploymentCondition[]; events: EventNote[] } {
   const conditions = conditionsOf(deployment);
@@ -85,14 +82,25 @@ export function withAttention(
   const next = toAttentionCondition(attention, conditions, nowMs);
   const stored = findCondition(conditions, NEEDS_ATTENTION);
   if (stored?.reason === next.reason && stored?.message === next.message) return { conditions, events: [] };
-  const type = stored?.reason === next.reason ? undefined : EVENT_TYPES[attention.reason];
+  const { reason } = attention;
+  // `Paused`, `Stalled` and a missed deadline have events already.
+  const hasEvent =
+    factsOf(reason).hasOwnEvent ||
+    reason === 'ProgressDeadlineExceeded' ||
+    ['Paused', 'Stalled', NEEDS_ATTENTION].some((type) => findCondition(conditions, type)?.reason === reason);
   return {
     conditions: [...withoutAttention(conditions), { ...next, lastUpdateTime: formatRfc3339(nowMs) }],
-    events: type === undefined ? [] : [{ type, reason: attention.reason, message: next.message ?? '' }],
+    events: hasEvent
+      ? []
+      : [{ type: isFailure(attention) ? 'Warning' : 'Normal', reason, message: next.message ?? '' }],
   };
 }
 
-function findAttention(deployment: Deployment, sets: ReplicaSet[], podTrouble?: Attention): Attention | undefined {
+function findAttention(
+  deployment: Deployment,
+  sets: ReplicaSet[],
+  podTrouble?: Attention<Reason>,
+): Attention | undefined {
   const outcome = judgeDeployment(deployment, sets);
   if (outcome.reason === 'PausedByRelease' && readRecord(deployment)?.last?.view.release?.deletedAtMs !== undefined)
     return { reason: 'ReleaseDeleted', message: outcome.message };

@@ -75,7 +75,8 @@ function findStall(snapshot: Snapshot, isLate: boolean): Problem | undefined {
   const { input, problem, prewarmHold, record, stable, traffic } = snapshot;
   const view = record?.last?.view;
   if (problem !== undefined) return problem;
-  if (input.obstacle !== undefined && input.obstacle.reason !== 'OldPodsRunning') return input.obstacle;
+  const { obstacle } = input;
+  if (obstacle !== undefined && obstacle.reason !== 'OldPodsRunning') return { ...obstacle, reason: obstacle.reason };
   if (prewarmHold?.reason === 'PrewarmFailed') return prewarmHold;
   if (view?.phase === 'Aborted') {
     return { reason: 'RolloutAborted', message: stable === undefined ? NOTHING_TO_RETURN_TO.message : view.message };

@@ -2,6 +2,7 @@
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
+import { isAborted } from '../reasons.ts';
 import { CANARY_STEP_LABEL, HOOK_RUN_TYPE_LABEL, WORKLOAD_REVISION_LABEL } from '../well-known-keys.ts';
 import { isTerminal } from './phases.ts';
 
@@ -35,8 +36,8 @@ export const isCanaryStepRun = ({ metadata }: Pick<HookRun, 'metadata'>): boolea
  * retry.
  */
 export function isRunNeededByRollout({ metadata: { labels = {} } }: HookRun, { status = {} }: GameWorkload): boolean {
-  const { updateRevision, currentStepIndex, conditions = [] } = status;
+  const { updateRevision, currentStepIndex } = status;
   if (updateRevision !== labels[WORKLOAD_REVISION_LABEL] || currentStepIndex === undefined) return false;
-  if (conditions.some(({ type, reason }) => type === 'Progressing' && reason === 'RolloutAborted')) return false;
+  if (isAborted(status)) return false;
   return currentStepIndex <= Number(labels[CANARY_STEP_LABEL]);
 }

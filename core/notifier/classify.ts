@@ -4,11 +4,12 @@
  */
 import { DNS_NAME_PATTERN, MAX_DNS_NAME } from '../../crds/api.ts';
 import type { NotifierEvent } from '../../crds/notifier.ts';
+import type { ReleasePhase } from '../../crds/release/status.ts';
 import { COMPLETE_ACTION, FAIL_ACTION } from '../compute-node/event-actions.ts';
 import { countsAsFailure } from '../compute-node/migration/abort.ts';
 import { ABORTED } from '../compute-node/migration/record.ts';
 import { parseMigrationReason } from '../outcome/legacy.ts';
-import { DELETION_TROUBLE_REASONS, POD_TROUBLE_REASONS } from '../outcome/pod-trouble.ts';
+import { REASONS, type ReasonFacts } from '../reasons.ts';
 import { MEMBERS_STUCK } from '../release/attention.ts';
 import { PHASE_BY_REASON } from '../release/reasons.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
@@ -36,76 +37,38 @@ export interface Occurrence extends Rule, EventFacts {
   message: string;
 }
 
-type Rules = Readonly<Record<string, Rule>>;
+type Rules = Readonly<Record<string, Rule | undefined>>;
 
 const FAILED: Rule = { event: 'Failed' };
 const RECURRING: Rule = { event: 'Failed', isRecurring: true };
 const RETRYABLE: Rule = { event: 'Failed', verb: 'retry' };
-const RESUMABLE: Rule = { event: 'Paused', verb: 'resume' };
 const HELD: Rule = { event: 'Paused' };
 const COMPLETED: Rule = { event: 'Completed' };
 
+function toRule([reason, { needs, isRetried, verbs }]: [string, ReasonFacts]): [string, Rule][] {
+  const verb = verbs?.find((each) => each === 'resume' || each === 'retry');
+  if (needs === 'nobody') return [];
+  return [[reason, { event: needs === 'repair' ? 'Failed' : 'Paused', verb, isRecurring: isRetried }]];
+}
+
 const ROLLOUT_RULES: Rules = {
-  ...Object.fromEntries(POD_TROUBLE_REASONS.map((reason) => [reason, RECURRING])),
-  PodCreateFailed: RECURRING,
-  PausedByUser: RESUMABLE,
-  PausedByCanaryPauseStep: RESUMABLE,
-  PausedByLostRun: RESUMABLE,
-  PrewarmFailed: RETRYABLE,
-  ProgressDeadlineExceeded: FAILED,
-  // Not `skip`: the Release may have been aborted before it was deleted.
-  ReleaseDeleted: FAILED,
+  ...Object.fromEntries(Object.entries(REASONS).flatMap(toRule)),
+  InPlaceNotPossible: { event: 'Failed', needsStall: true },
+  ScaledToZero: HELD,
   RolloutAborted: { event: 'Aborted' },
   RolloutCompleted: COMPLETED,
 };
 
-const GAME_WORKLOAD_RULES: Rules = {
-  ...ROLLOUT_RULES,
-  PartitionReached: HELD,
-  WaitsForDeletion: HELD,
-  Suspended: HELD,
-  PausedByStepBasedHook: RETRYABLE,
-  GateFailed: RETRYABLE,
-  PostInplaceHookFailed: RETRYABLE,
-  HookTemplateMissing: FAILED,
-  HookArgumentUnresolved: FAILED,
-  InvalidTemplate: FAILED,
-  InPlaceNotPossible: { event: 'Failed', needsStall: true },
-  HotPatchFailed: FAILED,
-  ResizeFailed: FAILED,
-  FailedScale: FAILED,
-  RevisionMissing: FAILED,
-  MoveRefused: RECURRING,
-  ...Object.fromEntries(DELETION_TROUBLE_REASONS.map((reason) => [reason, RECURRING])),
-  NameTooLong: RECURRING,
-  RevisionRefused: RECURRING,
-  WorkflowTaskFailed: RECURRING,
+const RULE_BY_PHASE: Partial<Record<ReleasePhase, Rule>> = {
+  Paused: { event: 'Paused', verb: 'resume' },
+  Blocked: FAILED,
+  Halted: RETRYABLE,
 };
-
-const DEPLOYMENT_RULES: Rules = {
-  ...ROLLOUT_RULES,
-  ScaledToZero: HELD,
-  DeploymentPaused: HELD,
-  HookFailed: RETRYABLE,
-  InvalidCanaryAnnotation: FAILED,
-  InvalidRevision: FAILED,
-  AdmissionPolicyMissing: FAILED,
-  PolicyBypassed: FAILED,
-  ReplicaSetCreateError: RECURRING,
-  WriteRejected: RECURRING,
-};
-
-const BLOCKED_REASONS = Object.entries(PHASE_BY_REASON).filter(([, phase]) => phase === 'Blocked');
 
 const RELEASE_RULES: Rules = {
-  ...Object.fromEntries(BLOCKED_REASONS.map(([reason]) => [reason, FAILED])),
-  PausedByUser: RESUMABLE,
-  PausedByStage: RESUMABLE,
-  PausedByMember: RESUMABLE,
+  ...Object.fromEntries(Object.entries(PHASE_BY_REASON).map(([reason, phase]) => [reason, RULE_BY_PHASE[phase]])),
   WaitingForWindow: HELD,
   [MEMBERS_STUCK]: RECURRING,
-  HookFailed: RETRYABLE,
-  MembersFailed: RETRYABLE,
   MemberReverted: { event: 'Failed', verb: 'rollback' },
   ReleaseAborted: { event: 'Aborted', verb: 'rollback' },
   ReleaseStarted: { event: 'Started' },
@@ -139,9 +102,9 @@ function findVmRule(event: RecordedEvent): Rule | undefined {
 }
 
 const RULE_FINDERS: Readonly<Record<SubjectKind, (event: RecordedEvent) => Rule | undefined>> = {
-  GameDeployment: (event) => findByReason(GAME_WORKLOAD_RULES, event),
-  GameStatefulSet: (event) => findByReason(GAME_WORKLOAD_RULES, event),
-  Deployment: (event) => findByReason(DEPLOYMENT_RULES, event),
+  GameDeployment: (event) => findByReason(ROLLOUT_RULES, event),
+  GameStatefulSet: (event) => findByReason(ROLLOUT_RULES, event),
+  Deployment: (event) => findByReason(ROLLOUT_RULES, event),
   Release: (event) => findByReason(RELEASE_RULES, event),
   ComputeNode: findVmRule,
   ComputeNodeBackup: ({ action }) => lookUp({ [FAIL_ACTION]: FAILED, [COMPLETE_ACTION]: COMPLETED }, action),

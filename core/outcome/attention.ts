@@ -3,6 +3,7 @@
  * CLI, Notifiers and Argo CD only read it. See docs/adr/0042-one-verdict.md.
  */
 import type { Condition } from '../../crds/kubernetes.ts';
+import { factsOf, type Reason } from '../reasons.ts';
 import { findCondition } from '../util/conditions.ts';
 import { formatStatusMessage } from '../util/status-message.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
@@ -10,26 +11,13 @@ import type { RolloutOutcome } from './outcome.ts';
 
 export const NEEDS_ATTENTION = 'NeedsAttention';
 
-export interface Attention {
-  reason: string;
+export interface Attention<R extends string = string> {
+  reason: R;
   /** The cause, without the ways to continue. */
   message: string;
 }
 
-/** Someone has asked for these waits, and a person ends them. Every other reason is a failure. */
-export const DECISION_REASONS: readonly string[] = [
-  'PausedByCanaryPauseStep',
-  'PausedByUser',
-  'PausedByLostRun',
-  'PausedByStage',
-  'PausedByMember',
-  'DeploymentPaused',
-  'PartitionReached',
-  'WaitsForDeletion',
-  'Suspended',
-];
-
-export const isFailure = ({ reason }: Pick<Attention, 'reason'>): boolean => !DECISION_REASONS.includes(reason);
+export const isFailure = ({ reason }: Pick<Attention, 'reason'>): boolean => factsOf(reason).needs !== 'decision';
 
 export function readAttention(conditions: readonly Condition[] = []): (Attention & { since?: string }) | undefined {
   const { reason, message = '', lastTransitionTime } = findCondition(conditions, NEEDS_ATTENTION, 'True') ?? {};
@@ -42,10 +30,10 @@ export function readAttention(conditions: readonly Condition[] = []): (Attention
  */
 export function chooseAttention(
   { state, reason, message }: Pick<RolloutOutcome, 'state' | 'reason' | 'message'>,
-  trouble?: Attention,
+  trouble?: Attention<Reason>,
 ): Attention | undefined {
   if (state === 'failed') return { reason, message };
-  return trouble ?? (state === 'paused' && DECISION_REASONS.includes(reason) ? { reason, message } : undefined);
+  return trouble ?? (state === 'paused' && !isFailure({ reason }) ? { reason, message } : undefined);
 }
 
 /** A new reason is a new verdict, so it also renews `lastTransitionTime`. */

@@ -2,12 +2,10 @@
 import type { Condition } from '../../crds/kubernetes.ts';
 import type { ReleaseStatus } from '../../crds/release/status.ts';
 import type { StatusCommands } from '../../crds/waiting.ts';
+import { factsOf, isAborted } from '../reasons.ts';
 import type { Position } from '../rollout/command-text.ts';
 import { ROLLOUT_COMMANDS, type RolloutCommand } from '../rollout/types.ts';
 import { findCondition } from '../util/conditions.ts';
-
-/** Lifecycle hooks can also fail outside a rollout. */
-export const POD_HOOK_FAILURES: readonly string[] = ['GateFailed', 'PostInplaceHookFailed'];
 
 function offer(applies: Record<RolloutCommand, boolean>, position: Position | undefined): StatusCommands | undefined {
   const verbs = ROLLOUT_COMMANDS.filter((verb) => applies[verb]);
@@ -23,11 +21,11 @@ export function offerRolloutCommands(conditions: Condition[], open: Position | u
   const reasonOf = (wanted: string): string | undefined => findCondition(conditions, wanted, 'True')?.reason;
   const stall = reasonOf('Stalled');
   const pause = reasonOf('Paused');
-  const isActive = open !== undefined && stall !== 'RolloutAborted';
+  const isActive = open !== undefined && !isAborted({ conditions });
   const applies = {
     pause: isActive && pause !== 'PausedByUser',
     resume: isActive && pause !== undefined && pause !== 'PausedByRelease' && !isPausedByFailedHook(conditions),
-    skip: isActive || POD_HOOK_FAILURES.includes(stall ?? ''),
+    skip: isActive || factsOf(stall).isPodHookFailure === true,
     retry: stall !== undefined,
     abort: isActive,
     promote: isActive && pause !== 'PausedByRelease',
@@ -63,16 +61,6 @@ export function offerReleaseCommands(status: ReleaseStatus): StatusCommands | un
   return offer(applies, { revision: status.version, ...(step >= 0 && { step, stage: currentStage }) });
 }
 
-const SUGGESTED_VERBS: Partial<Record<string, RolloutCommand[]>> = {
-  PausedByUser: ['resume'],
-  PausedByCanaryPauseStep: ['resume'],
-  PausedByLostRun: ['resume'],
-  PausedByRelease: ['skip'],
-  PausedByStepBasedHook: ['retry', 'skip', 'abort'],
-  HookFailed: ['retry', 'skip', 'abort'],
-  PrewarmFailed: ['retry'],
-};
-
 interface RolloutFacts {
   /** No command overrides `paused` in the spec. */
   isPausedInSpec: boolean;
@@ -81,6 +69,7 @@ interface RolloutFacts {
 }
 
 export function suggestRolloutVerbs(reason = '', { isPausedInSpec, isAtPauseOrHook }: RolloutFacts): RolloutCommand[] {
-  if (POD_HOOK_FAILURES.includes(reason)) return isAtPauseOrHook ? ['retry'] : ['retry', 'skip'];
-  return reason === 'PausedByUser' && isPausedInSpec ? [] : (SUGGESTED_VERBS[reason] ?? []);
+  const { isPodHookFailure, verbs = [] } = factsOf(reason);
+  if (isPodHookFailure && isAtPauseOrHook) return ['retry'];
+  return reason === 'PausedByUser' && isPausedInSpec ? [] : [...verbs];
 }

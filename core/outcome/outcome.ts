@@ -29,13 +29,3 @@ export const NOT_OBSERVED: RolloutOutcome = {
 /** The resume annotation has this step's value, and the rollout has yet to act on it. */
 export const isResumePending = ({ annotations }: ObjectMeta, token: string, consumed: string[] = []): boolean =>
   annotations?.[RESUME_ANNOTATION] === token && !consumed.includes(token);
-
-/** Condition reasons that repeat the state of the rollout workflow: it is paused or aborted. */
-export const HALTED_ROLLOUT_REASONS: ReadonlySet<string> = new Set([
-  'PausedByCanaryPauseStep',
-  'PausedByStepBasedHook',
-  'PausedByUser',
-  'PausedByLostRun',
-  'HookFailed',
-  'RolloutAborted',
-]);

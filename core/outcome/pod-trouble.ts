@@ -2,15 +2,15 @@
 import type { Condition, Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
 import { conditionOf, FAILURE_WAITING_REASONS, isActive, isReady, isScheduled } from '../pods/predicates.ts';
+import type { Reason } from '../reasons.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { truncateText } from '../util/truncate.ts';
 import { type Attention, readAttention } from './attention.ts';
 import { toSummary } from './waiting.ts';
 
-export const POD_TROUBLE_REASONS: readonly string[] = ['PodsFailing', 'PodsUnschedulable', 'PodsNotReady'];
-/** A new pod waits for a pod or a claim that does not go away. */
-export const DELETION_TROUBLE_REASONS: readonly string[] = ['PodTerminating', 'ClaimTerminating', 'WaitsForIndex'];
+/** The most urgent first. */
+export const POD_TROUBLE_REASONS: readonly Reason[] = ['PodsFailing', 'PodsUnschedulable', 'PodsNotReady'];
 
 /** A Secret or a database that arrives in the same commit can be a few seconds late. */
 const FAILING_AFTER_MS = 30_000;
@@ -22,14 +22,14 @@ export const REPEATED_FAILURES = 3;
 const MAX_DETAIL_LENGTH = 400;
 
 export interface PodTrouble {
-  trouble?: Attention;
+  trouble?: Attention<Reason>;
   /** When `trouble` may change without a change of any pod. */
   recheckAtMs?: number;
 }
 
 type ContainerExit = NonNullable<ContainerStatus['state']>['terminated'];
 
-interface Suspect extends Attention {
+interface Suspect extends Attention<Reason> {
   name: string;
   dueAtMs: number;
 }
@@ -52,15 +52,18 @@ export function findPodTrouble(
   if (first?.reason !== 'PodsFailing' && previous?.reason === 'PodsFailing') {
     // A pod in a crash loop can be ready between its crashes, and nobody should resume its canary then.
     const calmAtMs = pods.reduce((latest, pod) => Math.max(latest, lastCrashAtMs(pod)), 0) + STUCK_AFTER_MS;
-    if (calmAtMs > nowMs) return { trouble: toTrouble(previous), recheckAtMs: calmAtMs };
+    if (calmAtMs > nowMs) return { trouble: toTrouble({ ...previous, reason: 'PodsFailing' }), recheckAtMs: calmAtMs };
   }
   return first ? { trouble: toTrouble(first) } : { recheckAtMs };
 }
 
-const toTrouble = ({ reason, message }: Attention): Attention => ({ reason, message: toSummary(message) });
+const toTrouble = ({ reason, message }: Attention<Reason>): Attention<Reason> => ({
+  reason,
+  message: toSummary(message),
+});
 
 /** For pods that the kubelet rejects or evicts. It names none, because each replacement has another name. */
-export const describeFailedPods = ({ status }: Pod): Attention =>
+export const describeFailedPods = ({ status }: Pod): Attention<Reason> =>
   toTrouble({
     reason: 'PodsFailing',
     message: withDetail(`Pods keep ending as ${status?.reason ?? status?.phase}`, status?.message),
@@ -107,7 +110,7 @@ function examine(pod: Pod, previous: ReturnType<typeof readAttention>): Omit<Sus
     return { reason: 'PodsFailing', message: describeFailure(pod, failing), dueAtMs: failsAtMs };
   // Between two back-offs the kubelet tries again, and the verdict must not flap.
   const wasFailing = previous?.reason === 'PodsFailing' && sinceMs < parseTimestampMs(previous.since);
-  if (wasFailing && containers.some(isRetrying)) return { ...previous, dueAtMs: failsAtMs };
+  if (wasFailing && containers.some(isRetrying)) return { ...previous, reason: 'PodsFailing', dueAtMs: failsAtMs };
   return { reason: 'PodsNotReady', ...examineUnready(pod, sinceMs) };
 }
 

@@ -1,6 +1,7 @@
 /** Finds the rollout that a game workload would be in after an apply. The status stands in for the workflow's state. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isReady, revisionOf } from '../pods/predicates.ts';
+import { isAborted } from '../reasons.ts';
 import { hasReleaseLabel } from '../release-label.ts';
 import { toSteps } from '../rollout/steps-hash.ts';
 import { readSummary } from '../rollout/summary.ts';
@@ -16,9 +17,6 @@ import { continuedStepIndex, type RolloutOutline } from './phases.ts';
 import type { RolloutPreview, WaitReason } from './types.ts';
 
 type Input = PlanInput<GameWorkload>;
-
-const isAborted = (live: GameWorkload | undefined): boolean =>
-  live?.status?.conditions?.some(({ type, reason }) => type === 'Progressing' && reason === 'RolloutAborted') === true;
 
 function readWorkflowState(live: GameWorkload | undefined, input: Input): WorkloadState {
   const { stableRevision, pods, controllerRevisions = [] } = input;
@@ -64,7 +62,7 @@ export function outlineGameRollout(
     steps,
     stepIndex: isContinued ? continuedStepIndex(live.status?.currentStepIndex ?? 0, toSteps(live.spec), steps) : 0,
     waits: listWaits(live, input, rollout),
-    followsAbort: isAborted(live),
+    followsAbort: isAborted(live?.status),
     hasNeverServed,
   };
 }
@@ -79,7 +77,7 @@ function describeRollout(
   const backgroundHook = workload.spec.updateStrategy?.canary?.backgroundHook?.templateName;
   if (!isNew) {
     if (open !== toRevision) return undefined;
-    return isAborted(live)
+    return isAborted(live?.status)
       ? { state: 'staysAborted', ...revisions }
       : { state: 'continues', ...revisions, backgroundHook };
   }
@@ -92,7 +90,7 @@ function awaitsAdmission(live: GameWorkload | undefined, input: Input, rollout: 
   if (rollout === undefined || rollout.state === 'staysAborted') return false;
   if (rollout.state === 'starts') return true;
   if (rollout.supersedes === undefined) return live?.status?.release?.gate === 'Waiting';
-  return !isAborted(live) && unclaimedOf(input.pods).some((pod) => revisionOf(pod) !== rollout.toRevision);
+  return !isAborted(live?.status) && unclaimedOf(input.pods).some((pod) => revisionOf(pod) !== rollout.toRevision);
 }
 
 function listWaits(live: GameWorkload | undefined, input: Input, rollout: RolloutPreview | undefined): WaitReason[] {

@@ -4,6 +4,7 @@ import type { Container, ControllerRevision, Pod, PodTemplateSpec } from '../../
 import { HOT_PATCH_CONFIG_ANNOTATION, hotPatchConfigOf } from '../pods/hot-patch/config.ts';
 import { sameImage } from '../pods/images.ts';
 import { isActive, revisionOf } from '../pods/predicates.ts';
+import { isAborted } from '../reasons.ts';
 import { templateOf } from '../revisions/revisions.ts';
 import { isSuspended } from '../suspension.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
@@ -39,7 +40,7 @@ export const mayPrewarm = (workload: GameWorkload): boolean =>
 /** The revision to pull for, according to the status. A paused rollout still pulls, so that it can resume at once. */
 export function findPrewarmTarget({ metadata, status }: GameWorkload): string | undefined {
   const reason = findCondition(status?.conditions, 'Progressing')?.reason;
-  const isStopped = reason === 'RolloutAborted' || reason === 'InvalidTemplate' || isSuspended(metadata);
+  const isStopped = isAborted(status) || reason === 'InvalidTemplate' || isSuspended(metadata);
   return isStopped || metadata.deletionTimestamp !== undefined ? undefined : status?.updateRevision;
 }
 

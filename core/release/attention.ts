@@ -1,6 +1,13 @@
 /** The verdict on a Release. */
 import type { Condition } from '../../crds/kubernetes.ts';
-import { type Attention, chooseAttention, readAttention, toAttentionCondition } from '../outcome/attention.ts';
+import {
+  type Attention,
+  chooseAttention,
+  isFailure,
+  readAttention,
+  toAttentionCondition,
+} from '../outcome/attention.ts';
+import type { Reason } from '../reasons.ts';
 import { findCondition } from '../util/conditions.ts';
 import { announce, type Draft, findCurrentStage, summarizeWait, type Wait } from './draft.ts';
 
@@ -8,9 +15,7 @@ export const MEMBERS_STUCK = 'MembersStuck';
 
 /** A stage's pause with a duration ends by itself. */
 export const waitsForUser = (reason: string, pauseEndTime: string | undefined): boolean =>
-  reason === 'PausedByUser' ||
-  reason === 'PausedByMember' ||
-  (reason === 'PausedByStage' && pauseEndTime === undefined);
+  !isFailure({ reason }) && (reason !== 'PausedByStage' || pauseEndTime === undefined);
 
 /** Call it once the draft has its other conditions. `previous` are the stored ones of this version. */
 export function judgeAttention(draft: Draft, wait: Wait, previous: Condition[]): Condition[] {
@@ -29,7 +34,7 @@ export function judgeAttention(draft: Draft, wait: Wait, previous: Condition[]):
 }
 
 /** A member that is still queued runs the earlier version, and one that has failed counts against `maxFailed`. */
-function findStuckMember(draft: Draft): Attention | undefined {
+function findStuckMember(draft: Draft): Attention<Reason> | undefined {
   const members = findCurrentStage(draft)?.members ?? [];
   const stuck = members.filter(({ state, trouble }) => trouble && (state === 'Updating' || state === 'Updated'));
   const [first] = stuck;

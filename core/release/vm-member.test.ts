@@ -39,7 +39,7 @@ it.each<[string, ComputeNode, string, string?]>([
   ['is unreachable', aVm([CHANGED], { phase: 'Unknown', reason: 'NodeUnreachable' }), 'Pending', 'NodeUnreachable'],
   ['is being restarted by a user', aVm([down(-1), CHANGED], { phase: 'Restarting' }, REQUESTED), 'Updating'],
   ['is being backed up', aVm([READY, CHANGED], { activeCopy: {} }), 'Pending', 'backup'],
-  ['is being moved', aVm([READY, CHANGED], { migration: { phase: 'Copying' } }), 'Pending', 'move'],
+  ['is being moved', aVm([READY, CHANGED], { migration: { phase: 'Copying' } }), 'Pending', 'migration'],
   ['has an old qemu', aVm([READY, condition('RestartRequired', 'RuntimeUpgrade')]), 'Waiting', 'RuntimeUpgrade'],
   [
     'has an old qemu and a static address',

@@ -4,7 +4,7 @@
  */
 import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
-import type { Blocker } from '../outcome/reasons.ts';
+import type { Attention } from '../outcome/attention.ts';
 import type { Revision } from '../pods/new-pod.ts';
 import { comparableTemplate } from '../pods/normalize-template.ts';
 import { shortHash } from '../util/hash.ts';
@@ -127,7 +127,10 @@ export function getReferencedRevisionNames(
  * Blocks pod updates while the update revision is being deleted. A terminating stable revision does not block, because
  * replacement pods would use its template in any case.
  */
-export function getTerminatingRevisionBlocker(update: RecordedRevision | null, stableRevision: string): Blocker | null {
+export function getTerminatingRevisionBlocker(
+  update: RecordedRevision | null,
+  stableRevision: string,
+): Attention<'RevisionMissing'> | null {
   if (update?.terminating === undefined || update.name === stableRevision) return null;
   const { finalizers } = update.terminating;
   const held = finalizers.length === 0 ? '' : ` and held by ${finalizers.join(', ')}`;

@@ -1,23 +1,10 @@
 /** Implements `progressDeadlineSeconds`. Only time spent waiting for pods counts, not pauses or hooks. */
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import { factsOf } from '../reasons.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { currentStep, isHalted, type RolloutState } from './state.ts';
 import { changesCanary } from './step-parts.ts';
-
-/** Blockers that are not caused by slow or broken pods. */
-const CLOCK_STOPS_FOR: ReadonlySet<string> = new Set([
-  'GateWaiting',
-  'GateFailed',
-  'PostInplaceHookFailed',
-  'HotPatchFailed',
-  'ResizeFailed',
-  'Prewarming',
-  'PrewarmFailed',
-  'Suspended',
-  'WaitsForDeletion',
-  'FleetFull',
-]);
 
 /** A lifecycle hook cannot start until the user fixes its configuration. */
 const HOOK_CANNOT_RUN: ReadonlySet<string> = new Set([
@@ -70,7 +57,7 @@ export function changeLimit(state: RolloutState, seconds: number | null, nowMs: 
 
 function isStoppedByUserOrHook(state: RolloutState): boolean {
   const { userPausedSinceMs, blocked: { reason = '' } = {} } = state;
-  return userPausedSinceMs !== undefined || CLOCK_STOPS_FOR.has(reason) || HOOK_CANNOT_RUN.has(reason);
+  return userPausedSinceMs !== undefined || factsOf(reason).stopsClock || HOOK_CANNOT_RUN.has(reason);
 }
 
 /** Restarts the deadline at a new step or on progress. Counting starts after `delayMs`. */

@@ -1,6 +1,6 @@
 /** Records the user commands retry, skip and abort for the lifecycle hooks of one pod or of all pods. */
 
-import type { Blocker } from '../outcome/reasons.ts';
+import { factsOf } from '../reasons.ts';
 import type { CommandInput } from '../rollout/types.ts';
 import { getHookTypeForField } from './plan/hooks/pod-hooks.ts';
 import type { HookCommandState, HookCommandTimes } from './plan/types.ts';
@@ -35,14 +35,13 @@ export function findHookCommandRejection(
   return 'A rollout is open: send abort to it (the same id with /rollout), or name the pod whose hook is to be ended';
 }
 
-const FAILED: ReadonlySet<string> = new Set<Blocker['reason']>(['GateFailed', 'PostInplaceHookFailed']);
-
 /**
  * Rejects a command that would have no effect. Used only for updates: a signal that the rollout forwards may arrive
  * before the failure is observed.
  */
 export function findNoOpRejection({ sent }: WorkloadState, command: HookCommand): string | undefined {
-  if (command === 'abort' || sent.blockers.split(',').some((reason) => FAILED.has(reason))) return undefined;
+  if (command === 'abort' || sent.blockers.split(',').some((reason) => factsOf(reason).isPodHookFailure))
+    return undefined;
   return `Nothing to ${command}: no lifecycle hook had failed when the pods were last observed`;
 }
 

@@ -1,8 +1,7 @@
 /** A digest of the inputs of the status, used to skip redundant writes. */
 
-import type { Blocker } from '../outcome/reasons.ts';
 import type { Counts } from '../rollout/messages.ts';
-import type { Plan } from './plan/types.ts';
+import type { Blocker, Plan } from './plan/types.ts';
 import type { WorkloadState } from './state.ts';
 
 interface StatusObservation {

@@ -3,10 +3,9 @@
  * allowed.
  */
 import type { IntOrString } from '../../crds/kubernetes.ts';
-import type { Blocker } from '../outcome/reasons.ts';
 import type { Counts, Revise } from '../rollout/messages.ts';
 import type { Allowance, Safeguards, Step } from '../rollout/types.ts';
-import type { Move } from './plan/types.ts';
+import type { Blocker, Move } from './plan/types.ts';
 import { getBlockerKey, isActionableBlocker } from './plan/wave.ts';
 import { liftedPause } from './spec-pause.ts';
 import type { WorkloadState } from './state.ts';

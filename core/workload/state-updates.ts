@@ -1,12 +1,11 @@
 /** Updates the workload state from allowances, observations and wave results. */
 
-import type { Blocker } from '../outcome/reasons.ts';
 import type { Counts } from '../rollout/messages.ts';
 import type { Allowance, RolloutView } from '../rollout/types.ts';
 import { backoffMs } from '../util/backoff.ts';
 import { pruneHookCommands } from './hook-commands.ts';
 import { isPodGoneSinceRejection, isRejectedCreate } from './plan/create-limits.ts';
-import type { BackOff, IssuedPod, Move, UnresolvedWrite } from './plan/types.ts';
+import type { BackOff, Blocker, IssuedPod, Move, UnresolvedWrite } from './plan/types.ts';
 import { toIssuedPod, toUnresolvedWrite } from './plan/unresolved-writes.ts';
 import type { RolloutLink, WorkloadState, WriteState } from './state.ts';
 

@@ -42,7 +42,7 @@ const rolloutActions = (isOpen: string): ActionSet => ({
   prelude: lua`
   local stall = (conditions.Stalled or {}).reason
   local pause = (conditions.Paused or {}).status == "True" and conditions.Paused.reason
-  local isActive = ${isOpen} and stall ~= "RolloutAborted"
+  local isActive = ${isOpen} and stall ~= "RolloutAborted" and (conditions.Progressing or {}).reason ~= "RolloutAborted"
   `,
   enabledIf: {
     pause: 'isActive and pause ~= "PausedByUser"',

@@ -4,7 +4,8 @@
  */
 import { GUEST_NOT_READY } from '../../core/compute-node/guest-readiness.ts';
 import { SCALED_TO_ZERO } from '../../core/deployment/rollout-status.ts';
-import { DECISION_REASONS, NEEDS_ATTENTION } from '../../core/outcome/attention.ts';
+import { isFailure, NEEDS_ATTENTION } from '../../core/outcome/attention.ts';
+import { REASONS } from '../../core/reasons.ts';
 import { OUTAGE_CONDITION } from '../../core/workload/outage/status.ts';
 import { lua, OBJECT_HELPERS, toLuaSet } from './lua.ts';
 
@@ -23,7 +24,7 @@ const UNLESS_STALE = lua`
 
 /** `Stalled` stands in for the verdict on the other kinds, and under a controller before 0.4.0. */
 const UNLESS_ATTENTION = lua`
-  local decisions = ${toLuaSet(DECISION_REASONS)}
+  local decisions = ${toLuaSet(Object.keys(REASONS).filter((reason) => !isFailure({ reason })))}
   local attention = conditions.${NEEDS_ATTENTION}
   if attention and attention.status == "True" then
     return health(decisions[attention.reason] and "Suspended" or "Degraded", attention)

@@ -2,7 +2,7 @@
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import type { DeploymentMode } from '../../core/deployment/forms.ts';
 import { hasCanaryAnnotation, isRecreate } from '../../core/deployment/forms.ts';
-import type { Problem } from '../../core/deployment/types.ts';
+import type { Attention } from '../../core/outcome/attention.ts';
 import { findRisingPartition } from '../../core/rollout/rising-partitions.ts';
 import { CANARY_ANNOTATION } from '../../crds/api.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';
@@ -10,11 +10,11 @@ import type { Deployment } from '../../crds/deployment.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 
-const NOT_OPTED_IN: Problem = {
+const NOT_OPTED_IN: Attention = {
   reason: 'NotOptedIn',
   message: `spec.strategy.type is Recreate, so a template change deletes all pods at once, without the steps of ${CANARY_ANNOTATION}. Use the strategy RollingUpdate.`,
 };
-const MISPLACED: Problem = {
+const MISPLACED: Attention = {
   reason: 'MisplacedCanaryAnnotation',
   message: `${CANARY_ANNOTATION} has no effect in spec.template.metadata.annotations. Move it to the Deployment's own metadata.annotations.`,
 };
@@ -39,7 +39,7 @@ export function warnAboutSpecs({
   });
 }
 
-function findWarnings(mode: DeploymentMode, deployment: Deployment): Problem[] {
+function findWarnings(mode: DeploymentMode, deployment: Deployment): Attention[] {
   const { paused, replicas, template } = deployment.spec;
   const settings = readCanarySettings(deployment);
   const hasNoCanary = mode === 'opt-in' && hasCanaryAnnotation(deployment) && isRecreate(deployment) && !paused;

@@ -11,8 +11,8 @@ import {
   workloadStoreOf,
 } from '../../activities/workload/kinds.ts';
 import type { WorkloadKey } from '../../activities/workload/types.ts';
+import { READY_REASONS } from '../../core/reasons.ts';
 import { findCondition } from '../../core/util/conditions.ts';
-import { READY_REASONS } from '../../core/workload/status/reasons.ts';
 import type { GameStatefulSetStatus } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Condition } from '../../crds/kubernetes.ts';
@@ -61,7 +61,7 @@ export function exposeWaits(registry: Registry, stores: WorkloadStores, nowMs: (
       for (const { kind, metadata, status } of listCachedWorkloads(stores)) {
         const ready = findCondition(status?.conditions, 'Ready');
         if (ready === undefined || ready.status === 'True') continue;
-        const reason = READY_REASONS.has(ready.reason ?? '') ? (ready.reason ?? '') : 'Other';
+        const reason = Object.hasOwn(READY_REASONS, ready.reason ?? '') ? (ready.reason ?? '') : 'Other';
         const { namespace = '', name } = metadata;
         this.set({ kind, namespace, name, reason }, secondsSince(ready, nowMs()));
       }

@@ -1,7 +1,7 @@
 /** Tests the activities and signals that the workload workflow skips to keep its history small (docs/adr/0018). */
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { WorkloadObservation } from '../../activities/workload/types.ts';
-import type { Blocker } from '../../core/outcome/reasons.ts';
+import type { Blocker } from '../../core/workload/plan/types.ts';
 import {
   ActivityFailure,
   allow,

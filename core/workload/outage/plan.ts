@@ -5,6 +5,7 @@ import type { IntOrString } from '../../../crds/kubernetes.ts';
 import { isClaimed } from '../../claims/claim.ts';
 import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
 import { isActive, revisionOf } from '../../pods/predicates.ts';
+import { isAborted } from '../../reasons.ts';
 import { hasReleaseLabel } from '../../release-label.ts';
 import { effectivePartition } from '../../rollout/allowance.ts';
 import { hashSteps, stepsOf, toSteps } from '../../rollout/steps-hash.ts';
@@ -43,7 +44,8 @@ function recoverLimits(workload: GameWorkload): RolloutLimits {
   const reasonOf = (type: string) => findCondition(status.conditions, type)?.reason ?? '';
   const pauses = status.pauseConditions ?? [];
   const hasFailed =
-    ['RolloutAborted', 'InvalidTemplate'].includes(reasonOf('Progressing')) ||
+    isAborted(status) ||
+    reasonOf('Progressing') === 'InvalidTemplate' ||
     pauses.some(({ reason }) => reason === 'PausedByStepBasedHook');
   // A member's status has no gate until its rollout has reported.
   const { gate = 'Waiting' } = status.release ?? {};

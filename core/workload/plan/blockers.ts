@@ -1,11 +1,11 @@
 /** Builds the blockers that explain to the user why a plan is waiting. */
 
-import type { Blocker } from '../../outcome/reasons.ts';
 import { completionDeadlineMs } from '../../pods/in-place/state.ts';
 import { conditionOf, describeContainerFailure, describeInitContainerFailure } from '../../pods/predicates.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
+import type { Blocker } from './types.ts';
 
 function describeCompletionWait({ stage }: PodView): string | undefined {
   const deadline = new Date(completionDeadlineMs(stage) ?? Number.NaN);

@@ -1,7 +1,7 @@
 /** Applies progressDeadlineSeconds to the initial creation, which has no rollout to track the deadline. */
 
-import type { Blocker } from '../../outcome/reasons.ts';
 import type { PlanSnapshot } from './snapshot.ts';
+import type { Blocker } from './types.ts';
 
 interface Deadline {
   blockers: Blocker[];

@@ -6,14 +6,13 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HostPortRange } from '../../../crds/host-ports.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
-import type { Blocker } from '../../outcome/reasons.ts';
 import { findHostPortProblem, getHostPorts, type HostPorts } from '../../pods/host-ports.ts';
 import { ordinalOf } from '../../pods/ordinals.ts';
 import { conditionOf, isScheduled, isTerminal } from '../../pods/predicates.ts';
 import { fnv32 } from '../../util/hash.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import type { Move, PlanInput } from './types.ts';
+import type { Blocker, Move, PlanInput } from './types.ts';
 
 type Input = PlanInput<GameWorkload>;
 

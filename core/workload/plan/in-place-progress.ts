@@ -3,7 +3,6 @@
  * readiness gate to True once the restart is confirmed.
  */
 
-import type { Blocker } from '../../outcome/reasons.ts';
 import { patchStageOf } from '../../pods/in-place/state.ts';
 import { conditionOf, getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
@@ -12,7 +11,7 @@ import { buildMoveBase } from './hooks/lifecycle-hooks.ts';
 import type { PodView } from './pod-view.ts';
 import { planResizeReverts } from './resize.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import type { Move } from './types.ts';
+import type { Blocker, Move } from './types.ts';
 
 /**
  * Whether to finish updating a pod in its grace period: the revision must still be wanted and the partition must allow

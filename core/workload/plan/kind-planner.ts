@@ -1,12 +1,11 @@
 /** The decisions that differ between GameDeployment and GameStatefulSet. planner.ts holds the shared logic. */
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { Blocker } from '../../outcome/reasons.ts';
 import type { RevisionDiff } from '../../pods/in-place/diff.ts';
 import type { GroupTraits } from './omitted-pods.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import type { Move, Plan, PlanInput } from './types.ts';
+import type { Blocker, Move, Plan, PlanInput } from './types.ts';
 
 export interface PartialPlan {
   moves: Move[];

@@ -1,13 +1,12 @@
 /** What a prewarm means for the planner and the status: whether updates wait, and why. */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PrewarmStatus } from '../../../crds/workload-status.ts';
-import type { Blocker } from '../../outcome/reasons.ts';
 import { describePullFailure, describePulls, isPausedByFailure, summarizePulls } from '../../prewarm/progress.ts';
 import { FAILURE_ANNOTATION } from '../../prewarm/settings.ts';
 import type { PullSummary } from '../../prewarm/types.ts';
 import { resolveWorkloadPrewarm, type WorkloadPrewarm } from '../../prewarm/workload-job.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
-import type { PlanInput } from './types.ts';
+import type { Blocker, PlanInput } from './types.ts';
 
 export interface PrewarmHold {
   /** No update starts, and new pods get the stable revision. */

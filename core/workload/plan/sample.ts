@@ -6,7 +6,6 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
 import { readAttention } from '../../outcome/attention.ts';
-import type { Blocker } from '../../outcome/reasons.ts';
 import { getHostPorts } from '../../pods/host-ports.ts';
 import { ordinalOf } from '../../pods/ordinals.ts';
 import { getPodIndex, isUnnumbered } from '../../pods/pod-index.ts';
@@ -16,7 +15,7 @@ import type { PodGroup } from './kind-planner.ts';
 import { type OmittedPod, OmittedPods } from './omitted-pods.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import type { Plan } from './types.ts';
+import type { Blocker, Plan } from './types.ts';
 
 /** A plan of all pods is needed again after this many pods have moved. */
 export const SAMPLE_SIZE = 32;

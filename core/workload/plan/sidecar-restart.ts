@@ -1,6 +1,5 @@
 /** Plans around kubelets that keep a native sidecar running when its image changes. */
 
-import type { Blocker } from '../../outcome/reasons.ts';
 import { containerStatusOf, findContainer, isSidecar } from '../../pods/containers.ts';
 import { hasRestartProbe, LOADER_CONTAINER, loadedContainerOf } from '../../pods/hot-patch/loader-status.ts';
 import { appliedAtMs, NOT_APPLIED } from '../../pods/in-place/completion.ts';
@@ -9,6 +8,7 @@ import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { restartsSidecars, SIDECAR_RESTART } from '../../pods/kubelet-features.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
+import type { Blocker } from './types.ts';
 
 /** Undefined unless the pod's node has such a kubelet. */
 function describeOldKubelet({ input }: PlanSnapshot, { pod }: PodView): string | undefined {

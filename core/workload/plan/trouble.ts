@@ -7,13 +7,14 @@ import {
   REPEATED_FAILURES,
   STUCK_AFTER_MS,
 } from '../../outcome/pod-trouble.ts';
-import type { Blocker } from '../../outcome/reasons.ts';
+import { factsOf } from '../../reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
+import type { Blocker } from './types.ts';
 
 export function findTrouble(snapshot: PlanSnapshot, blockers: readonly Blocker[], isReached: boolean): PodTrouble {
-  const refusal = blockers.find(({ reason }) => reason === 'PodCreateFailed' || reason === 'MoveRefused');
+  const refusal = blockers.find(({ reason }) => factsOf(reason).isRetried && !factsOf(reason).isRoutine);
   if (refusal !== undefined) return { trouble: { reason: refusal.reason, message: refusal.message } };
   const found = [...checkDeletions(snapshot, blockers), checkPods(snapshot, isReached)];
   const times = found.flatMap(({ recheckAtMs }) => recheckAtMs ?? []);

@@ -7,11 +7,11 @@ import type { HookTemplate } from '../../../crds/hook-template.ts';
 import type { ControllerRevision, Pod } from '../../../crds/kubernetes.ts';
 import type { LifecycleHookType } from '../../hooks/names.ts';
 import type { Attention } from '../../outcome/attention.ts';
-import type { Blocker } from '../../outcome/reasons.ts';
 import type { HostPorts } from '../../pods/host-ports.ts';
 import type { Mark } from '../../pods/marks.ts';
 import type { Revision } from '../../pods/new-pod.ts';
 import type { IndexAssignment } from '../../pods/pod-index.ts';
+import type { BLOCKER_REASONS, Reason } from '../../reasons.ts';
 import type { Counts } from '../../rollout/messages.ts';
 import type { Allowance } from '../../rollout/types.ts';
 import type { OmittedPods } from './omitted-pods.ts';
@@ -202,6 +202,20 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> {
   seed: string;
 }
 
+/** Explains why the workload is not progressing. */
+export interface Blocker {
+  reason: keyof typeof BLOCKER_REASONS;
+  message: string;
+  pod?: string;
+  sinceMs?: number;
+  /** The message has a time of its own, so `sinceMs` is not appended. */
+  hasTime?: true;
+  /** When the claim that the pod waits for was deleted. */
+  deletedAtMs?: number;
+  /** The blocker is informational and does not stop progress. */
+  isNotice?: true;
+}
+
 export interface Plan {
   moves: Move[];
   /** Issued pod names that are no longer needed. */
@@ -220,7 +234,7 @@ export interface Plan {
   reached: boolean;
   blockers: Blocker[];
   /** A wait for pods that is unlikely to end without a person. */
-  trouble?: Attention;
+  trouble?: Attention<Reason>;
   /** Pods are starting, restarting or terminating, or hooks are running. */
   inTransition: boolean;
   /** The number of failed pods that this plan deletes. Deleting any increases the `failures` backoff. */

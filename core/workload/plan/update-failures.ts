@@ -1,6 +1,5 @@
 /** Reports hot patches and resizes that did not have the intended effect. */
 
-import type { Blocker } from '../../outcome/reasons.ts';
 import { containerStatusOf } from '../../pods/containers.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, isHotPatchMisplaced } from '../../pods/hot-patch/config.ts';
 import { getLoadFailure } from '../../pods/hot-patch/loader-status.ts';
@@ -9,6 +8,7 @@ import type { PodView } from './pod-view.ts';
 import { isRevertRejected } from './resize.ts';
 import { getIgnoredPatchBlockers } from './sidecar-restart.ts';
 import type { PlanSnapshot } from './snapshot.ts';
+import type { Blocker } from './types.ts';
 import { createDiffLookup, isRestartedOrRecreated } from './updates.ts';
 
 const MISPLACED: Blocker = {

@@ -1,7 +1,6 @@
 /** Plans how each old pod reaches the target revision: in place, by recreation or by a metadata patch. */
 
 import { fleetOf } from '../../claims/claim.ts';
-import type { Blocker } from '../../outcome/reasons.ts';
 import { isHotPatchMisplaced } from '../../pods/hot-patch/config.ts';
 import { diffRevisions, type RevisionDiff, resizeOf, withoutRestart } from '../../pods/in-place/diff.ts';
 import { isPatchPending } from '../../pods/in-place/state.ts';
@@ -25,7 +24,7 @@ import { planResize, withResizeOutcome } from './resize.ts';
 import { planGuardedMove, planPodDeletion } from './scale-in.ts';
 import { getIgnoredPatchBlockers, withSidecarRequirement } from './sidecar-restart.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import type { Move } from './types.ts';
+import type { Blocker, Move } from './types.ts';
 
 export interface UpdatePlan extends PartialPlan {
   /** The UIDs of the pods that this allowance permits to update, whether or not they have started. */

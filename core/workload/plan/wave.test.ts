@@ -10,7 +10,7 @@ import {
   STALE_STATUS,
   waitsUntil,
 } from '../../../test/support/fixtures/waves.ts';
-import type { Blocker } from '../../outcome/reasons.ts';
+import type { Blocker } from './types.ts';
 import {
   getBlockerKey,
   hasNewUrgentBlocker,

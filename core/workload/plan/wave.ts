@@ -3,10 +3,10 @@
  * observations.
  */
 
-import type { Blocker } from '../../outcome/reasons.ts';
+import { factsOf } from '../../reasons.ts';
 import type { Counts } from '../../rollout/messages.ts';
 import { isDisruptiveMove } from './disruption.ts';
-import type { Move, Plan } from './types.ts';
+import type { Blocker, Move, Plan } from './types.ts';
 
 /** The maximum number of disruptive moves in a wave. */
 export const WAVE_SIZE = 200;
@@ -108,20 +108,9 @@ export function getBlockerKey(blockers: Blocker[]): string {
  * deletion of a pod and disappears with that pod. Routine waits are reported only when nothing else moves.
  */
 export function hasNewUrgentBlocker(blockers: Blocker[], reportedBlockerKey: string): boolean {
-  const urgent = blockers.filter(({ reason }) => !ROUTINE_WAIT_REASONS.has(reason));
+  const urgent = blockers.filter(({ reason }) => !factsOf(reason).isRoutine);
   const reported = new Set(reportedBlockerKey.split(','));
   return urgent.some(({ reason }) => !reported.has(reason));
 }
 
-export const isActionableBlocker = ({ reason, isNotice }: Blocker): boolean =>
-  !ROUTINE_WAIT_REASONS.has(reason) && !isNotice;
-
-const ROUTINE_WAIT_REASONS: ReadonlySet<Blocker['reason']> = new Set([
-  'PodsNotReady',
-  'GateWaiting',
-  'WaitsForDeletion',
-  'WaitsForIndex',
-  'PodTerminating',
-  'ClaimTerminating',
-  'FleetFull',
-]);
+export const isActionableBlocker = ({ reason, isNotice }: Blocker): boolean => !factsOf(reason).isRoutine && !isNotice;

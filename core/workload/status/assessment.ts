@@ -5,9 +5,9 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PauseReason } from '../../../crds/workload-status.ts';
 import { readViewText } from '../../outcome/legacy.ts';
-import type { Blocker } from '../../outcome/reasons.ts';
 import type { WaitDetails } from '../../outcome/waiting.ts';
 import { revisionOf } from '../../pods/predicates.ts';
+import type { ReadyReason } from '../../reasons.ts';
 import { hasReleaseLabel } from '../../release-label.ts';
 import { boundCommand, temporalNamespaceFlags } from '../../rollout/command-text.ts';
 import { isPausedByRelease } from '../../rollout/release-gate.ts';
@@ -17,7 +17,7 @@ import { formatStatusMessage } from '../../util/status-message.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
 import { SUSPEND_ANNOTATION } from '../../well-known-keys.ts';
 import { getActiveSpecPartition } from '../plan/limits.ts';
-import type { Plan, PlanInput } from '../plan/types.ts';
+import type { Blocker, Plan, PlanInput } from '../plan/types.ts';
 import { type FirstSeenTimes, formatBlockedSince, withFirstSeenTime } from './blocked-since.ts';
 import { formatCommandHint, formatResumeOptions } from './resume-hint.ts';
 
@@ -39,7 +39,7 @@ export interface StatusInput {
   pauseTrouble?: string;
 }
 
-export interface Finding<R extends string = string> {
+export interface Finding<R extends string = ReadyReason> {
   reason: R;
   message: string;
   /** For its entry in `status.waiting`. */

@@ -1,6 +1,7 @@
 /** Adds the verdict to a game workload's status. */
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import { type Attention, chooseAttention, toAttentionCondition, withoutAttention } from '../../outcome/attention.ts';
+import type { Reason } from '../../reasons.ts';
 import { judgeGameWorkload } from './outcome.ts';
 
 /** `next` is complete otherwise. */
@@ -8,7 +9,7 @@ export function withAttention(
   workload: GameWorkload,
   next: GameWorkloadStatus,
   nowMs: number,
-  trouble?: Attention,
+  trouble?: Attention<Reason>,
 ): GameWorkloadStatus {
   const outcome = judgeGameWorkload({ ...workload, status: next } as GameWorkload);
   const isLeftWaiting = outcome.reason === 'PausedByRelease' && next.release?.deletionTime !== undefined;

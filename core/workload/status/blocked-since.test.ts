@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Condition } from '../../../crds/kubernetes.ts';
-import type { Blocker } from '../../outcome/reasons.ts';
 import { utf8ByteLength } from '../../util/status-message.ts';
+import type { Blocker } from '../plan/types.ts';
 import { formatBlockedSince, toFirstSeenTimes, updateFirstSeenTimes, withFirstSeenTime } from './blocked-since.ts';
 import { readWaits } from './waiting.ts';
 

@@ -1,9 +1,9 @@
 /** Tracks when each blocker started, so that conditions show how long a workload has been waiting. */
 
 import type { StatusWait } from '../../../crds/waiting.ts';
-import type { Blocker } from '../../outcome/reasons.ts';
 import { MAX_STATUS_MESSAGE_BYTES, truncateToBytes, utf8ByteLength } from '../../util/status-message.ts';
 import { formatRfc3339, parseTimestampMs } from '../../util/timestamps.ts';
+import type { Blocker } from '../plan/types.ts';
 
 /** When each blocker reason was first observed, in epoch milliseconds. */
 export type FirstSeenTimes = Readonly<Partial<Record<string, number>>>;

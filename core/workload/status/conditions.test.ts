@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { CONDITION_CASES } from '../../../test/support/fixtures/condition-cases.ts';
 import { makeConditions, makeInput, makeView, NOW_MS, ROLLOUT_DUE } from '../../../test/support/fixtures/status.ts';
-import type { Blocker } from '../../outcome/reasons.ts';
+import { BLOCKER_REASONS } from '../../reasons.ts';
 import { utf8ByteLength } from '../../util/status-message.ts';
 import { SUSPEND_ANNOTATION } from '../../well-known-keys.ts';
-import { BLOCKER_REASONS } from './reasons.ts';
+import type { Blocker } from '../plan/types.ts';
 
 describe('computeConditions', () => {
   it.each(CONDITION_CASES)('%s', (_name, input, ready, available, progressing, paused, degraded, stalled) => {
@@ -53,7 +53,9 @@ it.each(['GateFailed', 'GateWaiting', 'PodsNotReady'] as const)('%s includes its
 });
 
 describe('the start time in a condition message', () => {
-  const reasons = Object.keys(BLOCKER_REASONS) as Blocker['reason'][];
+  const reasons = Object.keys(BLOCKER_REASONS).filter(
+    (reason) => reason !== 'HotPatchRestarted',
+  ) as Blocker['reason'][];
 
   it.each(reasons)('is the first-seen time for %s', (reason) => {
     const annotations: Record<string, string> = reason === 'Suspended' ? { [SUSPEND_ANNOTATION]: 'true' } : {};

@@ -7,49 +7,22 @@
 
 import type { FleetStatus } from '../../../crds/fleet.ts';
 import type { Condition, ConditionStatus } from '../../../crds/kubernetes.ts';
-import type { Blocker } from '../../outcome/reasons.ts';
 import { INITIAL_CREATION, type WaitDetails } from '../../outcome/waiting.ts';
+import { factsOf } from '../../reasons.ts';
 import { formatAbortHint } from '../../rollout/command-text.ts';
 import { ROLLOUT_TARGETS } from '../../rollout/target.ts';
 import { transitionTime } from '../../util/conditions.ts';
 import { formatStatusMessage } from '../../util/status-message.ts';
+import type { Blocker } from '../plan/types.ts';
 import type { Finding, WorkloadAssessment } from './assessment.ts';
 import { formatCommandHint } from './resume-hint.ts';
 
-interface ConditionResult extends Finding {
+interface ConditionResult extends Finding<string> {
   status: ConditionStatus;
 }
 
-const DEGRADED_REASONS: Blocker['reason'][] = [
-  'GateFailed',
-  'PostInplaceHookFailed',
-  'HotPatchFailed',
-  'ResizeFailed',
-  'PrewarmFailed',
-  'HookTemplateMissing',
-  'HookArgumentUnresolved',
-  'InPlaceNotPossible',
-  'FailedScale',
-  'ClaimPolicyMissing',
-];
-/** Blockers that need a user to resolve them. */
-const USER_ACTION_REASONS: Blocker['reason'][] = [
-  'GateFailed',
-  'PostInplaceHookFailed',
-  'HotPatchFailed',
-  'ResizeFailed',
-  'PrewarmFailed',
-  'HookTemplateMissing',
-  'HookArgumentUnresolved',
-  'RevisionMissing',
-  'FailedScale',
-  'ClaimPolicyMissing',
-  'ProgressDeadlineExceeded',
-  // Only with `fallback: Fail`. Otherwise the pods are recreated and the blocker is a notice.
-  'InPlaceNotPossible',
-];
-
-const needsUserAction = ({ reason, isNotice }: Blocker): boolean => USER_ACTION_REASONS.includes(reason) && !isNotice;
+const needsUserAction = ({ reason, isNotice }: Blocker): boolean =>
+  factsOf(reason).needs === 'repair' && !factsOf(reason).isRetried && !isNotice;
 
 const CONDITIONS: Record<string, (assessment: WorkloadAssessment) => ConditionResult | null> = {
   Ready: computeReady,
@@ -198,7 +171,7 @@ const initialCreation = (assessment: WorkloadAssessment): Finding => ({
   wait: { reason: INITIAL_CREATION },
 });
 
-const rolloutCompleted = ({ updateRevision }: WorkloadAssessment): Finding => ({
+const rolloutCompleted = ({ updateRevision }: WorkloadAssessment): Finding<string> => ({
   reason: 'RolloutCompleted',
   message: `The rollout to ${updateRevision} is complete`,
 });
@@ -211,7 +184,7 @@ function computePaused({ pause }: WorkloadAssessment): ConditionResult {
 
 function computeDegraded(assessment: WorkloadAssessment): ConditionResult {
   const { blockers, pause } = assessment;
-  const blocker = blockers.find(({ reason }) => DEGRADED_REASONS.includes(reason));
+  const blocker = blockers.find(({ reason }) => factsOf(reason).degrades);
   if (blocker !== undefined) return { status: 'True', ...blocker };
   if (pause?.reason === 'PausedByStepBasedHook') return { status: 'True', ...pause, reason: 'GateFailed' };
   return { status: 'False', reason: 'AsExpected', message: 'No hook or update has failed' };

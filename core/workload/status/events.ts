@@ -2,7 +2,7 @@
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { isFailure, NEEDS_ATTENTION } from '../../outcome/attention.ts';
-import { DELETION_TROUBLE_REASONS, POD_TROUBLE_REASONS } from '../../outcome/pod-trouble.ts';
+import { factsOf, isAborted } from '../../reasons.ts';
 import type { StatusEvent } from '../../util/events.ts';
 
 const FAILED_PROGRESS = new Set(['ProgressDeadlineExceeded', 'RolloutAborted', 'InvalidTemplate', 'PodCreateFailed']);
@@ -31,13 +31,17 @@ export function computeStatusEvents(
     ...pauseChanged(
       isAtNextPause(previous, next, after.Paused) ? undefined : before.Paused,
       after.Paused,
-      after.Progressing?.reason === 'RolloutAborted',
+      isAborted(next),
     ),
     ...(isRecovery ? [] : progressChanged(before.Progressing, after.Progressing, hadRollout)),
     ...becameTrue(before.Degraded, after.Degraded),
-    ...attentionChanged(before[NEEDS_ATTENTION], after[NEEDS_ATTENTION]),
+    ...attentionChanged(before[NEEDS_ATTENTION], after),
   ];
-  return all.filter(({ message }, index) => all.findIndex((other) => other.message === message) === index);
+  // Notifiers go by the verdict's reason, so its event stays even if another one has the same message.
+  const verdict = after[NEEDS_ATTENTION]?.reason;
+  return all.filter(
+    ({ reason, message }, index) => reason === verdict || all.findIndex((other) => other.message === message) === index,
+  );
 }
 
 const CLOSING_REASONS = new Set([...FAILED_PROGRESS, 'RolloutCompleted', 'PartitionReached']);
@@ -126,17 +130,10 @@ function progressChanged(
 const becameTrue = (before: Condition | undefined, after: Condition | undefined): StatusEvent[] =>
   after?.status === 'True' && hasChanged(before, after) ? event('Warning', after.reason ?? '', after.message) : [];
 
-/** The reasons that get no event from another condition. */
-const ATTENTION_EVENTS: readonly string[] = [
-  ...POD_TROUBLE_REASONS,
-  ...DELETION_TROUBLE_REASONS,
-  'RevisionMissing',
-  'WaitsForDeletion',
-  'Suspended',
-];
-
-function attentionChanged(before: Condition | undefined, after: Condition | undefined): StatusEvent[] {
-  const { reason = '', message } = after ?? {};
-  if (reason === before?.reason || !ATTENTION_EVENTS.includes(reason)) return [];
+/** Notifiers see only events, so a verdict gets one unless another condition reports its reason. */
+function attentionChanged(before: Condition | undefined, after: ReturnType<typeof byType>): StatusEvent[] {
+  const { reason, message } = after[NEEDS_ATTENTION] ?? {};
+  if (reason === undefined || reason === before?.reason || factsOf(reason).hasOwnEvent) return [];
+  if ([after.Paused, after.Progressing, after.Degraded].some((condition) => condition?.reason === reason)) return [];
   return event(isFailure({ reason }) ? 'Warning' : 'Normal', reason, message);
 }

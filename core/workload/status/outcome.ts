@@ -1,15 +1,13 @@
 /** Decides from a game workload's status how its rollout stands. */
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import { DECISION_REASONS } from '../../outcome/attention.ts';
 import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from '../../outcome/outcome.ts';
 import { findWait, toSummary } from '../../outcome/waiting.ts';
+import { factsOf } from '../../reasons.ts';
 import { resumeToken } from '../../rollout/command-text.ts';
 import { toSteps } from '../../rollout/steps-hash.ts';
 import { isSuspended } from '../../suspension.ts';
 import { readWaits } from './waiting.ts';
-
-const SPEC_REASONS: ReadonlySet<string> = new Set(['PartitionReached', 'InvalidTemplate', 'Suspended']);
 
 export function judgeGameWorkload(workload: GameWorkload): RolloutOutcome {
   const { metadata, spec, status = {} } = workload;
@@ -21,7 +19,7 @@ export function judgeGameWorkload(workload: GameWorkload): RolloutOutcome {
   const { reason = '', message = '' } = condition;
   const { updatedReplicas: updated = 0, updatedReadyReplicas: updatedReady = 0 } = status;
   const pods = { desired: spec.replicas ?? 1, updated, updatedReady };
-  const isFromSpec = SPEC_REASONS.has(reason) || (reason === 'PausedByUser' && spec.updateStrategy?.paused === true);
+  const isFromSpec = factsOf(reason).isFromSpec || (reason === 'PausedByUser' && spec.updateStrategy?.paused === true);
   const text = findWait(readWaits(workload), condition.type)?.summary ?? toSummary(message);
   const details = { reason, message: text, pods, isFromSpec };
   const token = resumeToken(status.updateRevision ?? '', status.currentStepIndex ?? 0);
@@ -35,6 +33,6 @@ export function judgeGameWorkload(workload: GameWorkload): RolloutOutcome {
 function waitsForUser({ metadata, spec, status = {} }: GameWorkload, reason: string): boolean {
   // Annotations do not change the generation, so the status can lag behind them.
   if (reason === 'Suspended') return isSuspended(metadata);
-  if (reason !== 'PausedByCanaryPauseStep') return reason === 'PausedByRelease' || DECISION_REASONS.includes(reason);
+  if (reason !== 'PausedByCanaryPauseStep') return reason === 'PausedByRelease' || factsOf(reason).needs === 'decision';
   return toSteps(spec)[status.currentStepIndex ?? 0]?.pause?.durationSeconds === undefined;
 }

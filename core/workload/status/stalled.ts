@@ -4,6 +4,7 @@
  */
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import type { ReadyReason } from '../../reasons.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { withAttention } from './attention.ts';
 import { toCondition } from './conditions.ts';
@@ -13,7 +14,7 @@ import { withWaiting } from './waiting.ts';
 export const REVISION_REFUSED = 'RevisionRefused';
 
 export interface Finding {
-  reason: string;
+  reason: ReadyReason;
   message: string;
 }
 

@@ -2,8 +2,8 @@
 
 import { exemptClaims } from '../../../client/claims/describe.ts';
 import { findOutcomeWait, type OpenRollout, type Rollout } from '../../../client/overview/rollout.ts';
-import { POD_HOOK_FAILURES } from '../../../core/outcome/commands.ts';
 import { NOT_OBSERVED } from '../../../core/outcome/outcome.ts';
+import { factsOf } from '../../../core/reasons.ts';
 import type { Action } from '../../protocol/pages.ts';
 import { warnDespiteTrouble } from '../despite-trouble.ts';
 
@@ -28,7 +28,7 @@ function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {
     const consequence = `This ships the aborted revision ${revision} again, from its first step. Do that only if its template was not at fault. To get rid of it, roll back instead.`;
     return [{ verb: 'retry', label: 'Retry this version', emphasis: 'danger', revision, step, consequence }];
   }
-  const hasFailed = hasFailedStepHook(open) || POD_HOOK_FAILURES.includes(rollout.outcome.reason);
+  const hasFailed = hasFailedStepHook(open) || factsOf(rollout.outcome.reason).isPodHookFailure === true;
   const actions = [
     ...(hasFailedStepHook(open) ? [] : listRepairs(rollout)),
     ...listStepActions(rollout, open),
@@ -47,7 +47,7 @@ const hasFailedStepHook = ({ pause }: OpenRollout): boolean => pause?.reason ===
 function listRepairs(rollout: Rollout): Action[] {
   const { reason = '', verbs = [] } = findOutcomeWait(rollout) ?? {};
   if (reason === 'PrewarmFailed') return [{ verb: 'retry', label: 'Retry pulls', emphasis: 'primary' }];
-  if (!POD_HOOK_FAILURES.includes(reason)) return [];
+  if (!factsOf(reason).isPodHookFailure) return [];
   const retry: Action = { verb: 'retry', label: 'Retry pod hooks', emphasis: 'primary' };
   if (!verbs.includes('skip')) return [retry];
   const consequence =

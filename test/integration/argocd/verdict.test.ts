@@ -36,7 +36,7 @@ async function agree(object: OverviewObject, events?: { type?: string; reason: s
   return attention.reason;
 }
 
-const FAILING = { reason: 'PodsFailing', message: 'CrashLoopBackOff in container game of pod p' };
+const FAILING = { reason: 'PodsFailing', message: 'CrashLoopBackOff in container game of pod p' } as const;
 
 describe('a game workload', () => {
   const judge = (input: ReturnType<typeof makeInput>) => {

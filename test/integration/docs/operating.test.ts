@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { buildProgram } from '../../../cli/command.ts';
-import { READY_REASONS } from '../../../core/workload/status/reasons.ts';
+import { READY_REASONS } from '../../../core/reasons.ts';
 import { CLUSTER_IDENTITY_WORKFLOW_ID } from '../../../workflows/cluster-identity/start.ts';
 import { SEARCH_ATTRIBUTES } from '../../../workflows/search-attributes.ts';
 
@@ -33,12 +33,12 @@ test('alerts use only documented metrics and valid Ready reasons', () => {
   expect([...metrics].filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
   const reasons = expressions.flatMap((text) => /reason=~?"([^"]*)"/.exec(text)?.[1]?.split('|') ?? []);
   expect(reasons.length).toBeGreaterThan(5);
-  expect(reasons.filter((reason) => !READY_REASONS.has(reason))).toEqual([]);
+  expect(reasons.filter((reason) => !(reason in READY_REASONS))).toEqual([]);
 });
 
 test('the conditions reference lists every Ready reason', () => {
   const EVENT_ONLY = ['HotPatchRestarted'];
-  const missing = [...READY_REASONS].filter((reason) => !CONDITIONS.includes(`| \`${reason}\``));
+  const missing = Object.keys(READY_REASONS).filter((reason) => !CONDITIONS.includes(`| \`${reason}\``));
   expect(missing.filter((reason) => !EVENT_ONLY.includes(reason))).toEqual([]);
 });
 

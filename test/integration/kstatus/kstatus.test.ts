@@ -146,7 +146,7 @@ describe.each(KINDS)('%s', (kind) => {
     const observedGeneration = GENERATION - 1;
     const conditions = buildConditions(makeInput(), kind).map((condition) => ({ ...condition, observedGeneration }));
     const status = { observedGeneration, conditions };
-    const finding = { reason: REVISION_REFUSED, message: 'exceeded quota.' };
+    const finding = { reason: REVISION_REFUSED, message: 'exceeded quota.' } as const;
     const rejected = buildRevisionRejectedStatus(buildObject(kind, status) as GameWorkload, finding, NOW_MS);
     expect(await getKstatus(buildObject(kind, rejected))).toEqual({ status: 'Failed', message: 'exceeded quota.' });
   });

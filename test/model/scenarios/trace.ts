@@ -1,7 +1,6 @@
 /** Formats a scenario run as text: one line per event, with the time, pod counts, moves and reasons. */
 
-import type { Blocker } from '../../../core/outcome/reasons.ts';
-import type { Move, Plan } from '../../../core/workload/plan/types.ts';
+import type { Blocker, Move, Plan } from '../../../core/workload/plan/types.ts';
 import { EPOCH_MS } from '../api-server.ts';
 import { describeFinalState } from './final-state.ts';
 import type { ScenarioWorkload } from './workload.ts';

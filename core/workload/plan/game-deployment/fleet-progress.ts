@@ -3,11 +3,10 @@
 import { CLAIM_POLICY } from '../../../../crds/api.ts';
 import type { FleetStatus } from '../../../../crds/fleet.ts';
 import { claimExpiresAtMs, claimedAtMs, isClaimed, isFree, isOffered } from '../../../claims/claim.ts';
-import type { Blocker } from '../../../outcome/reasons.ts';
 import { conditionOf, describeContainerFailure, describeInitContainerFailure } from '../../../pods/predicates.ts';
 import { isAllowanceReached } from '../counts.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
-import type { Move, Plan } from '../types.ts';
+import type { Blocker, Move, Plan } from '../types.ts';
 import { claimedViewsOf, isServingMatch, isWithdrawnByMove } from './fleet.ts';
 import type { DeploymentSnapshot } from './types.ts';
 

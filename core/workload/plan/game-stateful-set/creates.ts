@@ -1,12 +1,11 @@
 /** Plans the creation of missing GameStatefulSet pods: their ordinals, revisions and volume claims. */
 
-import type { Blocker } from '../../../outcome/reasons.ts';
 import { volumeClaimNames } from '../../../pods/volume-claims.ts';
 import { getBatchLimit } from '../create-batch.ts';
 import { getCreateLimit, getRejectedCreateNames, isPodGoneSinceRejection } from '../create-limits.ts';
 import { filterCreatable, getUnresolvedCreateNames } from '../game-deployment/creates.ts';
 import type { PartialPlan } from '../kind-planner.ts';
-import type { Move } from '../types.ts';
+import type { Blocker, Move } from '../types.ts';
 import { findFirstUnavailableSlot } from './ordered-ready.ts';
 import type { Slot } from './slots.ts';
 import type { StatefulSetSnapshot } from './snapshot.ts';

@@ -1,13 +1,12 @@
 /** Handles pods that block their ordinal: pods stuck terminating, and pods whose volume claim is gone. */
 
-import type { Blocker } from '../../../outcome/reasons.ts';
 import { BROKEN_AFTER_MS } from '../../../pods/predicates.ts';
 import { mountedVolumeClaims } from '../../../pods/volume-claims.ts';
 import { NODE_LOST_ANNOTATION } from '../../../well-known-keys.ts';
 import { buildMoveBase } from '../hooks/lifecycle-hooks.ts';
 import type { Extras } from '../kind-planner.ts';
 import type { PodView } from '../pod-view.ts';
-import type { Move } from '../types.ts';
+import type { Blocker, Move } from '../types.ts';
 import { getScaleInDeadlinesMs } from './scale-in.ts';
 import { getTerminationDeadlineMs, type StatefulSetSnapshot } from './snapshot.ts';
 

@@ -6,7 +6,6 @@
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import { LIFECYCLE_RUN_TYPES } from '../../../hooks/new-hook-run.ts';
-import type { Blocker } from '../../../outcome/reasons.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
 import {
   HOOK_RUN_TYPE_LABEL,
@@ -15,7 +14,7 @@ import {
   WORKLOAD_REVISION_LABEL,
 } from '../../../well-known-keys.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
-import type { PlanInput } from '../types.ts';
+import type { Blocker, PlanInput } from '../types.ts';
 import {
   describeHookFailure,
   describeHookRemedies,

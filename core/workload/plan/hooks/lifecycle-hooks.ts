@@ -8,7 +8,6 @@ import { describeUnresolved, resolveArguments } from '../../../hooks/arguments.t
 import { type LifecycleHookType, lifecycleRunName } from '../../../hooks/names.ts';
 import { getLifecycleHookType } from '../../../hooks/new-hook-run.ts';
 import { isTerminal } from '../../../hooks/phases.ts';
-import type { Blocker } from '../../../outcome/reasons.ts';
 import type { Mark } from '../../../pods/marks.ts';
 import { instanceIdOf } from '../../../pods/predicates.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../../rollout/command-text.ts';
@@ -16,7 +15,7 @@ import { parseTimestampMs } from '../../../util/timestamps.ts';
 import { ATTEMPT_LABEL } from '../../../well-known-keys.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
-import type { HookCommandState, HookCommandTimes, Move } from '../types.ts';
+import type { Blocker, HookCommandState, HookCommandTimes, Move } from '../types.ts';
 import { getBuiltInHookArguments, getHookPath, getHookTypeForMark, getLifecycleHook } from './pod-hooks.ts';
 
 export type LifecycleHookStatus =
