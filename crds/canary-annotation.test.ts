@@ -53,7 +53,10 @@ test.each([
   ['prewarm: "true"', 'prewarm: write true without quotes'],
   ['steps: {partition: 1}', 'steps: must be a list'],
   ['steps: [pause]', 'steps[0]: must be an object'],
-  ['steps: [{pause: {}}, {}]', 'steps[1]: A step needs at least one of'],
+  [
+    'steps: [{pause: {}}, {}]',
+    'steps[1]: A step needs at least one of partition, weight, canaryReplicas, pause and hook.',
+  ],
   ['steps:\n\t- pause: {}', 'line 2 is indented with a tab: use spaces'],
   ['steps:\n- partition: 1\n\tpause: {}', 'line 3 is indented with a tab: use spaces'],
   ['steps: [{weight: 5}]', 'steps[0].weight needs traffic'],

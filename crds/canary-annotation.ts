@@ -4,7 +4,7 @@ import { parseDocument, type YAMLError } from 'yaml';
 import { z } from 'zod';
 import { CANARY_ANNOTATION } from './api.ts';
 import { canaryRules, canarySchema } from './canary.ts';
-import { deploymentStepSchema } from './canary-step.ts';
+import { type DeploymentStep, deploymentStepSchema, TRAFFIC_FIELDS } from './canary-step.ts';
 import { findUnknownFields } from './canary-unknown-fields.ts';
 import type { KubernetesObject } from './kubernetes.ts';
 import { count, dnsLabel, intOrCappedPercent, intOrPercent } from './primitives.ts';
@@ -20,7 +20,7 @@ const COUNT_OR_CAPPED_PERCENT = 'must be a count or a percentage up to 100%, suc
 const HOOK = 'must be an object, such as {templateName: NAME}';
 
 /** For these fields, zod's message would be a regular expression or only the name of a type. */
-const RULES: Readonly<Record<PropertyKey, string>> = {
+const RULES: Readonly<Record<PropertyKey, string> & Record<Exclude<keyof DeploymentStep, 'onFailure'>, string>> = {
   partition: COUNT_OR_CAPPED_PERCENT,
   maxUnavailable: COUNT_OR_CAPPED_PERCENT,
   maxSurge: COUNT_OR_PERCENT,
@@ -100,17 +100,18 @@ function parseSettings(text: string): CanarySettings | string {
   if (!parsed.success) return describeInvalidValue(parsed.error.issues[0]!);
   // The CRDs must accept an empty step, but nothing removes nulls from an annotation.
   const empty = parsed.data.steps.findIndex((step) => Object.keys(step).length === 0);
-  if (empty >= 0) return `steps[${empty}]: A step needs at least one of partition, pause and hook.`;
+  const fields = ['partition', ...TRAFFIC_FIELDS, 'pause'].join(', ');
+  if (empty >= 0) return `steps[${empty}]: A step needs at least one of ${fields} and hook.`;
   return findTrafficError(parsed.data) ?? parsed.data;
 }
 
 function findTrafficError({ traffic, steps, maxSurge }: CanarySettings): string | undefined {
-  const find = (field: 'partition' | 'weight' | 'canaryReplicas'): string | undefined => {
+  const find = (field: keyof DeploymentStep): string | undefined => {
     const index = steps.findIndex((step) => step[field] !== undefined);
     return index < 0 ? undefined : `steps[${index}].${field}`;
   };
   if (traffic === undefined) {
-    const field = find('weight') ?? find('canaryReplicas');
+    const field = TRAFFIC_FIELDS.map(find).find(Boolean);
     const choices =
       'add "traffic: {stableService: NAME, canaryService: NAME}", or write partition, which counts the pods that stay old';
     return field && `${field} needs traffic: ${choices}`;

@@ -54,13 +54,15 @@ const stepRules: Rule<{ onFailure?: unknown; hook?: unknown }>[] = [
 export const canaryStepSchema = withRules(canaryStepShape, stepRules);
 
 /** Only a Deployment's steps can shift traffic. */
-export const deploymentStepSchema = withRules(
-  canaryStepShape.extend({
-    weight: count.max(100).optional(),
-    canaryReplicas: intOrCappedPercentInList.refine((value) => Number.parseInt(String(value), 10) > 0).optional(),
-  }),
-  stepRules,
-);
+const trafficShape = z.object({
+  weight: count.max(100).optional(),
+  canaryReplicas: intOrCappedPercentInList.refine((value) => Number.parseInt(String(value), 10) > 0).optional(),
+});
+
+export const TRAFFIC_FIELDS = trafficShape.keyof().options;
+export type TrafficField = (typeof TRAFFIC_FIELDS)[number];
+
+export const deploymentStepSchema = withRules(canaryStepShape.extend(trafficShape.shape), stepRules);
 
 export type DeploymentStep = z.infer<typeof deploymentStepSchema>;
 

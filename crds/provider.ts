@@ -258,12 +258,12 @@ const providerShape = z.object({
     ),
 });
 
-const PROVIDER_NAMES = ['web', 'prometheus', 'kubernetes', 'job', 'exec'] as const;
+const PROVIDER_NAMES = providerShape.keyof().options;
 
 export const metricProviderSchema = withRules(providerShape, [
   {
     cel: `[${PROVIDER_NAMES.map((name) => `has(self.${name})`).join(', ')}].exists_one(given, given)`,
-    message: 'A provider needs exactly one of web, prometheus, kubernetes, job and exec.',
+    message: `A provider needs exactly one of ${PROVIDER_NAMES.slice(0, -1).join(', ')} and ${PROVIDER_NAMES.at(-1)}.`,
     reason: 'FieldValueInvalid',
     isValid: (provider) => Object.values(provider).filter((value) => value !== undefined).length === 1,
   },

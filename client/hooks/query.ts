@@ -26,21 +26,20 @@ export function describeQuery({ spec }: Pick<HookRun, 'spec'>, { provider }: Pic
 function describeProvider(provider: MetricProvider, render: Renderer, args: ReadonlyMap<string, string>): string {
   const { web, prometheus, kubernetes, exec, job } = provider;
   const name = args.get('PodName') ?? '';
-  if (web) {
-    const request = `${web.method ?? 'GET'} ${withoutCredentials(render.url(web.url))}`;
-    return web.jsonPath ? `${request}, reading ${web.jsonPath}` : request;
-  }
-  if (prometheus)
-    return `${render(prometheus.query ?? '')} at ${withoutCredentials(render.url(prometheus.address ?? ''))}`;
-  if (kubernetes) {
-    const paths = kubernetes.fields.map(({ path }) => path).join(', ');
-    return `${kubernetes.function} ${paths} of ${args.get('Kind') || 'Pod'} ${name}`;
-  }
-  if (exec) {
-    const [program = '', ...rest] = exec.command ?? [];
-    return `exec ${render(program)}${rest.length === 0 ? '' : ' …'} in Pod ${name}`;
-  }
-  return `a Job that runs ${job?.spec.template.spec?.containers?.map(({ image }) => image).join(', ')}`;
+  const [program = '', ...rest] = exec?.command ?? [];
+  const texts: Record<keyof MetricProvider, string | undefined> = {
+    web:
+      web &&
+      `${web.method ?? 'GET'} ${withoutCredentials(render.url(web.url))}${web.jsonPath ? `, reading ${web.jsonPath}` : ''}`,
+    prometheus:
+      prometheus && `${render(prometheus.query ?? '')} at ${withoutCredentials(render.url(prometheus.address ?? ''))}`,
+    kubernetes:
+      kubernetes &&
+      `${kubernetes.function} ${kubernetes.fields.map(({ path }) => path).join(', ')} of ${args.get('Kind') || 'Pod'} ${name}`,
+    exec: exec && `exec ${render(program)}${rest.length === 0 ? '' : ' …'} in Pod ${name}`,
+    job: job && `a Job that runs ${job.spec.template.spec?.containers?.map(({ image }) => image).join(', ')}`,
+  };
+  return Object.values(texts).find(Boolean) ?? 'a provider that this version of the CLI does not know';
 }
 
 function withoutCredentials(text: string): string {

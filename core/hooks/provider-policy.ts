@@ -1,12 +1,13 @@
 /** Checks a HookRun against the providers and ServiceAccounts that the controller's flags permit. */
 
 import type { Metric } from '../../crds/metric.ts';
-import type { JobProvider } from '../../crds/provider.ts';
+import type { JobProvider, MetricProvider } from '../../crds/provider.ts';
 import type { ReportHookProblem } from './field-errors.ts';
 
 /** The providers that `--hook-providers` selects. `exec` has its own flag, because it needs more RBAC permissions. */
-export const SELECTABLE_PROVIDERS = ['web', 'prometheus', 'kubernetes', 'job'] as const;
-export type SelectableProvider = (typeof SELECTABLE_PROVIDERS)[number];
+export type SelectableProvider = Exclude<keyof MetricProvider, 'exec'>;
+const SELECTABLE: Record<SelectableProvider, true> = { web: true, prometheus: true, kubernetes: true, job: true };
+export const SELECTABLE_PROVIDERS = Object.keys(SELECTABLE) as readonly SelectableProvider[];
 
 export interface ProviderPolicy {
   /** Defaults to all. */

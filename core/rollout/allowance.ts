@@ -1,5 +1,8 @@
 /** Computes the allowance for the current step. The planner resolves it to pod counts. */
 
+import type { TrafficField } from '../../crds/canary-step.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
+import { withoutUndefined } from '../util/plain-json.ts';
 import { isAwaitingAdmission, isMemberReturn, isPaused, type RolloutState } from './state.ts';
 import { shiftsTraffic } from './step-parts.ts';
 import { hasSpecPartition } from './target.ts';
@@ -37,16 +40,17 @@ export function effectiveTraffic(steps: Step[], index: number): Allowance['traff
   const passed = index < steps.length ? steps.slice(0, index + 1).filter(shiftsTraffic) : [];
   if (passed.length === 0) return undefined;
   const weight = passed.findLast((step) => step.weight !== undefined)?.weight ?? 0;
-  const { canaryReplicas } = passed.at(-1)!;
-  return { weight, ...(canaryReplicas === undefined ? {} : { canaryReplicas }) };
+  return withoutUndefined({ weight, canaryReplicas: passed.at(-1)?.canaryReplicas } satisfies Record<
+    TrafficField,
+    unknown
+  >);
 }
 
 export const isSameAllowance = (left: Allowance, right: Allowance): boolean =>
   left.revision === right.revision &&
   left.partition === right.partition &&
   left.paused === right.paused &&
-  left.traffic?.weight === right.traffic?.weight &&
-  left.traffic?.canaryReplicas === right.traffic?.canaryReplicas;
+  canonicalJson(left.traffic) === canonicalJson(right.traffic);
 
 /** Schedules another `allow` signal, unless one is already waiting to be sent. */
 export function scheduleAllowSignal(state: RolloutState, nowMs: number): void {

@@ -12,6 +12,7 @@ import {
   skipsSteps,
 } from './state.ts';
 import { closeEntry, ensureEntry } from './step-log.ts';
+import { changesCanary } from './step-parts.ts';
 import type { BackgroundHook, CommandInput, RolloutView, Step, StepLogEntry } from './types.ts';
 
 type Outcome = NonNullable<StepLogEntry['outcome']>;
@@ -39,8 +40,8 @@ function runEntry({ safeguards }: RolloutState, { attempt }: BackgroundRun): str
 export const isBackgroundHookOpen = (state: RolloutState): boolean =>
   backgroundHookOf(state) !== undefined && state.background?.status !== 'ended';
 
-const startsCanary = ({ partition = ALL_OLD, weight = 0, canaryReplicas }: Step): boolean =>
-  partition !== ALL_OLD || weight > 0 || canaryReplicas !== undefined;
+const startsCanary = ({ partition = ALL_OLD, weight = 0, ...rest }: Step): boolean =>
+  partition !== ALL_OLD || weight > 0 || changesCanary(rest);
 
 /** Whether the HookRun has to be created now. */
 export function isBackgroundRunDue(state: RolloutState): boolean {

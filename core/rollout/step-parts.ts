@@ -1,14 +1,20 @@
 /** The first part of a step: a partition, or a weight and a number of canary pods. */
 import type { Step } from './types.ts';
 
-type Change = Pick<Step, 'partition' | 'weight' | 'canaryReplicas'>;
+type Change = Omit<Step, 'pause' | 'hook' | 'onFailure'>;
 
-export const shiftsTraffic = ({ weight, canaryReplicas }: Change): boolean => (weight ?? canaryReplicas) !== undefined;
+/** In the order in which a step is described. */
+const CHANGES: Record<keyof Change, true> = { partition: true, weight: true, canaryReplicas: true };
 
-export const changesCanary = (step: Change): boolean => step.partition !== undefined || shiftsTraffic(step);
+const listChanges = (step: Change): (keyof Change)[] =>
+  (Object.keys(CHANGES) as (keyof Change)[]).filter((field) => step[field] !== undefined);
+
+export const shiftsTraffic = (step: Change): boolean => changesCanary({ ...step, partition: undefined });
+
+export const changesCanary = (step: Change): boolean => listChanges(step).length > 0;
 
 /** Such as `partition 80%` or `weight 0, canaryReplicas 100%`. It names step log entries, so it must not be reworded. */
 export const describeChange = (step: Change): string =>
-  (['partition', 'weight', 'canaryReplicas'] as const)
-    .flatMap((field) => (step[field] === undefined ? [] : `${field} ${step[field]}`))
+  listChanges(step)
+    .map((field) => `${field} ${step[field]}`)
     .join(', ');

@@ -6,6 +6,7 @@ import type { IntOrString } from '../../crds/kubernetes.ts';
 import { parseDurationMs } from '../hooks/duration.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { shortHash } from '../util/hash.ts';
+import { withoutUndefined } from '../util/plain-json.ts';
 import { changesCanary } from './step-parts.ts';
 import type { Step } from './types.ts';
 
@@ -27,14 +28,14 @@ export const toSteps = (spec: Pick<GameWorkload['spec'], 'updateStrategy'>): Ste
 
 export function toStep(step: DeploymentStep): Step {
   const { partition, weight, canaryReplicas, pause, hook, onFailure } = normalize(step);
-  return {
-    ...(partition === undefined ? {} : { partition }),
-    ...(weight === undefined ? {} : { weight }),
-    ...(canaryReplicas === undefined ? {} : { canaryReplicas }),
-    ...(pause === undefined ? {} : { pause: pause.duration === undefined ? {} : { durationSeconds: pause.duration } }),
-    ...(hook === undefined ? {} : { hook: { templateName: hook.templateName } }),
-    ...(onFailure === undefined ? {} : { onFailure }),
-  };
+  return withoutUndefined({
+    partition,
+    weight,
+    canaryReplicas,
+    pause: pause && (pause.duration === undefined ? {} : { durationSeconds: pause.duration }),
+    hook: hook && { templateName: hook.templateName },
+    onFailure,
+  } satisfies { [Field in keyof Required<DeploymentStep>]: Step[Field] });
 }
 
 function normalize({ pause, ...rest }: DeploymentStep): NormalizedStep {

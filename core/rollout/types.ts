@@ -1,4 +1,6 @@
 /** Rollout types that appear in workflow payloads. Field names must not change. */
+
+import type { TrafficField } from '../../crds/canary-step.ts';
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
 
@@ -177,5 +179,5 @@ export interface Allowance {
   partition: IntOrString | 'spec';
   paused: boolean;
   /** The canary's share of the requests, and its pods if they differ from that. The partition then keeps all old pods. */
-  traffic?: { weight: number; canaryReplicas?: IntOrString };
+  traffic?: Pick<Step, TrafficField> & { weight: number };
 }

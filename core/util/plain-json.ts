@@ -11,6 +11,9 @@ export const fieldsOf = (value: unknown): Fields => (isFields(value) ? value : {
 /** Returns the value if it is an array, and an empty array otherwise. */
 export const itemsOf = (value: unknown): unknown[] => (Array.isArray(value) ? value : []);
 
+export const withoutUndefined = <T extends object>(fields: T): T =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
+
 /** Returns a copy with `change` applied to one field, or `fields` itself if the field is absent. */
 export function mapField(fields: Fields, key: string, change: (value: unknown) => unknown): Fields {
   return fields[key] === undefined ? fields : { ...fields, [key]: change(fields[key]) };

@@ -53,13 +53,14 @@ const findLastRun = (runs: readonly HookRun[], revision: string, step: number): 
 
 function describeStep({ partition, weight, canaryReplicas, hook, pause, onFailure }: Step): string[] {
   const seconds = pause?.durationSeconds;
-  return [
-    partition !== undefined && describePartition(partition),
-    canaryReplicas !== undefined && `Scale the canary to ${canaryReplicas}`,
-    weight !== undefined && `Send ${weight}% of the traffic`,
-    hook && `Run hook \`${hook.templateName}\`${onFailure === 'abort' ? ', abort if it fails' : ''}`,
-    pause && (seconds === undefined ? 'Wait for resume' : `Wait ${formatDuration(1000 * seconds)}`),
-  ].filter((part) => typeof part === 'string');
+  const parts: Record<Exclude<keyof Step, 'onFailure'>, string | false | undefined> = {
+    partition: partition !== undefined && describePartition(partition),
+    canaryReplicas: canaryReplicas !== undefined && `Scale the canary to ${canaryReplicas}`,
+    weight: weight !== undefined && `Send ${weight}% of the traffic`,
+    hook: hook && `Run hook \`${hook.templateName}\`${onFailure === 'abort' ? ', abort if it fails' : ''}`,
+    pause: pause && (seconds === undefined ? 'Wait for resume' : `Wait ${formatDuration(1000 * seconds)}`),
+  };
+  return Object.values(parts).filter((part) => typeof part === 'string');
 }
 
 function describePartition(partition: number | string): string {
