@@ -26,7 +26,8 @@ export function connectApi(credentials: Credentials): { call: ApiCall; close: ()
     const response = await request(credentials.server + path, {
       method,
       dispatcher: agent,
-      headersTimeout: 10_000,
+      // Longer than the API server's own limit of 60 s, so that a busy machine only makes the request slow.
+      headersTimeout: 70_000,
       headers: { authorization: `Bearer ${credentials.token}`, 'content-type': contentType },
       body: body === undefined ? null : JSON.stringify(body),
     });
