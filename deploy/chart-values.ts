@@ -6,8 +6,7 @@ import { LABEL_KEY_PATTERN } from '../crds/api.ts';
 import { DIALECTS } from '../crds/metric.ts';
 import { FAILURE_POLICIES, MIN_RESULT_SECONDS } from '../workers/admission/config.ts';
 import { LOG_LEVELS } from '../workers/config.ts';
-import { SERVICE_ACCOUNT_RULE } from '../workers/hooks/config.ts';
-import { HOOK_KIND } from '../workers/hooks/kinds.ts';
+import { HOOK_KIND, SERVICE_ACCOUNT_RULE } from '../workers/hooks/config.ts';
 import { METRICS_MODES } from '../workers/metrics/mode.ts';
 
 const text = z.string();

@@ -1,11 +1,15 @@
 /** Registers the admission plugins and serves the enabled ones. They need neither Temporal nor a cache. */
+
+import { isDeepStrictEqual } from 'node:util';
 import { Counter, type Registry } from 'prom-client';
 import { formatErrorLine } from '../../core/errors.ts';
+import { describeProblems, validateHookTemplate } from '../../core/hooks/validation.ts';
+import type { HookTemplateSpec } from '../../crds/hook-template.ts';
 import { namespaces } from '../../kubernetes/resource-types.ts';
 import { reviewCanaryAnnotation } from './canary-annotation.ts';
 import type { AdmissionConfig, PluginName } from './config.ts';
-import { reviewHookTemplate } from './hook-templates.ts';
 import type { AdmissionPlugin } from './plugin.ts';
+import { type AdmissionRequest, ALLOWED, type Verdict } from './plugin.ts';
 import { createPodRemovalPlugin, type PodRemovalPorts } from './pod-removal.ts';
 import { type AdmissionServer, startAdmissionServer } from './server.ts';
 
@@ -59,4 +63,13 @@ async function warmUpClient({ client, log }: Pick<PodRemovalPorts, 'client' | 'l
     // The other plugins need no API server, and each review tries it again.
     log.warn({ problem: formatErrorLine(error) }, 'failed to reach the API server before serving reviews');
   }
+}
+
+/** The plugin that refuses a HookTemplate whose runs could only end with an error. */
+function reviewHookTemplate({ object, oldObject }: AdmissionRequest): Verdict {
+  // A template that is already stored must still accept labels and the removal of finalizers.
+  if (object?.spec === undefined || isDeepStrictEqual(object.spec, oldObject?.spec)) return ALLOWED;
+  // The API server checks the schema before it calls validating webhooks.
+  const problems = validateHookTemplate(object.spec as HookTemplateSpec);
+  return problems.length === 0 ? ALLOWED : { allowed: false, message: describeProblems(problems) };
 }

@@ -6,7 +6,6 @@ import { type ProviderPolicy, SELECTABLE_PROVIDERS } from '../../core/hooks/prov
 import { DIALECTS, type Dialect } from '../../crds/metric.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
 import { booleanValue, listOf, type Setting, setting } from '../settings.ts';
-import { parseHookKind } from './kinds.ts';
 
 export interface HookConfig {
   addresses: AddressRules;
@@ -98,4 +97,15 @@ export function readHookConfig(read: <T>(definition: Setting) => T): HookConfig 
     },
     defaultDialect: read(HOOK_DIALECT),
   };
+}
+
+/** An item of `--hook-kinds`, such as `deployments.v1.apps=Deployment` and `configmaps.v1=ConfigMap`. */
+export const HOOK_KIND = /^([a-z][a-z0-9-]*)\.(v\d[a-z0-9]*)(?:\.([a-z0-9][a-z0-9.-]*))?=([A-Z][A-Za-z0-9]*)$/;
+
+/** Returns undefined for invalid input. Secrets are rejected too, because users can see the values that hooks read. */
+function parseHookKind(text: string): ResourceType | undefined {
+  const [, plural, version, group = '', kind] = HOOK_KIND.exec(text) ?? [];
+  if (plural === undefined || version === undefined || kind === undefined) return undefined;
+  if (group === '' && plural === 'secrets') return undefined;
+  return { group, version, plural, kind, namespaced: true };
 }

@@ -59,7 +59,7 @@ export interface KindPlanner<W extends GameWorkload, S extends PlanSnapshot> {
   /** Whether everything that the allowance permits is done. */
   isAllowanceReached(snapshot: S, moves: Move[]): boolean;
   planExtras(snapshot: S): Extras;
-  /** Whether the kind's own rules hold if pods at rest are left out. `toDelete` is from `choosePodsToDelete`. */
+  /** Whether the kind's own rules hold if pods at rest are left out (docs/adr/0046). `toDelete` is from `choosePodsToDelete`. */
   canOmitPods(snapshot: S, toDelete: readonly PodView[]): boolean;
   /** Groups the pods that could be left out. `untilMs` is the time at which one of them needs a plan without changing. */
   groupPods(snapshot: S): { groups: PodGroup[]; untilMs?: number };

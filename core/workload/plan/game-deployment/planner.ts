@@ -1,13 +1,18 @@
 /** The GameDeployment planner. Pods are interchangeable, so it works with counts instead of ordinals. */
 
 import type { GameDeployment } from '../../../../crds/game-deployment.ts';
+import { claimExpiresAtMs, claimedAtMs, isOffered } from '../../../claims/claim.ts';
+import { getPodIndex } from '../../../pods/pod-index.ts';
 import { isAllowanceReached } from '../counts.ts';
-import type { KindPlanner } from '../kind-planner.ts';
+import type { KindPlanner, PodGroup } from '../kind-planner.ts';
 import { planWorkload } from '../planner.ts';
+import { longestReadyLast } from '../pod-comparators.ts';
+import type { PodView } from '../pod-view.ts';
 import type { Plan, PlanInput } from '../types.ts';
+import { sortForUpdate } from '../update-order.ts';
 import { getRetiredNames, planCreates, reportIndexWait } from './creates.ts';
+import { claimedViewsOf } from './fleet.ts';
 import { isFleetAllowanceReached, withClaims } from './fleet-progress.ts';
-import { canOmitPods, groupPods } from './pod-groups.ts';
 import { choosePodsToDelete, describeDeletion } from './scale-in.ts';
 import { buildDeploymentSnapshot, countBeyondPartition } from './snapshot.ts';
 import type { DeploymentSnapshot } from './types.ts';
@@ -38,3 +43,31 @@ const DEPLOYMENT_PLANNER: KindPlanner<GameDeployment, DeploymentSnapshot> = {
 };
 
 export const planGameDeployment = (input: PlanInput): Plan => planWorkload(DEPLOYMENT_PLANNER, input);
+
+/** The scale-in order compares all pods. A fleet's budget for updates depends on all of its claims. */
+function canOmitPods(snapshot: DeploymentSnapshot, toDelete: readonly PodView[]): boolean {
+  const { hasClaims, toRemove, old, updating, active, target, stable, input } = snapshot;
+  const isSteadyFleet = input.workload.spec.fleet && target === stable && old.length + updating.length === 0;
+  const sharesIndex = ({ pod }: PodView): boolean => input.omitted?.indexes.has(getPodIndex(pod) ?? -1) === true;
+  return (
+    (!hasClaims || isSteadyFleet === true) && toDelete.every((view) => toRemove.has(view)) && !active.some(sharesIndex)
+  );
+}
+
+function groupPods(snapshot: DeploymentSnapshot): { groups: PodGroup[]; untilMs: number } {
+  const { active, old, target, toRemove, input } = snapshot;
+  const { fleet } = input.workload.spec;
+  // The newest pods lead, because they are the last to be claimed, and their matches are the last to end.
+  const updated = active.filter((view) => view.revision === target && (fleet === undefined || isOffered(view.pod)));
+  const claims = claimedViewsOf(snapshot)
+    .filter((view) => !toRemove.has(view))
+    .map((view) => ({ view, atMs: claimedAtMs(view.pod), endMs: claimExpiresAtMs(view.pod, fleet) }))
+    .sort((a, b) => b.atMs - a.atMs);
+  const groups = [
+    { views: sortForUpdate(old, snapshot), fillsPartition: true },
+    { views: updated.sort(longestReadyLast) },
+    { views: claims.map(({ view }) => view), isClaimed: true },
+  ];
+  const upcoming = claims.map(({ endMs }) => endMs).filter((endMs) => endMs > input.nowMs);
+  return { groups, untilMs: upcoming.reduce((first, endMs) => Math.min(first, endMs), Number.POSITIVE_INFINITY) };
+}

@@ -2,13 +2,14 @@
 
 import type { GameStatefulSet } from '../../../../crds/game-stateful-set.ts';
 import { isAllowanceReached } from '../counts.ts';
-import type { KindPlanner } from '../kind-planner.ts';
+import { getPodCost } from '../deletion-cost.ts';
+import type { KindPlanner, PodGroup } from '../kind-planner.ts';
 import { planWorkload } from '../planner.ts';
+import type { PodView } from '../pod-view.ts';
 import type { Plan, PlanInput } from '../types.ts';
 import { getRetiredOrdinalNames, planStatefulSetCreates } from './creates.ts';
 import { choosePodsToDelete, choosePodsToUpdate, chooseTerminalPods, describeDeletion } from './ordered-ready.ts';
-import { canOmitPods, groupPods } from './pod-groups.ts';
-import { buildStatefulSetSnapshot, getSlotsToUpdate, type StatefulSetSnapshot } from './snapshot.ts';
+import { buildStatefulSetSnapshot, getSlotsToUpdate, isOld, type StatefulSetSnapshot } from './snapshot.ts';
 import { planStuckPods } from './stuck-pods.ts';
 
 const STATEFUL_SET_PLANNER: KindPlanner<GameStatefulSet, StatefulSetSnapshot> = {
@@ -32,3 +33,19 @@ const STATEFUL_SET_PLANNER: KindPlanner<GameStatefulSet, StatefulSetSnapshot> = 
 
 export const planGameStatefulSet = (input: PlanInput<GameStatefulSet>): Plan =>
   planWorkload(STATEFUL_SET_PLANNER, input);
+
+/** Updated and missing pods below the partition are offset against all old pods beyond it. */
+function canOmitPods(snapshot: StatefulSetSnapshot, toDelete: readonly PodView[]): boolean {
+  return toDelete.length === 0 && snapshot.slots.every((slot) => slot.isBeyondPartition || isOld(snapshot, slot));
+}
+
+/** The ordinals of omitted pods are skipped like reserved ones. */
+function groupPods({ slots, isOrdered, input: { workload } }: StatefulSetSnapshot): { groups: PodGroup[] } {
+  const inUpdateOrder = (isBeyond: boolean): PodView[] => {
+    const views = slots.filter((slot) => slot.isBeyondPartition === isBeyond).flatMap(({ view }) => view ?? []);
+    views.reverse();
+    return isOrdered ? views : views.sort((a, b) => getPodCost(a, workload) - getPodCost(b, workload));
+  };
+  const groups = [{ views: inUpdateOrder(true) }, { views: inUpdateOrder(false), fillsPartition: true }];
+  return { groups };
+}
