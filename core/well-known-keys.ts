@@ -81,3 +81,5 @@ export const ATTEMPT_LABEL = 'holdfast.dev/attempt';
 export const SUMMARY_ANNOTATION = 'holdfast.dev/summary';
 /** On a `MigrationFailed` event: the reason of the migration. */
 export const MIGRATION_REASON_ANNOTATION = 'holdfast.dev/migration-reason';
+
+export const CORDON_TAINT = 'node.kubernetes.io/unschedulable';

@@ -4,6 +4,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { isAborted } from '../reasons.ts';
 import { fieldsOf } from '../util/plain-json.ts';
+import { CORDON_TAINT } from '../well-known-keys.ts';
 import { isRetired, stateOf } from './claim.ts';
 
 /**
@@ -11,8 +12,6 @@ import { isRetired, stateOf } from './claim.ts';
  * containers at the time of the offer.
  */
 export const OFFER_ANNOTATION = 'holdfast.dev/offer';
-
-const CORDON_TAINT = 'node.kubernetes.io/unschedulable';
 
 export interface SpentInput {
   workload: GameWorkload;

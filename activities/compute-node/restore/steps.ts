@@ -3,7 +3,6 @@ import { createDecipheriv, randomBytes, randomUUID } from 'node:crypto';
 import { rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
 import { listVolumeClaimNames } from '../../../core/compute-node/disks/protection.ts';
 import { volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
-import { CORDON_TAINT } from '../../../core/compute-node/names.ts';
 import type { Instance, PlacedVm } from '../../../core/compute-node/observation.ts';
 import { affinityTo } from '../../../core/compute-node/pod/node-affinity.ts';
 import { userTolerations } from '../../../core/compute-node/pod/vm-pod.ts';
@@ -31,6 +30,7 @@ import {
   restorePodName,
 } from '../../../core/compute-node/restore/record.ts';
 import { describeResult, describeSource } from '../../../core/compute-node/restore/summary.ts';
+import { CORDON_TAINT } from '../../../core/well-known-keys.ts';
 import type { Restore, RestoredDisk } from '../../../crds/compute/restore.ts';
 import type { PersistentVolumeClaim } from '../../../crds/kubernetes.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';

@@ -1,7 +1,7 @@
 /** Chooses the steps of a migration. None of them waits for the copy. */
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isTerminal, isTerminating } from '../../pods/predicates.ts';
-import { CORDON_TAINT } from '../names.ts';
+import { CORDON_TAINT } from '../../well-known-keys.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { metadataPatch } from '../pod-updates.ts';
 import { awaitsRecovery, isTooYoungToReplace } from '../recovery.ts';

@@ -4,6 +4,7 @@ import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
+import { CORDON_TAINT } from '../../well-known-keys.ts';
 import { attachmentAnnotations } from '../attachment.ts';
 import { rootDiskOf } from '../disks/disk.ts';
 import { allocationAnnotation } from '../machine-change.ts';
@@ -12,7 +13,6 @@ import {
   AGENT_ACCOUNT,
   AGENT_CONTAINER,
   ALLOCATION_ANNOTATION,
-  CORDON_TAINT,
   DEFINITION_ANNOTATION,
   INSTANCE_LABEL,
   instanceName,

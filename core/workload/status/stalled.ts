@@ -4,6 +4,7 @@
  */
 import type { GameWorkload, GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import type { Attention } from '../../outcome/attention.ts';
 import type { ReadyReason } from '../../reasons.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { withAttention } from './attention.ts';
@@ -13,10 +14,7 @@ import { withWaiting } from './waiting.ts';
 /** The reason for `Stalled` and `Ready=False` while the API server rejects the template's ControllerRevision. */
 export const REVISION_REFUSED = 'RevisionRefused';
 
-export interface Finding {
-  reason: ReadyReason;
-  message: string;
-}
+export type Finding = Attention<ReadyReason>;
 
 /** Whether a matching Stalled condition exists. An omitted `message` or `generation` matches any value. */
 export const hasStalledCondition = (
