@@ -12,7 +12,7 @@ const UNIT_TESTS = [
 /** These mock a module, so they cannot share loaded modules with other files. */
 const MOCKING_TESTS = ['workflows/workload/**/*.test.ts', 'workers/manager.test.ts'];
 const SHARED_TESTS = ['test/**/*.shared{,.full}.test.ts'];
-const REAL_NODE_TESTS = ['test/e2e/**/*.test.ts', 'test/integration/upgrade/vms.full.test.ts'];
+const REAL_NODE_TESTS = ['test/e2e/**/*.test.ts', 'test/integration/upgrade/vm*.full.test.ts'];
 const PROGRAMS = 'test/runner/programs.ts';
 
 const project = (options: TestProjectInlineConfiguration['test']): TestProjectInlineConfiguration => ({

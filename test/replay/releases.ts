@@ -31,9 +31,33 @@ export const RELEASES: readonly Release[] = [
       'workload',
     ],
   },
+  {
+    version: '0.4.0',
+    commit: 'b25b3122',
+    workflowTypes: [
+      'computeBackupRepository',
+      'computeBackupSchedule',
+      'computeNode',
+      'computeNodeBackup',
+      'deployment',
+      'hookRun',
+      'notification',
+      'prewarm',
+      'release',
+      'rollout',
+      'workload',
+    ],
+  },
 ];
 
 export const LATEST_RELEASE = RELEASES.at(-1)!;
 
 export const releasesWith = (workflowType: string): Release[] =>
   RELEASES.filter(({ workflowTypes }) => workflowTypes.includes(workflowType));
+
+/** For a feature that has no workflow type of its own. */
+export function releasesSince(first: string): Release[] {
+  const index = RELEASES.findIndex(({ version }) => version === first);
+  if (index < 0) throw new Error(`${first} is no release`);
+  return RELEASES.slice(index);
+}

@@ -26,7 +26,9 @@ export interface Matchmaker {
   claim(name: string, id: string): Promise<Claim & { isNew: boolean }>;
 }
 
-export async function createMatchmaker(cluster: SharedOperator): Promise<Matchmaker> {
+export async function createMatchmaker(
+  cluster: Pick<SharedOperator, 'stack' | 'namespace' | 'tryHoldfast'>,
+): Promise<Matchmaker> {
   const { kubeconfig, client } = await createClaimant(cluster.stack, cluster.namespace);
   await client.close();
   const run: Matchmaker['run'] = (...args) => cluster.tryHoldfast(...args, `--kubeconfig=${kubeconfig}`);

@@ -1,6 +1,6 @@
 /** Releases in the states that latest.test.ts leaves out go on under this code. */
 import { expect, test } from 'vitest';
-import { releasesWith } from '../../replay/releases.ts';
+import { releasesSince, releasesWith } from '../../replay/releases.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aMember, aRelease, listOf, readImages, ringStage, serveCheck, untilRelease } from '../release/fixture.ts';
 import { checkOut, type Installation, KWOK_STACK, OPT_IN_FLAGS, withRelease } from './release.ts';
@@ -52,7 +52,7 @@ test.each(releasesWith('release'))('an aborted and a continued Release of $versi
     const names = ['aborted', 'continued'];
     const runIds = await runIdsOf(temporal, names.map(idOf));
 
-    // That controller and its CRD know neither `version` nor `stage`.
+    // This checkout's CLI must bind commands under 0.3.0 too, whose controller and CRD know neither `version` nor `stage`.
     for (const via of ['--via=kubernetes', '--via=temporal']) {
       await expect(holdfast('resume', 'release/continued', via, '--version=1')).rejects.toThrow('version 2, not 1');
       await expect(holdfast('resume', 'release/continued', via, '--stage=live')).rejects.toThrow('not at stage');
@@ -68,5 +68,57 @@ test.each(releasesWith('release'))('an aborted and a continued Release of $versi
       until: (images) => Object.values(images).every((image) => image === 'game:2'),
     });
     expect(await runIdsOf(temporal, names.map(idOf))).toEqual(runIds);
+  }),
+);
+
+/** Leaves a frozen Release whose first member has version 2, and waits for admission to return to version 1. */
+async function startFrozenRollback(installation: Installation, name: string) {
+  await applyVersion(installation, name, '1', 'ReleaseCompleted');
+  await applyVersion(installation, name, '2', 'PausedByStage');
+  await installation.releasedHoldfast('pause', `release/${name}`);
+  await installation.releasedHoldfast('rollback', `release/${name}`);
+  await untilRelease(installation, name, 'PausedByUser');
+  await expect
+    .poll(async () => (await installation.get(`gamestatefulset/${name}-test`)).status.release)
+    .toMatchObject({ gate: 'Waiting' });
+}
+
+test.each(releasesSince('0.4.0'))('a rollback that $version has frozen stays frozen, and then ends', async (release) =>
+  withRelease(await checkOut(release), KWOK_STACK, async (installation) => {
+    const { temporal, holdfast } = installation;
+    const returnOf = (name: string) => `gamestatefulset/default/${name}-test/rollout`;
+    await installation.apply(await serveCheck(() => true));
+    await Promise.all(['frozen', 'returned'].map((name) => startFrozenRollback(installation, name)));
+    await installation.releasedHoldfast('resume', 'release/returned');
+    await untilRelease(installation, 'returned', 'ReleaseCompleted');
+    await exportHistories(release, installation.stack, {
+      'release-open-rolling-back': idOf('frozen'),
+      'release-open-rolled-back': idOf('returned'),
+      'rollout-open-member-returning': returnOf('frozen'),
+      'rollout-member-returned': await waitForStatus(temporal, returnOf('returned'), 'COMPLETED'),
+      'workload-open-member-returned': 'gamestatefulset/default/returned-test',
+    });
+    const open = [idOf('frozen'), returnOf('frozen')];
+    const runIds = await runIdsOf(temporal, open);
+    const returned = { 'frozen-live': 'game:1', 'returned-test': 'game:1', 'returned-live': 'game:1' };
+
+    await installation.upgrade(OPT_IN_FLAGS);
+
+    // The status of a new generation shows that the new controller has synced the Release.
+    const stages = [STAGES[0], ringStage('live', { maxConcurrent: 2 })];
+    await installation.kubectl(
+      'patch',
+      'release/frozen',
+      '--type=merge',
+      `--patch=${JSON.stringify({ spec: { stages } })}`,
+    );
+    await untilRelease(installation, 'frozen', 'PausedByUser');
+    expect(await readImages(installation)).toEqual({ ...returned, 'frozen-test': 'game:2' });
+
+    await holdfast('resume', 'release/frozen');
+    expect(await untilRelease(installation, 'frozen', 'ReleaseCompleted')).toMatchObject({ spec: { version: '1' } });
+    await expect.poll(() => readImages(installation)).toEqual({ ...returned, 'frozen-test': 'game:1' });
+    await waitForStatus(temporal, returnOf('frozen'), 'COMPLETED');
+    expect(await runIdsOf(temporal, open)).toEqual(runIds);
   }),
 );

@@ -1,49 +1,28 @@
 /** VMs on real nodes that a release's controller and images created go on under this checkout's. */
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { backupPodName } from '../../../core/compute-node/backup/names.ts';
-import { SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
-import { run } from '../../../devstack/run.ts';
 import { S3_PREREQUISITES, type S3Server } from '../../../devstack/s3.ts';
-import type { Devstack } from '../../../devstack/stack.ts';
 import { GuestVm } from '../../../devstack/vm/guest-vm.ts';
-import { publishVmImages, VM_IMAGES } from '../../../devstack/vm/images.ts';
-import { VM_PREREQUISITES, vmInstallFlags, waitForNodeAgent } from '../../../devstack/vm/operator.ts';
-import { computeNodeBackupId } from '../../../workflows/ids.ts';
+import { VM_IMAGES } from '../../../devstack/vm/images.ts';
+import { VM_PREREQUISITES, vmInstallFlags } from '../../../devstack/vm/operator.ts';
 import { expectResize, expectRestore, expectReuse } from '../../e2e/vm/disk-scenarios.ts';
-import { bootVm, expectDataToSurvive, expectNoForbiddenWrites, waitForAgent } from '../../e2e/vm/fixture.ts';
+import { bootVm, expectDataToSurvive, expectNoForbiddenWrites } from '../../e2e/vm/fixture.ts';
 import { backUpWhileCounting, bootWithDataDisk, createRepository, startCounting } from '../../e2e/vm/repository.ts';
 import { createBackup, expectBackupToEnd, expectMigration, NAT, readBackup } from '../../e2e/vm/transfers.ts';
 import { type Release, releasesWith } from '../../replay/releases.ts';
-import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { useS3 } from '../../support/s3.ts';
-import { checkOut, type Installation, withRelease } from './release.ts';
+import type { Installation } from './release.ts';
+import {
+  backupIdOf,
+  RELEASED_IMAGES,
+  waitForImages,
+  waitForNewAgent,
+  waitForNewNodeAgents,
+  withVmRelease,
+} from './vm-release.ts';
 import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
-
-const RELEASED_IMAGES = { agent: 'devstack/vm-agent:released', runtime: 'devstack/vm-runtime:released' };
-
-const backupIdOf = (name: string) => computeNodeBackupId({ namespace: 'default', name });
-
-/** The release's own code builds its images and pushes them as `VM_IMAGES`, so they are copied to other tags. */
-async function publishReleasedImages(checkout: string, { env }: Devstack) {
-  const script = 'await (await import(process.argv[1])).publishVmImages({ env: JSON.parse(process.argv[2]) })';
-  const args = [join(checkout, 'devstack/vm/images.ts'), JSON.stringify(env)];
-  await run(process.execPath, ['--input-type=module', '--eval', script, ...args], { cwd: checkout });
-  const registry = env.DEVSTACK_REGISTRY;
-  for (const name of ['agent', 'runtime'] as const) {
-    // The label changes the image ID. A kubelet would report identical images under one name.
-    const flags = ['--label=released=true', `--tag=${registry}/${RELEASED_IMAGES[name]}`];
-    await commandsFor(env).exec('crane', ['mutate', `${registry}/${VM_IMAGES[name]}`, ...flags]);
-  }
-}
-
-async function prepareRelease(checkout: string, stack: Devstack) {
-  await publishReleasedImages(checkout, stack);
-  await publishVmImages(stack);
-  return { install: vmInstallFlags(RELEASED_IMAGES), controller: ['--vms'] };
-}
 
 async function bootWithData(installation: Installation, name: string, spec?: object) {
   const vm = await bootVm(installation, name, spec);
@@ -56,24 +35,8 @@ async function stop({ temporal }: Installation, vm: GuestVm) {
   await vm.waitForPhase('Stopped');
 }
 
-async function runningImages(vm: GuestVm) {
-  const { containerStatuses = [], initContainerStatuses = [] } = (await vm.pod()).status ?? {};
-  const running = [...containerStatuses, ...initContainerStatuses].filter(({ state }) => state?.running);
-  return running.map(({ image }) => image?.replace(/.*devstack/, 'devstack')).sort();
-}
-
-const waitForImages = (vm: GuestVm, ...images: string[]) =>
-  eventually(`${vm.name} runs ${images}`, () => runningImages(vm), {
-    until: (running) => running.join() === images.join(),
-  });
-
 /** Runs under the release, and returns the part that runs after the upgrade. */
 type Scenario = (installation: Installation, release: Release) => Promise<() => Promise<void>>;
-
-async function waitForNewAgent(installation: Installation, vm: GuestVm) {
-  await waitForImages(vm, VM_IMAGES.agent, RELEASED_IMAGES.runtime);
-  await waitForAgent(installation, vm, 200);
-}
 
 const runningVm: Scenario = async (installation, release) => {
   const { stack, temporal, holdfast } = installation;
@@ -199,22 +162,19 @@ const backupToBucket =
 describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'an upgrade on two real nodes', () => {
   const s3 = useS3();
   test.each(releasesWith('computeNode'))('the VMs of $version keep running, and keep their data', async (release) => {
-    const checkout = await checkOut(release);
-    const prepare = (stack: Devstack) => prepareRelease(checkout, stack);
     // Backups and migrations came in the same release.
     const transfers = release.workflowTypes.includes('computeNodeBackup')
       ? [migratedVm, backups, backupToBucket(s3())]
       : [firstMigration];
-    await withRelease(checkout, { realNodes: 2, components: ['temporal'], prepare }, async (installation) => {
-      const { stack, kubectl } = installation;
-      await waitForNodeAgent(stack, 2);
+    await withVmRelease(release, 2, async (installation) => {
+      const { stack } = installation;
       const start = (scenarios: Scenario[]) => Promise.all(scenarios.map((each) => each(installation, release)));
       // The agents give up a transfer that stalls, so transfers do not compete with the other guests' boots.
       const groups = [await start(transfers), await start([runningVm, stoppedVm, vmOnClaim])];
 
       await installation.upgrade(vmInstallFlags(VM_IMAGES));
 
-      await kubectl('rollout', 'status', 'daemonset', `--namespace=${SYSTEM_NAMESPACE}`);
+      await waitForNewNodeAgents(installation);
       for (const checks of groups) await Promise.all(checks.map((check) => check()));
       // This kills the controller, so it runs alone.
       await expectRestore(installation, new GuestVm(stack, 'running'));

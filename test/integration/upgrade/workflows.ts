@@ -22,9 +22,12 @@ export async function forceContinueAsNew(client: Client, workflowId: string, sig
 export const runIdsOf = (client: Client, workflowIds: readonly string[]) =>
   Promise.all(workflowIds.map(async (id) => (await client.workflow.getHandle(id).describe()).runId));
 
-export async function waitForStatus(client: Client, workflowId: string, status: 'RUNNING' | 'COMPLETED') {
-  const probe = async () => (await client.workflow.getHandle(workflowId).describe()).status.name === status;
-  await eventually(`${workflowId} is ${status}`, probe);
+/** Returns the latest run, once it has this status. A later run can then take over the ID. */
+export function waitForStatus(client: Client, workflowId: string, status: 'RUNNING' | 'COMPLETED') {
+  return eventually(`${workflowId} is ${status}`, async () => {
+    const { runId, status: found } = await client.workflow.getHandle(workflowId).describe();
+    return found.name === status && { workflowId, runId };
+  });
 }
 
 /** A workflow ID stands for its latest run. */
