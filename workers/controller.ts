@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
 import { WriteLimiter } from '../activities/pods/write-limiter.ts';
+import type { Stores } from '../activities/ports.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
 import { EVENT_SOURCE } from '../kubernetes/event-format.ts';
@@ -11,11 +12,12 @@ import { checkCrdsInstalled, checkLeaderLocks, readClusterUid } from './cluster-
 import type { ControllerConfig } from './config.ts';
 import type { FeaturePorts } from './feature.ts';
 import { FEATURES } from './features.ts';
-import { createHealthSource, type HealthState } from './health.ts';
+import type { HealthSource } from './health-server.ts';
 import { startHealthServer } from './health-server.ts';
 import { checkLeaseAccess } from './leader/lease.ts';
 import { startLeaderElection } from './leader/start.ts';
 import { Manager } from './manager.ts';
+import type { Metrics } from './metrics/registry.ts';
 import { createMetrics, exposeOutageMode, exposeTemporal } from './metrics/registry.ts';
 import { withWriteTimer } from './metrics/write-timer.ts';
 import { Shutdown } from './shutdown.ts';
@@ -23,6 +25,7 @@ import { retryTransientErrors } from './startup-retry.ts';
 import { readTemporalOptions } from './temporal/connection.ts';
 import { TemporalHealthCheck } from './temporal/health-check.ts';
 import { openSession } from './temporal/session.ts';
+import type { TaskWorkers } from './temporal/task-workers.ts';
 import { readVersion } from './version.ts';
 
 export interface RunningController {
@@ -147,4 +150,28 @@ async function checkCluster(client: KubernetesClient, config: ControllerConfig):
   await checkLeaderLocks(client, Date.now());
   await checkLeaseAccess(client, config.leaderElectionNamespace);
   return clusterUid;
+}
+
+/** The state that the health probes report. Filled in during startup. */
+interface HealthState {
+  /** The last error while waiting for the API server. */
+  clusterProblem?: string;
+  stores?: Stores;
+  workers?: TaskWorkers;
+  temporalHealth: TemporalHealthCheck;
+}
+
+function createHealthSource(state: HealthState, { registry }: Metrics): HealthSource {
+  const unsynced = () =>
+    Object.entries(state.stores ?? {})
+      .filter(([, store]) => !store.isSynced || !store.isFresh())
+      .map(([name]) => `the ${name} cache is not up to date`);
+  const isRunning = () => state.workers?.areRunning() === true;
+  const problems = () =>
+    [state.clusterProblem, state.temporalHealth.problem].filter((problem) => problem !== undefined);
+  return {
+    unhealthy: () => (state.workers === undefined || isRunning() ? [] : ['a Temporal worker is not running']),
+    unready: () => [...(isRunning() ? [] : ['the Temporal workers are not running yet']), ...problems(), ...unsynced()],
+    metrics: async () => ({ contentType: registry.contentType, text: await registry.metrics() }),
+  };
 }

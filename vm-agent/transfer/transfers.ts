@@ -1,19 +1,25 @@
 /** Runs this agent's side of one transfer at a time, as a part of each step of the agent's loop. */
+
+import { rmSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { join } from 'node:path';
 import type { TransferReport, TransferRequest } from '../../core/compute-node/transfer.ts';
 import { type Cause, causeOf, hasCode, messageOf } from '../failure.ts';
+import { readShared, writeAtomically } from '../files.ts';
 import { log } from '../log.ts';
 import { MAX_LIST_LENGTH } from '../network/connections.ts';
 import type { Machine } from '../qemu/machine.ts';
 import { QmpSilence } from '../qemu/qmp.ts';
-import { type AnyAttempt, AttemptStore } from './attempt-store.ts';
 import type { TargetRecord } from './disk-record.ts';
 import { DiskRecord } from './disk-record.ts';
 import { cutConnections } from './helper.ts';
-import { createKey, isSigned, sign } from './keys.ts';
+import { createKey, isSigned, PSK_FILE, sign } from './keys.ts';
 import { SIGNATURE_HEADER } from './peer-call.ts';
+import { ATTEMPT_FILE } from './presence.ts';
 import { holdWhileYielded } from './source/report.ts';
 import { Source } from './source/source.ts';
+import type { SourceAttempt } from './source/types.ts';
+import type { TargetAttempt } from './target/decide.ts';
 import { Target } from './target/target.ts';
 import type { AgentSetup, Context, Decision, StepInput, TransferResult } from './types.ts';
 
@@ -221,4 +227,33 @@ export function beginAttempt({ request, previous, record, privateKey, nowMs }: B
   if (role === 'Target')
     return known || record !== 'none' ? { ...base, role, stage: 'refusing', failure } : { ...base, role, stage: 'new' };
   return { ...base, role, sinceMs: nowMs, ...(known ? { stage: 'rolledBack', failure } : { stage: 'new' }) };
+}
+
+/** Keeps the current attempt, with its private key, in the run directory, which is in memory. */
+type AnyAttempt = SourceAttempt | TargetAttempt;
+
+class AttemptStore {
+  attempt?: AnyAttempt;
+  readonly #directory: string;
+  #content?: string;
+
+  constructor(runDirectory: string) {
+    this.#directory = runDirectory;
+    this.#content = readShared(join(runDirectory, ATTEMPT_FILE))?.toString();
+    this.attempt = this.#content === undefined ? undefined : JSON.parse(this.#content);
+  }
+
+  save(attempt: AnyAttempt): void {
+    const content = JSON.stringify(attempt);
+    if (content === this.#content) return;
+    writeAtomically(join(this.#directory, ATTEMPT_FILE), content);
+    this.#content = content;
+    this.attempt = attempt;
+  }
+
+  clear(): void {
+    for (const name of [PSK_FILE, ATTEMPT_FILE]) rmSync(join(this.#directory, name), { force: true });
+    this.#content = undefined;
+    this.attempt = undefined;
+  }
 }

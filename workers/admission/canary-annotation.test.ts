@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { aDeployment } from '../../test/support/fixtures/deployments.ts';
-import { reviewCanaryAnnotation } from './canary-annotation.ts';
 import { ALLOWED, type Verdict } from './plugin.ts';
+import { reviewCanaryAnnotation } from './start.ts';
 
 const INVALID = 'steps: [{setWeight: 20}]';
 const web = (canary?: string, spec = {}): Record<string, unknown> => ({ ...aDeployment('web', 'web:1', spec, canary) });

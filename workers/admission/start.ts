@@ -2,11 +2,16 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { Counter, type Registry } from 'prom-client';
+import { isPausedForm, isRecreate } from '../../core/deployment/forms.ts';
+import { findSettingsError } from '../../core/deployment/settings.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { describeProblems, validateHookTemplate } from '../../core/hooks/validation.ts';
+import { findRisingPartition } from '../../core/rollout/rising-partitions.ts';
+import { CANARY_ANNOTATION } from '../../crds/api.ts';
+import { readCanarySettings } from '../../crds/canary-annotation.ts';
+import type { Deployment } from '../../crds/deployment.ts';
 import type { HookTemplateSpec } from '../../crds/hook-template.ts';
 import { namespaces } from '../../kubernetes/resource-types.ts';
-import { reviewCanaryAnnotation } from './canary-annotation.ts';
 import type { AdmissionConfig, PluginName } from './config.ts';
 import type { AdmissionPlugin } from './plugin.ts';
 import { type AdmissionRequest, ALLOWED, type Verdict } from './plugin.ts';
@@ -73,3 +78,23 @@ function reviewHookTemplate({ object, oldObject }: AdmissionRequest): Verdict {
   const problems = validateHookTemplate(object.spec as HookTemplateSpec);
   return problems.length === 0 ? ALLOWED : { allowed: false, message: describeProblems(problems) };
 }
+
+/** The plugin that refuses an invalid canary annotation of a Deployment, and warns about rising partitions. */
+export function reviewCanaryAnnotation({ object, oldObject }: AdmissionRequest): Verdict {
+  // The API server validates a Deployment before it calls validating webhooks.
+  const [deployment, stored] = [object, oldObject] as (Deployment | null | undefined)[];
+  // A Deployment whose stored annotation is invalid must still accept scaling and the removal of finalizers.
+  if (!deployment || annotationOf(deployment) === annotationOf(stored)) return ALLOWED;
+  const settings = readCanarySettings(deployment);
+  if (settings === undefined) return ALLOWED;
+  if (typeof settings === 'string') return { allowed: false, message: settings };
+  // A strategy that does not fit is not refused, because a script may change it after the annotation.
+  const fitsStrategy = !isRecreate(deployment) || isPausedForm(deployment);
+  const message = fitsStrategy ? findSettingsError({ deployment, settings }) : undefined;
+  if (message !== undefined) return { allowed: false, message };
+  const warning = findRisingPartition('Deployment', settings.steps, deployment.spec.replicas)?.message;
+  return warning === undefined ? ALLOWED : { allowed: true, warning };
+}
+
+const annotationOf = (deployment: Deployment | null | undefined): string | undefined =>
+  deployment?.metadata.annotations?.[CANARY_ANNOTATION];
