@@ -21,6 +21,8 @@ export interface ReasonFacts {
   isFromSpec?: true;
   /** It repeats the state of the rollout workflow, which is paused or aborted. */
   isHalt?: true;
+  /** It keeps a Deployment's rollout from starting, so it counts although no record names the ReplicaSet. */
+  preventsStart?: true;
   /** The code that finds it records its event. */
   hasOwnEvent?: true;
   /** The commands to suggest. A Notifier names `resume` or `retry`. */
@@ -55,8 +57,8 @@ export const BLOCKER_REASONS = {
   GateWaiting: { ...WAIT, isRoutine: true, stopsClock: true },
   GateFailed: POD_HOOK,
   PostInplaceHookFailed: POD_HOOK,
-  HookTemplateMissing: DEGRADED,
-  HookArgumentUnresolved: DEGRADED,
+  HookTemplateMissing: { ...DEGRADED, stopsClock: true },
+  HookArgumentUnresolved: { ...DEGRADED, stopsClock: true },
   /** Only with `fallback: Fail`. Otherwise the pods are recreated, and the blocker is a notice. */
   InPlaceNotPossible: DEGRADED,
   HotPatchFailed: { ...DEGRADED, stopsClock: true },
@@ -105,10 +107,10 @@ export const REASONS = {
   DeploymentPaused: PAUSE,
   ScaledToZero: WAIT,
   HookFailed: STEP_HOOK,
-  InvalidCanaryAnnotation: FAILURE,
-  InvalidRevision: FAILURE,
-  AdmissionPolicyMissing: FAILURE,
-  PolicyBypassed: FAILURE,
+  InvalidCanaryAnnotation: { ...FAILURE, preventsStart: true },
+  InvalidRevision: { ...FAILURE, preventsStart: true },
+  AdmissionPolicyMissing: { ...FAILURE, preventsStart: true },
+  PolicyBypassed: { ...FAILURE, preventsStart: true },
   ReplicaSetCreateError: RETRIED,
   WriteRejected: RETRIED,
   UnsupportedSelector: FAILURE,

@@ -6,17 +6,9 @@
 import type { Attention } from '../../core/outcome/attention.ts';
 import type { Reason } from '../../core/reasons.ts';
 import type { Counts } from '../../core/rollout/messages.ts';
-import type { Allowance, ResumePoint, RolloutView, Safeguards, SkipReason, Step } from '../../core/rollout/types.ts';
+import type { ResumePoint, RolloutView, Safeguards, SkipReason, Step } from '../../core/rollout/types.ts';
 import type { EventNote } from '../../core/util/events.ts';
-import type {
-  BackOff,
-  Blocker,
-  CreateBackOff,
-  HookCommandState,
-  IssuedPod,
-  Move,
-  UnresolvedWrite,
-} from '../../core/workload/plan/types.ts';
+import type { Blocker, IssuedPod, Move, PlannerState, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import type { PauseWrite } from '../../core/workload/spec-pause.ts';
 import type { WriteState } from '../../core/workload/state.ts';
 import type { FirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
@@ -40,25 +32,11 @@ export interface Fence {
 }
 
 /** The workflow state that the planner needs. Passed to `observe`, `report` and the move activities. */
-export interface PlanContext {
+export interface PlanContext extends PlannerState {
   /** Absent in the first observation of a workload, which recovers it from the status and the pods. */
   stableRevision?: string;
-  allowance: Allowance | null;
   /** A revision that failed dry-run validation. No pod is created at it or updated to it. */
   invalid?: { revision: string; message: string; sinceMs?: number };
-  unresolved: UnresolvedWrite[];
-  /** Names assigned to creates whose pods have not been observed yet. */
-  issued: IssuedPod[];
-  backOff: CreateBackOff;
-  failures?: BackOff;
-  /** User commands and other workflow state for lifecycle hooks. */
-  gates: HookCommandState;
-  /** All desired pods have existed at the same time at least once. */
-  createdInFull?: true;
-  /** No pod has been ready since the first template became the stable revision. */
-  hasNeverServed?: true;
-  /** Set by the leader in outage mode, never by a workflow. */
-  isOutage?: true;
 }
 
 export interface ObserveRequest {

@@ -7,12 +7,13 @@ import type { Deployment, DeploymentCondition, ReplicaSet } from '../../crds/dep
 import { readViewText } from '../outcome/legacy.ts';
 import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from '../outcome/outcome.ts';
 import { findWait, toSummary } from '../outcome/waiting.ts';
+import { factsOf } from '../reasons.ts';
 import { resumeToken } from '../rollout/command-text.ts';
 import { isPausedByRelease } from '../rollout/release-gate.ts';
 import { findCondition } from '../util/conditions.ts';
 import { conditionsOf } from './conditions.ts';
 import { isPausedByUser } from './forms.ts';
-import { findHeldStable, POLICY_BYPASSED } from './held.ts';
+import { findHeldStable } from './held.ts';
 import { isComplete } from './native-status.ts';
 import { buildReplicaSet } from './new-replica-set.ts';
 import { findNewReplicaSet } from './replica-sets.ts';
@@ -21,14 +22,6 @@ import { SCALED_TO_ZERO } from './rollout-status.ts';
 import { readDeploymentWaiting } from './waiting.ts';
 
 export const REPLICA_FAILURE = 'ReplicaFailure';
-
-/** These keep a rollout from starting, so no record names its ReplicaSet. */
-const START_PROBLEMS: ReadonlySet<string> = new Set([
-  'InvalidCanaryAnnotation',
-  'InvalidRevision',
-  'AdmissionPolicyMissing',
-  POLICY_BYPASSED,
-]);
 
 /** `sets` are the Deployment's own ReplicaSets, by ascending revision. */
 export function judgeDeployment(deployment: Deployment, sets: ReplicaSet[]): RolloutOutcome {
@@ -78,7 +71,7 @@ function findFailure(
 ): DeploymentCondition | undefined {
   const conditions = conditionsOf(deployment);
   const stalled = findCondition(conditions, 'Stalled');
-  if (stalled !== undefined && (record?.to === target || START_PROBLEMS.has(stalled.reason ?? ''))) {
+  if (stalled !== undefined && (record?.to === target || factsOf(stalled.reason).preventsStart)) {
     // A new record is stored before the conditions of the previous rollout are removed.
     const isAboutRun = ['RolloutAborted', 'HookFailed', 'ProgressDeadlineExceeded'].includes(stalled.reason ?? '');
     if (!isAboutRun || record?.last !== undefined) return stalled;

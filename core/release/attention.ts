@@ -1,13 +1,7 @@
 /** The verdict on a Release. */
 import type { Condition } from '../../crds/kubernetes.ts';
-import {
-  type Attention,
-  chooseAttention,
-  isFailure,
-  readAttention,
-  toAttentionCondition,
-} from '../outcome/attention.ts';
-import type { Reason } from '../reasons.ts';
+import { type Attention, chooseAttention, readAttention, toAttentionCondition } from '../outcome/attention.ts';
+import { factsOf, type Reason } from '../reasons.ts';
 import { findCondition } from '../util/conditions.ts';
 import { announce, type Draft, findCurrentStage, summarizeWait, type Wait } from './draft.ts';
 
@@ -15,7 +9,7 @@ export const MEMBERS_STUCK = 'MembersStuck';
 
 /** A stage's pause with a duration ends by itself. */
 export const waitsForUser = (reason: string, pauseEndTime: string | undefined): boolean =>
-  !isFailure({ reason }) && (reason !== 'PausedByStage' || pauseEndTime === undefined);
+  factsOf(reason).needs === 'decision' && (reason !== 'PausedByStage' || pauseEndTime === undefined);
 
 /** Call it once the draft has its other conditions. `previous` are the stored ones of this version. */
 export function judgeAttention(draft: Draft, wait: Wait, previous: Condition[]): Condition[] {

@@ -6,14 +6,6 @@ import { isHookWaitingForPods } from './hook-step.ts';
 import { currentStep, isHalted, type RolloutState } from './state.ts';
 import { changesCanary } from './step-parts.ts';
 
-/** A lifecycle hook cannot start until the user fixes its configuration. */
-const HOOK_CANNOT_RUN: ReadonlySet<string> = new Set([
-  'HookTemplateMissing',
-  'HookArgumentUnresolved',
-  // Only in the histories of earlier releases.
-  'NotImplemented',
-]);
-
 function waitsForPods(state: RolloutState): boolean {
   if (isHalted(state) || state.pause || state.reached) return false;
   if (state.part === 'hook') return isHookWaitingForPods(state);
@@ -57,7 +49,8 @@ export function changeLimit(state: RolloutState, seconds: number | null, nowMs: 
 
 function isStoppedByUserOrHook(state: RolloutState): boolean {
   const { userPausedSinceMs, blocked: { reason = '' } = {} } = state;
-  return userPausedSinceMs !== undefined || factsOf(reason).stopsClock || HOOK_CANNOT_RUN.has(reason);
+  // `NotImplemented` is only in the histories of earlier releases.
+  return userPausedSinceMs !== undefined || factsOf(reason).stopsClock || reason === 'NotImplemented';
 }
 
 /** Restarts the deadline at a new step or on progress. Counting starts after `delayMs`. */

@@ -55,11 +55,9 @@ function abort(
   if (migration === undefined) return 'No migration is under way';
   const { phase, targetNode } = migration;
   if (phase === 'Accepted') return `It is too late: node ${targetNode} has the VM`;
+  const message = `The migration was aborted${by ? ` by ${by}` : ''}`;
   // The reason also keeps a cordon from starting the next migration.
-  const aborted = withCause(migration, {
-    reason: ABORTED,
-    message: `The migration was aborted${by ? ` by ${by}` : ''}`,
-  });
+  const aborted = withCause(migration, { reason: ABORTED, message });
   if (phase === 'Pending') return fail(aborted, instance ?? {}, nowMs);
   if (phase === 'Refused') return aborted;
   // Without a copy there is no disk to take back.

@@ -144,8 +144,28 @@ export interface CreateBackOff extends BackOff {
   podCount?: number;
 }
 
+/** What the workflow tells the planner. Activity payloads have these fields, so their names must not change. */
+export interface PlannerState {
+  /** If null, no pod is updated and new pods get the stable revision. */
+  allowance: Allowance | null;
+  unresolved: UnresolvedWrite[];
+  issued: IssuedPod[];
+  /** A GameStatefulSet takes the delay from the per-name backoff in `unresolved` instead. */
+  backOff: CreateBackOff;
+  /** The backoff for deleting Failed and Succeeded pods. Absent if there were none recently. */
+  failures?: BackOff;
+  /** The user's retry, skip and abort commands for lifecycle hooks. */
+  gates: HookCommandState;
+  /** All replicas have existed at the same time, even if the status does not record that yet. */
+  createdInFull?: true;
+  /** No pod of the workload has ever been ready. Absent if one has, or if that is unknown. */
+  hasNeverServed?: true;
+  /** The plan is for the leader in outage mode, not for the workflow. See core/workload/outage. */
+  isOutage?: true;
+}
+
 /** The observed state of one workload. Code shared by both kinds takes `PlanInput<GameWorkload>`. */
-export interface PlanInput<W extends GameWorkload = GameDeployment> {
+export interface PlanInput<W extends GameWorkload = GameDeployment> extends PlannerState {
   workload: W;
   /** All revisions of the workload, in any order. */
   revisions: Revision[];
@@ -155,8 +175,6 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> {
   updateRevision: string;
   /** The last revision that finished its rollout. */
   stableRevision: string;
-  /** If null, no pod is updated and new pods get the stable revision. */
-  allowance: Allowance | null;
   /** The pods that this workload controls, including terminating ones, plus `orphans`. */
   pods: Pod[];
   /** Pods at rest that `pods` leaves out. If this is set, even to none, the plan says whether it is `routine`. */
@@ -177,24 +195,10 @@ export interface PlanInput<W extends GameWorkload = GameDeployment> {
   hookRuns: HookRun[];
   /** The HookTemplates in the namespace, by name. */
   hookTemplates: Record<string, HookTemplate>;
-  unresolved: UnresolvedWrite[];
-  issued: IssuedPod[];
-  /** A GameStatefulSet takes the delay from the per-name backoff in `unresolved` instead. */
-  backOff: CreateBackOff;
-  /** The backoff for deleting Failed and Succeeded pods. Absent if there were none recently. */
-  failures?: BackOff;
-  /** The user's retry, skip and abort commands for lifecycle hooks. */
-  gates: HookCommandState;
-  /** All replicas have existed at the same time, even if the status does not record that yet. */
-  createdInFull?: true;
-  /** No pod of the workload has ever been ready. Absent if one has, or if that is unknown. */
-  hasNeverServed?: true;
   /** A revision that failed dry-run validation. No pod is created at it or updated to it. */
   invalidRevision?: string;
   /** The admission policy that checks claims is not in force. Absent if it is, or if that is unknown. */
   isClaimPolicyMissing?: true;
-  /** The plan is for the leader in outage mode, not for the workflow. See core/workload/outage. */
-  isOutage?: true;
   /** Absent for the `default` namespace. */
   temporalNamespace?: string;
   nowMs: number;

@@ -35,8 +35,8 @@ function listRolloutActions(rollout: Rollout, open: OpenRollout): Action[] {
     ...listEndings(rollout, open, hasFailed),
   ];
   return actions.map((action) => ({
-    // With a step, `retry` would not reach failed image pulls. A pause is also wanted if the next step has begun.
-    ...{ ...action, revision, step: action.label === 'Retry pulls' || action.verb === 'pause' ? undefined : step },
+    // A pause is also wanted if the next step has begun.
+    ...{ revision, step: action.verb === 'pause' ? undefined : step, ...action },
     unlessFailed: hasFailed ? undefined : action.unlessFailed,
   }));
 }
@@ -46,7 +46,9 @@ const hasFailedStepHook = ({ pause }: OpenRollout): boolean => pause?.reason ===
 /** Pod hooks and image pulls can also fail outside a rollout. */
 function listRepairs(rollout: Rollout): Action[] {
   const { reason = '', verbs = [] } = findOutcomeWait(rollout) ?? {};
-  if (reason === 'PrewarmFailed') return [{ verb: 'retry', label: 'Retry pulls', emphasis: 'primary' }];
+  // With a step, `retry` would not reach failed image pulls.
+  if (reason === 'PrewarmFailed')
+    return [{ verb: 'retry', label: 'Retry pulls', emphasis: 'primary', step: undefined }];
   if (!factsOf(reason).isPodHookFailure) return [];
   const retry: Action = { verb: 'retry', label: 'Retry pod hooks', emphasis: 'primary' };
   if (!verbs.includes('skip')) return [retry];

@@ -7,6 +7,7 @@ import type { IntOrString, Pod } from '../../../../crds/kubernetes.ts';
 import { claimExpiresAtMs, claimedAtMs, fleetOf, isClaimed, isOffered, isRetired } from '../../../claims/claim.ts';
 import { findAbortedRevision, findWhySpent } from '../../../claims/spent.ts';
 import { describeContainerFailure, isActive, isTerminal, revisionOf } from '../../../pods/predicates.ts';
+import { factsOf } from '../../../reasons.ts';
 import { findCondition } from '../../../util/conditions.ts';
 import { Budget } from '../budget.ts';
 import { getLifecycleHook } from '../hooks/pod-hooks.ts';
@@ -104,20 +105,15 @@ export function getGuardedPartition({ limits, active, setAside, target, stable }
   return isUnproven ? Math.max(limits.partition, limits.replicas - tried) : limits.partition;
 }
 
-/** Unlike a pause step, these pauses mean that somebody doubts the target revision. */
-const CONTAINING_PAUSES: ReadonlySet<string | undefined> = new Set([
-  'PausedByUser',
-  'PausedByStepBasedHook',
-  'PausedByLostRun',
-]);
-
 /** Whether claims must be refilled with the stable revision, or they would go on with an update that has been stopped. */
 export function isContained(snapshot: PlanSnapshot): boolean {
   const { workload, isOutage } = snapshot.input;
   if (fleetOf(workload) === undefined) return false;
   if (areUpdatesHalted({ ...snapshot, isPaused: false })) return true;
   const { reason } = findCondition(workload.status?.conditions, 'Paused', 'True') ?? {};
-  return (snapshot.isPaused || isOutage === true) && CONTAINING_PAUSES.has(reason);
+  // Unlike a pause step, the other halts mean that somebody doubts the target revision.
+  const isDoubted = factsOf(reason).isHalt === true && reason !== 'PausedByCanaryPauseStep';
+  return (snapshot.isPaused || isOutage === true) && isDoubted;
 }
 
 /** Creation timestamps are whole seconds. */
