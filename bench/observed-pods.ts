@@ -5,8 +5,7 @@
 import { createHash } from 'node:crypto';
 import { isGameStatefulSet } from '../core/kinds.ts';
 import { buildImagePatch } from '../core/pods/in-place/patches.ts';
-import type { Revision } from '../core/pods/new-pod.ts';
-import { newPod } from '../core/pods/new-pod.ts';
+import { newPod, type Revision } from '../core/pods/new-pod.ts';
 import { ordinalPodName } from '../core/pods/ordinals.ts';
 import { READINESS_GATE } from '../core/well-known-keys.ts';
 import { generatePodNames } from '../core/workload/plan/pod-names.ts';

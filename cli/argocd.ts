@@ -1,5 +1,4 @@
-import type { Command } from 'commander';
-import { InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import { toYaml } from '../client/yaml.ts';
 import { argoCdConfig } from '../manifests/argocd/config.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';

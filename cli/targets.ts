@@ -2,8 +2,7 @@
 
 import { type BackupKind, isBackupKind } from '../client/compute-node/backup-readiness.ts';
 import type { ObjectKind } from '../client/objects.ts';
-import type { TargetKind } from '../client/overview/types.ts';
-import { TARGET_KINDS } from '../client/overview/types.ts';
+import { TARGET_KINDS, type TargetKind } from '../client/overview/types.ts';
 import { isWorkloadKind } from '../client/workload/adapters.ts';
 import type { WorkloadKind } from '../client/workload/view.ts';
 import { UserFacingError } from '../core/errors.ts';

@@ -3,8 +3,7 @@
 import { z } from 'zod';
 import { hookStepSchema } from './hook-step.ts';
 import { count, intOrCappedPercentInList, secondsOrDuration } from './primitives.ts';
-import type { Rule } from './rule.ts';
-import { withRules } from './rule.ts';
+import { type Rule, withRules } from './rule.ts';
 
 const canaryStepShape = z.object({
   partition: intOrCappedPercentInList

@@ -12,13 +12,11 @@ import { checkCrdsInstalled, checkLeaderLocks, readClusterUid } from './cluster-
 import type { ControllerConfig } from './config.ts';
 import type { FeaturePorts } from './feature.ts';
 import { FEATURES } from './features.ts';
-import type { HealthSource } from './health-server.ts';
-import { startHealthServer } from './health-server.ts';
+import { type HealthSource, startHealthServer } from './health-server.ts';
 import { checkLeaseAccess } from './leader/lease.ts';
 import { startLeaderElection } from './leader/start.ts';
 import { Manager } from './manager.ts';
-import type { Metrics } from './metrics/registry.ts';
-import { createMetrics, exposeOutageMode, exposeTemporal } from './metrics/registry.ts';
+import { createMetrics, exposeOutageMode, exposeTemporal, type Metrics } from './metrics/registry.ts';
 import { withWriteTimer } from './metrics/write-timer.ts';
 import { Shutdown } from './shutdown.ts';
 import { retryTransientErrors } from './startup-retry.ts';

@@ -29,8 +29,7 @@ import {
 } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { FENCE_WAIT_MS } from '../workload/store-fence.ts';
-import type { DeploymentPorts } from './ports.ts';
-import { cachedServicesOf } from './ports.ts';
+import { cachedServicesOf, type DeploymentPorts } from './ports.ts';
 import { patchStatus } from './status.ts';
 import { TrafficWriter } from './traffic.ts';
 

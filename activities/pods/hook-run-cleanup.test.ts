@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Mark } from '../../core/pods/marks.ts';
-import { getPostUpdateMark } from '../../core/pods/marks.ts';
+import { getPostUpdateMark, type Mark } from '../../core/pods/marks.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRun } from '../../crds/hook-run.ts';

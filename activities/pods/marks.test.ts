@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Mark } from '../../core/pods/marks.ts';
-import { getMoveMark } from '../../core/pods/marks.ts';
+import { getMoveMark, type Mark } from '../../core/pods/marks.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';

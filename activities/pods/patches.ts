@@ -12,10 +12,8 @@ import {
   type InPlacePolicy,
 } from '../../core/pods/in-place/patches.ts';
 import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
-import type { Mark } from '../../core/pods/marks.ts';
-import { getMoveMark, getPostUpdateMark } from '../../core/pods/marks.ts';
-import type { Revision } from '../../core/pods/new-pod.ts';
-import { ownerReference } from '../../core/pods/new-pod.ts';
+import { getMoveMark, getPostUpdateMark, type Mark } from '../../core/pods/marks.ts';
+import { ownerReference, type Revision } from '../../core/pods/new-pod.ts';
 import { conditionOf, getReadinessGateState, revisionOf } from '../../core/pods/predicates.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import {

@@ -5,8 +5,7 @@
 
 import { findHostPortProblem, withAnyHostPorts } from '../../core/pods/host-ports.ts';
 import { validateHotPatch } from '../../core/pods/hot-patch/config.ts';
-import type { Revision } from '../../core/pods/new-pod.ts';
-import { newPod } from '../../core/pods/new-pod.ts';
+import { newPod, type Revision } from '../../core/pods/new-pod.ts';
 import { DRY_RUN_ID, dryRunPodName, findTemplateProblem, REJECTION_REASONS } from '../../core/revisions/dry-run.ts';
 import { formatStatusMessage } from '../../core/util/status-message.ts';
 import { validateSelector } from '../../core/workload/selector-validation.ts';

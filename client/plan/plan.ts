@@ -15,8 +15,7 @@ import { type Draft, forEach, keyOf, newPlan } from './drafts.ts';
 import { type DryRunOptions, dryRunApply, MissingNamespaceError } from './dry-run.ts';
 import { addEffects } from './effects.ts';
 import { addMissingNeeds, findRemovedNeeds } from './needs.ts';
-import type { ManifestDocument } from './targets.ts';
-import { type NamespaceChoice, selectTargets, type Target } from './targets.ts';
+import { type ManifestDocument, type NamespaceChoice, selectTargets, type Target } from './targets.ts';
 import type { ApplyPlan, ObjectPlan } from './types.ts';
 
 export interface PlanRequest extends DryRunOptions, NamespaceChoice {

@@ -2,8 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
 import { pruneProtectionFor } from '../argocd/prune-protection.ts';
-import type { Revision } from './new-pod.ts';
-import { newPod } from './new-pod.ts';
+import { newPod, type Revision } from './new-pod.ts';
 import { newVolumeClaim } from './volume-claims.ts';
 
 const workload = (disableReadinessGate?: boolean): GameDeployment => ({

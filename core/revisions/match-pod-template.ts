@@ -15,8 +15,7 @@ import {
   withLoadedImage,
   withoutLoaderProgram,
 } from '../pods/hot-patch/loader-status.ts';
-import type { Revision } from '../pods/new-pod.ts';
-import { newPod } from '../pods/new-pod.ts';
+import { newPod, type Revision } from '../pods/new-pod.ts';
 import { withoutUnset } from '../pods/normalize-template.ts';
 import { withPodDefaults } from '../pods/pod-defaults.ts';
 import { INDEX_VARIABLE } from '../pods/pod-index.ts';

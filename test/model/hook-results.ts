@@ -4,8 +4,7 @@
  */
 
 import { isTerminal } from '../../core/hooks/phases.ts';
-import type { Mark } from '../../core/pods/marks.ts';
-import { getMarkedHookRunNames, getMoveMark } from '../../core/pods/marks.ts';
+import { getMarkedHookRunNames, getMoveMark, type Mark } from '../../core/pods/marks.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import { HOOK_COMMANDS, type HookCommand, recordHookCommand } from '../../core/workload/hook-commands.ts';

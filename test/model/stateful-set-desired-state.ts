@@ -1,7 +1,6 @@
 /** A simulated GameStatefulSet with a random spec, random edits, node outages and claim deletions. */
 
-import type { Revision } from '../../core/pods/new-pod.ts';
-import { newPod } from '../../core/pods/new-pod.ts';
+import { newPod, type Revision } from '../../core/pods/new-pod.ts';
 import { firstOrdinals, ordinalPodName } from '../../core/pods/ordinals.ts';
 import { isReady } from '../../core/pods/predicates.ts';
 import { volumeClaimNames } from '../../core/pods/volume-claims.ts';

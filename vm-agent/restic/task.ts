@@ -3,13 +3,13 @@
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { UserDataTask } from '../../core/compute-node/restic/protocol.ts';
 import {
   MAX_REPORT_BYTES,
   type ResticDirectories,
   type ResticReport,
   type ResticTask,
   TASK_FILE,
+  type UserDataTask,
 } from '../../core/compute-node/restic/protocol.ts';
 import { causeOf, hasCode, VmError } from '../failure.ts';
 import { log } from '../log.ts';

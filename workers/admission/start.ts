@@ -13,8 +13,7 @@ import type { Deployment } from '../../crds/deployment.ts';
 import type { HookTemplateSpec } from '../../crds/hook-template.ts';
 import { namespaces } from '../../kubernetes/resource-types.ts';
 import type { AdmissionConfig, PluginName } from './config.ts';
-import type { AdmissionPlugin } from './plugin.ts';
-import { type AdmissionRequest, ALLOWED, type Verdict } from './plugin.ts';
+import { type AdmissionPlugin, type AdmissionRequest, ALLOWED, type Verdict } from './plugin.ts';
 import { createPodRemovalPlugin, type PodRemovalPorts } from './pod-removal.ts';
 import { type AdmissionServer, startAdmissionServer } from './server.ts';
 

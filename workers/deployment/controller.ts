@@ -1,7 +1,6 @@
 /** A Deployment gets a workflow when it has work, or its rollout needs repair. The workflow then completes. */
 import { setImmediate } from 'node:timers/promises';
-import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
-import { readCachedInput } from '../../activities/deployment/ports.ts';
+import { type DeploymentPorts, readCachedInput } from '../../activities/deployment/ports.ts';
 import { readRecord } from '../../core/deployment/rollout-record.ts';
 import { isSpecChangePending, maySpecChangeWait } from '../../core/deployment/spec-change.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
@@ -11,8 +10,7 @@ import { restoreName } from '../../core/util/workflow-id.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import { deploymentId } from '../../workflows/ids.ts';
 import type { Controller } from '../dispatch/controller.ts';
-import type { SpecChanges } from '../dispatch/spec-change-limiter.ts';
-import { SpecChangeLimiter } from '../dispatch/spec-change-limiter.ts';
+import { SpecChangeLimiter, type SpecChanges } from '../dispatch/spec-change-limiter.ts';
 import { WorkflowIds } from '../dispatch/workflow-ids.ts';
 import { DeploymentEventHandlers, needsWorkflow } from './event-handlers.ts';
 import { warnAboutSpecs } from './spec-warnings.ts';

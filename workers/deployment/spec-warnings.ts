@@ -1,7 +1,6 @@
 /** Warns about Deployments whose canary annotation does not have the effect that it suggests. */
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
-import type { DeploymentMode } from '../../core/deployment/forms.ts';
-import { hasCanaryAnnotation, isRecreate } from '../../core/deployment/forms.ts';
+import { type DeploymentMode, hasCanaryAnnotation, isRecreate } from '../../core/deployment/forms.ts';
 import type { Attention } from '../../core/outcome/attention.ts';
 import { findRisingPartition } from '../../core/rollout/rising-partitions.ts';
 import { CANARY_ANNOTATION } from '../../crds/api.ts';

@@ -1,12 +1,10 @@
 /** The Temporal workers of this process. Each task queue has one, with its own slots and shutdown grace time. */
 
-import type { Client } from '@temporalio/client';
-import { AsyncCompletionClient } from '@temporalio/client';
+import { AsyncCompletionClient, type Client } from '@temporalio/client';
 import { type NativeConnection, Worker, type WorkerOptions } from '@temporalio/worker';
 import { CheckpointedActivities } from '../../activities/checkpointed.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
-import type { WorkflowSignaler } from '../../activities/signal-workflow.ts';
-import { createSignalActivities } from '../../activities/signal-workflow.ts';
+import { createSignalActivities, type WorkflowSignaler } from '../../activities/signal-workflow.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { ControllerConfig } from '../config.ts';
 import type { Feature, Temporal } from '../feature.ts';

@@ -1,8 +1,7 @@
 /** Every game workload has one workflow, which lives as long as the object. */
 
 import type { Client } from '@temporalio/client';
-import type { RecorderPorts } from '../../activities/ports.ts';
-import { CONTROLLER_INDEX, type Stores } from '../../activities/ports.ts';
+import { CONTROLLER_INDEX, type RecorderPorts, type Stores } from '../../activities/ports.ts';
 import {
   listCachedWorkloads,
   WORKLOAD_KINDS,
@@ -15,8 +14,7 @@ import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { versionMemo } from '../../workflows/workload/version.ts';
 import { buildWake, type Controller } from '../dispatch/controller.ts';
-import type { SpecChanges } from '../dispatch/spec-change-limiter.ts';
-import { SpecChangeLimiter } from '../dispatch/spec-change-limiter.ts';
+import { SpecChangeLimiter, type SpecChanges } from '../dispatch/spec-change-limiter.ts';
 import type { PolicyCheck } from '../policy-check.ts';
 import { addWorkloadEventHandlers } from './event-handlers.ts';
 import { createLongNameScan, warnAboutLongNames } from './long-names.ts';

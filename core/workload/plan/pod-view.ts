@@ -3,8 +3,7 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { type ResizeRecord, resizeRecordOf } from '../../pods/in-place/resize.ts';
 import { type InPlaceStage, inPlaceStageOf } from '../../pods/in-place/state.ts';
-import type { Mark } from '../../pods/marks.ts';
-import { getMoveMark, getPostUpdateMark } from '../../pods/marks.ts';
+import { getMoveMark, getPostUpdateMark, type Mark } from '../../pods/marks.ts';
 import {
   BROKEN_AFTER_MS,
   conditionOf,

@@ -3,8 +3,7 @@ import { claimExpiresAtMs, isClaimed, isFree } from '../../../core/claims/claim.
 import { getHostPorts } from '../../../core/pods/host-ports.ts';
 import { buildReadinessGateOnPatch } from '../../../core/pods/in-place/patches.ts';
 import { canOpenReadinessGate } from '../../../core/pods/in-place/state.ts';
-import type { Revision } from '../../../core/pods/new-pod.ts';
-import { newPod } from '../../../core/pods/new-pod.ts';
+import { newPod, type Revision } from '../../../core/pods/new-pod.ts';
 import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
 import { hasController } from '../../../core/util/ownership.ts';
 import { planGameDeployment } from '../../../core/workload/plan/game-deployment/planner.ts';

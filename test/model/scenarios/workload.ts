@@ -4,8 +4,7 @@
  */
 
 import { isGameStatefulSet } from '../../../core/kinds.ts';
-import type { Revision } from '../../../core/pods/new-pod.ts';
-import { newPod } from '../../../core/pods/new-pod.ts';
+import { newPod, type Revision } from '../../../core/pods/new-pod.ts';
 import { firstOrdinals, ordinalPodName } from '../../../core/pods/ordinals.ts';
 import { isActive, isReady, revisionOf } from '../../../core/pods/predicates.ts';
 import type { Allowance } from '../../../core/rollout/types.ts';

@@ -2,8 +2,7 @@
  * Assigns pod indexes in a GameDeployment. A new pod gets the smallest index that no pod holds, even a terminating one.
  */
 
-import type { IndexAssignment } from '../../../pods/pod-index.ts';
-import { getPodIndex, type IndexRange, isUnnumbered } from '../../../pods/pod-index.ts';
+import { getPodIndex, type IndexAssignment, type IndexRange, isUnnumbered } from '../../../pods/pod-index.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
 import type { DeploymentSnapshot } from './types.ts';
 
