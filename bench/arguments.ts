@@ -104,7 +104,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        planner    one plan of 10,000 pods                                  30 seconds
                        placement  one VM placement among 1,000 nodes                       10 seconds
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
-                       migration  a move of a VM against bare qemu; needs root too          3 minutes
+                       migration  a VM migration against bare qemu; needs root too          3 minutes
                        backup     a backup of a VM against bare restic                      3 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
   --contenders A,B   speed, growth: native, rolling, in-place, argo-rollouts
@@ -141,7 +141,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
   --fleet-seconds N  fleet: measurement time (default 120)
   --aborts N         traffic: number of aborted canaries (default 15)
   --dashboard-workloads N
-                     dashboard: workloads in the fleet, at least ${MIN_WORKLOADS} (default 1000)
+                     dashboard: workloads in the overview, at least ${MIN_WORKLOADS} (default 1000)
   --dashboard-pods N dashboard: pods of the large workload, at least ${MIN_PODS} (default 10000)
   --page-loads N     dashboard: page loads of the memory measurement (default 1000)
   --vm-rounds N      vm: repetitions of each measurement (default 5)
