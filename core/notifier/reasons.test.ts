@@ -44,3 +44,15 @@ test.each(STALLING)('the verdict %s of a game workload is sent once, whichever n
     ).toEqual(['Failed']);
   }
 });
+
+const NOTICE: Blocker = { reason: 'InPlaceNotPossible', message: 'Pods are recreated.', isNotice: true };
+const FAILED: Blocker = { reason: 'GateFailed', message: 'A hook failed.' };
+
+test.each<[string, Blocker[][], string[][]]>([
+  ['a notice becomes a failure', [[NOTICE], [{ ...NOTICE, isNotice: undefined }]], [[NOTICE.reason]]],
+  ['a failure outlasts a notice', [[NOTICE], [NOTICE, FAILED], [FAILED]], [[FAILED.reason], []]],
+])('the verdict has one event when %s', (_, blockersOverTime, wanted) => {
+  const statuses = blockersOverTime.map((blockers) => computeStatus(makeInput({ ...ROLLOUT_DUE, blockers })));
+  const events = statuses.slice(1).map((status, index) => computeStatusEvents(statuses[index]!, status));
+  expect(events.map((each) => each.map(({ reason }) => reason))).toEqual(wanted);
+});

@@ -19,6 +19,7 @@ export function computeStatusEvents(
   const hadRollout = hasTargetChanged(previous, next) && next.updateRevision === lastRolloutTarget;
   const before = byType(previous.conditions);
   const after = byType(next.conditions);
+  const verdict = after[NEEDS_ATTENTION]?.reason;
   // Pods can be created again, as after a quota was raised. No rollout has ended.
   const isRecovery =
     before.Progressing?.reason === 'PodCreateFailed' &&
@@ -34,11 +35,10 @@ export function computeStatusEvents(
       isAborted(next),
     ),
     ...(isRecovery ? [] : progressChanged(before.Progressing, after.Progressing, hadRollout)),
-    ...becameTrue(before.Degraded, after.Degraded),
+    ...(after.Degraded?.reason === verdict ? [] : becameTrue(before.Degraded, after.Degraded)),
     ...attentionChanged(before[NEEDS_ATTENTION], after),
   ];
   // Notifiers go by the verdict's reason, so its event stays even if another one has the same message.
-  const verdict = after[NEEDS_ATTENTION]?.reason;
   return all.filter(
     ({ reason, message }, index) => reason === verdict || all.findIndex((other) => other.message === message) === index,
   );
@@ -130,10 +130,10 @@ function progressChanged(
 const becameTrue = (before: Condition | undefined, after: Condition | undefined): StatusEvent[] =>
   after?.status === 'True' && hasChanged(before, after) ? event('Warning', after.reason ?? '', after.message) : [];
 
-/** Notifiers see only events, so a verdict gets one unless another condition reports its reason. */
+/** Notifiers see only events, so a verdict gets one unless `Paused` or `Progressing` reports it. `Degraded` can be a notice. */
 function attentionChanged(before: Condition | undefined, after: ReturnType<typeof byType>): StatusEvent[] {
   const { reason, message } = after[NEEDS_ATTENTION] ?? {};
   if (reason === undefined || reason === before?.reason || factsOf(reason).hasOwnEvent) return [];
-  if ([after.Paused, after.Progressing, after.Degraded].some((condition) => condition?.reason === reason)) return [];
+  if (after.Paused?.reason === reason || after.Progressing?.reason === reason) return [];
   return event(isFailure({ reason }) ? 'Warning' : 'Normal', reason, message);
 }
