@@ -81,7 +81,7 @@ function runLoops(ports: VmPorts, temporal: Client, stopped: AbortSignal): void 
   };
   const options = { log: ports.log, failureMessage: 'failed to sync a ComputeBackupSchedule', resyncMs: INTERVAL_MS };
   const listScans = (): Key[] => (ports.schedules.isSynced ? [{ name: 'orphans' }] : []);
-  void runLoop({ ...options, list, reconcile }, stopped);
+  void runLoop({ ...options, isUrgent: true, list, reconcile }, stopped);
   void runLoop({ ...options, list: listScans, reconcile: findOrphans }, stopped);
 }
 
