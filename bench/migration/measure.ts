@@ -1,4 +1,4 @@
-/** The `migration` part: compares the move of a ComputeNode between two real nodes with that of bare qemu. */
+/** The `migration` part: compares the migration of a ComputeNode between two real nodes with that of bare qemu. */
 import { join } from 'node:path';
 import { MIGRATION_PHASES } from '../../crds/compute/migration.ts';
 import type { Log } from '../../devstack/build.ts';

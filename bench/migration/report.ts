@@ -10,7 +10,7 @@ export function formatMigrationReport(result: MigrationResult): string {
   const { rounds, diskGiB, dataBytes, vm } = result;
   const phases = Object.entries(vm.phaseSeconds).map(([phase, seconds]) => `${phase} ${formatSeconds(seconds)}`);
   return [
-    `A move under TCG of a ${diskGiB} GiB disk with ${formatMib(dataBytes)} of data, medians of ${rounds} live rounds. BARE is two qemu processes outside pods.`,
+    `A migration under TCG of a ${diskGiB} GiB disk with ${formatMib(dataBytes)} of data, medians of ${rounds} live rounds. BARE is two qemu processes outside pods.`,
     formatTable(['MEASUREMENT', 'BARE', 'VM', 'AIM', 'AIM IS'], listRows(result)),
     [
       `Phases, as the controller saw them: ${phases.join(', ')}`,

@@ -1,4 +1,4 @@
-/** Times the move of a ComputeNode. */
+/** Times the migration of a ComputeNode. */
 import { open, stat } from 'node:fs/promises';
 import { NAME_LABEL } from '../../core/compute-node/names.ts';
 import type { Migration } from '../../crds/compute/migration.ts';

@@ -116,11 +116,11 @@ test.each<[Partial<Migration>, string]>([
   ],
   [
     { progress: { diskBytes: 1, diskTotalBytes: 1, pauseMs: 180 } },
-    'Last move:  from node n1 to node n2, live, in 2s, with a pause of 180 ms; Completed 4m ago',
+    'Migration:  from node n1 to node n2, live, in 2s, with a pause of 180 ms; Completed 4m ago',
   ],
   [
     { phase: 'Failed', mode: 'Restart', reason: 'Aborted', message: 'by ana' },
-    'Last move:  from node n1 to node n2, with a reboot; Failed 4m ago: by ana (Aborted)',
+    'Migration:  from node n1 to node n2, with a reboot; Failed 4m ago: by ana (Aborted)',
   ],
 ])('shows the migration %j', (fields, want) => {
   const migration = migrationRecord(fields, ['Pending', fields.phase ?? 'Completed']);

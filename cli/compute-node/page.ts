@@ -72,5 +72,5 @@ function describeMigration(migration: Migration, nowMs: number): Record<string, 
   if (!hasEnded(migration)) return { Moving: `${route}; ${describeMigrationPhase(migration)}` };
   const cause = describeCause(migration);
   const age = formatTimeSince(migration.transitions.at(-1)?.at, nowMs);
-  return { 'Last move': `${route}; ${migration.phase} ${age} ago${cause && `: ${cause}`}` };
+  return { Migration: `${route}; ${migration.phase} ${age} ago${cause && `: ${cause}`}` };
 }

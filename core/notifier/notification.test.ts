@@ -108,7 +108,7 @@ test('an event about an earlier object of the name is dropped', () => {
 
 test('the headline of a move does not say that the VM has completed', () => {
   const notification = buildNotification(occurrence('Migrated', {}, 'ComputeNode'), subject())!;
-  expect(formatHeadline(notification)).toBe('The move of ComputeNode games/lobby completed');
+  expect(formatHeadline(notification)).toBe('The migration of ComputeNode games/lobby completed');
 });
 
 test('goes by the annotations of an event, whatever its words', () => {

@@ -87,7 +87,7 @@ const OUTCOMES: Readonly<Record<Notification['event'], string>> = {
 
 /** `GameDeployment games/lobby is paused`. Contains no text that a user is free to choose. */
 export function formatHeadline({ event, reason, rollback, object: { kind, namespace, name } }: Notification): string {
-  const isMove = kind === 'ComputeNode' && (reason === 'Migrated' || reason === 'MigrationFailed');
-  const prefix = isMove ? 'The move of ' : rollback ? 'The rollback of ' : '';
+  const isMigration = kind === 'ComputeNode' && (reason === 'Migrated' || reason === 'MigrationFailed');
+  const prefix = isMigration ? 'The migration of ' : rollback ? 'The rollback of ' : '';
   return `${prefix}${kind} ${namespace}/${name} ${OUTCOMES[event]}`;
 }

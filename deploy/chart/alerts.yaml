@@ -85,7 +85,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: VM {{ $labels.namespace }}/{{ $labels.name }} may be down until the target of its move answers or is fenced.
+          summary: VM {{ $labels.namespace }}/{{ $labels.name }} may be down until the target of its migration answers or is fenced.
           description: See "A migration is in doubt" in Holdfast's troubleshooting guide.
       - alert: HoldfastComputeClusterUnreachable
         expr: max by (cluster) (holdfast_compute_cluster_reachable) == 0

@@ -36,7 +36,7 @@ test('a migration shows each phase and its result, and is counted', async () => 
     /Ctrl-C leaves the migration running.*^Preparing.*^Copying.*^Switching.*^Yielded.*^Accepted/ms,
   );
   expect(output).toContain(`computenode/db migrated from node ${source} to node ${target}, live, in `);
-  expect(await holdfast('get vm db')).toMatch(/^Last move: .*^LiveMigratable +True.*^migrate +\S+:ana .* repair$/ms);
+  expect(await holdfast('get vm db')).toMatch(/^Migration: .*^LiveMigratable +True.*^migrate +\S+:ana .* repair$/ms);
   expect(await metrics()).toContain('holdfast_computenode_migration_results_total{mode="Live",result="Completed"} 1');
   await expect(holdfast(`vm migrate db --node ${target}`)).rejects.toThrow(`already on node ${target}`);
   await expect(holdfast('vm migrate db --abort')).rejects.toThrow('No migration is under way');

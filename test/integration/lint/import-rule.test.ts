@@ -216,14 +216,14 @@ const CASES: readonly Case[] = [
     rejected: 'types from other layers',
   },
   {
-    name: "protocol imports the fleet's lists",
+    name: "protocol imports the overview's lists",
     file: 'dashboard/protocol/e.ts',
-    code: value('../../client/fleet/types.ts'),
+    code: value('../../client/overview/types.ts'),
   },
   {
-    name: 'protocol imports other values of the fleet',
+    name: 'protocol imports other values of the overview',
     file: 'dashboard/protocol/f.ts',
-    code: value('../../client/fleet/rows.ts'),
+    code: value('../../client/overview/rows.ts'),
     rejected: 'types from other layers',
   },
   { name: 'protocol imports a package', file: 'dashboard/protocol/c.ts', code: value('zod'), rejected: 'no packages' },
