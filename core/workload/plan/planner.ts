@@ -19,6 +19,7 @@ import {
   summarizeBlockers,
 } from './blockers.ts';
 import { countPods } from './counts.ts';
+import { checkCreationDeadline } from './creation-deadline.ts';
 import { addPostUpdateMarks } from './hooks/drained-pods.ts';
 import { planFrozenPostUpdateHooks, planPostUpdateHooks } from './hooks/post-update.ts';
 import { planFences, planFrozenUnmarks, planUnmarks } from './hooks/stale-marks.ts';
@@ -39,7 +40,7 @@ import { planScaleIn } from './scale-in.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import { planTerminalDeletes } from './terminal-pods.ts';
 import { findTrouble } from './trouble.ts';
-import type { Blocker, Move, Plan, PlanInput } from './types.ts';
+import type { Move, Plan, PlanInput } from './types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from './unresolved-writes.ts';
 import { getUpdateFailureBlockers } from './update-failures.ts';
 import { planUpdates } from './updates.ts';
@@ -284,27 +285,3 @@ const planAdoptions = ({ orphans = [] }: PlanInput<GameWorkload>): Move[] =>
 
 const planReleases = ({ unselected = [] }: PlanInput<GameWorkload>): Move[] =>
   unselected.map((pod) => buildMove('release', pod, 'it no longer matches the selector'));
-
-interface Deadline {
-  blockers: Blocker[];
-  /** The deadline in epoch milliseconds, if it is still ahead. */
-  endsMs: number[];
-}
-
-const NONE: Deadline = { blockers: [], endsMs: [] };
-
-/** The initial creation has no rollout to track its deadline. It continues, with the cause from `unavailable` as a blocker. */
-function checkCreationDeadline({ input, active }: PlanSnapshot, unavailable: Blocker[]): Deadline {
-  const { allowance, hasNeverServed, workload, nowMs } = input;
-  const { progressDeadlineSeconds: seconds } = workload.spec;
-  const applies = allowance === null && hasNeverServed === true && !active.some(({ isReady }) => isReady);
-  if (seconds === undefined || !applies || active.length === 0) return NONE;
-  const sinceMs = active.reduce((first, { createdAtMs }) => Math.min(first, createdAtMs), nowMs) + seconds * 1000;
-  if (nowMs < sinceMs) return { ...NONE, endsMs: [sinceMs] };
-  const [{ message = '', pod } = {}] = unavailable as [Blocker?];
-  const summary = `No pod was ready within progressDeadlineSeconds ${seconds}; still retrying: change the template`;
-  return {
-    ...NONE,
-    blockers: [{ reason: 'ProgressDeadlineExceeded', message: `${summary}. ${message}`, pod, sinceMs }],
-  };
-}
