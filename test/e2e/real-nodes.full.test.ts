@@ -75,8 +75,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'real nodes', () => {
       await exited;
       await expect.poll(() => [...findProcesses(scratch), ...cgroups()]).toEqual([]);
       expect(hostState()).toEqual(before);
-      // A stack that was killed keeps its logs.
-      expect(existsSync(env.DEVSTACK_DIR!)).toBe(signal === 'SIGKILL');
+      await expect.poll(() => existsSync(env.DEVSTACK_DIR!)).toBe(false);
     },
   );
 });
