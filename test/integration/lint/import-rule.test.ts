@@ -159,7 +159,7 @@ const CASES: readonly Case[] = [
     code: value('../test/support/a.ts'),
     rejected: 'CLI or test code',
   },
-  ...['activities', 'workers', 'cli', 'vm-agent', 'manifests', 'deploy', 'devstack', 'bench', 'test'].map((layer) => ({
+  ...['activities', 'workers', 'cli', 'vm-agent', 'manifests', 'deploy', 'devstack', 'bench', 'rehearsal', 'test'].map((layer) => ({
     name: `client imports ${layer}`,
     file: `client/rollout/${layer}.ts`,
     code: type(`../../${layer}/a.ts`),
