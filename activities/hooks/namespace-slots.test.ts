@@ -50,3 +50,14 @@ it('spaces the retries of waiting runs, and returns a poll behind them only whil
   held[1]?.resolve(POLL_AGAIN);
   expect(await results[1]).toEqual(POLL_AGAIN);
 });
+
+it('forgets the namespaces whose runs have waited and never polled again', async () => {
+  let nowMs = 0;
+  const slots = new NamespaceSlots(1, () => nowMs);
+  for (let index = 0; index < 10; index++, nowMs += 60_000) {
+    const { held, results } = start(slots, `team-${index}`, 2);
+    held[0]?.reject(new Error('canceled'));
+    await Promise.allSettled(results);
+  }
+  expect(slots.deferredNamespaces).toBe(1);
+});

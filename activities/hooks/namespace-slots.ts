@@ -23,6 +23,11 @@ export class NamespaceSlots {
     this.#nowMs = nowMs;
   }
 
+  /** The number of namespaces that have had to wait, and are still remembered. */
+  get deferredNamespaces(): number {
+    return this.#lastRetryMs.size;
+  }
+
   /** Calls `measure` if the namespace may take another slot. Its first slot is never refused. */
   async run(namespace: string, measure: () => Promise<HookAttemptResult>): Promise<HookAttemptResult> {
     const held = this.#held.get(namespace) ?? 0;
@@ -43,6 +48,8 @@ export class NamespaceSlots {
 
   #defer(namespace: string): HookAttemptResult {
     const nowMs = this.#nowMs();
+    // `#backlogMs` removes an entry only if the namespace polls again.
+    if (!this.#lastRetryMs.has(namespace)) for (const other of this.#lastRetryMs.keys()) this.#backlogMs(other);
     const afterLastMs = (this.#lastRetryMs.get(namespace) ?? 0) + RETRY_SPACING_MS - nowMs;
     const againInMs = Math.min(Math.max(afterLastMs, MIN_WAIT_MS), MAX_WAIT_MS);
     this.#lastRetryMs.set(namespace, nowMs + againInMs);

@@ -215,3 +215,17 @@ it('does not let hanging plans block other batches for long', async () => {
   hung.resolve();
   await Promise.all(hanging);
 });
+
+it('keeps nothing of a namespace once its last request has ended', async () => {
+  const limiter = new WriteLimiter();
+  const release = Promise.withResolvers<void>();
+  const last = limiter.runMove('games', neverStop, () => release.promise);
+  await limiter.runMove('games', neverStop, async () => undefined);
+  await expect(limiter.runDryRun('other', neverStop, () => Promise.reject(new Error('denied')))).rejects.toThrow(
+    'denied',
+  );
+  expect(limiter.size).toBe(1);
+  release.resolve();
+  await last;
+  expect(limiter.size).toBe(0);
+});

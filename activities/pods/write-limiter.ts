@@ -31,13 +31,18 @@ export class WriteLimiter {
   readonly #moves = pLimit(MAX_CONCURRENT_MOVES);
   readonly #gates = pLimit(MAX_CONCURRENT_GATE_PATCHES);
   readonly #dryRuns = pLimit(MAX_CONCURRENT_DRY_RUNS);
-  /** Entries are small, so they are not removed when a namespace is deleted. */
+  /** Only of the namespaces that have a request waiting or in flight. */
   readonly #throttles = new Map<string, NamespaceThrottle>();
   readonly #slowNamespaces = new Set<NamespaceThrottle>();
   #plans = 0;
 
   /** Readiness gate patches have their own limit, so that they do not queue behind pod creates. */
   readonly runGatePatch: LimitedRunner = (work) => withSlot(this.#gates, work);
+
+  /** The number of namespaces that the limiter keeps state for. */
+  get size(): number {
+    return this.#throttles.size;
+  }
 
   /**
    * Runs one move with all its writes. In a throttled namespace the move waits without holding a slot, until earlier
@@ -58,19 +63,14 @@ export class WriteLimiter {
     shouldStop: () => boolean,
     work: () => Promise<T>,
   ): Promise<T> {
-    const throttle = this.#getThrottle(namespace);
-    // The namespace may become throttled while this request waits for a slot. In that case it waits again.
-    const begin = async () => {
-      if (shouldStop()) return { result: await work() };
-      return throttle.isThrottled ? undefined : { result: await throttle.track(work) };
-    };
-    for (;;) {
-      if (throttle.isFull) {
-        await throttle.waitForCapacity(shouldStop);
-        if (shouldStop()) return await work();
-      }
-      const started = await withSlot(limit, begin);
-      if (started !== undefined) return started.result;
+    const throttle = this.#throttles.get(namespace) ?? new NamespaceThrottle(this.#slowNamespaces);
+    this.#throttles.set(namespace, throttle);
+    throttle.requests += 1;
+    try {
+      return await runThrottled(limit, throttle, shouldStop, work);
+    } finally {
+      throttle.requests -= 1;
+      if (throttle.requests === 0) this.#throttles.delete(namespace);
     }
   }
 
@@ -90,12 +90,6 @@ export class WriteLimiter {
     return await started;
   }
 
-  #getThrottle(namespace: string): NamespaceThrottle {
-    const throttle = this.#throttles.get(namespace) ?? new NamespaceThrottle(this.#slowNamespaces);
-    this.#throttles.set(namespace, throttle);
-    return throttle;
-  }
-
   #isBusy(): boolean {
     return this.#moves.pendingCount >= MAX_CONCURRENT_MOVES || this.#plans >= MAX_CONCURRENT_PLANS;
   }
@@ -103,6 +97,8 @@ export class WriteLimiter {
 
 /** Tracks the moves and dry runs of one namespace. */
 class NamespaceThrottle {
+  /** Waiting or in flight. */
+  requests = 0;
   /** The namespaces that have a slow request in flight. Shared by all instances. */
   readonly #slowNamespaces: Set<NamespaceThrottle>;
   /** FIFO queue of waiting requests. */
@@ -154,6 +150,27 @@ class NamespaceThrottle {
       if (isSlow) this.#slowCount -= 1;
       if (this.#slowCount === 0) this.#slowNamespaces.delete(this);
     }
+  }
+}
+
+async function runThrottled<T>(
+  limit: LimitFunction,
+  throttle: NamespaceThrottle,
+  shouldStop: () => boolean,
+  work: () => Promise<T>,
+): Promise<T> {
+  // The namespace may become throttled while this request waits for a slot. In that case it waits again.
+  const begin = async () => {
+    if (shouldStop()) return { result: await work() };
+    return throttle.isThrottled ? undefined : { result: await throttle.track(work) };
+  };
+  for (;;) {
+    if (throttle.isFull) {
+      await throttle.waitForCapacity(shouldStop);
+      if (shouldStop()) return await work();
+    }
+    const started = await withSlot(limit, begin);
+    if (started !== undefined) return started.result;
   }
 }
 

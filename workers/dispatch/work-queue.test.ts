@@ -170,3 +170,33 @@ test('forgets a deleted object once its last request is sent', () => {
   queue.enqueue('key', 'added', 'object');
   expect(queue.take(0)).toEqual([{ key: 'key', reason: 'added' }]);
 });
+
+test('drops the keys that the pods of deleted objects enqueue after the deletion', () => {
+  const queue = new WorkQueue();
+  for (let minute = 0; minute < 100; minute++) {
+    queue.forget(`key-${minute}`);
+    queue.enqueue(`key-${minute}`, 'pods', 'related');
+    for (const request of queue.take(minute * 60_000)) queue.markSent(request);
+  }
+  expect(queue.size).toBe(2);
+});
+
+test('drops a key that was reconciling when its object was deleted', () => {
+  const queue = new WorkQueue();
+  queue.setReconciling(KEY, true);
+  queue.enqueue(KEY, 'deleted', 'object');
+  queue.forget(KEY);
+  queue.enqueue(KEY, 'resync', 'object');
+  for (const request of queue.take(0)) queue.markSent(request);
+  queue.take(120_000);
+  expect(queue.size).toBe(0);
+});
+
+test('keeps the deferred events of an object that reconciles for a long time', () => {
+  const queue = new WorkQueue();
+  queue.setReconciling(KEY, true);
+  queue.enqueue(KEY, 'pods', 'related');
+  expect(queue.take(600_000)).toEqual([]);
+  queue.setReconciling(KEY, false);
+  expect(queue.take(1_200_000)).toEqual([{ key: KEY, reason: 'settled' }]);
+});

@@ -46,11 +46,17 @@ export class WorkQueue {
   readonly #onDueSooner: () => void;
   /** Caches `nextDueAt`, which is called after every `enqueue`. Undefined after a change that can postpone it. */
   #nextDueAt: number | undefined;
+  #sweptAt = Number.NEGATIVE_INFINITY;
 
   /** `onDueSooner` is called when an event may have moved `nextDueAt` forward. */
   constructor(intervalMs = FIRST_INTERVAL_MS, onDueSooner: () => void = () => undefined) {
     this.#intervalMs = intervalMs;
     this.#onDueSooner = onDueSooner;
+  }
+
+  /** The number of keys that the queue keeps state for. */
+  get size(): number {
+    return this.#entries.size;
   }
 
   /** An `object` event is never deferred, and resets the no-progress backoff. */
@@ -84,6 +90,7 @@ export class WorkQueue {
 
   /** Removes and returns the requests that are due. The caller must call `markSent` or `markFailed` for each. */
   take(now: number, limit = Number.POSITIVE_INFINITY): ReconcileRequest[] {
+    this.#dropIdleEntries(now);
     const requests: ReconcileRequest[] = [];
     for (const key of this.#waiting) {
       if (requests.length >= limit) break;
@@ -126,8 +133,19 @@ export class WorkQueue {
 
   /** Drops the state of a deleted object, after sending any pending request. */
   forget(key: string): void {
-    if (this.#waiting.has(key)) this.#getOrCreateEntry(key).isForgotten = true;
+    if (this.#waiting.has(key)) Object.assign(this.#getOrCreateEntry(key), { isForgotten: true, isReconciling: false });
     else this.#entries.delete(key);
+  }
+
+  /**
+   * `forget` alone would leak: the pods of a deleted workload, or a scan, enqueue its key again afterwards. An entry
+   * whose backoff has reset is the same as none.
+   */
+  #dropIdleEntries(now: number): void {
+    if (now - this.#sweptAt < BACKOFF_RESET_MS) return;
+    this.#sweptAt = now;
+    for (const [key, { pending, isReconciling, lastTakenAt }] of this.#entries)
+      if (pending === undefined && !isReconciling && now - lastTakenAt > BACKOFF_RESET_MS) this.#entries.delete(key);
   }
 
   #advanceNextDueAt(entry: Entry): void {

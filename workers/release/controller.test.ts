@@ -4,7 +4,7 @@ import type { Release } from '../../crds/release/release.ts';
 import { FakeTemporal } from '../../test/support/fixtures/dispatch.ts';
 import { sendRequest } from '../dispatch/reconcile-sender.ts';
 import { WorkQueue } from '../dispatch/work-queue.ts';
-import { createReleaseController } from './controller.ts';
+import { createReleaseController, MAX_DELETED_RELEASES } from './controller.ts';
 
 const ID = 'release/games/shards';
 type Listener = (change: { kind: 'deleted'; object: Partial<Release> }) => void;
@@ -31,4 +31,20 @@ test('starts a workflow for a deleted Release, with the clusters that it had', a
     listener({ kind: 'deleted', object: { metadata: key, spec: { version: '1', stages: [], clusters } } });
   await sendRequest(temporal.client, controller, { key: ID, reason: 'deleted' });
   expect(temporal.calls).toMatchObject([{ start: 'release', workflowId: ID, args: [{ key, clusters }] }]);
+});
+
+test('remembers the clusters of only the latest deleted Releases', async () => {
+  const { controller, listeners, temporal } = setUp();
+  const clusters = [{ name: 'eu', kubeconfigSecret: 'eu' }];
+  controller.watch(new WorkQueue());
+  for (let index = 0; index <= MAX_DELETED_RELEASES; index++) {
+    const object = {
+      metadata: { namespace: 'games', name: `r${index}` },
+      spec: { version: '1', stages: [], clusters },
+    };
+    for (const listener of listeners) listener({ kind: 'deleted', object });
+  }
+  for (const name of ['r0', 'r1'])
+    await sendRequest(temporal.client, controller, { key: `release/games/${name}`, reason: 'resync' });
+  expect(temporal.calls).toMatchObject([{ args: [{ clusters: [] }] }, { args: [{ clusters }] }]);
 });

@@ -20,6 +20,8 @@ const CHECK_DELAY_MS = 50;
 const REQUEST_INTERVAL_MS = 100;
 /** Finds what time alone changes, and status changes that are not urgent. */
 const SCAN_INTERVAL_MS = 2_000;
+/** Nothing says when a deleted Release has told its members, so the latest ones are remembered. */
+export const MAX_DELETED_RELEASES = 1_000;
 
 const idOf = ({ metadata }: Release): string => releaseId(metadata);
 
@@ -43,6 +45,7 @@ export function createReleaseController(ports: ReleasePorts): Controller {
       ports.releases.onChange(({ kind, object }) => {
         if (kind === 'deleted' && object.spec.clusters) deleted.set(idOf(object), object.spec.clusters);
         else deleted.delete(idOf(object));
+        if (deleted.size > MAX_DELETED_RELEASES) deleted.delete(deleted.keys().next().value ?? '');
       }),
       ...watchReleases(ports, queue),
     ],

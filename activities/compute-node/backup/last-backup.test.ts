@@ -22,3 +22,18 @@ test('a deletion reads the API server until the cache has caught up with it', as
   cachedVersion = 7n;
   expect([await countLists('a'), await countLists('b'), await countLists('later')]).toEqual([2, 2, 3]);
 });
+
+test('the fence of a namespace is dropped once no VM is being deleted there', async () => {
+  const deleted = (namespace: string) => scenario({ metadata: { namespace, deletionTimestamp: NOW } }).vm;
+  const list = vi.fn(() => Promise.resolve({ items: [] }));
+  let vms = [deleted('a'), deleted('b')];
+  const backups = { hasReached: () => true, byIndex: () => [] };
+  const ports = { client: { list }, backups, computeNodes: { list: () => vms } } as unknown as VmPorts;
+  const countLists = async (namespace: string) => {
+    await readBackupsAtDeletion(ports, deleted(namespace));
+    return list.mock.calls.length;
+  };
+  expect([await countLists('a'), await countLists('b'), await countLists('a')]).toEqual([1, 2, 2]);
+  vms = [deleted('c')];
+  expect([await countLists('c'), await countLists('a')]).toEqual([3, 4]);
+});

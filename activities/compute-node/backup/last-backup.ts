@@ -22,9 +22,10 @@ export async function readBackupsAtDeletion(ports: VmPorts, vm: ComputeNode): Pr
   fencesByCache.set(ports.backups, fences);
   const fence = fences.get(namespace);
   if (fence?.vmUids.has(uid) && ports.backups.hasReached(fence.version)) return listBackupsOf(ports, vm.metadata);
-  const deleted = ports.computeNodes
-    .list()
-    .filter((each) => each.metadata.namespace === namespace && isTerminating(each));
+  const terminating = Map.groupBy(ports.computeNodes.list().filter(isTerminating), (each) => each.metadata.namespace);
+  // A fence serves only deletions that are in progress, and its namespace may never have another.
+  for (const other of fences.keys()) if (!terminating.has(other)) fences.delete(other);
+  const deleted = terminating.get(namespace) ?? [];
   const backups = await listBackups(ports, namespace);
   const versions = backups.map(({ metadata }) => BigInt(metadata.resourceVersion ?? 0));
   fences.set(namespace, {
