@@ -62,7 +62,7 @@ export function buildWorkload({
   return { ...object, kind: 'GameStatefulSet', spec: { ...common, ...statefulSetFields, updateStrategy } };
 }
 
-export async function applyObject({ stack }: Operator, object: object): Promise<void> {
+export async function applyObject({ stack }: Pick<Operator, 'stack'>, object: object): Promise<void> {
   await kubectl(stack, ['apply', '-f', '-'], JSON.stringify(object));
 }
 

@@ -27,21 +27,27 @@ export class FakeGateway {
     this.#stopped.abort();
   }
 
-  async #accept({ metadata, spec }: Route): Promise<void> {
+  async #accept(route: Route): Promise<void> {
+    const { metadata, spec } = route;
     if (metadata.generation === this.#generation) return;
     this.#generation = metadata.generation;
     this.weight = spec?.rules?.[0]?.backendRefs?.[1]?.weight ?? 0;
     this.changedAt = performance.now();
-    const accepted = {
-      type: 'Accepted',
-      status: 'True',
-      reason: 'Accepted',
-      message: '',
-      observedGeneration: metadata.generation,
-      lastTransitionTime: new Date().toISOString(),
-    };
-    const parent = { parentRef: spec?.parentRefs?.[0], controllerName: 'holdfast.dev/bench', conditions: [accepted] };
-    const body = { status: { parents: [parent] } };
-    await this.#cluster.patch(routeTypes.HTTPRoute, metadata, { kind: 'merge', body }, { subresource: 'status' });
+    await acceptRoute(this.#cluster, route);
   }
+}
+
+/** Writes the status of a gateway that has accepted this generation. */
+export async function acceptRoute(cluster: KubernetesClient, { metadata, spec }: Route): Promise<void> {
+  const accepted = {
+    type: 'Accepted',
+    status: 'True',
+    reason: 'Accepted',
+    message: '',
+    observedGeneration: metadata.generation,
+    lastTransitionTime: new Date().toISOString(),
+  };
+  const parent = { parentRef: spec?.parentRefs?.[0], controllerName: 'holdfast.dev/bench', conditions: [accepted] };
+  const body = { status: { parents: [parent] } };
+  await cluster.patch(routeTypes.HTTPRoute, metadata, { kind: 'merge', body }, { subresource: 'status' });
 }

@@ -55,11 +55,16 @@ export async function createNodeAgent(client: KubernetesClient, nodeName: string
 }
 
 /** Carries out every power request at once. Runs until `signal` is aborted. */
-export async function runAgents(client: KubernetesClient, signal: AbortSignal) {
+export async function runAgents(
+  client: KubernetesClient,
+  signal: AbortSignal,
+  { labelSelector, intervalMs = 250 }: { labelSelector?: string; intervalMs?: number } = {},
+) {
   const bootCounts = new Map<string, number>();
   while (!signal.aborted) {
     try {
-      for (const pod of (await client.list(pods, { signal, fieldSelector: 'status.phase=Running' })).items) {
+      for (const pod of (await client.list(pods, { signal, labelSelector, fieldSelector: 'status.phase=Running' }))
+        .items) {
         if (pod.spec.restartPolicy !== 'Never') await acknowledge(client, pod, bootCounts);
         // The tests write the reports of restic pods themselves.
         else if (pod.metadata.labels?.[REPOSITORY_LABEL] === undefined)
@@ -70,7 +75,7 @@ export async function runAgents(client: KubernetesClient, signal: AbortSignal) {
     } catch (error) {
       if (!isApiError(error)) throw error;
     }
-    await pause(250, signal);
+    await pause(intervalMs, signal);
   }
 }
 

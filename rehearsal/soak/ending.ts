@@ -1,0 +1,100 @@
+/** After the load: waits until everything has settled, deletes it, and finds what remains. */
+import { readFileSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+import { scrape } from '../../bench/prometheus-text.ts';
+import { NODE_AGENT_LABEL } from '../../core/compute-node/names.ts';
+import { formatErrorLine } from '../../core/errors.ts';
+import type { Deployment } from '../../crds/deployment.ts';
+import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
+import type { Operator } from '../../devstack/operator.ts';
+import * as types from '../../kubernetes/resource-types.ts';
+import { MEMBER_SORTS, SORT_NAMES } from './mix.ts';
+import { findTokens, type Names } from './names.ts';
+import type { ProbeClient } from './probe-client.ts';
+import { metricsAddressOf } from './sample.ts';
+import type { Tenant } from './tenant.ts';
+import { listWorkflows, OPEN } from './workflows.ts';
+
+const WORKLOAD_TYPES = Object.values(types.COMMAND_TARGETS);
+const OWNED_TYPES: types.ResourceType[] = [
+  ...[types.pods, types.controllerRevisions, types.replicaSets, types.hookRuns, types.commands],
+  ...[types.imageLoaders, types.computeDisks, types.persistentVolumeClaims, types.secrets],
+];
+const TIMEOUT_MS = 600_000;
+/** Longer than any cache of the controller keeps an entry. The events' cache keeps one for ten minutes. */
+const CACHE_TTL_MS = 12 * 60_000;
+
+/** Repeats `find` until it finds nothing or the time is up, and returns its last result. */
+export async function waitForNone(find: () => Promise<string[]>, timeoutMs = TIMEOUT_MS): Promise<string[]> {
+  for (const deadline = performance.now() + timeoutMs; ; await delay(5_000)) {
+    const found = await find().catch((error: unknown) => [formatErrorLine(error)]);
+    if (found.length === 0 || performance.now() > deadline) return found;
+  }
+}
+
+type Observed = KubernetesObject & { status?: { observedGeneration?: number; conditions?: Condition[] } };
+
+function isSettled(object: Observed): boolean {
+  if (object.status?.observedGeneration !== object.metadata.generation) return false;
+  if (object.kind !== 'Deployment')
+    return object.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
+  const { spec, status } = object as Deployment;
+  return [status?.replicas, status?.updatedReplicas, status?.availableReplicas].every((pods) => pods === spec.replicas);
+}
+
+async function listUnsettled({ cluster }: Operator): Promise<Observed[]> {
+  const lists = await Promise.all(WORKLOAD_TYPES.map((type) => cluster.list(type)));
+  return lists.flatMap(({ items }) => items as Observed[]).filter((object) => !isSettled(object));
+}
+
+export async function findUnsettled(operator: Operator): Promise<string[]> {
+  return (await listUnsettled(operator)).map(({ kind, metadata, status }) => {
+    const conditions = status?.conditions?.map((each) => `${each.type}=${each.status} (${each.reason})`) ?? [];
+    return `${kind} ${metadata.namespace}/${metadata.name}: ${conditions.join(', ')}`;
+  });
+}
+
+/** An aborted rollout waits for a person, and so does an action that a fault cut short. This is that person. */
+export async function repairUnsettled(operator: Operator, tenants: readonly Tenant[]): Promise<void> {
+  const unsettled = new Set(
+    (await listUnsettled(operator)).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
+  );
+  const isUnsettled = ({ namespace, name }: { namespace: string; name: string }): boolean =>
+    unsettled.has(`${namespace}/${name}`);
+  for (const tenant of tenants) {
+    if ([tenant.release, ...MEMBER_SORTS.map((sort) => tenant.workload(sort))].some(isUnsettled))
+      await tenant.startRelease();
+    for (const sort of SORT_NAMES.filter((each) => !MEMBER_SORTS.includes(each))) {
+      const workload = tenant.workload(sort);
+      if (!isUnsettled(workload)) continue;
+      // Rejected unless the VM is stopped or the rollout is paused.
+      await tenant.command(workload, sort === 'vm' ? 'start' : 'resume').catch(() => {});
+      if (sort !== 'vm') await tenant.setImage(workload);
+    }
+  }
+}
+
+export async function findObjects({ cluster }: Operator): Promise<string[]> {
+  const list = (type: types.ResourceType) => cluster.list(type, { labelSelector: `!${NODE_AGENT_LABEL}` });
+  const lists = await Promise.all([...WORKLOAD_TYPES, ...OWNED_TYPES].map(list));
+  return lists.flatMap(({ items }) =>
+    items.map(({ kind, metadata }) => `${kind} ${metadata.namespace}/${metadata.name}`),
+  );
+}
+
+/** The doorbell workflow belongs to the cluster, not to a workload. */
+export async function findOpenWorkflows({ temporal }: Operator): Promise<string[]> {
+  const open = await listWorkflows(temporal, `${OPEN} AND WorkflowType != 'doorbell'`);
+  return open.map(({ workflowId }) => workflowId);
+}
+
+export async function findMetricSeries(operator: Operator): Promise<string[]> {
+  const series = (await scrape(metricsAddressOf(operator))).map(({ name, labels }) => name + JSON.stringify(labels));
+  return series.filter((each) => findTokens(each).length > 0);
+}
+
+/** Finds a leak that is too small to show in the size of the heap: a map entry for each deleted object, for example. */
+export async function findNamesInHeap(probe: ProbeClient, names: Names, loadEndedAtMs: number): Promise<string[]> {
+  const snapshots = (await probe.read(true)).map(({ snapshotPath = '' }) => readFileSync(snapshotPath, 'latin1'));
+  return names.findDeleted(snapshots.join(), loadEndedAtMs - CACHE_TTL_MS).sort();
+}

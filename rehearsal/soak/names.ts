@@ -1,0 +1,24 @@
+/** Gives each namespace and workload a name that none had before, so that whatever is kept by name shows as growth. */
+
+const TOKEN = /soak\d{5}/g;
+
+/** The parts of `text` that identify a namespace or a workload. */
+export const findTokens = (text: string): string[] => text.match(TOKEN) ?? [];
+
+export class Names {
+  readonly #deletedAtMs = new Map<string, number>();
+  #count = 0;
+
+  create(prefix: string): string {
+    return `${prefix}-soak${String(++this.#count).padStart(5, '0')}`;
+  }
+
+  markDeleted(name: string, nowMs = Date.now()): void {
+    for (const token of findTokens(name)) this.#deletedAtMs.set(token, nowMs);
+  }
+
+  /** The tokens in `text` whose objects were deleted before that time. */
+  findDeleted(text: string, beforeMs: number): string[] {
+    return [...new Set(findTokens(text))].filter((token) => (this.#deletedAtMs.get(token) ?? beforeMs) < beforeMs);
+  }
+}

@@ -1,0 +1,159 @@
+/** The soak: hours of random use and faults, with a sample of everything that could grow. */
+import { appendFileSync, cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { abortOnInterrupt } from '../../devstack/interruption.ts';
+import type { Operator } from '../../devstack/operator.ts';
+import { pause } from '../../kubernetes/deadline.ts';
+import { type GameApi, withSoakCluster } from './cluster.ts';
+import * as ending from './ending.ts';
+import { Load, TENANTS } from './load.ts';
+import { SORT_NAMES } from './mix.ts';
+import { drawPlot } from './plot.ts';
+import { ProbeClient } from './probe-client.ts';
+import { buildReport, type Check, type Findings, findBrokenActions, formatTally } from './report.ts';
+import { takeSample } from './sample.ts';
+import type { Sample } from './series.ts';
+import { deleteExpiredWorkflows } from './workflows.ts';
+
+export interface SoakOptions {
+  hours: number;
+  seed: number;
+  outputDir: string;
+}
+
+const SAMPLE_INTERVAL_MS = 60_000;
+/** What has not started by then shows at the end. */
+const START_TIMEOUT_MS = 180_000;
+const EXPIRY_INTERVAL_MS = 30_000;
+/** Longer than any rollout of the mix. */
+const UNAIDED_SETTLE_MS = 90_000;
+/** A cached error or compiled code can keep one by chance. A leak keeps every name of its sort. */
+const ALLOWED_NAMES_IN_HEAP = 5;
+
+const log = (line: string): void => console.error(`${new Date().toISOString().slice(11, 19)} ${line}`);
+
+/** Prints a table, and writes it to `outputDir` with the samples, their plot and the logs. True if all is well. */
+export async function runSoak({ hours, seed, outputDir }: SoakOptions): Promise<boolean> {
+  const folder = resolve(outputDir);
+  mkdirSync(folder, { recursive: true });
+  for (const name of ['samples.jsonl', 'actions.log', 'heap'])
+    rmSync(join(folder, name), { recursive: true, force: true });
+  const probe = new ProbeClient(join(folder, 'heap'));
+  const options = { seed, nodeFlags: probe.nodeFlags, log, signal: abortOnInterrupt() };
+  const stopped = new AbortController();
+  const findings = await withSoakCluster(options, (operator, gameApi) => {
+    log(`the stack runs in ${operator.stack.dir}`);
+    return new Soak(operator, gameApi, probe, folder, stopped.signal).run(hours * 60, seed);
+  }).finally(() => stopped.abort());
+  const { table, hasPassed } = buildReport(findings);
+  const details = findings.checks.flatMap(({ title, found }) => (found.length > 0 ? [`\n${title}:`, ...found] : []));
+  writeFileSync(join(folder, 'report.txt'), `${[table, ...details].join('\n')}\n`);
+  console.log(`${table}\n\nThe plot, the samples and the details are in ${folder}`);
+  return hasPassed;
+}
+
+class Soak {
+  readonly #operator: Operator;
+  readonly #gameApi: GameApi;
+  readonly #probe: ProbeClient;
+  readonly #folder: string;
+  readonly #stopped: AbortSignal;
+  readonly #load: Load;
+  readonly #samples: Sample[] = [];
+  #startedAt = 0;
+  #expiredMb = 0;
+
+  constructor(operator: Operator, gameApi: GameApi, probe: ProbeClient, folder: string, stopped: AbortSignal) {
+    this.#operator = operator;
+    this.#gameApi = gameApi;
+    this.#probe = probe;
+    this.#folder = folder;
+    this.#stopped = stopped;
+    this.#load = new Load(operator, gameApi.origin, join(folder, 'actions.log'));
+  }
+
+  async run(minutes: number, seed: number): Promise<Findings> {
+    log(`creating ${TENANTS * SORT_NAMES.length} workloads`);
+    for (let count = 0; count < TENANTS; count++) await this.#load.addTenant();
+    // Only now, because a later restart would hide a leak.
+    log('killing the leader while it creates their pods');
+    await this.#operator.controller.restart('SIGKILL');
+    await ending.waitForNone(() => ending.findUnsettled(this.#operator), START_TIMEOUT_MS);
+    this.#startedAt = performance.now();
+    const loadEnded = AbortSignal.any([this.#stopped, AbortSignal.timeout(Math.round(minutes * 60_000))]);
+    await Promise.all([
+      this.#load.run(seed, minutes, loadEnded),
+      this.#keepSampling(minutes, loadEnded),
+      this.#keepExpiring(loadEnded),
+    ]);
+    log(`the load has ended:\n${formatTally(this.#load.tally)}`);
+    const checks = await this.#end();
+    this.#saveLogs();
+    return { minutes, samples: this.#samples, checks };
+  }
+
+  async #keepSampling(minutes: number, ended: AbortSignal): Promise<void> {
+    while (!ended.aborted) {
+      const interval = pause(SAMPLE_INTERVAL_MS, ended);
+      const { minute, heapMb, openWorkflows, databaseMb } = await this.#sample();
+      const show = (value?: number): string => value?.toFixed(0) ?? '?';
+      const figures = `heap ${show(heapMb)} MB, ${show(openWorkflows)} open workflows, database ${show(databaseMb)} MB`;
+      log(`minute ${show(minute)} of ${show(minutes)}: ${figures}`);
+      await interval;
+    }
+  }
+
+  async #keepExpiring(ended: AbortSignal): Promise<void> {
+    const onDeleted = (bytes: number): void => {
+      this.#expiredMb += bytes / 1e6;
+    };
+    const { temporal } = this.#operator;
+    // The next round makes up for one that a fault has ended.
+    while (await pause(EXPIRY_INTERVAL_MS, ended))
+      await temporal.withAbortSignal(ended, () => deleteExpiredWorkflows(temporal, onDeleted)).catch(() => {});
+  }
+
+  async #sample(): Promise<Sample> {
+    const minute = (performance.now() - this.#startedAt) / 60_000;
+    const sample = { minute, ...(await takeSample(this.#operator, this.#probe)), expiredMb: this.#expiredMb };
+    this.#samples.push(sample);
+    appendFileSync(join(this.#folder, 'samples.jsonl'), `${JSON.stringify(sample)}\n`);
+    writeFileSync(join(this.#folder, 'plot.svg'), drawPlot(this.#samples));
+    this.#saveLogs();
+    return sample;
+  }
+
+  /** The stack removes its folder when it stops. */
+  #saveLogs(): void {
+    cpSync(join(this.#operator.stack.dir, 'logs'), join(this.#folder, 'logs'), { recursive: true });
+  }
+
+  async #end(): Promise<Check[]> {
+    const operator = this.#operator;
+    const { tenants, tally } = this.#load;
+    const loadEndedAtMs = Date.now();
+    this.#gameApi.recover();
+    const waiting = await ending.waitForNone(() => ending.findUnsettled(operator), UNAIDED_SETTLE_MS);
+    log(`repairing the ${waiting.length} that have not settled:\n${waiting.join('\n')}`);
+    await ending.repairUnsettled(operator, tenants);
+    const unsettled = await ending.waitForNone(() => ending.findUnsettled(operator));
+    log('deleting all workloads');
+    for (const tenant of tenants) await tenant.deleteObjects();
+    const objects = await ending.waitForNone(() => ending.findObjects(operator));
+    const [workflows, series] = await Promise.all([
+      ending.waitForNone(() => ending.findOpenWorkflows(operator)),
+      ending.waitForNone(() => ending.findMetricSeries(operator), UNAIDED_SETTLE_MS),
+    ]);
+    await this.#sample();
+    log('searching the heap for their names');
+    const names = await ending.findNamesInHeap(this.#probe, this.#load.names, loadEndedAtMs);
+    return [
+      { title: 'Actions that never succeeded', found: findBrokenActions(tally), allowed: 0 },
+      { title: 'Workloads that did not settle', found: unsettled, allowed: 0 },
+      { title: 'Objects left behind', found: objects, allowed: 0 },
+      { title: 'Workflows left open', found: workflows, allowed: 0 },
+      { title: 'Metric series of deleted objects', found: series, allowed: 0 },
+      { title: 'Names of deleted objects in the heap', found: names, allowed: ALLOWED_NAMES_IN_HEAP },
+    ];
+  }
+}

@@ -1,0 +1,79 @@
+/** Takes one sample of the controller, Temporal and the cluster. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { readMemoryMb } from '../../bench/cpu-time.ts';
+import { scrape } from '../../bench/prometheus-text.ts';
+import { sum } from '../../bench/statistics.ts';
+import type { Operator } from '../../devstack/operator.ts';
+import * as types from '../../kubernetes/resource-types.ts';
+import type { ProbeClient } from './probe-client.ts';
+import type { Values } from './series.ts';
+import { OPEN } from './workflows.ts';
+
+const TEMPORAL_TIMEOUT_MS = 45_000;
+
+/** A part that cannot be read, as during a fault, is left out. */
+export async function takeSample(operator: Operator, probe: ProbeClient): Promise<Values> {
+  const parts = [
+    readController(operator, probe),
+    operator.temporal.withDeadline(Date.now() + TEMPORAL_TIMEOUT_MS, () => readWorkflows(operator)),
+    readDatabase(operator),
+    readObjects(operator),
+  ];
+  return Object.assign({}, ...(await Promise.all(parts.map((part) => part.catch(() => ({}))))));
+}
+
+export function metricsAddressOf({ controller: { spec } }: Operator): string {
+  return spec.args[spec.args.indexOf('--listen') + 1] ?? '';
+}
+
+async function readController(operator: Operator, probe: ProbeClient): Promise<Values> {
+  const { controller } = operator;
+  const threads = await probe.read();
+  return {
+    heapMb: sum(threads.map(({ heapBytes }) => heapBytes)) / 1e6,
+    residentMb: await readMemoryMb([controller], 'VmRSS'),
+    handles: sum(threads.map(({ handles }) => handles)),
+    files: readdirSync(`/proc/${controller.pid}/fd`).length,
+    metricSeries: (await scrape(metricsAddressOf(operator))).length,
+  };
+}
+
+async function readWorkflows({ temporal }: Operator): Promise<Values> {
+  const lengths: number[] = [];
+  // The list has the length of a history only once it is closed.
+  for await (const { workflowId, runId } of temporal.workflow.list({ query: OPEN }))
+    lengths.push((await temporal.workflow.getHandle(workflowId, runId).describe()).historyLength);
+  return { openWorkflows: lengths.length, longestHistory: Math.max(0, ...lengths) };
+}
+
+/** Counts the pages in use, because SQLite's file never shrinks. */
+async function readDatabase({ stack }: Operator): Promise<Values> {
+  using database = new DatabaseSync(join(stack.dir, 'temporal.db'), { readOnly: true, timeout: 5_000 });
+  const read = (pragma: string): number => Number(database.prepare(`PRAGMA ${pragma}`).get()?.[pragma]);
+  return { databaseMb: ((read('page_count') - read('freelist_count')) * read('page_size')) / 1e6 };
+}
+
+async function readObjects({ cluster, stack }: Operator): Promise<Values> {
+  const count = async (type: types.ResourceType): Promise<number> => {
+    const { body } = await stack.api('GET', `${types.collectionPath(type)}?limit=1`);
+    const { items, metadata } = body as { items: unknown[]; metadata: { remainingItemCount?: number } };
+    return items.length + (metadata.remainingItemCount ?? 0);
+  };
+  const countByOwner = async (type: types.ResourceType): Promise<[all: number, most: number]> => {
+    const { items } = await cluster.list(type);
+    const byOwner = Map.groupBy(items, ({ metadata }) => metadata.ownerReferences?.[0]?.uid ?? metadata.uid);
+    return [items.length, Math.max(0, ...[...byOwner.values()].map(({ length }) => length))];
+  };
+  const [revisions, mostRevisions] = await countByOwner(types.controllerRevisions);
+  const [replicaSets, mostReplicaSets] = await countByOwner(types.replicaSets);
+  const [hookRuns, mostHookRuns] = await countByOwner(types.hookRuns);
+  const [commands, mostCommands] = await countByOwner(types.commands);
+  return {
+    ...{ revisions, mostRevisions, replicaSets, mostReplicaSets, hookRuns, mostHookRuns, commands, mostCommands },
+    pods: await count(types.pods),
+    leases: await count(types.leases),
+    events: await count(types.events),
+  };
+}
