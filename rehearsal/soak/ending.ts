@@ -1,9 +1,6 @@
 /** After the load: waits until everything has settled, deletes it, and finds what remains. */
 import { readFileSync } from 'node:fs';
-import { setTimeout as delay } from 'node:timers/promises';
 import { scrape } from '../../bench/prometheus-text.ts';
-import { NODE_AGENT_LABEL } from '../../core/compute-node/names.ts';
-import { formatErrorLine } from '../../core/errors.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Operator } from '../../devstack/operator.ts';
@@ -20,17 +17,8 @@ const OWNED_TYPES: types.ResourceType[] = [
   ...[types.pods, types.controllerRevisions, types.replicaSets, types.hookRuns, types.commands],
   ...[types.imageLoaders, types.computeDisks, types.persistentVolumeClaims, types.secrets],
 ];
-const TIMEOUT_MS = 600_000;
-/** Longer than any cache of the controller keeps an entry. The events' cache keeps one for ten minutes. */
-const CACHE_TTL_MS = 12 * 60_000;
-
-/** Repeats `find` until it finds nothing or the time is up, and returns its last result. */
-export async function waitForNone(find: () => Promise<string[]>, timeoutMs = TIMEOUT_MS): Promise<string[]> {
-  for (const deadline = performance.now() + timeoutMs; ; await delay(5_000)) {
-    const found = await find().catch((error: unknown) => [formatErrorLine(error)]);
-    if (found.length === 0 || performance.now() > deadline) return found;
-  }
-}
+/** The controller keeps a recent event, and a Command without an owner, for ten minutes. */
+const LONGEST_TTL_MS = 12 * 60_000;
 
 type Observed = KubernetesObject & { status?: { observedGeneration?: number; conditions?: Condition[] } };
 
@@ -74,12 +62,18 @@ export async function repairUnsettled(operator: Operator, tenants: readonly Tena
   }
 }
 
-export async function findObjects({ cluster }: Operator): Promise<string[]> {
-  const list = (type: types.ResourceType) => cluster.list(type, { labelSelector: `!${NODE_AGENT_LABEL}` });
-  const lists = await Promise.all([...WORKLOAD_TYPES, ...OWNED_TYPES].map(list));
-  return lists.flatMap(({ items }) =>
-    items.map(({ kind, metadata }) => `${kind} ${metadata.namespace}/${metadata.name}`),
-  );
+/** A Command whose target was already gone has no owner. */
+const isExpiring = ({ kind, metadata }: KubernetesObject): boolean =>
+  kind === types.commands.kind &&
+  metadata.ownerReferences === undefined &&
+  Date.now() - Date.parse(metadata.creationTimestamp ?? '') < LONGEST_TTL_MS;
+
+export async function findObjects({ cluster }: Operator, except: readonly string[]): Promise<string[]> {
+  const lists = await Promise.all([...WORKLOAD_TYPES, ...OWNED_TYPES].map((type) => cluster.list(type)));
+  return lists
+    .flatMap(({ items }) => items.filter((object) => !isExpiring(object)))
+    .map(({ kind, metadata }) => `${kind} ${metadata.namespace}/${metadata.name}`)
+    .filter((name) => !except.includes(name));
 }
 
 /** The doorbell workflow belongs to the cluster, not to a workload. */
@@ -94,7 +88,11 @@ export async function findMetricSeries(operator: Operator): Promise<string[]> {
 }
 
 /** Finds a leak that is too small to show in the size of the heap: a map entry for each deleted object, for example. */
-export async function findNamesInHeap(probe: ProbeClient, names: Names, loadEndedAtMs: number): Promise<string[]> {
+export async function findNamesInHeap(
+  probe: ProbeClient,
+  names: Names,
+  loadEndedAtMs: number,
+): Promise<string[] | undefined> {
   const snapshots = (await probe.read(true)).map(({ snapshotPath = '' }) => readFileSync(snapshotPath, 'latin1'));
-  return names.findDeleted(snapshots.join(), loadEndedAtMs - CACHE_TTL_MS).sort();
+  return names.findDeleted(snapshots.join(), loadEndedAtMs - LONGEST_TTL_MS);
 }

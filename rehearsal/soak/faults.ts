@@ -13,12 +13,13 @@ export const VM_NODES = 3;
 
 type Fault = (context: Pick<ActionContext, 'random' | 'wait'>) => Promise<void>;
 
-export function createFaults(operator: Operator): Record<string, Fault> {
+export function createFaults(operator: Operator, stopped: AbortSignal): Record<string, Fault> {
   const { stack, cluster } = operator;
   let oldestNode = VM_NODES + 1;
   const interrupt = async (name: 'temporal' | 'kube-apiserver', outage: () => Promise<unknown>): Promise<void> => {
     await stack.process(name).kill();
     await outage();
+    stopped.throwIfAborted();
     await stack.process(name).start();
   };
   return {

@@ -29,37 +29,41 @@ export class Load {
   readonly #operator: Operator;
   readonly #origin: string;
   readonly #logPath: string;
+  /** The whole soak has been interrupted, or has failed. */
+  readonly #stopped: AbortSignal;
   readonly #running = new Set<Promise<void>>();
 
-  constructor(operator: Operator, origin: string, logPath: string) {
+  constructor(operator: Operator, origin: string, logPath: string, stopped: AbortSignal) {
+    this.#stopped = stopped;
     this.#operator = operator;
     this.#origin = origin;
     this.#logPath = logPath;
   }
 
   async addTenant(): Promise<void> {
-    const tenant = new Tenant(this.#operator.cluster, this.names);
+    const tenant = new Tenant(this.#operator.cluster, this.names, this.#stopped);
     await tenant.create(this.#origin);
     this.tenants.push(tenant);
   }
 
-  /** Returns once `stopped` has aborted and every action has ended. */
-  async run(seed: number, minutes: number, stopped: AbortSignal): Promise<void> {
-    const wait = (seconds: number): Promise<unknown> => pause(seconds * 1000, stopped);
+  /** Returns once `ended` has aborted and every action has ended. */
+  async run(seed: number, minutes: number, ended: AbortSignal): Promise<void> {
+    const wait = (seconds: number): Promise<unknown> => pause(seconds * 1000, ended);
     const every = async (seconds: number, step: (index: number) => unknown): Promise<void> => {
       await wait(seconds);
-      for (let index = 0; !stopped.aborted; index++) await Promise.all([step(index), wait(seconds)]);
+      for (let index = 0; !ended.aborted; index++) await Promise.all([step(index), wait(seconds)]);
     };
     const actionRandom = new Random(seed);
     const faultRandom = new Random(seed + 1);
-    const faults = Object.entries(createFaults(this.#operator));
+    const faults = Object.entries(createFaults(this.#operator, this.#stopped));
     const faultSeconds = 60 * Math.max(minutes - LAST_MINUTES_WITHOUT_FAULTS, minutes / 2);
+    const faultInterval = Math.min(FAULT_INTERVAL_SECONDS, Math.max(1, Math.floor(faultSeconds / faults.length)));
     await Promise.all([
       every(ACTION_INTERVAL_SECONDS, () => this.#startAction(actionRandom, wait)),
       every((LIFETIME_MINUTES * 60) / (TENANTS - 1), (index) => this.#replaceOldest(index % 2 === 0)),
       // In turn, so that a short run has each of them too.
-      every(FAULT_INTERVAL_SECONDS, async (index) => {
-        if ((index + 1) * FAULT_INTERVAL_SECONDS > faultSeconds) return;
+      every(faultInterval, async (index) => {
+        if ((index + 1) * faultInterval > faultSeconds) return;
         const [name, fault] = faults[(seed + index) % faults.length]!;
         await this.#count(name, 'cluster', () => fault({ random: faultRandom, wait }));
       }),

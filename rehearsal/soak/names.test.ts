@@ -8,4 +8,5 @@ test('finds only the names that were deleted before a time, also inside other na
   names.markDeleted(absent, 1);
   names.markDeleted(late, 9);
   expect(names.findDeleted(`"team/${early}-x7k2p","${early}","${late}","${alive}"`, 5)).toEqual(['soak00001']);
+  expect(names.findDeleted(early, 1)).toBeUndefined();
 });

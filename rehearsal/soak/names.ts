@@ -17,8 +17,10 @@ export class Names {
     for (const token of findTokens(name)) this.#deletedAtMs.set(token, nowMs);
   }
 
-  /** The tokens in `text` whose objects were deleted before that time. */
-  findDeleted(text: string, beforeMs: number): string[] {
-    return [...new Set(findTokens(text))].filter((token) => (this.#deletedAtMs.get(token) ?? beforeMs) < beforeMs);
+  /** The tokens in `text` whose objects were deleted before that time. Undefined if no object was. */
+  findDeleted(text: string, beforeMs: number): string[] | undefined {
+    const deleted = [...this.#deletedAtMs].filter(([, atMs]) => atMs < beforeMs).map(([token]) => token);
+    const present = new Set(findTokens(text));
+    return deleted.length === 0 ? undefined : deleted.filter((token) => present.has(token));
   }
 }

@@ -7,7 +7,8 @@ import { pointsOf, type Sample, SERIES, SERIES_NAMES } from './series.ts';
 /** A count at the end of the run. */
 export interface Check {
   title: string;
-  found: readonly string[];
+  /** Undefined if the run was too short for this check. */
+  found: readonly string[] | undefined;
   allowed: number;
 }
 
@@ -28,11 +29,9 @@ export function buildReport({ minutes, samples, checks }: Findings): { table: st
     return { cells: [SERIES[name].title, ...figures, result], hasFailed: isFailure(judgement) };
   });
   const counts = checks.map(({ title, found, allowed }) => {
-    const hasFailed = found.length > allowed;
-    return {
-      cells: [title, '', '', '', format(found.length), format(allowed), hasFailed ? 'too many' : 'ok'],
-      hasFailed,
-    };
+    const hasFailed = found !== undefined && found.length > allowed;
+    const result = found === undefined ? 'run too short' : hasFailed ? 'too many' : 'ok';
+    return { cells: [title, '', '', '', format(found?.length), format(allowed), result], hasFailed };
   });
   const rows = [...series, ...counts];
   const headings = ['MEASURE', 'FIRST HALF', 'SECOND HALF', 'PEAK', 'AT THE END', 'ALLOWED', 'RESULT'];

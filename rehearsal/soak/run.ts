@@ -1,6 +1,7 @@
 /** The soak: hours of random use and faults, with a sample of everything that could grow. */
 import { appendFileSync, cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { formatErrorLine } from '../../core/errors.ts';
 import { abortOnInterrupt } from '../../devstack/interruption.ts';
 import type { Operator } from '../../devstack/operator.ts';
 import { pause } from '../../kubernetes/deadline.ts';
@@ -24,6 +25,9 @@ export interface SoakOptions {
 const SAMPLE_INTERVAL_MS = 60_000;
 /** What has not started by then shows at the end. */
 const START_TIMEOUT_MS = 180_000;
+/** Covers a resync of the dispatchers. */
+const END_TIMEOUT_MS = 600_000;
+const POLL_INTERVAL_MS = 5_000;
 const EXPIRY_INTERVAL_MS = 30_000;
 /** Longer than any rollout of the mix. */
 const UNAIDED_SETTLE_MS = 90_000;
@@ -40,13 +44,17 @@ export async function runSoak({ hours, seed, outputDir }: SoakOptions): Promise<
     rmSync(join(folder, name), { recursive: true, force: true });
   const probe = new ProbeClient(join(folder, 'heap'));
   const options = { seed, nodeFlags: probe.nodeFlags, log, signal: abortOnInterrupt() };
-  const stopped = new AbortController();
+  const failed = new AbortController();
+  // Without it, the load and the waits would keep the process alive after the stack has stopped.
+  const stopped = AbortSignal.any([options.signal, failed.signal]);
   const findings = await withSoakCluster(options, (operator, gameApi) => {
     log(`the stack runs in ${operator.stack.dir}`);
-    return new Soak(operator, gameApi, probe, folder, stopped.signal).run(hours * 60, seed);
-  }).finally(() => stopped.abort());
+    return new Soak(operator, gameApi, probe, folder, stopped).run(hours * 60, seed);
+  }).finally(() => failed.abort());
   const { table, hasPassed } = buildReport(findings);
-  const details = findings.checks.flatMap(({ title, found }) => (found.length > 0 ? [`\n${title}:`, ...found] : []));
+  const details = findings.checks.flatMap(({ title, found = [] }) =>
+    found.length > 0 ? [`\n${title}:`, ...found] : [],
+  );
   writeFileSync(join(folder, 'report.txt'), `${[table, ...details].join('\n')}\n`);
   console.log(`${table}\n\nThe plot, the samples and the details are in ${folder}`);
   return hasPassed;
@@ -69,25 +77,29 @@ class Soak {
     this.#probe = probe;
     this.#folder = folder;
     this.#stopped = stopped;
-    this.#load = new Load(operator, gameApi.origin, join(folder, 'actions.log'));
+    this.#load = new Load(operator, gameApi.origin, join(folder, 'actions.log'), stopped);
   }
 
   async run(minutes: number, seed: number): Promise<Findings> {
+    const installed = await ending.findObjects(this.#operator, []);
     log(`creating ${TENANTS * SORT_NAMES.length} workloads`);
     for (let count = 0; count < TENANTS; count++) await this.#load.addTenant();
     // Only now, because a later restart would hide a leak.
     log('killing the leader while it creates their pods');
     await this.#operator.controller.restart('SIGKILL');
-    await ending.waitForNone(() => ending.findUnsettled(this.#operator), START_TIMEOUT_MS);
+    await this.#waitForNone(() => ending.findUnsettled(this.#operator), START_TIMEOUT_MS);
     this.#startedAt = performance.now();
-    const loadEnded = AbortSignal.any([this.#stopped, AbortSignal.timeout(Math.round(minutes * 60_000))]);
+    const timer = new AbortController();
+    const loadEnded = timer.signal;
     await Promise.all([
+      pause(minutes * 60_000, this.#stopped).then(() => timer.abort()),
       this.#load.run(seed, minutes, loadEnded),
       this.#keepSampling(minutes, loadEnded),
       this.#keepExpiring(loadEnded),
     ]);
+    this.#stopped.throwIfAborted();
     log(`the load has ended:\n${formatTally(this.#load.tally)}`);
-    const checks = await this.#end();
+    const checks = await this.#end(installed);
     this.#saveLogs();
     return { minutes, samples: this.#samples, checks };
   }
@@ -128,21 +140,30 @@ class Soak {
     cpSync(join(this.#operator.stack.dir, 'logs'), join(this.#folder, 'logs'), { recursive: true });
   }
 
-  async #end(): Promise<Check[]> {
+  /** Repeats `find` until it finds nothing or the time is up, and returns its last result. */
+  async #waitForNone(find: () => Promise<string[]>, timeoutMs = END_TIMEOUT_MS): Promise<string[]> {
+    for (const deadline = performance.now() + timeoutMs; ; await pause(POLL_INTERVAL_MS, this.#stopped)) {
+      this.#stopped.throwIfAborted();
+      const found = await find().catch((error: unknown) => [formatErrorLine(error)]);
+      if (found.length === 0 || performance.now() > deadline) return found;
+    }
+  }
+
+  async #end(installed: readonly string[]): Promise<Check[]> {
     const operator = this.#operator;
     const { tenants, tally } = this.#load;
     const loadEndedAtMs = Date.now();
     this.#gameApi.recover();
-    const waiting = await ending.waitForNone(() => ending.findUnsettled(operator), UNAIDED_SETTLE_MS);
+    const waiting = await this.#waitForNone(() => ending.findUnsettled(operator), UNAIDED_SETTLE_MS);
     log(`repairing the ${waiting.length} that have not settled:\n${waiting.join('\n')}`);
     await ending.repairUnsettled(operator, tenants);
-    const unsettled = await ending.waitForNone(() => ending.findUnsettled(operator));
+    const unsettled = await this.#waitForNone(() => ending.findUnsettled(operator));
     log('deleting all workloads');
     for (const tenant of tenants) await tenant.deleteObjects();
-    const objects = await ending.waitForNone(() => ending.findObjects(operator));
+    const objects = await this.#waitForNone(() => ending.findObjects(operator, installed));
     const [workflows, series] = await Promise.all([
-      ending.waitForNone(() => ending.findOpenWorkflows(operator)),
-      ending.waitForNone(() => ending.findMetricSeries(operator), UNAIDED_SETTLE_MS),
+      this.#waitForNone(() => ending.findOpenWorkflows(operator)),
+      this.#waitForNone(() => ending.findMetricSeries(operator), UNAIDED_SETTLE_MS),
     ]);
     await this.#sample();
     log('searching the heap for their names');

@@ -4,7 +4,7 @@ import { submitCommand } from '../../client/commands/submit.ts';
 import { MEMBER_VERSION_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { CommandSpec } from '../../crds/command.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { waitFor } from '../../devstack/wait.ts';
+import { StopWaitingError, waitFor } from '../../devstack/wait.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { JsonPatchOperation, PatchBody } from '../../kubernetes/patches.ts';
@@ -28,20 +28,18 @@ export interface Target {
   name: string;
 }
 
-/** Repeats a write through an outage, so that the number of workloads stays the same. */
-const insist = (what: string, write: () => Promise<unknown>): Promise<boolean> =>
-  waitFor(() => write().then(() => true), { what, intervalMs: 2_000 });
-
 export class Tenant {
   readonly namespace: string;
   readonly release: Target;
   readonly #names: Names;
+  readonly #stopped: AbortSignal;
   readonly #cluster: KubernetesClient;
   readonly #objects = new Map<Sort | 'shared', Manifest[]>();
   #releaseVersion = 1;
   #imageVersion = 1;
 
-  constructor(cluster: KubernetesClient, names: Names) {
+  constructor(cluster: KubernetesClient, names: Names, stopped: AbortSignal) {
+    this.#stopped = stopped;
     this.namespace = names.create('team');
     this.release = { type: releases, namespace: this.namespace, name: RELEASE_NAME };
     this.#names = names;
@@ -105,6 +103,16 @@ export class Tenant {
     await submitCommand(this.#cluster, { namespace: this.namespace, target, verb }, async () => false);
   }
 
+  /** Repeats a write through an outage, so that the number of workloads stays the same. */
+  async #insist(what: string, write: () => Promise<unknown>): Promise<void> {
+    const attempt = async (): Promise<true> => {
+      if (this.#stopped.aborted) throw new StopWaitingError('the soak has stopped');
+      await write();
+      return true;
+    };
+    await waitFor(attempt, { what, intervalMs: 2_000 });
+  }
+
   async #add(key: Sort | 'shared', manifests: Manifest[]): Promise<void> {
     this.#objects.set(key, manifests);
     for (const manifest of manifests) await this.#apply(manifest);
@@ -118,7 +126,7 @@ export class Tenant {
       kind: type.kind,
       metadata: { ...metadata, namespace },
     };
-    await insist(`creation of ${type.kind} ${metadata.name}`, () =>
+    await this.#insist(`creation of ${type.kind} ${metadata.name}`, () =>
       this.#cluster.create(type, object as KubernetesObject).catch((error: unknown) => {
         if (!isApiError(error, 'alreadyExists')) throw error;
       }),
@@ -126,7 +134,7 @@ export class Tenant {
   }
 
   async #delete({ type, metadata: { name } }: Manifest): Promise<void> {
-    await insist(`deletion of ${type.kind} ${name}`, () =>
+    await this.#insist(`deletion of ${type.kind} ${name}`, () =>
       this.#cluster
         .delete(type, { namespace: this.namespace, name }, { propagationPolicy: 'Background' })
         .catch((error: unknown) => {
