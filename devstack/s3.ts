@@ -20,6 +20,8 @@ export interface S3Options {
 
 export interface S3Server {
   pid: number;
+  /** To stop and start it with the same port and data. */
+  process: ServerProcess;
   dir: string;
   credentials: { AWS_ACCESS_KEY_ID: string; AWS_SECRET_ACCESS_KEY: string };
   /** The restic URL of a path in the server's one bucket, for programs on the host. */
@@ -69,7 +71,10 @@ export async function startS3({ dir, log = () => {}, signal }: S3Options): Promi
   }
   const urlAt = (host: string, path: string): string => `s3:http://${host}:${port}/${BUCKET}/${path}`;
   return {
-    pid: server.pid!,
+    get pid() {
+      return server.pid!;
+    },
+    process: server,
     dir,
     credentials,
     url: (path) => urlAt('127.0.0.1', path),

@@ -80,7 +80,10 @@ export interface Devstack {
   /** Simulates a power cycle of a real node. It keeps `/var/lib`, `/var/log` and its volumes. */
   rebootNode(name: string): Promise<void>;
   /** The real nodes, with their network and registry. @throws Error if the stack has none. */
-  realCluster(): Pick<RealCluster, 'network' | 'sockets' | 'registry' | 'node' | 'powerOff' | 'powerOn'>;
+  realCluster(): Pick<
+    RealCluster,
+    'network' | 'sockets' | 'registry' | 'node' | 'addNode' | 'poweredNodes' | 'powerOff' | 'powerOn'
+  >;
   /** Stops every server and removes the temporary directory. */
   stop(): Promise<void>;
 }
@@ -158,14 +161,14 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
 }
 
 /** Waits for `work`, or rejects with the abort reason if `signal` aborts first. */
-async function unlessAborted(work: Promise<void>, signal?: AbortSignal): Promise<void> {
+export async function unlessAborted<T>(work: Promise<T>, signal?: AbortSignal): Promise<T> {
   if (signal === undefined) return work;
   const aborted = Promise.withResolvers<never>();
   const onAbort = () => aborted.reject(signal.reason);
   signal.addEventListener('abort', onAbort);
   if (signal.aborted) onAbort();
   try {
-    await Promise.race([work, aborted.promise]);
+    return await Promise.race([work, aborted.promise]);
   } finally {
     signal.removeEventListener('abort', onAbort);
     work.catch(() => {});

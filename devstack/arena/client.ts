@@ -43,11 +43,11 @@ export class Player {
   }
 
   /** Returns the answer. @throws Error if the connection closes or the server does not answer. */
-  async send(line: string): Promise<string> {
+  async send(line: string, timeoutMs: number = RESPONSE_TIMEOUT_MS): Promise<string> {
     if (!this.isOpen) throw this.#closeReason;
     const answer = Promise.withResolvers<string>();
     this.#pending.push(answer);
-    const timer = setTimeout(() => this.#socket.destroy(new Error(`no answer to "${line}"`)), RESPONSE_TIMEOUT_MS);
+    const timer = setTimeout(() => this.#socket.destroy(new Error(`no answer to "${line}"`)), timeoutMs);
     this.#socket.write(`${line}\n`);
     return answer.promise.finally(() => clearTimeout(timer));
   }

@@ -31,18 +31,30 @@ export interface MatchResult {
   error?: string;
 }
 
+export interface MatchOptions {
+  /** How long the player waits for an answer. */
+  timeoutMs?: number;
+  onStart?: (version: string) => void;
+}
+
 /** Plays on one connection until `isOver()`. The score must be this player's alone, so a shared server fails too. */
-export async function playMatch(stack: Devstack, { host, port }: Server, isOver: () => boolean): Promise<MatchResult> {
+export async function playMatch(
+  stack: Devstack,
+  { host, port }: Server,
+  isOver: () => boolean,
+  { timeoutMs, onStart }: MatchOptions = {},
+): Promise<MatchResult> {
   const startedAt = performance.now();
   const result: Omit<MatchResult, 'seconds'> = {};
   let player: Player | undefined;
   try {
     player = await Player.connect(stack, host, port);
-    result.version = await player.send('version');
+    result.version = await player.send('version', timeoutMs);
+    onStart?.(result.version);
     let hits = 0;
     do {
       await delay(HIT_INTERVAL_MS);
-      const answer = await player.send('hit sword');
+      const answer = await player.send('hit sword', timeoutMs);
       const [damage = 0, score] = answer.match(/\d+/g)?.map(Number) ?? [];
       if (score !== damage * ++hits) throw new Error(`hit ${hits} got the answer "${answer}"`);
     } while (!isOver());

@@ -16,7 +16,7 @@ export const TRAEFIK_PREREQUISITES: readonly Prerequisite[] = [
 const API_VERSION = 'gateway.networking.k8s.io/v1';
 
 /** Also installs the CRDs. Returns the gateway's URL, on the host's loopback. Traefik stops with the stack. */
-export async function startTraefik(stack: Devstack): Promise<string> {
+export async function startTraefik(stack: Devstack, flags: readonly string[] = []): Promise<string> {
   const [{ traefik }, { web }] = await Promise.all([
     buildBinaries(['traefik'], () => {}),
     findPorts(['web']),
@@ -33,6 +33,7 @@ export async function startTraefik(stack: Devstack): Promise<string> {
     '--providers.providersthrottleduration=100ms',
     `--entrypoints.web.address=127.0.0.1:${web}`,
     '--ping.entrypoint=web',
+    ...flags,
   ];
   await stack.startProcess(
     network.wrapNetwork({

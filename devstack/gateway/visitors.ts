@@ -15,11 +15,11 @@ const PAUSE_MS = 20;
 const RESPONSE_TIMEOUT_MS = 120_000;
 const MAX_VISITS = 1_000_000;
 
-export async function visit(url: string, host?: string): Promise<Visit> {
+export async function visit(url: string, host?: string, timeoutMs: number = RESPONSE_TIMEOUT_MS): Promise<Visit> {
   try {
     const { statusCode, headers, body } = await request(url, {
       headers: { host },
-      headersTimeout: RESPONSE_TIMEOUT_MS,
+      headersTimeout: timeoutMs,
     });
     await body.text();
     const version = headers['shop-version']?.toString();

@@ -21,3 +21,10 @@ export const nodeAddresses = (number: number): NodeAddresses => ({
   ip: `10.200.0.${10 + number}`,
   podCidr: `10.201.${number}.0/24`,
 });
+
+/** The name of the node that has this address, or whose pod has it. */
+export function findNodeOf(ip: string): string | undefined {
+  const podCidr = ip.replace(/\.\d+$/, '.0/24');
+  const nodes = Array.from({ length: MAX_REAL_NODES }, (_, index) => nodeAddresses(index + 1));
+  return nodes.find((node) => node.ip === ip || node.podCidr === podCidr)?.name;
+}

@@ -10,7 +10,14 @@ import type { ProcessSpec, ServerProcess } from '../process.ts';
 import { run } from '../run.ts';
 import { respondsOk, type ServerContext } from '../servers.ts';
 import { waitFor } from '../wait.ts';
-import { CONTROL_PLANE_IP, type NodeAddresses, nodeAddresses, REGISTRY_PROXY_PORT, SERVICE_CIDR } from './addresses.ts';
+import {
+  CONTROL_PLANE_IP,
+  MAX_REAL_NODES,
+  type NodeAddresses,
+  nodeAddresses,
+  REGISTRY_PROXY_PORT,
+  SERVICE_CIDR,
+} from './addresses.ts';
 import { publishBusybox } from './busybox.ts';
 import { Namespaces } from './namespaces.ts';
 import { CONTAINERD_SOCKET, writeNodeConfig } from './node-config.ts';
@@ -31,6 +38,7 @@ export class RealCluster {
   readonly #servers: ServerProcess[] = [];
   readonly #machines: Namespaces[] = [];
   readonly #nodes = new Map<string, { addresses: NodeAddresses; machine: Namespaces }>();
+  readonly #poweredOff = new Set<string>();
   readonly #stopped = new AbortController();
 
   constructor(context: ServerContext, createProcess: (spec: ProcessSpec) => ServerProcess) {
@@ -49,8 +57,8 @@ export class RealCluster {
     // Without a fixed MAC address, a bridge changes its address as nodes join.
     await this.network.shell(`
       ip link add nodes address 02:00:00:00:00:01 up type bridge
-      ip address add ${CONTROL_PLANE_IP}/24 dev nodes
-      ip route add ${SERVICE_CIDR} via ${nodeAddresses(1).ip}`);
+      ip address add ${CONTROL_PLANE_IP}/24 dev nodes`);
+    await this.#routeServicesVia(nodeAddresses(1).ip);
     for (const port of [etcd, apiserver, registry]) await this.sockets.exposeToHost(port);
     this.registry.serve(await this.sockets.listen(REGISTRY_PROXY_PORT));
   }
@@ -60,6 +68,19 @@ export class RealCluster {
     const nodes = Array.from({ length: this.#context.realNodes }, (_, index) => nodeAddresses(index + 1));
     await Promise.all([this.#startRegistry(), this.#startDns(), ...nodes.map((node) => this.#startNode(node))]);
     log(`real nodes are ready: ${nodes.map(({ name }) => name).join(', ')}`);
+  }
+
+  /** Starts one more node, and returns its name when it is Ready. */
+  async addNode(): Promise<string> {
+    if (this.#nodes.size === MAX_REAL_NODES) throw new Error(`a devstack has at most ${MAX_REAL_NODES} real nodes`);
+    const addresses = nodeAddresses(this.#nodes.size + 1);
+    await this.#startNode(addresses);
+    return addresses.name;
+  }
+
+  /** The names of the nodes that are not powered off, oldest first. */
+  poweredNodes(): string[] {
+    return [...this.#nodes.keys()].filter((name) => !this.#poweredOff.has(name));
   }
 
   findServer(name: string): ServerProcess | undefined {
@@ -74,6 +95,9 @@ export class RealCluster {
 
   async powerOff(name: string): Promise<void> {
     const { machine } = this.node(name);
+    this.#poweredOff.add(name);
+    const [other] = this.poweredNodes();
+    if (other !== undefined) await this.#routeServicesVia(this.node(other).addresses.ip);
     // The kernel removes the links of an ended namespace some time later, and the name is needed at once.
     await this.network.shell('ip link delete "$1"', name);
     const servers = this.#servers.filter((server) => server.name.startsWith(`${name}-`));
@@ -81,8 +105,11 @@ export class RealCluster {
     await machine.close();
   }
 
-  powerOn(name: string): Promise<void> {
-    return this.#startNode(this.node(name).addresses);
+  async powerOn(name: string): Promise<void> {
+    const { addresses } = this.node(name);
+    await this.#startNode(addresses);
+    this.#poweredOff.delete(name);
+    if (this.poweredNodes().length === 1) await this.#routeServicesVia(addresses.ip);
   }
 
   /** `machine` is replaced by each boot. */
@@ -96,6 +123,11 @@ export class RealCluster {
     this.#stopped.abort();
     await Promise.all(this.#servers.map((server) => server.kill()));
     await Promise.all(this.#machines.map((machine) => machine.close()));
+  }
+
+  /** The control plane has no kube-proxy, so it uses that of a node. */
+  async #routeServicesVia(ip: string): Promise<void> {
+    await this.network.shell(`ip route replace ${SERVICE_CIDR} via ${ip}`);
   }
 
   async #startRegistry(): Promise<void> {

@@ -45,7 +45,7 @@ export class Matchmaker {
     for (;;) {
       try {
         // The lookup comes first, because a claim may have succeeded although its response was lost.
-        return readServer((await this.#findVolumeClaim(id)) ?? (await this.#claimFreePod(id)));
+        return readServer((await this.#findClaim(id)) ?? (await this.#claimFreePod(id)));
       } catch (error) {
         // Usually another matchmaker or Holdfast wrote to the pod first.
         if (Date.now() > deadline) throw error;
@@ -54,7 +54,7 @@ export class Matchmaker {
     }
   }
 
-  async #findVolumeClaim(id: string): Promise<k8s.V1Pod | undefined> {
+  async #findClaim(id: string): Promise<k8s.V1Pod | undefined> {
     const labelSelector = `${this.#selector},holdfast.dev/state=claimed,holdfast.dev/claim=${id}`;
     return (await this.#api.listNamespacedPod({ namespace: this.#namespace, labelSelector })).items[0];
   }

@@ -24,6 +24,10 @@ func adminHandler(game *Game) http.Handler {
 	routes := http.NewServeMux()
 	routes.HandleFunc("GET /ready", status)
 	routes.HandleFunc("GET /status", status)
+	routes.HandleFunc("GET /players", func(response http.ResponseWriter, _ *http.Request) {
+		json.NewEncoder(response).Encode(map[string]any{"count": game.status()["players"]})
+	})
+	routes.HandleFunc("POST /drain", statusAfter(game.drain))
 	routes.HandleFunc("POST /reload", statusAfter(game.loadRules))
 	routes.HandleFunc("POST /save", statusAfter(game.saveMatch))
 	return routes

@@ -31,6 +31,8 @@ type Game struct {
 	loads   int
 	match   Match
 	players int
+	// A drained server admits no new player.
+	drained bool
 	// Receives a value when the last player leaves.
 	emptied chan struct{}
 }

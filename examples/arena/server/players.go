@@ -21,17 +21,36 @@ func acceptPlayers(listener net.Listener, game *Game) error {
 // servePlayer answers each line with one line. Every open connection counts as a player.
 func (game *Game) servePlayer(connection net.Conn) {
 	defer connection.Close()
-	game.addPlayers(1)
-	defer game.addPlayers(-1)
+	if !game.join() {
+		return
+	}
+	defer game.leave()
 	for lines := bufio.NewScanner(connection); lines.Scan(); {
 		fmt.Fprintln(connection, game.answer(lines.Text()))
 	}
 }
 
-func (game *Game) addPlayers(count int) {
+func (game *Game) drain() error {
 	game.Lock()
 	defer game.Unlock()
-	game.players += count
+	game.drained = true
+	return nil
+}
+
+func (game *Game) join() bool {
+	game.Lock()
+	defer game.Unlock()
+	if game.drained {
+		return false
+	}
+	game.players++
+	return true
+}
+
+func (game *Game) leave() {
+	game.Lock()
+	defer game.Unlock()
+	game.players--
 	if game.players == 0 {
 		select {
 		case game.emptied <- struct{}{}:

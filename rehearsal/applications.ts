@@ -1,0 +1,53 @@
+/** The three applications that the developer ships, each as a Helm release of its own. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { publishGameServer } from '../devstack/arena/image.ts';
+import { publishShop } from '../devstack/gateway/shop.ts';
+import type { Cluster } from './cluster.ts';
+import { buildFleet, buildShards, buildShop, FLEET, RELEASE, SHOP } from './manifests.ts';
+
+/** The bad game server crashes when it starts. The bad shop passes its hook, and a person finds it wrong at the pause. */
+export const VERSIONS = { first: 1, good: 2, bad: 3 } as const;
+
+export class Application {
+  /** As `holdfast` names it. */
+  readonly target: string;
+  /** What the developer wants to run. */
+  version: number = VERSIONS.first;
+  readonly #cluster: Cluster;
+  readonly #name: string;
+  readonly #build: (version: number) => object[];
+
+  constructor(cluster: Cluster, kind: string, name: string, build: (version: number) => object[]) {
+    this.target = `${kind}/${name}`;
+    this.#cluster = cluster;
+    this.#name = name;
+    this.#build = build;
+  }
+
+  async deploy(version: number, ...flags: string[]): Promise<void> {
+    this.version = version;
+    const args = ['upgrade', '--install', this.#name, chartOf(this.#cluster), ...flags];
+    await this.#cluster.developer.helm(args, { items: this.#build(version) });
+  }
+}
+
+export type Applications = Record<'fleet' | 'shards' | 'shop', Application>;
+
+const chartOf = ({ stack }: Cluster): string => join(stack.dir, 'chart');
+
+/** Publishes the images of all versions, and writes a chart whose values are its objects. */
+export async function prepareApplications(cluster: Cluster): Promise<Applications> {
+  const chart = chartOf(cluster);
+  mkdirSync(join(chart, 'templates'), { recursive: true });
+  writeFileSync(join(chart, 'Chart.yaml'), 'apiVersion: v2\nname: application\nversion: 1.0.0\n');
+  writeFileSync(join(chart, 'templates', 'all.yaml'), '{{ range .Values.items }}\n---\n{{ toYaml . }}\n{{ end }}\n');
+  await publishShop(cluster.stack, Object.values(VERSIONS).map(String));
+  for (const version of Object.values(VERSIONS))
+    await publishGameServer(cluster.stack, version, version === VERSIONS.bad ? { rules: 'invalid' } : {});
+  return {
+    fleet: new Application(cluster, 'gamedeployment', FLEET, buildFleet),
+    shards: new Application(cluster, 'release', RELEASE, buildShards),
+    shop: new Application(cluster, 'deployment', SHOP, buildShop),
+  };
+}

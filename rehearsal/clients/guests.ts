@@ -1,0 +1,146 @@
+/** The owner of two VMs: `db`, which writes all the time and is backed up, and `archive`, which is stopped. */
+import { randomUUID } from 'node:crypto';
+import { findCondition } from '../../core/util/conditions.ts';
+import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
+import { GuestVm, guestManifest } from '../../devstack/vm/guest-vm.ts';
+import { GuestWriter } from '../../devstack/vm/guest-writer.ts';
+import type { Cluster } from '../cluster.ts';
+import type { Ledger } from '../harm.ts';
+import { BACKED_UP } from '../manifests.ts';
+import type { Client, Problems } from './client.ts';
+
+const WRITE_INTERVAL_MS = 500;
+const SILENCE_MS = 5_000;
+const MARKER = '/data/marker';
+
+/** A file on the VM's disk tells whether the disk is still the one that it began with. */
+class MarkedVm extends GuestVm {
+  readonly #marker = randomUUID();
+
+  async mark(): Promise<void> {
+    await this.waitForBoot();
+    await this.run(`echo ${this.#marker} >${MARKER} && sync`);
+  }
+
+  async hasItsDisk(): Promise<boolean> {
+    await this.waitForBoot();
+    return (await this.run(`cat ${MARKER} || true`)) === this.#marker;
+  }
+}
+
+export class Guests implements Client {
+  readonly db: MarkedVm;
+  readonly archive: MarkedVm;
+  readonly #cluster: Cluster;
+  readonly #ledger: Ledger;
+  readonly #counted = new Set<string>();
+  /** When the number of acknowledged writes was first seen at each value. */
+  readonly #progress: { at: number; acknowledged: number }[] = [];
+  #writer: GuestWriter | undefined;
+  #checkedArchivePod: string | undefined;
+  /** After a recovery: the lost node, and how many writes its last backup must have. */
+  #recovery: { node: string; backedUp: number } | undefined;
+
+  constructor(cluster: Cluster, ledger: Ledger) {
+    this.#cluster = cluster;
+    this.#ledger = ledger;
+    this.db = new MarkedVm(cluster.stack, 'db');
+    this.archive = new MarkedVm(cluster.stack, 'archive');
+  }
+
+  async start(): Promise<void> {
+    await Promise.all([this.create(this.db), this.create(this.archive)]);
+    await Promise.all([this.db.mark(), this.archive.mark()]);
+    this.#ledger.totals.disks = 2;
+    await this.#stopArchive();
+    this.#writer = await GuestWriter.start(() => this.db.endpoint(), { intervalMs: WRITE_INTERVAL_MS });
+  }
+
+  async create({ name }: GuestVm): Promise<void> {
+    const labels = name === this.db.name ? BACKED_UP : {};
+    await this.#cluster.developer.apply({ ...guestManifest(name), metadata: { name, labels } });
+  }
+
+  problems(): Problems {
+    const acknowledged = this.#writer?.acknowledged ?? 0;
+    this.#ledger.totals.writes = acknowledged;
+    if (acknowledged !== this.#progress.at(-1)?.acknowledged) this.#progress.push({ at: Date.now(), acknowledged });
+    const isSilent = Date.now() - (this.#progress.at(-1)?.at ?? 0) > SILENCE_MS;
+    return { [`ComputeNode/${this.db.name}`]: isSilent ? 'the guest acknowledges no write' : undefined };
+  }
+
+  async stop(): Promise<void> {
+    await this.#writer?.stop();
+  }
+
+  async listGoodBackups(): Promise<ComputeNodeBackup[]> {
+    const { items }: { items: ComputeNodeBackup[] } = await this.#cluster.developer.get('computenodebackups');
+    return items.filter(({ status }) => findCondition(status?.conditions, 'Ready')?.status === 'True');
+  }
+
+  /** Recovers each VM whose node is gone, or creates it anew if it has no backup. Returns what a person had to do. */
+  async replaceLostDisks(): Promise<string[]> {
+    const actions: string[] = [];
+    for (const vm of [this.db, this.archive]) {
+      const node = (await vm.status()).placement?.node;
+      if (node === undefined || this.#cluster.stack.realCluster().poweredNodes().includes(node)) continue;
+      this.#ledger.record('disks', `the disk of ${vm.name} was on ${node}`, { node });
+      actions.push(await (vm === this.db ? this.#recoverDb(node) : this.#recreateArchive()));
+    }
+    return actions;
+  }
+
+  /** Reads both disks. Starting `archive` takes a while, so that is done only if it has a new pod or `isThorough` is set. */
+  async checkDisks(isThorough = false): Promise<void> {
+    await this.#checkDisk(this.db);
+    await this.#checkWrites();
+    if (!isThorough && (await this.archive.pod()).metadata.uid === this.#checkedArchivePod) return;
+    await this.#cluster.developer.holdfast('vm', 'start', this.archive.name);
+    await this.#checkDisk(this.archive);
+    await this.#stopArchive();
+  }
+
+  async #recoverDb(node: string): Promise<string> {
+    const times = (await this.listGoodBackups()).map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? ''));
+    const backedUp = this.#progress.findLast(({ at }) => at < Math.max(...times))?.acknowledged ?? 0;
+    this.#recovery = { node, backedUp };
+    await this.#cluster.admin.holdfast('vm', 'recover', this.db.name, '--force', '--timeout=300');
+    return `recover ${this.db.name}`;
+  }
+
+  async #recreateArchive(): Promise<string> {
+    await this.archive.delete();
+    await this.create(this.archive);
+    await this.archive.mark();
+    await this.#stopArchive();
+    return `recreate ${this.archive.name}`;
+  }
+
+  async #stopArchive(): Promise<void> {
+    await this.#cluster.developer.holdfast('vm', 'stop', this.archive.name, '--timeout=300');
+    await this.archive.waitForPhase('Stopped');
+    this.#checkedArchivePod = (await this.archive.pod()).metadata.uid;
+  }
+
+  async #checkDisk(vm: MarkedVm): Promise<void> {
+    if (await vm.hasItsDisk()) return;
+    this.#ledger.record('disks', `${vm.name} has booted from another disk`);
+    await vm.mark();
+  }
+
+  /** A dead node excuses only the writes since its last backup. */
+  async #checkWrites(): Promise<void> {
+    const recovery = this.#recovery;
+    this.#recovery = undefined;
+    if (recovery !== undefined) await this.#countLostWrites('from before the last backup', recovery.backedUp);
+    await this.#countLostWrites('that the guest had acknowledged', undefined, recovery?.node);
+  }
+
+  async #countLostWrites(which: string, among?: number, node?: string): Promise<void> {
+    const { lost = [] } = (await this.#writer?.verify(undefined, among)) ?? {};
+    const fresh = lost.filter((record) => !this.#counted.has(record));
+    for (const record of fresh) this.#counted.add(record);
+    if (fresh.length > 0)
+      this.#ledger.record('writes', `writes ${which}, first ${fresh[0]}`, { node, count: fresh.length });
+  }
+}

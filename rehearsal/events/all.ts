@@ -1,0 +1,20 @@
+/** The events of a whole rehearsal, in their order. */
+import type { RehearsalEvent } from './event.ts';
+import { autoscaler, nodeDies, nodePool } from './nodes.ts';
+import { apiServerRestarts, brokenUpgrade, bucketAway, leaderKilled, temporalAway, upgrade } from './outages.ts';
+import { badVersion, goodVersion } from './versions.ts';
+
+/** The upgrade is first, so that all others meet this checkout with what the release has stored. */
+export const EVENTS: readonly RehearsalEvent[] = [
+  upgrade,
+  goodVersion,
+  badVersion,
+  leaderKilled,
+  temporalAway,
+  apiServerRestarts,
+  bucketAway,
+  brokenUpgrade,
+  nodePool,
+  nodeDies,
+  autoscaler,
+];

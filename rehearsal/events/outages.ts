@@ -1,0 +1,71 @@
+/** Holdfast, or a server that it needs, is upgraded or goes away for a while. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { findContainerProcess } from '../../devstack/real-nodes/processes.ts';
+import { backupManifest } from '../../devstack/vm/backups.ts';
+import { LATEST_RELEASE } from '../../test/replay/releases.ts';
+import { installCheckout, rollBackHoldfast, SYSTEM, upgradeToBrokenImage } from '../installation.ts';
+import type { RehearsalEvent } from './event.ts';
+
+const HELM_TIMEOUT_SECONDS = 60;
+const TEMPORAL_AWAY_MS = 120_000;
+const BUCKET_AWAY_MS = 60_000;
+
+export const upgrade: RehearsalEvent = {
+  name: 'upgrade',
+  summary: `Holdfast is upgraded from ${LATEST_RELEASE.version}`,
+  run: installCheckout,
+};
+
+export const brokenUpgrade: RehearsalEvent = {
+  name: 'broken-upgrade',
+  summary: 'Holdfast is upgraded to an image that does not start, and rolled back after a minute',
+  async run(context) {
+    await upgradeToBrokenImage(context, HELM_TIMEOUT_SECONDS);
+    await rollBackHoldfast(context);
+  },
+};
+
+export const leaderKilled: RehearsalEvent = {
+  name: 'leader-killed',
+  summary: 'the leader is killed, so it cannot release its Lease',
+  async run({ admin }) {
+    const { holderIdentity } = (await admin.get('lease/holdfast', SYSTEM)).spec;
+    const pods: Pod[] = (await admin.get('pods', SYSTEM)).items;
+    const leader = pods.find(({ metadata }) => holderIdentity.startsWith(metadata.name));
+    if (leader === undefined) throw new Error(`no pod is the leader ${holderIdentity}`);
+    process.kill(findContainerProcess(leader, 'controller', /node$/).pid, 'SIGKILL');
+  },
+};
+
+export const temporalAway: RehearsalEvent = {
+  name: 'temporal-away',
+  summary: 'Temporal is away for two minutes',
+  async run({ admin }) {
+    await admin.kubectl('scale', 'statefulset/holdfast-temporal', SYSTEM, '--replicas=0');
+    await delay(TEMPORAL_AWAY_MS);
+    await admin.kubectl('scale', 'statefulset/holdfast-temporal', SYSTEM, '--replicas=1');
+  },
+};
+
+export const apiServerRestarts: RehearsalEvent = {
+  name: 'api-server-restarts',
+  summary: 'the only API server restarts',
+  run: ({ stack }) => stack.process('kube-apiserver').restart('SIGKILL'),
+};
+
+export const bucketAway: RehearsalEvent = {
+  name: 'bucket-away',
+  summary: 'the bucket is away for a minute, just as a backup begins',
+  async run({ s3, developer, guests }) {
+    await s3.process.stop();
+    await developer.apply(backupManifest('without-bucket', guests.db.name));
+    await delay(BUCKET_AWAY_MS);
+    await s3.process.start();
+  },
+  async findUnsettled({ guests }, endedAt) {
+    const times = (await guests.listGoodBackups()).map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? ''));
+    // Creation times have whole seconds.
+    return Math.max(...times) > endedAt - BUCKET_AWAY_MS - 5_000 ? undefined : 'no backup has succeeded since';
+  },
+};

@@ -1,0 +1,51 @@
+/** Holdfast's chart with its defaults, plus the values that name the images and turn on Deployments and VMs. */
+import { join } from 'node:path';
+import type { Log } from '../devstack/build.ts';
+import { publishImage, pushImage } from '../devstack/images/build.ts';
+import { publishVmImages } from '../devstack/vm/images.ts';
+import { CHART_IMAGE_VALUES, publishChartImages, VM_VALUES } from '../test/e2e/images.ts';
+import { LATEST_RELEASE } from '../test/replay/releases.ts';
+import type { Cluster } from './cluster.ts';
+import { buildLatestRelease, RELEASE_IMAGES } from './release-build.ts';
+
+export const SYSTEM = '--namespace=holdfast-system';
+const VALUES = { ...CHART_IMAGE_VALUES, deployments: { mode: 'opt-in' }, vm: { enabled: true, ...VM_VALUES } };
+const WAIT = ['--wait', '--timeout=10m'];
+
+export async function publishHoldfast({ stack }: Cluster, log: Log, signal: AbortSignal): Promise<void> {
+  await Promise.all([publishChartImages(stack), publishVmImages(stack, { log, signal })]);
+}
+
+/** Installs this checkout, or upgrades to it. */
+export async function installCheckout({ admin }: Cluster): Promise<void> {
+  await admin.helm(['upgrade', '--install', 'holdfast', 'deploy/chart', SYSTEM, '--create-namespace', ...WAIT], VALUES);
+}
+
+export async function installLatestRelease({ stack, admin }: Cluster, log: Log, signal: AbortSignal): Promise<void> {
+  const folder = await buildLatestRelease(log, signal);
+  const imageOf = (name: string) => ({ repository: `release/${name}`, tag: LATEST_RELEASE.version });
+  for (const name of RELEASE_IMAGES) {
+    const { repository, tag } = imageOf(name);
+    await pushImage(join(folder, 'images', name), `${stack.env.DEVSTACK_REGISTRY}/${repository}:${tag}`, signal);
+  }
+  const vm = { ...VALUES.vm, agentImage: imageOf('vm-agent'), runtimeImage: imageOf('vm-runtime') };
+  const args = ['install', 'holdfast', join(folder, 'chart'), SYSTEM, '--create-namespace', ...WAIT];
+  await admin.helm(args, { ...VALUES, image: imageOf('holdfast'), vm });
+}
+
+/** Upgrades to an image without a program, and returns when Helm has given up. @throws Error if Helm succeeds. */
+export async function upgradeToBrokenImage({ stack, admin }: Cluster, timeoutSeconds: number): Promise<void> {
+  const image = { repository: 'broken/holdfast', tag: '1' };
+  const empty = { addFiles: async (): Promise<void> => {}, entrypoint: ['holdfast'] };
+  await publishImage(empty, `${stack.env.DEVSTACK_REGISTRY}/${image.repository}:${image.tag}`);
+  const args = ['upgrade', 'holdfast', 'deploy/chart', SYSTEM, '--wait', `--timeout=${timeoutSeconds}s`];
+  const hasFailed = await admin.helm(args, { ...VALUES, image }).then(
+    () => false,
+    () => true,
+  );
+  if (!hasFailed) throw new Error('Helm reports success for an image that does not start');
+}
+
+export async function rollBackHoldfast({ admin }: Cluster): Promise<void> {
+  await admin.helm(['rollback', 'holdfast', SYSTEM, ...WAIT]);
+}

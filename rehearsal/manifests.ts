@@ -1,0 +1,118 @@
+/**
+ * The manifests of a user who has read the first example of each guide, and no warning. They are read from the guides
+ * and examples where those run as they are, so that a change to an example reaches the rehearsal.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseAllDocuments } from 'yaml';
+import { RELEASE_LABEL } from '../core/well-known-keys.ts';
+import { API_VERSION, COMPUTE_API_VERSION } from '../crds/api.ts';
+import { GAME_PORTS } from '../devstack/arena/client.ts';
+import { gameImage } from '../devstack/arena/image.ts';
+import { shopImage } from '../devstack/gateway/shop.ts';
+import { REPOSITORY } from '../devstack/vm/backups.ts';
+import { ROOT } from '../test/support/commands.ts';
+
+export const FLEET = 'arena-match';
+export const SHOP = 'shop';
+export const RELEASE = 'shards';
+/** The first is the Release's test stage. */
+export const SHARDS = ['shard-1', 'shard-2', 'shard-3'] as const;
+export const BACKED_UP = { tier: 'db' } as const;
+
+type Manifest = { kind: string };
+
+const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
+const parse = (text: string): Manifest[] => parseAllDocuments(text).map((document) => document.toJS());
+const readFirstExample = (page: string): Manifest[] =>
+  parse(/```yaml\n(.*?)```/s.exec(read(`docs/${page}.md`))?.[1] ?? '');
+
+export const readVmAuthorRole = (): object[] => readFirstExample('reference/permissions');
+
+/** Without the example's PodDisruptionBudget, which only a warning of the guide asks for. */
+export const buildFleet = (version: number): object[] =>
+  parse(read('examples/arena/fleet.yaml').replace(gameImage(1), gameImage(version))).filter(
+    ({ kind }) => kind !== 'PodDisruptionBudget',
+  );
+
+export function buildShop(version: number): object[] {
+  const texts = ['deployment', 'hooktemplates', 'route'].map((name) => read(`examples/traffic/${name}.yaml`));
+  const budget = {
+    apiVersion: 'policy/v1',
+    kind: 'PodDisruptionBudget',
+    metadata: { name: SHOP },
+    spec: { maxUnavailable: 1, selector: { matchLabels: { app: SHOP } } },
+  };
+  return [...texts.flatMap((text) => parse(text.replace(shopImage('1'), shopImage(String(version))))), budget];
+}
+
+/** The guide's Release, with a pause of seconds and no maintenance window. */
+export function buildShards(version: number): object[] {
+  const stages = [
+    {
+      name: 'test',
+      selector: { matchLabels: { ring: 'test' } },
+      hook: { templateName: 'logins' },
+      pause: { duration: '5s' },
+      onFailure: 'abort',
+    },
+    { name: 'rest', maxConcurrent: 20 },
+  ];
+  const web = { url: `http://${SHARDS[0]}.default.svc:${GAME_PORTS.admin}/status` };
+  return [
+    ...readFirstExample('guides/draining-players'),
+    {
+      apiVersion: API_VERSION,
+      kind: 'HookTemplate',
+      metadata: { name: 'logins' },
+      spec: { metrics: [{ name: 'status', provider: { web } }] },
+    },
+    {
+      apiVersion: 'holdfast.dev/v1alpha1',
+      kind: 'Release',
+      metadata: { name: RELEASE },
+      spec: { version: String(version), stages },
+    },
+    ...SHARDS.flatMap((name) => buildShard(name, version)),
+  ];
+}
+
+function buildShard(name: string, version: number): object[] {
+  const labels = { app: name };
+  const readinessProbe = { httpGet: { path: '/ready', port: GAME_PORTS.admin }, periodSeconds: 2 };
+  const workload = {
+    apiVersion: API_VERSION,
+    kind: 'GameStatefulSet',
+    metadata: {
+      name,
+      labels: { [RELEASE_LABEL]: RELEASE, ring: name === SHARDS[0] ? 'test' : 'live' },
+      annotations: { 'holdfast.dev/version': String(version) },
+    },
+    spec: {
+      serviceName: name,
+      replicas: 1,
+      selector: { matchLabels: labels },
+      updateStrategy: { type: 'RollingUpdate' },
+      preDeleteUpdateStrategy: { hook: { templateName: 'drain-players' } },
+      template: {
+        metadata: { labels },
+        spec: { containers: [{ name: 'game', image: gameImage(version), readinessProbe }] },
+      },
+    },
+  };
+  const ports = Object.entries(GAME_PORTS).map(([portName, port]) => ({ name: portName, port }));
+  return [workload, { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec: { selector: labels, ports } }];
+}
+
+/** Minutes stand for nights. */
+export const BACKUP_SCHEDULE: object = {
+  apiVersion: COMPUTE_API_VERSION,
+  kind: 'ComputeBackupSchedule',
+  metadata: { name: 'nightly' },
+  spec: {
+    repository: REPOSITORY,
+    selector: { matchLabels: BACKED_UP },
+    cron: '*/3 * * * *',
+    keep: { daily: 7, weekly: 4 },
+  },
+};

@@ -1,0 +1,66 @@
+/** What the clients and `holdfast get` said at each moment, and what follows from comparing them. */
+import type { Problems } from './clients/client.ts';
+
+/** An item of `holdfast get --output=json`. */
+export interface Row {
+  state: string;
+  needsAttention: boolean;
+  message: string;
+}
+
+export type Tone = 'healthy' | 'busy' | 'needsAttention';
+
+const HEALTHY_STATES = ['Healthy', 'Completed', 'Running', 'Stopped'];
+
+export function toneOf({ state, needsAttention }: Row): Tone {
+  if (needsAttention) return 'needsAttention';
+  return HEALTHY_STATES.includes(state) ? 'healthy' : 'busy';
+}
+
+export interface Observation {
+  at: number;
+  problems: Problems;
+  /** The rows of `holdfast get`, by `Kind/name`. Absent if the command failed. */
+  rows?: Record<string, Row>;
+}
+
+/** A status may lag this far behind, and a client's last attempt may be nearly this old. */
+export const LAG_MS = 15_000;
+
+/** Says what has yet to settle, or returns undefined. */
+export function findUnsettled({ problems, rows }: Observation): string | undefined {
+  if (rows === undefined) return '`holdfast get` fails';
+  const busy = Object.entries(rows).filter(([, row]) => toneOf(row) !== 'healthy');
+  const reasons = [
+    ...Object.entries(problems).flatMap(([key, problem]) => (problem ? [`${key}: ${problem}`] : [])),
+    ...busy.map(([key, { state, message }]) => `${key} is ${state}: ${message}`),
+  ];
+  return reasons[0];
+}
+
+export interface Untruth {
+  key: string;
+  from: number;
+  to: number;
+  /** What the clients experienced. */
+  problem: string;
+}
+
+/** The periods longer than `LAG_MS` in which `holdfast get` called an object healthy while its users were not served. */
+export function findUntruths(observations: readonly Observation[]): Untruth[] {
+  const periods: Untruth[] = [];
+  let open = new Map<string, Untruth>();
+  for (const { at, problems, rows } of observations) {
+    const stillOpen = new Map<string, Untruth>();
+    for (const [key, problem] of Object.entries(problems)) {
+      const row = rows?.[key];
+      if (problem === undefined || row === undefined || toneOf(row) !== 'healthy') continue;
+      const period = open.get(key) ?? { key, from: at, to: at, problem };
+      if (!open.has(key)) periods.push(period);
+      period.to = at;
+      stillOpen.set(key, period);
+    }
+    open = stillOpen;
+  }
+  return periods.filter(({ from, to }) => to - from > LAG_MS);
+}

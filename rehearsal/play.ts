@@ -1,0 +1,67 @@
+/** Plays one event: its action, the wait until everything has settled, and the check of the disks. */
+import { formatErrorLine } from '../core/errors.ts';
+import type { Pod } from '../crds/kubernetes.ts';
+import type { RehearsalEvent } from './events/event.ts';
+import type { Counter } from './harm.ts';
+import type { World } from './world.ts';
+
+export interface PlayedEvent {
+  name: string;
+  mustHarm?: Counter;
+  from: number;
+  /** When the action ended. */
+  endedAt: number;
+  /** Absent if it did not settle. */
+  settledAt?: number;
+  to: number;
+  /** What a person had to do. */
+  help: string[];
+  /** Why it did not settle, or could not be played to its end. */
+  failures: string[];
+}
+
+/** Never throws, so that the next event still runs. */
+export async function playEvent(world: World, event: RehearsalEvent, isLast: boolean): Promise<PlayedEvent> {
+  const { guests, observer, log } = world;
+  const from = Date.now();
+  const help: string[] = [];
+  const failures: string[] = [];
+  const recordHelp = (action: string): void => {
+    log(`a person has to ${action}`);
+    help.push(action);
+  };
+  const recordFailure = (error: unknown): void => {
+    log(`failure: ${error instanceof Error ? error.message : error}`);
+    failures.push(formatErrorLine(error));
+  };
+
+  log(`${event.name}: ${event.summary}`);
+  await event.run({ ...world, recordHelp }).catch(recordFailure);
+  const endedAt = Date.now();
+  await guests.replaceLostDisks().then((actions) => actions.forEach(recordHelp), recordFailure);
+  const settling = await observer.waitUntilSettled(
+    async () => (await findUnreadyPod(world)) ?? (await event.findUnsettled?.(world, endedAt)),
+  );
+  if (settling.at === undefined) recordFailure(`not settled: ${settling.unsettled}`);
+  await guests.checkDisks(isLast).catch(recordFailure);
+  world.requests.locateFailures();
+  return {
+    name: event.name,
+    mustHarm: event.mustHarm,
+    from,
+    endedAt,
+    settledAt: settling.at,
+    to: Date.now(),
+    help,
+    failures,
+  };
+}
+
+/** Statuses stay as they are while Holdfast is down, so they alone would look settled. */
+async function findUnreadyPod({ stack }: World): Promise<string | undefined> {
+  const response = await stack.api('GET', '/api/v1/namespaces/holdfast-system/pods').catch(() => undefined);
+  if (response?.status !== 200) return 'the API server does not answer';
+  const isReady = ({ status }: Pod): boolean => status?.containerStatuses?.every(({ ready }) => ready) ?? false;
+  const unready = (response.body as { items: Pod[] }).items.find((pod) => !isReady(pod));
+  return unready && `${unready.metadata.name} is not ready`;
+}
