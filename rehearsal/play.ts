@@ -1,4 +1,5 @@
 /** Plays one event: its action, the wait until everything has settled, and the check of the disks. */
+import { readFileSync } from 'node:fs';
 import { formatErrorLine } from '../core/errors.ts';
 import type { Pod } from '../crds/kubernetes.ts';
 import type { RehearsalEvent } from './events/event.ts';
@@ -14,6 +15,8 @@ export interface PlayedEvent {
   /** Absent if it did not settle. */
   settledAt?: number;
   to: number;
+  /** The share of the machine's CPU time that was left over, from 0 to 1. */
+  idleShare: number;
   /** What a person had to do. */
   help: string[];
   /** Why it did not settle, or could not be played to its end. */
@@ -24,6 +27,7 @@ export interface PlayedEvent {
 export async function playEvent(world: World, event: RehearsalEvent, isLast: boolean): Promise<PlayedEvent> {
   const { guests, observer, log } = world;
   const from = Date.now();
+  const before = readCpuTicks();
   const help: string[] = [];
   const failures: string[] = [];
   const recordHelp = (action: string): void => {
@@ -45,6 +49,7 @@ export async function playEvent(world: World, event: RehearsalEvent, isLast: boo
   if (settling.at === undefined) recordFailure(`not settled: ${settling.unsettled}`);
   await guests.checkDisks(isLast).catch(recordFailure);
   world.requests.locateFailures();
+  const after = readCpuTicks();
   return {
     name: event.name,
     mustHarm: event.mustHarm,
@@ -52,6 +57,7 @@ export async function playEvent(world: World, event: RehearsalEvent, isLast: boo
     endedAt,
     settledAt: settling.at,
     to: Date.now(),
+    idleShare: (after.idle - before.idle) / (after.total - before.total),
     help,
     failures,
   };
@@ -64,4 +70,11 @@ async function findUnreadyPod({ stack }: World): Promise<string | undefined> {
   const isReady = ({ status }: Pod): boolean => status?.containerStatuses?.every(({ ready }) => ready) ?? false;
   const unready = (response.body as { items: Pod[] }).items.find((pod) => !isReady(pod));
   return unready && `${unready.metadata.name} is not ready`;
+}
+
+/** All nodes share one machine. Unlike `os.cpus()`, the total includes the time that a hypervisor gave to others. */
+function readCpuTicks(): { idle: number; total: number } {
+  const ticks = readFileSync('/proc/stat', 'utf8').split(/\s+/).slice(1, 9).map(Number);
+  const [, , , idle = 0, ioWait = 0] = ticks;
+  return { idle: idle + ioWait, total: ticks.reduce((sum, each) => sum + each) };
 }

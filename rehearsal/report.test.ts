@@ -7,7 +7,7 @@ import { drawTimeline } from './timeline.ts';
 function play(fields: Partial<PlayedEvent> = {}) {
   const from = Date.now();
   const event = { name: 'node-dies', from, endedAt: from + 50_000, settledAt: from + 70_000, to: from + 90_000 };
-  return { event: { ...event, help: [], failures: [], ...fields }, ledger: new Ledger() };
+  return { event: { ...event, idleShare: 0.25, help: [], failures: [], ...fields }, ledger: new Ledger() };
 }
 
 test('an event passes with allowed harm, and fails with any other', () => {
@@ -19,7 +19,7 @@ test('an event passes with allowed harm, and fails with any other', () => {
   const report = formatReport({ events: [event], ledger, observations: [] });
   expect(report.split('\n')[1]?.split(/ {3,}/)).toEqual([
     ...['node-dies', '0 (+2)', '1', '0', '0', '0', '0'],
-    ...['50 s', '20 s, with help', 'true', 'FAILED'],
+    ...['50 s', '20 s, with help', 'true', '25%', 'FAILED'],
   ]);
   expect(report).toMatch(/node-dies: claims refused, first after \d+ s: no server is free/);
 });

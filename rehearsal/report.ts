@@ -33,10 +33,11 @@ export function formatReport({ events, ledger, observations }: Result): string {
       seconds(endedAt - from),
       settledAt === undefined ? 'never' : seconds(settledAt - endedAt) + (help.length > 0 ? ', with help' : ''),
       longest > 0 ? `wrong for ${seconds(longest)}` : 'true',
+      `${Math.round(100 * event.idleShare)}%`,
       hasPassed(event, ledger) ? 'passed' : 'FAILED',
     ];
   });
-  const headings = ['event', ...COUNTER_NAMES, 'lasted', 'settled after', 'holdfast get', 'result'];
+  const headings = ['event', ...COUNTER_NAMES, 'lasted', 'settled after', 'holdfast get', 'idle CPU', 'result'];
   const totals = ['out of', ...COUNTER_NAMES.map((counter) => String(ledger.totals[counter]))];
   const notes = events.flatMap((event) =>
     [

@@ -32,16 +32,19 @@ export async function runRehearsal(
   const onCrash = ({ name }: { name: string }): void => log(`${name} has crashed`);
   const stack = await startDevstack({ realNodes: NODES, components: [], audit: 'metadata', log, onCrash, signal });
   const parts: { stop(): Promise<void> }[] = [];
+  let progress: NodeJS.Timeout | undefined;
   const rehearse = async (): Promise<boolean> => {
     writeEnvironmentFile(join(stack.dir, 'env'), stack.env);
     log(`to look around from another terminal: . ${join(stack.dir, 'env')}`);
     const isBeforeUpgrade = events.includes(upgrade);
     const world = await createWorld(stack, { isBeforeUpgrade, log, signal, onStarted: (part) => parts.push(part) });
+    progress = setInterval(() => log(describeProgress(world)), PROGRESS_INTERVAL_MS);
     return await playAll(world, events, outputDir);
   };
   try {
     return await unlessAborted(rehearse(), signal);
   } finally {
+    clearInterval(progress);
     log('stopping the servers');
     await Promise.allSettled(parts.map((part) => part.stop()));
     await stack.stop();
@@ -52,7 +55,6 @@ async function playAll(world: World, events: readonly RehearsalEvent[], outputDi
   const { ledger, observer } = world;
   const played: PlayedEvent[] = [];
   const result = { events: played, ledger, observations: observer.observations };
-  const progress = setInterval(() => world.log(describeProgress(world)), PROGRESS_INTERVAL_MS).unref();
   const settling = await observer.waitUntilSettled();
   if (settling.at === undefined) throw new Error(`the workloads do not settle before any event: ${settling.unsettled}`);
   for (const event of events) {
@@ -62,7 +64,6 @@ async function playAll(world: World, events: readonly RehearsalEvent[], outputDi
     await saveClusterState(world, join(outputDir, event.name));
     saveResult(result, outputDir);
   }
-  clearInterval(progress);
   console.log(`\n${formatReport(result)}\n\nThe timeline is ${join(outputDir, 'timeline.svg')}.`);
   return played.every((event) => hasPassed(event, ledger));
 }
