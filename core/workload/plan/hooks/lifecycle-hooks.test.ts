@@ -41,6 +41,36 @@ describe('lifecycle hooks', () => {
     const result = plan({ spec: withHook, hookTemplates: { drain: template }, pods: [aReadyPod('r1'), pending] });
     expect(filterMoves(result, 'close-gate').map(({ pod }) => pod)).toEqual([pending.metadata.name]);
   });
+  describe.each([
+    ['backs off after a crash', { waiting: { reason: 'CrashLoopBackOff' } }],
+    ['has just crashed', { terminated: { exitCode: 1, reason: 'Error' } }],
+    ['cannot pull its image', { waiting: { reason: 'ImagePullBackOff' } }],
+  ])('a pod whose container %s', (_, state) => {
+    const crash = (pod: Pod) => Object.assign(pod.status!.containerStatuses![0]!, { state, ready: false });
+    const crashed = (annotations = {}) => aPod('r1').notReady().annotated(annotations).with(crash);
+    const actsOn = (pod: Pod, result: ReturnType<typeof plan>) =>
+      result.moves.filter((move) => 'uid' in move && move.uid === pod.metadata.uid).map(({ act }) => act);
+    const recreating = {
+      spec: { ...withHook, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 1, maxSurge: 0 } },
+    };
+
+    it('is updated or scaled in without its hook', () => {
+      const pod = crashed().build();
+      expect(actsOn(pod, input(pod))).toEqual(['close-gate']);
+      expect(actsOn(pod, input(pod, [], recreating))).toEqual(['delete']);
+      expect(actsOn(pod, input(pod, [], { spec: { ...withHook, replicas: 1 } }))).toEqual(['delete']);
+    });
+    it.each(['Running', 'Error'])('does not wait for a hook that is %s', (phase) => {
+      const pod = crashed({ [MOVE_ANNOTATION]: JSON.stringify(mark) }).build();
+      expect(actsOn(pod, input(pod, [run(pod, phase)], recreating))).toEqual(['delete']);
+    });
+    it('keeps its hook while another container runs, which may be the game', () => {
+      const pod = crashed().build();
+      pod.spec.containers.push({ name: 'other', image: 'other:1' });
+      pod.status!.containerStatuses!.push({ ...aReadyPod('r1').status!.containerStatuses![0]!, name: 'other' });
+      expect(actsOn(pod, input(pod, [], recreating))).toEqual(['mark']);
+    });
+  });
   it('reserves a budget slot while the hook runs', () => {
     const pod = marked();
     const result = input(pod, [run(pod, 'Running')]);
