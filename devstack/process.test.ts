@@ -48,6 +48,16 @@ describe('ServerProcess', () => {
     await eventually('the child is gone', () => isGone(sleeper));
   });
 
+  test('does not start again while the server of a wrapper that has exited holds its resource', async () => {
+    const slowToStop = `trap 'sleep 0.3; rmdir ${dir}/port; exit' TERM; mkdir ${dir}/port && echo ready; sleep 600 & wait`;
+    const server = makeServer(`(${slowToStop}) & wait`);
+    await server.start();
+    await server.restart();
+    await eventually('the second server has tried', async () => server.tail().split('\n').length === 2);
+    expect(server.tail()).toBe('ready\nready');
+    await server.kill();
+  });
+
   test('reports the last log lines if the server exits before it is ready', async () => {
     const server = makeServer('echo "no disk" >&2; exit 3');
     await expect(server.start()).rejects.toThrow(/toy exited before it was ready.*no disk/s);

@@ -34,6 +34,7 @@ export class ServerProcess {
   readonly #watchdog: Watchdog;
   readonly #onCrash: CrashListener;
   #child: ChildProcess | undefined;
+  #lastPid: number | undefined;
   #exited: Promise<void> = Promise.resolve();
   #exitExpected = false;
   #wasReady = false;
@@ -58,6 +59,7 @@ export class ServerProcess {
 
   /** Starts the server and waits until it is ready. @throws Error with the last log lines if startup fails. */
   async start(): Promise<void> {
+    if (this.#lastPid !== undefined) await waitForProcessGroup(this.#lastPid);
     await this.spec.beforeStart?.();
     this.#launch();
     try {
@@ -83,6 +85,7 @@ export class ServerProcess {
     const child = spawn(this.spec.command, this.spec.args, { detached: true, stdio: ['ignore', log, log], env });
     closeSync(log);
     this.#child = child;
+    this.#lastPid = undefined;
     if (child.pid !== undefined) this.#watchdog.add(child.pid);
     this.#exited = new Promise((resolve) => {
       child.once('error', () => this.#handleExit(child, resolve));
@@ -92,6 +95,7 @@ export class ServerProcess {
 
   #handleExit(child: ChildProcess, resolve: () => void): void {
     if (this.#child === child) this.#child = undefined;
+    this.#lastPid = child.pid;
     if (child.pid !== undefined) this.#watchdog.remove(child.pid);
     resolve();
     if (!this.#exitExpected) this.#onCrash(this);
@@ -145,4 +149,19 @@ export class ServerProcess {
       if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
     }
   }
+}
+
+/**
+ * A wrapper such as nsenter can exit while the server that it started still has its port. The wait has a limit, because
+ * the group also lasts while nobody reaps that server.
+ */
+async function waitForProcessGroup(pid: number): Promise<void> {
+  const isGone = async (): Promise<boolean> => {
+    try {
+      return !process.kill(-pid, 0);
+    } catch {
+      return true;
+    }
+  };
+  await waitFor(isGone, { what: `the end of process group ${pid}`, timeoutMs: 10_000 }).catch(() => {});
 }
