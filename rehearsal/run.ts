@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { writeEnvironmentFile } from '../devstack/environment.ts';
 import { TRAEFIK_PREREQUISITES } from '../devstack/gateway/traefik.ts';
 import { checkPrerequisites } from '../devstack/prerequisites.ts';
+import type { CrashListener } from '../devstack/process.ts';
 import { S3_PREREQUISITES } from '../devstack/s3.ts';
 import { startDevstack, unlessAborted } from '../devstack/stack.ts';
 import { VM_PREREQUISITES } from '../devstack/vm/operator.ts';
@@ -18,18 +19,21 @@ import { createWorld, type World } from './world.ts';
 const NODES = 3;
 const PROGRESS_INTERVAL_MS = 20_000;
 
-/** Returns whether every event has passed. @throws Error if the set-up fails or `signal` aborts. */
+/** Returns whether every event has passed. @throws Error if the set-up fails, a server crashes or `interrupted` aborts. */
 export async function runRehearsal(
   events: readonly RehearsalEvent[],
   outputDir: string,
-  signal: AbortSignal,
+  interrupted: AbortSignal,
 ): Promise<boolean> {
   checkPrerequisites([...new Set([...VM_PREREQUISITES, ...TRAEFIK_PREREQUISITES, ...S3_PREREQUISITES])]);
+  const crashed = new AbortController();
+  const signal = AbortSignal.any([interrupted, crashed.signal]);
   const startedAt = Date.now();
   const log = (line: string): void => {
     if (!signal.aborted) console.error(`${new Date(Date.now() - startedAt).toISOString().slice(11, 19)} ${line}`);
   };
-  const onCrash = ({ name }: { name: string }): void => log(`${name} has crashed`);
+  // Every later figure would measure that crash.
+  const onCrash: CrashListener = (server) => crashed.abort(new Error(`${server.name} has crashed:\n${server.tail()}`));
   const stack = await startDevstack({ realNodes: NODES, components: [], audit: 'metadata', log, onCrash, signal });
   const parts: { stop(): Promise<void> }[] = [];
   let progress: NodeJS.Timeout | undefined;
@@ -45,7 +49,7 @@ export async function runRehearsal(
     return await unlessAborted(rehearse(), signal);
   } finally {
     clearInterval(progress);
-    log('stopping the servers');
+    console.error('stopping the servers');
     await Promise.allSettled(parts.map((part) => part.stop()));
     await stack.stop();
   }

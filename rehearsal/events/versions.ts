@@ -38,11 +38,11 @@ export const badVersion: RehearsalEvent = {
     await Promise.all([waitForPause(context, shop), waitForCrashedShard(context)]);
     context.log('reverting');
     context.requests.withdraw(VERSIONS.bad, Date.now() + REVERT_MS);
-    const flags = ['--rollback-on-failure', '--timeout=4m'];
-    // A Release may hold its members for days, so no pipeline waits for it with Helm.
     await Promise.all([
-      revert(context, fleet, previous, flags),
-      revert(context, shop, previous, flags),
+      revert(context, fleet, previous, ['--rollback-on-failure']),
+      // A rollback to a paused canary waits for the whole timeout.
+      revert(context, shop, previous, ['--rollback-on-failure', '--timeout=1m']),
+      // A Release may hold its members for days, so no pipeline waits for it with Helm.
       revert(context, shards, previous, []),
     ]);
   },
