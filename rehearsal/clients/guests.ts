@@ -1,5 +1,6 @@
 /** The owner of two VMs: `db`, which writes all the time and is backed up, and `archive`, which is stopped. */
 import { randomUUID } from 'node:crypto';
+import { ABANDON_ANNOTATION } from '../../core/compute-node/names.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import { GuestVm, guestManifest } from '../../devstack/vm/guest-vm.ts';
@@ -94,7 +95,8 @@ export class Guests implements Client {
   async checkDisks(isThorough = false): Promise<void> {
     await this.#checkDisk(this.db);
     await this.#checkWrites();
-    if (!isThorough && (await this.archive.pod()).metadata.uid === this.#checkedArchivePod) return;
+    const pod = await this.archive.pod().catch(() => undefined);
+    if (!isThorough && pod?.metadata.uid === this.#checkedArchivePod) return;
     await this.#cluster.developer.holdfast('vm', 'start', this.archive.name);
     await this.#checkDisk(this.archive);
     await this.#stopArchive();
@@ -104,11 +106,12 @@ export class Guests implements Client {
     const times = (await this.listGoodBackups()).map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? ''));
     const backedUp = this.#progress.findLast(({ at }) => at < Math.max(...times))?.acknowledged ?? 0;
     this.#recovery = { node, backedUp };
-    await this.#cluster.admin.holdfast('vm', 'recover', this.db.name, '--force', '--timeout=300');
+    await this.#cluster.admin.holdfast('vm', 'recover', `--node=${node}`, this.db.name, '--force', '--timeout=300');
     return `recover ${this.db.name}`;
   }
 
   async #recreateArchive(): Promise<string> {
+    await this.#cluster.developer.kubectl('annotate', 'computenode', this.archive.name, `${ABANDON_ANNOTATION}=true`);
     await this.archive.delete();
     await this.create(this.archive);
     await this.archive.mark();

@@ -63,7 +63,7 @@ async function addNode({ stack, log }: World): Promise<void> {
   await waitForNodeAgent(stack, stack.realCluster().poweredNodes().length);
 }
 
-/** A drain that times out stops the upgrade, as on EKS and AKS. A person then moves the VMs, and it goes on. */
+/** A drain that times out stops the upgrade, as on EKS and AKS. A person then moves the VMs that block it, and it goes on. */
 async function drainAndDelete(context: EventContext, node: string): Promise<void> {
   const { stack, admin, developer, guests, log } = context;
   const flags = ['--force', '--ignore-daemonsets', '--delete-emptydir-data', `--timeout=${DRAIN_SECONDS}s`];
@@ -74,7 +74,7 @@ async function drainAndDelete(context: EventContext, node: string): Promise<void
     log(`the drain of ${node} has stopped: ${formatErrorLine(error)}`);
     context.recordHelp(`unblock the drain of ${node}`);
     for (const vm of [guests.db, guests.archive])
-      if ((await vm.status()).placement?.node === node)
+      if ((await vm.pod().catch(() => undefined))?.spec?.nodeName === node)
         await developer.holdfast('vm', 'migrate', vm.name, '--restart', '--timeout=300');
     await admin.kubectl('drain', node, ...flags);
   }
