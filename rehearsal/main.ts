@@ -5,6 +5,7 @@ import { abortOnInterrupt } from '../devstack/interruption.ts';
 import { ROOT } from '../test/support/commands.ts';
 import { HELP, parseArguments } from './arguments.ts';
 import { runRehearsal } from './run.ts';
+import { runSoak } from './soak/run.ts';
 
 async function main(): Promise<boolean> {
   const plan = parseArguments(process.argv.slice(2));
@@ -16,7 +17,7 @@ async function main(): Promise<boolean> {
   // npm runs a script in the root of the package, wherever it was called.
   const outputDir = resolve(process.env.INIT_CWD ?? '', plan.output ?? join(ROOT, 'out', 'rehearsal', time));
   mkdirSync(outputDir, { recursive: true });
-  if (plan.mode === 'soak') throw new Error('SOAK');
+  if (plan.mode === 'soak') return await runSoak({ hours: plan.hours, seed: plan.seed, outputDir });
   return await runRehearsal(plan.events, outputDir, abortOnInterrupt());
 }
 
