@@ -72,6 +72,26 @@ export const preDeleteHooks: WorkloadScenarios = {
     await ns.untilReady('lobby');
   },
 
+  'a pod in a crash loop is replaced without the hook that it cannot pass': async (fixture) => {
+    const ns = await fixture.namespace('hook-crash');
+    await createLobby(ns, { updateStrategy: { type: 'RollingUpdate', maxUnavailable: 1, maxSurge: 0 } });
+    await ns.setImage('lobby', 'game:2');
+    await ns.untilReason('lobby', 'Degraded', 'GateFailed');
+    const { metadata, status } = (await ns.pods()).find((pod) => !isUnmarked(pod))!;
+    // kwok runs no container, so this reports a crash loop as a kubelet would.
+    const crashed = { ready: false, restartCount: 3, state: { waiting: { reason: 'CrashLoopBackOff' } } };
+    const patch = { status: { containerStatuses: [{ ...status?.containerStatuses?.[0], ...crashed }] } };
+    await ns.kubectl(
+      'patch',
+      `pod/${metadata.name}`,
+      '--subresource=status',
+      '--type=merge',
+      `--patch=${JSON.stringify(patch)}`,
+    );
+    const pods = await ns.untilPods({ 'game:1': 2, 'game:2': 1 });
+    expect(uidsOf(pods)).not.toContain(metadata.uid);
+  },
+
   'retry: true in the spec reruns failed hooks once': async (fixture) => {
     const ns = await fixture.namespace('hook-spec-retry');
     const { setResponse } = await createLobby(ns);
