@@ -3,7 +3,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { claimExpiresAtMs, fleetOf, isClaimed, isOffered, isRetired } from '../claims/claim.ts';
-import { conditionOf, isNodeReady, isServerRunning, isTerminating } from '../pods/predicates.ts';
+import { conditionOf, getReadinessGateState, hasStarted, isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { controllerOf } from '../util/ownership.ts';
 import { getLifecycleHook } from '../workload/plan/hooks/pod-hooks.ts';
 
@@ -34,9 +34,21 @@ const isRemovalAllowed = (pod: Pod): boolean => pod.metadata.annotations?.[ALLOW
 
 /** Whether a removal could end a match, whether or not anything can make that removal wait. */
 export function mayHavePlayers(pod: Pod, workload: GameWorkload, node: Node | undefined): boolean {
-  if (isTerminating(pod) || !isServerRunning(pod)) return false;
+  if (isTerminating(pod) || !isRunning(pod)) return false;
   if (node === undefined || !isNodeReady(node)) return false;
   return !isTerminating(workload) && workload.metadata.uid === controllerOf(pod)?.uid;
+}
+
+/**
+ * A crash-looping pod has phase Running, but nothing in it can answer a hook. A pod that is only between two images
+ * still holds its state.
+ */
+function isRunning(pod: Pod): boolean {
+  if (!hasStarted(pod)) return false;
+  const states = (pod.status?.containerStatuses ?? []).map(({ state }) => state);
+  if (states.some((state) => state?.running !== undefined)) return true;
+  const isBackingOff = states.some((state) => state?.waiting?.reason?.endsWith('BackOff'));
+  return getReadinessGateState(pod) === 'closed' && !isBackingOff;
 }
 
 /** Schedulers, the taint manager and the pod garbage collector set this condition before they delete a pod. */

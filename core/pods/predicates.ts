@@ -3,7 +3,6 @@ import type { Condition, ContainerStatus, KubernetesObject, Node, Pod } from '..
 import { findCondition } from '../util/conditions.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { INSTANCE_ID_LABEL, READINESS_GATE, REVISION_LABEL } from '../well-known-keys.ts';
-import { containerStatusOf } from './containers.ts';
 import { IMAGE_FAILURE_REASONS } from './images.ts';
 
 /** A pod counts as broken after it has been unready for this long on a Ready node. */
@@ -59,18 +58,6 @@ export function getReadinessGateState(pod: Pod): 'none' | 'absent' | 'open' | 'c
  */
 export const hasStarted = (pod: Pod): boolean => pod.status?.phase === 'Running';
 
-/**
- * Whether the pod can have players, and answer a hook. A crash-looping pod has phase Running, but can do neither. A pod
- * that is only between two images still holds its state.
- */
-export function isServerRunning(pod: Pod): boolean {
-  if (!hasStarted(pod)) return false;
-  const states = pod.spec.containers.map(({ name }) => containerStatusOf(pod, name)?.state);
-  if (states.some((state) => state?.waiting === undefined && state?.terminated === undefined)) return true;
-  const isBackingOff = states.some((state) => state?.waiting?.reason?.endsWith('BackOff'));
-  return getReadinessGateState(pod) === 'closed' && !isBackingOff;
-}
-
 /** Whether the scheduler or the kubelet has yet to process the pod, and is therefore about to write to it. */
 export const awaitsSchedulerOrKubelet = (pod: Pod): boolean =>
   isScheduled(pod) ? pod.status?.containerStatuses === undefined : conditionOf(pod, 'PodScheduled') === undefined;
@@ -114,6 +101,14 @@ export function describeContainerFailure(pod: Pod): string | undefined {
     if (reason !== undefined) return `${status.name}: ${reason}`;
   }
   return undefined;
+}
+
+/** Whether every container is down and keeps failing to start. After a first crash, the kubelet restarts it at once. */
+export function cannotStart({ status }: Pod): boolean {
+  const isFailing = (each: ContainerStatus): boolean =>
+    getFailureReason(each) !== undefined && (each.state?.waiting !== undefined || (each.restartCount ?? 0) > 0);
+  const containers = status?.containerStatuses ?? [];
+  return containers.length > 0 && containers.every(isFailing);
 }
 
 /** Like `describeContainerFailure`, for init containers and native sidecars. Having exited is no failure for these. */

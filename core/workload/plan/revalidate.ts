@@ -8,7 +8,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import { isClaimed } from '../../claims/claim.ts';
 import { canOpenReadinessGate, inPlaceStageOf, patchStageOf } from '../../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark } from '../../pods/marks.ts';
-import { getReadinessGateState, isActive, isReady, isServerRunning, revisionOf } from '../../pods/predicates.ts';
+import { getReadinessGateState, hasStarted, isActive, isReady, revisionOf } from '../../pods/predicates.ts';
 import { getLifecycleHook, getPreUpdateHookType } from './hooks/pod-hooks.ts';
 import type { Move } from './types.ts';
 
@@ -26,7 +26,7 @@ function isImagePatchValid(pod: Pod, revision: string, nowMs: number): boolean {
 
 /** The plan skips the hook of a pod that is not running, and the pod may have started since. */
 const mayNeedHook = (pod: Pod, workload: GameWorkload): boolean =>
-  isServerRunning(pod) && getLifecycleHook(workload, getPreUpdateHookType(workload)) !== undefined;
+  hasStarted(pod) && getLifecycleHook(workload, getPreUpdateHookType(workload)) !== undefined;
 
 /** Returns false for disruptive moves. They must be planned again and are never retried on another resourceVersion. */
 export function isMoveStillValid(pod: Pod, move: Move, nowMs: number, workload?: GameWorkload): boolean {

@@ -72,9 +72,11 @@ export const preDeleteHooks: WorkloadScenarios = {
     await ns.untilReady('lobby');
   },
 
-  'a pod in a crash loop is replaced without the hook that it cannot pass': async (fixture) => {
+  'a pod in a crash loop is replaced although it cannot answer its hook': async (fixture) => {
     const ns = await fixture.namespace('hook-crash');
-    await createLobby(ns, { updateStrategy: { type: 'RollingUpdate', maxUnavailable: 1, maxSurge: 0 } });
+    const updateStrategy = { type: 'RollingUpdate' as const, maxUnavailable: 1, maxSurge: 0 };
+    await createLobby(ns, { updateStrategy }, { consecutiveErrorLimit: 0 });
+    fixture.target.respond(`/${ns.name}`, () => ({ status: 503 }));
     await ns.setImage('lobby', 'game:2');
     await ns.untilReason('lobby', 'Degraded', 'GateFailed');
     const { metadata, status } = (await ns.pods()).find((pod) => !isUnmarked(pod))!;

@@ -41,34 +41,43 @@ describe('lifecycle hooks', () => {
     const result = plan({ spec: withHook, hookTemplates: { drain: template }, pods: [aReadyPod('r1'), pending] });
     expect(filterMoves(result, 'close-gate').map(({ pod }) => pod)).toEqual([pending.metadata.name]);
   });
-  describe.each([
-    ['backs off after a crash', { waiting: { reason: 'CrashLoopBackOff' } }],
-    ['has just crashed', { terminated: { exitCode: 1, reason: 'Error' } }],
-    ['cannot pull its image', { waiting: { reason: 'ImagePullBackOff' } }],
-  ])('a pod whose container %s', (_, state) => {
-    const crash = (pod: Pod) => Object.assign(pod.status!.containerStatuses![0]!, { state, ready: false });
-    const crashed = (annotations = {}) => aPod('r1').notReady().annotated(annotations).with(crash);
-    const actsOn = (pod: Pod, result: ReturnType<typeof plan>) =>
-      result.moves.filter((move) => 'uid' in move && move.uid === pod.metadata.uid).map(({ act }) => act);
+  describe('a hook that could not measure', () => {
+    const CRASH_LOOP = { state: { waiting: { reason: 'CrashLoopBackOff' } }, restartCount: 3 };
+    const exited = { terminated: { exitCode: 1, reason: 'Error' } };
     const recreating = {
       spec: { ...withHook, updateStrategy: { type: 'RollingUpdate', maxUnavailable: 1, maxSurge: 0 } },
     };
+    const down = (status: object) =>
+      aPod('r1')
+        .notReady()
+        .annotated({ [MOVE_ANNOTATION]: JSON.stringify(mark) })
+        .with((pod) => Object.assign(pod.status!.containerStatuses![0]!, { ...status, ready: false }))
+        .build();
+    const outcomeOf = (pod: Pod, phase = 'Error', overrides: object = recreating) => {
+      const { moves, blockers } = input(pod, [run(pod, phase)], overrides);
+      return moves[0]?.act ?? blockers[0]?.reason;
+    };
 
-    it('is updated or scaled in without its hook', () => {
-      const pod = crashed().build();
-      expect(actsOn(pod, input(pod))).toEqual(['close-gate']);
-      expect(actsOn(pod, input(pod, [], recreating))).toEqual(['delete']);
-      expect(actsOn(pod, input(pod, [], { spec: { ...withHook, replicas: 1 } }))).toEqual(['delete']);
+    it.each([
+      ['backs off after a crash', CRASH_LOOP],
+      ['has just crashed again', { state: exited, restartCount: 1 }],
+      ['cannot pull its image', { state: { waiting: { reason: 'ImagePullBackOff' } } }],
+    ])('does not hold a pod whose container %s', (_, status) => {
+      expect([outcomeOf(down(status)), outcomeOf(down(status), 'Error', {})]).toEqual(['delete', 'close-gate']);
     });
-    it.each(['Running', 'Error'])('does not wait for a hook that is %s', (phase) => {
-      const pod = crashed({ [MOVE_ANNOTATION]: JSON.stringify(mark) }).build();
-      expect(actsOn(pod, input(pod, [run(pod, phase)], recreating))).toEqual(['delete']);
+    it('holds a pod after its first crash', () => {
+      expect(outcomeOf(down({ state: exited, restartCount: 0 }))).toBe('GateFailed');
     });
-    it('keeps its hook while another container runs, which may be the game', () => {
-      const pod = crashed().build();
-      pod.spec.containers.push({ name: 'other', image: 'other:1' });
+    it('holds a pod in which another container runs, which may be the game', () => {
+      const pod = down(CRASH_LOOP);
       pod.status!.containerStatuses!.push({ ...aReadyPod('r1').status!.containerStatuses![0]!, name: 'other' });
-      expect(actsOn(pod, input(pod, [], recreating))).toEqual(['mark']);
+      expect(outcomeOf(pod)).toBe('GateFailed');
+    });
+    it('differs from one that is running or has refused, which holds a crashing pod too', () => {
+      expect(['Running', 'Failed'].map((phase) => outcomeOf(down(CRASH_LOOP), phase))).toEqual([
+        'GateWaiting',
+        'GateFailed',
+      ]);
     });
   });
   it('reserves a budget slot while the hook runs', () => {

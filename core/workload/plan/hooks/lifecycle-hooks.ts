@@ -9,7 +9,7 @@ import { type LifecycleHookType, lifecycleRunName } from '../../../hooks/names.t
 import { getLifecycleHookType } from '../../../hooks/new-hook-run.ts';
 import { isTerminal } from '../../../hooks/phases.ts';
 import type { Mark } from '../../../pods/marks.ts';
-import { instanceIdOf, isServerRunning } from '../../../pods/predicates.ts';
+import { cannotStart, instanceIdOf } from '../../../pods/predicates.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../../rollout/command-text.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
 import { ATTEMPT_LABEL } from '../../../well-known-keys.ts';
@@ -19,7 +19,7 @@ import type { Blocker, HookCommandState, HookCommandTimes, Move } from '../types
 import { getBuiltInHookArguments, getHookPath, getHookTypeForMark, getLifecycleHook } from './pod-hooks.ts';
 
 export type LifecycleHookStatus =
-  /** No hook is configured, or the pod's server is not running. */
+  /** No hook is configured, or the pod is not running. */
   | { state: 'exempt' }
   | { state: 'passed' }
   /** The hook needs a new run, either its first or a retry. */
@@ -163,10 +163,13 @@ export function evaluatePodHook(
   view: PodView,
   operation: GuardedOperation,
 ): LifecycleHookStatus {
-  if (!isServerRunning(view.pod)) return { state: 'exempt' };
+  if (view.pod.status?.phase !== 'Running') return { state: 'exempt' };
   const { mark } = view;
   const isValid = mark !== undefined && isMarkValidFor(snapshot, mark, operation);
-  return evaluateMark(snapshot, view, isValid ? mark : undefined, operation.purpose);
+  const status = evaluateMark(snapshot, view, isValid ? mark : undefined, operation.purpose);
+  // Such a pod has no players, and no retry can reach it. Its hook still runs, because it may call another service.
+  const isUnanswerable = status.state === 'failed' && status.phase === 'Error' && cannotStart(view.pod);
+  return isUnanswerable ? { state: 'passed' } : status;
 }
 
 /** The name depends on the resourceVersion at which the pod is marked, so each attempt gets its own run. */
