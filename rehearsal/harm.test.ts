@@ -21,3 +21,14 @@ test('harm at the boundary of two periods counts once', () => {
   ledger.record('claims', 'refused');
   expect([ledger.tally('claims', 0, 1_000).harm, ledger.tally('claims', 1_000, 2_000).harm]).toEqual([0, 1]);
 });
+
+test('what is sent to a node after Kubernetes has noticed its death is harm', () => {
+  const ledger = new Ledger();
+  ledger.recordDeath('real-1');
+  vi.setSystemTime(50_000);
+  ledger.recordDeathNoticed('real-1');
+  vi.setSystemTime(70_000);
+  ledger.record('matches', 'claimed before', { node: 'real-1', since: 49_000 });
+  ledger.record('matches', 'claimed after', { node: 'real-1', since: 60_000, count: 2 });
+  expect(ledger.tally('matches')).toEqual({ harm: 2, allowed: 1 });
+});

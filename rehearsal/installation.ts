@@ -33,19 +33,21 @@ export async function installLatestRelease({ stack, admin }: Cluster, log: Log, 
   await admin.helm(args, { ...VALUES, image: imageOf('holdfast'), vm });
 }
 
-/** Upgrades to an image without a program, and returns when Helm has given up. @throws Error if Helm succeeds. */
-export async function upgradeToBrokenImage({ stack, admin }: Cluster, timeoutSeconds: number): Promise<void> {
+async function readLastRevision({ admin }: Cluster): Promise<{ revision: number; status: string }> {
+  return JSON.parse(await admin.helm(['history', 'holdfast', SYSTEM, '--max=1', '--output=json']))[0];
+}
+
+/** Upgrades to an image without a program, and rolls back when Helm has given up. @throws Error if Helm does neither. */
+export async function tryBrokenImage(cluster: Cluster, timeoutSeconds: number): Promise<void> {
+  const { stack, admin } = cluster;
   const image = { repository: 'broken/holdfast', tag: '1' };
   const empty = { addFiles: async (): Promise<void> => {}, entrypoint: ['holdfast'] };
   await publishImage(empty, `${stack.env.DEVSTACK_REGISTRY}/${image.repository}:${image.tag}`);
+  const before = await readLastRevision(cluster);
   const args = ['upgrade', 'holdfast', 'deploy/chart', SYSTEM, '--wait', `--timeout=${timeoutSeconds}s`];
-  const hasFailed = await admin.helm(args, { ...VALUES, image }).then(
-    () => false,
-    () => true,
-  );
-  if (!hasFailed) throw new Error('Helm reports success for an image that does not start');
-}
-
-export async function rollBackHoldfast({ admin }: Cluster): Promise<void> {
-  await admin.helm(['rollback', 'holdfast', SYSTEM, ...WAIT]);
+  const output = await admin.helm(args, { ...VALUES, image }).catch(String);
+  const { revision, status } = await readLastRevision(cluster);
+  if (revision === before.revision) throw new Error(`Helm has not tried the broken image: ${output}`);
+  await admin.helm(['rollback', 'holdfast', String(before.revision), SYSTEM, ...WAIT]);
+  if (status !== 'failed') throw new Error(`Helm reported "${status}" for an image that does not start`);
 }

@@ -105,6 +105,8 @@ function buildShard(name: string, version: number): object[] {
 }
 
 /** Minutes stand for nights. */
+export const BACKUP_MINUTES = 3;
+
 export const BACKUP_SCHEDULE: object = {
   apiVersion: COMPUTE_API_VERSION,
   kind: 'ComputeBackupSchedule',
@@ -112,7 +114,7 @@ export const BACKUP_SCHEDULE: object = {
   spec: {
     repository: REPOSITORY,
     selector: { matchLabels: BACKED_UP },
-    cron: '*/3 * * * *',
+    cron: `*/${BACKUP_MINUTES} * * * *`,
     keep: { daily: 7, weekly: 4 },
   },
 };

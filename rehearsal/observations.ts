@@ -46,7 +46,7 @@ export interface Untruth {
   problem: string;
 }
 
-/** The periods longer than `LAG_MS` in which `holdfast get` called an object healthy while its users were not served. */
+/** The periods longer than `LAG_MS` in which `holdfast get` called an object healthy, or left it out, while its users were not served. */
 export function findUntruths(observations: readonly Observation[]): Untruth[] {
   const periods: Untruth[] = [];
   let open = new Map<string, Untruth>();
@@ -54,7 +54,7 @@ export function findUntruths(observations: readonly Observation[]): Untruth[] {
     const stillOpen = new Map<string, Untruth>();
     for (const [key, problem] of Object.entries(problems)) {
       const row = rows?.[key];
-      if (problem === undefined || row === undefined || toneOf(row) !== 'healthy') continue;
+      if (problem === undefined || rows === undefined || (row !== undefined && toneOf(row) !== 'healthy')) continue;
       const period = open.get(key) ?? { key, from: at, to: at, problem };
       if (!open.has(key)) periods.push(period);
       period.to = at;

@@ -68,7 +68,9 @@ async function findUnreadyPod({ stack }: World): Promise<string | undefined> {
   const response = await stack.api('GET', '/api/v1/namespaces/holdfast-system/pods').catch(() => undefined);
   if (response?.status !== 200) return 'the API server does not answer';
   const isReady = ({ status }: Pod): boolean => status?.containerStatuses?.every(({ ready }) => ready) ?? false;
-  const unready = (response.body as { items: Pod[] }).items.find((pod) => !isReady(pod));
+  const unready = (response.body as { items: Pod[] }).items.find(
+    (pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded',
+  );
   return unready && `${unready.metadata.name} is not ready`;
 }
 

@@ -1,4 +1,5 @@
 /** Runs events on real nodes, shows the progress, and reports the result. */
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeEnvironmentFile } from '../devstack/environment.ts';
 import { TRAEFIK_PREREQUISITES } from '../devstack/gateway/traefik.ts';
@@ -50,6 +51,7 @@ export async function runRehearsal(
   } finally {
     clearInterval(progress);
     console.error('stopping the servers');
+    cpSync(join(stack.dir, 'logs'), join(outputDir, 'logs'), { recursive: true });
     await Promise.allSettled(parts.map((part) => part.stop()));
     await stack.stop();
   }

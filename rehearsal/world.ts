@@ -27,6 +27,8 @@ export interface World extends Cluster {
   ledger: Ledger;
   observer: Observer;
   log: Log;
+  /** Aborts when the rehearsal ends early. */
+  signal: AbortSignal;
 }
 
 export interface WorldOptions {
@@ -71,7 +73,7 @@ export async function createWorld(stack: Devstack, options: WorldOptions): Promi
   ];
   const observer = new Observer(cluster, [...clients, guests]);
   for (const part of [...clients, observer]) onStarted(part);
-  return { ...cluster, applications, s3, guests, requests, ledger, observer, log };
+  return { ...cluster, applications, s3, guests, requests, ledger, observer, log, signal };
 }
 
 async function startApplications({ admin }: Cluster, applications: Applications, url: string): Promise<void> {

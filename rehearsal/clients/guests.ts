@@ -7,7 +7,7 @@ import { GuestVm, guestManifest } from '../../devstack/vm/guest-vm.ts';
 import { GuestWriter } from '../../devstack/vm/guest-writer.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Ledger } from '../harm.ts';
-import { BACKED_UP } from '../manifests.ts';
+import { BACKED_UP, BACKUP_MINUTES } from '../manifests.ts';
 import type { Client, Problems } from './client.ts';
 
 const WRITE_INTERVAL_MS = 500;
@@ -39,8 +39,8 @@ export class Guests implements Client {
   readonly #progress: { at: number; acknowledged: number }[] = [];
   #writer: GuestWriter | undefined;
   #checkedArchivePod: string | undefined;
-  /** After a recovery: the lost node, and how many writes its last backup must have. */
-  #recovery: { node: string; backedUp: number } | undefined;
+  /** Until the check after a recovery: the lost node, and how many writes had been backed up and acknowledged. */
+  #recovery: { node: string; backedUp: number; acknowledged: number } | undefined;
 
   constructor(cluster: Cluster, ledger: Ledger) {
     this.#cluster = cluster;
@@ -104,8 +104,11 @@ export class Guests implements Client {
 
   async #recoverDb(node: string): Promise<string> {
     const times = (await this.listGoodBackups()).map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? ''));
-    const backedUp = this.#progress.findLast(({ at }) => at < Math.max(...times))?.acknowledged ?? 0;
-    this.#recovery = { node, backedUp };
+    const { at: lastWriteAt = 0, acknowledged = 0 } = this.#progress.at(-1) ?? {};
+    // A schedule that has stopped excuses nothing.
+    const backupAt = Math.max(...times, lastWriteAt - 2 * BACKUP_MINUTES * 60_000);
+    const backedUp = this.#progress.findLast(({ at }) => at < backupAt)?.acknowledged ?? 0;
+    this.#recovery = { node, backedUp, acknowledged };
     await this.#cluster.admin.holdfast('vm', 'recover', `--node=${node}`, this.db.name, '--force', '--timeout=300');
     return `recover ${this.db.name}`;
   }
@@ -135,8 +138,11 @@ export class Guests implements Client {
   async #checkWrites(): Promise<void> {
     const recovery = this.#recovery;
     this.#recovery = undefined;
-    if (recovery !== undefined) await this.#countLostWrites('from before the last backup', recovery.backedUp);
-    await this.#countLostWrites('that the guest had acknowledged', undefined, recovery?.node);
+    if (recovery !== undefined) {
+      await this.#countLostWrites('from before the last backup', recovery.backedUp);
+      await this.#countLostWrites('since the last backup', recovery.acknowledged, recovery.node);
+    }
+    await this.#countLostWrites('that the guest had acknowledged');
   }
 
   async #countLostWrites(which: string, among?: number, node?: string): Promise<void> {

@@ -51,13 +51,14 @@ export class Matches implements Client {
 
   async #play(id: string, server: Server): Promise<void> {
     this.#ledger.totals.matches++;
-    const endsAt = Date.now() + MATCH_MS;
+    const since = Date.now();
+    const endsAt = since + MATCH_MS;
     const { version, error } = await playMatch(this.#stack, server, () => this.#load.isStopped || Date.now() > endsAt, {
       timeoutMs: PATIENCE_MS,
       onStart: (served) => (this.#problem = checkVersion(served, this.#fleet.version)),
     });
     if (error === undefined) return;
     if (version === undefined) this.#problem = `a claimed server did not answer: ${error}`;
-    this.#ledger.record('matches', `${id} on ${server.pod}: ${error}`, { node: findNodeOf(server.host) });
+    this.#ledger.record('matches', `${id} on ${server.pod}: ${error}`, { node: findNodeOf(server.host), since });
   }
 }

@@ -3,10 +3,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { Player } from '../../devstack/arena/client.ts';
+import { gameImage } from '../../devstack/arena/image.ts';
 import { findNodeOf } from '../../devstack/real-nodes/addresses.ts';
 import type { Devstack } from '../../devstack/stack.ts';
-import type { Application } from '../applications.ts';
+import { type Application, VERSIONS } from '../applications.ts';
 import type { Ledger } from '../harm.ts';
+import { SHARDS } from '../manifests.ts';
 import { type Client, checkVersion, PATIENCE_MS, type Problems, SteadyLoad } from './client.ts';
 
 /** Sessions overlap, so a shard is empty only after its hook has drained it. */
@@ -21,6 +23,7 @@ export class Players implements Client {
   readonly #ledger: Ledger;
   readonly #load: SteadyLoad;
   #address = '';
+  #image: string | undefined;
   #problem: string | undefined = 'no player has joined';
 
   constructor(stack: Devstack, shard: string, shards: Application, ledger: Ledger) {
@@ -39,7 +42,7 @@ export class Players implements Client {
     return this.#load.stop();
   }
 
-  /** A player who cannot join has lost nothing, because a shard with one pod is down whenever it restarts. */
+  /** A shard with one pod is down whenever it restarts. So a failed join is harm only if a bad version has got past its test stage. */
   async #joinAndPlay(): Promise<void> {
     let player: Player | undefined;
     try {
@@ -49,6 +52,8 @@ export class Players implements Client {
       await this.#play(player, address);
     } catch (error) {
       this.#problem = `a player could not join: ${formatErrorLine(error)}`;
+      if (this.#shard !== SHARDS[0] && this.#image === gameImage(VERSIONS.bad))
+        this.#ledger.record('players', `${this.#shard} has the bad version, and nobody can join`);
     }
     player?.close();
   }
@@ -74,7 +79,11 @@ export class Players implements Client {
     const response = await this.#stack
       .api('GET', `/api/v1/namespaces/default/pods/${this.#shard}-0`)
       .catch(() => undefined);
-    if (response?.status === 200) this.#address = (response.body as Pod).status?.podIP ?? '';
+    if (response?.status === 200) {
+      const { spec, status } = response.body as Pod;
+      this.#address = status?.podIP ?? '';
+      this.#image = spec.containers[0]?.image;
+    }
     if (response?.status === 404) this.#address = '';
     if (this.#address === '') throw new Error('the shard has no address');
     return this.#address;

@@ -63,10 +63,11 @@ export class Requests implements Client {
 
   async #request(path: string): Promise<void> {
     this.#ledger.totals.requests++;
+    const since = Date.now();
     const { version, error } = await visit(this.#url + path, undefined, PATIENCE_MS);
     const isWithdrawn = Date.now() >= (this.#withdrawn.get(version ?? '') ?? Number.POSITIVE_INFINITY);
     const failure = isWithdrawn ? `version ${version} answered after its revert` : error;
-    if (failure !== undefined) this.#failures.set(path, this.#ledger.record('requests', failure));
+    if (failure !== undefined) this.#failures.set(path, this.#ledger.record('requests', failure, { since }));
     const problem = failure ?? checkVersion(version, this.#shop.version);
     if (problem !== undefined) this.#last = { at: Date.now(), problem };
   }

@@ -45,6 +45,7 @@ export const nodeDies: RehearsalEvent = {
     ledger.recordDeath(node);
     await stack.realCluster().powerOff(node);
     await waitForNode(stack.api, node, 'Unknown');
+    ledger.recordDeathNoticed(node);
     await admin.kubectl('taint', 'node', node, `${OUT_OF_SERVICE_TAINT}=nodeshutdown:NoExecute`);
     await admin.kubectl('delete', 'node', node);
     await stack.realCluster().addNode();

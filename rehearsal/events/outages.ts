@@ -4,7 +4,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { findContainerProcess } from '../../devstack/real-nodes/processes.ts';
 import { backupManifest } from '../../devstack/vm/backups.ts';
 import { LATEST_RELEASE } from '../../test/replay/releases.ts';
-import { installCheckout, rollBackHoldfast, SYSTEM, upgradeToBrokenImage } from '../installation.ts';
+import { installCheckout, SYSTEM, tryBrokenImage } from '../installation.ts';
 import type { RehearsalEvent } from './event.ts';
 
 const HELM_TIMEOUT_SECONDS = 60;
@@ -20,10 +20,7 @@ export const upgrade: RehearsalEvent = {
 export const brokenUpgrade: RehearsalEvent = {
   name: 'broken-upgrade',
   summary: 'Holdfast is upgraded to an image that does not start, and rolled back after a minute',
-  async run(context) {
-    await upgradeToBrokenImage(context, HELM_TIMEOUT_SECONDS);
-    await rollBackHoldfast(context);
-  },
+  run: (context) => tryBrokenImage(context, HELM_TIMEOUT_SECONDS),
 };
 
 export const leaderKilled: RehearsalEvent = {
@@ -57,11 +54,15 @@ export const apiServerRestarts: RehearsalEvent = {
 export const bucketAway: RehearsalEvent = {
   name: 'bucket-away',
   summary: 'the bucket is away for a minute, just as a backup begins',
-  async run({ s3, developer, guests }) {
+  async run({ s3, developer, guests, signal }) {
     await s3.process.stop();
-    await developer.apply(backupManifest('without-bucket', guests.db.name));
-    await delay(BUCKET_AWAY_MS);
-    await s3.process.start();
+    try {
+      await developer.apply(backupManifest('without-bucket', guests.db.name));
+      await delay(BUCKET_AWAY_MS, undefined, { signal });
+    } finally {
+      // Nothing would stop it again after an interruption.
+      if (!signal.aborted) await s3.process.start();
+    }
   },
   async findUnsettled({ guests }, endedAt) {
     const times = (await guests.listGoodBackups()).map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? ''));

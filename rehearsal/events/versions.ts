@@ -34,19 +34,27 @@ export const badVersion: RehearsalEvent = {
   async run(context) {
     const { fleet, shards, shop } = context.applications;
     const previous = shop.version;
-    await Promise.all([fleet, shards, shop].map((each) => each.deploy(VERSIONS.bad)));
-    await Promise.all([waitForPause(context, shop), waitForCrashedShard(context)]);
-    context.log('reverting');
-    context.requests.withdraw(VERSIONS.bad, Date.now() + REVERT_MS);
-    await Promise.all([
-      revert(context, fleet, previous, ['--rollback-on-failure']),
-      // A rollback to a paused canary waits for the whole timeout.
-      revert(context, shop, previous, ['--rollback-on-failure', '--timeout=1m']),
-      // A Release may hold its members for days, so no pipeline waits for it with Helm.
-      revert(context, shards, previous, []),
-    ]);
+    try {
+      await Promise.all([fleet, shards, shop].map((each) => each.deploy(VERSIONS.bad)));
+      await Promise.all([waitForPause(context, shop), waitForCrashedShard(context)]);
+    } finally {
+      await revertAll(context, previous);
+    }
   },
 };
+
+async function revertAll(context: EventContext, version: number): Promise<void> {
+  const { fleet, shards, shop } = context.applications;
+  context.log('reverting');
+  context.requests.withdraw(VERSIONS.bad, Date.now() + REVERT_MS);
+  await Promise.all([
+    revert(context, fleet, version, ['--rollback-on-failure']),
+    // A rollback to a paused canary waits for the whole timeout.
+    revert(context, shop, version, ['--rollback-on-failure', '--timeout=1m']),
+    // A Release may hold its members for days, so no pipeline waits for it with Helm.
+    revert(context, shards, version, []),
+  ]);
+}
 
 async function waitForPause({ developer }: World, { target }: Application): Promise<void> {
   const { code, stdout, stderr } = await developer.tryHoldfast('status', target, '--timeout=5m');
