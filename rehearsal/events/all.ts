@@ -1,7 +1,15 @@
 /** The events of a whole rehearsal, in their order. */
 import type { RehearsalEvent } from './event.ts';
 import { autoscaler, nodeDies, nodePool } from './nodes.ts';
-import { apiServerRestarts, brokenUpgrade, bucketAway, leaderKilled, temporalAway, upgrade } from './outages.ts';
+import {
+  apiServerRestarts,
+  brokenUpgrade,
+  bucketAway,
+  leaderKilled,
+  temporalAway,
+  temporalMoves,
+  upgrade,
+} from './outages.ts';
 import { badVersion, goodVersion } from './versions.ts';
 
 /** The upgrade is first, so that all others meet this checkout with what the release has stored. */
@@ -11,6 +19,7 @@ export const EVENTS: readonly RehearsalEvent[] = [
   badVersion,
   leaderKilled,
   temporalAway,
+  temporalMoves,
   apiServerRestarts,
   bucketAway,
   brokenUpgrade,

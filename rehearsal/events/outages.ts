@@ -45,6 +45,23 @@ export const temporalAway: RehearsalEvent = {
   },
 };
 
+export const temporalMoves: RehearsalEvent = {
+  name: 'temporal-moves',
+  summary: 'Temporal is evicted, and starts again on another node',
+  async run({ admin }) {
+    const { nodeName } = (await admin.get('pod/holdfast-temporal-0', SYSTEM)).spec;
+    await admin.kubectl(
+      'drain',
+      nodeName,
+      '--pod-selector=app.kubernetes.io/component=temporal',
+      '--delete-emptydir-data',
+    );
+    await admin.kubectl('wait', 'pod/holdfast-temporal-0', SYSTEM, '--for=create', '--timeout=5m');
+    await admin.kubectl('wait', 'pod/holdfast-temporal-0', SYSTEM, '--for=condition=PodScheduled', '--timeout=5m');
+    await admin.kubectl('uncordon', nodeName);
+  },
+};
+
 export const apiServerRestarts: RehearsalEvent = {
   name: 'api-server-restarts',
   summary: 'the only API server restarts',
