@@ -4,12 +4,14 @@
  */
 import {
   type Connection,
+  type ConnectionLike,
   type ConnectionOptions,
   defaultGrpcRetryOptions,
   isGrpcServiceError,
   makeGrpcRetryInterceptor,
 } from '@temporalio/client';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import { untilAborted } from '../../kubernetes/deadline.ts';
 
 const FRONTEND_TIMEOUT_MS = 3_000;
 const DATABASE_TIMEOUT_MS = 5_000;
@@ -55,6 +57,23 @@ export async function readNamespace(connection: Connection, namespace: string, t
   }
 }
 
-async function pingFrontend(connection: Connection): Promise<void> {
+/**
+ * The workers have a connection of their own. If it tries to reconnect while a Service still leads to Temporal's old pod,
+ * that attempt can hang for a minute after the client's has succeeded. Outage mode must last until then.
+ * @throws a transient UserFacingError if there is no answer.
+ */
+export async function pingOverWorkerConnection(connection: ConnectionLike): Promise<void> {
+  try {
+    // A call's deadline does not cover the wait for a connection.
+    await untilAborted(pingFrontend(connection), AbortSignal.timeout(FRONTEND_TIMEOUT_MS));
+  } catch (cause) {
+    throw new UserFacingError('Temporal is running, but the workers are not connected to it', {
+      cause,
+      isTransient: true,
+    });
+  }
+}
+
+async function pingFrontend(connection: ConnectionLike): Promise<void> {
   await connection.withDeadline(Date.now() + FRONTEND_TIMEOUT_MS, () => connection.workflowService.getSystemInfo({}));
 }

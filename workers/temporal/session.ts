@@ -8,7 +8,7 @@ import type { Shutdown } from '../shutdown.ts';
 import { claimCluster, ensureIdentityWorkflow } from './cluster-identity.ts';
 import { connectTemporal, connectWorkers, type TemporalConnections } from './connection.ts';
 import type { TemporalHealthCheck } from './health-check.ts';
-import { pingTemporal } from './ping.ts';
+import { pingOverWorkerConnection, pingTemporal } from './ping.ts';
 import { checkSearchAttributes, registerSearchAttributesWithJitter } from './search-attributes.ts';
 import { startTaskWorkers, type TaskWorkers } from './task-workers.ts';
 import { prepareWorkflowBundle } from './workflow-bundle.ts';
@@ -20,6 +20,8 @@ export interface TemporalSession extends Temporal {
   /** Also starts the periodic health check. @throws if a worker cannot be created. */
   startWorkers(listQueues: Feature['workers']): Promise<TaskWorkers>;
 }
+
+type Connections = TemporalConnections & { native: NativeConnection };
 
 interface SessionOptions {
   config: ControllerConfig;
@@ -54,10 +56,7 @@ export async function openSession(options: SessionOptions): Promise<TemporalSess
 }
 
 /** Connects to Temporal and runs its startup checks. Closes the connection if any step fails. */
-async function openConnections(
-  config: ControllerConfig,
-  clusterUid: string,
-): Promise<TemporalConnections & { native: NativeConnection }> {
+async function openConnections(config: ControllerConfig, clusterUid: string): Promise<Connections> {
   const temporal = await connectTemporal(config);
   try {
     if (config.registerSearchAttributes) await registerSearchAttributesWithJitter(temporal);
@@ -73,9 +72,10 @@ async function openConnections(
 }
 
 /** Also restarts the cluster identity workflow if it is not running. */
-async function checkTemporal(temporal: TemporalConnections, clusterUid: string, log: Logger): Promise<void> {
+async function checkTemporal(temporal: Connections, clusterUid: string, log: Logger): Promise<void> {
   const { connection, client, namespace } = temporal;
   await pingTemporal(connection, namespace);
+  await pingOverWorkerConnection(temporal.native);
   const deadline = Date.now() + IDENTITY_CHECK_TIMEOUT_MS;
   if (await connection.withDeadline(deadline, () => ensureIdentityWorkflow(client, clusterUid)))
     log.warn({}, 'restarted the dispatcher workflow, which was not running');

@@ -159,12 +159,14 @@ const CASES: readonly Case[] = [
     code: value('../test/support/a.ts'),
     rejected: 'CLI or test code',
   },
-  ...['activities', 'workers', 'cli', 'vm-agent', 'manifests', 'deploy', 'devstack', 'bench', 'rehearsal', 'test'].map((layer) => ({
-    name: `client imports ${layer}`,
-    file: `client/rollout/${layer}.ts`,
-    code: type(`../../${layer}/a.ts`),
-    rejected: 'client may import only',
-  })),
+  ...['activities', 'workers', 'cli', 'vm-agent', 'manifests', 'deploy', 'devstack', 'bench', 'rehearsal', 'test'].map(
+    (layer) => ({
+      name: `client imports ${layer}`,
+      file: `client/rollout/${layer}.ts`,
+      code: type(`../../${layer}/a.ts`),
+      rejected: 'client may import only',
+    }),
+  ),
   { name: 'client imports commander', file: 'client/a.ts', code: type('commander'), rejected: 'command lines' },
   { name: 'client prints', file: 'client/b.ts', code: "process.stdout.write('');\n", rejected: 'process' },
   { name: 'client uses the Kubernetes client', file: 'client/c.ts', code: value('../kubernetes/client.ts') },
