@@ -1,6 +1,6 @@
 /** The owner of two VMs: `db`, which writes all the time and is backed up, and `archive`, which is stopped. */
 import { randomUUID } from 'node:crypto';
-import { ABANDON_ANNOTATION } from '../../core/compute-node/names.ts';
+import { ABANDON_ANNOTATION, NAME_LABEL } from '../../core/compute-node/names.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import { GuestVm, guestManifest } from '../../devstack/vm/guest-vm.ts';
@@ -116,6 +116,13 @@ export class Guests implements Client {
   async #recreateArchive(): Promise<string> {
     await this.#cluster.developer.kubectl('annotate', 'computenode', this.archive.name, `${ABANDON_ANNOTATION}=true`);
     await this.archive.delete();
+    // An abandoned VM leaves its pod behind, and a new VM of that name would report it.
+    await this.#cluster.developer.kubectl(
+      'delete',
+      'pods',
+      `--selector=${NAME_LABEL}=${this.archive.name}`,
+      '--wait=false',
+    );
     await this.create(this.archive);
     await this.archive.mark();
     await this.#stopArchive();
