@@ -79,7 +79,7 @@ export class Guests implements Client {
     return items.filter(({ status }) => findCondition(status?.conditions, 'Ready')?.status === 'True');
   }
 
-  /** Recovers each VM whose node is gone, or creates it anew if it has no backup. Returns what a person had to do. */
+  /** If their nodes are gone, recovers `db` from its backup and recreates `archive`. Returns what a person had to do. */
   async replaceLostDisks(): Promise<string[]> {
     const actions: string[] = [];
     for (const vm of [this.db, this.archive]) {
