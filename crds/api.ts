@@ -59,6 +59,10 @@ export const STATE_LABEL = 'holdfast.dev/state';
 export const CLAIM_LABEL = 'holdfast.dev/claim';
 /** On a claimed pod: the time of the claim by the claimant's clock, in RFC 3339. */
 export const CLAIMED_AT_ANNOTATION = 'holdfast.dev/claimed-at';
+/** On a claimed pod: what its claimant has to tell the server, such as the map. */
+export const CLAIM_DATA_ANNOTATION = 'holdfast.dev/claim-data';
+/** "true" on a free pod whose node is cordoned or about to be removed. Claimants take such a pod last. */
+export const LEAVING_LABEL = 'holdfast.dev/leaving';
 /** The ValidatingAdmissionPolicy, and its binding, that check claims. */
 export const CLAIM_POLICY = 'holdfast-claims';
 /** The ClusterRole for the account that a Release uses in another cluster. */
