@@ -43,3 +43,14 @@ test('a series that cannot be judged is never reported as ok', () => {
   expect(judgeGrowth(sampled(82, Number), STEADY, 120).result).toBe('not measured');
   expect(judgeGrowth(sampled(120, Number), { kind: 'none' }, 120).result).toBe('not judged');
 });
+
+test.each<[string, string, (minute: number) => boolean]>([
+  ['during each fault', 'ok', (minute) => minute % 4 === 0],
+  ['at the start', 'not measured', (minute) => minute < 15],
+  ['in the middle', 'not measured', (minute) => minute > 60 && minute < 75],
+  ['at the end', 'not measured', (minute) => minute > 100],
+])('a series that lacks samples %s is judged as "%s"', (_, result, isMissing) => {
+  const points = sampled(120, () => 100).filter(({ minute }) => !isMissing(minute));
+  expect(judgeGrowth(points, STEADY, 120).result).toBe(result);
+  expect(judgeGrowth(points, { kind: 'limit', most: 120 }, 120).result).toBe(result);
+});

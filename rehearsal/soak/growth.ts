@@ -27,6 +27,8 @@ export const WARM_UP_MINUTES = 40;
 /** A shorter half could consist mostly of one fault. */
 const MIN_HALF_MINUTES = 10;
 const MIN_HALF_POINTS = 5;
+/** A fault costs a sample or two. A longer gap may hide growth, which can itself make a sample time out. */
+const MAX_GAP_MINUTES = 10;
 
 /** `minutes` is the duration of the load. Later points do not count. */
 export function judgeGrowth(all: readonly Point[], bound: Bound, minutes: number): Judgement {
@@ -35,11 +37,18 @@ export function judgeGrowth(all: readonly Point[], bound: Bound, minutes: number
   const peak = Math.max(...points.map(({ value }) => value));
   const halves = findHalves(points, minutes);
   if (bound.kind === 'none') return { result: 'not judged', halves, peak };
-  if (bound.kind === 'limit') return { result: peak > bound.most ? 'grows' : 'ok', halves, peak, allowed: bound.most };
+  const unlessGap = hasGap(points, minutes) ? 'not measured' : 'ok';
+  if (bound.kind === 'limit')
+    return { result: peak > bound.most ? 'grows' : unlessGap, halves, peak, allowed: bound.most };
   if (minutes < WARM_UP_MINUTES + 2 * MIN_HALF_MINUTES) return { result: 'run too short', peak };
   if (halves === undefined) return { result: 'not measured', peak };
   const allowed = halves[0] * (1 + bound.share) + bound.slack;
-  return { result: halves[1] > allowed ? 'grows' : 'ok', halves, peak, allowed };
+  return { result: halves[1] > allowed ? 'grows' : unlessGap, halves, peak, allowed };
+}
+
+function hasGap(points: readonly Point[], minutes: number): boolean {
+  const ends = [...points.map(({ minute }) => minute), minutes];
+  return ends.some((end, index) => end - (ends[index - 1] ?? 0) > MAX_GAP_MINUTES);
 }
 
 /** Medians, because a fault causes a peak. */
