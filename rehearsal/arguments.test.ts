@@ -22,6 +22,7 @@ test.each([
   [['node-die'], 'there is no event "node-die"'],
   [['--soak=two'], '--soak must be'],
   [['--soak=0'], '--soak must be'],
+  [['--soak=24'], 'at most 23'],
   [['--soak=1', '--seed=1.5'], '--seed must be'],
   [['--seed=1'], '--seed needs --soak'],
   [['--soak=1', 'upgrade'], 'give only one of'],

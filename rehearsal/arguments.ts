@@ -4,7 +4,8 @@ import { EVENTS } from './events/all.ts';
 import type { RehearsalEvent } from './events/event.ts';
 import { SABOTAGE } from './events/sabotage.ts';
 
-const MAX_SOAK_HOURS = 168;
+/** The controller's token expires after 24 hours. */
+const MAX_SOAK_HOURS = 23;
 
 const list = (events: readonly RehearsalEvent[]): string =>
   events.map(({ name, summary }) => `  ${name.padEnd(21)}${summary}`).join('\n');
