@@ -99,7 +99,11 @@ class Soak {
     ]);
     this.#stopped.throwIfAborted();
     log(`the load has ended:\n${formatTally(this.#load.tally)}`);
-    const checks = await this.#end(installed);
+    // The samples of hours are still worth their table.
+    const checks = await this.#end(installed).catch((error: unknown): Check[] => [
+      { title: 'Errors that prevented the final checks', found: [formatErrorLine(error)], allowed: 0 },
+    ]);
+    this.#stopped.throwIfAborted();
     this.#saveLogs();
     return { minutes, samples: this.#samples, checks };
   }

@@ -9,9 +9,7 @@ import type { Operator } from '../../devstack/operator.ts';
 import * as types from '../../kubernetes/resource-types.ts';
 import type { ProbeClient } from './probe-client.ts';
 import type { Values } from './series.ts';
-import { OPEN } from './workflows.ts';
-
-const TEMPORAL_TIMEOUT_MS = 45_000;
+import { OPEN, TEMPORAL_TIMEOUT_MS } from './workflows.ts';
 
 /** A part that cannot be read, as during a fault, is left out. */
 export async function takeSample(operator: Operator, probe: ProbeClient): Promise<Values> {

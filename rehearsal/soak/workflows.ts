@@ -4,11 +4,15 @@ import type { Client, WorkflowExecutionInfo } from '@temporalio/client';
 export const OPEN = "ExecutionStatus = 'Running'";
 /** Shorter than any that Temporal accepts. With a real retention period, the database would grow for the whole run. */
 const RETENTION_MINUTES = 10;
+/** Temporal's client has no deadline of its own. */
+export const TEMPORAL_TIMEOUT_MS = 45_000;
 
-export async function listWorkflows(temporal: Client, query: string): Promise<WorkflowExecutionInfo[]> {
-  const workflows: WorkflowExecutionInfo[] = [];
-  for await (const workflow of temporal.workflow.list({ query })) workflows.push(workflow);
-  return workflows;
+export function listWorkflows(temporal: Client, query: string): Promise<WorkflowExecutionInfo[]> {
+  return temporal.withDeadline(Date.now() + TEMPORAL_TIMEOUT_MS, async () => {
+    const workflows: WorkflowExecutionInfo[] = [];
+    for await (const workflow of temporal.workflow.list({ query })) workflows.push(workflow);
+    return workflows;
+  });
 }
 
 /** Deletes the workflows that closed more than `RETENTION_MINUTES` ago. */
