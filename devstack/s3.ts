@@ -19,8 +19,7 @@ export interface S3Options {
 }
 
 export interface S3Server {
-  pid: number;
-  /** To stop and start it with the same port and data. */
+  /** To freeze it, or to stop and start it with the same port and data. */
   process: ServerProcess;
   dir: string;
   credentials: { AWS_ACCESS_KEY_ID: string; AWS_SECRET_ACCESS_KEY: string };
@@ -71,9 +70,6 @@ export async function startS3({ dir, log = () => {}, signal }: S3Options): Promi
   }
   const urlAt = (host: string, path: string): string => `s3:http://${host}:${port}/${BUCKET}/${path}`;
   return {
-    get pid() {
-      return server.pid!;
-    },
     process: server,
     dir,
     credentials,

@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { untilAborted } from '../kubernetes/deadline.ts';
 import { type ApiCall, connectApi } from './api.ts';
 import type { AuditDetail } from './audit-policy.ts';
 import { type BinaryName, defaultKubernetesVersion, type KubernetesVersion } from './binaries.ts';
@@ -131,7 +132,7 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     if (processes.has('kwok')) await createNodes(api.call, getFakeNodeCount(options));
   };
   try {
-    await unlessAborted(start(), options.signal);
+    await (options.signal ? untilAborted(start(), options.signal) : start());
   } catch (error) {
     // Keep the logs after a failure, but not after an abort.
     await shutDown(options.dir !== undefined || !options.signal?.aborted);
@@ -158,21 +159,6 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
     realCluster: () => requireRealCluster(cluster),
     stop: () => shutDown(options.dir !== undefined),
   };
-}
-
-/** Waits for `work`, or rejects with the abort reason if `signal` aborts first. */
-export async function unlessAborted<T>(work: Promise<T>, signal?: AbortSignal): Promise<T> {
-  if (signal === undefined) return work;
-  const aborted = Promise.withResolvers<never>();
-  const onAbort = () => aborted.reject(signal.reason);
-  signal.addEventListener('abort', onAbort);
-  if (signal.aborted) onAbort();
-  try {
-    return await Promise.race([work, aborted.promise]);
-  } finally {
-    signal.removeEventListener('abort', onAbort);
-    work.catch(() => {});
-  }
 }
 
 /** Fake nodes would attract the pods that are meant for real ones. */

@@ -1,8 +1,8 @@
 /** The three applications that the developer ships, each as a Helm release of its own. */
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { publishGameServer } from '../devstack/arena/image.ts';
 import { publishShop } from '../devstack/gateway/shop.ts';
+import { writeItemsChart } from '../test/support/developer.ts';
 import type { Cluster } from './cluster.ts';
 import { buildFleet, buildShards, buildShop, FLEET, RELEASE, SHOP } from './manifests.ts';
 
@@ -38,10 +38,7 @@ const chartOf = ({ stack }: Cluster): string => join(stack.dir, 'chart');
 
 /** Publishes the images of all versions, and writes a chart whose values are its objects. */
 export async function prepareApplications(cluster: Cluster): Promise<Applications> {
-  const chart = chartOf(cluster);
-  mkdirSync(join(chart, 'templates'), { recursive: true });
-  writeFileSync(join(chart, 'Chart.yaml'), 'apiVersion: v2\nname: application\nversion: 1.0.0\n');
-  writeFileSync(join(chart, 'templates', 'all.yaml'), '{{ range .Values.items }}\n---\n{{ toYaml . }}\n{{ end }}\n');
+  writeItemsChart(chartOf(cluster), 'application');
   await publishShop(cluster.stack, Object.values(VERSIONS).map(String));
   for (const version of Object.values(VERSIONS))
     await publishGameServer(cluster.stack, version, version === VERSIONS.bad ? { rules: 'invalid' } : {});

@@ -47,7 +47,7 @@ export class Observer {
   async #keepObserving(): Promise<void> {
     while (!this.#stopped.signal.aborted) {
       const rows = await this.#readRows();
-      const problems = Object.assign({}, ...this.#clients.map((client) => client.problems()));
+      const problems = Object.assign({}, ...this.#clients.map((client) => client.observe()));
       this.observations.push({ at: Date.now(), problems, rows });
       await delay(INTERVAL_MS);
     }

@@ -1,12 +1,11 @@
 /** The chart and the images of the latest release, built by that release's own scripts. */
 import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { type Log, showProgress } from '../devstack/build.ts';
 import { run } from '../devstack/run.ts';
 import { withScratch } from '../devstack/scratch.ts';
 import { cachedBuild } from '../devstack/vm/cached-build.ts';
+import { unpackCommit } from '../test/integration/upgrade/release.ts';
 import { LATEST_RELEASE } from '../test/replay/releases.ts';
-import { ROOT } from '../test/support/commands.ts';
 
 export const RELEASE_IMAGES = ['holdfast', 'vm-agent', 'vm-runtime'] as const;
 
@@ -15,9 +14,7 @@ export function buildLatestRelease(log: Log, signal: AbortSignal): Promise<strin
   const { commit, version } = LATEST_RELEASE;
   const build = (output: string): Promise<void> =>
     withScratch(async (checkout) => {
-      const archive = join(checkout, 'release.tar');
-      await run('git', ['archive', '--output', archive, commit], { cwd: ROOT, signal });
-      await run('tar', ['-xf', archive], { cwd: checkout, signal });
+      await unpackCommit(commit, checkout, signal);
       await run('npm', ['run', 'image', '--', ...RELEASE_IMAGES], { cwd: checkout, signal });
       mkdirSync(output);
       await run('cp', ['-r', 'out/images', 'deploy/chart', output], { cwd: checkout, signal });

@@ -6,8 +6,9 @@ import { TRAEFIK_PREREQUISITES } from '../devstack/gateway/traefik.ts';
 import { checkPrerequisites } from '../devstack/prerequisites.ts';
 import type { CrashListener } from '../devstack/process.ts';
 import { S3_PREREQUISITES } from '../devstack/s3.ts';
-import { startDevstack, unlessAborted } from '../devstack/stack.ts';
+import { startDevstack } from '../devstack/stack.ts';
 import { VM_PREREQUISITES } from '../devstack/vm/operator.ts';
+import { untilAborted } from '../kubernetes/deadline.ts';
 import type { RehearsalEvent } from './events/event.ts';
 import { upgrade } from './events/outages.ts';
 import { saveClusterState, saveResult } from './evidence.ts';
@@ -47,7 +48,7 @@ export async function runRehearsal(
     return await playAll(world, events, outputDir);
   };
   try {
-    return await unlessAborted(rehearse(), signal);
+    return await untilAborted(rehearse(), signal);
   } finally {
     clearInterval(progress);
     console.error('stopping the servers');

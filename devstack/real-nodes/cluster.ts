@@ -23,7 +23,7 @@ import { Namespaces } from './namespaces.ts';
 import { CONTAINERD_SOCKET, writeNodeConfig } from './node-config.ts';
 import { RegistryProxy } from './registry-proxy.ts';
 import { NamespaceSockets } from './sockets.ts';
-import { createVolumes } from './volumes.ts';
+import { createVolumes, volumesOf } from './volumes.ts';
 
 const PORTS = { dns: 53, kubelet: 10250, kubeProxy: 10256 };
 
@@ -176,7 +176,7 @@ export class RealCluster {
     await this.#start(machine, `${name}-containerd`, containerd, answers);
     await this.#start(machine, `${name}-kubelet`, kubelet, listensOn(machine, PORTS.kubelet));
     await this.#start(machine, `${name}-kube-proxy`, kubeProxy, listensOn(machine, PORTS.kubeProxy));
-    await createVolumes(api, node);
+    await createVolumes(api, volumesOf(node));
     await this.#waitForBootId(name, machine);
     await waitForNode(api, name, 'True');
   }

@@ -6,21 +6,42 @@ import type { NodeSettings } from './node-config.ts';
 
 const STORAGE_CLASS = 'local';
 const VOLUMES_PER_NODE = 16;
+export const DEFAULT_CLASS_ANNOTATION = 'storageclass.kubernetes.io/is-default-class';
 
-export async function createVolumes(api: ApiCall, node: NodeSettings): Promise<void> {
+export interface VolumeSet {
+  /** Is created as a default class. */
+  storageClass: string;
+  namePrefix: string;
+  count: number;
+  /** Gets a subfolder for each volume. */
+  folder: string;
+  /** The nodes with this label can mount the volumes. */
+  nodeLabel: { key: string; value: string };
+}
+
+export const volumesOf = ({ name, dir }: NodeSettings): VolumeSet => ({
+  storageClass: STORAGE_CLASS,
+  namePrefix: name,
+  count: VOLUMES_PER_NODE,
+  folder: join(dir, 'volumes'),
+  nodeLabel: { key: 'kubernetes.io/hostname', value: name },
+});
+
+export async function createVolumes(api: ApiCall, volumes: VolumeSet): Promise<void> {
+  const { storageClass, namePrefix, count, folder, nodeLabel } = volumes;
   await createIfAbsent(api, '/apis/storage.k8s.io/v1/storageclasses', {
-    metadata: { name: STORAGE_CLASS, annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
+    metadata: { name: storageClass, annotations: { [DEFAULT_CLASS_ANNOTATION]: 'true' } },
     provisioner: 'kubernetes.io/no-provisioner',
     volumeBindingMode: 'WaitForFirstConsumer',
   });
-  const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node.name] }];
-  for (let number = 1; number <= VOLUMES_PER_NODE; number++) {
-    const path = join(node.dir, 'volumes', String(number));
+  const matchExpressions = [{ key: nodeLabel.key, operator: 'In', values: [nodeLabel.value] }];
+  for (let number = 1; number <= count; number++) {
+    const path = join(folder, String(number));
     mkdirSync(path, { recursive: true });
     await createIfAbsent(api, '/api/v1/persistentvolumes', {
-      metadata: { name: `${node.name}-${number}` },
+      metadata: { name: `${namePrefix}-${number}` },
       spec: {
-        storageClassName: STORAGE_CLASS,
+        storageClassName: storageClass,
         capacity: { storage: '100Gi' },
         accessModes: ['ReadWriteOnce'],
         local: { path },

@@ -7,7 +7,8 @@ export const PATIENCE_MS = 10_000;
 export type Problems = Record<string, string | undefined>;
 
 export interface Client {
-  problems(): Problems;
+  /** Called every few seconds, so a client may also record its progress here. */
+  observe(): Problems;
   /** Returns when the work in flight has ended. */
   stop(): Promise<void>;
 }

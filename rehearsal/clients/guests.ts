@@ -62,7 +62,7 @@ export class Guests implements Client {
     await this.#cluster.developer.apply({ ...guestManifest(name), metadata: { name, labels } });
   }
 
-  problems(): Problems {
+  observe(): Problems {
     const acknowledged = this.#writer?.acknowledged ?? 0;
     this.#ledger.totals.writes = acknowledged;
     if (acknowledged !== this.#progress.at(-1)?.acknowledged) this.#progress.push({ at: Date.now(), acknowledged });
@@ -74,9 +74,11 @@ export class Guests implements Client {
     await this.#writer?.stop();
   }
 
-  async listGoodBackups(): Promise<ComputeNodeBackup[]> {
+  /** When the newest backup that is ready was created. Without one, -Infinity. */
+  async readLastBackupTime(): Promise<number> {
     const { items }: { items: ComputeNodeBackup[] } = await this.#cluster.developer.get('computenodebackups');
-    return items.filter(({ status }) => findCondition(status?.conditions, 'Ready')?.status === 'True');
+    const ready = items.filter(({ status }) => findCondition(status?.conditions, 'Ready')?.status === 'True');
+    return Math.max(...ready.map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? '')));
   }
 
   /** If their nodes are gone, recovers `db` from its backup and recreates `archive`. Returns what a person had to do. */
@@ -103,10 +105,10 @@ export class Guests implements Client {
   }
 
   async #recoverDb(node: string): Promise<string> {
-    const times = (await this.listGoodBackups()).map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? ''));
+    const lastBackupAt = await this.readLastBackupTime();
     const { at: lastWriteAt = 0, acknowledged = 0 } = this.#progress.at(-1) ?? {};
     // A schedule that has stopped excuses nothing.
-    const backupAt = Math.max(...times, lastWriteAt - 2 * BACKUP_MINUTES * 60_000);
+    const backupAt = Math.max(lastBackupAt, lastWriteAt - 2 * BACKUP_MINUTES * 60_000);
     const backedUp = this.#progress.findLast(({ at }) => at < backupAt)?.acknowledged ?? 0;
     this.#recovery = { node, backedUp, acknowledged };
     await this.#cluster.admin.holdfast('vm', 'recover', `--node=${node}`, this.db.name, '--force', '--timeout=300');

@@ -30,7 +30,7 @@ export class Matches implements Client {
     this.#load = new SteadyLoad(MATCH_INTERVAL_MS, (number) => this.#claimAndPlay(`match-${number}`));
   }
 
-  problems(): Problems {
+  observe(): Problems {
     return { [`GameDeployment/${FLEET}`]: this.#problem };
   }
 

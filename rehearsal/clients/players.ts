@@ -34,7 +34,7 @@ export class Players implements Client {
     this.#load = new SteadyLoad(JOIN_INTERVAL_MS, () => this.#joinAndPlay());
   }
 
-  problems(): Problems {
+  observe(): Problems {
     return { [`GameStatefulSet/${this.#shard}`]: this.#problem };
   }
 

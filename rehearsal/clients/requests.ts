@@ -43,7 +43,7 @@ export class Requests implements Client {
     this.#withdrawn.set(String(version), at);
   }
 
-  problems(): Problems {
+  observe(): Problems {
     return { [`Deployment/${SHOP}`]: Date.now() - this.#last.at < QUIET_MS ? this.#last.problem : undefined };
   }
 

@@ -82,8 +82,8 @@ export const bucketAway: RehearsalEvent = {
     }
   },
   async findUnsettled({ guests }, endedAt) {
-    const times = (await guests.listGoodBackups()).map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? ''));
+    const lastBackupAt = await guests.readLastBackupTime();
     // Creation times have whole seconds.
-    return Math.max(...times) > endedAt - BUCKET_AWAY_MS - 5_000 ? undefined : 'no backup has succeeded since';
+    return lastBackupAt > endedAt - BUCKET_AWAY_MS - 5_000 ? undefined : 'no backup has succeeded since';
   },
 };

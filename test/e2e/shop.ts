@@ -1,15 +1,14 @@
 /** The server of examples/traffic behind Traefik, in a namespace of its own. A developer who is no administrator runs it. */
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'vitest';
 import { readRecord } from '../../core/deployment/rollout-record.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { readCredentials, renderKubeconfig } from '../../devstack/credentials.ts';
 import { shopImage } from '../../devstack/gateway/shop.ts';
 import { countVersion, failuresOf, Visitors, visit } from '../../devstack/gateway/visitors.ts';
 import type { Devstack } from '../../devstack/stack.ts';
-import { type Commands, commandsFor } from '../support/commands.ts';
+import type { Commands } from '../support/commands.ts';
+import { commandsWithToken, writeItemsChart } from '../support/developer.ts';
 import { eventually } from '../support/eventually.ts';
 
 type Cluster = Commands & { stack: Devstack };
@@ -34,7 +33,8 @@ export class Shop {
   readonly #chart: string;
 
   static async open(cluster: Cluster, url: string, namespace: string, options: ShopOptions): Promise<Shop> {
-    const shop = new Shop(await createDeveloper(cluster, namespace), writeChart(cluster.stack, namespace), options);
+    const chart = writeItemsChart(join(cluster.stack.dir, 'charts', namespace), 'shop');
+    const shop = new Shop(await createDeveloper(cluster, namespace), chart, options);
     await shop.deploy('1');
     await shop.waitForRest('1');
     const host = hostOf(namespace);
@@ -171,15 +171,6 @@ function buildObjects(namespace: string, version: string, options: ShopOptions):
   return [...services, deployment, route];
 }
 
-/** The chart's objects are its values. */
-function writeChart({ dir }: Devstack, namespace: string): string {
-  const chart = join(dir, 'charts', namespace);
-  mkdirSync(join(chart, 'templates'), { recursive: true });
-  writeFileSync(join(chart, 'Chart.yaml'), 'apiVersion: v2\nname: shop\nversion: 1.0.0\n');
-  writeFileSync(join(chart, 'templates', 'all.yaml'), '{{ range .Values.items }}\n---\n{{ toYaml . }}\n{{ end }}\n');
-  return chart;
-}
-
 /** Creates the namespace, and a ServiceAccount that has the role `edit` there and may also edit routes. */
 async function createDeveloper({ kubectl, stack }: Cluster, namespace: string): Promise<Commands> {
   await kubectl('create', 'namespace', namespace);
@@ -190,9 +181,5 @@ async function createDeveloper({ kubectl, stack }: Cluster, namespace: string): 
   await create('rolebinding', 'routes', '--role=routes', subject);
   await create('rolebinding', 'edit', '--clusterrole=edit', subject);
   const token = (await create('token', 'developer')).trim();
-  const { server, caFile } = readCredentials(stack.dir, stack.ports.apiserver, 'localhost');
-  const kubeconfig = join(stack.dir, `${namespace}.kubeconfig`);
-  writeFileSync(kubeconfig, renderKubeconfig(server, caFile, token, namespace), { mode: 0o600 });
-  // With a second argument, the route's reference to the Gateway in `default` would be rewritten.
-  return { ...commandsFor({ ...stack.env, KUBECONFIG: kubeconfig }), namespace };
+  return commandsWithToken(stack, token, namespace);
 }

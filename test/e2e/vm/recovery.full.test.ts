@@ -94,7 +94,7 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'backups in a bucket', 
       const resumeAgent = suspend((await vm.agent()).pid);
       await user.apply(backupManifest('killed', vm.name));
       await findPod('waiting');
-      suspend(s3().pid);
+      suspend(s3().process.pid!);
       resumeAgent();
       const pod = await findPod('running');
       await waitForCounting(vm);

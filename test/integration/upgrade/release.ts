@@ -14,14 +14,18 @@ export const KWOK_STACK = {
   prepare: async () => ({ install: OPT_IN_FLAGS, controller: OPT_IN_FLAGS }),
 } as const;
 
+export async function unpackCommit(commit: string, folder: string, signal?: AbortSignal): Promise<void> {
+  const archive = join(folder, 'release.tar');
+  await run('git', ['archive', '--output', archive, commit], { cwd: ROOT, signal });
+  await run('tar', ['-xf', archive], { cwd: folder, signal });
+  rmSync(archive);
+}
+
 /** Returns a checkout that uses this one's dependencies. Its path stays the same, so that Node's compile cache applies. */
 export const checkOut = ({ commit }: Release): Promise<string> =>
   cachedBuild(`release-${commit}-${fingerprint(ROOT)}`, async (folder) => {
     mkdirSync(folder);
-    const archive = join(folder, 'release.tar');
-    await run('git', ['archive', '--output', archive, commit], { cwd: ROOT });
-    await run('tar', ['-xf', archive], { cwd: folder });
-    rmSync(archive);
+    await unpackCommit(commit, folder);
     symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   });
 

@@ -43,8 +43,8 @@ export function useRestic() {
 }
 
 export function freezeS3() {
-  process.kill(server.pid, 'SIGSTOP');
-  const resume = () => void process.kill(server.pid, 'SIGCONT');
+  server.process.freeze();
+  const resume = () => server.process.resume();
   onTestFinished(resume);
   return resume;
 }
