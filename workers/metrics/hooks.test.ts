@@ -79,6 +79,7 @@ test.each([
 });
 
 test('counts a finished HookRun and its metrics once, when the result is written', async () => {
+  stores.hookRuns.apply('ADDED', runOf() as never);
   await client.replaceStatus(hookRuns, runOf({ phase: 'Running' }));
   await client.replaceStatus(hookRuns, runOf(ENDED));
   await client.replaceStatus(hookRuns, runOf(ENDED));
@@ -88,6 +89,17 @@ test('counts a finished HookRun and its metrics once, when the result is written
     'bkbcs_hook_metric_exec_duration_seconds_sum{namespace="games",owner="lobby",metric="players",phase="Successful"} 20',
     'bkbcs_hook_metric_exec_duration_seconds_count{namespace="games",owner="lobby",metric="players",phase="Successful"} 1',
   ]);
+});
+
+test('counts a HookRun that was deleted before the response arrived, and does not keep its UID', async () => {
+  const count = () => lines(/hookrun_exec_duration_seconds_count/);
+  stores.hookRuns.apply('ADDED', runOf() as never);
+  stores.hookRuns.apply('DELETED', runOf() as never);
+  await client.replaceStatus(hookRuns, runOf(ENDED));
+  expect(await count()).toEqual([expect.stringMatching(/ 1$/)]);
+  // No API server accepts this write. It is counted only if the UID was forgotten.
+  await client.replaceStatus(hookRuns, runOf(ENDED));
+  expect(await count()).toEqual([expect.stringMatching(/ 2$/)]);
 });
 
 describe('series of a hook metric', () => {

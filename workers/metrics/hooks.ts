@@ -78,7 +78,8 @@ export function createHookMetrics(registry: Registry, mode: MetricsMode): HookMe
     const owner = stores === undefined ? undefined : getCachedOwner(stores, run);
     const { metadata, status = {} } = run;
     if (owner === undefined || !isTerminal(status.phase) || counted.has(metadata.uid ?? '')) return;
-    counted.add(metadata.uid ?? '');
+    // Only the deletion of a cached run removes its UID, and that deletion can arrive before the write's response.
+    if (stores?.hookRuns.getByUid(metadata.uid ?? '') !== undefined) counted.add(metadata.uid ?? '');
     const shared: Labels = { namespace: owner.metadata.namespace ?? '', owner: owner.metadata.name };
     const seconds = secondsBetween(status.startedAt, status.finishedAt);
     const labels = { ...shared, action: getActionLabel(run), status: getStatusLabel(status.phase) };

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { namespaceIndex, type Stores } from '../../activities/ports.ts';
+import { namespaceIndex, podIndexes, type Stores } from '../../activities/ports.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
 import { releaseAt } from '../../test/support/fixtures/release-views.ts';
@@ -21,7 +21,7 @@ class Fixture {
   readonly stores = {
     gameDeployments: new ObjectStore<never>(),
     gameStatefulSets: new ObjectStore<never>(),
-    pods: new ObjectStore<never>(),
+    pods: new ObjectStore<never>({ indexes: podIndexes }),
     hookRuns: new ObjectStore<never>(),
     hookTemplates: new ObjectStore<never>({ indexes: namespaceIndex as Record<string, () => string[]> }),
     computeNodes: new ObjectStore<never>(),
@@ -137,6 +137,7 @@ describe('the small mode', () => {
     const listNames = async (mode: MetricsMode): Promise<Set<string>> => {
       const fixture = new Fixture(mode);
       fixture.addEveryKind('first');
+      fixture.put('gameDeployments', 'match', { kind: 'GameDeployment', spec: { fleet: {} } });
       return new Set((await fixture.scrape()).map((line) => line.replace(/[{ ].*/, '')));
     };
     expect(await listNames('small')).toEqual(await listNames('full'));

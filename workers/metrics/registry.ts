@@ -6,6 +6,7 @@ import type { MoveMetrics, Stores } from '../../activities/ports.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { readVersion } from '../version.ts';
+import { type ClaimCounters, createClaimCounters } from './claim-counters.ts';
 import { exposeClaims } from './claims.ts';
 import { createHookMetrics, exposeHookRuns } from './hooks.ts';
 import type { MetricsMode } from './mode.ts';
@@ -16,6 +17,7 @@ import type { TimedWrite } from './write-timer.ts';
 export interface Metrics extends MoveMetrics {
   registry: Registry;
   mode: MetricsMode;
+  claims: ClaimCounters;
   /** Must be called for every API write of this process. */
   writeListeners: ((write: TimedWrite) => void)[];
   /** Starts exporting per-object series, and removes them when their object is deleted. */
@@ -59,15 +61,17 @@ export function createMetrics(mode: MetricsMode): Metrics {
     labelNames: ['resource'],
   });
   const reconciles = createReconcileMetrics(registry, mode);
-  const parts = [reconciles, createPodWriteMetrics(registry, mode), createHookMetrics(registry, mode)] as const;
-  const [, podWrites, hooks] = parts;
+  const podWrites = createPodWriteMetrics(registry, mode);
+  const hooks = createHookMetrics(registry, mode);
+  const claims = createClaimCounters(registry, mode);
   exposeVersion(registry, readVersion());
   return {
     registry,
     mode,
+    claims,
     writeListeners: [podWrites.recordWrite, hooks.recordWrite],
     watchStores(stores) {
-      for (const part of parts) part.watchStores(stores);
+      for (const part of [reconciles, podWrites, hooks, claims]) part.watchStores(stores);
       exposeStores(registry, { ...stores });
       exposeReplicas(registry, mode, stores);
       exposeClaims(registry, stores);

@@ -16,7 +16,10 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import { MOVE_QUEUE, OBSERVE_QUEUE, WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { WaveSinks } from '../../workflows/workload/waves.ts';
 import { warnAboutBareSelectors } from '../bare-selectors.ts';
+import { timeEmptyBuffers } from '../claims/empty-buffers.ts';
+import { reportClaimEnds } from '../claims/ends.ts';
 import { offerPods } from '../claims/offers.ts';
+import { reportUnansweredClaims } from '../claims/unanswered.ts';
 import type { ControllerConfig } from '../config.ts';
 import type { Feature, FeatureContext, TaskQueueOptions, Temporal } from '../feature.ts';
 import { OutageMode } from '../outage/mode.ts';
@@ -53,6 +56,9 @@ export function setUpWorkloads({ config, ports, temporalHealth }: FeatureContext
       () => copyChangeCauses(ports),
       () => protectVolumeClaims(ports),
       () => offerPods(ports),
+      () => reportClaimEnds(ports, ports.metrics.claims),
+      () => reportUnansweredClaims(ports),
+      () => timeEmptyBuffers(ports, ports.metrics.claims),
       () => outageMode.lead(),
     ],
     workers: (temporal) => listQueues(portsFor(temporal), temporal.checkpointed, config),

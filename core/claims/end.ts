@@ -1,0 +1,145 @@
+/** Decides when a claim has ended, and how. The Warning `MatchFailed` and the metrics share this. */
+import { CLAIM_LABEL } from '../../crds/api.ts';
+import type { GameDeployment } from '../../crds/game-deployment.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
+import type { Container, ContainerState, Node, Pod } from '../../crds/kubernetes.ts';
+import { isTerminal as hasResult } from '../hooks/phases.ts';
+import { containerStatusOf } from '../pods/containers.ts';
+import { getMoveMark } from '../pods/marks.ts';
+import { conditionOf, isActive, isNodeReady, isTerminal, isTerminating } from '../pods/predicates.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
+import { claimExpiresAtMs, claimedAtMs, isClaimed } from './claim.ts';
+import { findExitedContainers, hasGameExited } from './exit.ts';
+import { OFFER_ANNOTATION } from './spent.ts';
+
+/** Values of the metric label `reason`. */
+export const CLAIM_END_REASONS = [
+  'completed',
+  'released',
+  'expired',
+  'canceled',
+  'failed',
+  'disrupted',
+  'unknown',
+] as const;
+export type ClaimEndReason = (typeof CLAIM_END_REASONS)[number];
+
+export interface ClaimEnd {
+  reason: ClaimEndReason;
+  /** What went wrong. Absent if nothing did, or if the planner reports it when it deletes the pod. */
+  cause?: string;
+}
+
+/** What surrounds a claimed pod. */
+export interface ClaimContext {
+  workload: GameDeployment;
+  node: Node | undefined;
+  /** The pod's pre-delete HookRuns: that of its mark, and that of the admission server. */
+  hookRuns: readonly HookRun[];
+  nowMs: number;
+}
+
+type Exit = NonNullable<ContainerState['terminated']> & { container: string };
+
+export const claimIdOf = ({ metadata }: Pod): string => metadata.labels?.[CLAIM_LABEL] ?? '';
+
+/** The kubelet reports the last container's exit before the pod's final phase. */
+const hasStopped = (pod: Pod): boolean =>
+  isTerminal(pod) || hasGameExited(pod) || findExitedContainers(pod).length === pod.spec.containers.length;
+
+/** Whether the pod's match can still be going on. */
+export const hasOpenClaim = (pod: Pod): boolean => isClaimed(pod) && isActive(pod) && !hasStopped(pod);
+
+export const isSameClaim = (before: Pod, after: Pod): boolean =>
+  isClaimed(before) && isClaimed(after) && claimIdOf(before) === claimIdOf(after);
+
+const currentExitOf = (pod: Pod, { name }: Container): Exit[] => {
+  const exit = containerStatusOf(pod, name)?.state?.terminated;
+  return exit === undefined ? [] : [{ ...exit, container: name }];
+};
+
+/** The exits during the claim after which a container has restarted, or waits to. */
+function listRestarts(pod: Pod): Exit[] {
+  const atOffer = pod.metadata.annotations?.[OFFER_ANNOTATION]?.split(',').map(Number) ?? [];
+  // The kubelet's timestamps are whole seconds, and a server can crash as soon as it reads its claim.
+  const claimMs = Math.floor(claimedAtMs(pod) / 1000) * 1000;
+  return pod.spec.containers.flatMap(({ name }, index) => {
+    const { restartCount = 0, state, lastState } = containerStatusOf(pod, name) ?? {};
+    const exit = lastState?.terminated;
+    if (exit === undefined) return [];
+    const hasRestarted = restartCount > (atOffer[index] ?? 0) && parseTimestampMs(exit.finishedAt) >= claimMs;
+    return hasRestarted || state?.waiting !== undefined ? [{ ...exit, container: name }] : [];
+  });
+}
+
+const listFinalExits = (pod: Pod): Exit[] =>
+  findExitedContainers(pod).flatMap((container) => currentExitOf(pod, container));
+
+function describeCrash(exits: Exit[]): string | undefined {
+  const crash = exits.find(({ exitCode = 0 }) => exitCode !== 0);
+  if (crash === undefined) return undefined;
+  const detail = crash.reason === undefined || crash.reason === 'Error' ? '' : ` (${crash.reason})`;
+  return `container ${crash.container} exited with code ${crash.exitCode}${detail}`;
+}
+
+/**
+ * Describes a crash that has left the claim open. It waits for the kubelet's decision to restart the container, because
+ * a kubelet that evicts a pod also reports killed containers first, and the planner reports that pod. Sidecars do not count.
+ */
+export const findCrash = (pod: Pod): string | undefined =>
+  describeCrash([...listRestarts(pod), ...listFinalExits(pod)]);
+
+function disruptionOf(pod: Pod): string | undefined {
+  const condition = conditionOf(pod, 'DisruptionTarget');
+  return condition?.status === 'True' ? (condition.reason ?? 'DisruptionTarget') : undefined;
+}
+
+function describeDisruption(pod: Pod, node: Node | undefined): string {
+  const reason = disruptionOf(pod);
+  const detail = reason === undefined ? '' : ` (${reason})`;
+  if (node === undefined || !isNodeReady(node)) return `the pod was lost with node ${pod.spec.nodeName}${detail}`;
+  return `the pod was ${reason === undefined ? 'deleted' : 'evicted'}${detail}`;
+}
+
+function judgeStop(pod: Pod, { node }: ClaimContext): ClaimEnd {
+  const disruption = disruptionOf(pod);
+  // The garbage collector fails the pod of a deleted node and deletes it at once, before the planner can.
+  if (disruption === 'DeletionByPodGC') return { reason: 'disrupted', cause: describeDisruption(pod, node) };
+  if (pod.status?.phase === 'Failed') return { reason: disruption === undefined ? 'failed' : 'disrupted' };
+  if (describeCrash(listFinalExits(pod)) !== undefined) return { reason: 'failed' };
+  // A server that handles SIGTERM succeeds when its kubelet evicts it, or shuts down.
+  if (disruption !== undefined) return { reason: 'disrupted', cause: describeDisruption(pod, node) };
+  const cause = findCrash(pod);
+  return cause === undefined ? { reason: 'completed' } : { reason: 'failed', cause };
+}
+
+/** A failed run of the pod's mark counts too: Holdfast deletes that pod after a `skip`. */
+function hasExpired(pod: Pod, { workload, hookRuns, nowMs }: ClaimContext): boolean {
+  const isOver = ({ metadata, status }: HookRun): boolean =>
+    status?.phase === 'Successful' || (hasResult(status?.phase) && metadata.name === getMoveMark(pod)?.hookRun);
+  return claimExpiresAtMs(pod, workload.spec.fleet) <= nowMs && hookRuns.some(isOver);
+}
+
+/**
+ * Says how the open claim of `before` has ended. `after` is the pod's next version, which no longer has that claim open, or
+ * undefined if the pod is gone and its deletion was not observed.
+ */
+export function judgeClaimEnd(before: Pod, after: Pod | undefined, context: ClaimContext): ClaimEnd {
+  if (after !== undefined && isSameClaim(before, after) && !isTerminating(after)) return judgeStop(after, context);
+  // Exits in `after` may be the result of its deletion.
+  const exits = [...listRestarts(before), ...before.spec.containers.flatMap((each) => currentExitOf(before, each))];
+  const cause = describeCrash(exits);
+  if (cause !== undefined) return { reason: 'failed', cause };
+  if (before.spec.containers.every(({ name }) => exits.some(({ container }) => container === name)))
+    return { reason: 'completed' };
+  if (after === undefined) return { reason: 'unknown' };
+  if (!isSameClaim(before, after)) return { reason: 'released' };
+  if (context.workload.spec.scaleStrategy?.podsToDelete?.includes(before.metadata.name)) return { reason: 'canceled' };
+  if (hasExpired(before, context)) return { reason: 'expired' };
+  return { reason: 'disrupted', cause: describeDisruption(after, context.node) };
+}
+
+export const describeFailedMatch = (pod: Pod, cause: string): { reason: string; message: string } => ({
+  reason: 'MatchFailed',
+  message: `The match of claim "${claimIdOf(pod)}" on pod ${pod.metadata.name} failed: ${cause}.`,
+});

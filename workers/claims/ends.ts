@@ -1,0 +1,98 @@
+/**
+ * The leader counts claims and their ends, and reports the failed matches that the planner does not. It needs no Temporal,
+ * and stores nothing: a claim that ends while there is no leader is missed, and a new leader reports the crashes of open claims again.
+ */
+import type { RecorderPorts } from '../../activities/ports.ts';
+import { isClaimed } from '../../core/claims/claim.ts';
+import {
+  type ClaimEnd,
+  describeFailedMatch,
+  findCrash,
+  hasOpenClaim,
+  isSameClaim,
+  judgeClaimEnd,
+} from '../../core/claims/end.ts';
+import { isTerminating } from '../../core/pods/predicates.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
+import type { StoreChange } from '../../kubernetes/store-reader.ts';
+import type { ClaimCounters } from '../metrics/claim-counters.ts';
+import { findFleet, readClaimContext } from './context.ts';
+
+type EndPorts = Pick<RecorderPorts, 'stores' | 'recorder' | 'nowMs'>;
+type Counters = Pick<ClaimCounters, 'countClaim' | 'countEnd'>;
+
+/** The hook's result, `podsToDelete` or the workload's deletion can reach its cache after the pod's deletion. */
+const CACHE_LAG_MS = 1_000;
+
+/** Returns the function that ends the leader's term. */
+export function reportClaimEnds(ports: EndPorts, counters: Counters): () => void {
+  const claims = new OpenClaims(ports, counters);
+  for (const pod of ports.stores.pods.list()) claims.track(pod);
+  return ports.stores.pods.onChange((change) => claims.apply(change));
+}
+
+interface OpenClaim {
+  /** The latest version in which the claim was open. */
+  pod: Pod;
+  /** Whether a crash was reported. The pod's status forgets it at the container's next exit. */
+  hasCrashed: boolean;
+}
+
+class OpenClaims {
+  readonly #ports: EndPorts;
+  readonly #counters: Counters;
+  readonly #byUid = new Map<string | undefined, OpenClaim>();
+
+  constructor(ports: EndPorts, counters: Counters) {
+    this.#ports = ports;
+    this.#counters = counters;
+  }
+
+  apply(change: StoreChange<Pod>): void {
+    const { kind, object: pod } = change;
+    const claim = this.#byUid.get(pod.metadata.uid);
+    if (kind === 'deleted') {
+      // A relist reports a deletion with the cached version, which says nothing about the end.
+      if (claim !== undefined) this.#end(claim, isTerminating(pod) ? pod : undefined);
+      return;
+    }
+    if (claim !== undefined && !(isSameClaim(claim.pod, pod) && hasOpenClaim(pod))) this.#end(claim, pod);
+    if (isClaimed(pod) && (kind === 'added' || !isSameClaim(change.previous, pod))) {
+      const workload = findFleet(this.#ports.stores, pod);
+      if (workload !== undefined) this.#counters.countClaim(workload);
+    }
+    this.track(pod);
+  }
+
+  track(pod: Pod): void {
+    if (!hasOpenClaim(pod)) return;
+    const wasReported = this.#byUid.get(pod.metadata.uid)?.hasCrashed === true;
+    const crash = wasReported ? undefined : findCrash(pod);
+    this.#byUid.set(pod.metadata.uid, { pod, hasCrashed: wasReported || crash !== undefined });
+    if (crash !== undefined) this.#warn(pod, crash);
+  }
+
+  #end({ pod, hasCrashed }: OpenClaim, after: Pod | undefined): void {
+    this.#byUid.delete(pod.metadata.uid);
+    const judge = (): ClaimEnd | undefined => {
+      const context = readClaimContext(this.#ports, pod);
+      return context && judgeClaimEnd(pod, after, context);
+    };
+    const end: ClaimEnd | undefined = hasCrashed ? { reason: 'failed' } : judge();
+    if (end?.reason === 'disrupted') setTimeout(() => this.#report(pod, judge()), CACHE_LAG_MS).unref();
+    else this.#report(pod, end);
+  }
+
+  #report(pod: Pod, end: ClaimEnd | undefined): void {
+    const workload = findFleet(this.#ports.stores, pod);
+    if (workload === undefined || end === undefined) return;
+    this.#counters.countEnd(workload, end.reason);
+    if (end.cause !== undefined) this.#warn(pod, end.cause);
+  }
+
+  #warn(pod: Pod, cause: string): void {
+    const workload = findFleet(this.#ports.stores, pod);
+    if (workload !== undefined) recordWarning(this.#ports.recorder, workload, 'Claim', describeFailedMatch(pod, cause));
+  }
+}
