@@ -7,9 +7,17 @@ const portNumber = z.int32().min(1).max(65_535);
 
 const rangeSchema = withRules(
   z.object({
-    name: dnsLabel.describe('Name of a container port in the template.'),
+    name: dnsLabel.describe("Name of a port in the template's `containers`. Kubernetes maps no port of a sidecar."),
     from: portNumber.describe('The first number of the range.'),
     to: portNumber.describe('The last number of the range.'),
+    passthrough: z
+      .boolean()
+      .optional()
+      .describe(
+        "If true, the pod's number also replaces the `containerPort`, in the container's probes too. The server must " +
+          'listen on the number in the variable `CONTAINER_PORT_<NAME>`. The range must not include another port of ' +
+          'the pod. Defaults to false.',
+      ),
   }),
   [
     {

@@ -81,7 +81,11 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
   if (revision === undefined) throw new RevisionMissing(`Revision ${item.revision} is not recorded.`);
   const claimFailure =
     item.claims === undefined ? undefined : await createVolumeClaims(item.claims, item.pod, { ...context, workload });
-  const plain = withHostPorts(withIndex(newPod(workload, revision, item.pod), item), item.hostPorts);
+  const plain = withHostPorts(
+    withIndex(newPod(workload, revision, item.pod), item),
+    item.hostPorts,
+    workload.spec.hostPorts,
+  );
   const pod = injectLoader(plain, revision, context.ports);
   const outcome = claimFailure ?? (await createPod(context.tools, pod));
   if (outcome.result === 'done' && outcome.pod !== undefined) context.gates.add(outcome.pod);

@@ -1,11 +1,15 @@
 /** Sets and reads the host ports that `spec.hostPorts` gives a pod. The planner chooses the numbers. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { HostPortRange } from '../../crds/host-ports.ts';
 import type { Container, Node, NodeAddress, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import { fieldsOf, isFields } from '../util/plain-json.ts';
 import { isSidecar, runningContainers } from './containers.ts';
+import { listProbedPorts, mapProbedPorts } from './probed-ports.ts';
 
 /** On a pod: its `HostPorts` as JSON, set at creation. */
 export const HOST_PORTS_ANNOTATION = 'holdfast.dev/host-ports';
+/** On a pod with passthrough ports: the `containerPort` that each has in the template, as JSON. */
+const TEMPLATE_PORTS_ANNOTATION = 'holdfast.dev/template-ports';
 /** On a running pod that has host ports: its `Address` as JSON. */
 export const ADDRESS_ANNOTATION = 'holdfast.dev/address';
 
@@ -21,26 +25,71 @@ type Item = Record<string, unknown>;
 
 const objectsOf = (list: unknown): Item[] => (Array.isArray(list) ? list.filter(isFields) : []);
 
-const variableOf = (port: string): string => `HOST_PORT_${port.toUpperCase().replaceAll('-', '_')}`;
+const suffixOf = (port: string): string => port.toUpperCase().replaceAll('-', '_');
+const hostVariableOf = (port: string): string => `HOST_PORT_${suffixOf(port)}`;
+/** Only a pod with passthrough has it. A server that falls back to its usual port thus also works in older pods. */
+const containerVariableOf = (port: string): string => `CONTAINER_PORT_${suffixOf(port)}`;
 
-const hasPort = (spec: PodSpec, port: string): boolean =>
-  runningContainers(spec).some(({ ports }) => objectsOf(ports).some(({ name }) => name === port));
+const findPort = (containers: Container[], port: string): Item | undefined =>
+  containers.flatMap(({ ports }) => objectsOf(ports)).find(({ name }) => name === port);
 
-/** The CRD cannot check this, because it does not know these fields of a pod. */
+/** The admission policy in manifests/host-port-policy.ts refuses most of these, but not in objects that it never saw. */
 export function findHostPortProblem({ spec: { hostPorts = [], template } }: GameWorkload): string | undefined {
-  if (hostPorts.length === 0) return undefined;
-  if (template.spec.hostNetwork === true) return 'spec.hostPorts cannot be used with spec.template.spec.hostNetwork';
-  const index = hostPorts.findIndex(({ name }) => !hasPort(template.spec, name));
-  if (index === -1) return undefined;
-  return `spec.hostPorts[${index}].name: no container of the template has a port named "${hostPorts[index]?.name}"`;
+  const [first] = hostPorts;
+  if (first === undefined) return undefined;
+  const { spec } = template;
+  if (spec.hostNetwork === true) return 'spec.hostPorts cannot be used with spec.template.spec.hostNetwork';
+  const index = hostPorts.findIndex(({ name }) => findPort(runningContainers(spec), name) === undefined);
+  if (index !== -1)
+    return `spec.hostPorts[${index}].name: no container of the template has a port named "${hostPorts[index]?.name}"`;
+  // 0.4.0 accepted a sidecar's port. A workload that players reach at another port must keep getting pods.
+  if (hostPorts.every(({ name }) => findPort(spec.containers, name) === undefined))
+    return `spec.hostPorts[0].name: "${first.name}" is a port of a sidecar, and the kubelet maps only the ports of spec.template.spec.containers`;
+  return findPassthroughCollision(spec, hostPorts);
 }
 
-/** A port name must be unique, so the other protocol of the same `containerPort` gets the number too. */
-function findNumber(port: Item, siblings: Item[], numbers: HostPorts): number | undefined {
-  const named = [port, ...siblings].find(
-    ({ name, containerPort }) => containerPort === port.containerPort && Object.hasOwn(numbers, String(name)),
+/** The containers of a pod share their ports, so the pod that gets such a number could not listen on it. */
+function findPassthroughCollision(spec: PodSpec, ranges: HostPortRange[]): string | undefined {
+  if (!ranges.some(({ passthrough }) => passthrough)) return undefined;
+  // No range includes 0.
+  const moved = Object.fromEntries(ranges.flatMap(({ name, passthrough }) => (passthrough ? [[name, 0]] : [])));
+  const names = ranges.map(({ name }) => name);
+  const fixed = runningContainers(spec)
+    .map((container) => renumber(container, moved, names))
+    .flatMap((each) => [...objectsOf(each.ports).map(({ containerPort }) => containerPort), ...listProbedPorts(each)])
+    .filter((port) => typeof port === 'number');
+  const problems = ranges.flatMap(({ from, to, passthrough }, index) =>
+    fixed
+      .filter((number) => passthrough && from <= number && number <= to)
+      .map((number) => `spec.hostPorts[${index}]: with passthrough, the range cannot include the pod's port ${number}`),
   );
-  return named && numbers[String(named.name)];
+  return problems[0];
+}
+
+/**
+ * The name under which a port gets its number. A port name must be unique, so the other protocol of the same
+ * `containerPort` goes by the name of its sibling.
+ */
+const findName = (port: Item, siblings: Item[], names: string[]): string | undefined =>
+  [port, ...siblings]
+    .filter(({ containerPort }) => containerPort === port.containerPort)
+    .map(({ name }) => String(name))
+    .find((name) => names.includes(name));
+
+/** Gives the ports in `numbers` another `containerPort`. `names` has every port that gets a host port. */
+function renumber(container: Container, numbers: HostPorts, names: string[]): Container {
+  const ports = objectsOf(container.ports);
+  const numberOf = (port: Item): unknown => {
+    const name = findName(port, ports, names);
+    return name !== undefined && Object.hasOwn(numbers, name) ? numbers[name] : port.containerPort;
+  };
+  if (ports.every((port) => numberOf(port) === port.containerPort)) return container;
+  // Probes use TCP, so a TCP port decides if both protocols have the number.
+  const tcpFirst = [...ports.filter(({ protocol }) => (protocol ?? 'TCP') === 'TCP'), ...ports];
+  return mapProbedPorts(
+    { ...container, ports: ports.map((port) => ({ ...port, containerPort: numberOf(port) })) },
+    (probed) => numberOf(tcpFirst.find(({ containerPort }) => containerPort === probed) ?? { containerPort: probed }),
+  );
 }
 
 function mapRunningContainers(spec: PodSpec, change: (container: Container) => Container): PodSpec {
@@ -49,49 +98,57 @@ function mapRunningContainers(spec: PodSpec, change: (container: Container) => C
 }
 
 /** The variables come first, so that other variables can reference them. */
-function assignToContainer(container: Container, numbers: HostPorts): Container {
-  const ports = objectsOf(container.ports);
-  const variables = Object.entries(numbers)
-    .filter(([port]) => ports.some(({ name }) => name === port))
-    .map(([port, number]) => ({ name: variableOf(port), value: String(number) }));
+function assignToContainer(container: Container, numbers: HostPorts, passed: HostPorts): Container {
+  const [ports, names] = [objectsOf(container.ports), Object.keys(numbers)];
+  const toVariables = (values: HostPorts, variableOf: (port: string) => string) =>
+    Object.entries(values)
+      .filter(([port]) => ports.some(({ name }) => name === port))
+      .map(([port, number]) => ({ name: variableOf(port), value: String(number) }));
+  const variables = [...toVariables(numbers, hostVariableOf), ...toVariables(passed, containerVariableOf)];
   if (variables.length === 0) return container;
   const others = objectsOf(container.env).filter(({ name }) => !variables.some((each) => each.name === name));
-  return {
-    ...container,
-    ports: ports.map((port) => {
-      const hostPort = findNumber(port, ports, numbers);
-      return hostPort === undefined ? port : { ...port, hostPort };
-    }),
-    env: [...variables, ...others],
-  };
+  const mapped = ports.map((port) => {
+    const name = findName(port, ports, names);
+    return name === undefined ? port : { ...port, hostPort: numbers[name] };
+  });
+  return renumber({ ...container, ports: mapped, env: [...variables, ...others] }, passed, names);
 }
 
 /** Skips the names that the pod lacks, because the stable revision may be older than the port. */
-export function withHostPorts(pod: Pod, chosen: HostPorts = {}): Pod {
-  const numbers = Object.fromEntries(Object.entries(chosen).filter(([name]) => hasPort(pod.spec, name)));
-  if (Object.keys(numbers).length === 0) return pod;
-  const annotations = { ...pod.metadata.annotations, [HOST_PORTS_ANNOTATION]: JSON.stringify(numbers) };
-  const spec = mapRunningContainers(pod.spec, (container) => assignToContainer(container, numbers));
+export function withHostPorts(pod: Pod, chosen: HostPorts = {}, ranges: HostPortRange[] = []): Pod {
+  const containers = runningContainers(pod.spec);
+  const numbers = Object.entries(chosen).filter(([name]) => findPort(containers, name) !== undefined);
+  if (numbers.length === 0) return pod;
+  const passed = numbers.filter(([port]) => ranges.some(({ name, passthrough }) => name === port && passthrough));
+  const replaced = passed.map(([name]) => [name, findPort(containers, name)?.containerPort]);
+  const annotations = {
+    ...pod.metadata.annotations,
+    [HOST_PORTS_ANNOTATION]: JSON.stringify(Object.fromEntries(numbers)),
+    ...(passed.length > 0 && { [TEMPLATE_PORTS_ANNOTATION]: JSON.stringify(Object.fromEntries(replaced)) }),
+  };
+  const spec = mapRunningContainers(pod.spec, (container) =>
+    assignToContainer(container, Object.fromEntries(numbers), Object.fromEntries(passed)),
+  );
   return { ...pod, metadata: { ...pod.metadata, annotations }, spec };
 }
 
 /** For a dry run, in which a policy that forbids host ports must show. */
 export const withAnyHostPorts = (pod: Pod, { spec: { hostPorts = [] } }: GameWorkload): Pod =>
-  withHostPorts(pod, Object.fromEntries(hostPorts.map(({ name, from }) => [name, from])));
+  withHostPorts(pod, Object.fromEntries(hostPorts.map(({ name, from }) => [name, from])), hostPorts);
 
-/** Removes what `withHostPorts` sets for these numbers, for a comparison with a template. */
-export function withoutHostPorts(spec: PodSpec, numbers: HostPorts): PodSpec {
-  const variables = Object.keys(numbers).map(variableOf);
-  if (variables.length === 0) return spec;
+/** Undoes in `spec` what `withHostPorts` did to the pod, for a comparison with a template. */
+export function withoutHostPorts(spec: PodSpec, pod: Pod): PodSpec {
+  const names = Object.keys(getHostPorts(pod));
+  if (names.length === 0) return spec;
+  const variables = [...names.map(hostVariableOf), ...names.map(containerVariableOf)];
+  const replaced = readNumbers(pod, TEMPLATE_PORTS_ANNOTATION);
   return mapRunningContainers(spec, (container) => {
     const ports = objectsOf(container.ports);
-    return {
-      ...container,
-      ports: ports.map(({ hostPort, ...port }) =>
-        hostPort === undefined || findNumber(port, ports, numbers) !== undefined ? port : { ...port, hostPort },
-      ),
-      env: objectsOf(container.env).filter(({ name }) => !variables.includes(String(name))),
-    };
+    const unmapped = ports.map(({ hostPort, ...port }) =>
+      hostPort === undefined || findName(port, ports, names) !== undefined ? port : { ...port, hostPort },
+    );
+    const env = objectsOf(container.env).filter(({ name }) => !variables.includes(String(name)));
+    return renumber({ ...container, ports: unmapped, env }, replaced, names);
   });
 }
 
@@ -105,11 +162,13 @@ function parseAnnotation({ metadata }: Pod, key: string): Item {
   }
 }
 
-/** Empty if the pod has none, or if the annotation is malformed. */
-export const getHostPorts = (pod: Pod): HostPorts =>
+const readNumbers = (pod: Pod, key: string): HostPorts =>
   Object.fromEntries(
-    Object.entries(parseAnnotation(pod, HOST_PORTS_ANNOTATION)).filter(([, number]) => Number.isInteger(number)),
+    Object.entries(parseAnnotation(pod, key)).filter(([, number]) => Number.isInteger(number)),
   ) as HostPorts;
+
+/** Empty if the pod has none, or if the annotation is malformed. */
+export const getHostPorts = (pod: Pod): HostPorts => readNumbers(pod, HOST_PORTS_ANNOTATION);
 
 /** The value of `ADDRESS_ANNOTATION` that the pod should have. Undefined without host ports. */
 export function formatAddress(pod: Pod, node: Node): string | undefined {

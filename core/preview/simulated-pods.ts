@@ -72,7 +72,11 @@ export function createPod(
   move: Extract<Move, { act: 'create' }>,
   nowMs: number,
 ): Pod {
-  const plain = withHostPorts(withIndex(newPod(workload, revision, move.pod), move), move.hostPorts);
+  const plain = withHostPorts(
+    withIndex(newPod(workload, revision, move.pod), move),
+    move.hostPorts,
+    workload.spec.hostPorts,
+  );
   const config = hotPatchConfigOf(revision.template);
   const pod = config === undefined ? plain : withLoader(plain, config, { script: '' });
   const identity = { uid: `${move.pod}/${nowMs}`, resourceVersion: '1', creationTimestamp: formatRfc3339(nowMs) };

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { aPod, aWorkload, templateOf } from '../../test/support/fixtures/pods.ts';
 import { aGameStatefulSet, aStatefulPod } from '../../test/support/fixtures/stateful-sets.ts';
+import { withHostPorts } from '../pods/host-ports.ts';
 import { newPod } from '../pods/new-pod.ts';
 import { conflictsWithRevision, matchesDryRunPod } from './match-pod-template.ts';
 
@@ -115,4 +116,31 @@ it('a pod with more fields than the template neither conflicts nor matches', () 
     conflictsWithRevision(workload, { name: 'r2', number: 2, template }, pod),
     matchesDryRunPod(workload, dryRunPod, pod),
   ]).toEqual([false, false]);
+});
+
+describe('a pod with a host port', () => {
+  const templateWith = (port: number): PodTemplateSpec => {
+    const ports = [{ name: 'players', containerPort: port, protocol: 'UDP' }, { containerPort: port }];
+    const container = { name: 'game', image: 'game:r2', ports, readinessProbe: { tcpSocket: { port } } };
+    return { ...TEMPLATE, spec: { containers: [container] } };
+  };
+  const podWith = (port: number, players: number, passthrough: boolean): Pod =>
+    withHostPorts(buildStoredPod(templateWith(port)), { players }, [
+      { name: 'players', from: 1, to: 9999, passthrough },
+    ]);
+
+  it.each([
+    [true, true],
+    [true, false],
+    [false, true],
+  ])('is compared by the port of its template (passthrough then: %s, now: %s)', (then, now) => {
+    const template = templateWith(7000);
+    const workload = aWorkload({ template });
+    const compare = (pod: Pod) => ({
+      conflicts: conflictsWithRevision(workload, { name: 'r2', number: 2, template }, pod),
+      matches: matchesDryRunPod(workload, podWith(7000, 7100, now), pod),
+    });
+    expect(compare(podWith(7000, 7142, then))).toEqual({ conflicts: false, matches: true });
+    expect(compare(podWith(6000, 7142, then))).toEqual({ conflicts: true, matches: false });
+  });
 });

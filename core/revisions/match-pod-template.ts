@@ -63,7 +63,7 @@ const isSameItem = (expected: Fields, actual: unknown): boolean =>
 
 /** Removes the fields that differ between pods of the same template. */
 function toComparableSpec(workload: GameWorkload, pod: Pod): Fields {
-  const spec = withoutHostPorts(withoutLoaderProgram(withLoadedImage(pod).spec), getHostPorts(pod));
+  const spec = withoutHostPorts(withoutLoaderProgram(withLoadedImage(pod).spec), pod);
   const templateFields = Object.fromEntries(
     Object.entries(withoutUnset(fieldsOf(spec))).filter(([key]) => !PER_POD_FIELDS.includes(key)),
   );

@@ -326,7 +326,7 @@ spec:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                             message: The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.
                             reason: FieldValueInvalid
-                        description: Name of a container port in the template.
+                        description: Name of a port in the template's `containers`. Kubernetes maps no port of a sidecar.
                       from:
                         type: integer
                         description: The first number of the range.
@@ -339,6 +339,9 @@ spec:
                         minimum: 1
                         maximum: 65535
                         format: int32
+                      passthrough:
+                        description: If true, the pod's number also replaces the `containerPort`, in the container's probes too. The server must listen on the number in the variable `CONTAINER_PORT_<NAME>`. The range must not include another port of the pod. Defaults to false.
+                        type: boolean
                 scaleStrategy:
                   description: Controls the initial creation of pods and the deletion of specific pods.
                   type: object

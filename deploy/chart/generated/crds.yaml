@@ -328,7 +328,7 @@ spec:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                             message: The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.
                             reason: FieldValueInvalid
-                        description: Name of a container port in the template.
+                        description: Name of a port in the template's `containers`. Kubernetes maps no port of a sidecar.
                       from:
                         type: integer
                         description: The first number of the range.
@@ -341,6 +341,9 @@ spec:
                         minimum: 1
                         maximum: 65535
                         format: int32
+                      passthrough:
+                        description: If true, the pod's number also replaces the `containerPort`, in the container's probes too. The server must listen on the number in the variable `CONTAINER_PORT_<NAME>`. The range must not include another port of the pod. Defaults to false.
+                        type: boolean
                 scaleStrategy:
                   description: Controls the initial creation of pods and the deletion of specific pods.
                   type: object
@@ -1539,7 +1542,7 @@ spec:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                             message: The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.
                             reason: FieldValueInvalid
-                        description: Name of a container port in the template.
+                        description: Name of a port in the template's `containers`. Kubernetes maps no port of a sidecar.
                       from:
                         type: integer
                         description: The first number of the range.
@@ -1552,6 +1555,9 @@ spec:
                         minimum: 1
                         maximum: 65535
                         format: int32
+                      passthrough:
+                        description: If true, the pod's number also replaces the `containerPort`, in the container's probes too. The server must listen on the number in the variable `CONTAINER_PORT_<NAME>`. The range must not include another port of the pod. Defaults to false.
+                        type: boolean
                 volumeClaimTemplates:
                   description: Templates for each pod's PersistentVolumeClaims, which are named `<template>-<workload>-<ordinal>` and created before the pod. The controller never changes or deletes a claim. A template can be added or edited, which affects only new claims, but not renamed or removed.
                   maxItems: 64

@@ -157,6 +157,10 @@ const fleets: ValidCase[] = [
         from: 65_535 - index,
         to: 65_535 - index,
       })),
+      'spec.template.spec.containers[0].ports': Array.from({ length: 16 }, (_, index) => ({
+        name: `p${index}`,
+        containerPort: 7000 + index,
+      })),
     },
   })),
 ];

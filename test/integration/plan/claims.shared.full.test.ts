@@ -34,6 +34,7 @@ test.each([
   ['smaller', { fleet: { maxPods: 2 } }, 'game:1', 1],
   ['former', { fleet: undefined }, 'game:2', 0],
   ['renumbered', { hostPorts: [{ name: 'players', from: 21_400, to: 21_409 }] }, 'game:1', 2],
+  ['passed', { hostPorts: [{ name: 'players', from: 21_410, to: 21_419, passthrough: true }] }, 'game:2', 2],
 ])('the %s fleet gets the planned writes', async (name, spec, image, free) => {
   await cluster.apply(aFleet(name, 21_300));
   const claimed = await claimOne(name);

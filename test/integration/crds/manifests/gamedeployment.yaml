@@ -144,7 +144,7 @@ spec:
   replicas: 2
   fleet: { maxPods: 10, claimSeconds: 600 }
   hostPorts:
-    - { name: players, from: 7000, to: 7999 }
+    - { name: players, from: 7000, to: 7999, passthrough: true }
   preDeleteUpdateStrategy:
     hook: { templateName: empty }
   selector:

@@ -12,7 +12,7 @@ spec:
   disableReadinessGate: true
   reserveOrders: [1, 4]
   hostPorts:
-    - { name: players, from: 7000, to: 7099 }
+    - { name: players, from: 7000, to: 7099, passthrough: true }
   selector:
     matchLabels: { app: world }
     matchExpressions:
@@ -68,6 +68,7 @@ spec:
       containers:
         - name: game
           image: registry.example/world:1
+          ports: [{ name: players, containerPort: 7000 }]
           volumeMounts: [{ name: saves, mountPath: /saves }]
   volumeClaimTemplates:
     - apiVersion: v1
