@@ -22,6 +22,7 @@ import { commandPolicyObjects } from '../manifests/command-policy.ts';
 import { deleteProtectionObjects } from '../manifests/delete-protection.ts';
 import { NATIVE_CONTROLLER_USERS } from '../manifests/deployment-policies.ts';
 import { deploymentObjects } from '../manifests/deployments.ts';
+import { HOST_PORT_POLICY, hostPortPolicyObjects } from '../manifests/host-port-policy.ts';
 import { NOTIFIER_POLICY, notifierPolicyObjects } from '../manifests/notifier-policy.ts';
 import { execHookObjects, hookKindObjects, rbacObjects } from '../manifests/rbac.ts';
 import { releasePolicyObjects } from '../manifests/release-policy.ts';
@@ -139,6 +140,7 @@ export async function controllerObjects(flags: InstallFlags): Promise<Kubernetes
     ...commandPolicyObjects(),
     ...releasePolicyObjects(),
     ...notifierPolicyObjects(),
+    ...hostPortPolicyObjects(),
     ...claimObjects(),
     ...rbacObjects(),
     ...userRoleObjects(),
@@ -189,6 +191,7 @@ async function applyAll(client: KubernetesClient, objects: readonly KubernetesOb
 function describeSkippedPolicy(name: string): string | undefined {
   if (name === COMMAND_POLICY) return 'before Kubernetes 1.30, commands need access to Temporal';
   if (name === NOTIFIER_POLICY) return 'before Kubernetes 1.30, a Notifier can name any Secret';
+  if (name === HOST_PORT_POLICY) return 'before Kubernetes 1.30, only the status shows a mistake in spec.hostPorts';
   if (name === CLAIM_POLICY) return 'before Kubernetes 1.30, claims are not checked';
   const isForReleases = releasePolicyObjects().some(({ metadata }) => metadata.name === name);
   return isForReleases ? 'Releases need Kubernetes 1.30' : undefined;

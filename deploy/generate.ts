@@ -12,6 +12,7 @@ import {
   warningPolicyObjects,
 } from '../manifests/deployment-policies.ts';
 import { DEPLOYMENT_RULES } from '../manifests/deployments.ts';
+import { hostPortPolicyObjects } from '../manifests/host-port-policy.ts';
 import { nodeAgentDaemonSet, nodeAgentDependencies } from '../manifests/node-agent.ts';
 import { notifierPolicyObjects } from '../manifests/notifier-policy.ts';
 import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, LEADER_ELECTION_RULES, RULES, rbacObjects } from '../manifests/rbac.ts';
@@ -93,6 +94,7 @@ const FILES: Record<string, string> = {
   'chart/generated/command-policy.yaml': yamlFile('manifests/command-policy.ts', commandPolicyObjects()),
   'chart/generated/release-policy.yaml': yamlFile('manifests/release-policy.ts', releasePolicyObjects()),
   'chart/generated/notifier-policy.yaml': yamlFile('manifests/notifier-policy.ts', notifierPolicyObjects()),
+  'chart/generated/host-port-policy.yaml': yamlFile('manifests/host-port-policy.ts', hostPortPolicyObjects()),
   'chart/generated/claim-policy.yaml': yamlFile('manifests/claim-policy.ts', claimObjects()),
   'chart/generated/release-member-role.yaml': yamlFile('manifests/user-roles.ts', [releaseMemberRole()]),
   'chart/generated/user-roles.yaml': yamlFile('manifests/user-roles.ts', userRoleObjects()),

@@ -6,5 +6,7 @@
 ---
 {{ .Files.Get "generated/notifier-policy.yaml" }}
 ---
+{{ .Files.Get "generated/host-port-policy.yaml" }}
+---
 {{ .Files.Get "generated/claim-policy.yaml" }}
 {{- end }}

@@ -6,6 +6,7 @@ import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
 import { describeWith, MICROMAMBA } from '../../support/prerequisites.ts';
 import { testClaimPolicy } from '../admission/claim-policy.ts';
+import { testHostPortPolicy } from '../admission/host-port-policy.ts';
 import { getCollectionPath } from '../crds/custom-resource-server.ts';
 import { INVALID_CASES } from '../crds/invalid.ts';
 import { change } from '../crds/objects.ts';
@@ -103,6 +104,7 @@ for (const kubernetes of KUBERNETES_VERSIONS) {
     }
 
     if (minor >= 30) describe('the claim policy', () => testClaimPolicy(() => installation.stack, 'default'));
+    if (minor >= 30) describe('the host port policy', () => testHostPortPolicy(() => installation.stack, 'default'));
 
     if (minor < 30) {
       test('the claimant role is not installed without its policy', async () => {

@@ -1,0 +1,90 @@
+/**
+ * The admission policy that compares `spec.hostPorts` with the template. Needs Kubernetes 1.30.
+ *
+ * A CRD's rules see only the fields that its schema types, and need a limit on each list. Typing a container's `ports`
+ * would reject stored objects, and on 1.29 a rule that runs on create cannot exempt a mistake that is already stored.
+ */
+import { API_GROUP, API_VERSION_NAME, GAME_DEPLOYMENT, GAME_STATEFUL_SET } from '../crds/api.ts';
+import type { KubernetesObject } from '../crds/kubernetes.ts';
+import { policyObjects } from './objects.ts';
+
+export const HOST_PORT_POLICY = 'holdfast-host-ports';
+
+type Version = 'object' | 'oldObject';
+
+/** `dyn` hides the CRD's schema from the type check. */
+const podSpec = (version: Version): string => `dyn(${version}).spec.template.spec`;
+const ranges = (version: Version): string => `dyn(${version}).spec.?hostPorts.orValue([])`;
+/** Charts often render an empty list as null. */
+const PORTS = '(has(container.ports) && type(container.ports) == list ? container.ports : [])';
+const isPassthrough = (range: string): string => `${range}.?passthrough.orValue(false)`;
+
+const movesWithPassthrough = (version: Version): string =>
+  `${PORTS}.exists(sibling, sibling.containerPort == port.containerPort && ${ranges(version)}.exists(other, ${isPassthrough('other')} && other.name == sibling.?name.orValue("")))`;
+
+const anyPort = (version: Version, condition: string): string =>
+  `${podSpec(version)}.containers.exists(container, ${PORTS}.exists(port, ${condition}))`;
+
+interface Check {
+  name: string;
+  /** A CEL condition on `range`. */
+  isWrong: (version: Version) => string;
+  /** A CEL expression, given those for the path and the name of the first wrong range. */
+  message: (path: string, name: string) => string;
+}
+
+/** `findHostPortProblem` in core/pods/host-ports.ts checks the objects that this policy has not seen. */
+const CHECKS: Check[] = [
+  {
+    name: 'onHostNetwork',
+    isWrong: (version) => `${podSpec(version)}.?hostNetwork.orValue(false) == true`,
+    message: () => '"spec.hostPorts cannot be used with spec.template.spec.hostNetwork."',
+  },
+  {
+    name: 'withoutPort',
+    isWrong: (version) => `!${anyPort(version, 'port.?name.orValue("") == range.name')}`,
+    message: (path, name) =>
+      `${path} + '.name: spec.template.spec.containers has no port named "' + ${name} + '". The kubelet maps no port of a sidecar.'`,
+  },
+  {
+    name: 'colliding',
+    isWrong: (version) =>
+      `${isPassthrough('range')} && ${anyPort(version, `range.from <= port.containerPort && port.containerPort <= range.to && !${movesWithPassthrough(version)}`)}`,
+    message: (path) => `${path} + ": with passthrough, the range cannot include another port of the pod."`,
+  },
+];
+
+/** A stored mistake may stay, so that it blocks no other edit of a running workload. */
+function listNewMistakes({ isWrong }: Check): string {
+  const list = (version: Version): string =>
+    `${ranges(version)}.filter(range, ${isWrong(version)}).map(range, range.name)`;
+  return `${list('object')}.filter(name, oldObject == null || !(name in ${list('oldObject')}))`;
+}
+
+function toValidation({ name, message }: Check): object {
+  const first = `string(variables.${name}[0])`;
+  const index = `${ranges('object')}.map(range, string(range.name)).indexOf(${first})`;
+  return {
+    expression: `size(variables.${name}) == 0`,
+    messageExpression: message(`"spec.hostPorts[" + string(${index}) + "]"`, first),
+    reason: 'Invalid',
+  };
+}
+
+export const hostPortPolicyObjects = (): KubernetesObject[] =>
+  policyObjects(HOST_PORT_POLICY, {
+    // The expressions fail on a malformed template, which the controller reports with a better message.
+    failurePolicy: 'Ignore',
+    matchConstraints: {
+      resourceRules: [
+        {
+          apiGroups: [API_GROUP],
+          apiVersions: [API_VERSION_NAME],
+          resources: [GAME_DEPLOYMENT.plural, GAME_STATEFUL_SET.plural],
+          operations: ['CREATE', 'UPDATE'],
+        },
+      ],
+    },
+    variables: CHECKS.map((check) => ({ name: check.name, expression: listNewMistakes(check) })),
+    validations: CHECKS.map(toValidation),
+  });
