@@ -1,24 +1,33 @@
 /** `holdfast claim` and `holdfast unclaim`. */
-import { type Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { claimPod, NO_FREE_POD_EXIT_CODE, unclaimPods } from '../client/claims/claim.ts';
 import { listAddress, toClaim } from '../client/claims/describe.ts';
+import { claimDataOf } from '../core/claims/claim.ts';
 import { isLabelValue } from '../core/util/label-syntax.ts';
+import { MAX_CLAIM_DATA_BYTES } from '../crds/api.ts';
+import { type DataFlags, readClaimData } from './claims-data.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
 import { addClusterOptions, addNamespaceOption, toTargetArgs } from './options.ts';
 import { addOutputOption, type CliOutput, formatOutput, type OutputFlags, readFormat } from './output.ts';
 import { parseGameDeploymentName } from './targets.ts';
 
-interface ClaimFlags extends NamespaceFlags, OutputFlags {
+interface ClaimFlags extends NamespaceFlags, OutputFlags, DataFlags {
   id: string;
+  selector?: string[];
 }
 
 const CLAIM_HELP = `
 Examples:
   holdfast claim gd/match --id match-4711
   holdfast claim gd/match --id match-4711 -o json | jq .ports.players
+  holdfast claim gd/match --id match-4711 --data '{"map":"harbor"}'
+  holdfast claim gd/match --id match-4711 -l version=2 -l version=1
+
+A pod on a node that is cordoned or about to be removed is taken last. Otherwise the first selector that matches a
+free pod decides, and then the node with the most claims. An empty selector matches every pod.
 
 Repeating the command returns the same pod while its claim lasts. Do not run it twice at once with one ID.
-Exit code ${NO_FREE_POD_EXIT_CODE} means that no pod is free.`;
+Exit code ${NO_FREE_POD_EXIT_CODE} means that no pod is free, or none that matches a selector.`;
 
 const UNCLAIM_HELP = `
 Examples:
@@ -42,9 +51,16 @@ export function addClaimCommands(program: Command): void {
   };
   add('claim', claim)
     .description('Claims a free pod of a GameDeployment for a match, and prints its address.')
+    .option('--data <text>', `text that the server can read, of at most ${MAX_CLAIM_DATA_BYTES} bytes`)
+    .addOption(new Option('--data-file <file>', 'read that text from a file, or with - from stdin').conflicts('data'))
+    .option(
+      '-l, --selector <labels>',
+      'take only a pod that matches this label selector; repeat it in order of preference',
+      (selector: string, earlier: string[] = []) => [...earlier, selector],
+    )
     .addHelpText('after', CLAIM_HELP);
   add('unclaim', unclaim)
-    .description('Ends a claim, so that its pod can be offered again, updated or deleted.')
+    .description('Ends a claim and removes its data, so that its pod can be offered again, updated or deleted.')
     .addHelpText('after', UNCLAIM_HELP);
 }
 
@@ -56,8 +72,11 @@ function parseId(text: string): string {
 }
 
 async function claim(name: string, { id, ...flags }: ClaimFlags): Promise<CliOutput> {
-  const { pod, isNew } = await withCluster(flags, (client, namespace) => claimPod(client, { namespace, name }, id));
-  const data = { ...toClaim(pod), namespace: pod.metadata.namespace, isNew };
+  const options = { data: await readClaimData(flags), selectors: flags.selector };
+  const { pod, isNew } = await withCluster(flags, (client, namespace) =>
+    claimPod(client, { namespace, name }, id, options),
+  );
+  const data = { ...toClaim(pod), namespace: pod.metadata.namespace, isNew, data: claimDataOf(pod) };
   const header = `pod/${data.pod} ${isNew ? 'claimed' : 'already claimed'} as ${id}`;
   return { text: [header, ...listAddress(data)].join('\n  '), data };
 }

@@ -61,6 +61,8 @@ export const CLAIM_LABEL = 'holdfast.dev/claim';
 export const CLAIMED_AT_ANNOTATION = 'holdfast.dev/claimed-at';
 /** On a claimed pod: what its claimant has to tell the server, such as the map. */
 export const CLAIM_DATA_ANNOTATION = 'holdfast.dev/claim-data';
+/** Holds a roster of 100 players. Each update of the pod sends the data again, to etcd and to every watcher of pods. */
+export const MAX_CLAIM_DATA_BYTES = 16_384;
 /** "true" on a free pod whose node is cordoned or about to be removed. Claimants take such a pod last. */
 export const LEAVING_LABEL = 'holdfast.dev/leaving';
 /** The ValidatingAdmissionPolicy, and its binding, that check claims. */

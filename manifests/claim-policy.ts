@@ -1,10 +1,12 @@
 /** The admission policy that checks claims, and the role that it limits. Needs Kubernetes 1.30. See docs/adr/0044-claims.md. */
 import {
   API_GROUP,
+  CLAIM_DATA_ANNOTATION,
   CLAIM_LABEL,
   CLAIM_POLICY,
   CLAIMED_AT_ANNOTATION,
   GAME_DEPLOYMENT,
+  MAX_CLAIM_DATA_BYTES,
   STATE_LABEL,
 } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
@@ -23,6 +25,7 @@ type Field = (version: Version) => string;
 const state: Field = (version) => `${version}.metadata.?labels[?"${STATE_LABEL}"]`;
 const id: Field = (version) => `${version}.metadata.?labels[?"${CLAIM_LABEL}"]`;
 const claimedAt: Field = (version) => `${version}.metadata.?annotations[?"${CLAIMED_AT_ANNOTATION}"]`;
+const data: Field = (version) => `${version}.metadata.?annotations[?"${CLAIM_DATA_ANNOTATION}"]`;
 const hasState = (version: Version, value: string): string => `${state(version)}.orValue("") == "${value}"`;
 const isUnchanged = (field: Field): string => `${field('object')} == ${field('oldObject')}`;
 const isAbsent = (field: Field): string => `!${field('object')}.hasValue()`;
@@ -52,7 +55,7 @@ const VARIABLES = {
   isNewClaim: `variables.isClaimed && !(${isUnchanged(state)} && ${isUnchanged(id)})`,
   isClaimant: `${hasVerb(CLAIM_VERB)} && !${hasVerb('update')}`,
   labels: changedKeys('labels', [STATE_LABEL, CLAIM_LABEL]),
-  annotations: changedKeys('annotations', [CLAIMED_AT_ANNOTATION]),
+  annotations: changedKeys('annotations', [CLAIMED_AT_ANNOTATION, CLAIM_DATA_ANNOTATION]),
 };
 
 /** `Invalid` lets a client tell a pod that cannot be claimed from a lack of permission. */
@@ -74,6 +77,16 @@ const CLAIM_VALIDATIONS = [
     // A pod that was claimed without this policy may have no valid time, and must still accept other updates.
     expression: `!variables.isClaimed || (!variables.isNewClaim && ${isUnchanged(claimedAt)}) || ${claimedAt('object')}.orValue("").matches("${RFC_3339}")`,
     message: `A claim needs an RFC 3339 time, such as 2027-01-05T19:00:00Z, in the annotation ${CLAIMED_AT_ANNOTATION}.`,
+    reason: 'Invalid',
+  },
+  // The leader removes old data before it offers a pod, but a leader of 0.4.0 does not.
+  forNewClaims(
+    `${isAbsent(data)} || ${data('object')} != ${data('oldObject')}`,
+    `The pod cannot be claimed: it still has the annotation ${CLAIM_DATA_ANNOTATION} of an earlier claim.`,
+  ),
+  {
+    expression: `${isUnchanged(data)} || size(bytes(${data('object')}.orValue(""))) <= ${MAX_CLAIM_DATA_BYTES}`,
+    message: `The annotation ${CLAIM_DATA_ANNOTATION} may have at most ${MAX_CLAIM_DATA_BYTES} bytes.`,
     reason: 'Invalid',
   },
 ];
@@ -101,6 +114,10 @@ const CLAIMANT_VALIDATIONS = [
   forClaimants(
     `variables.isClaimed || (${[id, claimedAt].map((field) => `(${isAbsent(field)} || ${isUnchanged(field)})`).join(' && ')})`,
     `"${CLAIM_LABEL} or ${CLAIMED_AT_ANNOTATION} of a pod that is not claimed"`,
+  ),
+  forClaimants(
+    `variables.isNewClaim || ${isUnchanged(data)} || (!variables.isClaimed && ${isAbsent(data)})`,
+    `"${CLAIM_DATA_ANNOTATION} at any other time"`,
   ),
 ];
 

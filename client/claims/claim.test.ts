@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { CLAIM_LABEL, STATE_LABEL } from '../../crds/api.ts';
+import { claimDataOf } from '../../core/claims/claim.ts';
+import { CLAIM_DATA_ANNOTATION, CLAIM_LABEL, LEAVING_LABEL, STATE_LABEL } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -10,9 +11,9 @@ import { claimPod, unclaimPods } from './claim.ts';
 const REF = { namespace: 'default', name: 'lobby' };
 const failure = (reason: ApiErrorReason, status?: number) => new ApiError(reason, { reason, status, sent: true });
 
-function pod(name: string, { node = 'a', claim = '', owner = 'uid-lobby' } = {}): Pod {
+function pod(name: string, { node = 'a', claim = '', owner = 'uid-lobby', labels = {} } = {}): Pod {
   const built = aPod('r1', name).node(node).build();
-  Object.assign(built.metadata.labels!, claim ? { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: claim } : FREE);
+  Object.assign(built.metadata.labels!, claim ? { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: claim } : FREE, labels);
   built.metadata.ownerReferences = [
     { apiVersion: 'v1', kind: 'GameDeployment', name: '', uid: owner, controller: true },
   ];
@@ -24,7 +25,8 @@ const FREE = { [STATE_LABEL]: 'free' };
 function serve(pods: Pod[], workload: GameDeployment = aWorkload({ fleet: { maxPods: 9 } })) {
   const server = { faults: [] as ((apply: () => Pod) => Pod)[], mayPatch: true, patched: [] as string[] };
   const matches = ({ metadata: { labels = {} } }: Pod, selector: string) =>
-    selector.includes(' in ') || selector.endsWith(`=${labels[CLAIM_LABEL]}`);
+    selector.includes(' in ') ||
+    selector.split(',').every((term) => labels[term.split('=')[0]!] === term.split('=')[1]);
   const client = {
     get: async () => workload,
     create: async () => ({ status: { allowed: server.mayPatch } }),
@@ -37,6 +39,8 @@ function serve(pods: Pod[], workload: GameDeployment = aWorkload({ fleet: { maxP
         const found = pods.find(({ metadata }) => metadata.name === name)!;
         if (found.metadata.resourceVersion !== body.metadata.resourceVersion) throw failure('conflict', 409);
         Object.assign(found.metadata.labels!, body.metadata.labels);
+        const annotations = Object.entries({ ...found.metadata.annotations, ...body.metadata.annotations });
+        found.metadata.annotations = Object.fromEntries(annotations.filter(([, value]) => value !== null));
         found.metadata.resourceVersion += '1';
         return found;
       };
@@ -135,6 +139,56 @@ describe('claimPod', () => {
       message: `gamedeployment/lobby has no free pod: ${why}`,
       exitCode: 3,
     });
+  });
+});
+
+describe('selectors', () => {
+  const leaving = { [LEAVING_LABEL]: 'true' };
+  const fleet = () => [
+    pod('busy', { claim: 'x' }),
+    pod('v1-packed', { labels: { v: '1' } }),
+    pod('v1-alone', { node: 'b', labels: { v: '1' } }),
+    pod('v1-leaving', { labels: { v: '1', ...leaving } }),
+    pod('v2', { node: 'c', labels: { v: '2' } }),
+    pod('v2-leaving', { labels: { v: '2', ...leaving } }),
+    pod('v3', { node: 'd', labels: { v: '3' } }),
+  ];
+
+  test('decide before the packing of nodes, and after the leaving label', async () => {
+    const { client } = serve(fleet());
+    const claim = (id: string) => claimPod(client, REF, id, { selectors: ['v=2', 'v=1'] });
+    for (const name of ['v2', 'v1-packed', 'v1-alone', 'v2-leaving', 'v1-leaving'])
+      expect((await claim(name)).pod.metadata.name).toBe(name);
+    await expect(claim('last')).rejects.toMatchObject({
+      message: 'gamedeployment/lobby has no free pod that matches "v=2" or "v=1": 1 with other labels is free',
+      exitCode: 3,
+    });
+    expect((await claimPod(client, REF, 'any', { selectors: ['v=2', ''] })).pod.metadata.name).toBe('v3');
+    await expect(claim('none')).rejects.toThrow('has no free pod: no new pod is offered yet');
+  });
+
+  test('are not needed to avoid a leaving node, however full it is', async () => {
+    const { client } = serve([pod('busy', { claim: 'x' }), pod('a', { labels: leaving }), pod('b', { node: 'b' })]);
+    for (const name of ['b', 'a']) expect((await claimPod(client, REF, name)).pod.metadata.name).toBe(name);
+  });
+});
+
+describe('the data of a claim', () => {
+  test('is written with the claim, must not differ in a repeat, and ends with it', async () => {
+    const pods = [pod('p-0')];
+    const { client, patched } = serve(pods);
+    for (const data of ['harbor', 'harbor', undefined])
+      expect(claimDataOf((await claimPod(client, REF, 'm', { data })).pod)).toBe('harbor');
+    await expect(claimPod(client, REF, 'm', { data: 'desert' })).rejects.toThrow('with other data');
+    expect(patched).toHaveLength(1);
+    await unclaimPods(client, REF, 'm');
+    expect(claimDataOf(pods[0]!)).toBeUndefined();
+  });
+
+  test('is not inherited', async () => {
+    const used = pod('p-0');
+    used.metadata.annotations = { [CLAIM_DATA_ANNOTATION]: 'old' };
+    expect(claimDataOf((await claimPod(serve([used]).client, REF, 'm')).pod)).toBeUndefined();
   });
 });
 

@@ -1,11 +1,11 @@
 /** The reference claimant. It needs only the role `holdfast-claimant`. See docs/adr/0044-claims.md. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { buildClaimPatch, buildUnclaimPatch, isClaimed, isFree } from '../../core/claims/claim.ts';
+import { buildClaimPatch, buildUnclaimPatch, claimDataOf, isClaimed, isFree } from '../../core/claims/claim.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { isActive } from '../../core/pods/predicates.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
-import { CLAIM_LABEL, STATE_LABEL } from '../../crds/api.ts';
+import { CLAIM_LABEL, LEAVING_LABEL, STATE_LABEL } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -24,11 +24,19 @@ const MAX_PODS_TRIED = 30;
 const MAX_SENDS = 4;
 const RESEND_DELAY_MS = 250;
 
+export interface ClaimOptions {
+  /** Text for the server, of at most `MAX_CLAIM_DATA_BYTES`. */
+  data?: string;
+  /** Label selectors in order of preference. If there are any, the pod must match one. */
+  selectors?: readonly string[];
+}
+
 /** Returns the pod that has the claim `id`, and claims a free one if there is none. */
 export async function claimPod(
   client: KubernetesClient,
   ref: ObjectRef,
   id: string,
+  { data, selectors = [] }: ClaimOptions = {},
 ): Promise<{ pod: Pod; isNew: boolean }> {
   const workload = await readGameDeployment(client, ref);
   const tried = new Set<string>();
@@ -37,13 +45,19 @@ export async function claimPod(
   for (let attempt = 0; ; attempt += 1) {
     const pods = await listPods(client, workload, `${STATE_LABEL} in (free,claimed)`);
     const own = pods.find((pod) => isClaimed(pod) && pod.metadata.labels?.[CLAIM_LABEL] === id);
-    if (own !== undefined) return { pod: own, isNew: tried.has(own.metadata.name) };
+    if (own !== undefined) return { pod: requireData(own, data), isNew: tried.has(own.metadata.name) };
     requireFleet(workload);
-    const pod = pickPod(pods.filter(({ metadata }) => !refused.has(metadata.name)));
-    if (pod === undefined || attempt === MAX_PODS_TRIED) throw refusal ?? explainNoPod(workload, pods);
+    const matching = await Promise.all(selectors.map((selector) => listMatchingPods(client, workload, selector)));
+    const groups = (selectors.length === 0 ? [pods] : matching).map((group) =>
+      group.filter((pod) => isFree(pod) && !refused.has(pod.metadata.name)),
+    );
+    const pod = pickPod(groups, pods.filter(isClaimed));
+    if (pod === undefined) throw refusal ?? explainNoPod(workload, pods, selectors);
+    if (attempt === MAX_PODS_TRIED)
+      throw refusal ?? noFreePod(workload, `each of ${MAX_PODS_TRIED} pods was taken or changed first`);
     tried.add(pod.metadata.name);
     try {
-      return { pod: await patchPod(client, pod, buildClaimPatch(pod, id, Date.now())), isNew: true };
+      return { pod: await patchPod(client, pod, buildClaimPatch(pod, id, Date.now(), data)), isNew: true };
     } catch (error) {
       if (isApiError(error, 'conflict', 'notFound')) continue;
       if (!isApiError(error, 'invalid', 'forbidden')) throw error;
@@ -69,10 +83,22 @@ export async function unclaimPods(client: KubernetesClient, ref: ObjectRef, id: 
   return [...released];
 }
 
-/** Packing matches lets nodes empty, and the random choice keeps concurrent claimants apart. */
-function pickPod(pods: readonly Pod[]): Pod | undefined {
-  const claims = Map.groupBy(pods.filter(isClaimed), ({ spec }) => spec.nodeName);
-  const byLoad = Map.groupBy(pods.filter(isFree), ({ spec }) => claims.get(spec.nodeName)?.length ?? 0);
+/** Without this, a claimant that reuses an ID would send its players to a server that is set up for another match. */
+function requireData(pod: Pod, data: string | undefined): Pod {
+  if (data === undefined || data === claimDataOf(pod)) return pod;
+  throw new UserFacingError(`pod/${pod.metadata.name} already has this claim, with other data. Use another ID`);
+}
+
+const isStaying = ({ metadata }: Pod): boolean => metadata.labels?.[LEAVING_LABEL] !== 'true';
+
+/**
+ * `groups` has the free pods of each selector. Packing matches lets nodes empty, and the random choice keeps concurrent
+ * claimants apart.
+ */
+function pickPod(groups: readonly Pod[][], claimed: readonly Pod[]): Pod | undefined {
+  const best = [...groups.map((pods) => pods.filter(isStaying)), ...groups].find((pods) => pods.length > 0) ?? [];
+  const claims = Map.groupBy(claimed, ({ spec }) => spec.nodeName);
+  const byLoad = Map.groupBy(best, ({ spec }) => claims.get(spec.nodeName)?.length ?? 0);
   const fullest = byLoad.get(Math.max(...byLoad.keys())) ?? [];
   return fullest[Math.floor(Math.random() * fullest.length)];
 }
@@ -120,20 +146,36 @@ async function listPods(client: KubernetesClient, { metadata }: GameDeployment, 
   return items.filter((pod) => isControlledBy(pod, metadata.uid) && isActive(pod));
 }
 
+/** The API server evaluates the selector, so it has the syntax of `kubectl get -l`. An empty one matches every pod. */
+async function listMatchingPods(client: KubernetesClient, workload: GameDeployment, selector: string): Promise<Pod[]> {
+  const labelSelector = `${STATE_LABEL}=free${selector.trim() === '' ? '' : `,${selector}`}`;
+  return await listPods(client, workload, labelSelector).catch((cause: unknown) => {
+    if (!isApiError(cause, 'badRequest')) throw cause;
+    throw new UserFacingError(`The selector "${selector}" is invalid: ${cause.message}`, { cause, exitCode: 2 });
+  });
+}
+
 /** Checked only if the ID has no claim, because claims outlast the removal of `spec.fleet`. */
 function requireFleet(workload: GameDeployment): void {
   if (workload.spec.fleet === undefined)
     throw new UserFacingError(`${formatWorkloadName(workload)} has no spec.fleet, so its pods cannot be claimed`);
 }
 
-function explainNoPod(workload: GameDeployment, pods: readonly Pod[]): Error {
-  const message = `${formatWorkloadName(workload)} has no free pod: ${findWhyNoPod(workload, pods)}`;
-  return new UserFacingError(message, { exitCode: NO_FREE_POD_EXIT_CODE });
+const noFreePod = (workload: GameDeployment, why: string): Error =>
+  new UserFacingError(`${formatWorkloadName(workload)} has no free pod: ${why}`, { exitCode: NO_FREE_POD_EXIT_CODE });
+
+function explainNoPod(workload: GameDeployment, pods: readonly Pod[], selectors: readonly string[]): Error {
+  const free = pods.filter(isFree).length;
+  if (free === 0) return noFreePod(workload, findWhyNoPod(workload, pods));
+  const wanted = selectors.map((selector) => `"${selector}"`).join(' or ');
+  const others = `${free} with other labels ${free === 1 ? 'is' : 'are'} free`;
+  return new UserFacingError(`${formatWorkloadName(workload)} has no free pod that matches ${wanted}: ${others}`, {
+    exitCode: NO_FREE_POD_EXIT_CODE,
+  });
 }
 
 /** The condition comes last, because it lags, and may be about a paused rollout. */
 function findWhyNoPod({ spec, status }: GameDeployment, pods: readonly Pod[]): string {
-  if (pods.some(isFree)) return `each of ${MAX_PODS_TRIED} pods was taken or changed first`;
   if (spec.replicas === 0) return 'spec.replicas is 0';
   const maxPods = spec.fleet?.maxPods ?? 0;
   if (pods.filter(isClaimed).length >= maxPods)

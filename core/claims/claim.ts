@@ -1,5 +1,5 @@
 /** Reads and writes the claim of a pod. See docs/adr/0044-claims.md. */
-import { CLAIM_LABEL, CLAIMED_AT_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
+import { CLAIM_DATA_ANNOTATION, CLAIM_LABEL, CLAIMED_AT_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
 import type { GameDeploymentSpec } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -34,17 +34,24 @@ export const claimedAtMs = ({ metadata }: Pod): number =>
 export const claimExpiresAtMs = (pod: Pod, fleet: Fleet | undefined): number =>
   claimedAtMs(pod) + (fleet?.claimSeconds ?? Number.POSITIVE_INFINITY) * 1000;
 
-/** The merge patch of a claimant. */
-export const buildClaimPatch = (pod: Pod, id: string, nowMs: number): object => ({
+/** Text that only the claimant and the server interpret. */
+export const claimDataOf = ({ metadata }: Pod): string | undefined => metadata.annotations?.[CLAIM_DATA_ANNOTATION];
+
+/** The merge patch of a claimant. A claim without data removes any that an earlier claim has left. */
+export const buildClaimPatch = (pod: Pod, id: string, nowMs: number, data?: string): object => ({
   metadata: {
     ...preconditions(pod),
     labels: { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: id },
-    annotations: { [CLAIMED_AT_ANNOTATION]: formatRfc3339(nowMs) },
+    annotations: { [CLAIMED_AT_ANNOTATION]: formatRfc3339(nowMs), [CLAIM_DATA_ANNOTATION]: data ?? null },
   },
 });
 
 export const buildUnclaimPatch = (pod: Pod): object => ({
-  metadata: { ...preconditions(pod), labels: { [STATE_LABEL]: null, [CLAIM_LABEL]: null } },
+  metadata: {
+    ...preconditions(pod),
+    labels: { [STATE_LABEL]: null, [CLAIM_LABEL]: null },
+    annotations: { [CLAIM_DATA_ANNOTATION]: null },
+  },
 });
 
 export const buildRetirePatch = (pod: Pod): object => ({

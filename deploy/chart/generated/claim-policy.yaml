@@ -28,7 +28,7 @@ spec:
     - name: labels
       expression: (oldObject.metadata.?labels.orValue({}).filter(key, !(key in object.metadata.?labels.orValue({}))) + object.metadata.?labels.orValue({}).filter(key, object.metadata.?labels.orValue({})[?key] != oldObject.metadata.?labels.orValue({})[?key])).filter(key, !(key in ["holdfast.dev/state","holdfast.dev/claim"]))
     - name: annotations
-      expression: (oldObject.metadata.?annotations.orValue({}).filter(key, !(key in object.metadata.?annotations.orValue({}))) + object.metadata.?annotations.orValue({}).filter(key, object.metadata.?annotations.orValue({})[?key] != oldObject.metadata.?annotations.orValue({})[?key])).filter(key, !(key in ["holdfast.dev/claimed-at"]))
+      expression: (oldObject.metadata.?annotations.orValue({}).filter(key, !(key in object.metadata.?annotations.orValue({}))) + object.metadata.?annotations.orValue({}).filter(key, object.metadata.?annotations.orValue({})[?key] != oldObject.metadata.?annotations.orValue({})[?key])).filter(key, !(key in ["holdfast.dev/claimed-at","holdfast.dev/claim-data"]))
   validations:
     - expression: "!variables.isClaimant || object.spec == oldObject.spec"
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "spec" + "."'
@@ -54,6 +54,9 @@ spec:
     - expression: '!variables.isClaimant || variables.isClaimed || ((!object.metadata.?labels[?"holdfast.dev/claim"].hasValue() || object.metadata.?labels[?"holdfast.dev/claim"] == oldObject.metadata.?labels[?"holdfast.dev/claim"]) && (!object.metadata.?annotations[?"holdfast.dev/claimed-at"].hasValue() || object.metadata.?annotations[?"holdfast.dev/claimed-at"] == oldObject.metadata.?annotations[?"holdfast.dev/claimed-at"]))'
       messageExpression: '"A claimant may only claim and release pods, and may not change " + "holdfast.dev/claim or holdfast.dev/claimed-at of a pod that is not claimed" + "."'
       reason: Forbidden
+    - expression: '!variables.isClaimant || variables.isNewClaim || object.metadata.?annotations[?"holdfast.dev/claim-data"] == oldObject.metadata.?annotations[?"holdfast.dev/claim-data"] || (!variables.isClaimed && !object.metadata.?annotations[?"holdfast.dev/claim-data"].hasValue())'
+      messageExpression: '"A claimant may only claim and release pods, and may not change " + "holdfast.dev/claim-data at any other time" + "."'
+      reason: Forbidden
     - expression: '!variables.isNewClaim || oldObject.metadata.?labels[?"holdfast.dev/state"].orValue("") == "free"'
       message: "The pod cannot be claimed: its label holdfast.dev/state is not free."
       reason: Invalid
@@ -68,6 +71,12 @@ spec:
       reason: Invalid
     - expression: '!variables.isClaimed || (!variables.isNewClaim && object.metadata.?annotations[?"holdfast.dev/claimed-at"] == oldObject.metadata.?annotations[?"holdfast.dev/claimed-at"]) || object.metadata.?annotations[?"holdfast.dev/claimed-at"].orValue("").matches("^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]+)?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$")'
       message: A claim needs an RFC 3339 time, such as 2027-01-05T19:00:00Z, in the annotation holdfast.dev/claimed-at.
+      reason: Invalid
+    - expression: '!variables.isNewClaim || !object.metadata.?annotations[?"holdfast.dev/claim-data"].hasValue() || object.metadata.?annotations[?"holdfast.dev/claim-data"] != oldObject.metadata.?annotations[?"holdfast.dev/claim-data"]'
+      message: "The pod cannot be claimed: it still has the annotation holdfast.dev/claim-data of an earlier claim."
+      reason: Invalid
+    - expression: object.metadata.?annotations[?"holdfast.dev/claim-data"] == oldObject.metadata.?annotations[?"holdfast.dev/claim-data"] || size(bytes(object.metadata.?annotations[?"holdfast.dev/claim-data"].orValue(""))) <= 16384
+      message: The annotation holdfast.dev/claim-data may have at most 16384 bytes.
       reason: Invalid
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -1,7 +1,13 @@
 /** The tests of the claim policy, which run on the shared stack and on each Kubernetes version that has policies. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { isClaimed } from '../../../core/claims/claim.ts';
-import { CLAIM_LABEL, CLAIMED_AT_ANNOTATION, STATE_LABEL } from '../../../crds/api.ts';
+import { claimDataOf, isClaimed } from '../../../core/claims/claim.ts';
+import {
+  CLAIM_DATA_ANNOTATION,
+  CLAIM_LABEL,
+  CLAIMED_AT_ANNOTATION,
+  MAX_CLAIM_DATA_BYTES,
+  STATE_LABEL,
+} from '../../../crds/api.ts';
 import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../../kubernetes/client.ts';
@@ -28,13 +34,36 @@ const claimMetadata = <T extends string | null>(id: T, time: T) => ({
 const claim = (id: string | null = 'match-1', time: string | null = TIME): Patch =>
   merge({ metadata: claimMetadata(id, time) });
 const RELEASE = label({ [STATE_LABEL]: null, [CLAIM_LABEL]: null });
+const withData = (metadata: { annotations: object }, data: string | null) => ({
+  ...metadata,
+  annotations: { ...metadata.annotations, [CLAIM_DATA_ANNOTATION]: data },
+});
+const claimWith = (data: string | null): Patch => merge({ metadata: withData(claimMetadata('match-1', TIME), data) });
+const releaseWith = (data: string | null): Patch =>
+  merge({
+    metadata: { labels: { [STATE_LABEL]: null, [CLAIM_LABEL]: null }, annotations: { [CLAIM_DATA_ANNOTATION]: data } },
+  });
+/** Each of these characters has two bytes. */
+const LARGEST_DATA = 'é'.repeat(MAX_CLAIM_DATA_BYTES / 2);
 
-type Shape = 'bare' | 'free' | 'retired' | 'claimed' | 'claimed without a time' | 'unready' | 'pending' | 'terminating';
+type Shape =
+  | 'free with old data'
+  | 'claimed with data'
+  | 'bare'
+  | 'free'
+  | 'retired'
+  | 'claimed'
+  | 'claimed without a time'
+  | 'unready'
+  | 'pending'
+  | 'terminating';
 
 const FREE = { labels: { app: 'match', [STATE_LABEL]: 'free' }, annotations: { note: 'a' } };
 const METADATA: Record<Shape, object> = {
   bare: {},
   free: FREE,
+  'free with old data': withData(FREE, 'old'),
+  'claimed with data': withData(claimMetadata('match-1', TIME), 'old'),
   retired: { labels: { [STATE_LABEL]: 'retired' } },
   claimed: claimMetadata('match-1', TIME),
   'claimed without a time': { labels: { [STATE_LABEL]: 'claimed' } },
@@ -55,6 +84,8 @@ const INVALID_CLAIMS: [string, Shape, Patch, string][] = [
   ['without a time', 'free', claim('match-1', null), CLAIMED_AT_ANNOTATION],
   ['with a time that has no zone', 'free', claim('match-1', '2027-01-05T19:00:00'), CLAIMED_AT_ANNOTATION],
   ['again with an invalid time', 'claimed', claim('match-1', '2027-13-05T19:00:00Z'), CLAIMED_AT_ANNOTATION],
+  ['with a byte of data too many', 'free', claimWith(`${LARGEST_DATA}a`), 'at most 16384 bytes'],
+  ['the data of an earlier claim', 'free with old data', claim(), 'of an earlier claim'],
 ];
 
 const FORBIDDEN_CHANGES: [string, Shape, Patch, string][] = [
@@ -86,6 +117,11 @@ const FORBIDDEN_CHANGES: [string, Shape, Patch, string][] = [
   ['the label of a retired pod', 'retired', RELEASE, STATE_LABEL],
   ['the ID of a free pod', 'free', label({ [CLAIM_LABEL]: 'match-1' }), CLAIM_LABEL],
   ['the time of a free pod', 'free', annotate({ [CLAIMED_AT_ANNOTATION]: TIME }), CLAIMED_AT_ANNOTATION],
+  ['the data of a free pod', 'free', annotate({ [CLAIM_DATA_ANNOTATION]: 'new' }), CLAIM_DATA_ANNOTATION],
+  ['a claim by adding data', 'claimed', claimWith('new'), CLAIM_DATA_ANNOTATION],
+  ['the data of a claim', 'claimed with data', claimWith('new'), CLAIM_DATA_ANNOTATION],
+  ['a claim by removing its data', 'claimed with data', claimWith(null), CLAIM_DATA_ANNOTATION],
+  ['the data with a release', 'claimed with data', releaseWith('new'), CLAIM_DATA_ANNOTATION],
 ];
 
 function usePods(getStack: () => Devstack, namespace: string) {
@@ -119,8 +155,32 @@ function usePods(getStack: () => Devstack, namespace: string) {
 
 const refusal = (reason: string, text: string): object => ({ reason, message: expect.stringContaining(text) });
 
+function testClaimData({ createPod, send }: ReturnType<typeof usePods>): void {
+  /** Returns the data that the pod has afterwards, or the error. */
+  async function write(pod: Pod, patch: Patch): Promise<unknown> {
+    const result = await send('claimant', pod, patch);
+    return result instanceof Error ? result : claimDataOf(result);
+  }
+
+  test('a claimant sets data with a claim, repeats the claim, and removes the data with the release', async () => {
+    const pod = await createPod('free');
+    for (const patch of [claimWith(LARGEST_DATA), claimWith(LARGEST_DATA), claim()])
+      expect(await write(pod, patch)).toBe(LARGEST_DATA);
+    expect(await write(pod, releaseWith(null))).toBeUndefined();
+  });
+
+  test('a claimant that knows nothing of data can release a pod that has some', async () => {
+    expect(await write(await createPod('claimed with data'), RELEASE)).toBe('old');
+  });
+
+  test.each(['new', null])('a claim replaces the data of an earlier one with %s', async (data) => {
+    expect(await write(await createPod('free with old data'), claimWith(data))).toBe(data ?? undefined);
+  });
+}
+
 export function testClaimPolicy(getStack: () => Devstack, namespace: string): void {
   const { createPod, send } = usePods(getStack, namespace);
+  testClaimData({ createPod, send });
 
   test('a claimant claims a free pod, repeats the claim, and releases the pod twice', async () => {
     const pod = await createPod('free');

@@ -22,8 +22,9 @@ export async function untilFleet(cluster: SharedOperator, name: string, counts: 
 }
 
 export interface Matchmaker {
+  kubeconfig: string;
   run: SharedOperator['tryHoldfast'];
-  claim(name: string, id: string): Promise<Claim & { isNew: boolean }>;
+  claim(name: string, id: string, ...flags: string[]): Promise<Claim & { isNew: boolean; data?: string }>;
 }
 
 export async function createMatchmaker(
@@ -33,9 +34,10 @@ export async function createMatchmaker(
   await client.close();
   const run: Matchmaker['run'] = (...args) => cluster.tryHoldfast(...args, `--kubeconfig=${kubeconfig}`);
   return {
+    kubeconfig,
     run,
-    async claim(name, id) {
-      const { code, stdout, stderr } = await run('claim', `gd/${name}`, '--id', id, '-o', 'json');
+    async claim(name, id, ...flags) {
+      const { code, stdout, stderr } = await run('claim', `gd/${name}`, '--id', id, '-o', 'json', ...flags);
       expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
       return JSON.parse(stdout);
     },
