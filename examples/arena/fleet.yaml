@@ -9,7 +9,7 @@ spec:
     maxPods: 30 # including claimed ones
     claimSeconds: 600 # after this, the hook checks whether anyone plays
   hostPorts:
-    - { name: players, from: 7000, to: 7999 }
+    - { name: players, from: 7000, to: 7999 } # with "passthrough: true", the server listens on its host port
   preDeleteUpdateStrategy:
     hook: { templateName: arena-match-empty }
   updateStrategy:
@@ -37,6 +37,13 @@ spec:
           readinessProbe:
             httpGet: { path: /ready, port: admin }
             periodSeconds: 2
+          volumeMounts:
+            - { name: match, mountPath: /match }
+      volumes:
+        - name: match
+          downwardAPI:
+            items:
+              - { path: data, fieldRef: { fieldPath: "metadata.annotations['holdfast.dev/claim-data']" } }
 ---
 apiVersion: tkex.tencent.com/v1alpha1
 kind: HookTemplate

@@ -139,7 +139,7 @@ describeWith(VM_PREREQUISITES, 'match servers', () => {
     await waitForRemoval(cluster, pod);
   });
 
-  test("the guide's affinity packs the pods, and its volume shows the claim", async () => {
+  test("the guide's affinity packs the pods, and its volume shows the claim and its data", async () => {
     const { affinity } = readGuideYaml('Pack the nodes').template.spec;
     const { volumes, containers } = readGuideYaml('Tell the server its match').template.spec;
     const { volumeMounts } = containers[0];
@@ -151,7 +151,28 @@ describeWith(VM_PREREQUISITES, 'match servers', () => {
     const pods = await waitForOffers(cluster, 'arena-match', Array(4).fill(V1));
     expect(new Set(pods.map(({ spec }) => spec.nodeName)).size).toBe(1);
 
-    const { pod } = await claim(cluster, 'arena-match', 'final');
-    await expect.poll(() => cluster.kubectl('exec', pod, '-c', 'shell', '--', 'cat', '/match/claim')).toBe('final');
+    const data = '{"map":"harbor",\n"roster":["Zoë"]}';
+    const { pod } = await claim(cluster, 'arena-match', 'final', { data });
+    const read = (file: string) => cluster.kubectl('exec', pod, '-c', 'shell', '--', 'cat', `/match/${file}`);
+    await expect.poll(() => read('claim')).toBe('final');
+    expect(await read('data')).toBe(data);
+  });
+
+  test('a server with passthrough listens on its advertised port, and reads the data of each claim', async () => {
+    const { volumes, containers } = readGuideYaml('Tell the server its match').template.spec;
+    const hostPorts = [{ name: 'players', from: 7300, to: 7399, passthrough: true }];
+    // The pod gets ready only if this number is replaced too. Without room for another pod, it hosts both matches.
+    const readinessProbe = { tcpSocket: { port: 7000 }, periodSeconds: 1 };
+    const container = { ...PLAYER_PORT, readinessProbe, volumeMounts: containers[0].volumeMounts };
+    const spec = { hostPorts, fleet: { maxPods: 1 } };
+    await cluster.apply(gameWorkload('direct', { spec, podSpec: { volumes }, container }));
+
+    const { pod, host, port } = await claim(cluster, 'direct', 'first', { data: 'harbor' });
+    await expect.poll(() => sendOnce(cluster.stack, host, 'match', port)).toBe('match "harbor"');
+    expect(await sendOnce(cluster.stack, (await getPod(pod)).status!.podIP!, 'version', port)).toBe('1');
+
+    await cluster.holdfast('unclaim', 'gd/direct', '--id=first');
+    expect(await claim(cluster, 'direct', 'second')).toEqual({ pod, host, port });
+    await expect.poll(() => sendOnce(cluster.stack, host, 'match', port)).toBe('match ""');
   });
 });

@@ -3,7 +3,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { Player } from '../../devstack/arena/client.ts';
 import { startMatchmaker } from '../../devstack/arena/matches.ts';
 import { gameWorkload } from '../../devstack/arena/workload.ts';
-import type { Server } from '../../examples/arena/matchmaker.ts';
+import type { Match, Server } from '../../examples/arena/matchmaker.ts';
 import { eventually } from '../support/eventually.ts';
 import { HANG_LIMIT_MS } from '../support/hang-limit.ts';
 import type { ChartFixture } from './chart.ts';
@@ -23,10 +23,15 @@ export const arenaFleet = (name: string, spec: object = {}, restartPolicy = 'Nev
     container: { ...PLAYER_PORT, env: [{ name: 'ARENA_SINGLE_MATCH', value: 'true' }] },
   });
 
-export async function claim({ kubectl, stack }: ChartFixture, app: string, id = 'match-1'): Promise<Server> {
+export async function claim(
+  { kubectl, stack }: ChartFixture,
+  app: string,
+  id = 'match-1',
+  match?: Match,
+): Promise<Server> {
   await kubectl('apply', '-f', 'examples/arena/matchmaker.yaml');
   const matchmaker = await startMatchmaker(stack, app);
-  return matchmaker.claim(id, HANG_LIMIT_MS).finally(() => matchmaker.stop());
+  return matchmaker.claim(id, HANG_LIMIT_MS, match).finally(() => matchmaker.stop());
 }
 
 export async function claimAndJoin(cluster: ChartFixture, app: string): Promise<{ pod: string; player: Player }> {

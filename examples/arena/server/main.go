@@ -10,10 +10,15 @@ import (
 	"syscall"
 )
 
-const (
-	playerAddress = ":7000"
-	adminAddress  = ":8080"
-)
+const adminAddress = ":8080"
+
+// Holdfast sets the variable if the port has passthrough in spec.hostPorts.
+func playerAddress() string {
+	if port := os.Getenv("CONTAINER_PORT_PLAYERS"); port != "" {
+		return ":" + port
+	}
+	return ":7000"
+}
 
 func main() {
 	var err error
@@ -38,7 +43,7 @@ func serve() error {
 		return err
 	}
 	// The players' port opens first, so that /ready implies that players can connect.
-	listener, err := net.Listen("tcp", playerAddress)
+	listener, err := net.Listen("tcp", playerAddress())
 	if err != nil {
 		return err
 	}

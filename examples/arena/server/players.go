@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"net"
+	"os"
 	"strconv"
 	"strings"
 )
@@ -65,6 +66,13 @@ func (game *Game) answer(line string) string {
 	switch command, weapon, _ := strings.Cut(line, " "); command {
 	case "version":
 		return strconv.Itoa(game.rules.Version)
+	case "match":
+		// The kubelet rewrites the file after each claim. It is missing if the pod has no such volume.
+		data, err := os.ReadFile("/match/data")
+		if err != nil {
+			return "error: " + err.Error()
+		}
+		return fmt.Sprintf("match %q", data)
 	case "hit":
 		damage, known := game.rules.Damage[weapon]
 		if !known {
@@ -73,6 +81,6 @@ func (game *Game) answer(line string) string {
 		game.match.Score += damage
 		return fmt.Sprintf("damage %d, score %d", damage, game.match.Score)
 	default:
-		return `error: expected "version" or "hit WEAPON"`
+		return `error: expected "version", "match" or "hit WEAPON"`
 	}
 }

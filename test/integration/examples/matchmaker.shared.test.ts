@@ -1,8 +1,9 @@
 /** The matchmaker in examples/arena, as its ServiceAccount, behind a proxy that loses and delays its requests. */
 import { KubeConfig } from '@kubernetes/client-node';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { buildClaimPatch } from '../../../core/claims/claim.ts';
-import { readAddress } from '../../../core/pods/host-ports.ts';
+import { buildClaimPatch, claimDataOf } from '../../../core/claims/claim.ts';
+import { ADDRESS_ANNOTATION, readAddress } from '../../../core/pods/host-ports.ts';
+import { CLAIM_LABEL, LEAVING_LABEL, STATE_LABEL } from '../../../crds/api.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { Matchmaker } from '../../../examples/arena/matchmaker.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -16,10 +17,12 @@ import { readExamples } from './read-examples.ts';
 const cluster = useSharedOperator('gamedeployments,pods');
 let proxy: FaultProxy;
 let matchmaker: Matchmaker;
+const config = new KubeConfig();
 
 const claim = (id: string) => matchmaker.claim(id, HANG_LIMIT_MS);
 const podsOf = async (id: string): Promise<Pod[]> =>
   (await cluster.get('pods', `--selector=holdfast.dev/claim=${id}`)).items;
+const listFree = async (): Promise<Pod[]> => (await cluster.get('pods', '--selector=holdfast.dev/state=free')).items;
 
 beforeAll(async () => {
   const { workloads } = readExamples().find(({ folder }) => folder === 'arena')!;
@@ -30,7 +33,6 @@ beforeAll(async () => {
   await cluster.kubectl('apply', '-f', 'examples/arena/matchmaker.yaml');
   const token = (await cluster.kubectl('create', 'token', 'matchmaker')).trim();
   proxy = await startFaultProxy({ target: { ...readUpstreamTarget(cluster.stack.kubeconfig), token } });
-  const config = new KubeConfig();
   config.loadFromFile(proxy.kubeconfigPath);
   matchmaker = new Matchmaker(config, cluster.namespace, 'app=arena-match');
   await matchmaker.start();
@@ -82,6 +84,62 @@ test('it watches again after a broken connection', async () => {
   const servers = await Promise.all(['g', 'h', 'i', 'j', 'k'].map(claim));
   expect(new Set(servers.map(({ pod }) => pod)).size).toBe(5);
 });
+
+test('it takes the server of the first selector that matches one, and passes the data', async () => {
+  const [free] = await eventually('a server is free', listFree, { until: (pods) => pods.length > 0 });
+  const { name } = free!.metadata;
+  await cluster.kubectl('label', 'pod', name, 'map=harbor');
+  const match = { data: '{"mode":"duel"}', selectors: [{ map: 'desert' }, { map: 'harbor' }] };
+  expect((await matchmaker.claim('chosen', HANG_LIMIT_MS, match)).pod).toBe(name);
+  expect((await podsOf('chosen')).map(claimDataOf)).toEqual([match.data]);
+  await expect(matchmaker.claim('picky', 0, { selectors: [{ map: 'desert' }] })).rejects.toThrow('with these labels');
+});
+
+/** The pods have no owner, so the controller leaves their labels alone. */
+async function createLoosePods(pods: [name: string, node: number, labels: object][]): Promise<void> {
+  const nodes: Pod[] = (await cluster.get('nodes')).items;
+  const address = JSON.stringify({ ports: { players: 1 }, addresses: [{ type: 'InternalIP', address: '192.0.2.1' }] });
+  const items = pods.map(([name, node, labels]) => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: {
+      name,
+      labels: { app: 'loose', [STATE_LABEL]: 'free', ...labels },
+      annotations: { [ADDRESS_ANNOTATION]: address },
+    },
+    spec: { nodeName: nodes[node]!.metadata.name, containers: [{ name: 'game', image: 'game:1' }] },
+  }));
+  await cluster.apply({ apiVersion: 'v1', kind: 'List', items });
+  await Promise.all(pods.map(([name]) => cluster.waitFor(`pod/${name}`, 'Ready')));
+}
+
+test('it prefers nodes that stay, then earlier selectors, then fuller nodes', async () => {
+  await createLoosePods([
+    ['busy', 0, { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: 'busy' }],
+    ['leaving', 0, { v: '2', [LEAVING_LABEL]: 'true' }],
+    ['packed', 0, { v: '1' }],
+    ['alone', 1, { v: '1' }],
+    ['preferred', 2, { v: '2' }],
+  ]);
+  const selectors = [{ v: '2' }, { v: '1' }];
+  for (const name of ['preferred', 'packed', 'alone', 'leaving']) {
+    // A new matchmaker has seen the previous claim.
+    const fresh = new Matchmaker(config, cluster.namespace, 'app=loose');
+    await fresh.start();
+    const server = await fresh.claim(name, HANG_LIMIT_MS, { selectors }).finally(() => fresh.stop());
+    expect(server.pod).toBe(name);
+  }
+});
+
+if (IS_FULL)
+  test('as a program, it takes data and selectors', async () => {
+    const run = (...args: string[]) =>
+      cluster.exec(process.execPath, ['examples/arena/matchmaker.ts', 'flags', ...args]);
+    await expect(run('-l', 'map!=desert')).rejects.toThrow('is not KEY=VALUE');
+    await eventually('a server is free', listFree, { until: (pods) => pods.length > 0 });
+    await run('--data', 'duel', '-l', 'map=desert', '-l', 'app=arena-match');
+    expect((await podsOf('flags')).map(claimDataOf)).toEqual(['duel']);
+  });
 
 test('it gives up if no server is free', async () => {
   await cluster.kubectl('scale', 'gd/arena-match', '--replicas=0');
