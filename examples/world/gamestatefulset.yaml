@@ -10,7 +10,10 @@ spec:
   revisionHistoryLimit: 3
   progressDeadlineSeconds: 900
   hostPorts:
-    - { name: game, from: 8000, to: 8099 } # world-N gets port 8000 + N of its node
+    - name: game
+      from: 8000 # world-N gets port 8000 + N of its node
+      to: 8099
+      passthrough: false # if true, the server must listen on that number, which is in CONTAINER_PORT_GAME
   selector:
     matchLabels: { app: world }
     matchExpressions:
