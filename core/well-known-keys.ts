@@ -83,3 +83,9 @@ export const SUMMARY_ANNOTATION = 'holdfast.dev/summary';
 export const MIGRATION_REASON_ANNOTATION = 'holdfast.dev/migration-reason';
 
 export const CORDON_TAINT = 'node.kubernetes.io/unschedulable';
+/** Karpenter 1, earlier Karpenter and the Cluster Autoscaler set these, without a cordon, on a node that they will delete. */
+export const REMOVAL_TAINTS: readonly string[] = [
+  'karpenter.sh/disrupted',
+  'karpenter.sh/disruption',
+  'ToBeDeletedByClusterAutoscaler',
+];

@@ -112,6 +112,7 @@ export interface PodStatus {
   podIP?: string;
   podIPs?: { ip: string }[];
   hostIP?: string;
+  nominatedNodeName?: string;
   startTime?: string;
   observedGeneration?: number;
   conditions?: Condition[];

@@ -80,7 +80,7 @@ describe('creating an ordinal whose name is taken', () => {
     const result = await run(fixture);
     const state = newWorkloadState();
     recordWaveResults(state, [create], [result]);
-    increaseBackoffs(state, [result], 0, fixture.nowMs);
+    increaseBackoffs(state, [result], fixture.nowMs);
     const context = { ...fixture.statefulSetContext(), unresolved: state.unresolved, issued: [toIssuedPod(create)] };
     const plan = async () => {
       const request = {

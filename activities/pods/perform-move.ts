@@ -1,6 +1,7 @@
 /** Turns one move into API writes. moves.ts runs the moves of a batch. */
 
 import { isGameStatefulSet } from '../../core/kinds.ts';
+import { withAvoidedNodes } from '../../core/pods/avoided-nodes.ts';
 import { withHostPorts } from '../../core/pods/host-ports.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
@@ -86,7 +87,7 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
     item.hostPorts,
     workload.spec.hostPorts,
   );
-  const pod = injectLoader(plain, revision, context.ports);
+  const pod = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports);
   const outcome = claimFailure ?? (await createPod(context.tools, pod));
   if (outcome.result === 'done' && outcome.pod !== undefined) context.gates.add(outcome.pod);
   return outcome.result === 'taken' ? resolveNameConflict(workload, outcome.pod) : outcome;

@@ -199,16 +199,23 @@ class WaveLoop {
   }
 
   #observeRequest(): ObserveRequest {
-    const { unresolved, issued, backOff, failures, createdInFull, hasNeverServed, fence } = this.#state;
-    const writes = { unresolved: limitMessages(unresolved), issued, backOff, failures, createdInFull, hasNeverServed };
+    const { unresolved, issued, backOff, startFailures, createdInFull, hasNeverServed, fence } = this.#state;
+    const writes = {
+      unresolved: limitMessages(unresolved),
+      issued,
+      backOff,
+      startFailures,
+      createdInFull,
+      hasNeverServed,
+    };
     const context = { ...this.#request.context, ...writes };
     return { ...this.#request, context, fence, quorum: this.#state.needsConsistentRead, shown: this.#shown };
   }
 }
 
 function toWriteState({ context, fence, quorum, events, noProgressCount }: ApplyWavesRequest): WriteState {
-  const { unresolved, issued, backOff, failures = { count: 0, untilMs: 0 }, createdInFull, hasNeverServed } = context;
-  const writes = { unresolved, issued, backOff, failures, createdInFull, hasNeverServed };
+  const { unresolved, issued, backOff, startFailures, createdInFull, hasNeverServed } = context;
+  const writes = { unresolved, issued, backOff, startFailures, createdInFull, hasNeverServed };
   return { ...writes, fence, needsConsistentRead: quorum, events, noProgressCount };
 }
 

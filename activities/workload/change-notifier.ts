@@ -2,6 +2,7 @@
 
 import { isGameStatefulSet } from '../../core/kinds.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
+import { findLeavingTaints } from '../../core/pods/node-taints.ts';
 import { isNodeReady } from '../../core/pods/predicates.ts';
 import { isVolumeClaimOf } from '../../core/pods/volume-claims.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -36,8 +37,8 @@ export class ChangeNotifier {
       stores.hookRuns.subscribe(CONTROLLER_INDEX, uid, onChange),
       stores.hookTemplates.subscribe(NAMESPACE_INDEX, namespace, onChange),
       this.#subscribeToClaims(stores, workload),
-      // Node readiness decides whether pods may be moved. Other node updates, such as heartbeats, are ignored.
-      stores.nodes.onChange((change) => isReadinessChange(change) && this.#notify()),
+      // Most node updates, such as heartbeats, change no plan.
+      stores.nodes.onChange((change) => affectsPods(change) && this.#notify()),
     ];
   }
 
@@ -88,6 +89,7 @@ export class ChangeNotifier {
   }
 }
 
-function isReadinessChange(change: StoreChange<Node>): boolean {
-  return change.kind !== 'modified' || isNodeReady(change.previous) !== isNodeReady(change.object);
+function affectsPods(change: StoreChange<Node>): boolean {
+  const stateOf = (node: Node): string => `${isNodeReady(node)} ${findLeavingTaints(node).length}`;
+  return change.kind !== 'modified' || stateOf(change.previous) !== stateOf(change.object);
 }

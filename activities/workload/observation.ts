@@ -67,12 +67,22 @@ function buildRolloutSpec({ spec, metadata }: GameWorkload): RolloutSpec {
   };
 }
 
+/**
+ * Without a running pod, such a template becomes stable with no rollout, and so with no allowance that would cause another
+ * plan. Failed pods would go on waiting for the next attempt of the old one.
+ */
+const isNewTemplate = ({ handled }: ObserveRequest, { workload, input }: ObservedState): boolean =>
+  input.pods.length > 0 &&
+  input.updateRevision !== input.stableRevision &&
+  workload.metadata.generation !== handled.generation;
+
 export function buildObservation(
-  { context }: ObserveRequest,
+  request: ObserveRequest,
   observed: ObservedState,
   plan: Plan,
   isQuiet: boolean,
 ): WorkloadObservation {
+  const { context } = request;
   const { workload, input, asOfMs } = observed;
   const { retired } = plan;
   const { hooks } = buildStatusKeyInput(observed, plan);
@@ -111,8 +121,8 @@ export function buildObservation(
     inTransition: plan.inTransition,
     ...(isCreatedInFull(input, plan.counts) ? { createdInFull: true as const } : {}),
     isQuiet,
-    lookAgainAtMs: plan.lookAgainAtMs,
-    replacesFailed: plan.replacesFailed,
+    lookAgainAtMs: isFirst && isNewTemplate(request, observed) ? asOfMs : plan.lookAgainAtMs,
+    ...(plan.startFailures && { startFailures: plan.startFailures }),
     unresolved,
     issued,
     ...(staleCommandPods.length === 0 ? {} : { idleWords: staleCommandPods }),
@@ -143,7 +153,6 @@ export function buildEmptyObservation(
     blockers: [],
     inTransition: false,
     isQuiet: true,
-    replacesFailed: 0,
     unresolved: context.unresolved,
     issued: context.issued,
     fence,

@@ -206,7 +206,7 @@ function buildObservedState(
     unresolved,
     issued,
     backOff: context.backOff,
-    failures: context.failures,
+    startFailures: context.startFailures,
     gates: context.gates,
     ...(context.createdInFull === true ? { createdInFull: true as const } : {}),
     ...(context.hasNeverServed === true ? { hasNeverServed: true as const } : {}),

@@ -8,6 +8,7 @@ import type { Reason } from '../../core/reasons.ts';
 import type { Counts } from '../../core/rollout/messages.ts';
 import type { ResumePoint, RolloutView, Safeguards, SkipReason, Step } from '../../core/rollout/types.ts';
 import type { EventNote } from '../../core/util/events.ts';
+import type { StartFailures } from '../../core/workload/plan/failed-starts/types.ts';
 import type { Blocker, IssuedPod, Move, PlannerState, UnresolvedWrite } from '../../core/workload/plan/types.ts';
 import type { PauseWrite } from '../../core/workload/spec-pause.ts';
 import type { WriteState } from '../../core/workload/state.ts';
@@ -133,7 +134,7 @@ export interface WorkloadObservation {
   /** When to observe again even if nothing changes, in epoch milliseconds. */
   lookAgainAtMs?: number;
   trouble?: Attention<Reason>;
-  replacesFailed: number;
+  startFailures?: StartFailures;
   /** The unresolved writes and issued names from the request that this observation did not resolve. */
   unresolved: UnresolvedWrite[];
   issued: IssuedPod[];

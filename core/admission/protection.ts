@@ -3,7 +3,15 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { claimExpiresAtMs, fleetOf, isClaimed, isOffered, isRetired } from '../claims/claim.ts';
-import { conditionOf, getReadinessGateState, hasStarted, isNodeReady, isTerminating } from '../pods/predicates.ts';
+import { hasGameExited } from '../claims/exit.ts';
+import {
+  conditionOf,
+  getReadinessGateState,
+  hasStarted,
+  isNodeReady,
+  isReady,
+  isTerminating,
+} from '../pods/predicates.ts';
 import { controllerOf } from '../util/ownership.ts';
 import { getLifecycleHook } from '../workload/plan/hooks/pod-hooks.ts';
 
@@ -34,7 +42,7 @@ const isRemovalAllowed = (pod: Pod): boolean => pod.metadata.annotations?.[ALLOW
 
 /** Whether a removal could end a match, whether or not anything can make that removal wait. */
 export function mayHavePlayers(pod: Pod, workload: GameWorkload, node: Node | undefined): boolean {
-  if (isTerminating(pod) || !isRunning(pod)) return false;
+  if (isTerminating(pod) || !isRunning(pod) || hasGameExited(pod)) return false;
   if (node === undefined || !isNodeReady(node)) return false;
   return !isTerminating(workload) && workload.metadata.uid === controllerOf(pod)?.uid;
 }
@@ -70,6 +78,8 @@ export function describeEarlyRemoval(
   // `podsToDelete` ends a claim on purpose.
   const isListed = workload.kind === 'GameDeployment' && workload.spec.scaleStrategy?.podsToDelete?.includes(name);
   if (isClaimed(pod) && !isListed) return describe('RemovedWhileClaimed', 'while it was claimed');
+  // Holdfast itself replaces the idle servers that do not become ready, without their hook.
+  if (fleetOf(workload) !== undefined && !isClaimed(pod) && !isReady(pod)) return undefined;
   return (
     getLifecycleHook(workload, 'predelete') && describe('RemovedBeforeHook', 'before its pre-delete hook had passed')
   );

@@ -82,6 +82,8 @@ function describeCrash(exits: Exit[]): string | undefined {
   return `container ${crash.container} exited with code ${crash.exitCode}${detail}`;
 }
 
+export const describeFinalCrash = (pod: Pod): string | undefined => describeCrash(listFinalExits(pod));
+
 /**
  * Describes a crash that has left the claim open. It waits for the kubelet's decision to restart the container, because
  * a kubelet that evicts a pod also reports killed containers first, and the planner reports that pod. Sidecars do not count.
@@ -106,7 +108,7 @@ function judgeStop(pod: Pod, { node }: ClaimContext): ClaimEnd {
   // The garbage collector fails the pod of a deleted node and deletes it at once, before the planner can.
   if (disruption === 'DeletionByPodGC') return { reason: 'disrupted', cause: describeDisruption(pod, node) };
   if (pod.status?.phase === 'Failed') return { reason: disruption === undefined ? 'failed' : 'disrupted' };
-  if (describeCrash(listFinalExits(pod)) !== undefined) return { reason: 'failed' };
+  if (describeFinalCrash(pod) !== undefined) return { reason: 'failed' };
   // A server that handles SIGTERM succeeds when its kubelet evicts it, or shuts down.
   if (disruption !== undefined) return { reason: 'disrupted', cause: describeDisruption(pod, node) };
   const cause = findCrash(pod);

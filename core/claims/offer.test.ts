@@ -42,12 +42,32 @@ describe('an offer', () => {
     ['it is marked', aFreePod('r2').annotated({ [MOVE_ANNOTATION]: '{"attempt":"1","hookRun":"a"}' }), {}],
     ['minReadySeconds has not passed', aFreePod('r2').readyFor(0), { workload: fleetWith({}, { minReadySeconds: 9 }) }],
     ['its node is not Ready', aFreePod('r2'), { node: { ...node, status: {} } }],
-    ['its node is cordoned', aFreePod('r2'), { node: { ...node, spec: { unschedulable: true } } }],
     ['its rollout is aborted', aFreePod('r2'), { workload: ABORTED }],
     ['its workload is no fleet', aFreePod('r2'), { workload: aWorkload() }],
     ['it has no owner', aFreePod('r2'), { workload: undefined }],
   ])('is withdrawn if %s', (_, pod, changes) => {
     expect(patchOf(pod, changes)).toMatchObject(labeling(null));
+  });
+
+  it.each([
+    { unschedulable: true },
+    { taints: [{ key: 'karpenter.sh/disrupted', effect: 'NoSchedule' }] },
+    { taints: [{ key: 'ToBeDeletedByClusterAutoscaler', effect: 'NoSchedule' }] },
+  ])('stays on a node that is being emptied, with a label for as long as that lasts (%j)', (spec) => {
+    const labels = (leaving: string | null) => ({ 'holdfast.dev/state': 'free', 'holdfast.dev/leaving': leaving });
+    const labeled = () => aFreePod('r2').with(({ metadata }) => Object.assign(metadata.labels!, labels('true')));
+    expect(patchOf(aFreePod('r2'), { node: { ...node, spec } })).toMatchObject({
+      metadata: { labels: labels('true') },
+    });
+    expect(patchOf(labeled(), { node: { ...node, spec } })).toBeUndefined();
+    expect(patchOf(labeled())).toMatchObject({ metadata: { labels: labels(null) } });
+  });
+
+  it('is not repeated for a server that has restarted during its claim', () => {
+    const restarted = aReleasedPod('r2').with(({ status }) => {
+      status!.containerStatuses![0]!.restartCount = 1;
+    });
+    expect(patchOf(restarted)).toBeUndefined();
   });
 
   it('is repeated for a released pod only if its revision is still wanted', () => {
@@ -70,6 +90,15 @@ describe('a claim', () => {
 
   it('ends when the server restarts', () => {
     expect(patchOf(restarted(1, 1_000))).toMatchObject(labeling(null));
+  });
+
+  it('takes its data along when it ends', () => {
+    const data = { 'holdfast.dev/claim-data': 'map=dunes' };
+    expect(patchOf(aClaimedPod('r2').annotated(data))).toBeUndefined();
+    for (const pod of [restarted(1, 1_000), aReleasedPod('r2'), aReleasedPod('r1')])
+      expect(patchOf(pod.annotated(data))).toMatchObject({
+        metadata: { annotations: { 'holdfast.dev/claim-data': null } },
+      });
   });
 
   it.each([

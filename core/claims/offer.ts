@@ -1,5 +1,11 @@
 /** Decides which labels and annotations the leader gives a running pod: its address, its offer and the end of its claim. */
-import { CLAIM_LABEL, CLAIMED_AT_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
+import {
+  CLAIM_DATA_ANNOTATION,
+  CLAIM_LABEL,
+  CLAIMED_AT_ANNOTATION,
+  LEAVING_LABEL,
+  STATE_LABEL,
+} from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
@@ -9,6 +15,7 @@ import { preconditions } from '../pods/in-place/patches.ts';
 import { getResizeProgress, resizeRecordOf } from '../pods/in-place/resize.ts';
 import { inPlaceStageOf } from '../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark } from '../pods/marks.ts';
+import { findLeavingTaints } from '../pods/node-taints.ts';
 import {
   getReadinessGateState,
   hasStarted,
@@ -19,7 +26,7 @@ import {
 } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { claimedAtMs, isClaimed, isOffered, isRetired } from './claim.ts';
-import { findAbortedRevision, findWhySpent, OFFER_ANNOTATION } from './spent.ts';
+import { findAbortedRevision, findWhySpent, formatRestartCounts, OFFER_ANNOTATION } from './spent.ts';
 
 export interface OfferInput {
   pod: Pod;
@@ -47,9 +54,6 @@ function planAddress({ pod, node }: OfferInput): Keys | undefined {
   return isCurrent ? undefined : { [ADDRESS_ANNOTATION]: address };
 }
 
-const restartCountsOf = (pod: Pod): number[] =>
-  pod.spec.containers.map(({ name }) => containerStatusOf(pod, name)?.restartCount ?? 0);
-
 /** Errs on the side of the match, for the reasons in docs/adr/0044. */
 function hasRestartedSinceClaim(pod: Pod): boolean {
   const atOffer = pod.metadata.annotations?.[OFFER_ANNOTATION]?.split(',').map(Number);
@@ -65,7 +69,7 @@ function hasRestartedSinceClaim(pod: Pod): boolean {
 }
 
 /** A failed resize keeps its record, but the pod serves as it did before. */
-function isBeingMoved(pod: Pod, nowMs: number): boolean {
+export function isBeingMoved(pod: Pod, nowMs: number): boolean {
   if ((getMoveMark(pod) ?? getPostUpdateMark(pod)) !== undefined) return true;
   const resize = resizeRecordOf(pod);
   const isResizing = resize !== undefined && getResizeProgress(pod, resize, nowMs).state !== 'failed';
@@ -82,31 +86,41 @@ function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
   const whySpent = findWhySpent(pod, {
     workload,
     abortedRevision: findAbortedRevision(workload),
-    isCordoned: node.spec?.unschedulable === true,
     isListed: scaleStrategy?.podsToDelete?.includes(pod.metadata.name) === true,
   });
   return whySpent === undefined;
 }
 
 function planState(input: OfferInput): Changes | undefined {
-  const { pod } = input;
+  const { pod, node } = input;
   if (isRetired(pod)) return undefined;
   if (isClaimed(pod))
     return hasRestartedSinceClaim(pod) ? { labels: { [STATE_LABEL]: null, [CLAIM_LABEL]: null } } : undefined;
   if (!mayOffer(input)) return isOffered(pod) ? WITHDRAWAL : undefined;
-  const restartCounts = restartCountsOf(pod).join();
-  if (isOffered(pod) && pod.metadata.annotations?.[OFFER_ANNOTATION] === restartCounts) return undefined;
+  const { labels = {}, annotations = {} } = pod.metadata;
+  const restartCounts = formatRestartCounts(pod);
+  const isLeaving = node !== undefined && findLeavingTaints(node).length > 0;
+  const isCurrent = annotations[OFFER_ANNOTATION] === restartCounts && LEAVING_LABEL in labels === isLeaving;
+  if (isOffered(pod) && isCurrent) return undefined;
   return {
-    labels: { [STATE_LABEL]: 'free', [CLAIM_LABEL]: null },
+    labels: { [STATE_LABEL]: 'free', [CLAIM_LABEL]: null, [LEAVING_LABEL]: isLeaving ? 'true' : null },
     annotations: { [OFFER_ANNOTATION]: restartCounts, [CLAIMED_AT_ANNOTATION]: null },
   };
+}
+
+/** The data ends with the claim, also if the claimant has removed only its labels. */
+function planClaimData(pod: Pod, state: Changes | undefined): Keys | undefined {
+  if (pod.metadata.annotations?.[CLAIM_DATA_ANNOTATION] === undefined) return undefined;
+  return isClaimed(pod) && state === undefined ? undefined : { [CLAIM_DATA_ANNOTATION]: null };
 }
 
 /** Returns the merge patch to send, if any. An offer includes the address, if the pod still lacks it. */
 export function planOffer(input: OfferInput): object | undefined {
   const [address, state] = [planAddress(input), planState(input)];
-  if (address === undefined && state === undefined) return undefined;
-  return { metadata: { ...preconditions(input.pod), ...state, annotations: { ...address, ...state?.annotations } } };
+  const data = planClaimData(input.pod, state);
+  if ((address ?? state ?? data) === undefined) return undefined;
+  const annotations = { ...address, ...data, ...state?.annotations };
+  return { metadata: { ...preconditions(input.pod), ...state, annotations } };
 }
 
 /** Makes a move's patch withdraw the offer too, so that no claim can follow it. The status subresource also takes labels. */

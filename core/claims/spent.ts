@@ -1,10 +1,9 @@
 /** Decides which unclaimed pods of a fleet will never be offered again. The planner and the offer loop share this. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { containerStatusOf } from '../pods/containers.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { isAborted } from '../reasons.ts';
-import { fieldsOf } from '../util/plain-json.ts';
-import { CORDON_TAINT } from '../well-known-keys.ts';
 import { isRetired, stateOf } from './claim.ts';
 
 /**
@@ -13,12 +12,13 @@ import { isRetired, stateOf } from './claim.ts';
  */
 export const OFFER_ANNOTATION = 'holdfast.dev/offer';
 
+export const formatRestartCounts = (pod: Pod): string =>
+  pod.spec.containers.map(({ name }) => containerStatusOf(pod, name)?.restartCount ?? 0).join();
+
 export interface SpentInput {
   workload: GameWorkload;
   /** The revision of an aborted rollout. */
   abortedRevision: string | undefined;
-  /** Whether the pod's node is cordoned, but still Ready. */
-  isCordoned: boolean;
   /** Whether `podsToDelete` names the pod. */
   isListed: boolean;
 }
@@ -39,24 +39,14 @@ function isRevisionWanted(revision: string, { workload: { status = {} }, aborted
   return revision === status.updateRevision || (revision === status.currentRevision && keepsStable);
 }
 
-/** The replacement of such a pod could get the same node, and would be replaced in turn. */
-function ignoresCordon({ spec }: Pod, { spec: { template } }: GameWorkload): boolean {
-  const tolerations = Array.isArray(spec.tolerations) ? spec.tolerations.map(fieldsOf) : [];
-  const isTolerated = tolerations.some(
-    ({ key, operator, effect }) =>
-      (key ? key === CORDON_TAINT : operator === 'Exists') && (!effect || effect === 'NoSchedule'),
-  );
-  return isTolerated || Boolean(template.spec.nodeName);
-}
-
 /** Returns the reason for the pod's deletion, or undefined if the pod is still of use. */
 export function findWhySpent(pod: Pod, input: SpentInput): string | undefined {
   const revision = revisionOf(pod);
   if (input.isListed) return 'it is listed in spec.scaleStrategy.podsToDelete';
   if (isRetired(pod)) return 'its eviction or deletion was requested';
-  if (input.isCordoned && !ignoresCordon(pod, input.workload)) return 'it is idle on a cordoned node';
   if (revision === input.abortedRevision) return `the rollout to ${revision} was aborted`;
-  return isReleased(pod) && !isRevisionWanted(revision, input)
-    ? `its claim has ended, and ${revision} is outdated`
-    : undefined;
+  if (!isReleased(pod)) return undefined;
+  // The new process has seen the claim at its start, and may have loaded that match.
+  if (pod.metadata.annotations?.[OFFER_ANNOTATION] !== formatRestartCounts(pod)) return 'it restarted during its claim';
+  return isRevisionWanted(revision, input) ? undefined : `its claim has ended, and ${revision} is outdated`;
 }

@@ -33,12 +33,6 @@ export const ALLOCATION_ANNOTATION = `${KEY_PREFIX}allocation`;
 export const RECEIVER_ANNOTATION = `${KEY_PREFIX}receiver`;
 export const NODE_REPORT_ANNOTATION = `${KEY_PREFIX}node-report`;
 
-/** Karpenter 1, earlier Karpenter and the Cluster Autoscaler set these, without a cordon, on a node that they will delete. */
-export const REMOVAL_TAINTS: readonly string[] = [
-  'karpenter.sh/disrupted',
-  'karpenter.sh/disruption',
-  'ToBeDeletedByClusterAutoscaler',
-];
 /** An administrator's word that a node is powered off. */
 export const OUT_OF_SERVICE_TAINT = 'node.kubernetes.io/out-of-service';
 

@@ -7,6 +7,7 @@ import { judgePods } from '../deployment/attention.ts';
 import { IN_PLACE_STATE_ANNOTATION, MOVE_ANNOTATION } from '../well-known-keys.ts';
 import { buildPlanSnapshot } from '../workload/plan/snapshot.ts';
 import { findTrouble } from '../workload/plan/trouble.ts';
+import type { PlanInput } from '../workload/plan/types.ts';
 import { toAttentionCondition } from './attention.ts';
 import { findPodTrouble } from './pod-trouble.ts';
 
@@ -138,9 +139,13 @@ describe('in the plan of a game workload', () => {
   });
 
   test('pods that the kubelet keeps rejecting are trouble', () => {
-    const troubleAfter = (count: number) =>
-      planWith(rejected('p'), { failures: { count, untilMs: NOW + 70_000 } }).trouble;
-    expect([troubleAfter(2), troubleAfter(3)]).toEqual([undefined, REJECTED]);
+    const troubleAfter = (times: number[]) => {
+      let state: Partial<PlanInput> = {};
+      for (const ms of times)
+        state = { startFailures: planWith(rejected('p'), { ...state, nowMs: NOW + ms }).startFailures };
+      return planWith(rejected('p'), { ...state, nowMs: NOW + 30_000 }).trouble;
+    };
+    expect([troubleAfter([0]), troubleAfter([0, 2_000])]).toEqual([undefined, REJECTED]);
   });
 
   test.each([

@@ -13,7 +13,7 @@ import { toSummary } from './waiting.ts';
 export const POD_TROUBLE_REASONS: readonly Reason[] = ['PodsFailing', 'PodsUnschedulable', 'PodsNotReady'];
 
 /** A Secret or a database that arrives in the same commit can be a few seconds late. */
-const FAILING_AFTER_MS = 30_000;
+export const FAILING_AFTER_MS = 30_000;
 export const STUCK_AFTER_MS = 120_000;
 /** Pulling a large image, or running init containers, takes minutes. This is the default progress deadline. */
 const STARTING_AFTER_MS = 600_000;
@@ -45,7 +45,7 @@ export function findPodTrouble(
   const previous = readAttention(stored);
   for (const pod of pods) {
     if (!isActive(pod) || isReady(pod)) continue;
-    const suspect = { ...examine(pod, previous), name: pod.metadata.name };
+    const suspect = { ...examinePod(pod, previous), name: pod.metadata.name };
     if (suspect.dueAtMs > nowMs) recheckAtMs = Math.min(recheckAtMs ?? suspect.dueAtMs, suspect.dueAtMs);
     else if (first === undefined || compare(suspect, first) < 0) first = suspect;
   }
@@ -62,12 +62,17 @@ const toTrouble = ({ reason, message }: Attention<Reason>): Attention<Reason> =>
   message: toSummary(message),
 });
 
-/** For pods that the kubelet rejects or evicts. It names none, because each replacement has another name. */
-export const describeFailedPods = ({ status }: Pod): Attention<Reason> =>
-  toTrouble({
+/** For pods that end before they have served. It names none, because each replacement has another name. */
+export function describeFailedPods({ status = {} }: Pod): Attention<Reason> {
+  const exited = status.containerStatuses?.filter(({ state }) => state?.terminated !== undefined) ?? [];
+  const container = exited.find(({ state }) => state?.terminated?.exitCode !== 0) ?? exited[0];
+  const exit = container && `container ${container.name} exited with code ${container.state?.terminated?.exitCode}`;
+  const ending = status.phase === 'Running' ? 'before they are ready' : `as ${status.reason ?? status.phase}`;
+  return toTrouble({
     reason: 'PodsFailing',
-    message: withDetail(`Pods keep ending as ${status?.reason ?? status?.phase}`, status?.message),
+    message: withDetail(`Pods keep ending ${ending}`, status.message ?? exit),
   });
+}
 
 /** What a pod did before an in-place update says nothing about its new image. */
 const updatedAtMs = (pod: Pod): number => parseTimestampMs(imagePatchOf(pod)?.updateTimestamp) || 0;
@@ -95,7 +100,8 @@ const compare = (left: Suspect, right: Suspect): number =>
   left.dueAtMs - right.dueAtMs ||
   (left.name < right.name ? -1 : 1);
 
-function examine(pod: Pod, previous: ReturnType<typeof readAttention>): Omit<Suspect, 'name'> {
+/** Says what is wrong with a pod that is not ready, and when that will need a person. */
+export function examinePod(pod: Pod, previous?: ReturnType<typeof readAttention>): Omit<Suspect, 'name'> {
   const { name, creationTimestamp } = pod.metadata;
   const condition = conditionOf(pod, isScheduled(pod) ? 'Ready' : 'PodScheduled');
   const sinceMs = Math.max(parseTimestampMs(condition?.lastTransitionTime ?? creationTimestamp) || 0, updatedAtMs(pod));

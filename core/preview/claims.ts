@@ -29,7 +29,7 @@ export function withoutExpiry(workload: GameWorkload): GameWorkload {
 export function withOffer(pod: Pod, { workload, nodes }: Input, nowMs: number): Pod {
   const { nodeName: name = '' } = pod.spec;
   const conditions = [{ type: 'Ready', status: nodes[name]?.ready ? 'True' : 'False' }];
-  const node = { metadata: { name }, spec: { unschedulable: nodes[name]?.isCordoned }, status: { conditions } } as Node;
+  const node = { metadata: { name }, spec: { taints: nodes[name]?.leavingTaints }, status: { conditions } } as Node;
   const patch = fieldsOf(fieldsOf(planOffer({ pod, workload, node, nowMs })).metadata);
   const labels = Object.entries({ ...pod.metadata.labels, ...fieldsOf(patch.labels) }).filter(
     ([, value]) => value !== null,

@@ -275,9 +275,14 @@ describe('a fleet', () => {
     const edit: Edit = {
       edit: { fleet: { maxPods: 9 } },
       mapPod,
-      state: { nodes: { a: { ready: true, isCordoned: true } } },
+      state: {
+        nodes: { a: { ready: true, leavingTaints: [{ key: 'karpenter.sh/disrupted', effect: 'NoSchedule' }] } },
+      },
     };
-    expect([totalsOf(edit), reasonsOf(edit)]).toEqual([{ recreate: 4 }, ['it is idle on a cordoned node']]);
+    expect([totalsOf(edit), reasonsOf(edit)]).toEqual([
+      { recreate: 4 },
+      ['it is idle on a node that is cordoned or about to be removed'],
+    ]);
   });
 
   const from = withContainer({ ports: [{ name: 'players', containerPort: 7000 }] });

@@ -1,6 +1,7 @@
 /** Translates an ImageLoader's spec into a pull job, and between its status and the job's progress. */
 import type { ImageLoader, ImageLoaderSpec, ImageLoaderStatus } from '../../crds/image-loader.ts';
-import type { Condition, Node, Taint } from '../../crds/kubernetes.ts';
+import type { Condition, Node } from '../../crds/kubernetes.ts';
+import { tolerates } from '../pods/node-taints.ts';
 import { isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { stampConditions } from '../util/conditions.ts';
@@ -56,15 +57,9 @@ function selectNodes({ podSelector, nodeSelector }: ImageLoaderSpec, nodes: Node
 
 /** Pull pods bypass the scheduler, so only NoExecute taints apply. */
 function canRunPod({ tolerations = [] }: ImageLoaderSpec, node: Node): boolean {
-  const isTolerated = (taint: Taint): boolean =>
-    tolerations.some(
-      ({ key, operator, value = '', effect }) =>
-        (!effect || effect === taint.effect) &&
-        (!key || key === taint.key) &&
-        (operator === 'Exists' || value === (taint.value ?? '')),
-    );
   return (
-    isNodeReady(node) && (node.spec?.taints ?? []).every((taint) => taint.effect !== 'NoExecute' || isTolerated(taint))
+    isNodeReady(node) &&
+    (node.spec?.taints ?? []).every((taint) => taint.effect !== 'NoExecute' || tolerates(tolerations, taint))
   );
 }
 

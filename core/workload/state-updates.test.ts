@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { afterFailures } from '../../test/support/fixtures/plans.ts';
 import type { Counts } from '../rollout/messages.ts';
 import type { RolloutView } from '../rollout/types.ts';
 import type { HookCommandState, Move, UnresolvedWrite } from './plan/types.ts';
@@ -9,6 +10,7 @@ import {
   recordAllowance,
   recordObservation,
   recordRestartWarning,
+  recordWave,
   recordWaveResults,
   resetBackoffs,
   restartCreateBackoff,
@@ -147,9 +149,9 @@ describe('backoff', () => {
 
   it('delays a rejected create by 10 s, then 20 s', () => {
     const state = newWorkloadState();
-    increaseBackoffs(state, [{ done: 0, unresolved: [rejected] }], 0, 1_000);
+    increaseBackoffs(state, [{ done: 0, unresolved: [rejected] }], 1_000);
     expect(state.backOff).toEqual({ count: 1, untilMs: 11_000 });
-    increaseBackoffs(state, [{ done: 0, unresolved: [rejected] }], 0, 11_000);
+    increaseBackoffs(state, [{ done: 0, unresolved: [rejected] }], 11_000);
     expect(state.backOff).toEqual({ count: 2, untilMs: 31_000 });
   });
 
@@ -158,7 +160,7 @@ describe('backoff', () => {
     const create: Move = { act: 'create', pod: 'lobby-a', revision: 'r1', reason: 'test' };
     const wave = (unresolved: UnresolvedWrite[], nowMs: number, moves = [create]) => {
       recordWaveResults(state, moves, [outcome({ unresolved })]);
-      increaseBackoffs(state, [{ done: 0, unresolved }], 0, nowMs);
+      increaseBackoffs(state, [{ done: 0, unresolved }], nowMs);
       return state.unresolved.map(({ pod, backOff }) => [pod, backOff?.count, backOff?.untilMs]);
     };
     expect(wave([rejected], 1_000)).toEqual([['lobby-a', 1, 11_000]]);
@@ -174,20 +176,25 @@ describe('backoff', () => {
   it('is not increased by waves without creates, so a rollout cannot starve pod replacement', () => {
     const state = newWorkloadState();
     state.unresolved = [rejected];
-    increaseBackoffs(state, [{ done: 3, unresolved: [] }], 0, 1_000);
+    increaseBackoffs(state, [{ done: 3, unresolved: [] }], 1_000);
     expect(state.backOff.untilMs).toBe(0);
   });
 
-  it('does not delay creates after Failed pods are deleted', () => {
+  it('takes the failed starts of a plan only once its moves have had an effect', () => {
     const state = newWorkloadState();
-    increaseBackoffs(state, [{ done: 1, unresolved: [] }], 1, 1_000);
-    expect([state.failures.untilMs, state.backOff.untilMs]).toEqual([11_000, 0]);
+    const moves: Move[] = [{ act: 'delete', pod: 'a', uid: 'a', resourceVersion: '1', reason: '', spends: false }];
+    const wave = { ...idleObservation(), ...afterFailures('r2'), moves, asOfMs: 0 };
+    const result = { unresolved: [], written: {}, gone: [], quorum: false };
+    resetBackoffs(state, wave);
+    recordWave(state, wave, [{ ...result, done: 0 }]);
+    expect(state.startFailures).toBeUndefined();
+    recordWave(state, wave, [{ ...result, done: 1 }]);
+    expect([state.startFailures, state.backOff.untilMs]).toEqual([wave.startFailures, 0]);
     resetBackoffs(state, idleObservation());
-    expect(state.failures).toEqual({ count: 0, untilMs: 0 });
+    expect(state.startFailures).toBeUndefined();
   });
 
   describe('during a surge-only update, in which all replicas stay available', () => {
-    const create: Move = { act: 'create', pod: 'lobby-a', revision: 'r2', reason: 'test' };
     const countAfterReset = (unresolved: UnresolvedWrite[]) => {
       const state = newWorkloadState();
       Object.assign(state, { backOff: { count: 2, untilMs: 31_000 }, unresolved });
@@ -208,24 +215,12 @@ describe('backoff', () => {
     ])('%s', (_, unresolved, want) => {
       expect(countAfterReset(unresolved)).toBe(want);
     });
-
-    it.each<[string, Partial<ReturnType<typeof idleObservation>>, number]>([
-      ['is kept while a Failed pod exists', { counts: { unavailable: 0, failed: 1 } as Counts }, 2],
-      ['is kept while the replacement is created', { moves: [create] }, 2],
-      ['is kept until the replacement is available', { inTransition: true }, 2],
-      ['is reset once the replacement is available', {}, 0],
-    ])('for Failed pods %s', (_, changes, want) => {
-      const state = newWorkloadState();
-      state.failures = { count: 2, untilMs: 31_000 };
-      resetBackoffs(state, { ...idleObservation(), ...changes });
-      expect(state.failures.count).toBe(want);
-    });
   });
 
   it('grows after each wave without progress and is reset by a successful write', () => {
     const state = newWorkloadState();
     const delays = Array.from({ length: 9 }, () => {
-      increaseBackoffs(state, [{ done: 0, unresolved: [] }], 0, 0);
+      increaseBackoffs(state, [{ done: 0, unresolved: [] }], 0);
       return noProgressDelayMs(state);
     });
     expect(delays).toEqual([0, 500, 1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000]);
@@ -235,7 +230,6 @@ describe('backoff', () => {
         { done: 0, unresolved: [] },
         { done: 1, unresolved: [] },
       ],
-      0,
       0,
     );
     expect(noProgressDelayMs(state)).toBe(0);
@@ -264,7 +258,7 @@ describe('after three rejections with five pods, the create backoff', () => {
     state.backOff = { count: 3, untilMs: 0, podCount: 5 };
     state.unresolved = unresolved.map((write) => ({ ...write, backOff: { count: 3, untilMs: 0 } }));
     const moves = ['lobby-a', 'lobby-b'].slice(0, 1 + done).map(create);
-    increaseBackoffs(state, [{ done, unresolved }], 0, 0);
+    increaseBackoffs(state, [{ done, unresolved }], 0);
     restartCreateBackoff(state, { moves, podCount, asOfMs: 0 }, [{ done, unresolved }]);
     expect(state.backOff).toEqual(want);
     expect(state.unresolved[0]?.backOff).toEqual({ count: want.count, untilMs: want.untilMs });

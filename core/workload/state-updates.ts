@@ -5,13 +5,13 @@ import type { Allowance, RolloutView } from '../rollout/types.ts';
 import { backoffMs } from '../util/backoff.ts';
 import { pruneHookCommands } from './hook-commands.ts';
 import { isPodGoneSinceRejection, isRejectedCreate } from './plan/create-limits.ts';
+import type { StartFailures } from './plan/failed-starts/types.ts';
 import type { BackOff, Blocker, IssuedPod, Move, UnresolvedWrite } from './plan/types.ts';
 import { toIssuedPod, toUnresolvedWrite } from './plan/unresolved-writes.ts';
 import type { RolloutLink, WorkloadState, WriteState } from './state.ts';
 
 const INITIAL_BACKOFF_MS = 10_000;
 const MAX_BACKOFF_MS = 600_000;
-const FAILURES_LAPSE_MS = 60_000;
 /** The quota controller frees a deleted pod's share asynchronously, so the first retry can come too early. */
 const QUOTA_LAG_MS = 1_000;
 const INITIAL_NO_PROGRESS_DELAY_MS = 500;
@@ -155,21 +155,15 @@ interface BatchResult {
 }
 
 /**
- * Increases the backoff for rejected creates and for replacing Failed pods, counting only what this wave attempted.
+ * Increases the backoff for rejected creates, counting only what this wave attempted.
  * GameDeployment pods are interchangeable and share one backoff. Each GameStatefulSet ordinal has its own.
  */
-export function increaseBackoffs(
-  state: WriteState,
-  results: BatchResult[],
-  replacesFailed: number,
-  nowMs: number,
-): void {
+export function increaseBackoffs(state: WriteState, results: BatchResult[], nowMs: number): void {
   const rejected = new Set(results.flatMap(({ unresolved }) => unresolved.filter(isRejectedCreate)).map(keyOf));
   if (rejected.size > 0) state.backOff = { ...state.backOff, ...nextBackoff(state.backOff, nowMs) };
   state.unresolved = state.unresolved.map((item) =>
     rejected.has(keyOf(item)) ? { ...item, backOff: nextBackoff(item.backOff, nowMs) } : item,
   );
-  if (replacesFailed > 0) state.failures = nextBackoff(state.failures, nowMs);
   state.noProgressCount = results.some(({ done }) => done > 0) ? 0 : state.noProgressCount + 1;
 }
 
@@ -204,12 +198,12 @@ export function restartCreateBackoff(state: WriteState, wave: ObservedWave, resu
 /** Records everything that follows from the results of a wave. */
 export function recordWave(
   state: WriteState,
-  wave: ObservedWave & { replacesFailed: number },
+  wave: ObservedWave & { startFailures?: StartFailures },
   results: (Outcome & BatchResult)[],
 ): void {
   recordWaveResults(state, wave.moves, results);
-  const isAnyDone = results.some(({ done }) => done > 0);
-  increaseBackoffs(state, results, isAnyDone ? wave.replacesFailed : 0, wave.asOfMs);
+  if (results.some(({ done }) => done > 0)) state.startFailures = wave.startFailures;
+  increaseBackoffs(state, results, wave.asOfMs);
   restartCreateBackoff(state, wave, results);
 }
 
@@ -250,24 +244,15 @@ const isStillRejected = (item: UnresolvedWrite): boolean =>
 interface ObservedPods {
   counts: Counts;
   moves: Move[];
-  inTransition: boolean;
-  asOfMs?: number;
+  startFailures?: StartFailures;
 }
 
-/** A Failed pod exists, or its replacement is not available yet. */
-const isReplacing = ({ counts, moves, inTransition }: ObservedPods): boolean =>
-  inTransition || (counts.failed ?? 0) > 0 || moves.some(({ act }) => act === 'create');
-
 /**
- * Resets the backoffs once all replicas are available. During a surge-only update they always are, so a backoff is kept
- * while its cause persists.
+ * Resets the create backoff once all replicas are available. During a surge-only update they always are, so it is kept
+ * while its cause persists. The failures of a plan with moves count only once `recordWave` has seen them applied.
  */
-export function resetBackoffs(state: WriteState, observation: ObservedPods): void {
-  const { counts, asOfMs = 0 } = observation;
-  // A busy fleet never has all its replicas, so its failures lapse with time.
-  if (counts.isRefilling && state.failures.count > 0 && asOfMs > state.failures.untilMs + FAILURES_LAPSE_MS)
-    state.failures = { count: 0, untilMs: 0 };
+export function resetBackoffs(state: WriteState, { counts, moves, startFailures }: ObservedPods): void {
+  if (moves.length === 0) state.startFailures = startFailures;
   if (counts.unavailable > 0) return;
   if (state.backOff.count > 0 && !state.unresolved.some(isStillRejected)) state.backOff = { count: 0, untilMs: 0 };
-  if (state.failures.count > 0 && !isReplacing(observation)) state.failures = { count: 0, untilMs: 0 };
 }

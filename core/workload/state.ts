@@ -5,7 +5,8 @@
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { Allowance, RolloutView } from '../rollout/types.ts';
 import type { EventNote } from '../util/events.ts';
-import type { BackOff, CreateBackOff, HookCommandState, IssuedPod, UnresolvedWrite } from './plan/types.ts';
+import type { StartFailures } from './plan/failed-starts/types.ts';
+import type { CreateBackOff, HookCommandState, IssuedPod, UnresolvedWrite } from './plan/types.ts';
 import type { FirstSeenTimes } from './status/blocked-since.ts';
 
 /** The workload's record of its current or last rollout. */
@@ -52,8 +53,8 @@ export interface WorkloadState {
   unresolved: UnresolvedWrite[];
   issued: IssuedPod[];
   backOff: CreateBackOff;
-  /** Backoff for replacing Failed pods. */
-  failures: BackOff;
+  /** Absent in the state of 0.4.0 and earlier. */
+  startFailures?: StartFailures;
   /** Consecutive waves in which no write succeeded. */
   noProgressCount: number;
   hookCommands: HookCommandState;
@@ -124,7 +125,7 @@ export type WriteState = Pick<
   | 'unresolved'
   | 'issued'
   | 'backOff'
-  | 'failures'
+  | 'startFailures'
   | 'noProgressCount'
   | 'hasNeverServed'
   | 'createdInFull'
@@ -149,7 +150,6 @@ export const newWorkloadState = (): WorkloadState => ({
   unresolved: [],
   issued: [],
   backOff: { count: 0, untilMs: 0 },
-  failures: { count: 0, untilMs: 0 },
   noProgressCount: 0,
   hookCommands: {},
   fence: { written: {}, gone: [] },

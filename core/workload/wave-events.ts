@@ -24,6 +24,8 @@ interface EventRule {
   matches: (move: Move) => boolean;
   reason: string;
   isWarning?: true;
+  /** The reason of each move follows the name of its pod. */
+  hasDetails?: true;
   /** Text before and after the pod names. */
   prefix: string;
   suffix?: string;
@@ -62,10 +64,18 @@ const EVENT_RULES: readonly EventRule[] = [
     suffix: ', which will not run again',
   },
   {
+    name: 'delete-stuck',
+    matches: (move) => isDelete(move, 'stuck'),
+    reason: 'RecreatingFailedPod',
+    prefix: 'Deleted',
+    suffix: ', which did not start',
+  },
+  {
     name: 'delete-failed-match',
     matches: (move) => isDelete(move, 'failed-match'),
     reason: 'MatchFailed',
     isWarning: true,
+    hasDetails: true,
     prefix: 'Deleted',
     suffix: ', which failed while claimed',
   },
@@ -125,10 +135,10 @@ export function addMovedPods(moved: MovedPods, moves: Move[], results: WaveResul
   if (!results.some(({ done }) => done > 0)) return;
   const failed = new Set(results.flatMap(({ unresolved, skipped = [] }) => [...unresolved.map(writeKey), ...skipped]));
   for (const move of moves.filter((each) => !failed.has(writeKey(each)))) {
-    const names = EVENT_RULES.filter(({ matches }) => matches(move)).map(({ name }) => name);
-    for (const name of names.length === 0 ? [move.act] : names) {
+    const rules: Pick<EventRule, 'name' | 'hasDetails'>[] = EVENT_RULES.filter(({ matches }) => matches(move));
+    for (const { name, hasDetails } of rules.length === 0 ? [{ name: move.act }] : rules) {
       moved[name] ??= [];
-      moved[name].push(move.pod);
+      moved[name].push(hasDetails ? `${move.pod} (${move.reason})` : move.pod);
     }
   }
 }

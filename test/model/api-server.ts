@@ -3,6 +3,7 @@
 import { isScheduled } from '../../core/pods/predicates.ts';
 import { READINESS_GATE } from '../../core/well-known-keys.ts';
 import type { Condition, Pod } from '../../crds/kubernetes.ts';
+import type { Random } from './random.ts';
 
 /** Start time of every simulation. */
 export const EPOCH_MS = 1_767_225_600_000;
@@ -15,6 +16,14 @@ export interface Change {
   name: string;
   /** Undefined if the pod was removed. */
   pod: Pod | undefined;
+}
+
+export interface NodeModel {
+  schedule(pod: Pod, random: Random): Pod;
+  /** Returns a pod whose containers have just been started as its node leaves it. */
+  breakStart(started: Pod): Pod;
+  /** Whether the kubelet cannot get the pod any further. */
+  isDown(pod: Pod): boolean;
 }
 
 const toTimestamp = (ms: number): string => new Date(ms).toISOString();
@@ -50,7 +59,8 @@ export class ModelApi {
   readonly history: Change[] = [];
   /** Nodes whose kubelets make no progress. */
   readonly unreachableNodes = new Set<string>();
-  readonly cordonedNodes = new Set<string>();
+  /** Absent if pods go to any reachable node, and always start. */
+  nodeModel?: NodeModel;
   /** When each unreachable node last recovered. */
   readonly #recoveredAtMs = new Map<string, number>();
   /** False simulates an exhausted quota: every pod create is rejected. */

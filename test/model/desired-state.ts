@@ -41,7 +41,7 @@ const TYPES: UpdateType[] = [
 ];
 
 /** The planner input that comes from observing the cluster. */
-export type ModelObservation = Pick<PlanInput, 'pods' | 'unresolved' | 'issued'>;
+export type ModelObservation = Pick<PlanInput, 'pods' | 'unresolved' | 'issued' | 'startFailures'>;
 
 export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
   readonly #sampleCheck = new SampleCheck();
@@ -189,13 +189,18 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
   /** Checks that a write neither bypasses a lifecycle hook nor ignores a failed post-update hook. */
   beforeWrite(pod: Pod, move: Move, sentMs: number): void {
     const { checker } = this.env;
-    if (this.fakeHooks?.bypassesHook(this.workload, pod, move)) checker.reportBypassedHook(pod, move.act);
+    if (this.needsHook(pod, move) && this.fakeHooks?.bypassesHook(this.workload, pod, move))
+      checker.reportBypassedHook(pod, move.act);
     const isRestart = move.act === 'patch-images' && move.isHot !== true;
     const isGateOmitted = pod.metadata.annotations?.[GATE_OMITTED_ANNOTATION] !== undefined;
     if (isRestart && isGateOmitted && this.spec.disableReadinessGate !== true) checker.reportRestartInService(pod);
     const blockingRun = beginsUpdate(pod, move) ? this.#blocks?.findBlockingRun(sentMs - GRACE_MS) : undefined;
     if (blockingRun !== undefined)
       checker.reportIgnoredFailure(`${move.act} of ${pod.metadata.name}`, blockingRun.metadata.name);
+  }
+
+  protected needsHook(_pod: Pod, _move: Move): boolean {
+    return true;
   }
 
   /** Starts the hook named by a mark, the pod annotation that records a chosen move. */

@@ -1,6 +1,13 @@
 /** A fake scheduler and kubelet that advance one pod by one random step at a time, plus external disruptions. */
 
-import { conditionOf, hasReadinessGate, isReady, isTerminal, isTerminating } from '../../core/pods/predicates.ts';
+import {
+  conditionOf,
+  hasReadinessGate,
+  isActive,
+  isReady,
+  isTerminal,
+  isTerminating,
+} from '../../core/pods/predicates.ts';
 import { HOT_PATCH_ANNOTATION, READINESS_GATE } from '../../core/well-known-keys.ts';
 import type { Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
 import { conditionAt, type ModelApi, withCondition } from './api-server.ts';
@@ -59,12 +66,13 @@ function containerStep(pod: Pod, container: Container): ContainerStatus | undefi
   if (status.image !== image && status.ready && canHotPatch(pod)) return { ...status, image, imageID: `id-${image}` };
   if (status.image !== image) return startedStatus(pod, container, status.restartCount + 1);
   if (status.resources !== container.resources) return { ...status, resources: container.resources };
-  return status.ready || status.image === 'game:bad' ? undefined : { ...status, ready: true };
+  return status.ready || status.image === 'game:bad' ? undefined : { ...status, ready: true, state: { running: {} } };
 }
 
 function schedule(api: ModelApi, pod: Pod, random: Random): Pod {
   if (!api.hasClaims(pod)) return pod;
-  const isSchedulable = (name: string) => !api.unreachableNodes.has(name) && !api.cordonedNodes.has(name);
+  if (api.nodeModel) return api.nodeModel.schedule(pod, random);
+  const isSchedulable = (name: string) => !api.unreachableNodes.has(name);
   const nodeName = random.pick(Object.keys(NODES).filter(isSchedulable));
   return nodeName === undefined ? pod : { ...pod, spec: { ...pod.spec, nodeName } };
 }
@@ -72,16 +80,13 @@ function schedule(api: ModelApi, pod: Pod, random: Random): Pod {
 function step(api: ModelApi, pod: Pod, random: Random): Pod | undefined {
   if (api.unreachableNodes.has(pod.spec.nodeName ?? '')) return pod;
   if (isTerminating(pod)) return undefined;
-  if (isTerminal(pod)) return pod;
+  if (isTerminal(pod) || api.nodeModel?.isDown(pod)) return pod;
   if (pod.spec.nodeName === undefined) return schedule(api, pod, random);
-  if (statusesOf(pod).length === 0)
-    return syncReady(
-      api,
-      withStatuses(
-        pod,
-        pod.spec.containers.map((container) => startedStatus(pod, container, 0)),
-      ),
-    );
+  if (statusesOf(pod).length === 0) {
+    const statuses = pod.spec.containers.map((container) => startedStatus(pod, container, 0));
+    const started = syncReady(api, withStatuses(pod, statuses));
+    return api.nodeModel?.breakStart(started) ?? started;
+  }
   const steps = pod.spec.containers.flatMap((container) => containerStep(pod, container) ?? []);
   const next = random.pick(steps);
   if (next !== undefined) return syncReady(api, withStatuses(pod, [next]));
@@ -114,9 +119,7 @@ const getImage = ({ spec }: Pod, container: string) => spec.containers.find(({ n
 
 /** Evicts, deletes or crashes a random pod. Returns its name, or undefined if no pod was disrupted. */
 export function disruptRandomPod(api: ModelApi, random: Random): string | undefined {
-  const pod = random.pick(
-    [...api.pods.values()].filter((candidate) => !isTerminating(candidate) && !isTerminal(candidate)),
-  );
+  const pod = random.pick([...api.pods.values()].filter((each) => isActive(each) && !api.nodeModel?.isDown(each)));
   if (pod === undefined) return undefined;
   const { name } = pod.metadata;
   const roll = random.below(3);

@@ -31,7 +31,12 @@ export class SampleCheck {
     // An omitted claim that has ended may leave its deadline behind.
     const isEarly = sampled.lookAgainAtMs === this.#last?.omitted.untilMs;
     const isInTime = isEarly && sampled.lookAgainAtMs! <= (whole.lookAgainAtMs ?? Number.POSITIVE_INFINITY);
-    deepStrictEqual({ ...sampled, ...(isInTime && { lookAgainAtMs: whole.lookAgainAtMs }) }, whole);
+    // A node's one failure stays on record until a plan has the pod that has started there since. No move depends on it.
+    const { startFailures } = whole;
+    deepStrictEqual(
+      { ...sampled, startFailures, ...(isInTime && { lookAgainAtMs: whole.lookAgainAtMs }) },
+      { ...whole, startFailures },
+    );
     return whole;
   }
 

@@ -116,7 +116,7 @@ export class Simulation {
     const unresolved = pruneUnresolvedWrites(state.unresolved, pods);
     const issued = pruneIssuedPods(state.issued, pods, { unresolved, isQuorum: true });
     const asOfMs = this.api.nowMs;
-    const plan: Plan = this.#workload.plan({ pods, unresolved, issued });
+    const plan: Plan = this.#workload.plan({ pods, unresolved, issued, startFailures: state.startFailures });
     state.unresolved = pruneUnresolvedWrites(unresolved, pods, plan.retired);
     state.issued = pruneIssuedPods(issued, pods, {
       unresolved: state.unresolved,
@@ -125,11 +125,13 @@ export class Simulation {
     });
     this.checker.recordRetired(plan.retired);
     this.#workload.report(plan);
-    if (plan.moves.length === 0) return;
-    const pending = state.unresolved;
-    recordIssuedNames(state, plan.moves);
-    if (this.random.chance(0.2)) this.#advance(this.random.below(8_000));
-    recordWaveResults(state, plan.moves, [this.#runAttempts(plan.moves, pending, asOfMs)]);
+    if (plan.moves.length > 0) {
+      const pending = state.unresolved;
+      recordIssuedNames(state, plan.moves);
+      if (this.random.chance(0.2)) this.#advance(this.random.below(8_000));
+      recordWaveResults(state, plan.moves, [this.#runAttempts(plan.moves, pending, asOfMs)]);
+    }
+    state.startFailures = plan.startFailures;
   }
 
   #runAttempts(planned: Move[], pending: UnresolvedWrite[], asOfMs: number) {
@@ -159,7 +161,7 @@ export class Simulation {
     const inFlight = [...pending.filter(({ pod }) => !names.has(pod)), ...sent.map((move) => toUnresolved(move))];
     const unresolved = pruneUnresolvedWrites(inFlight, pods);
     const issued = pruneIssuedPods(this.state.issued, pods, { unresolved, isQuorum: false });
-    const { moves } = this.#workload.plan({ pods, unresolved, issued });
+    const { moves } = this.#workload.plan({ pods, unresolved, issued, startFailures: this.state.startFailures });
     const fresh = new Map(moves.map((move) => [moveIdentity(move), move]));
     const items = planned.flatMap((move) => fresh.get(moveIdentity(move)) ?? []);
     const rest = planned.filter((move) => !fresh.has(moveIdentity(move)));

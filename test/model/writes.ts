@@ -2,6 +2,7 @@
 
 import { buildMovePatch, type PatchMove } from '../../activities/pods/patches.ts';
 import type { PodPatch } from '../../activities/pods/writes.ts';
+import { withAvoidedNodes } from '../../core/pods/avoided-nodes.ts';
 import { withHostPorts } from '../../core/pods/host-ports.ts';
 import type { Revision } from '../../core/pods/new-pod.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
@@ -122,7 +123,8 @@ export function write(context: ModelWriteContext, move: Move, isInterrupted: boo
   if (move.act !== 'create') return commit(context, move, move);
   const { api, checker, revisions, workload, sentMs } = context;
   if (api.pods.has(move.pod)) return 'exists';
-  const pod = withHostPorts(withIndex(workload.newPod(move.pod, revisions.get(move.revision)!), move), move.hostPorts);
+  const plain = withIndex(workload.newPod(move.pod, revisions.get(move.revision)!), move);
+  const pod = withAvoidedNodes(withHostPorts(plain, move.hostPorts), move.avoidedNodes);
   api.ensureClaims(move.claims ?? []);
   checker.checkCreate(move.pod, move.index, sentMs);
   checker.checkNewPod(pod, sentMs);

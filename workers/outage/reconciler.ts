@@ -100,8 +100,8 @@ export class OutageReconciler {
   }
 
   #context(): PlanContext {
-    const { unresolved, issued, backOff, failures } = this.#state;
-    return { isOutage: true, allowance: null, unresolved, issued, backOff, failures, gates: {} };
+    const { unresolved, issued, backOff, startFailures } = this.#state;
+    return { isOutage: true, allowance: null, unresolved, issued, backOff, startFailures, gates: {} };
   }
 
   #plan({ input, fence, ...pending }: ObservedState): Plan {
@@ -110,7 +110,7 @@ export class OutageReconciler {
     const unresolved = pruneUnresolvedWrites(pending.unresolved, input.pods, retired);
     const issued = pruneIssuedPods(pending.issued, input.pods, { unresolved, isQuorum: false, retired });
     recordObservation(this.#state, { fence, unresolved, issued, counts });
-    resetBackoffs(this.#state, { ...plan, asOfMs: pending.asOfMs });
+    resetBackoffs(this.#state, plan);
     return plan;
   }
 

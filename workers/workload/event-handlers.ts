@@ -2,12 +2,14 @@
 
 import { NAMESPACE_INDEX, NODE_INDEX, type Stores } from '../../activities/ports.ts';
 import {
+  getCachedOwner,
   listCachedWorkloads,
   listCachedWorkloadsIn,
   ownerKeyOf,
   WORKLOAD_KINDS,
   workloadStoreOf,
 } from '../../activities/workload/kinds.ts';
+import { offersPods } from '../../core/claims/offer.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
 import { isVolumeClaimOf } from '../../core/pods/volume-claims.ts';
 import { RECORD_ANNOTATION, readRecord } from '../../core/prewarm/record.ts';
@@ -146,8 +148,11 @@ function onVolumeClaimChange(
     if (isVolumeClaimOf(statefulSet, name)) queue.enqueue(workloadKey(statefulSet), 'claim', 'related');
 }
 
-function onNodeChange(queue: EventQueue, { pods }: Stores, change: StoreChange<Node>): void {
+/** The failing pods of a bad node raise the queue's backoff, which must not delay a fleet once that node is out. */
+function onNodeChange(queue: EventQueue, stores: Stores, change: StoreChange<Node>): void {
   if (!hasChanged(change, nodeProjection)) return;
-  const owners = new Set(pods.byIndex(NODE_INDEX, change.object.metadata.name).map(ownerKey));
-  for (const key of owners) if (key !== undefined) queue.enqueue(key, 'node', 'related');
+  for (const [key, [pod]] of Map.groupBy(stores.pods.byIndex(NODE_INDEX, change.object.metadata.name), ownerKey)) {
+    const owner = pod && getCachedOwner(stores, pod);
+    if (key !== undefined) queue.enqueue(key, 'node', offersPods(owner) ? 'object' : 'related');
+  }
 }

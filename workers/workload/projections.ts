@@ -4,6 +4,7 @@
  */
 import { getResizeProgress, resizeRecordOf } from '../../core/pods/in-place/resize.ts';
 import { patchStageOf } from '../../core/pods/in-place/state.ts';
+import { findLeavingTaints } from '../../core/pods/node-taints.ts';
 import { stepsOf } from '../../core/rollout/steps-hash.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import {
@@ -106,6 +107,6 @@ export function progressProjection({ status = {} }: GameWorkload): string {
 export const hookRunProjection = ({ metadata, status }: HookRun): string =>
   JSON.stringify([metadata.uid, metadata.deletionTimestamp, status?.phase]);
 
-/** Covers the Ready status only, so that node heartbeats are ignored. */
-export const nodeProjection = ({ metadata, status }: Node): string =>
-  JSON.stringify([metadata.uid, findCondition(status?.conditions, 'Ready')?.status]);
+/** Covers only whether the node is Ready and whether it is being emptied, so that heartbeats are ignored. */
+export const nodeProjection = (node: Node): string =>
+  JSON.stringify([node.metadata.uid, findCondition(node.status?.conditions, 'Ready')?.status, findLeavingTaints(node)]);

@@ -16,14 +16,20 @@ const STATE_NAMES = Object.fromEntries(Object.entries(STORED_NAMES).map(([name, 
 
 type StoredName<Name> = Name extends keyof typeof STORED_NAMES ? (typeof STORED_NAMES)[Name] : Name;
 
-export type CarriedState = { [Name in keyof WorkloadState as StoredName<Name>]: WorkloadState[Name] };
+export type CarriedState = { [Name in keyof WorkloadState as StoredName<Name>]: WorkloadState[Name] } & Partial<
+  typeof RETIRED_FIELDS
+>;
 
 const renameKeys = (value: object, names: Record<string, string>): object =>
   Object.fromEntries(Object.entries(value).map(([key, field]) => [names[key] ?? key, field]));
 
-export const toCarriedState = (state: WorkloadState): CarriedState => renameKeys(state, STORED_NAMES) as CarriedState;
+/** A worker of 0.4.0 can get this state during an upgrade, and fails without these fields. */
+const RETIRED_FIELDS = { failures: { count: 0, untilMs: 0 } };
 
-export const fromCarriedState = (carried: CarriedState): WorkloadState =>
+export const toCarriedState = (state: WorkloadState): CarriedState =>
+  ({ ...renameKeys(state, STORED_NAMES), ...RETIRED_FIELDS }) as CarriedState;
+
+export const fromCarriedState = ({ failures: _, ...carried }: CarriedState): WorkloadState =>
   migrateNotices(renameKeys(carried, STATE_NAMES) as WorkloadState);
 
 /**

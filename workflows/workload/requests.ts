@@ -5,7 +5,7 @@ import { isReachedSent, type PlanBasis } from '../../core/workload/rollout-notif
 import { allowanceInForce, type WorkloadState } from '../../core/workload/state.ts';
 
 export function buildPlanContext(state: WorkloadState): PlanContext {
-  const { stableRevision, invalid, unresolved, issued, backOff, failures, hookCommands } = state;
+  const { stableRevision, invalid, unresolved, issued, backOff, startFailures, hookCommands } = state;
   const stable = stableRevision === '' ? {} : { stableRevision };
   const allowance = allowanceInForce(state);
   const rejected = invalid === undefined ? {} : { invalid };
@@ -18,7 +18,7 @@ export function buildPlanContext(state: WorkloadState): PlanContext {
     unresolved: limitMessages(unresolved),
     issued,
     backOff,
-    failures,
+    ...(startFailures && { startFailures }),
     gates: hookCommands,
     ...created,
     ...unserved,

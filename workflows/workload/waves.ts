@@ -134,6 +134,7 @@ async function recover(state: WorkloadState, { cause }: ActivityFailure): Promis
 
 function restore(state: WorkloadState, saved: WriteState): void {
   delete state.hasNeverServed;
+  delete state.startFailures;
   Object.assign(state, saved);
 }
 

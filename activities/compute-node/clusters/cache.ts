@@ -1,5 +1,5 @@
 /** What the controller watches in one cluster that runs VMs. */
-import { INSTANCE_LABEL, NAME_LABEL, OUT_OF_SERVICE_TAINT, REMOVAL_TAINTS } from '../../../core/compute-node/names.ts';
+import { INSTANCE_LABEL, NAME_LABEL, OUT_OF_SERVICE_TAINT } from '../../../core/compute-node/names.ts';
 import type { FailedNodeAgent } from '../../../core/compute-node/node-failure.ts';
 import type { Instance } from '../../../core/compute-node/observation.ts';
 import { hasSameCpu } from '../../../core/compute-node/placement/cpu.ts';
@@ -8,6 +8,7 @@ import type { NodeFailure, NodeInventory } from '../../../core/compute-node/plac
 import type { NodeRuntime } from '../../../core/compute-node/protocol.ts';
 import { REPOSITORY_LABEL } from '../../../core/compute-node/restic/protocol.ts';
 import { isNodeReady } from '../../../core/pods/predicates.ts';
+import { REMOVAL_TAINTS } from '../../../core/well-known-keys.ts';
 import type { KubernetesObject, Node } from '../../../crds/kubernetes.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import { type CachedPod, trimPod } from './cached-pod.ts';

@@ -4,7 +4,7 @@ import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange } from '../../../crds/limit-range.ts';
-import { CORDON_TAINT } from '../../well-known-keys.ts';
+import { CORDON_TAINT, REMOVAL_TAINTS } from '../../well-known-keys.ts';
 import { attachmentAnnotations } from '../attachment.ts';
 import { rootDiskOf } from '../disks/disk.ts';
 import { allocationAnnotation } from '../machine-change.ts';
@@ -17,7 +17,6 @@ import {
   INSTANCE_LABEL,
   instanceName,
   NAME_LABEL,
-  REMOVAL_TAINTS,
   VM_PRIORITY_CLASS,
 } from '../names.ts';
 import { podSysctls, usesTap } from '../pod-network.ts';

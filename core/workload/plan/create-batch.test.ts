@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { anUnreadyPod, aReadyPod, createdRevisions, plan } from '../../../test/support/fixtures/plans.ts';
+import {
+  afterFailures,
+  anUnreadyPod,
+  aReadyPod,
+  createdRevisions,
+  plan,
+} from '../../../test/support/fixtures/plans.ts';
 import { aPod, aWorkload, NOW, planInput, pods } from '../../../test/support/fixtures/pods.ts';
 import { isCreatedInFull } from './create-batch.ts';
 import { planGameDeployment } from './game-deployment/planner.ts';
@@ -41,9 +47,14 @@ describe('createBatch', () => {
 
   it('counts issued names and failed pods toward the batch', () => {
     const failed = aPod('r2').phase('Failed').build();
-    const failures = { count: 1, untilMs: NOW + 10_000 };
     const spec = { replicas: 10, scaleStrategy: { createBatch: 3 } };
-    const result = plan({ spec, ...first, pods: [failed], failures, issued: [{ pod: 'lobby-x', revision: 'r2' }] });
+    const result = plan({
+      spec,
+      ...first,
+      pods: [failed],
+      ...afterFailures('r2'),
+      issued: [{ pod: 'lobby-x', revision: 'r2' }],
+    });
     expect(createdRevisions(result)).toHaveLength(1);
   });
 

@@ -64,21 +64,39 @@ describe('the host ports of new pods', () => {
 });
 
 describe('an unschedulable pod', () => {
-  it('is reported, and kept, if the range is used up', () => {
+  const SETTLED = { stableRevision: 'r2' };
+
+  it('is reported if the range is used up', () => {
     const pods = [...[7000, 7001, 7002].map((port) => holding(port).build()), waitingFor(7000)];
     const result = plan({ spec: specOf(4), pods });
-    expect(result.moves).toEqual([]);
     expect(result.blockers[0]).toMatchObject({ reason: 'HostPortUnavailable', pod: pods[3]!.metadata.name });
   });
 
-  it('is replaced if another number is less used', () => {
-    const pods = [holding(7000).build(), waitingFor(7000)];
-    expect(filterMoves(plan({ spec: specOf(2), pods }), 'delete')).toMatchObject([{ pod: pods[1]!.metadata.name }]);
+  it('is replaced by one with another number, although its own is the least used', () => {
+    const running = [holding(7000).build(), holding(7002).build()];
+    const refused = waitingFor(7001);
+    const first = plan({ ...SETTLED, spec: specOf(3), pods: [...running, refused] });
+    expect(first).toMatchObject({ moves: [{ pod: refused.metadata.name }], blockers: [{ reason: 'PodsNotReady' }] });
+    const next = plan({ ...SETTLED, spec: specOf(6), pods: running, startFailures: first.startFailures });
+    expect(numbers(next)).toEqual([7000, 7000, 7002, 7002]);
   });
 
-  it('is not blamed on a port that is free', () => {
-    const result = plan({ spec: specOf(2), pods: [holding(7000).build(), waitingFor(7001)] });
-    expect(result).toMatchObject({ moves: [], blockers: [{ reason: 'PodsNotReady' }] });
+  it('leaves some numbers in use after a full cluster has refused them all', () => {
+    const ports = [7001, 7000, 7002].map((port) => ({ port, atMs: NOW }));
+    expect(numbers(plan({ spec: specOf(2), startFailures: { streaks: [], nodes: [], ports } }))).toEqual([7000, 7001]);
+  });
+
+  it('is kept if every number has a pod that waits, or if it is about to get a node', () => {
+    const nominated = waitingFor(7000);
+    nominated.status!.nominatedNodeName = 'node-1';
+    for (const pods of [[7000, 7001, 7002].map(waitingFor), [nominated]])
+      expect(filterMoves(plan({ ...SETTLED, spec: specOf(pods.length), pods }), 'delete')).toEqual([]);
+  });
+
+  it('is one of only five that are replaced at a time', () => {
+    const pods = Array.from({ length: 20 }, (_, index) => waitingFor(7000 + index));
+    const spec = { ...specOf(20), hostPorts: [{ name: 'game-udp', from: 7000, to: 7999 }] };
+    expect(plan({ ...SETTLED, spec, pods }).moves).toHaveLength(5);
   });
 });
 

@@ -10,6 +10,7 @@ import { findHostPortProblem, getHostPorts, type HostPorts } from '../../pods/ho
 import { ordinalOf } from '../../pods/ordinals.ts';
 import { conditionOf, isScheduled, isTerminal } from '../../pods/predicates.ts';
 import { fnv32 } from '../../util/hash.ts';
+import type { StartFailures } from './failed-starts/types.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move, PlanInput } from './types.ts';
@@ -41,10 +42,6 @@ class PortUsage {
     return (this.#own.get(port)?.length ?? 0) + (this.#input.omitted?.ports.count(port) ?? 0);
   }
 
-  countRange({ from, to }: HostPortRange): number[] {
-    return Array.from({ length: to - from + 1 }, (_, offset) => this.count(from + offset));
-  }
-
   /** The nodes on which the number is taken. */
   nodesOf(port: number): ReadonlySet<string | undefined> {
     const own = (this.#own.get(port) ?? []).flatMap(({ pod }) => pod ?? []);
@@ -53,27 +50,36 @@ class PortUsage {
   }
 }
 
-const lowestOf = (counts: number[]): number => counts.reduce((lowest, count) => Math.min(lowest, count));
+/** If the scheduler has refused every number, as in a full cluster, only the later half of the refusals counts. */
+function findRefusedNumbers({ from, to }: HostPortRange, { ports }: StartFailures): ReadonlySet<number> {
+  const refused = ports.map(({ port }) => port).filter((port) => from <= port && port <= to);
+  return new Set(refused.length > to - from ? refused.slice(Math.ceil(refused.length / 2)) : refused);
+}
 
 /**
  * Yields the least used numbers without end. It starts anywhere in the range, so that a new match is unlikely to get the
  * late packets of one that has just ended.
  */
-function* leastUsed(range: HostPortRange, usage: PortUsage, seed: string): Generator<number, never> {
+function* leastUsed(
+  range: HostPortRange,
+  usage: PortUsage,
+  seed: string,
+  refused: ReadonlySet<number>,
+): Generator<number, never> {
   const size = range.to - range.from + 1;
   const start = fnv32(seed) % size;
   const counts = new Map<number, number>();
   for (let level = 0; ; level += 1) {
     for (let step = 0; step < size; step += 1) {
       const port = range.from + ((start + step) % size);
-      if (usage.countOwn(port) > level) continue;
+      if (refused.has(port) || usage.countOwn(port) > level) continue;
       if (!counts.has(port)) counts.set(port, usage.count(port));
       if (counts.get(port)! <= level) yield port;
     }
   }
 }
 
-function createChooser(input: Input, ranges: HostPortRange[]): (pod: string) => HostPorts {
+function createChooser({ input, startFailures }: PlanSnapshot, ranges: HostPortRange[]): (pod: string) => HostPorts {
   const { workload, seed } = input;
   if (isGameStatefulSet(workload)) {
     const numberOf = ({ from, to }: HostPortRange, pod: string): number =>
@@ -81,15 +87,17 @@ function createChooser(input: Input, ranges: HostPortRange[]): (pod: string) => 
     return (pod) => Object.fromEntries(ranges.map((range) => [range.name, numberOf(range, pod)]));
   }
   const usage = new PortUsage(input);
-  const sources = ranges.map((range) => [range.name, leastUsed(range, usage, seed)] as const);
+  const sources = ranges.map(
+    (range) => [range.name, leastUsed(range, usage, seed, findRefusedNumbers(range, startFailures))] as const,
+  );
   return () => Object.fromEntries(sources.map(([name, numbers]) => [name, numbers.next().value]));
 }
 
 /** A retried create keeps its numbers, because its first attempt may still be committed. */
-export function addHostPorts({ input }: PlanSnapshot, moves: Move[]): Move[] {
-  const { hostPorts: ranges = [] } = input.workload.spec;
+export function addHostPorts(snapshot: PlanSnapshot, moves: Move[]): Move[] {
+  const { hostPorts: ranges = [] } = snapshot.input.workload.spec;
   if (ranges.length === 0 || !moves.some(({ act }) => act === 'create')) return moves;
-  const choose = createChooser(input, ranges);
+  const choose = createChooser(snapshot, ranges);
   return moves.map((move) =>
     move.act !== 'create' || move.hostPorts ? move : { ...move, hostPorts: choose(move.pod) },
   );
@@ -114,21 +122,6 @@ export const findUnschedulable = ({ unavailable, input }: PlanSnapshot): PodView
   input.workload.spec.hostPorts === undefined
     ? []
     : unavailable.filter(({ pod }) => conditionOf(pod, 'PodScheduled')?.reason === 'Unschedulable');
-
-/**
- * Finds the unschedulable pods that would get a less used number if they were created again. Two workloads can choose the
- * same number at once, and matches end in any order. Each replacement evens out the usage, so this ends.
- */
-export function findPodsWithCrowdedPorts(snapshot: PlanSnapshot): PodView[] {
-  const waiting = findUnschedulable(snapshot);
-  if (waiting.length === 0) return [];
-  const usage = new PortUsage(snapshot.input);
-  const { hostPorts: ranges = [] } = snapshot.input.workload.spec;
-  const lowest = new Map(ranges.map((range) => [range.name, lowestOf(usage.countRange(range))]));
-  const isCrowded = ([name, port]: [string, number]): boolean =>
-    usage.nodesOf(port).size > 0 && usage.count(port) - 1 > (lowest.get(name) ?? Number.POSITIVE_INFINITY);
-  return waiting.filter(({ pod }) => Object.entries(getHostPorts(pod)).some(isCrowded));
-}
 
 /** Reports the unschedulable pods that lack a port on every node that has a pod of the workload. */
 export function getHostPortBlockers(snapshot: PlanSnapshot): Blocker[] {

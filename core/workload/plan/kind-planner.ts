@@ -46,6 +46,10 @@ export interface KindPlanner<W extends GameWorkload, S extends PlanSnapshot> {
   describeDeletion(snapshot: S, view: PodView): string;
   /** Chooses the Failed and Succeeded pods to delete now. */
   chooseTerminalPods(snapshot: S): PodView[];
+  /** Returns those of the failed pods whose replacements would get the same revision. */
+  findRepeats(snapshot: S, failed: PodView[]): ReadonlySet<PodView>;
+  /** Deletes the pods that are no replicas and need no hook. */
+  planCleanup?(snapshot: S): Move[];
   /** Chooses the old pods to update, in update order. */
   choosePodsToUpdate(snapshot: S, toDelete: PodView[], diffOf: DiffLookup): PodSelection;
   /** Returns the old pods that the partition allows to be updated. For a GameDeployment only their number matters. */

@@ -20,6 +20,9 @@ import {
 } from './blockers.ts';
 import { countPods } from './counts.ts';
 import { checkCreationDeadline } from './creation-deadline.ts';
+import { addAvoidedNodes, reportFailingNodes } from './failed-starts/failing-nodes.ts';
+import { isEmpty } from './failed-starts/history.ts';
+import { planReplacements, type Replacements } from './failed-starts/replace.ts';
 import { addPostUpdateMarks } from './hooks/drained-pods.ts';
 import { planFrozenPostUpdateHooks, planPostUpdateHooks } from './hooks/post-update.ts';
 import { planFences, planFrozenUnmarks, planUnmarks } from './hooks/stale-marks.ts';
@@ -38,7 +41,6 @@ import { getResizeDeadlinesMs } from './resize.ts';
 import { isRoutine, omitPodsAtRest } from './sample.ts';
 import { planScaleIn } from './scale-in.ts';
 import type { PlanSnapshot } from './snapshot.ts';
-import { planTerminalDeletes } from './terminal-pods.ts';
 import { findTrouble } from './trouble.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from './unresolved-writes.ts';
@@ -50,8 +52,8 @@ interface Decision extends PartialPlan {
   extras: Extras;
   /** Issued pod names that are no longer needed. */
   retired: string[];
-  /** The number of failed pods that the moves delete. */
-  replacesFailed: number;
+  /** Its moves are among the others. Absent if no pod may be replaced. */
+  replacements?: Replacements;
   /** The pods that are chosen for deletion. Absent unless all planning stages ran. */
   toDelete?: PodView[];
 }
@@ -61,7 +63,6 @@ const EMPTY_DECISION: Decision = {
   blockers: [],
   extras: NO_EXTRAS,
   retired: [],
-  replacesFailed: 0,
 };
 
 const SUSPENDED_DECISION: Decision = {
@@ -99,8 +100,10 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
     !decision.moves.some(isAdoption) &&
     kind.isAllowanceReached(snapshot, decision.moves);
   const { trouble, recheckAtMs = 0 } = findTrouble(snapshot, decision.blockers, reached);
+  const { failures = snapshot.startFailures, blockers: waits = [], deadlinesMs = [] } = decision.replacements ?? {};
+  const failingNodes = reportFailingNodes(snapshot);
   const plan: Plan = {
-    moves: addHostPorts(snapshot, addPostUpdateMarks(snapshot, decision.moves)),
+    moves: addAvoidedNodes(snapshot, addHostPorts(snapshot, addPostUpdateMarks(snapshot, decision.moves))),
     retired: decision.retired,
     counts: countPods(snapshot),
     podCount: snapshot.views.length + (input.omitted?.size ?? 0),
@@ -114,17 +117,20 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       ...creation.blockers,
       ...decision.blockers,
       ...getHostPortBlockers(snapshot),
-      ...unavailable,
+      ...(waits.length > 0 ? waits : unavailable),
       ...getUnconfirmedUpdateBlockers(snapshot),
       ...onDelete,
+      ...failingNodes.blockers,
     ]),
     inTransition:
       unavailable.length > 0 || hasPendingHooks || decision.extras.isWaiting || snapshot.resizing.length > 0,
-    replacesFailed: decision.replacesFailed,
+    ...(!isEmpty(failures) && { startFailures: failures }),
     lookAgainAtMs: getNextDeadlineMs(snapshot, [
       recheckAtMs,
       input.omitted?.untilMs ?? 0,
       ...decision.extras.deadlinesMs,
+      ...deadlinesMs,
+      ...failingNodes.deadlinesMs,
       ...kind.getCreateRetryTimesMs(snapshot),
       ...creation.endsMs,
       ...getResizeDeadlinesMs(snapshot),
@@ -162,7 +168,17 @@ function decide<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPlanne
   return { ...EMPTY_DECISION, moves: adoptions, blockers: getRejectedWriteBlockers(snapshot) };
 }
 
-/** Leaves every running pod alone. Orphans count as pods, so they need not be adopted first. */
+/** Also deletes what the kind has to clean up. None of these pods is serving. */
+function planFailedPods<W extends GameWorkload, S extends PlanSnapshot>(
+  kind: KindPlanner<W, S>,
+  snapshot: S,
+  terminal: PodView[],
+): Replacements {
+  const replacements = planReplacements(snapshot, terminal, (failed) => kind.findRepeats(snapshot, failed));
+  return { ...replacements, moves: [...replacements.moves, ...(kind.planCleanup?.(snapshot) ?? [])] };
+}
+
+/** Leaves every pod alone that may have players. Orphans count as pods, so they need not be adopted first. */
 function decideDuringOutage<W extends GameWorkload, S extends PlanSnapshot>(
   kind: KindPlanner<W, S>,
   snapshot: S,
@@ -170,13 +186,12 @@ function decideDuringOutage<W extends GameWorkload, S extends PlanSnapshot>(
   const { isFrozen, input, active, limits } = snapshot;
   if (isFrozen) return SUSPENDED_DECISION;
   const needsRoom = isGameStatefulSet(input.workload) || active.length < limits.replicas;
-  const terminal = needsRoom
-    ? kind.chooseTerminalPods(snapshot).filter(({ pod }) => !input.orphans?.includes(pod))
-    : [];
-  const { moves: deletes, replacesFailed } = planTerminalDeletes(snapshot, terminal);
+  const replacements = planFailedPods(kind, snapshot, needsRoom ? kind.chooseTerminalPods(snapshot) : []);
+  const orphans = new Set(input.orphans?.map(({ metadata }) => metadata.name));
+  const deletes = replacements.moves.filter(({ pod }) => !orphans.has(pod));
   const { moves, blockers } = kind.planCreates(snapshot, []);
   const retired = kind.getRetiredNames(snapshot, []);
-  return { ...EMPTY_DECISION, moves: [...deletes, ...moves], blockers, retired, replacesFailed };
+  return { ...EMPTY_DECISION, moves: [...deletes, ...moves], blockers, retired, replacements };
 }
 
 /** A suspended workload only returns drained pods to service. One that is being deleted does nothing. */
@@ -206,12 +221,11 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
     ? EMPTY_DECISION
     : kind.planCreates(snapshot, scaleIn.moves);
   const extras = kind.planExtras(snapshot);
-  const terminalDeletes = planTerminalDeletes(snapshot, kind.chooseTerminalPods(snapshot));
+  const replacements = planFailedPods(kind, snapshot, kind.chooseTerminalPods(snapshot));
 
   // A pod gets at most one move, so each of the following stages skips the pods that already have one.
-  const moves = [...terminalDeletes.moves, ...scaleIn.moves, ...nextContainers, ...update.moves];
-  const movedUids = uidsOf(moves);
-  const withExtras = [...moves, ...extras.moves.filter((move) => !('uid' in move) || !movedUids.has(move.uid))];
+  const moves = appendMoves(replacements.moves, [...scaleIn.moves, ...nextContainers, ...update.moves]);
+  const withExtras = appendMoves(moves, extras.moves);
 
   // Advance the in-place updates in progress, except on pods that are about to be deleted.
   const busyUids = uidsOf(withExtras);
@@ -236,7 +250,7 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
     blockers: [...blockers, ...getRejectedWriteBlockers(snapshot), ...getAbandonedUpdateBlockers(snapshot, busyUids)],
     extras,
     retired: kind.getRetiredNames(snapshot, scaleIn.moves),
-    replacesFailed: terminalDeletes.replacesFailed,
+    replacements,
     toDelete: toDelete.chosen,
   };
 }
@@ -253,14 +267,14 @@ function getPodDeadlinesMs(snapshot: PlanSnapshot, view: PodView): number[] {
 
 /** Returns the next time at which the plan can change without a watch event. */
 function getNextDeadlineMs(snapshot: PlanSnapshot, otherDeadlinesMs: number[]): number | undefined {
-  const { failures, nowMs } = snapshot.input;
+  const { nowMs } = snapshot.input;
   const inTransition = new Set([...snapshot.unavailable, ...snapshot.updating]);
   const deadlines = [...inTransition].flatMap((view) => getPodDeadlinesMs(snapshot, view));
   const completions = snapshot.updating.flatMap(
     // A pod in its grace period may still be waiting for an earlier patch.
     ({ pod, stage }) => completionDeadlineMs(stage.stage === 'grace' ? patchStageOf(pod, nowMs) : stage) ?? [],
   );
-  const upcoming = [...deadlines, ...completions, ...otherDeadlinesMs, failures?.untilMs ?? 0].filter(
+  const upcoming = [...deadlines, ...completions, ...otherDeadlinesMs].filter(
     (at) => at > nowMs && Number.isFinite(at),
   );
   return upcoming.length === 0 ? undefined : Math.min(...upcoming);
@@ -272,6 +286,11 @@ function uidsOf(moves: Move[]): Set<string> {
   const uids = new Set<string>();
   for (const move of moves) if ('uid' in move) uids.add(move.uid);
   return uids;
+}
+
+function appendMoves(moves: Move[], later: Move[]): Move[] {
+  const moved = uidsOf(moves);
+  return [...moves, ...later.filter((move) => !('uid' in move) || !moved.has(move.uid))];
 }
 
 const buildMove = (act: 'adopt' | 'release', { metadata }: Pod, reason: string): Move => {

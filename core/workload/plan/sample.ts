@@ -50,6 +50,7 @@ function hasTrouble(snapshot: PlanSnapshot, { blockers, trouble }: Plan): boolea
     blockers.some(({ reason }) => !WAITS_FOR_OTHER_PODS.has(reason)) ||
     unresolved.length + orphans.length + unselected.length > 0 ||
     backOff.untilMs > nowMs ||
+    snapshot.terminal.length + snapshot.startFailures.streaks.length > 0 ||
     findUnschedulable(snapshot).length > 0 ||
     Number.isFinite(getBatchLimit(input, active))
   );

@@ -8,6 +8,8 @@ import { isSuspended } from '../../suspension.ts';
 import { isPercent } from '../../util/int-or-percent.ts';
 import { POD_UID_LABEL } from '../../well-known-keys.ts';
 import { Budget } from './budget.ts';
+import { readFailures } from './failed-starts/history.ts';
+import type { StartFailures } from './failed-starts/types.ts';
 import { lowerLimits, type WorkloadLimits } from './limits.ts';
 import { buildPodViews, type PodView } from './pod-view.ts';
 import { assessPrewarm, type PrewarmHold } from './prewarm-hold.ts';
@@ -15,6 +17,8 @@ import type { PlanInput } from './types.ts';
 
 export interface PlanSnapshot extends PodGroups {
   input: PlanInput<GameWorkload>;
+  /** Those of the input that still hold. */
+  startFailures: StartFailures;
   /** Lowered by the pods that the input omits. */
   limits: WorkloadLimits;
   /** `limits.replicas` before it was lowered. */
@@ -80,6 +84,7 @@ export function buildPlanSnapshot(
     allReplicas: ofAllPods.replicas,
     omittedPartition: ofAllPods.partition - limits.partition,
     views,
+    startFailures: readFailures({ input, limits, views }),
     ...groups,
     old: active.filter(({ revision }) => revision !== target),
     target,
@@ -101,7 +106,7 @@ type ViewWith<Key extends keyof PodView> = PodView & Required<Pick<PodView, Key>
 interface PodGroups {
   /** The replicas. */
   active: PodView[];
-  /** The claimed, spent and lost pods of a fleet. Of the groups below, they are only in those for hooks and unresolved writes. */
+  /** The pods of a fleet that are no replicas. Of the groups below, they are only in those for hooks and unresolved writes. */
   setAside: PodView[];
   unavailable: PodView[];
   /** Pods with an in-place update in progress. */
@@ -113,7 +118,7 @@ interface PodGroups {
   withUnresolvedWrite: ViewWith<'unresolved'>[];
   /** Failed and Succeeded pods that are not terminating. */
   terminal: PodView[];
-  /** Terminal pods that are set aside, such as those that ended while they were claimed. They are not in `terminal`. */
+  /** The pods that ended while they were claimed. They are not in `terminal`. */
   finished: PodView[];
 }
 

@@ -1,14 +1,9 @@
 /** Finds what a plan keeps waiting for, although it is unlikely to end without a person. */
 import { readAttention } from '../../outcome/attention.ts';
-import {
-  describeFailedPods,
-  findPodTrouble,
-  type PodTrouble,
-  REPEATED_FAILURES,
-  STUCK_AFTER_MS,
-} from '../../outcome/pod-trouble.ts';
+import { findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { factsOf } from '../../reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
+import { getSuccessMs, keepsFailing } from './failed-starts/history.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker } from './types.ts';
@@ -16,7 +11,11 @@ import type { Blocker } from './types.ts';
 export function findTrouble(snapshot: PlanSnapshot, blockers: readonly Blocker[], isReached: boolean): PodTrouble {
   const refusal = blockers.find(({ reason }) => factsOf(reason).isRetried && !factsOf(reason).isRoutine);
   if (refusal !== undefined) return { trouble: { reason: refusal.reason, message: refusal.message } };
-  const found = [...checkDeletions(snapshot, blockers), checkPods(snapshot, isReached)];
+  const found = [
+    ...checkDeletions(snapshot, blockers),
+    ...checkStreaks(snapshot, isReached),
+    checkPods(snapshot, isReached),
+  ];
   const times = found.flatMap(({ recheckAtMs }) => recheckAtMs ?? []);
   return found.find(({ trouble }) => trouble) ?? (times.length > 0 ? { recheckAtMs: Math.min(...times) } : {});
 }
@@ -43,13 +42,29 @@ const isTakenOut = ({ mark, stage: { stage }, pod }: PodView): boolean =>
   stage === 'grace' ||
   (stage !== 'none' && pod.status?.containerStatuses?.every(({ ready }) => ready) === true);
 
-function checkPods({ input, active, unavailable, terminal, target }: PlanSnapshot, isReached: boolean): PodTrouble {
-  const wanted = input.allowance === null ? input.updateRevision : target;
+const getWantedRevision = ({ input, target }: PlanSnapshot): string =>
+  input.allowance === null ? input.updateRevision : target;
+
+/** Pods that keep being replaced never get old enough to need a person themselves. */
+function checkStreaks(snapshot: PlanSnapshot, isReached: boolean): PodTrouble[] {
+  const { startFailures, active, terminal, limits, input } = snapshot;
+  return startFailures.streaks.filter(keepsFailing).flatMap(({ revision, trouble, troubleAtMs }): PodTrouble[] => {
+    const isUnsettled = (view: PodView): boolean =>
+      view.revision === revision && (getSuccessMs(snapshot, view) ?? Number.POSITIVE_INFINITY) > input.nowMs;
+    const isTrying = active.some(isUnsettled) || terminal.some(isUnsettled);
+    const isWanted = revision === getWantedRevision(snapshot);
+    const matters = isWanted ? isTrying || active.length < limits.replicas : isTrying && isReached;
+    if (!matters) return [];
+    return [troubleAtMs <= input.nowMs ? { trouble } : { recheckAtMs: troubleAtMs }];
+  });
+}
+
+function checkPods(snapshot: PlanSnapshot, isReached: boolean): PodTrouble {
+  const { input, active, unavailable } = snapshot;
+  const wanted = getWantedRevision(snapshot);
   // A failing pod that is about to be replaced must not make the fix look failed. One on a lost node holds up that fix.
   const isKept = (view: PodView): boolean =>
     view.revision === wanted || isReached || (view.isScheduled && !view.isNodeReady);
-  const failed = (input.failures?.count ?? 0) >= REPEATED_FAILURES ? terminal.find(isKept) : undefined;
-  if (failed !== undefined) return { trouble: describeFailedPods(failed.pod) };
   const { conditions } = input.workload.status ?? {};
   // Ready pods can only prolong a verdict, so a healthy workload's plan does not read them.
   const candidates = readAttention(conditions)?.reason === 'PodsFailing' ? active : unavailable;

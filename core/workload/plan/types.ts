@@ -4,7 +4,7 @@ import type { GameDeployment } from '../../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { HookTemplate } from '../../../crds/hook-template.ts';
-import type { ControllerRevision, Pod } from '../../../crds/kubernetes.ts';
+import type { ControllerRevision, Pod, Taint } from '../../../crds/kubernetes.ts';
 import type { LifecycleHookType } from '../../hooks/names.ts';
 import type { Attention } from '../../outcome/attention.ts';
 import type { HostPorts } from '../../pods/host-ports.ts';
@@ -14,6 +14,7 @@ import type { IndexAssignment } from '../../pods/pod-index.ts';
 import type { BLOCKER_REASONS, Reason } from '../../reasons.ts';
 import type { Counts } from '../../rollout/messages.ts';
 import type { Allowance } from '../../rollout/types.ts';
+import type { StartFailures } from './failed-starts/types.ts';
 import type { OmittedPods } from './omitted-pods.ts';
 
 /** The Node fields that the planner uses. A deleted or not yet observed Node has no entry. */
@@ -21,7 +22,8 @@ export interface NodeSummary {
   ready: boolean;
   /** Annotation `io.tencent.bcs.dev/node-deletion-cost`, unparsed. */
   deletionCost?: string;
-  isCordoned?: true;
+  /** Present if the node is cordoned, or an autoscaler is about to remove it. */
+  leavingTaints?: Taint[];
   zone?: string;
   kubeletVersion?: string;
 }
@@ -44,13 +46,13 @@ interface PodItem {
  */
 export type Move =
   /** `claims` lists the missing PersistentVolumeClaims to create before the pod. */
-  | ({ act: 'create'; reason: string; claims?: string[] } & IssuedPod)
+  | ({ act: 'create'; reason: string; claims?: string[]; avoidedNodes?: string[] } & IssuedPod)
   /**
    * `spends` is false if the pod is not serving. `force` uses grace period 0 and does not wait for the kubelet. `cause`
-   * is absent for scale-in, `update` for a recreation, `failed` for a terminal pod and `failed-match` for a Failed pod that
-   * was claimed.
+   * is absent for scale-in, `update` for a recreation, `failed` for a pod that has ended, `stuck` for one that does not
+   * start, and `failed-match` for a pod that has failed while it was claimed.
    */
-  | (PodItem & { act: 'delete'; spends: boolean; force?: true; cause?: 'update' | 'failed' | 'failed-match' })
+  | (PodItem & { act: 'delete'; spends: boolean; force?: true; cause?: 'update' | 'failed' | 'stuck' | 'failed-match' })
   /**
    * Sets the readiness gate to False. With `thenPatch`, the image patch follows in the same activity, without a grace
    * period.
@@ -152,8 +154,7 @@ export interface PlannerState {
   issued: IssuedPod[];
   /** A GameStatefulSet takes the delay from the per-name backoff in `unresolved` instead. */
   backOff: CreateBackOff;
-  /** The backoff for deleting Failed and Succeeded pods. Absent if there were none recently. */
-  failures?: BackOff;
+  startFailures?: StartFailures;
   /** The user's retry, skip and abort commands for lifecycle hooks. */
   gates: HookCommandState;
   /** All replicas have existed at the same time, even if the status does not record that yet. */
@@ -241,8 +242,8 @@ export interface Plan {
   trouble?: Attention<Reason>;
   /** Pods are starting, restarting or terminating, or hooks are running. */
   inTransition: boolean;
-  /** The number of failed pods that this plan deletes. Deleting any increases the `failures` backoff. */
-  replacesFailed: number;
+  /** What to remember once the moves are applied. Absent if that is nothing. */
+  startFailures?: StartFailures;
   /**
    * When to plan again without an event, in epoch milliseconds: a grace period, minReadySeconds or backoff ends then.
    */

@@ -61,6 +61,8 @@ export interface WorkloadAssessment {
   pause: Finding<PauseReason> | null;
   deadline: Finding | null;
   blockers: (Blocker & Finding)[];
+  /** It is not among the blockers, because the workload can be Ready all the same. */
+  failingNodes: Finding | null;
   /** The rollout has reached the spec's partition, and no step remains that would lower it. */
   isHeldByPartition: boolean;
 }
@@ -88,7 +90,7 @@ export function assessWorkload(input: StatusInput): WorkloadAssessment {
   const isOpen = isOpenView(view) || isRolloutDue(input);
   // HotPatchRestarted is reported only as an event.
   const blockers = plan.blockers
-    .filter(({ reason }) => reason !== 'HotPatchRestarted')
+    .filter(({ reason }) => reason !== 'HotPatchRestarted' && reason !== 'NodeFailing')
     .map((blocker): Blocker => (isAboutAbandonedUpdate(blocker, planInput) ? { ...blocker, isNotice: true } : blocker))
     .map((blocker) => withFirstSeenTime(blocker, since, planInput.nowMs));
   return {
@@ -104,6 +106,7 @@ export function assessWorkload(input: StatusInput): WorkloadAssessment {
     pause: appendPauseError(describePause(input), input.pauseTrouble) ?? describePrewarmPause(blockers),
     deadline: isOpenView(view) ? describeExceededDeadline(planInput, view) : null,
     blockers: blockers.map((blocker) => ({ ...blocker, ...describeBlocker(blocker) })),
+    failingNodes: plan.blockers.find(({ reason }) => reason === 'NodeFailing') ?? null,
     isHeldByPartition: isOpen && plan.reached && partitionKeepsOldPods(input) && !hasStepsLeft(view),
   };
 }

@@ -52,9 +52,17 @@ it.each(['GateFailed', 'GateWaiting', 'PodsNotReady'] as const)('%s includes its
   for (const condition of matching) expect(condition.message).toBe(message);
 });
 
+it('a failing node sets Degraded, and leaves the workload Ready', () => {
+  const blockers = [{ reason: 'NodeFailing', message: 'On node a.', isNotice: true } as const];
+  const statuses = Object.fromEntries(
+    makeConditions(makeInput({ blockers })).map(({ type, status }) => [type, status]),
+  );
+  expect(statuses).toMatchObject({ Ready: 'True', Degraded: 'True' });
+});
+
 describe('the start time in a condition message', () => {
   const reasons = Object.keys(BLOCKER_REASONS).filter(
-    (reason) => reason !== 'HotPatchRestarted',
+    (reason) => reason !== 'HotPatchRestarted' && reason !== 'NodeFailing',
   ) as Blocker['reason'][];
 
   it.each(reasons)('is the first-seen time for %s', (reason) => {

@@ -103,7 +103,9 @@ const describeAllAvailable = (replicas: number): string =>
 
 function computeAvailable(assessment: WorkloadAssessment): ConditionResult {
   const { counts, resolved } = assessment.plan;
-  const isEnough = counts.isRefilling === true || counts.available >= resolved.replicas - resolved.maxUnavailable;
+  // Free pods on a node that is being emptied are no replicas, but they take matches.
+  const serving = Math.max(counts.available, counts.fleet?.free ?? 0);
+  const isEnough = counts.isRefilling === true || serving >= resolved.replicas - resolved.maxUnavailable;
   return {
     status: isEnough ? 'True' : 'False',
     reason: isEnough ? 'MinimumReplicasAvailable' : 'MinimumReplicasUnavailable',
@@ -187,6 +189,7 @@ function computeDegraded(assessment: WorkloadAssessment): ConditionResult {
   const blocker = blockers.find(({ reason }) => factsOf(reason).degrades);
   if (blocker !== undefined) return { status: 'True', ...blocker };
   if (pause?.reason === 'PausedByStepBasedHook') return { status: 'True', ...pause, reason: 'GateFailed' };
+  if (assessment.failingNodes !== null) return { status: 'True', ...assessment.failingNodes };
   return { status: 'False', reason: 'AsExpected', message: 'No hook or update has failed' };
 }
 

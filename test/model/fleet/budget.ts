@@ -1,7 +1,7 @@
 /** Checks that moves leave as many free pods as docs/adr/0044 promises. */
 import { isClaimed, isFree, isRetired } from '../../../core/claims/claim.ts';
 import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
-import { setPodsAside } from '../../../core/workload/plan/game-deployment/fleet.ts';
+import { setPodsAside } from '../../../core/workload/plan/game-deployment/set-aside.ts';
 import type { Move, PlanInput } from '../../../core/workload/plan/types.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { ModelApi } from '../api-server.ts';
@@ -12,6 +12,9 @@ interface PlanRecord {
   minFree: number;
   /** The names of the pods that may go outside the budget. */
   spent: ReadonlySet<string>;
+  /** The names of the pods on nodes that are being emptied, and the free pods that must remain when one of them goes. */
+  leaving: ReadonlySet<string>;
+  buffer: number;
 }
 
 /** Claims whose replacements are missing lower the minimum, by at most half. */
@@ -19,7 +22,8 @@ function getMinFree(input: PlanInput): number {
   const { replicas: asked = 1, fleet, updateStrategy = {} } = input.workload.spec;
   const active = input.pods.filter(isActive);
   const claimed = active.filter(isClaimed).length;
-  const room = Math.max(0, fleet!.maxPods - claimed - setPodsAside(input)!.spent.size);
+  const { spent, dead, leaving, lost } = setPodsAside(input)!;
+  const room = Math.max(0, fleet!.maxPods - claimed - spent.size - dead.size - leaving.size - lost.size);
   const replicas = Math.min(asked, room);
   // Without room for a surge pod, an update could not start otherwise.
   const maxUnavailable = Math.max(Number(updateStrategy.maxUnavailable), room > replicas ? 0 : 1);
@@ -30,10 +34,27 @@ function getMinFree(input: PlanInput): number {
 function findSpent({ pods, workload, nodes, allowance, updateRevision }: PlanInput): Set<string> {
   const isSpent = (pod: Pod): boolean =>
     isRetired(pod) ||
-    nodes[pod.spec.nodeName ?? '']?.isCordoned === true ||
+    nodes[pod.spec.nodeName ?? '']?.ready !== true ||
     (revisionOf(pod) === updateRevision && allowance !== null && allowance.revision !== updateRevision);
   const listed = workload.spec.scaleStrategy?.podsToDelete ?? [];
   return new Set([...listed, ...pods.filter(isSpent).map(({ metadata }) => metadata.name)]);
+}
+
+function findLeaving({
+  pods,
+  nodes,
+  allowance,
+  workload: { spec },
+}: PlanInput): Pick<PlanRecord, 'leaving' | 'buffer'> {
+  const leaving = pods.filter((pod) => nodes[pod.spec.nodeName ?? '']?.leavingTaints !== undefined);
+  const room = spec.fleet!.maxPods - pods.filter(isActive).filter(isClaimed).length;
+  const { replicas = 1 } = spec;
+  // Without room for a surge pod, an update could not go on otherwise.
+  const isUpdating = room <= replicas && leaving.some((pod) => revisionOf(pod) !== allowance?.revision);
+  return {
+    leaving: new Set(leaving.map(({ metadata }) => metadata.name)),
+    buffer: Math.min(replicas, room) - Number(isUpdating),
+  };
 }
 
 export class FreePodBudget {
@@ -43,6 +64,9 @@ export class FreePodBudget {
   /** The versions that moves within the budget have written. */
   readonly #budgeted = new Set<number>();
 
+  /** The same for the moves that take pods off nodes that are being emptied. */
+  readonly #evacuated = new Set<number>();
+
   constructor(api: ModelApi) {
     this.#api = api;
   }
@@ -50,7 +74,7 @@ export class FreePodBudget {
   recordPlan(input: PlanInput, moves: readonly Move[]): void {
     const version = Math.max(0, ...input.pods.map(({ metadata }) => Number(metadata.resourceVersion)));
     for (const move of moves) this.#planOf.set(move, this.#plans.length);
-    this.#plans.push({ version, minFree: getMinFree(input), spent: findSpent(input) });
+    this.#plans.push({ version, minFree: getMinFree(input), spent: findSpent(input), ...findLeaving(input) });
   }
 
   /**
@@ -59,20 +83,28 @@ export class FreePodBudget {
    */
   findShortfall(move: Move): string | undefined {
     const plans = this.#plans.slice(this.#planOf.get(move)!);
-    const { version, spent } = plans[0]!;
+    const { version, spent, leaving, buffer } = plans[0]!;
     if (spent.has(move.pod)) return undefined;
+    if (leaving.has(move.pod)) return this.#checkLeaving(version, buffer);
     this.#budgeted.add(this.#api.version + 1);
-    const left = this.#countFree(version) - 1;
+    const left = this.#countFree(version, this.#budgeted) - 1;
     const minFree = Math.min(...plans.map((plan) => plan.minFree));
     return left < minFree ? `leaves ${left} free pods, minimum is ${minFree}` : undefined;
   }
 
-  #countFree(sinceVersion: number): number {
+  /** An update in the same plan has a budget of its own. */
+  #checkLeaving(version: number, buffer: number): string | undefined {
+    const left = this.#countFree(version, this.#evacuated) - 1;
+    this.#evacuated.add(this.#api.version + 1);
+    return left < buffer ? `leaves ${left} free pods, although the buffer is ${buffer}` : undefined;
+  }
+
+  #countFree(sinceVersion: number, own: ReadonlySet<number>): number {
     const free = new Set<string>();
     let lostToOthers = 0;
     for (const { name, pod, version } of this.#api.history) {
       if (pod !== undefined && isFree(pod)) free.add(name);
-      else if (free.delete(name) && version > sinceVersion && !this.#budgeted.has(version)) lostToOthers += 1;
+      else if (free.delete(name) && version > sinceVersion && !own.has(version)) lostToOthers += 1;
     }
     return free.size + lostToOthers;
   }

@@ -3,8 +3,9 @@ import { claimExpiresAtMs, isClaimed, isFree } from '../../../core/claims/claim.
 import { getHostPorts } from '../../../core/pods/host-ports.ts';
 import { buildReadinessGateOnPatch } from '../../../core/pods/in-place/patches.ts';
 import { canOpenReadinessGate } from '../../../core/pods/in-place/state.ts';
+import { getMoveMark } from '../../../core/pods/marks.ts';
 import { newPod, type Revision } from '../../../core/pods/new-pod.ts';
-import { isActive, revisionOf } from '../../../core/pods/predicates.ts';
+import { isActive, isReady, revisionOf } from '../../../core/pods/predicates.ts';
 import { hasController } from '../../../core/util/ownership.ts';
 import { planGameDeployment } from '../../../core/workload/plan/game-deployment/planner.ts';
 import { resolveBudgets } from '../../../core/workload/plan/limits.ts';
@@ -12,13 +13,14 @@ import type { Move, Plan } from '../../../core/workload/plan/types.ts';
 import type { GameDeployment, GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { type ModelEnvironment, type ModelObservation, ModelWorkload } from '../desired-state.ts';
-import { NODES, REVISIONS, STABLE_REVISION } from '../fixtures.ts';
+import { REVISIONS, STABLE_REVISION } from '../fixtures.ts';
 import { RandomHooks } from '../hook-results.ts';
 import { advancePod } from '../kubelet.ts';
 import { Random } from '../random.ts';
 import { applyPatch } from '../writes.ts';
 import type { FleetChecker } from './invariants.ts';
 import { ModelLeader, sendPatch } from './leader.ts';
+import { ModelNodes } from './nodes.ts';
 import { ModelPlayers } from './players.ts';
 
 const MAX_REPLICAS = 6;
@@ -40,6 +42,7 @@ const isUnselected = ({ metadata }: Pod): boolean => metadata.labels?.app === 'o
 export class ModelFleet extends ModelWorkload<GameDeployment> {
   override readonly revisions = FLEET_REVISIONS;
   readonly players: ModelPlayers;
+  readonly nodes: ModelNodes;
   protected workload: GameDeployment;
   readonly #checker: FleetChecker;
   readonly #leader: ModelLeader;
@@ -54,6 +57,8 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
     const { api, random } = env;
     this.#checker = checker;
     this.#random = new Random(random.below(1_000_000));
+    this.nodes = new ModelNodes(api);
+    api.nodeModel = this.nodes;
     this.#leader = new ModelLeader(api, checker);
     this.players = new ModelPlayers(api, checker, this.#random);
     const hooks = this.installHooks(new RandomHooks(random, { hooked: 0.5, before: 0.8, after: 0.4 }));
@@ -132,6 +137,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
   override stopFaults(): void {
     super.stopFaults();
     this.#hasFaults = false;
+    this.nodes.repair();
   }
 
   override stepOthers(): void {
@@ -142,8 +148,13 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
       if (isUnselected(pod) && !hasController(pod)) api.put(pod.metadata.name, undefined);
       else if (!faults?.chance(0.4)) advancePod(api, pod, this.#random);
     }
-    this.#leader.step(this.workload, faults);
+    this.#leader.step(this.workload, this.nodes, faults);
     if (faults) this.players.stepAtRandom();
+    if (faults?.chance(0.02)) this.nodes.disturb(faults, this.spec.hostPorts![0]!);
+    this.nodes.evictFromLostNodes();
+    // A random command rarely finds the hook of a claimed pod.
+    const asked = [...api.pods.values()].find((pod) => isClaimed(pod) && getMoveMark(pod) !== undefined);
+    if (asked && faults?.chance(0.1)) this.fakeHooks?.sendCommand('abort', asked.metadata.name, api.nowMs);
   }
 
   /** Claims the pod just before the write arrives. Some pods must first start, or finish their update, and be offered. */
@@ -155,7 +166,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
       const pod = api.pods.get(name)!;
       if (canOpenReadinessGate(pod, api.nowMs)) sendPatch(api, name, buildReadinessGateOnPatch(pod, api.nowMs));
       advancePod(api, api.pods.get(name)!, this.#random);
-      this.#leader.step(this.workload);
+      this.#leader.step(this.workload, this.nodes);
     }
     // A move that was planned for an unready pod then looks valid again.
     const pod = api.pods.get(name);
@@ -163,7 +174,6 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
   }
 
   plan({ pods, ...observation }: ModelObservation): Plan {
-    const { cordonedNodes } = this.env.api;
     const own = pods.filter((pod) => !isUnselected(pod));
     const released = pods.filter((pod) => isUnselected(pod) && !hasController(pod));
     const input = {
@@ -171,7 +181,7 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
       updateRevision: this.#updateRevision,
       orphans: own.filter((pod) => !hasController(pod)),
       unselected: pods.filter((pod) => isUnselected(pod) && hasController(pod)),
-      nodes: { ...NODES, ...(cordonedNodes.has('n2') && { n2: { ready: true, isCordoned: true as const } }) },
+      nodes: this.nodes.summaries(),
       findOtherPortUsers: (port: number) => released.filter((pod) => getHostPorts(pod).players === port),
       seed: String(this.#random.next()),
     };
@@ -195,6 +205,13 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
     this.workload = { ...this.workload, status };
   }
 
+  /** A hook protects players, and cannot reach a game that has exited or whose node is lost. */
+  protected override needsHook(pod: Pod, { act }: Move): boolean {
+    if (act !== 'delete') return true;
+    if (isClaimed(pod)) return !this.nodes.isDown(pod);
+    return isReady(pod) && !this.env.api.wasUnreachableSince(pod.spec.nodeName ?? '', 0);
+  }
+
   newPod(name: string, revision: Revision): Pod {
     return { ...newPod(this.workload, revision, name), status: { phase: 'Pending' } };
   }
@@ -214,14 +231,18 @@ export class ModelFleet extends ModelWorkload<GameDeployment> {
     return pods.every(isActive) && this.isComplete(pods);
   }
 
-  /** The buffer is as full as `maxPods` allows, and has only free pods of the target revision on schedulable nodes. */
+  /**
+   * The buffer is as full as `maxPods` allows, and has only free pods of the target revision. They are on nodes that stay,
+   * unless there is no room for a replacement.
+   */
   protected isComplete(active: Pod[]): boolean {
-    const { nowMs, cordonedNodes } = this.env.api;
+    const { nowMs } = this.env.api;
     const { replicas = 1, fleet, scaleStrategy } = this.spec;
+    const isFull = active.length >= fleet!.maxPods;
     const isWanted = (pod: Pod): boolean =>
       isClaimed(pod)
         ? claimExpiresAtMs(pod, fleet) > nowMs
-        : isFree(pod) && revisionOf(pod) === this.target && !cordonedNodes.has(pod.spec.nodeName ?? '');
+        : isFree(pod) && revisionOf(pod) === this.target && (isFull || !this.nodes.isLeaving(pod.spec.nodeName));
     const isListed = ({ metadata }: Pod) => scaleStrategy?.podsToDelete?.includes(metadata.name);
     const claimed = active.filter(isClaimed).length;
     const buffer = Math.min(replicas, Math.max(0, fleet!.maxPods - claimed));

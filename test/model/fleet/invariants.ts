@@ -22,6 +22,8 @@ const isMarked = (pod: Pod): boolean => getMoveMark(pod) !== undefined || awaits
 export class FleetChecker extends InvariantChecker {
   /** What has happened in this run, for the test that every race does occur. */
   readonly seen = new Set<string>();
+  /** Otherwise the range has a number for every pod, so none is given twice. */
+  allowsSharedPorts = false;
   readonly #budget = new FreePodBudget(this.api);
   /** The latest claim of each pod, by UID. */
   readonly #claims = new Map<string | undefined, Claim>();
@@ -42,7 +44,7 @@ export class FleetChecker extends InvariantChecker {
 
   recordRestart(pod: Pod, endedMs: number): void {
     const claim = this.#claims.get(pod.metadata.uid);
-    if (claim !== undefined && endedMs >= claim.atMs) claim.hasRestarted = true;
+    if (claim !== undefined && isClaimed(pod) && endedMs >= claim.atMs) claim.hasRestarted = true;
   }
 
   /** `pod` is the version that the claim replaces. */
@@ -58,6 +60,9 @@ export class FleetChecker extends InvariantChecker {
       else this.report(`the leader ends the claim of ${name}`);
     }
     if (isRetired(before) && !isRetired(after)) this.report(`${name} is no longer retired`);
+    const hasRestarted = this.#claims.get(uid)?.hasRestarted === true;
+    if (hasRestarted && isOffered(after))
+      this.report(`${name} is offered, although it has started on an earlier claim`);
     this.#checkOffer(after);
   }
 
@@ -81,7 +86,8 @@ export class FleetChecker extends InvariantChecker {
   override checkMove(move: Move, before: Pod, after: Pod | undefined): void {
     const what = `${move.act} of ${move.pod} (${move.reason})`;
     if (after !== undefined) this.#checkOffer(after);
-    if (isClaimed(before) && isActive(before)) this.#checkClaimedPod(what, before, after);
+    if (isClaimed(before) && isActive(before) && !this.api.nodeModel?.isDown(before))
+      this.#checkClaimedPod(what, before, after);
     // A pod that changes its owner is not part of the buffer.
     const isTaken = isFree(before) && !(after && isFree(after)) && move.act !== 'adopt' && move.act !== 'release';
     const shortfall = isTaken ? this.#budget.findShortfall(move) : undefined;
@@ -106,7 +112,6 @@ export class FleetChecker extends InvariantChecker {
     this.recordCreatedName(name);
   }
 
-  /** The range has a number for every pod, so none is given twice. */
   override checkNewPod(pod: Pod, sentMs: number): void {
     const { name } = pod.metadata;
     if (this.retiredNames.has(name)) return;
@@ -116,7 +121,10 @@ export class FleetChecker extends InvariantChecker {
       this.report(`create of ${name} results in ${others.length + 1} pods, maximum is ${maxPods}`);
     if (others.length + 1 === maxPods) this.seen.add('the fleet is full');
     const { players } = getHostPorts(pod);
-    if (players === undefined || others.some((other) => getHostPorts(other).players === players))
+    if (
+      players === undefined ||
+      (!this.allowsSharedPorts && others.some((other) => getHostPorts(other).players === players))
+    )
       this.report(`${name} gets the host port ${players}, which is missing or in use`);
   }
 

@@ -8,6 +8,7 @@ import type { Random } from '../random.ts';
 import { ModelWorker } from '../worker.ts';
 import { applyPatch } from '../writes.ts';
 import type { FleetChecker } from './invariants.ts';
+import type { ModelNodes } from './nodes.ts';
 
 const MAX_LAG_MS = 3_000;
 
@@ -27,7 +28,7 @@ export class ModelLeader {
   readonly #cache: ModelWorker;
   readonly #inFlight: { name: string; body: object }[] = [];
   #workload: GameDeployment | undefined;
-  #cordoned = new Set<string>();
+  #nodes = new Map<string, Node>();
 
   constructor(api: ModelApi, checker: FleetChecker) {
     this.#api = api;
@@ -36,14 +37,19 @@ export class ModelLeader {
   }
 
   /** Without `faults`, nothing lags. */
-  step(workload: GameDeployment, faults?: Random): void {
+  step(workload: GameDeployment, nodes: ModelNodes, faults?: Random): void {
     const api = this.#api;
     this.#cache.catchUp(api.nowMs - (faults?.below(MAX_LAG_MS) ?? 0));
     if (!faults?.chance(0.5)) this.#workload = workload;
-    if (!faults?.chance(0.5)) this.#cordoned = new Set(api.cordonedNodes);
+    if (!faults?.chance(0.5)) this.#nodes = nodes.objects();
     for (const pod of this.#cache.pods()) {
       const owner = hasController(pod) ? this.#workload : undefined;
-      const body = planOffer({ pod, workload: owner, node: this.#nodeOf(pod), nowMs: api.nowMs });
+      const body = planOffer({
+        pod,
+        workload: owner,
+        node: this.#nodes.get(pod.spec.nodeName ?? ''),
+        nowMs: api.nowMs,
+      });
       if (body !== undefined) this.#inFlight.push({ name: pod.metadata.name, body });
     }
     for (const patch of this.#inFlight.splice(0)) {
@@ -53,14 +59,5 @@ export class ModelLeader {
         if (change !== undefined) this.#checker.checkLeaderPatch(...change);
       }
     }
-  }
-
-  #nodeOf({ spec: { nodeName: name } }: Pod): Node | undefined {
-    if (name === undefined) return undefined;
-    const status = {
-      conditions: [{ type: 'Ready', status: 'True' as const }],
-      addresses: [{ type: 'Hostname', address: name }],
-    };
-    return { metadata: { name }, spec: { unschedulable: this.#cordoned.has(name) }, status };
   }
 }

@@ -8,6 +8,7 @@ import type { Random } from '../random.ts';
 import { ModelWorker } from '../worker.ts';
 import type { FleetChecker } from './invariants.ts';
 import { sendPatch } from './leader.ts';
+import { withGameExited } from './nodes.ts';
 
 const MAX_LAG_MS = 2_000;
 
@@ -33,11 +34,13 @@ export class ModelPlayers {
     return change !== undefined;
   }
 
-  /** Ends a match by a release, an exit or a restart. */
+  /** Ends a match by a release, an exit of the pod or only of its game, or a restart. */
   endMatch(pod: Pod): void {
-    const roll = this.#random.below(3);
+    if (this.#api.nodeModel?.isDown(pod)) return;
+    const roll = this.#random.below(4);
     if (roll === 0) sendPatch(this.#api, pod.metadata.name, buildUnclaimPatch(pod));
     else if (roll === 1) this.#exit(pod);
+    else if (roll === 2) this.#api.put(pod.metadata.name, withGameExited(pod, this.#api.nowMs));
     else this.#restart(pod, pod.spec.containers.length, this.#api.nowMs);
   }
 
@@ -50,8 +53,7 @@ export class ModelPlayers {
     const [api, random] = [this.#api, this.#random];
     this.#cache.catchUp(api.nowMs - random.below(MAX_LAG_MS));
     if (random.chance(0.25)) this.claim(random.pick(this.#cache.pods().filter(isFree)));
-    if (random.chance(0.01)) this.#toggleCordon();
-    const pod = random.pick([...api.pods.values()].filter(isActive));
+    const pod = random.pick([...api.pods.values()].filter((each) => isActive(each) && !api.nodeModel?.isDown(each)));
     if (pod === undefined) return;
     const roll = random.next();
     if (isClaimed(pod)) this.#disturbMatch(pod, roll);
@@ -64,11 +66,6 @@ export class ModelPlayers {
     // Neither of these ends the match: one container restarts, or the kubelet reports restarts from before the claim.
     else if (roll < 0.35) this.restartOneContainer(pod);
     else if (roll < 0.4) this.#restart(pod, 2, this.#checker.claimedAtMs(pod) - 1);
-  }
-
-  #toggleCordon(): void {
-    const { cordonedNodes } = this.#api;
-    if (!cordonedNodes.delete('n2')) cordonedNodes.add('n2');
   }
 
   #exit(pod: Pod): void {

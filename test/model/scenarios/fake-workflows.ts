@@ -19,7 +19,7 @@ import {
   currentBasis,
 } from '../../../core/workload/rollout-notifications.ts';
 import { newWorkloadState, type WorkloadState } from '../../../core/workload/state.ts';
-import { increaseBackoffs, recordAllowance, resetBackoffs } from '../../../core/workload/state-updates.ts';
+import { recordAllowance, resetBackoffs } from '../../../core/workload/state-updates.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
 import { RolloutScenario } from '../../support/fixtures/rollout.ts';
@@ -57,7 +57,7 @@ export class FakeWorkflows {
     const requested = currentBasis(state);
     state.updateRevision = observation.updateRevision;
     resetBackoffs(state, plan);
-    increaseBackoffs(state, [], plan.replacesFailed, observation.nowMs);
+    state.startFailures = plan.startFailures;
     this.#syncRollout(plan, observation);
     this.#notifySpecChange(observation);
     const { partition } = plan.resolved;

@@ -128,7 +128,7 @@ export class InOrderRunner {
     const unresolved = moves.flatMap((move) => (this.#write(move) ? [] : [toRejectedWrite(move)]));
     recordWaveResults(state, moves, [{ unresolved, written: {}, gone: [], quorum: false }]);
     const results = [{ done: moves.length - unresolved.length, unresolved }];
-    increaseBackoffs(state, results, 0, this.#api.nowMs);
+    increaseBackoffs(state, results, this.#api.nowMs);
     restartCreateBackoff(state, { moves, podCount, asOfMs: this.#api.nowMs }, results);
   }
 

@@ -112,8 +112,8 @@ export class ScenarioWorkload extends ModelWorkload<GameWorkload> {
   }
 
   plan(observation: ModelObservation): Plan {
-    const { stableRevision, backOff, failures, hookCommands } = this.workflows.state;
-    const own = { stableRevision, updateRevision: this.#template, backOff, failures, gates: hookCommands };
+    const { stableRevision, backOff, startFailures, hookCommands } = this.workflows.state;
+    const own = { stableRevision, updateRevision: this.#template, backOff, startFailures, gates: hookCommands };
     const hooks = { hookRuns: this.hooks.runs, hookTemplates: this.hooks.templates };
     const claims: Record<string, VolumeClaimSummary> = Object.fromEntries(this.api.claims);
     const input = {

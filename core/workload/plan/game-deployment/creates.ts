@@ -11,6 +11,7 @@ import {
 } from '../create-limits.ts';
 import { type Extras, NO_EXTRAS, type PartialPlan } from '../kind-planner.ts';
 import { generatePodNames } from '../pod-names.ts';
+import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Move } from '../types.ts';
 import { isContained } from './fleet.ts';
@@ -19,8 +20,8 @@ import { countUsableSurge, getPodsToReplace } from './snapshot.ts';
 import type { DeploymentSnapshot } from './types.ts';
 
 /**
- * Counts the pods that need no replacement yet. A Failed pod counts until it is deleted, so its backoff also delays its
- * replacement. A pod to be released counts until the release, because the pod limit covers all owned pods.
+ * Counts the pods that need no replacement yet. A Failed pod counts until it is deleted, which is how failed-starts/
+ * paces its replacement. A pod to be released counts until the release, because the pod limit covers all owned pods.
  */
 function countOccupied({ active, terminal, input }: DeploymentSnapshot): number {
   return active.length + input.issued.length + terminal.length + (input.unselected ?? []).filter(isActive).length;
@@ -43,6 +44,23 @@ function countStableCreates(snapshot: DeploymentSnapshot, wanted: number): numbe
   const issuedOld = input.issued.filter(({ revision }) => revision !== target).length;
   const failedOld = snapshot.terminal.filter(({ revision }) => revision !== target).length;
   return Math.min(wanted, Math.max(0, limits.partition - old.length - issuedOld - failedOld));
+}
+
+/**
+ * Gives the revisions that new pods would get, if the failed ones were gone, to the failed pods that have them already. In
+ * outage mode the revisions are still changed after the plan.
+ */
+export function findRepeats(snapshot: DeploymentSnapshot, failed: PodView[]): ReadonlySet<PodView> {
+  const { target, stable, old, input } = snapshot;
+  if (input.isOutage) return new Set(failed);
+  const gone = new Set(failed);
+  const wanted = failed.length + Math.max(0, countMissingPods(snapshot));
+  const atStable = countStableCreates(
+    { ...snapshot, terminal: [], old: old.filter((view) => !gone.has(view)) },
+    wanted,
+  );
+  const take = (revision: string, count: number) => failed.filter((view) => view.revision === revision).slice(0, count);
+  return new Set([...take(stable, atStable), ...take(target, wanted - atStable)]);
 }
 
 /** Returns the pod names whose create was rejected or has an unknown outcome. */

@@ -4,6 +4,7 @@ import { CLAIM_POLICY } from '../../../../crds/api.ts';
 import type { FleetStatus } from '../../../../crds/fleet.ts';
 import { claimExpiresAtMs, claimedAtMs, isClaimed, isFree, isOffered } from '../../../claims/claim.ts';
 import { conditionOf, describeContainerFailure, describeInitContainerFailure } from '../../../pods/predicates.ts';
+import { summarizeBlockers } from '../blockers.ts';
 import { isAllowanceReached } from '../counts.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
 import type { Blocker, Move, Plan } from '../types.ts';
@@ -15,7 +16,7 @@ const NEXT_CLAIM_WAIT_MS = 15_000;
 
 /** The old pods are within the partition, and enough pods of the target revision are free or claimed. */
 export function isFleetAllowanceReached(snapshot: DeploymentSnapshot, moves: Move[]): boolean {
-  const { active, old, limits, asked, target, setAside, input } = snapshot;
+  const { active, old, limits, asked, target, setAside, aside, input } = snapshot;
   const counted = active.filter(({ pod }) => isOffered(pod));
   const omitted = input.omitted?.count((group) => group.isClaimed && group.revision === target) ?? 0;
   const claimed = omitted + setAside.filter((view) => view.revision === target && isServingMatch(view)).length;
@@ -23,7 +24,9 @@ export function isFleetAllowanceReached(snapshot: DeploymentSnapshot, moves: Mov
   const hasRun = claimed > 0 || counted.some(({ revision, isAvailable }) => revision === target && isAvailable);
   if (!hasRun && asked.partition < asked.replicas) return false;
   const isOldPodComing = limits.partition === 0 && input.issued.some(({ revision }) => revision !== target);
-  const hasSurplus = old.length > limits.partition || isOldPodComing || setAside.some(({ pod }) => isOffered(pod));
+  const isUnwanted = ({ pod, revision }: PodView): boolean =>
+    isOffered(pod) && !(revision === target && aside?.leaving.has(pod));
+  const hasSurplus = old.length > limits.partition || isOldPodComing || setAside.some(isUnwanted);
   const others = moves.filter((move) => move.act !== 'create' || move.revision !== target);
   return isAllowanceReached(snapshot, others, { counted, claimed, hasSurplus });
 }
@@ -49,7 +52,10 @@ const isStarting = (view: PodView): boolean =>
   conditionOf(view.pod, 'PodScheduled')?.status !== 'False' &&
   (describeContainerFailure(view.pod) ?? describeInitContainerFailure(view.pod)) === undefined;
 
-function getFleetBlockers({ input, allReplicas, asked }: DeploymentSnapshot, { claimed }: FleetStatus): Blocker[] {
+function getFleetBlockers(
+  { input, allReplicas, asked, setAside }: DeploymentSnapshot,
+  { claimed }: FleetStatus,
+): Blocker[] {
   const { fleet } = input.workload.spec;
   if (fleet === undefined) return [];
   const blockers: Blocker[] = [];
@@ -59,10 +65,12 @@ function getFleetBlockers({ input, allReplicas, asked }: DeploymentSnapshot, { c
     blockers.push({ reason: 'ClaimPolicyMissing', message });
   }
   if (allReplicas < asked.replicas) {
+    const idle = setAside.filter(({ pod }) => !isClaimed(pod)).length;
+    const others = idle === 0 ? '' : ` and ${idle} waiting to be removed`;
     const room = `which leaves room for ${allReplicas} of ${asked.replicas} unclaimed pods`;
     blockers.push({
       reason: 'FleetFull',
-      message: `spec.fleet.maxPods is ${fleet.maxPods} with ${claimed} claimed, ${room}.`,
+      message: `spec.fleet.maxPods is ${fleet.maxPods} with ${claimed} claimed${others}, ${room}.`,
     });
   }
   return blockers;
@@ -73,6 +81,18 @@ function getOfferBlockers({ input, active }: DeploymentSnapshot): Blocker[] {
   const pod = input.workload.spec.fleet && active.find(isWaiting)?.name;
   if (pod === undefined) return [];
   return [{ reason: 'PodsNotReady', message: `Pod ${pod} is ready, but the leader has not offered it yet.`, pod }];
+}
+
+/** Says why pods are starting, if a node is the reason. */
+function explainReplacements({ aside, input }: DeploymentSnapshot, blocker: Blocker): Blocker {
+  const [pod] = [...(aside?.lost ?? []), ...(aside?.leaving ?? [])];
+  if (pod === undefined || blocker.reason !== 'PodsNotReady') return blocker;
+  const { nodeName = '' } = pod.spec;
+  const node = input.nodes[nodeName];
+  const cause = node?.ready
+    ? 'is being emptied, and its free pods stay until others are free'
+    : `is ${node ? 'not Ready' : 'gone'}, so its idle pods are replaced`;
+  return { ...blocker, message: `Node ${nodeName} ${cause}. ${blocker.message}` };
 }
 
 /** Whether the fleet is healthy, apart from pods that are starting in place of claimed ones. */
@@ -102,7 +122,9 @@ export function withClaims(snapshot: DeploymentSnapshot, plan: Plan): Plan {
   const offers = getOfferBlockers(snapshot);
   const isPodWait = ({ reason }: Blocker): boolean => reason === 'PodsNotReady';
   const own = getFleetBlockers(snapshot, fleet);
-  const others = [...plan.blockers, ...(plan.blockers.some(isPodWait) ? [] : offers)];
+  const others = [...plan.blockers, ...(plan.blockers.some(isPodWait) ? [] : offers)].map((blocker) =>
+    explainReplacements(snapshot, blocker),
+  );
   const settled = [...own, ...others.filter((each) => !isRefilling || !isPodWait(each))];
   // A rollout reports the first blocker, and a full fleet stops its deadline. That must not hide broken pods.
   const blockers = updateRevision === stableRevision ? settled : [...others, ...own];
@@ -120,7 +142,7 @@ export function withClaims(snapshot: DeploymentSnapshot, plan: Plan): Plan {
     counts: { ...plan.counts, unavailable, fleet, ...(isRefilling && { isRefilling }) },
     // A partition that has shrunk to 0 with the room would complete the rollout.
     resolved: { ...plan.resolved, ...asked },
-    blockers,
+    blockers: summarizeBlockers(blockers),
     inTransition: plan.inTransition || offers.length > 0 || waitEndMs > 0,
     lookAgainAtMs: Number.isFinite(nextMs) ? nextMs : undefined,
   };

@@ -2,11 +2,15 @@ import { describe, expect, it } from 'vitest';
 import type { GameDeployment } from '../../../../crds/game-deployment.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { aClaimedPod, aFreePod, aReleasedPod, aStartingPod } from '../../../../test/support/fixtures/claims.ts';
-import { createdRevisions, deletedRevisions, filterMoves, plan } from '../../../../test/support/fixtures/plans.ts';
+import {
+  afterFailures,
+  createdRevisions,
+  deletedRevisions,
+  filterMoves,
+  plan,
+} from '../../../../test/support/fixtures/plans.ts';
 import { aPod, aWorkload, NOW, revision } from '../../../../test/support/fixtures/pods.ts';
 import { recoverStable } from '../../stable-revision.ts';
-import { newWorkloadState } from '../../state.ts';
-import { resetBackoffs } from '../../state-updates.ts';
 import { waveEvents } from '../../wave-events.ts';
 import { isMoveStillValid } from '../revalidate.ts';
 import type { Plan } from '../types.ts';
@@ -50,19 +54,11 @@ describe('the buffer', () => {
 
   it('does not wait for the backoff of failures when matches end', () => {
     const ended = [aClaimedPod('r2').phase('Succeeded').build(), aClaimedPod('r2').phase('Failed').build()];
-    const result = plan({ ...SETTLED, spec: specOf(1), pods: ended, failures: { count: 1, untilMs: NOW + 1 } });
+    const result = plan({ ...SETTLED, spec: specOf(1), pods: ended, ...afterFailures('r2') });
     expect(result).toMatchObject({
       moves: [{ act: 'delete' }, { act: 'delete' }, { act: 'create' }],
-      replacesFailed: 0,
+      ...afterFailures('r2'),
     });
-  });
-
-  it('replaces the idle pods of a cordoned node, unless they tolerate that', () => {
-    const nodes = { 'node-1': { ready: true, isCordoned: true as const } };
-    const tolerant = aFreePod('r2').with(({ spec }) => Object.assign(spec, { tolerations: [{ operator: 'Exists' }] }));
-    const pods = [...free(1, 'r2'), tolerant.build(), ...claimed(1, 'r2')];
-    const { moves } = plan({ ...SETTLED, spec: specOf(2), pods, nodes });
-    expect(moves).toMatchObject([{ act: 'delete', pod: pods[0]!.metadata.name }, { act: 'create' }]);
   });
 
   it('needs an index for each of maxPods', () => {
@@ -157,14 +153,6 @@ describe('a busy fleet', () => {
     expect(busy(...free(1, 'r2'))).toMatchObject({ inTransition: true, lookAgainAtMs: NOW + 14_000 });
     expect(plan({ ...SETTLED, spec: specOf(0), pods: claimed(1, 'r2') }).inTransition).toBe(false);
   });
-
-  it('forgets old failures', () => {
-    const state = { ...newWorkloadState(), failures: { count: 5, untilMs: NOW } };
-    resetBackoffs(state, { ...busy(...starting(1, 'r2')), asOfMs: NOW + 1_000 });
-    expect(state.failures.count).toBe(5);
-    resetBackoffs(state, { ...busy(...starting(1, 'r2')), asOfMs: NOW + 61_000 });
-    expect(state.failures.count).toBe(0);
-  });
 });
 
 describe('a doubtful revision', () => {
@@ -172,6 +160,12 @@ describe('a doubtful revision', () => {
     const spec = { ...specOf(2), updateStrategy: { maxUnavailable: 0, maxSurge: 2 } };
     const pods = [...free(1, 'r1'), ...starting(1, 'r2'), ...claimed(1, 'r1')];
     expect(createdRevisions(plan({ spec, pods }))).toEqual(['r1']);
+  });
+
+  it('gets the whole buffer at once if the stable revision does not start', () => {
+    const given = { spec: specOf(4), pods: claimed(1, 'r1') };
+    expect(createdRevisions(plan(given))).toEqual(['r1', 'r1', 'r2', 'r2']);
+    expect(createdRevisions(plan({ ...given, ...afterFailures('r1', 2) }))).toEqual(Array(4).fill('r2'));
   });
 
   it('does not replace the pods of a superseded revision either', () => {
@@ -206,9 +200,13 @@ describe('a doubtful revision', () => {
 
   it('leaves no failed pod in the buffer after an abort', () => {
     const allowance = { revision: 'r1', partition: 0, paused: false };
-    const failures = { count: 6, untilMs: NOW + 300_000 };
-    const { moves } = plan({ spec: specOf(1), allowance, failures, pods: [aPod('r2').phase('Failed').build()] });
-    expect(moves).toMatchObject([{ act: 'delete' }, { act: 'create', revision: 'r1' }]);
+    const { moves } = plan({
+      spec: specOf(1),
+      allowance,
+      ...afterFailures('r2', 6),
+      pods: [aPod('r2').phase('Failed').build()],
+    });
+    expect(moves).toMatchObject([{ act: 'delete' }]);
   });
 
   it('gets one canary pod in a nearly full fleet', () => {
@@ -220,11 +218,6 @@ describe('a doubtful revision', () => {
 });
 
 describe('a fleet', () => {
-  it('replaces the idle pods of a lost node without deleting them', () => {
-    const result = plan({ ...SETTLED, spec: specOf(2), pods: free(2, 'r2'), nodes: { 'node-1': { ready: false } } });
-    expect(result.moves).toMatchObject([{ act: 'create' }, { act: 'create' }]);
-  });
-
   it('warns of a match that failed', () => {
     const { moves } = plan({ ...SETTLED, spec: specOf(0), pods: [aClaimedPod('r2').phase('Failed').build()] });
     expect(waveEvents(moves, [{ done: 1, unresolved: [] }])).toMatchObject([

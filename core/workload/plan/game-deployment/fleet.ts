@@ -1,84 +1,41 @@
 /**
- * What claims change in the plan of a GameDeployment: which pods count as replicas, and the limits for those.
+ * What claims change in the plan of a GameDeployment: the limits for the pods that count as replicas.
  * See docs/adr/0044-claims.md.
  */
 
 import type { IntOrString, Pod } from '../../../../crds/kubernetes.ts';
-import { claimExpiresAtMs, claimedAtMs, fleetOf, isClaimed, isOffered, isRetired } from '../../../claims/claim.ts';
-import { findAbortedRevision, findWhySpent } from '../../../claims/spent.ts';
-import { describeContainerFailure, isActive, isTerminal, revisionOf } from '../../../pods/predicates.ts';
+import { claimExpiresAtMs, claimedAtMs, fleetOf, isClaimed, isOffered } from '../../../claims/claim.ts';
+import { describeContainerFailure, revisionOf } from '../../../pods/predicates.ts';
 import { factsOf } from '../../../reasons.ts';
 import { findCondition } from '../../../util/conditions.ts';
 import { Budget } from '../budget.ts';
+import { findStreak, keepsFailing } from '../failed-starts/history.ts';
 import { getLifecycleHook } from '../hooks/pod-hooks.ts';
 import { resolveBudgets, resolveDeploymentLimits, type WorkloadLimits } from '../limits.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
 import { areUpdatesHalted } from '../updates.ts';
-
-/** The pods that do not count as replicas. */
-export interface SetAside {
-  /** Only the active ones. */
-  claimed: Pod[];
-  /** The pods that will never be offered again, each with the reason. */
-  spent: ReadonlyMap<Pod, string>;
-  /** Idle pods on nodes that are not Ready. Kubernetes evicts them only after minutes, and they may come back. */
-  lost: ReadonlySet<Pod>;
-  /** Terminal pods whose replacement must not wait for a backoff: those of an aborted revision. */
-  finished: ReadonlySet<Pod>;
-}
-
-export const isSetAside = (pod: Pod, { spent, lost, finished }: SetAside): boolean =>
-  isClaimed(pod) || spent.has(pod) || lost.has(pod) || finished.has(pod);
-
-/** An abort gives the stable revision as the allowance. In outage mode other states do so too, and the status tells. */
-function findAborted({ workload, allowance, isOutage, stableRevision, updateRevision }: PlanInput): string | undefined {
-  if (isOutage) return findAbortedRevision(workload);
-  const isReturning = allowance?.revision === stableRevision && !allowance.paused;
-  return isReturning && updateRevision !== stableRevision ? updateRevision : undefined;
-}
-
-/** Returns undefined for an ordinary workload. One that is no longer a fleet keeps its claimed pods. */
-export function setPodsAside(input: PlanInput): SetAside | undefined {
-  const { workload, pods, nodes } = input;
-  const { fleet, scaleStrategy } = workload.spec;
-  if (fleet === undefined && !pods.some((pod) => isClaimed(pod) || isRetired(pod))) return undefined;
-  const abortedRevision = findAborted(input);
-  const listed = new Set(scaleStrategy?.podsToDelete);
-  const finished = new Set(pods.filter((pod) => fleet && isTerminal(pod) && revisionOf(pod) === abortedRevision));
-  const aside = { claimed: [] as Pod[], spent: new Map<Pod, string>(), lost: new Set<Pod>(), finished };
-  for (const pod of pods.filter(isActive)) {
-    if (isClaimed(pod)) aside.claimed.push(pod);
-    else if (fleet !== undefined || isRetired(pod)) {
-      const node = nodes[pod.spec.nodeName ?? ''];
-      const isCordoned = node?.ready === true && node.isCordoned === true;
-      const why = findWhySpent(pod, { workload, abortedRevision, isCordoned, isListed: listed.has(pod.metadata.name) });
-      if (why !== undefined) aside.spent.set(pod, why);
-      else if (node?.ready === false) aside.lost.add(pod);
-    }
-  }
-  return aside;
-}
+import { countUnclaimedRoom, type SetAside } from './set-aside.ts';
 
 /**
  * Shrinks the buffer to the room below `maxPods`. The partition then rounds up, or a nearly full fleet would give every
  * new match to the canary. One canary pod is allowed, so that the step can be reached.
  */
 export function resolveFleetLimits(
-  { workload: { spec }, allowance, omitted }: PlanInput,
+  input: PlanInput,
   partition: IntOrString | undefined,
-  { claimed, spent, lost }: SetAside,
+  aside: SetAside,
 ): WorkloadLimits {
+  const { spec } = input.workload;
+  const { claimed, spent, dead, leaving, lost } = aside;
   const limits = resolveDeploymentLimits(spec, partition);
-  const { maxPods = Number.POSITIVE_INFINITY } = spec.fleet ?? {};
-  const claims = claimed.length + (omitted?.count(({ isClaimed }) => isClaimed) ?? 0);
-  const room = Math.max(0, maxPods - claims - spent.size - lost.size);
+  const room = Math.max(0, countUnclaimedRoom(input, aside) - spent.size - dead.size - leaving.size - lost.size);
   if (room >= limits.replicas + limits.maxSurge) return limits;
   const replicas = Math.min(limits.replicas, room);
   const budgets = resolveBudgets({ ...spec.updateStrategy, maxSurge: room - replicas }, replicas);
   const share = replicas === 0 ? 0 : Math.ceil((limits.partition * replicas) / limits.replicas);
-  const isCanary = (pod: Pod): boolean => revisionOf(pod) === allowance?.revision;
+  const isCanary = (pod: Pod): boolean => revisionOf(pod) === input.allowance?.revision;
   const needsCanary = replicas > 0 && limits.partition < limits.replicas && !claimed.some(isCanary);
   return { ...limits, ...budgets, replicas, partition: needsCanary ? Math.min(share, replicas - 1) : share };
 }
@@ -93,10 +50,11 @@ const hasServed = (view: PodView): boolean => view.isAvailable || isClaimed(view
 
 /**
  * Claims replace pods whatever the budget says. Until a pod of the target revision serves, the partition therefore keeps
- * all pods that an ordinary update would not have touched yet.
+ * all pods that an ordinary update would not have touched yet. That is in vain if the stable revision does not start.
  */
-export function getGuardedPartition({ limits, active, setAside, target, stable }: PlanSnapshot, surge: number): number {
-  if (target === stable) return limits.partition;
+export function getGuardedPartition(snapshot: PlanSnapshot, surge: number): number {
+  const { limits, active, setAside, target, stable, startFailures } = snapshot;
+  if (target === stable || keepsFailing(findStreak(startFailures, stable))) return limits.partition;
   const serving = [...active.filter(({ isAvailable }) => isAvailable), ...setAside.filter(isServingMatch)];
   const isUnproven = serving.length > 0 && serving.every(({ revision }) => revision !== target);
   // A change of metadata gets no surge, and must reach one pod even if maxUnavailable is 0.
@@ -147,12 +105,16 @@ export function createFleetBudget(snapshot: PlanSnapshot): Budget {
 }
 
 /** Chooses the spent pods, and the claimed ones that are listed or expired, each with the reason. */
-export function findPodsToRemove(snapshot: PlanSnapshot, input: PlanInput, { spent }: SetAside): Map<PodView, string> {
+export function findPodsToRemove(
+  snapshot: PlanSnapshot,
+  input: PlanInput,
+  { spent, dead }: SetAside,
+): Map<PodView, string> {
   const { workload, nowMs } = input;
   const listed = new Set(workload.spec.scaleStrategy?.podsToDelete);
   const hasHook = getLifecycleHook(workload, 'predelete') !== undefined;
   const findWhy = ({ pod, name, isNodeReady }: PodView): string | undefined => {
-    if (!isClaimed(pod)) return spent.get(pod);
+    if (!isClaimed(pod) || dead.has(pod)) return spent.get(pod);
     if (listed.has(name)) return 'it is listed in spec.scaleStrategy.podsToDelete';
     // Only the hook can tell that the match is over.
     const canAsk = hasHook && isNodeReady && pod.status?.phase === 'Running';

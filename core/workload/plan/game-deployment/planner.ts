@@ -10,10 +10,11 @@ import { longestReadyLast } from '../pod-comparators.ts';
 import type { PodView } from '../pod-view.ts';
 import type { Plan, PlanInput } from '../types.ts';
 import { sortForUpdate } from '../update-order.ts';
-import { getRetiredNames, planCreates, reportIndexWait } from './creates.ts';
+import { findRepeats, getRetiredNames, planCreates, reportIndexWait } from './creates.ts';
 import { claimedViewsOf } from './fleet.ts';
 import { isFleetAllowanceReached, withClaims } from './fleet-progress.ts';
 import { choosePodsToDelete, describeDeletion } from './scale-in.ts';
+import { planCleanup } from './set-aside.ts';
 import { buildDeploymentSnapshot, countBeyondPartition } from './snapshot.ts';
 import type { DeploymentSnapshot } from './types.ts';
 import { choosePodsToUpdate } from './update-candidates.ts';
@@ -23,6 +24,8 @@ const DEPLOYMENT_PLANNER: KindPlanner<GameDeployment, DeploymentSnapshot> = {
   choosePodsToDelete,
   describeDeletion,
   chooseTerminalPods: ({ terminal }) => terminal,
+  findRepeats,
+  planCleanup: (snapshot) => planCleanup(snapshot, snapshot.aside),
   choosePodsToUpdate,
   getPodsBeyondPartition: (snapshot) => snapshot.old.slice(0, countBeyondPartition(snapshot)),
   planCreates,
@@ -39,18 +42,20 @@ const DEPLOYMENT_PLANNER: KindPlanner<GameDeployment, DeploymentSnapshot> = {
   planExtras: reportIndexWait,
   canOmitPods,
   groupPods,
-  finish: (snapshot, plan) => (snapshot.hasClaims ? withClaims(snapshot, plan) : plan),
+  finish: (snapshot, plan) => (snapshot.aside ? withClaims(snapshot, plan) : plan),
 };
 
 export const planGameDeployment = (input: PlanInput): Plan => planWorkload(DEPLOYMENT_PLANNER, input);
 
 /** The scale-in order compares all pods. A fleet's budget for updates depends on all of its claims. */
 function canOmitPods(snapshot: DeploymentSnapshot, toDelete: readonly PodView[]): boolean {
-  const { hasClaims, toRemove, old, updating, active, target, stable, input } = snapshot;
+  const { aside, toRemove, old, updating, active, target, stable, input } = snapshot;
   const isSteadyFleet = input.workload.spec.fleet && target === stable && old.length + updating.length === 0;
   const sharesIndex = ({ pod }: PodView): boolean => input.omitted?.indexes.has(getPodIndex(pod) ?? -1) === true;
   return (
-    (!hasClaims || isSteadyFleet === true) && toDelete.every((view) => toRemove.has(view)) && !active.some(sharesIndex)
+    (aside === undefined || isSteadyFleet === true) &&
+    toDelete.every((view) => toRemove.has(view)) &&
+    !active.some(sharesIndex)
   );
 }
 

@@ -97,12 +97,7 @@ export function choosePodsToDelete(snapshot: DeploymentSnapshot): PodSelection {
   const withOld = [...toReplace, ...choose(snapshot, candidates.old, fromOld, toReplace)];
   const toDelete = [...withOld, ...choose(snapshot, candidates.updated, fromNew, withOld)];
   const chosen = [
-    ...new Set([
-      ...toDelete,
-      ...findBrokenSupersededPods(snapshot, toDelete),
-      ...snapshot.crowded,
-      ...snapshot.toRemove.keys(),
-    ]),
+    ...new Set([...toDelete, ...findBrokenSupersededPods(snapshot, toDelete), ...snapshot.toRemove.keys()]),
   ];
   const staying = [...candidates.old, ...candidates.updated];
   const costly = findCostlyPods(toDelete.slice(toReplace.length), staying, snapshot.input.workload);
@@ -116,7 +111,6 @@ export function describeDeletion(snapshot: DeploymentSnapshot, view: PodView): s
   if (removal !== undefined) return removal;
   if (listed.has(view)) return 'it is listed in spec.scaleStrategy.podsToDelete';
   if (misnumbered.has(view)) return describeMisnumbered(snapshot, view);
-  if (snapshot.crowded.has(view)) return 'it cannot be scheduled, and another host port is less used';
   const isSurplus = active.length > limits.replicas || !isBrokenSupersededPod(view, snapshot);
   return isSurplus ? `more pods than replicas (${limits.replicas})` : describeRevert(view, snapshot);
 }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import {
+  afterFailures,
   anUnreadyPod,
   aReadyPod,
   createdRevisions,
@@ -207,16 +208,20 @@ describe('GameDeployment scaling', () => {
       spec: { replicas: 2 },
       stableRevision: 'r2',
       pods: [failed, aReadyPod('r2')],
-      failures: { count: 1, untilMs: NOW + 10_000 },
+      ...afterFailures('r2'),
     });
     expect(later.moves).toEqual([]);
-    expect(later.lookAgainAtMs).toBe(NOW + 10_000);
+    expect(later.lookAgainAtMs).toBe(NOW + 2_000);
   });
 
   it('creates other pods while a failed pod is in backoff', () => {
     const failed = aPod('r2').phase('Failed').build();
-    const failures = { count: 1, untilMs: NOW + 10_000 };
-    const result = plan({ spec: { replicas: 5 }, stableRevision: 'r2', pods: [failed, aReadyPod('r2')], failures });
+    const result = plan({
+      spec: { replicas: 5 },
+      stableRevision: 'r2',
+      pods: [failed, aReadyPod('r2')],
+      ...afterFailures('r2'),
+    });
     expect([filterMoves(result, 'delete').length, createdRevisions(result)]).toEqual([0, ['r2', 'r2', 'r2']]);
   });
 

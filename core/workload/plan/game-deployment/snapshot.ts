@@ -2,21 +2,14 @@
 
 import { parseIndexRequest } from '../../../pods/pod-index.ts';
 import { getBatchLimit } from '../create-batch.ts';
-import { findPodsWithCrowdedPorts } from '../host-ports.ts';
 import { getActivePartition, resolveDeploymentLimits } from '../limits.ts';
 import { isDown, isOnUnreachableNode, isServingMidUpdate, type PodView } from '../pod-view.ts';
 import { buildPlanSnapshot, type PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
 import { filterDisruptedByUpdate } from '../updates.ts';
-import {
-  createFleetBudget,
-  findPodsToRemove,
-  getGuardedPartition,
-  isSetAside,
-  resolveFleetLimits,
-  setPodsAside,
-} from './fleet.ts';
+import { createFleetBudget, findPodsToRemove, getGuardedPartition, resolveFleetLimits } from './fleet.ts';
 import { findMisnumberedPods, findPodsToRenumber } from './indexes.ts';
+import { isSetAside, setPodsAside } from './set-aside.ts';
 import type { DeploymentSnapshot } from './types.ts';
 
 /** Returns the pods that are deleted regardless of `replicas`. */
@@ -49,7 +42,7 @@ function getEffectivePartition({ input, active, old, limits, isPaused, stable }:
   return old.some(mayServe) ? limits.partition : 0;
 }
 
-type ReplicaSnapshot = PlanSnapshot & Pick<DeploymentSnapshot, 'hasClaims' | 'toRemove' | 'asked'>;
+type ReplicaSnapshot = PlanSnapshot & Pick<DeploymentSnapshot, 'aside' | 'toRemove' | 'asked'>;
 
 /** Resolves which pods are replicas, and their limits. */
 function buildReplicaSnapshot(input: PlanInput): ReplicaSnapshot {
@@ -64,8 +57,8 @@ function buildReplicaSnapshot(input: PlanInput): ReplicaSnapshot {
     isSetAside: aside && ((pod) => isSetAside(pod, aside)),
   });
   const snapshot = { ...base, limits: { ...base.limits, partition: getEffectivePartition(base) }, asked };
-  if (aside === undefined) return { ...snapshot, hasClaims: false, toRemove: new Map() };
-  const claims = { ...snapshot, hasClaims: true, toRemove: findPodsToRemove(snapshot, input, aside) };
+  if (aside === undefined) return { ...snapshot, toRemove: new Map() };
+  const claims = { ...snapshot, aside, toRemove: findPodsToRemove(snapshot, input, aside) };
   return spec.fleet === undefined ? claims : { ...claims, budget: createFleetBudget(snapshot) };
 }
 
@@ -96,7 +89,6 @@ export function buildDeploymentSnapshot(input: PlanInput): DeploymentSnapshot {
     listed,
     indexing,
     surge,
-    crowded: new Set(findPodsWithCrowdedPorts(snapshot)),
   };
   return { ...indexed, misnumbered: findMisnumberedPods(indexed) };
 }

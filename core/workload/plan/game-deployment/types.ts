@@ -3,6 +3,7 @@ import type { IndexRequest } from '../../../pods/pod-index.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
+import type { SetAside } from './set-aside.ts';
 
 /** The plan snapshot of a GameDeployment, built by `buildDeploymentSnapshot`. */
 export interface DeploymentSnapshot extends PlanSnapshot {
@@ -11,12 +12,10 @@ export interface DeploymentSnapshot extends PlanSnapshot {
   listed: ReadonlySet<PodView>;
   /** Active pods to replace now because they have no unique index. */
   misnumbered: ReadonlySet<PodView>;
-  /** Unschedulable pods to replace with pods that have other host ports. */
-  crowded: ReadonlySet<PodView>;
   /** The number of surge pods that the update may use now. Pods that are deleted for another reason add none. */
   surge: number;
   /** Set for a fleet, and for a former one that still has claimed pods. */
-  hasClaims: boolean;
+  aside?: SetAside;
   /** The set-aside pods to delete, each with the reason. */
   toRemove: ReadonlyMap<PodView, string>;
   /** As in the spec and the allowance. `limits` can be lower in a fleet. */

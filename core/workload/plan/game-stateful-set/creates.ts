@@ -5,6 +5,7 @@ import { getBatchLimit } from '../create-batch.ts';
 import { getCreateLimit, getRejectedCreateNames, isPodGoneSinceRejection } from '../create-limits.ts';
 import { filterCreatable, getUnresolvedCreateNames } from '../game-deployment/creates.ts';
 import type { PartialPlan } from '../kind-planner.ts';
+import type { PodView } from '../pod-view.ts';
 import type { Blocker, Move } from '../types.ts';
 import { findFirstUnavailableSlot } from './ordered-ready.ts';
 import type { Slot } from './slots.ts';
@@ -121,6 +122,18 @@ function getStableSlots(snapshot: StatefulSetSnapshot, missing: readonly Slot[])
   const beyond = missing.filter((slot) => slot.isBeyondPartition && slot.position < limits.replicas);
   const offsetting = beyond.sort((a, b) => a.position - b.position).slice(0, countStableShortfall(snapshot, missing));
   return new Set([...missing.filter((slot) => !slot.isBeyondPartition), ...offsetting]);
+}
+
+/** A failed pod without a slot gets no replacement. */
+export function findRepeats(snapshot: StatefulSetSnapshot, failed: PodView[]): ReadonlySet<PodView> {
+  const { slots, surgeSlots, stable, target, input } = snapshot;
+  const gone = new Set<PodView | undefined>(failed);
+  const open = [...slots, ...surgeSlots].filter(({ view }) => gone.has(view));
+  const atStable = getStableSlots(snapshot, open);
+  // In outage mode the revisions are still changed after the plan.
+  const isRepeat = (slot: Slot): boolean =>
+    input.isOutage === true || slot.view?.revision === (atStable.has(slot) ? stable : target);
+  return new Set(open.filter(isRepeat).flatMap(({ view }) => view ?? []));
 }
 
 function buildCreateMove(snapshot: StatefulSetSnapshot, slot: Slot, revision: string): Move {

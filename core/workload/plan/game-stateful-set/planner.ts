@@ -7,7 +7,7 @@ import type { KindPlanner, PodGroup } from '../kind-planner.ts';
 import { planWorkload } from '../planner.ts';
 import type { PodView } from '../pod-view.ts';
 import type { Plan, PlanInput } from '../types.ts';
-import { getRetiredOrdinalNames, planStatefulSetCreates } from './creates.ts';
+import { findRepeats, getRetiredOrdinalNames, planStatefulSetCreates } from './creates.ts';
 import { choosePodsToDelete, choosePodsToUpdate, chooseTerminalPods, describeDeletion } from './ordered-ready.ts';
 import { buildStatefulSetSnapshot, getSlotsToUpdate, isOld, type StatefulSetSnapshot } from './snapshot.ts';
 import { planStuckPods } from './stuck-pods.ts';
@@ -17,6 +17,7 @@ const STATEFUL_SET_PLANNER: KindPlanner<GameStatefulSet, StatefulSetSnapshot> = 
   choosePodsToDelete,
   describeDeletion,
   chooseTerminalPods,
+  findRepeats,
   choosePodsToUpdate: (snapshot, _toDelete, diffOf) => choosePodsToUpdate(snapshot, diffOf),
   getPodsBeyondPartition: (snapshot) => getSlotsToUpdate(snapshot).flatMap(({ view }) => view ?? []),
   planCreates: planStatefulSetCreates,

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { afterFailures } from '../../../../test/support/fixtures/plans.ts';
 import { NOW, revision, templateOf } from '../../../../test/support/fixtures/pods.ts';
 import {
   aStatefulPod,
@@ -13,8 +14,9 @@ import {
 
 const STABLE = { updateRevision: 'r2', stableRevision: 'r2' };
 const at = (partition: number | string, paused = false) => ({ revision: 'r2', partition, paused });
+/** It has never been ready. */
 const failed = (ordinal: number, revision: string) =>
-  aStatefulPod(ordinal, revision).phase('Failed').notReady().build();
+  aStatefulPod(ordinal, revision).phase('Failed').notReady(3_600_000).build();
 
 describe('creation', () => {
   const rows: { title: string; changes: StatefulSetOverrides; moves: string }[] = [
@@ -227,7 +229,7 @@ describe('failed pods', () => {
 
   it('OrderedReady replaces them one at a time, lowest ordinal first', () => {
     const result = statefulSetPlan({ spec, pods });
-    expect([formatOrdinalMoves(result), result.replacesFailed]).toEqual(['-0', 1]);
+    expect(formatOrdinalMoves(result)).toBe('-0');
     expect(formatOrdinalMoves(statefulSetPlan({ spec, pods: pods.slice(1) }))).toBe('+0@r2');
     expect(formatOrdinalMoves(statefulSetPlan({ spec, pods: [aStatefulPod(0, 'r2').build(), ...pods.slice(1)] }))).toBe(
       '-2',
@@ -251,7 +253,7 @@ describe('failed pods', () => {
   it('a failed pod counts toward the initial creation batch', () => {
     const batched = { ...PARALLEL, scaleStrategy: { createBatch: 2 } };
     const given = { ...STABLE, spec: batched, pods: [failed(0, 'r2'), ...statefulPods('-U')] };
-    expect(formatOrdinalMoves(statefulSetPlan({ ...given, failures: { count: 1, untilMs: NOW + 5 } }))).toBe('');
+    expect(formatOrdinalMoves(statefulSetPlan({ ...given, ...afterFailures('r2') }))).toBe('');
   });
 
   it('an evicted pod keeps its ordinal until its backoff ends', () => {
@@ -260,9 +262,15 @@ describe('failed pods', () => {
       ...STABLE,
       spec: { ...spec, ...PARALLEL },
       pods: evicted,
-      failures: { count: 1, untilMs: NOW + 5 },
+      ...afterFailures('r2'),
     });
-    expect([formatOrdinalMoves(waiting), waiting.lookAgainAtMs]).toEqual(['+2@r2', NOW + 5]);
+    expect([formatOrdinalMoves(waiting), waiting.lookAgainAtMs]).toEqual(['+2@r2', NOW + 2_000]);
+  });
+
+  it('the failures of one revision do not delay the pods of another', () => {
+    const given = { spec: { ...spec, ...PARALLEL }, pods: [failed(0, 'r1'), failed(1, 'r1'), failed(2, 'r1')] };
+    const allowance = { revision: 'r2', partition: 2, paused: false };
+    expect(formatOrdinalMoves(statefulSetPlan({ ...given, ...afterFailures('r1', 5), allowance }))).toBe('-2');
   });
 });
 

@@ -1,0 +1,90 @@
+/** Finds the replicas that have failed to start. */
+import { isClaimed } from '../../../claims/claim.ts';
+import { findExitedContainers } from '../../../claims/exit.ts';
+import { isGameStatefulSet } from '../../../kinds.ts';
+import { describeFailedPods, examinePod, FAILING_AFTER_MS } from '../../../outcome/pod-trouble.ts';
+import { getHostPorts } from '../../../pods/host-ports.ts';
+import { conditionOf } from '../../../pods/predicates.ts';
+import { parseTimestampMs } from '../../../util/timestamps.ts';
+import { findUnschedulable } from '../host-ports.ts';
+import type { PodView } from '../pod-view.ts';
+import type { PlanSnapshot } from '../snapshot.ts';
+import { getMinServiceMs } from './history.ts';
+import type { Failure } from './types.ts';
+
+/** A replica that is not expected to become available, although another pod in its place might. */
+export interface FailedStart extends Failure {
+  view: PodView;
+  /** An `ended` pod never runs again. The scheduler keeps trying an `unschedulable` one, and the kubelet a `stuck` one. */
+  state: 'ended' | 'unschedulable' | 'stuck';
+  /** How long the pod itself gets, unless its place is due for another revision. */
+  patienceEndsMs: number;
+}
+
+/**
+ * Whether a pod that has ended had been available, so that its start was no failure. The Ready condition of a pod that was
+ * never ready has not changed since before its containers started. After an eviction, the kubelet may no longer know when they did.
+ */
+export function hasServed(snapshot: PlanSnapshot, { pod }: PodView): boolean {
+  const starts = (pod.status?.containerStatuses ?? []).map(({ state }) =>
+    parseTimestampMs(state?.terminated?.startedAt ?? state?.running?.startedAt ?? pod.status?.startTime),
+  );
+  const endMs = parseTimestampMs(conditionOf(pod, 'Ready')?.lastTransitionTime);
+  return starts.length > 0 && endMs - Math.max(...starts) >= getMinServiceMs(snapshot);
+}
+
+const toEnded = (view: PodView, nowMs: number): FailedStart => ({
+  view,
+  state: 'ended',
+  patienceEndsMs: 0,
+  trouble: describeFailedPods(view.pod),
+  troubleAtMs: nowMs + FAILING_AFTER_MS,
+});
+
+/**
+ * No field says why the scheduler has refused a pod, and Holdfast does not watch the pods of others. So it tries another
+ * host port, if there is one that no pod is waiting with. A nominated pod is about to get its node by preemption.
+ */
+function findRefused(snapshot: PlanSnapshot): FailedStart[] {
+  const { workload } = snapshot.input;
+  if (isGameStatefulSet(workload)) return [];
+  const waiting = findUnschedulable(snapshot).filter(({ pod }) => !pod.status?.nominatedNodeName);
+  const numbers = [...new Set(waiting.flatMap(({ pod }) => Object.values(getHostPorts(pod))))];
+  const hasOthers = workload.spec.hostPorts?.some(
+    ({ from, to }) => numbers.filter((port) => from <= port && port <= to).length <= to - from,
+  );
+  return (hasOthers && numbers.length > 0 ? waiting : []).map((view) => {
+    const { dueAtMs, ...trouble } = examinePod(view.pod);
+    return { view, state: 'unschedulable', patienceEndsMs: 0, trouble, troubleAtMs: dueAtMs };
+  });
+}
+
+/** If no pod of the revision has ever served, a replacement is unlikely to do better, and would take the logs away. */
+function isKnownToStart({ views, stable, input }: PlanSnapshot, revision: string): boolean {
+  if (revision === stable && input.hasNeverServed !== true) return true;
+  return views.some((view) => view.revision === revision && (view.isAvailable || isClaimed(view.pod)));
+}
+
+/** Only a fleet gives up on pods that are still running, because only there it is known that they have no players. */
+function findUnreadyServers(snapshot: PlanSnapshot): FailedStart[] {
+  const { unavailable, input, stable, target } = snapshot;
+  if (isGameStatefulSet(input.workload) || input.workload.spec.fleet === undefined) return [];
+  const isUpdating = ({ stage, postUpdateMark }: PodView): boolean =>
+    stage.stage !== 'none' || postUpdateMark !== undefined;
+  const unready = unavailable.filter((view) => view.isNodeReady && !view.isReady && !isUpdating(view));
+  if (unready.length === 0) return [];
+  const known = new Set([stable, target].filter((revision) => isKnownToStart(snapshot, revision)));
+  return unready.map((view) => {
+    if (findExitedContainers(view.pod).length > 0) return toEnded(view, input.nowMs);
+    const { dueAtMs, ...trouble } = examinePod(view.pod);
+    const patienceEndsMs = known.has(view.revision) ? dueAtMs : Number.POSITIVE_INFINITY;
+    return { view, state: 'stuck', patienceEndsMs, trouble, troubleAtMs: dueAtMs };
+  });
+}
+
+/** A pod that is merely starting is among the results too, with the time at which it will count as stuck. */
+export const findFailedStarts = (snapshot: PlanSnapshot, terminal: readonly PodView[]): FailedStart[] => [
+  ...terminal.map((view) => toEnded(view, snapshot.input.nowMs)),
+  ...findRefused(snapshot),
+  ...findUnreadyServers(snapshot),
+];

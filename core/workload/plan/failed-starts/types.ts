@@ -1,0 +1,32 @@
+import type { Attention } from '../../../outcome/attention.ts';
+import type { Reason } from '../../../reasons.ts';
+
+export interface Failure {
+  trouble: Attention<Reason>;
+  /** When the failed pod would need a person. */
+  troubleAtMs: number;
+}
+
+/** The failures of a revision since one of its pods last started. */
+export interface Streak extends Failure {
+  revision: string;
+  /** How often failed pods have been replaced. `trouble` is from the last round, and `troubleAtMs` from the first. */
+  rounds: number;
+  atMs: number;
+}
+
+export interface FailingNode {
+  name: string;
+  revision: string;
+  /** The pods that have failed there since one last started there. */
+  count: number;
+  atMs: number;
+}
+
+/** Stored in the workflow's state. Each `atMs` is the time of the entry's last round, and each list has the oldest first. */
+export interface StartFailures {
+  streaks: Streak[];
+  nodes: FailingNode[];
+  /** The host ports of pods that the scheduler has refused. */
+  ports: { port: number; atMs: number }[];
+}

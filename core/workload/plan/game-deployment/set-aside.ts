@@ -1,0 +1,154 @@
+/**
+ * Decides which pods of a fleet hold no place in its buffer: all but those that are free, or can become free, on a node
+ * that stays. See docs/adr/0044-claims.md.
+ */
+
+import type { Pod } from '../../../../crds/kubernetes.ts';
+import { isClaimed, isFree, isRetired } from '../../../claims/claim.ts';
+import { claimIdOf, describeFinalCrash } from '../../../claims/end.ts';
+import { findExitedContainers, hasGameExited } from '../../../claims/exit.ts';
+import { isBeingMoved } from '../../../claims/offer.ts';
+import { findAbortedRevision, findWhySpent } from '../../../claims/spent.ts';
+import { resolveReplicas } from '../../../kinds.ts';
+import { keepsAway } from '../../../pods/node-taints.ts';
+import { isActive, isScheduled, revisionOf } from '../../../pods/predicates.ts';
+import { buildMoveBase } from '../hooks/lifecycle-hooks.ts';
+import { getActivePartition, resolvePartition } from '../limits.ts';
+import type { PodView } from '../pod-view.ts';
+import type { PlanSnapshot } from '../snapshot.ts';
+import type { Move, PlanInput } from '../types.ts';
+
+/** The active pods that do not count as replicas. Each is in one group. */
+export interface SetAside {
+  claimed: Pod[];
+  /** The pods to delete after the pre-delete hook, each with the reason. */
+  spent: Map<Pod, string>;
+  /** The pods to delete at once, because no hook could reach their game, each with the reason. */
+  dead: Map<Pod, string>;
+  /** Idle pods on nodes that are being emptied. They are offered until their replacements are. */
+  leaving: Set<Pod>;
+  /** Idle pods on nodes that are gone or not Ready. Kubernetes deletes them only after a while, and a node may come back. */
+  lost: Set<Pod>;
+}
+
+export const isSetAside = (pod: Pod, { spent, dead, leaving, lost }: SetAside): boolean =>
+  isClaimed(pod) || spent.has(pod) || dead.has(pod) || leaving.has(pod) || lost.has(pod);
+
+/** The room below `maxPods` that the claims leave. */
+export function countUnclaimedRoom({ workload, omitted }: PlanInput, { claimed }: SetAside): number {
+  const { maxPods = Number.POSITIVE_INFINITY } = workload.spec.fleet ?? {};
+  return Math.max(0, maxPods - claimed.length - (omitted?.count(({ isClaimed }) => isClaimed) ?? 0));
+}
+
+/** An abort gives the stable revision as the allowance. In outage mode other states do so too, and the status tells. */
+function findAborted({ workload, allowance, isOutage, stableRevision, updateRevision }: PlanInput): string | undefined {
+  if (isOutage) return findAbortedRevision(workload);
+  const isReturning = allowance?.revision === stableRevision && !allowance.paused;
+  return isReturning && updateRevision !== stableRevision ? updateRevision : undefined;
+}
+
+/** A stale cache may only lack the node. */
+function isLost(pod: Pod, { nodes, areNodesStale }: PlanInput): boolean {
+  const node = nodes[pod.spec.nodeName ?? ''];
+  return node === undefined ? isScheduled(pod) && !areNodesStale : !node.ready;
+}
+
+/** The replacement of a pod whose template has `nodeName` would get the same node, and be replaced in turn. */
+const isLeaving = ({ spec }: Pod, { nodes, workload }: PlanInput): boolean =>
+  !workload.spec.template.spec.nodeName && keepsAway(spec, nodes[spec.nodeName ?? '']?.leavingTaints);
+
+const LEAVING = 'it is idle on a node that is cordoned or about to be removed';
+
+function classify(input: PlanInput): SetAside {
+  const { workload, pods, nowMs } = input;
+  const abortedRevision = findAborted(input);
+  const listed = new Set(workload.spec.scaleStrategy?.podsToDelete);
+  const aside: SetAside = { claimed: [], spent: new Map(), dead: new Map(), leaving: new Set(), lost: new Set() };
+  const addIdle = (pod: Pod): void => {
+    const unwanted = findWhySpent(pod, { workload, abortedRevision, isListed: listed.has(pod.metadata.name) });
+    const mustLeave = isLeaving(pod, input);
+    if (isLost(pod, input)) {
+      if (unwanted === undefined) aside.lost.add(pod);
+      else aside.dead.set(pod, unwanted);
+    } else if (unwanted !== undefined || mustLeave) {
+      if (findExitedContainers(pod).length > 0) aside.dead.set(pod, unwanted ?? LEAVING);
+      else if (unwanted !== undefined || isBeingMoved(pod, nowMs)) aside.spent.set(pod, unwanted ?? LEAVING);
+      else aside.leaving.add(pod);
+    }
+  };
+  for (const pod of pods.filter(isActive)) {
+    if (isClaimed(pod) && hasGameExited(pod)) aside.dead.set(pod, 'its match is over');
+    else if (isClaimed(pod)) aside.claimed.push(pod);
+    else if (workload.spec.fleet !== undefined || isRetired(pod)) addIdle(pod);
+  }
+  return aside;
+}
+
+const byName = (a: Pod, b: Pod): number => (a.metadata.name < b.metadata.name ? -1 : 1);
+
+/** Without room for a replacement, an update takes one free pod at a time. Those on other nodes go first. */
+function findOutdated(input: PlanInput, aside: SetAside): Pod | undefined {
+  const { allowance, workload, pods, issued } = input;
+  if (allowance === null || allowance.paused || workload.spec.updateStrategy?.paused) return undefined;
+  const isUpdated = (pod: Pod): boolean => revisionOf(pod) === allowance.revision;
+  const idle = pods.filter((pod) => isActive(pod) && !isClaimed(pod));
+  const isRestDone =
+    issued.length === 0 && idle.every((pod) => isFree(pod) && (aside.leaving.has(pod) || isUpdated(pod)));
+  const isFull = idle.length + (input.omitted?.replicas ?? 0) === countUnclaimedRoom(input, aside);
+  const outdated = [...aside.leaving].filter((pod) => !isUpdated(pod)).sort(byName);
+  const partition = resolvePartition(getActivePartition(input), resolveReplicas(workload.spec));
+  return isRestDone && isFull && outdated.length > partition ? outdated[0] : undefined;
+}
+
+/**
+ * Keeps as many leaving pods as the other nodes are short of free ones. A pod that is not free must also leave room below
+ * `maxPods` for its replacement.
+ */
+function giveUpSurplus(input: PlanInput, aside: SetAside): void {
+  const capacity = countUnclaimedRoom(input, aside);
+  const wanted = Math.min(resolveReplicas(input.workload.spec), capacity);
+  const staying = input.pods.filter((pod) => isFree(pod) && !isSetAside(pod, aside)).length;
+  let short = wanted - staying - (input.omitted?.replicas ?? 0);
+  let room = capacity - wanted;
+  const outdated = room === 0 ? findOutdated(input, aside) : undefined;
+  const leaving = [...aside.leaving].sort((a, b) => Number(isFree(b)) - Number(isFree(a)) || byName(a, b));
+  for (const pod of leaving) {
+    if (pod !== outdated && short > 0 && (room > 0 || isFree(pod))) [short, room] = [short - 1, room - 1];
+    else {
+      aside.leaving.delete(pod);
+      aside.spent.set(pod, LEAVING);
+    }
+  }
+  for (const pod of [...aside.lost].sort(byName).slice(Math.max(0, room))) {
+    aside.lost.delete(pod);
+    aside.dead.set(pod, 'its node is lost, and spec.fleet.maxPods leaves no room for its replacement');
+  }
+}
+
+/** Returns undefined for an ordinary workload. One that is no longer a fleet keeps its claimed pods. */
+export function setPodsAside(input: PlanInput): SetAside | undefined {
+  const { workload, pods } = input;
+  if (workload.spec.fleet === undefined && !pods.some((pod) => isClaimed(pod) || isRetired(pod))) return undefined;
+  const aside = classify(input);
+  if (aside.leaving.size + aside.lost.size > 0) giveUpSurplus(input, aside);
+  return aside;
+}
+
+function buildCleanup(view: PodView, reason: string): Move {
+  const { pod } = view;
+  const { phase, reason: podReason } = pod.status ?? {};
+  const crash = describeFinalCrash(pod);
+  if (!isClaimed(pod) || (phase !== 'Failed' && crash === undefined))
+    return { act: 'delete', ...buildMoveBase(view, reason), spends: false };
+  const failure = `claim "${claimIdOf(pod)}": ${podReason ?? crash ?? phase}`;
+  return { act: 'delete', ...buildMoveBase(view, failure), spends: false, cause: 'failed-match' };
+}
+
+/** Deletes the dead pods, and those that have ended while they were claimed. */
+export const planCleanup = ({ finished, setAside }: PlanSnapshot, aside: SetAside | undefined): Move[] => [
+  ...finished.map((view) => buildCleanup(view, 'its match is over')),
+  ...setAside.flatMap((view) => {
+    const reason = aside?.dead.get(view.pod);
+    return reason === undefined ? [] : [buildCleanup(view, reason)];
+  }),
+];
