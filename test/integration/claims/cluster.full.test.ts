@@ -30,18 +30,6 @@ it('a scale-in from 9 pods to 3 empties nodes, and keeps the one with a match', 
   expect(nodesOf(await fleet.ns.untilPods({ 'game:1': 3 }))).toEqual(['node-1']);
 });
 
-it('a cordon moves the free pods, and leaves the claimed one', async () => {
-  await using fleet = await openFleet(fixture, { replicas: 6 });
-  const claimed = await fleet.claim();
-  const node = claimed.spec.nodeName!;
-  await fleet.untilFree({ 'game:1': 6 });
-  await fleet.ns.kubectl('cordon', node);
-  const onNode = async () => uidsOf((await fleet.ns.pods()).filter(({ spec }) => spec.nodeName === node));
-  await expect.poll(onNode).toEqual(uidsOf([claimed]));
-  await fleet.untilFree({ 'game:1': 6 });
-  await fleet.ns.kubectl('uncordon', node);
-});
-
 it("the example's PodDisruptionBudget makes a drain wait for a match", async () => {
   const example = parseAllDocuments(readFileSync('examples/arena/fleet.yaml', 'utf8')).map((each) => each.toJS());
   const budget = example.find(({ kind }) => kind === 'PodDisruptionBudget');

@@ -166,14 +166,14 @@ if (IS_FULL)
       expect(uidsOf(await ns.untilPods({ 'game:1': 7 }))).toEqual(expect.arrayContaining(uidsOf(running)));
     });
 
-    it('can be added without a restart, and a wrong name is reported', async () => {
+    it('can be added without a restart, and a wrong name is refused', async () => {
       const ns = await fixture.namespace('ports');
       const { hostPorts, container } = hostPortsFrom(22_100, 10);
       await ns.apply(gameDeployment('lobby', { replicas: 1, container }));
       const before = await ns.untilPods({ 'game:1': 1 });
-      await ns.patch('lobby', { spec: { replicas: 2, hostPorts: [{ ...hostPorts[0], name: 'player' }] } });
-      expect(await ns.untilReason('lobby', 'Stalled', 'FailedScale')).toContain('spec.hostPorts[0].name');
-      await ns.patch('lobby', { spec: { hostPorts } });
+      const typo = { hostPorts: [{ ...hostPorts[0], name: 'player' }] };
+      await expect(ns.patch('lobby', { spec: typo })).rejects.toThrow('spec.hostPorts[0].name');
+      await ns.patch('lobby', { spec: { replicas: 2, hostPorts } });
       expect(uidsOf(await ns.untilPods({ 'game:1': 2 }))).toEqual(expect.arrayContaining(uidsOf(before)));
       await ns.untilReady('lobby');
     });

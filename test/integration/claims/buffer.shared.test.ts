@@ -1,0 +1,69 @@
+/** A fleet refills its buffer, although some of its pods never start. */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { getHostPorts } from '../../../core/pods/host-ports.ts';
+import { findCondition } from '../../../core/util/conditions.ts';
+import { variants } from '../../support/tier.ts';
+import { GameFixture } from '../game-deployment/fixture.ts';
+import { imageOf } from '../game-deployment/game-namespace.ts';
+import { failPods, SLOW_START } from './failing-starts.ts';
+import { openFleet } from './fleet-namespace.ts';
+
+let fixture: GameFixture;
+beforeAll(async () => {
+  fixture = await GameFixture.join();
+});
+afterAll(() => fixture?.close());
+
+describe.concurrent('the buffer', () => {
+  // With no pod left, the rollback needs no rollout.
+  it.each(variants([0, 1]))(
+    'does not wait for the failures of the revision that a rollback replaces (%i matches)',
+    async (matches) => {
+      await using fleet = await openFleet(fixture, { replicas: 4, podAnnotations: SLOW_START });
+      const { ns } = fleet;
+      await fleet.untilFree({ 'game:1': 4 });
+      if (matches > 0) await fleet.claim();
+      await ns.setImage('match', 'game:2');
+      await ns.rolloutResult('match');
+      await fleet.untilFree({ 'game:2': 4 });
+      await using _kubelet = failPods(fixture, ns, (pod) => imageOf(pod) === 'game:2');
+
+      const nextAttemptOf = (message = '') => Date.parse(/next one is at (\S+)\./.exec(message)?.[1] ?? '');
+      const { status } = await ns.until('the status names a long wait', 'match', ({ status }) => {
+        return nextAttemptOf(findCondition(status?.conditions, 'Ready')?.message) > Date.now() + 10_000;
+      });
+      const { message } = findCondition(status?.conditions, 'Ready')!;
+      expect(message).toContain('exited with code 1');
+      expect(await fixture.holdfast(['rollback', 'gd/match', '-n', ns.name])).toMatchObject({ code: 0 });
+      const created = (await fleet.untilFree({ 'game:1': 4 })).map(({ metadata }) =>
+        Date.parse(metadata.creationTimestamp!),
+      );
+      expect(Math.max(...created)).toBeLessThan(nextAttemptOf(message));
+    },
+  );
+
+  it('gets other host ports than those that foreign pods have on every node', async () => {
+    await using fleet = await openFleet(fixture, { replicas: 0 });
+    const { ns } = fleet;
+    const taken = [21_301, 21_302, 21_303];
+    const { items } = JSON.parse(await ns.kubectl('get', 'nodes', '-o', 'json'));
+    const containers = [
+      { name: 'agent', image: 'agent:1', ports: taken.map((port) => ({ containerPort: port, hostPort: port })) },
+    ];
+    for (const { metadata } of items)
+      await ns.apply({
+        apiVersion: 'v1',
+        kind: 'Pod',
+        metadata: { name: `agent-${metadata.name}` },
+        spec: { nodeName: metadata.name, containers },
+      });
+    const game = { name: 'game', image: 'game:1', ports: [{ name: 'players', containerPort: 7000 }] };
+    const hostPorts = [{ name: 'players', from: 21_300, to: 21_304 }];
+    await ns.patch('match', { spec: { replicas: 2, hostPorts, template: { spec: { containers: [game] } } } });
+    await fleet.untilFree({ 'game:1': 2 });
+    // From here on, the taken numbers are the least used ones.
+    const claimed = [await fleet.claim(), await fleet.claim()];
+    const numbers = [...claimed, ...(await fleet.untilFree({ 'game:1': 2 }))].map((pod) => getHostPorts(pod).players);
+    expect(numbers.filter((port) => taken.includes(port!))).toEqual([]);
+  });
+});
