@@ -16,14 +16,29 @@ type Version = 'object' | 'oldObject';
 const podSpec = (version: Version): string => `dyn(${version}).spec.template.spec`;
 const ranges = (version: Version): string => `dyn(${version}).spec.?hostPorts.orValue([])`;
 /** Charts often render an empty list as null. */
-const PORTS = '(has(container.ports) && type(container.ports) == list ? container.ports : [])';
+const listOf = (field: string): string => `(has(${field}) && type(${field}) == list ? ${field} : [])`;
+const PORTS = listOf('container.ports');
 const isPassthrough = (range: string): string => `${range}.?passthrough.orValue(false)`;
 
+/** Whether `number`, a port of `container`, is replaced by a host port. */
 const movesWithPassthrough = (version: Version): string =>
-  `${PORTS}.exists(sibling, sibling.containerPort == port.containerPort && ${ranges(version)}.exists(other, ${isPassthrough('other')} && other.name == sibling.?name.orValue("")))`;
+  `${PORTS}.exists(sibling, sibling.containerPort == number && ${ranges(version)}.exists(other, ${isPassthrough('other')} && other.name == sibling.?name.orValue("")))`;
 
 const anyPort = (version: Version, condition: string): string =>
   `${podSpec(version)}.containers.exists(container, ${PORTS}.exists(port, ${condition}))`;
+
+const PROBES = '[container.?startupProbe, container.?readinessProbe, container.?livenessProbe]';
+const probedPort = (action: string): string => `probe.?${action}.?port.orValue("")`;
+
+/** Covers the ports that the containers and sidecars declare, and those that their probes call by number. */
+function anyNumber(version: Version, condition: string): string {
+  const spec = podSpec(version);
+  const sidecars = `${listOf(`${spec}.initContainers`)}.filter(each, each.?restartPolicy.orValue("") == "Always")`;
+  const probed = `[${['httpGet', 'tcpSocket', 'grpc'].map(probedPort).join(', ')}]`;
+  const isDeclared = `${PORTS}.map(port, port.containerPort).exists(number, ${condition})`;
+  const isProbed = `${PROBES}.exists(probe, ${probed}.exists(number, type(number) == int && ${condition}))`;
+  return `(${spec}.containers + ${sidecars}).exists(container, ${isDeclared} || ${isProbed})`;
+}
 
 interface Check {
   name: string;
@@ -49,7 +64,7 @@ const CHECKS: Check[] = [
   {
     name: 'colliding',
     isWrong: (version) =>
-      `${isPassthrough('range')} && ${anyPort(version, `range.from <= port.containerPort && port.containerPort <= range.to && !${movesWithPassthrough(version)}`)}`,
+      `${isPassthrough('range')} && ${anyNumber(version, `range.from <= number && number <= range.to && !${movesWithPassthrough(version)}`)}`,
     message: (path) => `${path} + ": with passthrough, the range cannot include another port of the pod."`,
   },
 ];

@@ -197,7 +197,7 @@ function buildObservedState(
     orphans,
     unselected,
     takenNames: findTakenNames(ports.stores, workload, related),
-    nodes: summarizeNodes(ports.stores, pods),
+    nodes: summarizeNodes(ports.stores, pods, context.startFailures?.nodes),
     ...(ports.stores.nodes.isFresh() ? {} : { areNodesStale: true as const }),
     findVolumeClaim: createVolumeClaimFinder(ports.stores, key.namespace, related),
     ...(workload.spec.hostPorts && { findOtherPortUsers: (port) => findOtherPortUsers(ports.stores, workload, port) }),

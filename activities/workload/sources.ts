@@ -143,10 +143,14 @@ export function findTakenNames(stores: Stores, workload: GameWorkload, { pods, u
 export const findOtherPortUsers = (stores: Stores, { metadata }: GameWorkload, port: number): Pod[] =>
   stores.pods.byIndex(HOST_PORT_INDEX, String(port)).filter((pod) => !isControlledBy(pod, metadata.uid));
 
-/** Summarizes the nodes that the pods run on, by name. Omits nodes that do not exist. */
-export function summarizeNodes(stores: Stores, pods: Pod[]): Record<string, NodeSummary> {
+/** Summarizes the nodes that the pods run on, and the `others`, by name. Omits nodes that do not exist. */
+export function summarizeNodes(
+  stores: Stores,
+  pods: Pod[],
+  others: readonly { name: string }[] = [],
+): Record<string, NodeSummary> {
   const nodes: Record<string, NodeSummary> = {};
-  for (const name of new Set(pods.map((pod) => pod.spec.nodeName))) {
+  for (const name of new Set([...pods.map((pod) => pod.spec.nodeName), ...others.map(({ name }) => name)])) {
     const node = name ? stores.nodes.get({ name }) : undefined;
     if (node !== undefined) nodes[node.metadata.name] = summarizeNode(node);
   }

@@ -9,7 +9,7 @@ import { getMoveMark } from '../pods/marks.ts';
 import { conditionOf, isActive, isNodeReady, isTerminal, isTerminating } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { claimExpiresAtMs, claimedAtMs, isClaimed } from './claim.ts';
-import { findExitedContainers, hasGameExited } from './exit.ts';
+import { findExitedContainers, findGameContainers, hasGameExited } from './exit.ts';
 import { OFFER_ANNOTATION } from './spent.ts';
 
 /** Values of the metric label `reason`. */
@@ -44,8 +44,7 @@ type Exit = NonNullable<ContainerState['terminated']> & { container: string };
 export const claimIdOf = ({ metadata }: Pod): string => metadata.labels?.[CLAIM_LABEL] ?? '';
 
 /** The kubelet reports the last container's exit before the pod's final phase. */
-const hasStopped = (pod: Pod): boolean =>
-  isTerminal(pod) || hasGameExited(pod) || findExitedContainers(pod).length === pod.spec.containers.length;
+const hasStopped = (pod: Pod): boolean => isTerminal(pod) || hasGameExited(pod);
 
 /** Whether the pod's match can still be going on. */
 export const hasOpenClaim = (pod: Pod): boolean => isClaimed(pod) && isActive(pod) && !hasStopped(pod);
@@ -132,7 +131,7 @@ export function judgeClaimEnd(before: Pod, after: Pod | undefined, context: Clai
   const exits = [...listRestarts(before), ...before.spec.containers.flatMap((each) => currentExitOf(before, each))];
   const cause = describeCrash(exits);
   if (cause !== undefined) return { reason: 'failed', cause };
-  if (before.spec.containers.every(({ name }) => exits.some(({ container }) => container === name)))
+  if (findGameContainers(before).every(({ name }) => exits.some(({ container }) => container === name)))
     return { reason: 'completed' };
   if (after === undefined) return { reason: 'unknown' };
   if (!isSameClaim(before, after)) return { reason: 'released' };

@@ -16,16 +16,17 @@ function hasExited(pod: Pod, container: Container): boolean {
 export const findExitedContainers = (pod: Pod): Container[] =>
   pod.spec.containers.filter((container) => hasExited(pod, container));
 
-/**
- * Whether no player can reach the pod any more, because all containers with a host port have exited. Without host ports,
- * nothing tells the game from its helpers, and ending a claim by mistake ends a match.
- */
-export function hasGameExited(pod: Pod): boolean {
-  const exited = findExitedContainers(pod);
-  if (exited.length === 0) return false;
+/** The containers with a host port. Without host ports, nothing tells the game from its helpers, so all count. */
+export function findGameContainers(pod: Pod): Container[] {
   const numbers = getHostPorts(pod);
   const games = pod.spec.containers.filter(
     ({ ports }) => Array.isArray(ports) && ports.some((port) => Object.hasOwn(numbers, String(fieldsOf(port).name))),
   );
-  return games.length > 0 && games.every((container) => exited.includes(container));
+  return games.length > 0 ? games : pod.spec.containers;
+}
+
+/** Whether no player can reach the pod any more. */
+export function hasGameExited(pod: Pod): boolean {
+  const exited = findExitedContainers(pod);
+  return exited.length > 0 && findGameContainers(pod).every((container) => exited.includes(container));
 }

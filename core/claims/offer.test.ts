@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
-import { aClaimedPod, aFreePod, aReleasedPod } from '../../test/support/fixtures/claims.ts';
+import { aClaimedPod, aFreePod, aReleasedPod, withExited } from '../../test/support/fixtures/claims.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { HOST_PORTS_ANNOTATION } from '../pods/host-ports.ts';
 import { MOVE_ANNOTATION } from '../well-known-keys.ts';
@@ -90,6 +90,17 @@ describe('a claim', () => {
 
   it('ends when the server restarts', () => {
     expect(patchOf(restarted(1, 1_000))).toMatchObject(labeling(null));
+  });
+
+  it('ends when the game restarts beside a helper, unless it has crashed', () => {
+    const patchAfter = (exitCode: number) => {
+      const pod = withExited(aClaimedPod('r2').build(), 'game');
+      const lastState = { terminated: { exitCode, finishedAt: iso(NOW) } };
+      Object.assign(pod.status!.containerStatuses![0]!, { state: { running: {} }, restartCount: 1, lastState });
+      return patchOf({ build: () => pod });
+    };
+    expect(patchAfter(0)).toMatchObject(labeling(null));
+    expect(patchAfter(1)).not.toHaveProperty('metadata.labels');
   });
 
   it('takes its data along when it ends', () => {

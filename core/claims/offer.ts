@@ -8,7 +8,7 @@ import {
 } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { Node, Pod } from '../../crds/kubernetes.ts';
+import type { Container, Node, Pod } from '../../crds/kubernetes.ts';
 import { containerStatusOf } from '../pods/containers.ts';
 import { ADDRESS_ANNOTATION, formatAddress } from '../pods/host-ports.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
@@ -26,6 +26,7 @@ import {
 } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { claimedAtMs, isClaimed, isOffered, isRetired } from './claim.ts';
+import { findGameContainers } from './exit.ts';
 import { findAbortedRevision, findWhySpent, formatRestartCounts, OFFER_ANNOTATION } from './spent.ts';
 
 export interface OfferInput {
@@ -60,12 +61,14 @@ function hasRestartedSinceClaim(pod: Pod): boolean {
   if (atOffer === undefined || !isActive(pod)) return false;
   // The kubelet's timestamps are whole seconds, so an exit in the second of the claim may have preceded it.
   const claimMs = Math.floor(claimedAtMs(pod) / 1000) * 1000;
-  return pod.spec.containers.every(({ name }, index) => {
-    const { restartCount = 0, lastState } = containerStatusOf(pod, name) ?? {};
-    return (
-      restartCount > (atOffer[index] ?? restartCount) && parseTimestampMs(lastState?.terminated?.finishedAt) > claimMs
-    );
+  const exitOf = ({ name }: Container) => containerStatusOf(pod, name)?.lastState?.terminated;
+  const restarted = pod.spec.containers.filter((container, index) => {
+    const { restartCount = 0 } = containerStatusOf(pod, container.name) ?? {};
+    return restartCount > (atOffer[index] ?? restartCount) && parseTimestampMs(exitOf(container)?.finishedAt) > claimMs;
   });
+  // A container with a host port may be a proxy, whose crash the match survives. Only a game exits on purpose.
+  const hasFinished = (game: Container): boolean => restarted.includes(game) && exitOf(game)?.exitCode === 0;
+  return restarted.length === pod.spec.containers.length || findGameContainers(pod).every(hasFinished);
 }
 
 /** A failed resize keeps its record, but the pod serves as it did before. */

@@ -16,7 +16,7 @@ export const POD_TROUBLE_REASONS: readonly Reason[] = ['PodsFailing', 'PodsUnsch
 export const FAILING_AFTER_MS = 30_000;
 export const STUCK_AFTER_MS = 120_000;
 /** Pulling a large image, or running init containers, takes minutes. This is the default progress deadline. */
-const STARTING_AFTER_MS = 600_000;
+export const STARTING_AFTER_MS = 600_000;
 /** One evicted pod is simply replaced. */
 export const REPEATED_FAILURES = 3;
 const MAX_DETAIL_LENGTH = 400;

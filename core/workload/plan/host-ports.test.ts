@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { filterMoves, plan } from '../../../test/support/fixtures/plans.ts';
+import { afterFailures, filterMoves, plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, aWorkload, iso, NOW, templateOf } from '../../../test/support/fixtures/pods.ts';
 import { HOST_PORTS_ANNOTATION, withHostPorts } from '../../pods/host-ports.ts';
 import { newPod } from '../../pods/new-pod.ts';
@@ -65,6 +65,7 @@ describe('the host ports of new pods', () => {
 
 describe('an unschedulable pod', () => {
   const SETTLED = { stableRevision: 'r2' };
+  const nodes = { 'node-1': { ready: true }, 'node-2': { ready: true } };
 
   it('is reported if the range is used up', () => {
     const pods = [...[7000, 7001, 7002].map((port) => holding(port).build()), waitingFor(7000)];
@@ -77,8 +78,30 @@ describe('an unschedulable pod', () => {
     const refused = waitingFor(7001);
     const first = plan({ ...SETTLED, spec: specOf(3), pods: [...running, refused] });
     expect(first).toMatchObject({ moves: [{ pod: refused.metadata.name }], blockers: [{ reason: 'PodsNotReady' }] });
-    const next = plan({ ...SETTLED, spec: specOf(6), pods: running, startFailures: first.startFailures });
-    expect(numbers(next)).toEqual([7000, 7000, 7002, 7002]);
+    const next = plan({ ...SETTLED, spec: specOf(4), pods: running, startFailures: first.startFailures, nodes });
+    expect(numbers(next)).toEqual([7000, 7002]);
+  });
+
+  it('gets its number again if the others are taken on every node, but not in each round', () => {
+    const pods = [holding(7000).build(), holding(7002).build()];
+    const numberIn = (rounds: number) => {
+      const startFailures = { ...afterFailures('r2', rounds).startFailures, ports: [{ port: 7001, atMs: NOW }] };
+      return numbers(plan({ ...SETTLED, spec: specOf(3), pods, startFailures }))[0] === 7001;
+    };
+    expect([1, 2, 3, 4].map(numberIn)).toEqual([true, true, false, true]);
+  });
+
+  it('stays for up to five minutes, so that an autoscaler acts on it', () => {
+    const { startFailures } = afterFailures('r2', 20);
+    startFailures.streaks[0]!.trouble.reason = 'PodsUnschedulable';
+    const result = plan({
+      ...SETTLED,
+      startFailures,
+      spec: specOf(1),
+      pods: [waitingFor(7000)],
+      nowMs: NOW + 200_000,
+    });
+    expect(result).toMatchObject({ moves: [], lookAgainAtMs: NOW + 300_000 });
   });
 
   it('leaves some numbers in use after a full cluster has refused them all', () => {

@@ -10,7 +10,6 @@ import { findHostPortProblem, getHostPorts, type HostPorts } from '../../pods/ho
 import { ordinalOf } from '../../pods/ordinals.ts';
 import { conditionOf, isScheduled, isTerminal } from '../../pods/predicates.ts';
 import { fnv32 } from '../../util/hash.ts';
-import type { StartFailures } from './failed-starts/types.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move, PlanInput } from './types.ts';
@@ -50,10 +49,23 @@ class PortUsage {
   }
 }
 
-/** If the scheduler has refused every number, as in a full cluster, only the later half of the refusals counts. */
-function findRefusedNumbers({ from, to }: HostPortRange, { ports }: StartFailures): ReadonlySet<number> {
-  const refused = ports.map(({ port }) => port).filter((port) => from <= port && port <= to);
-  return new Set(refused.length > to - from ? refused.slice(Math.ceil(refused.length / 2)) : refused);
+interface Refusals {
+  numbers: ReadonlySet<number>;
+  /** A number that has this many users is probably taken on every node, so a refused one is the better guess. */
+  untilUsers: number;
+}
+
+/**
+ * A refusal may only mean that the cluster was full, and the workload may not use all nodes yet. So once all other numbers
+ * seem taken, the later rounds try those and the refused ones in turn.
+ */
+function findRefusals({ from, to }: HostPortRange, { startFailures, input }: PlanSnapshot): Refusals {
+  const refused = startFailures.ports.map(({ port }) => port).filter((port) => from <= port && port <= to);
+  const triesTaken = startFailures.streaks.some(({ rounds }) => rounds > 1 && rounds % 2 === 1);
+  return {
+    numbers: new Set(refused.length > to - from ? refused.slice(Math.ceil(refused.length / 2)) : refused),
+    untilUsers: triesTaken ? Number.POSITIVE_INFINITY : Math.max(1, Object.keys(input.nodes).length),
+  };
 }
 
 /**
@@ -64,22 +76,24 @@ function* leastUsed(
   range: HostPortRange,
   usage: PortUsage,
   seed: string,
-  refused: ReadonlySet<number>,
+  refusals: Refusals,
 ): Generator<number, never> {
   const size = range.to - range.from + 1;
   const start = fnv32(seed) % size;
   const counts = new Map<number, number>();
   for (let level = 0; ; level += 1) {
+    if (level === refusals.untilUsers) yield* [...refusals.numbers].filter((port) => usage.count(port) < level);
     for (let step = 0; step < size; step += 1) {
       const port = range.from + ((start + step) % size);
-      if (refused.has(port) || usage.countOwn(port) > level) continue;
+      if (usage.countOwn(port) > level || (level < refusals.untilUsers && refusals.numbers.has(port))) continue;
       if (!counts.has(port)) counts.set(port, usage.count(port));
       if (counts.get(port)! <= level) yield port;
     }
   }
 }
 
-function createChooser({ input, startFailures }: PlanSnapshot, ranges: HostPortRange[]): (pod: string) => HostPorts {
+function createChooser(snapshot: PlanSnapshot, ranges: HostPortRange[]): (pod: string) => HostPorts {
+  const { input } = snapshot;
   const { workload, seed } = input;
   if (isGameStatefulSet(workload)) {
     const numberOf = ({ from, to }: HostPortRange, pod: string): number =>
@@ -88,7 +102,7 @@ function createChooser({ input, startFailures }: PlanSnapshot, ranges: HostPortR
   }
   const usage = new PortUsage(input);
   const sources = ranges.map(
-    (range) => [range.name, leastUsed(range, usage, seed, findRefusedNumbers(range, startFailures))] as const,
+    (range) => [range.name, leastUsed(range, usage, seed, findRefusals(range, snapshot))] as const,
   );
   return () => Object.fromEntries(sources.map(([name, numbers]) => [name, numbers.next().value]));
 }

@@ -42,7 +42,7 @@ const getMargin = ({ old, limits }: PlanSnapshot): number => 2 + (old.length > 0
 
 /** Trouble is explained, and resolved, by looking at all pods. */
 function hasTrouble(snapshot: PlanSnapshot, { blockers, trouble }: Plan): boolean {
-  const { input, active } = snapshot;
+  const { input, active, terminal, startFailures } = snapshot;
   const { unresolved, orphans = [], unselected = [], backOff, nowMs, workload } = input;
   return (
     trouble !== undefined ||
@@ -50,7 +50,7 @@ function hasTrouble(snapshot: PlanSnapshot, { blockers, trouble }: Plan): boolea
     blockers.some(({ reason }) => !WAITS_FOR_OTHER_PODS.has(reason)) ||
     unresolved.length + orphans.length + unselected.length > 0 ||
     backOff.untilMs > nowMs ||
-    snapshot.terminal.length + snapshot.startFailures.streaks.length > 0 ||
+    terminal.length + startFailures.streaks.length + startFailures.ports.length > 0 ||
     findUnschedulable(snapshot).length > 0 ||
     Number.isFinite(getBatchLimit(input, active))
   );

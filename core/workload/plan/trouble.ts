@@ -1,9 +1,11 @@
 /** Finds what a plan keeps waiting for, although it is unlikely to end without a person. */
 import { readAttention } from '../../outcome/attention.ts';
-import { findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
+import { examinePod, findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
+import { toSummary } from '../../outcome/waiting.ts';
 import { factsOf } from '../../reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { getSuccessMs, keepsFailing } from './failed-starts/history.ts';
+import type { Streak } from './failed-starts/types.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker } from './types.ts';
@@ -11,11 +13,10 @@ import type { Blocker } from './types.ts';
 export function findTrouble(snapshot: PlanSnapshot, blockers: readonly Blocker[], isReached: boolean): PodTrouble {
   const refusal = blockers.find(({ reason }) => factsOf(reason).isRetried && !factsOf(reason).isRoutine);
   if (refusal !== undefined) return { trouble: { reason: refusal.reason, message: refusal.message } };
-  const found = [
-    ...checkDeletions(snapshot, blockers),
-    ...checkStreaks(snapshot, isReached),
-    checkPods(snapshot, isReached),
-  ];
+  const streaks = snapshot.startFailures.streaks
+    .filter(keepsFailing)
+    .map((each) => checkStreak(snapshot, each, isReached));
+  const found = [...checkDeletions(snapshot, blockers), ...streaks, checkPods(snapshot, isReached)];
   const times = found.flatMap(({ recheckAtMs }) => recheckAtMs ?? []);
   return found.find(({ trouble }) => trouble) ?? (times.length > 0 ? { recheckAtMs: Math.min(...times) } : {});
 }
@@ -46,17 +47,21 @@ const getWantedRevision = ({ input, target }: PlanSnapshot): string =>
   input.allowance === null ? input.updateRevision : target;
 
 /** Pods that keep being replaced never get old enough to need a person themselves. */
-function checkStreaks(snapshot: PlanSnapshot, isReached: boolean): PodTrouble[] {
-  const { startFailures, active, terminal, limits, input } = snapshot;
-  return startFailures.streaks.filter(keepsFailing).flatMap(({ revision, trouble, troubleAtMs }): PodTrouble[] => {
-    const isUnsettled = (view: PodView): boolean =>
-      view.revision === revision && (getSuccessMs(snapshot, view) ?? Number.POSITIVE_INFINITY) > input.nowMs;
-    const isTrying = active.some(isUnsettled) || terminal.some(isUnsettled);
-    const isWanted = revision === getWantedRevision(snapshot);
-    const matters = isWanted ? isTrying || active.length < limits.replicas : isTrying && isReached;
-    if (!matters) return [];
-    return [troubleAtMs <= input.nowMs ? { trouble } : { recheckAtMs: troubleAtMs }];
-  });
+function checkStreak(snapshot: PlanSnapshot, streak: Streak, isReached: boolean): PodTrouble {
+  const { active, terminal, limits, input } = snapshot;
+  const { revision, atMs, troubleAtMs } = streak;
+  const isUnsettled = (view: PodView): boolean =>
+    view.revision === revision && (getSuccessMs(snapshot, view) ?? Number.POSITIVE_INFINITY) > input.nowMs;
+  const trying = [...active, ...terminal].filter(isUnsettled);
+  const isWanted = revision === getWantedRevision(snapshot);
+  if (trying.length === 0 ? !isWanted || active.length >= limits.replicas : !isWanted && !isReached) return {};
+  const needsNode = streak.trouble.reason === 'PodsUnschedulable';
+  const failed = trying.find((view) => (needsNode ? !view.isScheduled : view.isTerminal));
+  // A pod that is starting may be the one that succeeds. It only prolongs a verdict, which must not flap with each attempt.
+  if (failed === undefined && (needsNode || atMs < troubleAtMs)) return {};
+  if (troubleAtMs > input.nowMs) return { recheckAtMs: troubleAtMs };
+  const { reason, message } = failed && needsNode ? examinePod(failed.pod) : streak.trouble;
+  return { trouble: { reason, message: toSummary(message) } };
 }
 
 function checkPods(snapshot: PlanSnapshot, isReached: boolean): PodTrouble {

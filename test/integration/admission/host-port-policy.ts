@@ -41,6 +41,16 @@ const REFUSED: [string, Changes, string][] = [
     `${RANGES}[0]: with passthrough`,
   ],
   [
+    'passthrough over the port of a sidecar',
+    { [RANGES]: [passed], [`${POD}.initContainers`]: [{ ...helper, restartPolicy: 'Always', ports: [voice] }] },
+    `${RANGES}[0]: with passthrough`,
+  ],
+  [
+    'passthrough over a port that only a probe names',
+    { [RANGES]: [passed], [`${POD}.containers[0].livenessProbe`]: { httpGet: { port: 7080 } } },
+    `${RANGES}[0]: with passthrough`,
+  ],
+  [
     'passthrough over the same number in another container',
     { [RANGES]: [passed], [`${POD}.containers[1]`]: { ...helper, ports: [{ containerPort: 7000 }] } },
     `${RANGES}[0]: with passthrough`,
@@ -55,6 +65,10 @@ const ACCEPTED: [string, Changes][] = [
   [
     'passthrough over a port that has passthrough too',
     { [RANGES]: [passed, { ...voiceRange, passthrough: true }], [PORTS]: [players, voice] },
+  ],
+  [
+    'a probe of the port with passthrough',
+    { [RANGES]: [passed], [`${POD}.containers[0].readinessProbe`]: { tcpSocket: { port: 7000 } } },
   ],
   ['a thousand ports', { [RANGES]: [passed], [PORTS]: [...manyPorts, players] }],
   ['a port without a number, which the controller reports', { [RANGES]: [passed], [PORTS]: [{ name: 'players' }] }],

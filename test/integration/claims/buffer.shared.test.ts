@@ -45,7 +45,7 @@ describe.concurrent('the buffer', () => {
   it('gets other host ports than those that foreign pods have on every node', async () => {
     await using fleet = await openFleet(fixture, { replicas: 0 });
     const { ns } = fleet;
-    const taken = [21_301, 21_302, 21_303];
+    const taken = [24_301, 24_302, 24_303];
     const { items } = JSON.parse(await ns.kubectl('get', 'nodes', '-o', 'json'));
     const containers = [
       { name: 'agent', image: 'agent:1', ports: taken.map((port) => ({ containerPort: port, hostPort: port })) },
@@ -58,7 +58,7 @@ describe.concurrent('the buffer', () => {
         spec: { nodeName: metadata.name, containers },
       });
     const game = { name: 'game', image: 'game:1', ports: [{ name: 'players', containerPort: 7000 }] };
-    const hostPorts = [{ name: 'players', from: 21_300, to: 21_304 }];
+    const hostPorts = [{ name: 'players', from: 24_300, to: 24_304 }];
     await ns.patch('match', { spec: { replicas: 2, hostPorts, template: { spec: { containers: [game] } } } });
     await fleet.untilFree({ 'game:1': 2 });
     // From here on, the taken numbers are the least used ones.

@@ -4,8 +4,8 @@ import { runWithBadNodes, runWithoutGoodNodes } from './buffer-runs.ts';
 
 const seeds = (count: number): number[] => Array.from({ length: seedCount(count) }, (_, index) => index + 1);
 
-/** Each of three bad nodes can hold a pod twice, for the 30 s of a crash loop or the 60 s of the longest delay. */
-const REFILL_LIMIT_S = 6 * 60;
+/** A pod that is refused for its port can wait five minutes. Its successors may then fail on each of three bad nodes. */
+const REFILL_LIMIT_S = 8 * 60;
 
 test('whenever a server could start somewhere, the buffer is full again within a bounded time', () => {
   for (const seed of seeds(300)) {

@@ -73,11 +73,13 @@ export class ModelPlayers {
     this.#api.put(pod.metadata.name, { ...unready, status: { ...unready.status, phase: 'Succeeded' } });
   }
 
-  /** Restarts the first `count` containers. The kubelet's timestamps are whole seconds. */
+  /** Restarts the first `count` containers. One alone has crashed. The kubelet's timestamps are whole seconds. */
   #restart(pod: Pod, count: number, endedMs: number): void {
     const statuses = pod.status?.containerStatuses?.slice(0, count);
     if (statuses === undefined) return;
-    const lastState = { terminated: { exitCode: 0, finishedAt: new Date(endedMs - (endedMs % 1000)).toISOString() } };
+    const lastState = {
+      terminated: { exitCode: count === 1 ? 1 : 0, finishedAt: new Date(endedMs - (endedMs % 1000)).toISOString() },
+    };
     const next = withCondition(statuses.reduce(crash, pod), conditionAt('Ready', 'False', this.#api.nowMs));
     const containerStatuses = next.status?.containerStatuses?.map((each, index) =>
       index < count ? { ...each, lastState } : each,

@@ -2,7 +2,7 @@
 import { isClaimed } from '../../../claims/claim.ts';
 import { findExitedContainers } from '../../../claims/exit.ts';
 import { isGameStatefulSet } from '../../../kinds.ts';
-import { describeFailedPods, examinePod, FAILING_AFTER_MS } from '../../../outcome/pod-trouble.ts';
+import { describeFailedPods, examinePod, FAILING_AFTER_MS, STARTING_AFTER_MS } from '../../../outcome/pod-trouble.ts';
 import { getHostPorts } from '../../../pods/host-ports.ts';
 import { conditionOf } from '../../../pods/predicates.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
@@ -22,7 +22,7 @@ export interface FailedStart extends Failure {
 }
 
 /**
- * Whether a pod that has ended had been available, so that its start was no failure. The Ready condition of a pod that was
+ * Whether a pod that is no longer ready had been available, so that its start was no failure. The Ready condition of a pod that was
  * never ready has not changed since before its containers started. After an eviction, the kubelet may no longer know when they did.
  */
 export function hasServed(snapshot: PlanSnapshot, { pod }: PodView): boolean {
@@ -62,7 +62,17 @@ function findRefused(snapshot: PlanSnapshot): FailedStart[] {
 /** If no pod of the revision has ever served, a replacement is unlikely to do better, and would take the logs away. */
 function isKnownToStart({ views, stable, input }: PlanSnapshot, revision: string): boolean {
   if (revision === stable && input.hasNeverServed !== true) return true;
-  return views.some((view) => view.revision === revision && (view.isAvailable || isClaimed(view.pod)));
+  return views.some((view) => view.revision === revision && hasStarted(view));
+}
+
+const hasStarted = ({ isAvailable, pod }: PodView): boolean => isAvailable || isClaimed(pod);
+
+/** A pod that shows no failure may only be slow, and its replacement would be no faster. A newer pod must have overtaken it. */
+function getSlowStartEndMs({ views }: PlanSnapshot, { revision, createdAtMs }: PodView, dueAtMs: number): number {
+  const isOvertaken = views.some(
+    (other) => other.revision === revision && other.createdAtMs > createdAtMs && hasStarted(other),
+  );
+  return isOvertaken ? Math.max(dueAtMs, createdAtMs + STARTING_AFTER_MS) : Number.POSITIVE_INFINITY;
 }
 
 /** Only a fleet gives up on pods that are still running, because only there it is known that they have no players. */
@@ -77,7 +87,9 @@ function findUnreadyServers(snapshot: PlanSnapshot): FailedStart[] {
   return unready.map((view) => {
     if (findExitedContainers(view.pod).length > 0) return toEnded(view, input.nowMs);
     const { dueAtMs, ...trouble } = examinePod(view.pod);
-    const patienceEndsMs = known.has(view.revision) ? dueAtMs : Number.POSITIVE_INFINITY;
+    const isSlow = trouble.reason !== 'PodsFailing' && !hasServed(snapshot, view);
+    const endsMs = isSlow && dueAtMs <= input.nowMs ? getSlowStartEndMs(snapshot, view, dueAtMs) : dueAtMs;
+    const patienceEndsMs = known.has(view.revision) ? endsMs : Number.POSITIVE_INFINITY;
     return { view, state: 'stuck', patienceEndsMs, trouble, troubleAtMs: dueAtMs };
   });
 }

@@ -14,6 +14,8 @@ const MIN_SERVICE_MS = 5_000;
 const FIRST_DELAY_MS = 2_000;
 /** The cause may be outside the cluster, such as a database, and only another attempt shows that it is gone. */
 const MAX_DELAY_MS = 60_000;
+/** An autoscaler can be set to ignore the pods that have waited for less than a few minutes. */
+const MAX_UNSCHEDULABLE_DELAY_MS = 300_000;
 export const MEMORY_MS = 600_000;
 /** Any node has a failure now and then. */
 const FAILURES_TO_AVOID = 2;
@@ -47,6 +49,11 @@ function hasSucceededSince(snapshot: Observed, { revision, atMs }: Streak | Fail
   });
 }
 
+/** A node that an administrator has taken out needs neither an affinity nor a report. */
+function isInService({ nodes, areNodesStale }: Observed['input'], name: string): boolean {
+  return areNodesStale === true || (nodes[name] !== undefined && nodes[name].leavingTaints === undefined);
+}
+
 /** Drops the entries that are old, or that a later success contradicts. */
 export function readFailures(snapshot: Observed): StartFailures {
   const { startFailures, nowMs } = snapshot.input;
@@ -54,7 +61,10 @@ export function readFailures(snapshot: Observed): StartFailures {
   const isRecent = ({ atMs }: { atMs: number }): boolean => nowMs < atMs + MEMORY_MS;
   return {
     streaks: streaks.filter((streak) => isRecent(streak) && !hasSucceededSince(snapshot, streak)),
-    nodes: nodes.filter((node) => isRecent(node) && !hasSucceededSince(snapshot, node, node.name)),
+    nodes: nodes.filter(
+      (node) =>
+        isRecent(node) && isInService(snapshot.input, node.name) && !hasSucceededSince(snapshot, node, node.name),
+    ),
     ports: ports.filter(isRecent),
   };
 }
@@ -69,8 +79,11 @@ export const findStreak = ({ streaks }: StartFailures, revision: string): Streak
 export const keepsFailing = (streak: Streak | undefined): boolean => streak !== undefined && streak.rounds > 1;
 
 /** The first failure of a revision has no streak, and so no delay. */
-export const getNextRoundMs = (streak: Streak | undefined): number =>
-  streak === undefined ? 0 : streak.atMs + backoffMs(streak.rounds - 1, FIRST_DELAY_MS, MAX_DELAY_MS);
+export function getNextRoundMs(streak: Streak | undefined, areAllUnschedulable: boolean): number {
+  const isClusterFull = areAllUnschedulable && streak?.trouble.reason === 'PodsUnschedulable';
+  const maxMs = isClusterFull ? MAX_UNSCHEDULABLE_DELAY_MS : MAX_DELAY_MS;
+  return streak === undefined ? 0 : streak.atMs + backoffMs(streak.rounds - 1, FIRST_DELAY_MS, maxMs);
+}
 
 export const findAvoidedNodes = ({ nodes }: StartFailures, revision: string): FailingNode[] =>
   nodes.filter((node) => node.revision === revision && node.count >= FAILURES_TO_AVOID);
@@ -81,13 +94,28 @@ const put = <T>(entries: T[], isSame: (other: T) => boolean, entry: T): T[] => [
   entry,
 ];
 
+/**
+ * A pod that has failed on a node that it was to avoid shows that no other node has room. The node that has been avoided the
+ * longest then gets another try, because it may have recovered.
+ */
+function pardonOldestNode(failures: StartFailures, failed: readonly { view: PodView }[]): FailingNode[] {
+  const pardoned = failed.flatMap(({ view: { revision, pod, createdAtMs } }) => {
+    const avoided = findAvoidedNodes(failures, revision);
+    const isOwn = ({ name }: FailingNode): boolean => name === pod.spec.nodeName;
+    const wasSteered = avoided.some((node) => isOwn(node) && node.atMs < createdAtMs + TIMESTAMP_RESOLUTION_MS);
+    return (wasSteered && avoided.find((node) => !isOwn(node))) || [];
+  });
+  return failures.nodes.map((node) => (pardoned.includes(node) ? { ...node, count: FAILURES_TO_AVOID - 1 } : node));
+}
+
 /** Adds a round in which these pods are replaced. */
 export function recordRound(
   before: StartFailures,
   failed: readonly (Failure & { view: PodView })[],
   atMs: number,
 ): StartFailures {
-  let { streaks, nodes, ports } = before;
+  let { streaks, ports } = before;
+  let nodes = pardonOldestNode(before, failed);
   for (const { view, trouble, troubleAtMs } of failed) {
     const { revision, pod } = view;
     const earlier = findStreak(before, revision);

@@ -65,6 +65,20 @@ describe('a revision that never starts', () => {
     expect(rounds.map(([, pods]) => pods)).toEqual([20, 20, 20, 5, 5, 5, 5, 5, 5]);
   });
 
+  it('needs a person once it has failed for 30 seconds, but not while a slow start may still succeed', () => {
+    const troubleOf = (lastRoundMs: number, pod: Pod) => {
+      const { startFailures } = afterFailures('r2', 2);
+      Object.assign(startFailures.streaks[0]!, { atMs: NOW + lastRoundMs, troubleAtMs: NOW + 30_000 });
+      return plan({ ...SETTLED, startFailures, pods: [pod], nowMs: NOW + 40_000 }).trouble?.reason;
+    };
+    const starting = aStartingPod('r2').build();
+    expect([troubleOf(2_000, starting), troubleOf(2_000, failed(1)[0]!), troubleOf(30_000, starting)]).toEqual([
+      undefined,
+      'PodsFailing',
+      'PodsFailing',
+    ]);
+  });
+
   it('has all its failed pods replaced once one has been ready for 5 seconds', () => {
     const planAfter = (ms: number) =>
       plan({
@@ -112,6 +126,24 @@ describe('a node on which two pods in a row have failed', () => {
     expect(plans.map(avoidedBy)).toEqual([['bad'], undefined, undefined, undefined]);
   });
 
+  it('gets another try once pods fail on a further node that they were to avoid', () => {
+    const avoided = ['node-1', 'bad'].map((name) => ({ name, revision: 'r2', count: 2, atMs: NOW - 3_600_000 }));
+    const given = { ...SETTLED, nodes, nowMs: NOW - 3_500_000 };
+    const { startFailures } = plan({
+      ...given,
+      pods: failed(1, 'bad'),
+      startFailures: { streaks: [], nodes: avoided, ports: [] },
+    });
+    expect(avoidedBy(plan({ ...given, startFailures }))).toEqual(['bad']);
+  });
+
+  it('is forgotten once it is cordoned or gone', () => {
+    const { startFailures } = plan({ ...SETTLED, nodes, spec: { replicas: 2 }, pods: failed(2, 'bad') });
+    const bad = { ready: true, leavingTaints: [{ key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }] };
+    for (const now of [{ bad }, {}] as PlanInput['nodes'][])
+      expect(plan({ ...SETTLED, nodes: now, startFailures }).startFailures?.nodes).toEqual([]);
+  });
+
   it('is reported only if the revision runs elsewhere', () => {
     expect(planAfter(2, []).blockers).toEqual([]);
     const notice = { reason: 'NodeFailing', isNotice: true, message: expect.stringContaining('node bad') };
@@ -134,8 +166,31 @@ describe('a running pod that does not become ready', () => {
       lookAgainAtMs: NOW + 20_000,
     });
     expect(plan({ ...fleet, pods: [crashing('r2', 30_000)] }).moves).toMatchObject([{ act: 'delete', cause: 'stuck' }]);
-    const pulling = [aStartingPod('r2').build()];
-    expect([599, 600].map((s) => deletes(plan({ ...fleet, pods: pulling, nowMs: NOW + s * 1000 })))).toEqual([0, 1]);
+  });
+
+  it('may take as long as it needs, unless a newer pod has started and ten minutes have passed', () => {
+    const slow = aStartingPod('r2')
+      .phase('Running')
+      .with(({ status }) => {
+        status!.containerStatuses![0]!.state = { running: { startedAt: iso(NOW) } };
+      });
+    const newer = aClaimedPod('r2').with(({ metadata }) =>
+      Object.assign(metadata, { creationTimestamp: iso(NOW + 1_000) }),
+    );
+    const deletesAt = (seconds: number, ...others: Pod[]) =>
+      deletes(plan({ ...fleet, pods: [slow.build(), ...others], nowMs: NOW + seconds * 1000 }));
+    expect([deletesAt(3_600), deletesAt(599, newer.build()), deletesAt(600, newer.build())]).toEqual([0, 0, 1]);
+  });
+
+  it('is replaced after two minutes if it had been ready', () => {
+    const deletesAfter = (ms: number) => deletes(plan({ ...fleet, pods: [aPod('r2').notReady(ms).build()] }));
+    expect([119_000, 120_000].map(deletesAfter)).toEqual([0, 1]);
+  });
+
+  it('stays to be seen if it is the canary of a paused rollout', () => {
+    const allowance = { revision: 'r2', partition: 0, paused: true };
+    const result = plan({ spec: fleet.spec, allowance, pods: [crashing('r2', 60_000)] });
+    expect(result).toMatchObject({ moves: [], trouble: { reason: 'PodsFailing' } });
   });
 
   it('is kept, with its logs, if its revision has never served', () => {

@@ -50,7 +50,7 @@ function buildDelete({ view, state }: FailedStart): Move {
 
 /**
  * The oldest pods come first, so that each ordinal gets its turn. A full cluster refuses every host port, so only a few
- * numbers are tried, and the pods that an autoscaler has known the longest stay.
+ * numbers are tried, those of the newest pods.
  */
 function chooseRound(due: FailedStart[], rounds: number): FailedStart[] {
   const oldestFirst = due.toSorted((a, b) => a.view.createdAtMs - b.view.createdAtMs);
@@ -90,9 +90,10 @@ export function planReplacements(
 ): Replacements {
   const { startFailures, input } = snapshot;
   const found = findFailedStarts(snapshot, terminal);
-  const isFailing = (each: FailedStart): boolean =>
-    each.state !== 'stuck' || each.trouble.reason === 'PodsFailing' || each.troubleAtMs <= input.nowMs;
-  const failed = found.filter(isFailing);
+  // A canary that crashes during a pause must stay to be seen, although the stable revision would take its place.
+  const givesWay = ({ view, trouble }: FailedStart): boolean =>
+    view.revision !== snapshot.target && trouble.reason === 'PodsFailing';
+  const failed = found.filter((each) => each.patienceEndsMs <= input.nowMs || givesWay(each));
   const repeats = failed.length === 0 ? new Set() : findRepeats(failed.map(({ view }) => view));
   // Only an attempt that is like the failed one has to wait.
   const isRepeat = ({ view, state }: FailedStart): boolean =>
@@ -104,7 +105,10 @@ export function planReplacements(
   const deadlinesMs = [...found.map(({ patienceEndsMs }) => patienceEndsMs), ...getSuccessDeadlinesMs(snapshot)];
   for (const [revision, pods] of Map.groupBy(due, ({ view }) => view.revision)) {
     const streak = findStreak(startFailures, revision);
-    const untilMs = getNextRoundMs(streak);
+    const untilMs = getNextRoundMs(
+      streak,
+      pods.every(({ state }) => state === 'unschedulable'),
+    );
     if (untilMs <= input.nowMs) round.push(...chooseRound(pods, streak?.rounds ?? 0));
     else blockers.push(...describeWait(pods, untilMs));
     deadlinesMs.push(untilMs);

@@ -166,6 +166,8 @@ describe('a doubtful revision', () => {
     const given = { spec: specOf(4), pods: claimed(1, 'r1') };
     expect(createdRevisions(plan(given))).toEqual(['r1', 'r1', 'r2', 'r2']);
     expect(createdRevisions(plan({ ...given, ...afterFailures('r1', 2) }))).toEqual(Array(4).fill('r2'));
+    const pods = [...free(1, 'r1'), ...given.pods];
+    expect(createdRevisions(plan({ ...given, ...afterFailures('r1', 2), pods }))).toEqual(['r1', 'r2', 'r2']);
   });
 
   it('does not replace the pods of a superseded revision either', () => {

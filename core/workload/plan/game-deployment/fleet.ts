@@ -50,11 +50,14 @@ const hasServed = (view: PodView): boolean => view.isAvailable || isClaimed(view
 
 /**
  * Claims replace pods whatever the budget says. Until a pod of the target revision serves, the partition therefore keeps
- * all pods that an ordinary update would not have touched yet. That is in vain if the stable revision does not start.
+ * all pods that an ordinary update would not have touched yet. That is in vain once the stable revision's own failures have
+ * emptied the buffer.
  */
 export function getGuardedPartition(snapshot: PlanSnapshot, surge: number): number {
   const { limits, active, setAside, target, stable, startFailures } = snapshot;
-  if (target === stable || keepsFailing(findStreak(startFailures, stable))) return limits.partition;
+  const streak = findStreak(startFailures, stable);
+  const isStableDown = keepsFailing(streak) && streak?.trouble.reason === 'PodsFailing' && !active.some(hasServed);
+  if (target === stable || isStableDown) return limits.partition;
   const serving = [...active.filter(({ isAvailable }) => isAvailable), ...setAside.filter(isServingMatch)];
   const isUnproven = serving.length > 0 && serving.every(({ revision }) => revision !== target);
   // A change of metadata gets no surge, and must reach one pod even if maxUnavailable is 0.

@@ -74,6 +74,11 @@ describe.each([
     expect(blockers[0]?.message).toContain(`Node bad is ${state}`);
   });
 
+  it('are not deleted if their replacements would get the same node', () => {
+    const template = { spec: { nodeName: 'bad', containers: [{ name: 'game' }] } };
+    expect(planFleet(free(3, 'bad'), node, { maxPods: 3, template }).acts).toBe('');
+  });
+
   it('are deleted, without the hook, only to make room below maxPods', () => {
     expect(planFleet(free(3, 'bad'), node, { maxPods: 5, ...HOOKED }).acts).toBe('delete create create');
   });

@@ -10,7 +10,7 @@ import { findExitedContainers, hasGameExited } from '../../../claims/exit.ts';
 import { isBeingMoved } from '../../../claims/offer.ts';
 import { findAbortedRevision, findWhySpent } from '../../../claims/spent.ts';
 import { resolveReplicas } from '../../../kinds.ts';
-import { keepsAway } from '../../../pods/node-taints.ts';
+import { keepsAway, tolerates } from '../../../pods/node-taints.ts';
 import { isActive, isScheduled, revisionOf } from '../../../pods/predicates.ts';
 import { buildMoveBase } from '../hooks/lifecycle-hooks.ts';
 import { getActivePartition, resolvePartition } from '../limits.ts';
@@ -56,6 +56,16 @@ function isLost(pod: Pod, { nodes, areNodesStale }: PlanInput): boolean {
 /** The replacement of a pod whose template has `nodeName` would get the same node, and be replaced in turn. */
 const isLeaving = ({ spec }: Pod, { nodes, workload }: PlanInput): boolean =>
   !workload.spec.template.spec.nodeName && keepsAway(spec, nodes[spec.nodeName ?? '']?.leavingTaints);
+
+/** Whether the replacement of a lost pod could get the same node, so that only `maxPods` ends the creates. */
+const mayReturn = ({ spec }: Pod, { nodes, workload }: PlanInput): boolean =>
+  Boolean(workload.spec.template.spec.nodeName) ||
+  (nodes[spec.nodeName ?? ''] !== undefined && LOST_TAINTS.some((taint) => tolerates(spec.tolerations, taint)));
+
+const LOST_TAINTS = ['not-ready', 'unreachable'].map((name) => ({
+  key: `node.kubernetes.io/${name}`,
+  effect: 'NoSchedule',
+}));
 
 const LEAVING = 'it is idle on a node that is cordoned or about to be removed';
 
@@ -119,7 +129,10 @@ function giveUpSurplus(input: PlanInput, aside: SetAside): void {
       aside.spent.set(pod, LEAVING);
     }
   }
-  for (const pod of [...aside.lost].sort(byName).slice(Math.max(0, room))) {
+  for (const pod of [...aside.lost]
+    .sort(byName)
+    .slice(Math.max(0, room))
+    .filter((each) => !mayReturn(each, input))) {
     aside.lost.delete(pod);
     aside.dead.set(pod, 'its node is lost, and spec.fleet.maxPods leaves no room for its replacement');
   }
