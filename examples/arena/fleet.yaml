@@ -9,7 +9,7 @@ spec:
     maxPods: 30 # including claimed ones
     claimSeconds: 600 # after this, the hook checks whether anyone plays
   hostPorts:
-    - { name: players, from: 7000, to: 7999, passthrough: false } # if true, the server listens on its host port
+    - { name: players, from: 7000, to: 7999 }
   preDeleteUpdateStrategy:
     hook: { templateName: arena-match-empty }
   updateStrategy:

@@ -34,6 +34,7 @@ function readGuideYaml(heading: string) {
 describeWith(VM_PREREQUISITES, 'match servers', () => {
   const cluster = useChart(2, { replicas: 1, admission: { enabled: true }, vm: { enabled: false } });
   const getPod = (name: string): Promise<Pod> => cluster.get(`pod/${name}`);
+  const readFailedMatches = () => cluster.kubectl('get', 'events', '--field-selector=reason=MatchFailed');
 
   afterEach(async () => {
     await cluster.kubectl('uncordon', 'real-1', 'real-2');
@@ -110,8 +111,8 @@ describeWith(VM_PREREQUISITES, 'match servers', () => {
     await waitForRemoval(cluster, pod);
   });
 
-  test('a container restart ends the claim, and counts as a match that was cut off', async () => {
-    // Without room for a replacement, the same pod must be offered again.
+  test('a crash ends the claim with a Warning, and the restarted server is replaced', async () => {
+    // The replacement has no room until the claimed pod is gone.
     await cluster.apply(arenaFleet('restart', { fleet: { maxPods: 1 } }, 'Always'));
     const server = await claim(cluster, 'restart');
     const match = playMatch(cluster.stack, server, () => false);
@@ -121,8 +122,29 @@ describeWith(VM_PREREQUISITES, 'match servers', () => {
     await signalContainer(cluster, pod, 'game', 'SIGKILL');
     expect(await match).toMatchObject({ version: '1', error: expect.any(String) });
 
-    expect(await claim(cluster, 'restart', 'match-2')).toEqual(server);
-    expect(await playMatch(cluster.stack, server, () => true)).not.toHaveProperty('error');
+    const next = await claim(cluster, 'restart', 'match-2');
+    expect(next.pod).not.toBe(server.pod);
+    expect(await playMatch(cluster.stack, next, () => true)).not.toHaveProperty('error');
+    await expect.poll(readFailedMatches).toContain(server.pod);
+  });
+
+  test('a server whose game exits beside another container is replaced, whether it is free or claimed', async () => {
+    const exitOnRequest = ['sh', '-c', 'until [ -e /dev/shm/exit ]; do sleep 0.2; done; exit 1'];
+    const containers = [
+      { name: 'game', image: BUSYBOX_IMAGE, command: exitOnRequest, ...PLAYER_PORT },
+      { name: 'logs', image: BUSYBOX_IMAGE, command: ['sleep', 'infinity'] },
+    ];
+    const spec = { replicas: 1, fleet: { maxPods: 2 }, hostPorts: [{ name: 'players', from: 7100, to: 7199 }] };
+    const podSpec = { containers, restartPolicy: 'Never', terminationGracePeriodSeconds: 1 };
+    await cluster.apply(gameWorkload('helped', { spec, podSpec }));
+    const { pod: claimed } = await claim(cluster, 'helped');
+    const [free] = await waitForOffers(cluster, 'helped', [BUSYBOX_IMAGE]);
+    for (const pod of [claimed, free!.metadata.name]) {
+      await cluster.kubectl('exec', pod, '-c', 'logs', '--', 'touch', '/dev/shm/exit');
+      await waitForRemoval(cluster, pod);
+    }
+    await waitForOffers(cluster, 'helped', [BUSYBOX_IMAGE]);
+    await expect.poll(readFailedMatches).toContain(`${claimed} (claim "match-1": container game exited with code 1)`);
   });
 
   test('an expired claim keeps a server that has a player, and loses one that nobody joined', async () => {
