@@ -69,13 +69,14 @@ export const podReplacement: WorkloadScenarios = {
     const podAnnotations = { 'holdfast.dev/kwok-fail': 'true' };
     await ns.apply(gameDeployment('lobby', { replicas: 1, podAnnotations }));
     const createdAtByUid = new Map<string, number>();
-    await ns.eventually('three pods have been created', async () => {
+    await ns.eventually('four pods have been created', async () => {
       for (const { metadata } of await ns.pods())
         createdAtByUid.set(metadata.uid ?? '', Date.parse(metadata.creationTimestamp ?? ''));
-      return createdAtByUid.size >= 3;
+      return createdAtByUid.size >= 4;
     });
-    const [first = 0, , third = 0] = [...createdAtByUid.values()];
-    expect(third - first).toBeGreaterThanOrEqual(9_000);
+    const [first = 0, , , fourth = 0] = [...createdAtByUid.values()];
+    // The delays are 0, 2 and 4 seconds, and the timestamps are whole seconds.
+    expect(fourth - first).toBeGreaterThanOrEqual(5_000);
     await ns.apply(gameDeployment('lobby', { replicas: 1, podAnnotations: { 'holdfast.dev/kwok-fail': 'false' } }));
     await ns.untilReady('lobby');
   },

@@ -162,7 +162,10 @@ export function checkLifecycleHook(context: WriteContext, disruption: Disruption
   if (required === undefined || hookTypes.some((hookType) => hookType !== required)) return undefined;
   const attempt = markedAttempt(before.object);
   const runs = context.hooks.listForPod(before.uid, required).filter((run) => run.result !== undefined);
-  const isPassed = (run: TrackedRun) => run.result === 'Successful' || isSkipped(context, before.key, run);
+  // A pod whose containers all wait for their next start has no players, and cannot answer.
+  const isDown = before.object.status.containerStatuses?.every(({ state }) => state?.waiting !== undefined) === true;
+  const isPassed = (run: TrackedRun) =>
+    run.result === 'Successful' || (run.result === 'Error' && isDown) || isSkipped(context, before.key, run);
   if (
     runs.some((run) => isPassed(run) && (attempt === undefined || run.attempt === undefined || run.attempt === attempt))
   )
