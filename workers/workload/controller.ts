@@ -19,6 +19,7 @@ import type { PolicyCheck } from '../policy-check.ts';
 import { addWorkloadEventHandlers } from './event-handlers.ts';
 import { createLongNameScan, warnAboutLongNames } from './long-names.ts';
 import { hasUnreleasedPods } from './orphaned-pods.ts';
+import { endOrphanedRollouts } from './orphaned-rollouts.ts';
 import { hasUnobservedGeneration } from './projections.ts';
 import { ownerKey, WORKLOAD_IDS, workloadKey } from './queue-keys.ts';
 import { findStaleKeys, isSettledWorkload } from './staleness.ts';
@@ -63,6 +64,10 @@ export function createWorkloadController(
     scans: [
       { find: () => findStaleKeys(ports) },
       createLongNameScan(ports, temporal),
+      {
+        find: () => endOrphanedRollouts(ports, temporal),
+        failureMessage: 'failed to end the rollouts of deleted workloads',
+      },
       {
         find: () => reportStuckWorkflows({ ...ports, temporal }),
         failureMessage: 'failed to scan for stuck workflows',
