@@ -37,9 +37,10 @@ test('alerts use only documented metrics and valid Ready reasons', () => {
 });
 
 test('the conditions reference lists every Ready reason', () => {
-  const EVENT_ONLY = ['HotPatchRestarted'];
+  // One is only an event, and the other only a reason of Degraded.
+  const NEVER_IN_READY = ['HotPatchRestarted', 'NodeFailing'];
   const missing = Object.keys(READY_REASONS).filter((reason) => !CONDITIONS.includes(`| \`${reason}\``));
-  expect(missing.filter((reason) => !EVENT_ONLY.includes(reason))).toEqual([]);
+  expect(missing.filter((reason) => !NEVER_IN_READY.includes(reason))).toEqual([]);
 });
 
 test('documented search attributes and workflow names match the code', () => {
