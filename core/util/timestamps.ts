@@ -47,3 +47,6 @@ function parseTwoDigits(text: string, offset: number): number {
 
 /** RFC 3339 with whole seconds, like metav1.Time. */
 export const formatRfc3339 = (epochMs: number): string => new Date(epochMs).toISOString().replace(/\.\d+Z$/, 'Z');
+
+/** Kubernetes truncates timestamps, so an event can be up to this much later than its timestamp. */
+export const TIMESTAMP_RESOLUTION_MS = 1_000;

@@ -5,7 +5,7 @@
 
 import { patchStageOf } from '../../pods/in-place/state.ts';
 import { conditionOf, getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
-import { parseTimestampMs } from '../../util/timestamps.ts';
+import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
 import { buildMoveBase } from './hooks/lifecycle-hooks.ts';
 import type { PodView } from './pod-view.ts';
@@ -25,8 +25,6 @@ function shouldFinishUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<s
   return revision === snapshot.target && revision !== snapshot.input.invalidRevision && chosen.has(view.uid);
 }
 
-/** Kubernetes truncates timestamps, so an event can be up to this much later than its timestamp. */
-const TIMESTAMP_RESOLUTION_MS = 1_000;
 /** How long a write may be queued. The limit keeps a node whose clock is ahead from stalling the update. */
 const MAX_WRITE_DELAY_MS = 5_000;
 

@@ -1,6 +1,8 @@
 /** A PodView holds the properties that the planner derives from a pod, computed once per plan. */
+
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { isClaimed } from '../../claims/claim.ts';
 import { type ResizeRecord, resizeRecordOf } from '../../pods/in-place/resize.ts';
 import { type InPlaceStage, inPlaceStageOf } from '../../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../pods/marks.ts';
@@ -136,6 +138,9 @@ export const isAwaitingPostUpdateHook = ({ postUpdateMark }: PodView): boolean =
 /** Whether the pod is available, with no unresolved write and no pending restart. */
 export const isUndisrupted = (view: PodView): boolean =>
   view.isAvailable && view.unresolved === undefined && !isRestartPending(view);
+
+/** Whether the pod shows that its revision can start. A claimed pod was available when it was claimed. */
+export const isAvailableOrClaimed = ({ isAvailable, pod }: PodView): boolean => isAvailable || isClaimed(pod);
 
 /** The actual state of such a pod is unknown. */
 export const isOnUnreachableNode = ({ pod, isNodeReady }: PodView): boolean =>

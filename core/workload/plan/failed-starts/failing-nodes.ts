@@ -1,8 +1,6 @@
-/** Keeps new pods away from the nodes on which pods fail to start, and reports those nodes. */
-import { isClaimed } from '../../../claims/claim.ts';
 import { formatRfc3339 } from '../../../util/timestamps.ts';
 import { truncateList } from '../../../util/truncate.ts';
-import type { PodView } from '../pod-view.ts';
+import { isAvailableOrClaimed, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Blocker, Move } from '../types.ts';
 import { findAvoidedNodes, MEMORY_MS } from './history.ts';
@@ -26,7 +24,7 @@ export function reportFailingNodes({ startFailures, views, target, stable }: Pla
     const nodes = findAvoidedNodes(startFailures, revision);
     const runsElsewhere = (view: PodView): boolean =>
       view.revision === revision &&
-      (view.isAvailable || isClaimed(view.pod)) &&
+      isAvailableOrClaimed(view) &&
       nodes.every(({ name }) => name !== view.pod.spec.nodeName);
     return nodes.length > 0 && views.some(runsElsewhere) ? nodes : [];
   });

@@ -1,5 +1,3 @@
-/** Finds the replicas that have failed to start. */
-import { isClaimed } from '../../../claims/claim.ts';
 import { findExitedContainers } from '../../../claims/exit.ts';
 import { isGameStatefulSet } from '../../../kinds.ts';
 import { describeFailedPods, examinePod, FAILING_AFTER_MS, STARTING_AFTER_MS } from '../../../outcome/pod-trouble.ts';
@@ -7,7 +5,7 @@ import { getHostPorts } from '../../../pods/host-ports.ts';
 import { conditionOf } from '../../../pods/predicates.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
 import { findUnschedulable } from '../host-ports.ts';
-import type { PodView } from '../pod-view.ts';
+import { isAvailableOrClaimed, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import { getMinServiceMs } from './history.ts';
 import type { Failure } from './types.ts';
@@ -62,15 +60,13 @@ function findRefused(snapshot: PlanSnapshot): FailedStart[] {
 /** If no pod of the revision has ever served, a replacement is unlikely to do better, and would take the logs away. */
 function isKnownToStart({ views, stable, input }: PlanSnapshot, revision: string): boolean {
   if (revision === stable && input.hasNeverServed !== true) return true;
-  return views.some((view) => view.revision === revision && hasStarted(view));
+  return views.some((view) => view.revision === revision && isAvailableOrClaimed(view));
 }
-
-const hasStarted = ({ isAvailable, pod }: PodView): boolean => isAvailable || isClaimed(pod);
 
 /** A pod that shows no failure may only be slow, and its replacement would be no faster. A newer pod must have overtaken it. */
 function getSlowStartEndMs({ views }: PlanSnapshot, { revision, createdAtMs }: PodView, dueAtMs: number): number {
   const isOvertaken = views.some(
-    (other) => other.revision === revision && other.createdAtMs > createdAtMs && hasStarted(other),
+    (other) => other.revision === revision && other.createdAtMs > createdAtMs && isAvailableOrClaimed(other),
   );
   return isOvertaken ? Math.max(dueAtMs, createdAtMs + STARTING_AFTER_MS) : Number.POSITIVE_INFINITY;
 }

@@ -4,6 +4,7 @@ import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import { isClaimed } from '../../../claims/claim.ts';
 import { getHostPorts } from '../../../pods/host-ports.ts';
 import { backoffMs } from '../../../util/backoff.ts';
+import { TIMESTAMP_RESOLUTION_MS } from '../../../util/timestamps.ts';
 import type { WorkloadLimits } from '../limits.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanInput } from '../types.ts';
@@ -22,7 +23,6 @@ const FAILURES_TO_AVOID = 2;
 /** These bound the workflow's state, and the affinity of a pod. The oldest entries go first. */
 const MAX_NODES = 16;
 const MAX_PORTS = 64;
-const TIMESTAMP_RESOLUTION_MS = 1_000;
 
 /** The part of a plan's snapshot that exists before its failures are read. */
 interface Observed {

@@ -8,11 +8,12 @@ import { claimExpiresAtMs, claimedAtMs, fleetOf, isClaimed, isOffered } from '..
 import { describeContainerFailure, revisionOf } from '../../../pods/predicates.ts';
 import { factsOf } from '../../../reasons.ts';
 import { findCondition } from '../../../util/conditions.ts';
+import { TIMESTAMP_RESOLUTION_MS } from '../../../util/timestamps.ts';
 import { Budget } from '../budget.ts';
 import { findStreak, keepsFailing } from '../failed-starts/history.ts';
 import { getLifecycleHook } from '../hooks/pod-hooks.ts';
 import { resolveBudgets, resolveDeploymentLimits, type WorkloadLimits } from '../limits.ts';
-import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
+import { isAvailableOrClaimed, isOnUnreachableNode, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { PlanInput } from '../types.ts';
 import { areUpdatesHalted } from '../updates.ts';
@@ -46,8 +47,6 @@ export const claimedViewsOf = ({ setAside }: PlanSnapshot): PodView[] => setAsid
 export const isServingMatch = (view: PodView): boolean =>
   isClaimed(view.pod) && !isOnUnreachableNode(view) && describeContainerFailure(view.pod) === undefined;
 
-const hasServed = (view: PodView): boolean => view.isAvailable || isClaimed(view.pod);
-
 /**
  * Claims replace pods whatever the budget says. Until a pod of the target revision serves, the partition therefore keeps
  * all pods that an ordinary update would not have touched yet. That is in vain once the stable revision's own failures have
@@ -56,7 +55,8 @@ const hasServed = (view: PodView): boolean => view.isAvailable || isClaimed(view
 export function getGuardedPartition(snapshot: PlanSnapshot, surge: number): number {
   const { limits, active, setAside, target, stable, startFailures } = snapshot;
   const streak = findStreak(startFailures, stable);
-  const isStableDown = keepsFailing(streak) && streak?.trouble.reason === 'PodsFailing' && !active.some(hasServed);
+  const isStableDown =
+    keepsFailing(streak) && streak?.trouble.reason === 'PodsFailing' && !active.some(isAvailableOrClaimed);
   if (target === stable || isStableDown) return limits.partition;
   const serving = [...active.filter(({ isAvailable }) => isAvailable), ...setAside.filter(isServingMatch)];
   const isUnproven = serving.length > 0 && serving.every(({ revision }) => revision !== target);
@@ -76,9 +76,6 @@ export function isContained(snapshot: PlanSnapshot): boolean {
   return (snapshot.isPaused || isOutage === true) && isDoubted;
 }
 
-/** Creation timestamps are whole seconds. */
-const TIMESTAMP_RESOLUTION_MS = 1_000;
-
 /**
  * A lower bound on the claims whose replacements are not available yet. A claim that is newer than every pod that has
  * served cannot have one.
@@ -86,7 +83,7 @@ const TIMESTAMP_RESOLUTION_MS = 1_000;
 function countOpenClaims(snapshot: PlanSnapshot): number {
   const { active, limits, input } = snapshot;
   const claimed = claimedViewsOf(snapshot);
-  const served = [...active, ...claimed].filter(hasServed);
+  const served = [...active, ...claimed].filter(isAvailableOrClaimed);
   const newestMs = served.reduce((newest, { createdAtMs }) => Math.max(newest, createdAtMs), 0);
   const isOpen = ({ pod }: PodView): boolean =>
     claimedAtMs(pod) >= newestMs + TIMESTAMP_RESOLUTION_MS && claimedAtMs(pod) <= input.nowMs;
