@@ -1,7 +1,7 @@
-/** Services and the routes of the Gateway API, as far as Holdfast reads them. */
-import type { Condition, KubernetesObject } from './kubernetes.ts';
+/** Services, PodDisruptionBudgets and the routes of the Gateway API, as far as Holdfast reads them. */
+import type { Condition, KubernetesObject, LabelSelector } from './kubernetes.ts';
 
-/** On a Service: the name of the Deployment for which Holdfast may write its selector. */
+/** On a Service or PodDisruptionBudget: the name of the Deployment for which Holdfast may narrow its selector. */
 export const DEPLOYMENT_LABEL = 'holdfast.dev/deployment';
 
 /** What a cache keeps of `managedFields`. */
@@ -10,10 +10,17 @@ export interface Ownership {
   hasOwnEntry?: true;
   /** The field manager that has applied a Service's selector server-side. */
   selectorApplier?: string;
+  /** No other field manager owns a Service's selector, so it comes from no manifest. */
+  isSelectorUnowned?: true;
 }
 
 export interface Service extends KubernetesObject, Ownership {
   spec?: { selector?: Record<string, string>; ports?: { port: number }[] };
+}
+
+export interface DisruptionBudget extends KubernetesObject, Ownership {
+  kind: 'PodDisruptionBudget';
+  spec?: { selector?: LabelSelector };
 }
 
 export interface ObjectReference {
@@ -31,8 +38,14 @@ export interface BackendRef extends ObjectReference {
   filters?: unknown[];
 }
 
+export interface RouteRule {
+  backendRefs?: BackendRef[];
+  /** A cache has only a digest of them. */
+  matches?: unknown;
+}
+
 export interface Route extends KubernetesObject, Ownership {
   kind: 'HTTPRoute' | 'GRPCRoute';
-  spec?: { parentRefs?: ObjectReference[]; rules?: { backendRefs?: BackendRef[] }[] };
+  spec?: { parentRefs?: ObjectReference[]; rules?: RouteRule[] };
   status?: { parents?: { parentRef: ObjectReference; conditions?: Condition[] }[] };
 }

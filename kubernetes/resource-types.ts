@@ -21,6 +21,7 @@ import {
   NOTIFIER,
   RELEASE,
 } from '../crds/api.ts';
+import type { Autoscaler } from '../crds/autoscaler.ts';
 import type { Command } from '../crds/command.ts';
 import type { ComputeBackupRepository } from '../crds/compute/compute-backup-repository.ts';
 import type { ComputeBackupSchedule } from '../crds/compute/compute-backup-schedule.ts';
@@ -208,6 +209,14 @@ export const leases: ResourceType<Lease> = {
   kind: 'Lease',
   namespaced: true,
 };
+export const autoscalers: ResourceType<Autoscaler> = {
+  group: 'autoscaling',
+  version: 'v2',
+  plural: 'horizontalpodautoscalers',
+  kind: 'HorizontalPodAutoscaler',
+  namespaced: true,
+};
+
 export const podDisruptionBudgets: ResourceType = {
   group: 'policy',
   version: 'v1',

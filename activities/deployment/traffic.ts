@@ -40,7 +40,7 @@ export class TrafficWriter {
   /** Returns a line for the audit trail, if a weight was written. @throws ApiError. */
   async apply(deployment: Deployment, action: TrafficAction): Promise<string | undefined> {
     if (action.type === 'disown') {
-      const { object } = action;
+      const object = action.object as Target;
       await this.#disown(await this.#ports.client.get(this.#typeOf(object), object.metadata, { signal: this.#signal }));
       return undefined;
     }
@@ -52,8 +52,8 @@ export class TrafficWriter {
       await Promise.allSettled(writes);
       return (await Promise.all(writes)).join('; ');
     }
-    for (const { service, selector: value } of action.selections)
-      await this.#disown(await this.#patch(service, [{ op: 'add', path: '/spec/selector', value }]));
+    for (const { object, selector: value } of action.selections)
+      await this.#disown(await this.#patch(object as Service, [{ op: 'add', path: '/spec/selector', value }]));
     return undefined;
   }
 

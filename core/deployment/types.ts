@@ -1,8 +1,9 @@
 /** The input and the output of the Deployment planner. */
 
+import type { Autoscaler } from '../../crds/autoscaler.ts';
 import type { CanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../crds/deployment.ts';
-import type { Route, Service } from '../../crds/gateway.ts';
+import type { DisruptionBudget, Route, Service } from '../../crds/gateway.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { ImageLoader } from '../../crds/image-loader.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
@@ -26,6 +27,10 @@ export interface DeploymentInput {
   hookRuns: readonly HookRun[];
   /** The Services that are labeled with the Deployment's name. */
   services?: readonly Service[];
+  /** The PodDisruptionBudgets with that label. */
+  budgets?: readonly DisruptionBudget[];
+  /** The HorizontalPodAutoscalers that scale it, if it uses traffic weights. */
+  autoscalers?: readonly Autoscaler[];
   /** The HTTPRoutes and GRPCRoutes of its namespace. */
   routes?: readonly Route[];
   /** A watch of routes is failing, so no change counts as settled. */
@@ -55,6 +60,12 @@ export interface RouteWrite {
   changes: WeightChange[];
 }
 
+/** `selector` is all of a Service's `spec.selector`, or of a budget's `spec.selector.matchLabels`. */
+export interface Selection {
+  object: Service | DisruptionBudget;
+  selector: Record<string, string>;
+}
+
 export type TrafficAction =
   /** `isReset`: somebody else has changed the weights. */
   | (RouteWrite & {
@@ -64,9 +75,9 @@ export type TrafficAction =
       isLowering: boolean;
       isReset?: boolean;
     })
-  | { type: 'set-selectors'; selections: { service: Service; selector: Record<string, string> }[] }
+  | { type: 'set-selectors'; selections: Selection[] }
   /** Removes Holdfast's entry from `managedFields`. */
-  | { type: 'disown'; object: Service | Route };
+  | { type: 'disown'; object: Service | DisruptionBudget | Route };
 
 /** `afterOldPods`: the Recreate strategy may add pods only once no pod of these ReplicaSets is running. */
 export type DeploymentAction =

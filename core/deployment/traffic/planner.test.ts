@@ -75,7 +75,7 @@ class Scenario {
         this.setWeights(action);
         this.written.push(action.percent);
       } else if (action?.type === 'set-selectors') {
-        for (const each of action.selections) each.service.spec!.selector = each.selector;
+        for (const each of action.selections) each.object.spec!.selector = each.selector;
       } else return;
     }
   }

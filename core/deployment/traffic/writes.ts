@@ -56,7 +56,9 @@ function toSelection(service: Service, hash: string | undefined, { deployment, r
   // `matchLabels` alone could select the pods of others.
   if (!hasOwn && spec.selector.matchExpressions?.length) return undefined;
   const selector = { ...(hasOwn ? own : spec.selector.matchLabels), ...(hash !== undefined && { [HASH_LABEL]: hash }) };
-  return canonicalJson(selector) === canonicalJson(service.spec?.selector ?? {}) ? undefined : { service, selector };
+  return canonicalJson(selector) === canonicalJson(service.spec?.selector ?? {})
+    ? undefined
+    : { object: service, selector };
 }
 
 /** Returns the hashes that the stable and the canary Service should select now. */

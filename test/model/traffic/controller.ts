@@ -67,7 +67,7 @@ export class Controller {
 
   *#writeTraffic(action: TrafficAction): Writes {
     if (action.type === 'set-selectors') {
-      for (const { service, selector } of action.selections) {
+      for (const { object: service, selector } of action.selections) {
         Object.assign(service, { spec: { selector }, hasOwnEntry: true });
         yield;
         yield* this.#writeTraffic({ type: 'disown', object: service });
