@@ -3,7 +3,8 @@ import type { CanarySettings } from '../../../crds/canary-annotation.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
 import { DEPLOYMENT_LABEL, type Route, type Service } from '../../../crds/gateway.ts';
 import type { Problem } from '../types.ts';
-import { findPairs, isAccepted, listVerdicts, type Pair, type ServiceNames } from './routes.ts';
+import { findPairs, type Pair, type ServiceNames } from './routes.ts';
+import { isAccepted, listVerdicts } from './verdicts.ts';
 
 export interface Network {
   /** The Services that have this Deployment's name in `DEPLOYMENT_LABEL`. */
