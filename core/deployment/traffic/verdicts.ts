@@ -1,29 +1,53 @@
-/** Reads from a route's status whether its gateways have accepted it. */
+/** Reads from a route's status whether its gateways have accepted it. Gateways differ in how they write that status. */
 import type { ObjectReference, Route } from '../../../crds/gateway.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { findCondition } from '../../util/conditions.ts';
 
+const agree = <T>(left: T | undefined, right: T | undefined): boolean =>
+  left === undefined || right === undefined || left === right;
+
 /**
- * The `Accepted` condition of each parent, or undefined for one that has not judged this generation. A rejection stands
- * until it is taken back: lowering the weight makes a new generation, and would otherwise end the problem.
+ * NGINX Gateway Fabric adds a `sectionName` and drops the `port`. The group is ignored, because Linkerd writes `core` for
+ * the empty one.
  */
-export function listVerdicts({ metadata, spec, status }: Route): (Condition | undefined)[] {
-  const keyOf = ({
-    kind = 'Gateway',
-    namespace = metadata.namespace,
-    name,
-    sectionName,
-    port,
-  }: ObjectReference): string => JSON.stringify([kind, namespace, name, sectionName, port]);
-  const verdicts = (spec?.parentRefs ?? []).map((ref) => {
-    const all = (status?.parents ?? [])
-      .filter(({ parentRef }) => keyOf(parentRef) === keyOf(ref))
-      .map(({ conditions }) => findCondition(conditions, 'Accepted'));
-    return (
-      all.find((verdict) => verdict?.observedGeneration === metadata.generation) ??
-      all.find((verdict) => verdict?.status === 'False')
-    );
+function isSameParent(left: ObjectReference, right: ObjectReference, { metadata }: Route): boolean {
+  const keyOf = ({ kind = 'Gateway', namespace = metadata.namespace, name }: ObjectReference): string =>
+    `${kind}/${namespace}/${name}`;
+  return keyOf(left) === keyOf(right) && agree(left.sectionName, right.sectionName) && agree(left.port, right.port);
+}
+
+/** Linkerd writes no `observedGeneration`, so only `settleSeconds` gives it time. */
+const isCurrent = ({ observedGeneration }: Condition, { metadata }: Route): boolean =>
+  !observedGeneration || observedGeneration === metadata.generation;
+
+/** GKE accepts a route first, and reports in `Reconciled` whether its load balancer has the change. */
+function isReconciled(conditions: Condition[] | undefined, route: Route): boolean {
+  const reconciled = findCondition(conditions, 'Reconciled');
+  return reconciled === undefined || (reconciled.status === 'True' && isCurrent(reconciled, route));
+}
+
+function findVerdict(ref: ObjectReference, route: Route): Condition | undefined {
+  const entries = (route.status?.parents ?? []).flatMap(({ parentRef, conditions }) => {
+    const verdict = findCondition(conditions, 'Accepted');
+    return verdict && isSameParent(parentRef, ref, route) ? [{ parentRef, conditions, verdict }] : [];
   });
+  const current = entries.filter(({ verdict }) => isCurrent(verdict, route));
+  const rejections = (current.length > 0 ? current : entries).filter(({ verdict }) => verdict.status === 'False');
+  const acceptances = current.filter(({ verdict }) => verdict.status === 'True');
+  // One listener's acceptance attaches a route. But a rejection that fits several parentRefs may be all that one of them got.
+  const isAmbiguous = rejections.some(({ parentRef }) =>
+    route.spec?.parentRefs?.some((other) => other !== ref && isSameParent(parentRef, other, route)),
+  );
+  if (acceptances.length === 0 || isAmbiguous) return rejections[0]?.verdict;
+  return acceptances.every(({ conditions }) => isReconciled(conditions, route)) ? acceptances[0]?.verdict : undefined;
+}
+
+/**
+ * The `Accepted` condition of each parent, or undefined for one that has not judged or applied this generation. A rejection
+ * stands until it is taken back: lowering the weight makes a new generation, and would otherwise end the problem.
+ */
+export function listVerdicts(route: Route): (Condition | undefined)[] {
+  const verdicts = (route.spec?.parentRefs ?? []).map((ref) => findVerdict(ref, route));
   // A route without a parent serves nothing.
   return verdicts.length === 0 ? [undefined] : verdicts;
 }
