@@ -1,6 +1,6 @@
 /** Writes the weights of routes and the selectors of Services. Each write returns once the cache shows it. */
 import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
-import { isPinnedTo } from '../../core/deployment/traffic/state.ts';
+import { isPinnedTo } from '../../core/deployment/traffic/selectors.ts';
 import { listAbandonedServices } from '../../core/deployment/traffic/writes.ts';
 import type { DeploymentInput, TrafficAction } from '../../core/deployment/types.ts';
 import { type ManagedFieldsEntry, managedFieldsOf } from '../../core/util/managed-fields.ts';

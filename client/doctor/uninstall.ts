@@ -2,7 +2,7 @@
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { hasCanaryAnnotation, isPausedForm } from '../../core/deployment/forms.ts';
 import { isCompleted, readRecord } from '../../core/deployment/rollout-record.ts';
-import { pinOf } from '../../core/deployment/traffic/state.ts';
+import { pinOf } from '../../core/deployment/traffic/selectors.ts';
 import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
 import { isAborted } from '../../core/reasons.ts';
 import { boundCommand } from '../../core/rollout/command-text.ts';

@@ -117,7 +117,7 @@ function planClaim({ deployment, replicaSets }: DeploymentInput): DeploymentActi
  */
 function planRecord(snapshot: Snapshot): DeploymentAction | undefined {
   const { deployment, form, record, isRecordNew, input, traffic } = snapshot;
-  const isOver = isCompleted(record) && (traffic === undefined || isBackAtRest(traffic, snapshot));
+  const isOver = isCompleted(record) && (traffic === undefined || isBackAtRest(traffic));
   if (!isRecordNew && !isOver) return undefined;
   // The verdict was about the previous template. As for Progressing, the native controller may have reported the
   // refused ReplicaSet, or taken the revision, without starting the deadline.

@@ -11,7 +11,7 @@ import { isAborted, isCompleted, type Permit, readRecord } from '../deployment/r
 import { scaleUnadmitted } from '../deployment/sizes.ts';
 import { findDeploymentSkipReason } from '../deployment/skip-steps.ts';
 import { buildSnapshot, type Snapshot } from '../deployment/snapshot.ts';
-import { resolveTrafficGoal } from '../deployment/traffic/state.ts';
+import { resolveTrafficGoal } from '../deployment/traffic/observe.ts';
 import { hasReleaseLabel } from '../release-label.ts';
 import { ALL_OLD, effectiveTraffic } from '../rollout/allowance.ts';
 import { shiftsTraffic } from '../rollout/step-parts.ts';

@@ -5,6 +5,9 @@ import { canonicalJson } from '../../util/canonical-json.ts';
 
 export type ServiceNames = Pick<TrafficSettings, 'stableService' | 'canaryService'>;
 
+export const hasSameServices = (left: ServiceNames, right: ServiceNames | undefined): boolean =>
+  left.stableService === right?.stableService && left.canaryService === right.canaryService;
+
 interface Backend {
   /** The position in the rule's `backendRefs`. */
   index: number;
@@ -64,6 +67,8 @@ export function findPairs(routes: readonly Route[], { stableService, canaryServi
 const canaryWeightOf = (pair: Pair, percent: number): number => Math.floor((sumOf(pair) * percent) / 100);
 
 export const hasWeight = (pair: Pair, percent: number): boolean => pair.canary.weight === canaryWeightOf(pair, percent);
+
+export const haveWeight = (pairs: Pair[], percent: number): boolean => pairs.every((pair) => hasWeight(pair, percent));
 
 export const exceedsWeight = (pair: Pair, percent: number): boolean =>
   pair.canary.weight > canaryWeightOf(pair, percent);

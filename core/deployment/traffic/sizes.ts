@@ -1,9 +1,11 @@
 /** The sizes of the ReplicaSets in a rollout with traffic weights, and when such a rollout has reached its allowance. */
 import type { ReplicaSet } from '../../../crds/deployment.ts';
 import type { BaseSnapshot } from '../base-snapshot.ts';
-import { availableOf, isActive, isObserved, type Sizes, sizeOf } from '../replica-sets.ts';
-import { hasWeight } from './routes.ts';
-import { hasCanaryPods, isPinnedTo, pinOf, podsForWeight, type Traffic } from './state.ts';
+import { availableOf, isActive, type Sizes, sizeOf } from '../replica-sets.ts';
+import { hasCanaryPods, podsForWeight } from './observe.ts';
+import { haveWeight } from './routes.ts';
+import { isPinnedTo, pinOf } from './selectors.ts';
+import type { Traffic } from './state.ts';
 
 /** A new pod would otherwise get traffic from a Service that selects all revisions. */
 export const arePinned = ({ stableService, canaryService }: Traffic): boolean =>
@@ -42,18 +44,15 @@ export function planTrafficSizes(traffic: Traffic, base: BaseSnapshot): Sizes {
   return new Map([...new Set([...base.sets, ...(canary ? [canary] : [])])].map((set) => [set, sizeFor(set)]));
 }
 
-export const hasOnlyStablePods = ({ stable }: Traffic, { sets }: BaseSnapshot): boolean =>
-  sets.every((set) => set === stable || (!isActive(set) && isObserved(set) && !set.status?.replicas));
-
 /** The Services and routes are as they are between rollouts. */
-export const isBackAtRest = (traffic: Traffic, base: BaseSnapshot): boolean =>
-  hasOnlyStablePods(traffic, base) && (pinOf(traffic.stableService) ?? pinOf(traffic.canaryService)) === undefined;
+export const isBackAtRest = (traffic: Traffic): boolean =>
+  traffic.isStableAlone && (pinOf(traffic.stableService) ?? pinOf(traffic.canaryService)) === undefined;
 
 export function isTrafficReached(traffic: Traffic, base: BaseSnapshot): boolean {
   const { stable, canary, canaryService, goal, next, pairs, isSettled } = traffic;
   if (base.isHeld) return false;
-  if (canary === undefined) return isBackAtRest(traffic, base) && availableOf(stable) === base.budget.replicas;
-  const hasItsWeight = next.weight === goal.weight && pairs.every((pair) => hasWeight(pair, goal.weight));
+  if (canary === undefined) return isBackAtRest(traffic) && availableOf(stable) === base.budget.replicas;
+  const hasItsWeight = next.weight === goal.weight && haveWeight(pairs, goal.weight);
   const isRouted = arePinned(traffic) && isPinnedTo(canaryService, canary) && hasItsWeight && isSettled;
   return isRouted && base.sets.includes(canary) && hasCanaryPods(traffic) && next.isInterrupted === undefined;
 }

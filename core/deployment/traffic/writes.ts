@@ -8,9 +8,17 @@ import { availableOf, HASH_LABEL, isActive } from '../replica-sets.ts';
 import { readRecord } from '../rollout-record.ts';
 import type { Snapshot } from '../snapshot.ts';
 import type { DeploymentInput, RouteWrite, TrafficAction } from '../types.ts';
-import { exceedsWeight, findPairs, hasWeight, type Pair, type ServiceNames, toWeightChanges } from './routes.ts';
-import { hasOnlyStablePods } from './sizes.ts';
-import { hashOf, hasSameServices, isPinnedTo, pinOf, type Traffic } from './state.ts';
+import {
+  exceedsWeight,
+  findPairs,
+  hasSameServices,
+  hasWeight,
+  type Pair,
+  type ServiceNames,
+  toWeightChanges,
+} from './routes.ts';
+import { hashOf, isPinnedTo, pinOf } from './selectors.ts';
+import type { Traffic } from './state.ts';
 
 function toRouteWrite(route: Route, pairs: Pair[], percent: number): RouteWrite {
   const changes = pairs.filter((pair) => pair.route === route).flatMap((pair) => toWeightChanges(pair, percent));
@@ -65,14 +73,14 @@ function toSelection(service: Service, hash: string | undefined, { deployment, r
 function choosePins(traffic: Traffic, snapshot: Snapshot): (string | undefined)[] {
   const { stable, canary, stableService, canaryService, pairs, next, problem, isQuiet, isSettled } = traffic;
   const { sets, budget, isRecordNew } = snapshot;
-  const isAlone = hasOnlyStablePods(traffic, snapshot);
+  const isAlone = traffic.isStableAlone;
   // A Service that was replaced has no selector, and must not begin by selecting the canary too.
   const pins = [stableService, canaryService].map((service) =>
     service && !service.spec?.selector && !isAlone ? hashOf(stable) : pinOf(service),
   );
   const isUnweighted = next.weight === 0 && pairs.every((pair) => hasWeight(pair, 0));
   if (isRecordNew) return pins;
-  if (isAlone && (canary === undefined || problem !== undefined)) return [];
+  if (traffic.phase === 'atRest') return [];
   // An empty ReplicaSet that is not observed yet is no reason to pin. That would take a selector from its applier.
   const hasOthers = sets.some((set) => set !== stable && isActive(set));
   if (problem !== undefined && !hasOthers && pins.every((pin) => pin === undefined)) return [];
