@@ -13,9 +13,11 @@ const COMMON_RULES: PolicyRule[] = [
   rule('apps', ['deployments/finalizers'], ['update']),
   rule('apps', ['replicasets'], [...WATCH, 'create', 'patch']),
   rule(API_GROUP, [IMAGE_LOADER.plural], ['create', 'delete']),
-  // For traffic weights. RBAC cannot limit these to the labeled Services and the routes that name them.
+  // For traffic weights. RBAC cannot limit these to the labeled Services and budgets, and the routes that name those Services.
   rule('', ['services'], [...WATCH, 'patch']),
   rule(GATEWAY_GROUP, ['httproutes', 'grpcroutes'], [...WATCH, 'patch']),
+  rule('policy', ['poddisruptionbudgets'], [...WATCH, 'patch']),
+  rule('autoscaling', ['horizontalpodautoscalers'], WATCH),
 ];
 
 export const DEPLOYMENT_RULES: Record<DeploymentMode, PolicyRule[]> = {

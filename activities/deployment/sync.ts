@@ -8,7 +8,15 @@ import type { DeploymentAction, DeploymentInput, DeploymentPlan } from '../../co
 import type { Deployment } from '../../crds/deployment.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { CONTROLLER_INDEX, NAMESPACE_INDEX, UID_INDEX } from '../ports.ts';
-import { areCachesFresh, DEPLOYMENT_INDEX, type DeploymentPorts, readCachedInput, routeStoresOf } from './ports.ts';
+import {
+  areCachesFresh,
+  DEPLOYMENT_INDEX,
+  type DeploymentPorts,
+  keyOf,
+  readCachedInput,
+  routeStoresOf,
+  usesTraffic,
+} from './ports.ts';
 import type { RolloutClient } from './rollout-client.ts';
 import { TrafficWriter } from './traffic.ts';
 import type { SyncReport, SyncRequest } from './types.ts';
@@ -156,9 +164,10 @@ interface ChangeListener {
   stop(): void;
 }
 
-/** Waits for a change to a Deployment or to the objects that it controls or routes through. */
+/** Waits for a change to a Deployment or to the objects that it controls, routes through or is scaled by. */
 function listenForChange(ports: DeploymentPorts, deployment: Deployment): ChangeListener {
-  const { uid = '', namespace = '', name } = deployment.metadata;
+  const { uid = '', namespace = '' } = deployment.metadata;
+  const related = [ports.services, ports.budgets, ...(usesTraffic(ports, deployment) ? [ports.autoscalers] : [])];
   const changed = Promise.withResolvers<boolean>();
   const onChange = (): void => changed.resolve(true);
   const giveUp = (): void => changed.resolve(false);
@@ -166,7 +175,7 @@ function listenForChange(ports: DeploymentPorts, deployment: Deployment): Change
     ports.deployments.subscribe(UID_INDEX, uid, onChange),
     ports.replicaSets.subscribe(CONTROLLER_INDEX, uid, onChange),
     ports.imageLoaders.subscribe(CONTROLLER_INDEX, uid, onChange),
-    ports.services.subscribe(DEPLOYMENT_INDEX, `${namespace}/${name}`, onChange),
+    ...related.map((store) => store.subscribe(DEPLOYMENT_INDEX, keyOf(deployment), onChange)),
     ...routeStoresOf(ports, deployment).map((store) => store.subscribe(NAMESPACE_INDEX, namespace, onChange)),
   ];
   return {

@@ -1,30 +1,36 @@
-/** Writes the weights of routes and the selectors of Services. Each write returns once the cache shows it. */
+/** Writes the weights of routes, and the selectors of Services and budgets. Each write returns once the cache shows it. */
 import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
 import { isPinnedTo } from '../../core/deployment/traffic/selectors.ts';
 import { listAbandonedServices } from '../../core/deployment/traffic/writes.ts';
 import type { DeploymentInput, TrafficAction } from '../../core/deployment/types.ts';
-import { type ManagedFieldsEntry, managedFieldsOf } from '../../core/util/managed-fields.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import type { Deployment } from '../../crds/deployment.ts';
-import type { Route, Service } from '../../crds/gateway.ts';
+import type { DisruptionBudget, Route, Service } from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { FIELD_MANAGER } from '../../kubernetes/client.ts';
+import { ApiError, isApiError } from '../../kubernetes/errors.ts';
 import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
-import type { JsonPatchOperation } from '../../kubernetes/patches.ts';
-import { deployments, type ResourceType, routeTypes, services } from '../../kubernetes/resource-types.ts';
+import {
+  deployments,
+  podDisruptionBudgets,
+  type ResourceType,
+  routeTypes,
+  services,
+} from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import type { DeploymentPorts } from './ports.ts';
+import { OwnerWriter } from './traffic-owner.ts';
+import { type SpecWrite, withBudgetLabels, withServiceSelector, withWeights } from './traffic-specs.ts';
 
-type Target = Service | Route;
+type Target = Service | DisruptionBudget | Route;
+type ActionOf<T> = Extract<TrafficAction, { type: T }>;
 
 interface CacheWaiter {
   waitForCache<T extends KubernetesObject>(store: StoreReader<T>, object: KubernetesObject): Promise<void>;
 }
 
-export const isOwnEntry = ({ manager }: ManagedFieldsEntry): boolean => manager === FIELD_MANAGER;
-
 const isRoute = (object: Target): object is Route => object.kind === 'HTTPRoute' || object.kind === 'GRPCRoute';
+const isBudget = (object: Target): object is DisruptionBudget => object.kind === 'PodDisruptionBudget';
 
 export class TrafficWriter {
   readonly #ports: DeploymentPorts;
@@ -40,8 +46,7 @@ export class TrafficWriter {
   /** Returns a line for the audit trail, if a weight was written. @throws ApiError. */
   async apply(deployment: Deployment, action: TrafficAction): Promise<string | undefined> {
     if (action.type === 'disown') {
-      const object = action.object as Target;
-      await this.#disown(await this.#ports.client.get(this.#typeOf(object), object.metadata, { signal: this.#signal }));
+      await this.#disown(await this.#read(action.object));
       return undefined;
     }
     // A lower weight is safe at any time, and must be quick.
@@ -52,8 +57,7 @@ export class TrafficWriter {
       await Promise.allSettled(writes);
       return (await Promise.all(writes)).join('; ');
     }
-    for (const { object, selector: value } of action.selections)
-      await this.#disown(await this.#patch(object as Service, [{ op: 'add', path: '/spec/selector', value }]));
+    await this.#setSelectors(action);
     return undefined;
   }
 
@@ -64,7 +68,9 @@ export class TrafficWriter {
       const service = await findObject(this.#ports.client, services, { namespace, name }, { signal: this.#signal });
       const isOurs = input.replicaSets.some((set) => isControlledBy(set, uid) && isPinnedTo(service, set));
       if (service === undefined || !isOurs) continue;
-      await this.#removeOwnEntry(await this.#patch(service, [{ op: 'remove', path: `/spec/selector/${HASH_LABEL}` }]));
+      const { [HASH_LABEL]: _, ...selector } = service.spec?.selector ?? {};
+      const writer = this.#writerOf(service);
+      await writer.removeOwnEntry(await writer.write(service, withServiceSelector(service, selector)));
     }
   }
 
@@ -75,16 +81,26 @@ export class TrafficWriter {
     return current.metadata.resourceVersion === metadata.resourceVersion;
   }
 
-  async #setWeights(deployment: Deployment, action: Extract<TrafficAction, { type: 'set-weights' }>): Promise<string> {
+  /** An object whose write is refused does not hold up the others. */
+  async #setSelectors({ selections }: ActionOf<'set-selectors'>): Promise<void> {
+    let refusal: ApiError | undefined;
+    for (const { object, selector } of selections) {
+      try {
+        const written = await this.#write(object, (live) =>
+          isBudget(live) ? withBudgetLabels(live, selector) : withServiceSelector(live, selector),
+        );
+        await this.#disown(written);
+      } catch (error) {
+        if (!isApiError(error, 'forbidden', 'invalid', 'badRequest')) throw error;
+        refusal ??= error;
+      }
+    }
+    if (refusal !== undefined) throw refusal;
+  }
+
+  async #setWeights(deployment: Deployment, action: ActionOf<'set-weights'>): Promise<string> {
     const { route, changes, percent, isReset } = action;
-    const operations = changes.map(
-      ({ rule, backend, weight: value }): JsonPatchOperation => ({
-        op: 'add',
-        path: `/spec/rules/${rule}/backendRefs/${backend}/weight`,
-        value,
-      }),
-    );
-    const patched = await this.#patch(route, operations);
+    const written = await this.#write(route, (live) => withWeights(live, changes));
     const message = `Set the canary's weight in ${route.kind} ${route.metadata.name} to ${percent}%`;
     const event = isReset
       ? ({
@@ -94,36 +110,39 @@ export class TrafficWriter {
         } as const)
       : ({ type: 'Normal', reason: 'WeightSet', message } as const);
     recordEvent(this.#ports.recorder, deployment, 'Sync', event);
-    await this.#disown(patched);
+    await this.#disown(written);
     return message;
   }
 
-  async #disown(object: Target): Promise<void> {
-    const store = isRoute(object) ? this.#ports.routes[object.kind] : this.#ports.services;
-    await this.#caches.waitForCache(store as StoreReader<Target>, await this.#removeOwnEntry(object));
+  /** The plan was made for `cached`, which lacks `managedFields` and most of the spec. */
+  async #write<T extends Target>(cached: T, toWrite: (live: T) => SpecWrite): Promise<Target> {
+    const live = await this.#read(cached);
+    if (live.metadata.resourceVersion !== cached.metadata.resourceVersion) {
+      const message = `${live.kind} ${live.metadata.name} has changed since it was cached`;
+      throw new ApiError(message, { reason: 'conflict', status: 409, sent: false });
+    }
+    return await this.#writerOf(live).write(live, toWrite(live));
   }
 
-  /** `object` comes from the API server, and so has its `managedFields`. */
-  async #removeOwnEntry(object: Target): Promise<Target> {
-    const entries = managedFieldsOf(object);
-    const others = entries.filter((entry) => !isOwnEntry(entry));
-    if (others.length === entries.length) return object;
-    // The API server ignores an empty list.
-    const value = others.length > 0 ? others : [{}];
-    return await this.#patch(object, [{ op: 'replace', path: '/metadata/managedFields', value }]);
+  async #disown(live: Target): Promise<void> {
+    await this.#caches.waitForCache(this.#storeOf(live), await this.#writerOf(live).removeOwnEntry(live));
   }
 
-  #typeOf(object: Target): ResourceType<Target> {
-    return isRoute(object) ? routeTypes[object.kind] : services;
+  #read<T extends Target>(object: T): Promise<T> {
+    return this.#ports.client.get(typeOf(object) as ResourceType<T>, object.metadata, { signal: this.#signal });
   }
 
-  #patch(object: Target, changes: JsonPatchOperation[]): Promise<Target> {
-    const { metadata } = object;
-    const operations = [
-      { op: 'replace', path: '/metadata/resourceVersion', value: metadata.resourceVersion } as const,
-      ...changes,
-    ];
-    const options = { signal: this.#signal, fieldManager: FIELD_MANAGER };
-    return this.#ports.client.patch(this.#typeOf(object), metadata, { kind: 'json', operations }, options);
+  #writerOf(object: Target): OwnerWriter<Target> {
+    return new OwnerWriter(this.#ports.client, typeOf(object), this.#signal);
   }
+
+  #storeOf(object: Target): StoreReader<Target> {
+    if (isRoute(object)) return this.#ports.routes[object.kind];
+    return isBudget(object) ? this.#ports.budgets : this.#ports.services;
+  }
+}
+
+function typeOf(object: Target): ResourceType<Target> {
+  if (isRoute(object)) return routeTypes[object.kind];
+  return isBudget(object) ? (podDisruptionBudgets as ResourceType<DisruptionBudget>) : services;
 }

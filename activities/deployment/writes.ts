@@ -22,6 +22,7 @@ import {
   deployments,
   hookRuns,
   imageLoaders,
+  podDisruptionBudgets,
   pods,
   type ResourceType,
   replicaSets,
@@ -29,7 +30,7 @@ import {
 } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { FENCE_WAIT_MS } from '../workload/store-fence.ts';
-import { cachedServicesOf, type DeploymentPorts } from './ports.ts';
+import { cachedBudgetsOf, cachedServicesOf, type DeploymentPorts } from './ports.ts';
 import { patchStatus } from './status.ts';
 import { TrafficWriter } from './traffic.ts';
 
@@ -59,11 +60,13 @@ export class DeploymentWriter {
     const { items } = await client.list(replicaSets, { namespace: ref.namespace, labelSelector, signal });
     await this.waitForCache(this.#ports.deployments, deployment);
     for (const set of items) await this.waitForCache(this.#ports.replicaSets, set);
-    if (cachedServicesOf(this.#ports, deployment).length > 0) {
-      const labeled = { namespace: ref.namespace, labelSelector: `${DEPLOYMENT_LABEL}=${ref.name}`, signal };
+    const labeled = { namespace: ref.namespace, labelSelector: `${DEPLOYMENT_LABEL}=${ref.name}`, signal };
+    if (cachedServicesOf(this.#ports, deployment).length > 0)
       for (const service of (await client.list(services, labeled)).items)
         await this.waitForCache(this.#ports.services, service);
-    }
+    if (cachedBudgetsOf(this.#ports, deployment).length > 0)
+      for (const budget of (await client.list(podDisruptionBudgets, labeled)).items)
+        await this.waitForCache(this.#ports.budgets, budget);
     return deployment;
   }
 

@@ -1,16 +1,19 @@
 /** What must be finished before Holdfast is uninstalled, and what stays afterwards. */
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { hasCanaryAnnotation, isPausedForm } from '../../core/deployment/forms.ts';
+import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
 import { isCompleted, readRecord } from '../../core/deployment/rollout-record.ts';
 import { pinOf } from '../../core/deployment/traffic/selectors.ts';
 import { readDeploymentWaiting } from '../../core/deployment/waiting.ts';
 import { isAborted } from '../../core/reasons.ts';
 import { boundCommand } from '../../core/rollout/command-text.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
+import { isSelectorUnowned, managedFieldsOf } from '../../core/util/managed-fields.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import { DEPLOYMENT_LABEL } from '../../crds/gateway.ts';
+import { DEPLOYMENT_LABEL, type DisruptionBudget, type Service } from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import { FIELD_MANAGER } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import {
   computeBackupRepositories,
@@ -22,6 +25,7 @@ import {
   gameStatefulSets,
   hookRuns,
   persistentVolumeClaims,
+  podDisruptionBudgets,
   releases,
   services,
 } from '../../kubernetes/resource-types.ts';
@@ -43,6 +47,7 @@ export const checkBeforeUninstall = (context: DoctorContext): Promise<CheckResul
     releases: () => findOpenReleases(context),
     deployments: () => findManagedDeployments(context),
     services: () => findManagedServices(context),
+    budgets: () => findNarrowedBudgets(context),
     vms: () => findVms(context),
     drains: () => findWaitingDrains(context),
     leftovers: () => findLeftovers(context),
@@ -104,20 +109,31 @@ async function findManagedDeployments({ client, installation }: DoctorContext): 
   return orOk(findings, 'No Deployment is opted in');
 }
 
+const WIDEN =
+  'Let its rollout end. Without the controller, see docs/reference/deployments.md#opt-out-without-holdfast.';
+
+function checkService(service: Service): Finding[] {
+  const target = argsOf(service);
+  if (pinOf(service) !== undefined)
+    return [problem(`${target} selects only one revision, and would lose its endpoints in the next rollout`, WIDEN)];
+  if (!isSelectorUnowned(managedFieldsOf(service), FIELD_MANAGER)) return [];
+  const fix = `Put the selector in its manifest, and remove the label ${DEPLOYMENT_LABEL} once its Deployment has opted out.`;
+  return [warning(`${target} gets its selector from Holdfast`, fix)];
+}
+
 async function findManagedServices({ client }: DoctorContext): Promise<Finding[]> {
   const { items } = await client.list(services, { labelSelector: DEPLOYMENT_LABEL });
-  const findings = items.map((service) =>
-    pinOf(service) === undefined
-      ? warning(
-          `${argsOf(service)} gets its selector from Holdfast`,
-          `Once its Deployment has opted out, put the selector in its manifest, and remove the label ${DEPLOYMENT_LABEL}.`,
-        )
-      : problem(
-          `${argsOf(service)} selects only one revision, and would lose its endpoints in the next rollout`,
-          'Let its rollout end. Without the controller, see docs/reference/deployments.md#opt-out-without-holdfast.',
-        ),
-  );
-  return orOk(findings, 'Holdfast sets the selector of no Service');
+  return orOk(items.flatMap(checkService), 'Holdfast sets the selector of no Service');
+}
+
+async function findNarrowedBudgets({ client }: DoctorContext): Promise<Finding[]> {
+  const { items } = await client.list(podDisruptionBudgets, { labelSelector: DEPLOYMENT_LABEL });
+  const findings = (items as DisruptionBudget[])
+    .filter(({ spec }) => spec?.selector?.matchLabels?.[HASH_LABEL] !== undefined)
+    .map((budget) =>
+      problem(`${argsOf(budget)} selects only one revision, and would protect no pod after the next rollout`, WIDEN),
+    );
+  return orOk(findings, 'No PodDisruptionBudget is narrowed to one revision');
 }
 
 async function findVms({ client }: DoctorContext): Promise<Finding[]> {

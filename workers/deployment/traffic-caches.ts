@@ -1,19 +1,41 @@
-/** The caches of Services and routes. A cluster may lack the Gateway API, and an older installation the permissions. */
-import { DEPLOYMENT_INDEX, type DeploymentPorts, deploymentKeyOf } from '../../activities/deployment/ports.ts';
-import { isOwnEntry } from '../../activities/deployment/traffic.ts';
+/**
+ * The caches of Services, routes, budgets and autoscalers. A cluster may lack the Gateway API, and an older installation
+ * the permissions.
+ */
+import { autoscalerIndex, type DeploymentPorts, labeledIndex, usesTraffic } from '../../activities/deployment/ports.ts';
+import { isOwnEntry } from '../../activities/deployment/traffic-owner.ts';
 import { NAMESPACE_INDEX, namespaceIndex } from '../../activities/ports.ts';
-import { findSelectorApplier, managedFieldsOf } from '../../core/util/managed-fields.ts';
+import { scalesDeployment } from '../../core/deployment/traffic/autoscaler.ts';
+import { canonicalJson } from '../../core/util/canonical-json.ts';
+import { shortHash } from '../../core/util/hash.ts';
+import { findSelectorApplier, isSelectorUnowned, managedFieldsOf } from '../../core/util/managed-fields.ts';
+import type { Autoscaler } from '../../crds/autoscaler.ts';
 import type { Deployment } from '../../crds/deployment.ts';
-import { DEPLOYMENT_LABEL, type Ownership, type Route, type Service } from '../../crds/gateway.ts';
+import {
+  DEPLOYMENT_LABEL,
+  type DisruptionBudget,
+  type Ownership,
+  type Route,
+  type RouteRule,
+  type Service,
+} from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import { FIELD_MANAGER } from '../../kubernetes/client.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
-import { type ResourceType, routeTypes, services } from '../../kubernetes/resource-types.ts';
+import {
+  autoscalers,
+  podDisruptionBudgets,
+  type ResourceType,
+  routeTypes,
+  services,
+} from '../../kubernetes/resource-types.ts';
 import type { ObjectStore } from '../../kubernetes/store.ts';
+import type { StoreChange } from '../../kubernetes/store-reader.ts';
 import type { FeatureContext } from '../feature.ts';
 import { isMissing, waitUntilInstalled } from '../optional-resource.ts';
 
 /** The store drops `managedFields` afterwards. */
-function readOwnership(object: Service | Route): Ownership {
+function readOwnership(object: KubernetesObject): Ownership {
   const entries = managedFieldsOf(object);
   const applier = findSelectorApplier(entries);
   return {
@@ -25,21 +47,48 @@ function readOwnership(object: Service | Route): Ownership {
 const trimService = (service: Service): Service => ({
   ...service,
   ...readOwnership(service),
+  ...(isSelectorUnowned(managedFieldsOf(service), FIELD_MANAGER) && { isSelectorUnowned: true }),
   spec: { selector: service.spec?.selector, ports: service.spec?.ports?.map(({ port }) => ({ port })) },
 });
 
-/** Most routes of a cluster have nothing to do with Holdfast, so their matches and filters are dropped. */
+const trimBudget = (budget: DisruptionBudget): DisruptionBudget => ({
+  ...readOwnership(budget),
+  apiVersion: budget.apiVersion,
+  kind: 'PodDisruptionBudget',
+  metadata: budget.metadata,
+  spec: { selector: budget.spec?.selector },
+});
+
+function trimAutoscaler({ apiVersion, kind, metadata, spec = {}, status = {} }: Autoscaler): Autoscaler {
+  const { namespace, name, uid, resourceVersion } = metadata;
+  const { scaleTargetRef, minReplicas, maxReplicas, metrics } = spec;
+  return {
+    apiVersion,
+    kind,
+    metadata: { namespace, name, uid, resourceVersion },
+    spec: { scaleTargetRef, minReplicas, maxReplicas, metrics },
+    status: { desiredReplicas: status.desiredReplicas, currentMetrics: status.currentMetrics },
+  };
+}
+
+/** A store may trim an object twice, so a digest is kept as it is. */
+const trimRule = ({ backendRefs, matches }: RouteRule): RouteRule => ({
+  backendRefs,
+  matches: Array.isArray(matches) ? shortHash(canonicalJson(matches)) : matches,
+});
+
+/** Most routes of a cluster have nothing to do with Holdfast, so filters are dropped, and matches become a digest. */
 const trimRoute =
   (kind: Route['kind']) =>
   (route: Route): Route => ({
     ...route,
     ...readOwnership(route),
     kind,
-    spec: { parentRefs: route.spec?.parentRefs, rules: route.spec?.rules?.map(({ backendRefs }) => ({ backendRefs })) },
+    spec: { parentRefs: route.spec?.parentRefs, rules: route.spec?.rules?.map(trimRule) },
   });
 
 interface TrafficCaches {
-  stores: Pick<DeploymentPorts, 'services' | 'routes'>;
+  stores: Pick<DeploymentPorts, 'services' | 'budgets' | 'autoscalers' | 'routes'>;
   /** Fill the stores of the resources that are installed later. */
   loops: ((signal: AbortSignal) => Promise<void>)[];
 }
@@ -56,17 +105,26 @@ export async function watchTraffic({ ports, caches, signal }: FeatureContext): P
   };
   const watchRoutes = (kind: Route['kind']) =>
     watch(routeTypes[kind], caches.createStore<Route>({ indexes: namespaceIndex, trim: trimRoute(kind) }));
-  const indexes = { ...namespaceIndex, [DEPLOYMENT_INDEX]: (service: Service) => [deploymentKeyOf(service)] };
+  const indexes = { ...namespaceIndex, ...labeledIndex };
+  const budgets = caches.createStore<DisruptionBudget>({ indexes: labeledIndex, trim: trimBudget });
   const stores = {
     services: await watch(services, caches.createStore<Service>({ indexes, trim: trimService }), DEPLOYMENT_LABEL),
+    budgets: await watch(podDisruptionBudgets as ResourceType<DisruptionBudget>, budgets, DEPLOYMENT_LABEL),
+    autoscalers: await watch(
+      autoscalers,
+      caches.createStore<Autoscaler>({ indexes: autoscalerIndex, trim: trimAutoscaler }),
+    ),
     routes: { HTTPRoute: await watchRoutes('HTTPRoute'), GRPCRoute: await watchRoutes('GRPCRoute') },
   };
   return { stores, loops };
 }
 
-/** Calls `listener` for each Deployment that a change of a Service or route may concern. */
+const objectsOf = <T>(change: StoreChange<T>): T[] =>
+  change.kind === 'modified' ? [change.previous, change.object] : [change.object];
+
+/** Calls `listener` for each Deployment that a change in one of these caches may concern. */
 export function onTrafficChange(ports: DeploymentPorts, listener: (deployment: Deployment) => void): Unsubscribe[] {
-  const notify = (changed: readonly Service[]): void => {
+  const notify = (changed: readonly KubernetesObject[]): void => {
     for (const { metadata } of changed) {
       const deployment = ports.deployments.get({
         namespace: metadata.namespace,
@@ -81,14 +139,18 @@ export function onTrafficChange(ports: DeploymentPorts, listener: (deployment: D
       .byIndex(NAMESPACE_INDEX, metadata.namespace ?? '')
       .filter((each) => names.has(each.metadata.name));
   };
+  // Every autoscaler of the cluster writes its status several times a minute.
+  const notifyTarget = (autoscaler: Autoscaler): void => {
+    const name = autoscaler.spec?.scaleTargetRef?.name ?? '';
+    const deployment = ports.deployments.get({ namespace: autoscaler.metadata.namespace, name });
+    if (deployment && scalesDeployment(autoscaler, name) && usesTraffic(ports, deployment)) listener(deployment);
+  };
   return [
-    ports.services.onChange((change) =>
-      notify(change.kind === 'modified' ? [change.previous, change.object] : [change.object]),
-    ),
+    ports.services.onChange((change) => notify(objectsOf(change))),
+    ports.budgets.onChange((change) => notify(objectsOf(change))),
+    ports.autoscalers.onChange((change) => objectsOf(change).forEach(notifyTarget)),
     ...Object.values(ports.routes).map((store) =>
-      store.onChange((change) =>
-        notify((change.kind === 'modified' ? [change.previous, change.object] : [change.object]).flatMap(servicesOf)),
-      ),
+      store.onChange((change) => notify(objectsOf(change).flatMap(servicesOf))),
     ),
   ];
 }

@@ -1,8 +1,8 @@
-/** The leader's writes to routes and Services that cannot wait for a workflow, and need no Temporal (docs/adr/0045). */
+/** The leader's writes to routes, Services and budgets that cannot wait for a workflow, and need no Temporal (docs/adr/0045). */
 import {
   areCachesFresh,
-  cachedServicesOf,
   type DeploymentPorts,
+  hasLabeledObjects,
   readCachedInput,
 } from '../../activities/deployment/ports.ts';
 import { DeploymentWriter } from '../../activities/deployment/writes.ts';
@@ -19,10 +19,10 @@ const STALE_CACHE_MS = 1_000;
 export function startTrafficGuard(ports: DeploymentPorts): () => void {
   const { deployments, replicaSets } = ports;
   const keysOf = (deployment: Deployment | undefined): Key[] =>
-    deployment !== undefined && cachedServicesOf(ports, deployment).length > 0 ? [deployment.metadata] : [];
+    deployment !== undefined && hasLabeledObjects(ports, deployment) ? [deployment.metadata] : [];
   return startLoop({
     log: ports.log,
-    failureMessage: 'failed to write a route or Service; retrying',
+    failureMessage: 'failed to write a route, Service or PodDisruptionBudget; retrying',
     list: () => deployments.list().flatMap(keysOf),
     watch: ({ add, interrupt }) => [
       // A change of the Deployment may be an abort, which must not wait.

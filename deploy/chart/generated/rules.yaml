@@ -383,6 +383,23 @@ deployments:
         - watch
         - patch
     - apiGroups:
+        - policy
+      resources:
+        - poddisruptionbudgets
+      verbs:
+        - get
+        - list
+        - watch
+        - patch
+    - apiGroups:
+        - autoscaling
+      resources:
+        - horizontalpodautoscalers
+      verbs:
+        - get
+        - list
+        - watch
+    - apiGroups:
         - admissionregistration.k8s.io
       resources:
         - validatingadmissionpolicies
@@ -449,6 +466,23 @@ deployments:
         - list
         - watch
         - patch
+    - apiGroups:
+        - policy
+      resources:
+        - poddisruptionbudgets
+      verbs:
+        - get
+        - list
+        - watch
+        - patch
+    - apiGroups:
+        - autoscaling
+      resources:
+        - horizontalpodautoscalers
+      verbs:
+        - get
+        - list
+        - watch
     - apiGroups:
         - apps
       resources:

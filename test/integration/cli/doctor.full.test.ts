@@ -10,6 +10,7 @@ import { eventually } from '../../support/eventually.ts';
 import { aDeployment } from '../../support/fixtures/deployments.ts';
 import { IMAGE } from '../install/render-chart.ts';
 import { aService } from '../plan/traffic.ts';
+import { aBudget } from '../traffic/fixture.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
 
 let installation: Installation;
@@ -103,7 +104,9 @@ describe('the chart', () => {
     await cluster.apply({ ...example('hookrun'), metadata: { name: 'players', labels, ownerReferences } });
     await cluster.apply({ ...example('hookrun'), metadata: { name: 'not-a-drain', ownerReferences } });
     await cluster.apply(aService('web', { selector: { app: 'web', 'pod-template-hash': 'abc' } }));
-    await cluster.apply(aService('web-canary', { selector: { app: 'web' } }));
+    await cluster.apply(aService('web-canary', { selector: undefined }));
+    await cluster.apply(aService('web-internal', { selector: { app: 'web' } }));
+    await cluster.apply(aBudget({ matchLabels: { app: 'web', 'pod-template-hash': 'abc' } }));
     const findings = await doctor('--before-uninstall');
     expect(findings).toEqual(
       matching({
@@ -111,16 +114,18 @@ describe('the chart', () => {
         releases: /^problem: release\/shards -n default has not completed/,
         deployments: /^problem: deployment\/web -n default is opted in/,
         services: /^problem: service\/web -n default selects only one.*service\/web-canary -n default gets its/s,
+        budgets: /^problem: poddisruptionbudget\/web -n default selects only one/,
         vms: /^problem: computebackuprepository\/offsite -n default exists.*computenode\/vm -n default exists/s,
         drains: /^problem: The removal of pod\/lobby-a waits for hookrun\/players/,
         leftovers: /^warning: helm uninstall leaves CustomResourceDefinition.*Policy holdfast-replica-sets/s,
       }),
     );
+    expect(findings.services).not.toContain('web-internal');
     expect(findings.drains).not.toContain('not-a-drain');
     expect(findings.leftovers).not.toContain('ClusterRole');
     await cluster.helm(['uninstall', 'games', NAMESPACE]);
     await cluster.kubectl('delete', 'gd,deployments,computenodes,computebackuprepositories,hookruns', '--all');
-    await cluster.kubectl('delete', 'services', 'web', 'web-canary');
+    await cluster.kubectl('delete', 'services,poddisruptionbudgets', '--selector=holdfast.dev/deployment');
   });
 });
 

@@ -1,5 +1,5 @@
 /** A Deployment with its Services and routes, in a namespace of its own. The test plays the gateway. */
-import { isOwnEntry } from '../../../activities/deployment/traffic.ts';
+import { isOwnEntry } from '../../../activities/deployment/traffic-owner.ts';
 import type { DeploymentMode } from '../../../core/deployment/forms.ts';
 import { HASH_LABEL, sizeOf } from '../../../core/deployment/replica-sets.ts';
 import { readRecord } from '../../../core/deployment/rollout-record.ts';
@@ -53,6 +53,13 @@ export const aService = (name: string, spec = {}) => ({
   kind: 'Service',
   metadata: { name, labels: { 'holdfast.dev/deployment': 'web' } },
   spec: { ports: [{ port: 80 }], ...spec },
+});
+
+export const aBudget = (selector: object = { matchLabels: { app: 'web' } }) => ({
+  apiVersion: 'policy/v1',
+  kind: 'PodDisruptionBudget',
+  metadata: { name: 'web', labels: { 'holdfast.dev/deployment': 'web' } },
+  spec: { maxUnavailable: 1, selector },
 });
 
 export const aPair = (stable: object = {}, canary: object = {}) => [
