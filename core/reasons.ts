@@ -121,6 +121,7 @@ export const REASONS = {
   RouteMissing: FAILURE,
   InvalidRoute: FAILURE,
   RouteNotAccepted: FAILURE,
+  StableUnavailable: RETRIED,
   // The verdicts of a Release that are more than a plain failure. core/release/reasons.ts has its other reasons.
   PausedByStage: PAUSE,
   PausedByMember: PAUSE,

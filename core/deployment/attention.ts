@@ -24,7 +24,7 @@ import { conditionsOf } from './conditions.ts';
 import { hasCanaryAnnotation } from './forms.ts';
 import { findReplicaFailure, judgeDeployment } from './outcome.ts';
 import { findNewReplicaSet, sizeOf } from './replica-sets.ts';
-import { readRecord } from './rollout-record.ts';
+import { isCompleted, readRecord } from './rollout-record.ts';
 
 const RECENT_FAILURE_MS = 600_000;
 
@@ -105,5 +105,18 @@ function findAttention(
   if (outcome.reason === 'PausedByRelease' && readRecord(deployment)?.last?.view.release?.deletedAtMs !== undefined)
     return { reason: 'ReleaseDeleted', message: outcome.message };
   const refusal = findReplicaFailure(listSuspectSets(deployment, sets));
-  return chooseAttention(outcome, refusal ? { reason: 'PodCreateFailed', message: refusal.message ?? '' } : podTrouble);
+  const trouble = refusal ? ({ reason: 'PodCreateFailed', message: refusal.message ?? '' } as const) : podTrouble;
+  return chooseAttention(outcome, findEmptyStable(deployment, sets) ?? trouble);
+}
+
+/** With traffic weights, the canary's pods do not stand in for the stable ones. */
+function findEmptyStable(deployment: Deployment, sets: ReplicaSet[]): Attention<Reason> | undefined {
+  const record = readRecord(deployment);
+  const stable = sets.find(({ metadata }) => metadata.name === record?.from);
+  if (record?.traffic === undefined || record.from === record.to || isCompleted(record)) return undefined;
+  if (stable === undefined || sizeOf(stable) === 0 || stable.status?.readyReplicas) return undefined;
+  return {
+    reason: 'StableUnavailable',
+    message: `The stable ReplicaSet ${record.from} has no ready pod, so requests to Service ${record.traffic.settings.stableService} fail`,
+  };
 }

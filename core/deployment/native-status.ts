@@ -6,6 +6,7 @@ import { conditionsOf, type NewCondition, withCondition } from './conditions.ts'
 import { isPausedByUser } from './forms.ts';
 import { REVISION_HISTORY_ANNOTATION, revisionOf, sizeOf, sumOf } from './replica-sets.ts';
 import { exists, type Snapshot } from './snapshot.ts';
+import { isTrafficAvailable } from './traffic/sizes.ts';
 
 const NO_DEADLINE = 2 ** 31 - 1;
 const COMPLETE = 'NewReplicaSetAvailable';
@@ -18,16 +19,18 @@ export function deadlineMsOf({ deployment }: Snapshot): number | undefined {
 }
 
 export function computeNativeStatus(snapshot: Snapshot): DeploymentStatus {
-  const { deployment, input, budget } = snapshot;
+  const { deployment, input, budget, traffic } = snapshot;
   const counts = countReplicas(snapshot);
-  const available: NewCondition =
-    (counts.availableReplicas ?? 0) >= budget.minAvailable
-      ? { status: 'True', reason: 'MinimumReplicasAvailable', message: 'Deployment has minimum availability.' }
-      : {
-          status: 'False',
-          reason: 'MinimumReplicasUnavailable',
-          message: 'Deployment does not have minimum availability.',
-        };
+  const isAvailable = traffic
+    ? isTrafficAvailable(traffic, snapshot)
+    : (counts.availableReplicas ?? 0) >= budget.minAvailable;
+  const available: NewCondition = isAvailable
+    ? { status: 'True', reason: 'MinimumReplicasAvailable', message: 'Deployment has minimum availability.' }
+    : {
+        status: 'False',
+        reason: 'MinimumReplicasUnavailable',
+        message: 'Deployment does not have minimum availability.',
+      };
   let conditions = withCondition(conditionsOf(deployment), 'Available', available, input.nowMs);
   const progressing = deadlineMsOf(snapshot) === undefined ? undefined : assessProgress(snapshot, counts);
   if (progressing !== 'unchanged') conditions = withCondition(conditions, 'Progressing', progressing, input.nowMs);

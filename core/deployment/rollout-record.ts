@@ -25,6 +25,8 @@ export interface TrafficRecord {
   settings: TrafficSettings;
   /** The percentage that the canary Service is granted. */
   weight: number;
+  /** The number of pods for which it was granted. */
+  pods?: number;
   /** A digest of the selectors and routes, and when it was first seen. */
   seen: string;
   sinceMs: number;
@@ -33,6 +35,12 @@ export interface TrafficRecord {
   movedAtMs: number;
   /** How often in a row `seen` has changed since then, without time to settle. */
   restarts?: number;
+  /** The rules in which the user gives the canary Service everything. See traffic/fixed-rules.ts. */
+  fixed?: string[];
+  /** The names of further Services that have been narrowed. */
+  others?: string[];
+  /** Weight 0 has settled, and no other has been granted since. */
+  isDrained?: true;
   /** The routes have had `weight`, so any other is somebody's reset. */
   isApplied?: true;
   /** The canary has an available pod behind a usable Service and route. */

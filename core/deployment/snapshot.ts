@@ -15,7 +15,7 @@ import { buildReplicaSet } from './new-replica-set.ts';
 import { resolvePartition } from './partition.ts';
 import { UNPAUSE_POLICY_MISSING } from './paused-form.ts';
 import { buildImageLoader, findPrewarmHold } from './prewarm.ts';
-import { findNewReplicaSet, isActive } from './replica-sets.ts';
+import { availableOf, findNewReplicaSet, isActive, sizeOf } from './replica-sets.ts';
 import { areGoalsReached, splitReplicas } from './rolling.ts';
 import { isCompleted, isAborted as isRecordAborted, type RolloutRecord, readRecord } from './rollout-record.ts';
 import { buildRolloutSpec, type DeploymentRolloutSpec, specKeyOf } from './rollout-spec.ts';
@@ -110,12 +110,23 @@ function hasChecksLeft(record: RolloutRecord | undefined, { steps, safeguards }:
   return !isCompleted(record) && (view.stepIndex < view.stepCount || isMeasured || view.abortsAtDeadline === true);
 }
 
+/** While the previous revision has its pods, a revert in the hand-over is a return to the stable revision. */
+function canSwitchBack({ deployment, settings, newSet }: Revisions, { from }: RolloutRecord): boolean {
+  const { minAvailable } = resolveBudget(sizeOf(newSet), rollingBudgetOf(deployment, settings));
+  return newSet.metadata.name === from && availableOf(newSet) >= Math.max(1, minAvailable);
+}
+
 function readRollout(revisions: Revisions): Pick<Snapshot, 'record' | 'isRecordNew' | 'rolloutSpec' | 'stableName'> {
   const { input, deployment, problem, newSet } = revisions;
   const stored = readRecord(deployment);
   // A hand-over takes a minute, for which a new template must not wait.
   const handedOver = isCompleted(stored) &&
-    stored?.traffic && { from: stored.to, to: stored.to, rolledBack: true, spec: '' };
+    stored?.traffic && {
+      from: canSwitchBack(revisions, stored) ? stored.from : stored.to,
+      to: stored.to,
+      rolledBack: true,
+      spec: '',
+    };
   const isClosing = isCompleted(stored) && !handedOver;
   const mayOpen = problem === undefined && !(isPausedByUser(deployment) || input.isBootstrap || isClosing);
   const opened = mayOpen ? openRollout(revisions, handedOver || stored) : undefined;

@@ -7,7 +7,10 @@ import { buildSnapshot } from '../snapshot.ts';
 import type { DeploymentAction, DeploymentInput, TrafficAction } from '../types.ts';
 import { planTrafficWrite } from './writes.ts';
 
-/** An interruption is recorded too. If the canary recovered first, its step would pass as if nothing had happened. */
+/**
+ * An interruption or a lower weight is recorded too. If the canary recovered first, its step would pass as if nothing had
+ * happened.
+ */
 export function planTrafficGuard(
   input: DeploymentInput,
 ): TrafficAction | Extract<DeploymentAction, { type: 'write-status' }> | undefined {
@@ -15,9 +18,15 @@ export function planTrafficGuard(
   if (isTerminating(deployment)) return undefined;
   const snapshot = formOf(deployment, mode) && buildSnapshot(input);
   const write = planTrafficWrite(input, snapshot);
+  // The leader's cache may lack a ReplicaSet that an activity has just created, so the activity removes the pins.
+  if (snapshot?.traffic?.phase === 'atRest' && write?.type === 'set-selectors') {
+    const selections = write.selections.filter(({ object }) => object.spec?.selector === undefined);
+    return selections.length === 0 ? undefined : { ...write, selections };
+  }
   const [record, traffic] = [readRecord(deployment), snapshot?.traffic?.next];
-  if (write !== undefined || !traffic?.isInterrupted || record?.traffic === undefined) return write;
-  if (record.traffic.isInterrupted && traffic.weight >= record.traffic.weight) return undefined;
+  if (write !== undefined || traffic === undefined || record?.traffic === undefined) return write;
+  const isLowered = (traffic.isInterrupted || traffic.weight > 0) && traffic.weight < record.traffic.weight;
+  if (!isLowered && (record.traffic.isInterrupted || !traffic.isInterrupted)) return undefined;
   const conditions = withRecord(conditionsOf(deployment), { ...record, traffic }, nowMs);
   return { type: 'write-status', status: { ...deployment.status, conditions }, events: [] };
 }

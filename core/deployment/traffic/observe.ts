@@ -5,20 +5,29 @@ import type { Service } from '../../../crds/gateway.ts';
 import type { Allowance } from '../../rollout/types.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
 import type { BaseSnapshot } from '../base-snapshot.ts';
-import { availableOf, isActive, isObserved, sizeOf } from '../replica-sets.ts';
+import { type Budget, resolveBudget } from '../budget.ts';
+import { availableOf, isActive, isObserved, sizeOf, sumOf } from '../replica-sets.ts';
 import { isAborted, isCompleted, readRecord, type TrafficRecord } from '../rollout-record.ts';
+import { rollingBudgetOf } from '../settings.ts';
 import type { Problem } from '../types.ts';
+import { findGrowthLimit } from './autoscaler.ts';
+import { findRules, type Rules } from './fixed-rules.ts';
 import { findTrafficProblem, findUnacceptedRoute } from './problems.ts';
-import { findPairs, hasSameServices, type Pair } from './routes.ts';
-import { isPinnedTo } from './selectors.ts';
+import { hasSameServices } from './routes.ts';
+import { hashOf, pinOf } from './selectors.ts';
 
-export interface Observation {
+export interface Observation extends Rules {
   settings: TrafficSettings;
   /** What the rollout record has, if that is about the same Services. */
   stored: TrafficRecord | undefined;
-  pairs: Pair[];
   stableService: Service | undefined;
   canaryService: Service | undefined;
+  /** The further Services that have the label. They follow the stable Service. */
+  others: Service[];
+  /** The revisions that the two Services are pinned to, or were until their manifests were applied again. */
+  selected: { byStable?: ReplicaSet; byCanary?: ReplicaSet };
+  /** That of each revision. Its `replicas` are the Deployment's, unless the second revision has misled an autoscaler. */
+  budget: Budget;
   /** The revision that the stable Service is meant to select. From the completion on, that is the new one. */
   stable: ReplicaSet;
   /** The revision on trial. It may have yet to be created. Absent before an admission, and after an abort or a completion. */
@@ -74,6 +83,23 @@ export const hasCanaryPods = ({ canary, goal }: Observation): boolean =>
 
 const isEmpty = (set: ReplicaSet): boolean => !isActive(set) && isObserved(set) && !set.status?.replicas;
 
+/** An apply removes a pin. That must neither end a step nor undo a hand-over, so the recorded one counts. */
+function findSelected({ sets }: BaseSnapshot, services: (Service | undefined)[], pins = ''): Observation['selected'] {
+  const [byStable, byCanary] = services.map((service, index) => {
+    const pin = service && (pinOf(service) ?? pins.split(',')[index]);
+    return pin ? sets.find((set) => hashOf(set) === pin) : undefined;
+  });
+  return { byStable, byCanary };
+}
+
+function limitBudget({ budget, deployment, settings, sets, input }: BaseSnapshot, stable: ReplicaSet): Budget {
+  const pods = sumOf(sets, ({ status }) => status?.replicas);
+  const limits = (input.autoscalers ?? []).map((each) => findGrowthLimit(each, budget.replicas, pods));
+  const replicas = Math.max(sizeOf(stable), ...limits);
+  const isLimited = limits.length > 0 && replicas < budget.replicas;
+  return isLimited ? resolveBudget(replicas, rollingBudgetOf(deployment, settings)) : budget;
+}
+
 /** Undefined unless a rollout with `traffic` is open, or is handing over. */
 export function observeRoutes(base: BaseSnapshot): Observation | undefined {
   const { input, deployment, sets, isOverruled, form, isRecordNew } = base;
@@ -88,21 +114,27 @@ export function observeRoutes(base: BaseSnapshot): Observation | undefined {
   const [stableService, canaryService] = [settings.stableService, settings.canaryService].map((name) =>
     services.find(({ metadata }) => metadata.name === name),
   );
-  const pairs = findPairs(routes, settings);
+  const rules = findRules({ services, routes }, settings, stored);
+  const selected = findSelected(base, [stableService, canaryService], stored?.pins);
+  const isStableAlone = sets.every((set) => set === stable || isEmpty(set));
+  const budget = isStableAlone ? base.budget : limitBudget(base, stable);
   const problem = findTrafficProblem(deployment, settings, base.settings?.steps ?? [], { services, routes });
   const isOnTrial = canary !== undefined && !isRecordNew && problem === undefined;
   return {
     settings,
     stored,
-    pairs,
+    ...rules,
     stableService,
     canaryService,
+    others: services.filter((service) => service !== stableService && service !== canaryService),
+    selected,
+    budget,
     stable,
     canary,
-    goal: canary ? findGoal(base, base.budget.replicas) : { weight: 0, pods: 0 },
-    isStableAlone: sets.every((set) => set === stable || isEmpty(set)),
-    isServing: isOnTrial && isPinnedTo(canaryService, canary) && availableOf(canary) > 0,
+    goal: canary ? findGoal(base, budget.replicas) : { weight: 0, pods: 0 },
+    isStableAlone,
+    isServing: isOnTrial && selected.byCanary === canary && availableOf(canary) > 0,
     problem,
-    obstacle: problem ?? findUnacceptedRoute(pairs.map(({ route }) => route)),
+    obstacle: problem ?? findUnacceptedRoute(rules.pairs.map(({ route }) => route)),
   };
 }

@@ -2,10 +2,9 @@
 import { availableOf } from '../replica-sets.ts';
 import type { Observation } from './observe.ts';
 import { haveWeight } from './routes.ts';
-import { isPinnedTo } from './selectors.ts';
 import type { Settling } from './settling.ts';
 
-export type Phase =
+type Phase =
   /** Only the stable revision has pods, and no canary may start. The Services are as in their manifests. */
   | 'atRest'
   /** A canary is on trial, but the canary Service does not reach a pod of it yet. The weight is 0. */
@@ -17,13 +16,17 @@ export type Phase =
   /** Requests leave the other revisions, whose pods are then removed. The weight is 0. */
   | 'withdrawing';
 
+export interface Situation extends Observation, Settling {
+  phase: Phase;
+}
+
 export function phaseOf(observed: Observation, { isQuiet }: Settling): Phase {
-  const { stored, pairs, stable, canary, stableService, canaryService, problem } = observed;
+  const { stored, pairs, stable, canary, selected, problem } = observed;
   const weight = stored?.weight ?? 0;
   // Weights that were reset have moved the requests already.
-  const isMoved = isPinnedTo(stableService, stable) && (isQuiet || !haveWeight(pairs, weight));
+  const isMoved = selected.byStable === stable && (isQuiet || !haveWeight(pairs, weight));
   const keepsWeight = weight > 0 && problem === undefined && availableOf(stable) > 0 && !isMoved;
-  if (keepsWeight && isPinnedTo(canaryService, stable)) return 'handingOver';
+  if (keepsWeight && selected.byCanary === stable) return 'handingOver';
   if (observed.isServing) return 'serving';
   if (canary !== undefined && problem === undefined) return 'pinning';
   return observed.isStableAlone ? 'atRest' : 'withdrawing';

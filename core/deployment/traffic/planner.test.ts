@@ -1,147 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { Route, Service } from '../../../crds/gateway.ts';
-import { NOW, SimulatedDeployment } from '../../../test/support/fixtures/deployments.ts';
-import { readRecord, withRecord } from '../rollout-record.ts';
-import type { RouteWrite } from '../types.ts';
+import { route, Scenario, service, TRAFFIC } from '../../../test/support/fixtures/traffic.ts';
 import { planTrafficGuard } from './guard.ts';
 import { listAbandonedServices } from './writes.ts';
-
-const TRAFFIC = { stableService: 'web', canaryService: 'web-canary', settleSeconds: 30 };
-const STEPS = [
-  { weight: 50, pause: {} },
-  { weight: 80, pause: {} },
-];
-
-const service = (name: string): Service => ({
-  kind: 'Service',
-  metadata: { name, uid: name, namespace: 'default' },
-  spec: { ports: [{ port: 80 }] },
-});
-
-const route = (name = 'web', [stable, canary] = ['web', 'web-canary']): Route => ({
-  kind: 'HTTPRoute',
-  metadata: { name, uid: name, namespace: 'default', generation: 1 },
-  spec: {
-    parentRefs: [{ name: 'gateway' }],
-    rules: [
-      {
-        backendRefs: [
-          { name: stable, port: 80, weight: 100 },
-          { name: canary, port: 80, weight: 0 },
-        ],
-      },
-    ],
-  },
-});
-
-/** A Deployment with four pods, whose gateway judges its routes once in each tick. */
-class Scenario {
-  services = [service('web'), service('web-canary')];
-  routes = [route()];
-  verdict: 'True' | 'False' | undefined = 'True';
-  startsPods = true;
-  written: number[] = [];
-  nowMs = NOW;
-  readonly simulated: SimulatedDeployment;
-
-  constructor(traffic = TRAFFIC) {
-    this.simulated = new SimulatedDeployment({ replicas: 4 }, [4], { traffic, steps: STEPS });
-  }
-
-  get input() {
-    this.simulated.input = { services: this.services, routes: this.routes, nowMs: this.nowMs };
-    return this.simulated.planInput();
-  }
-
-  get weight() {
-    return this.routes[0]?.spec?.rules?.[0]?.backendRefs?.[1]?.weight;
-  }
-
-  get record() {
-    return readRecord(this.simulated.deployment);
-  }
-
-  setWeights({ route: target, changes }: RouteWrite) {
-    for (const { rule, backend, weight } of changes) target.spec!.rules![rule]!.backendRefs![backend]!.weight = weight;
-    target.metadata.generation! += 1;
-  }
-
-  #plan() {
-    for (;;) {
-      this.simulated.input = { services: this.services, routes: this.routes, nowMs: this.nowMs };
-      this.simulated.run();
-      const { action } = this.simulated.plan();
-      if (action?.type === 'set-weights') {
-        this.setWeights(action);
-        this.written.push(action.percent);
-      } else if (action?.type === 'set-selectors') {
-        for (const each of action.selections) each.object.spec!.selector = each.selector;
-      } else return;
-    }
-  }
-
-  wait(seconds: number, tick = 5) {
-    for (let passed = 0; passed < seconds; passed += tick) {
-      for (const each of this.verdict ? this.routes : []) {
-        const accepted = {
-          type: 'Accepted',
-          status: this.verdict!,
-          reason: 'Judged',
-          observedGeneration: each.metadata.generation,
-        };
-        each.status = { parents: [{ parentRef: { name: 'gateway' }, conditions: [accepted] }] };
-      }
-      this.#plan();
-      if (this.startsPods) this.simulated.startPods();
-      this.#plan();
-      this.nowMs += tick * 1000;
-    }
-    return this;
-  }
-
-  allow(allowance: object, view = {}) {
-    const record = this.record!;
-    const status = this.simulated.deployment.status!;
-    const last = {
-      number: 1,
-      sequence: (record.last?.sequence ?? 0) + 1,
-      allowance: { revision: record.to, partition: '100%', paused: false, ...allowance },
-      view: {
-        number: 1,
-        stepsHash: '',
-        phase: 'Progressing' as const,
-        stepIndex: 0,
-        stepCount: 2,
-        message: '',
-        ...view,
-      },
-    };
-    status.conditions = withRecord(status.conditions!, { ...record, last }, this.nowMs);
-    return this;
-  }
-
-  annotate(settings: object) {
-    this.simulated.deployment.metadata.annotations!['holdfast.dev/canary'] = JSON.stringify(settings);
-    return this;
-  }
-
-  start() {
-    this.wait(5).simulated.setImage(2);
-    return this.wait(5);
-  }
-
-  reachHalf() {
-    this.start()
-      .allow({ traffic: { weight: 50 } })
-      .wait(120);
-    this.written = [];
-    return this;
-  }
-
-  reasonOf(type: string) {
-    return this.simulated.condition(type)?.reason;
-  }
-}
 
 describe('routes', () => {
   it('keeps the weight of a rejected route at 0, although that write outdates the rejection', () => {
@@ -180,8 +40,7 @@ describe('routes', () => {
     const scenario = new Scenario().reachHalf();
     const reset = (times: number) => {
       for (let count = 0; count < times; count++) {
-        const changes = [100, 0].map((weight, backend) => ({ rule: 0, backend, weight }));
-        scenario.setWeights({ route: scenario.routes[0]!, changes });
+        scenario.resetWeights();
         scenario.wait(20);
       }
       return scenario.weight;
@@ -225,18 +84,57 @@ describe('routes', () => {
 });
 
 describe('Services', () => {
-  it('replaces keys of a selector that do not match the pods', () => {
+  const selectorsOf = ({ services }: Scenario) => services.map(({ spec }) => spec?.selector);
+  const pinned = (selector: object) => ({ ...selector, 'pod-template-hash': expect.any(String) });
+
+  it('replaces a selector that comes from no manifest, if it does not match the pods', () => {
     const scenario = new Scenario();
-    scenario.services[0]!.spec!.selector = { app: 'earlier' };
-    scenario.wait(5);
-    expect(scenario.services[0]!.spec!.selector).toEqual(scenario.simulated.deployment.spec.selector.matchLabels);
+    Object.assign(scenario.services[0]!, { spec: { selector: { app: 'earlier' } }, isSelectorUnowned: true });
+    expect(selectorsOf(scenario.wait(5))).toEqual([{ app: 'web' }, { app: 'web' }]);
   });
 
-  it('leaves a selector to its applier while the empty canary is not observed yet', () => {
+  it("only narrows a manifest's selector, and keeps a key that only running pods have", () => {
+    const scenario = new Scenario();
+    const selector = { app: 'web', role: 'leader' };
+    scenario.services[0]!.spec!.selector = selector;
+    expect(selectorsOf(scenario.reachHalf())[0]).toEqual(pinned(selector));
+    expect(selectorsOf(scenario.complete().wait(180))[0]).toEqual(selector);
+  });
+
+  it.each<Record<string, string>>([{ app: 'other' }, { name: 'other' }])(
+    'never writes the selector %j, which is for other pods',
+    (selector) => {
+      const scenario = new Scenario();
+      scenario.services[0]!.spec!.selector = selector;
+      expect(selectorsOf(scenario.reachHalf())[0]).toEqual(selector);
+      expect([scenario.simulated.sizes, scenario.reasonOf('Stalled')]).toEqual(['4/0', 'SelectorConflict']);
+    },
+  );
+
+  it('drops a key that the new template has and the stable pods lack', () => {
     const scenario = new Scenario().wait(5);
-    scenario.services[0]!.selectorApplier = 'helm';
-    scenario.start().simulated.sets[1]!.metadata.generation = 1;
-    expect(planTrafficGuard(scenario.input)).toBeUndefined();
+    scenario.simulated.setImage(2);
+    const selector = { app: 'web', version: '2' };
+    scenario.simulated.deployment.spec.template.metadata!.labels = selector;
+    scenario.services[0]!.spec!.selector = selector;
+    expect(selectorsOf(scenario.wait(5))[0]).toEqual(pinned({ app: 'web' }));
+  });
+
+  it('restores the pins before the weight after an apply, and the step goes on', () => {
+    const scenario = new Scenario().reachHalf();
+    const before = selectorsOf(scenario);
+    for (const { spec } of scenario.services) spec!.selector = { app: 'web' };
+    scenario.resetWeights();
+    expect(planTrafficGuard(scenario.input)?.type).toBe('set-selectors');
+    expect(selectorsOf(scenario.wait(5))).toEqual(before);
+    expect([scenario.written, scenario.record?.traffic?.isInterrupted]).toEqual([[50], undefined]);
+  });
+
+  it('names a further Service that has lost its label', () => {
+    const scenario = new Scenario();
+    scenario.services.push(service('internal'));
+    scenario.reachHalf().services.pop();
+    expect(listAbandonedServices(scenario.wait(5).input)).toEqual(['internal']);
   });
 
   it('pins a replaced stable Service at once, also while the stable revision lacks pods', () => {
@@ -249,7 +147,7 @@ describe('Services', () => {
   });
 
   it('keeps the old pods while the stable Service lacks its label in the hand-over', () => {
-    const scenario = new Scenario().reachHalf().allow({ partition: 0 }, { stepIndex: 2 }).wait(120);
+    const scenario = new Scenario().reachHalf().reachAll();
     const { services } = scenario;
     scenario.services = services.slice(1);
     scenario.allow({ partition: 0 }, { stepIndex: 2, phase: 'Completed' }).wait(120);
@@ -277,5 +175,94 @@ describe('Services', () => {
     scenario.simulated.deployment.status = {};
     for (const { metadata } of scenario.simulated.sets) delete metadata.ownerReferences;
     expect(planTrafficGuard(scenario.input)).toBeUndefined();
+  });
+});
+
+describe('a rule that gives the canary Service everything', () => {
+  const weightsOf = ({ routes }: Scenario) => routes[0]!.spec!.rules!.map(({ backendRefs }) => backendRefs![1]!.weight);
+  const fixedRule = (value: string) => ({
+    matches: [{ path: { value } }],
+    backendRefs: [0, 100].map((weight, index) => ({ name: ['web', 'web-canary'][index]!, port: 80, weight })),
+  });
+
+  it('stays as it is, also when rules are reordered at weight 100', () => {
+    const scenario = new Scenario();
+    const { rules } = scenario.routes[0]!.spec!;
+    rules!.push(fixedRule('/beta'));
+    expect(weightsOf(scenario.reachHalf())).toEqual([50, 100]);
+    scenario.complete();
+    rules!.reverse();
+    expect(weightsOf(scenario.wait(180))).toEqual([100, 0]);
+    expect(scenario.record).toBeUndefined();
+  });
+
+  it('may be added after the rollout has begun, as by Helm', () => {
+    const scenario = new Scenario().reachHalf();
+    scenario.routes[0]!.spec!.rules!.push(fixedRule('/beta'));
+    expect(weightsOf(scenario.complete().wait(180))).toEqual([0, 100]);
+  });
+
+  it('is reported if no other rule can carry the weights', () => {
+    const scenario = new Scenario();
+    scenario.routes[0]!.spec!.rules = [fixedRule('/')];
+    expect(scenario.reachHalf().simulated.condition('Stalled')?.message).toContain('with weight 100 for web');
+    expect(scenario.simulated.sizes).toBe('4/0');
+  });
+
+  it("is not mistaken for Holdfast's weight 100 after a restore has dropped the record", () => {
+    const scenario = new Scenario().reachHalf().reachAll();
+    scenario.simulated.deployment.status = {};
+    expect(scenario.wait(5).weight).toBe(0);
+  });
+});
+
+describe('lost pods', () => {
+  it('lower the weight once most are gone, until they are back', () => {
+    const scenario = new Scenario().reachHalf().reachAll();
+    expect([3, 2, 1].map((count) => scenario.keepPods(1, count).weight)).toEqual([100, 100, 25]);
+    scenario.startsPods = true;
+    expect(scenario.wait(40).weight).toBe(100);
+  });
+
+  it('do not lower it for a stable revision that has lost as many', () => {
+    expect(new Scenario().reachHalf().reachAll().keepPods(0, 1).keepPods(1, 1).weight).toBe(100);
+  });
+
+  it('are not the pods that a next step has yet to start', () => {
+    const scenario = new Scenario()
+      .start()
+      .allow({ traffic: { weight: 80, canaryReplicas: 1 } })
+      .wait(120);
+    scenario.startsPods = false;
+    expect(scenario.reachAll().weight).toBe(80);
+  });
+
+  it('of the stable revision are in the verdict, although the idle canary has all its own', () => {
+    const scenario = new Scenario()
+      .start()
+      .allow({ traffic: { weight: 0, canaryReplicas: '100%' } })
+      .wait(60);
+    const verdict = () => ['Available', 'NeedsAttention'].map((type) => scenario.reasonOf(type));
+    scenario.keepPods(0, 0);
+    expect(verdict()).toEqual(['MinimumReplicasUnavailable', 'StableUnavailable']);
+    scenario.keepPods(0, 4);
+    expect(verdict()).toEqual(['MinimumReplicasAvailable', undefined]);
+  });
+});
+
+describe('a revert in the hand-over', () => {
+  it('returns the requests in the same plan, without steps', () => {
+    const scenario = new Scenario().reachHalf();
+    const { selector } = scenario.services[0]!.spec!;
+    scenario.complete().wait(5).simulated.setImage(1);
+    expect([scenario.wait(1, 1).weight, scenario.services[0]!.spec!.selector]).toEqual([0, selector]);
+    expect(scenario.record).toMatchObject({ from: scenario.record!.to, rolledBack: true });
+  });
+
+  it('is a rollout like any other if the previous revision has lost its pods', () => {
+    const scenario = new Scenario().reachHalf().complete().keepPods(0, 1);
+    scenario.simulated.setImage(1);
+    expect(scenario.wait(5).record).toMatchObject({ rolledBack: false });
+    expect(scenario.weight).toBe(100);
   });
 });

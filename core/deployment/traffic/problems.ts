@@ -2,8 +2,11 @@
 import type { CanarySettings } from '../../../crds/canary-annotation.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
 import { DEPLOYMENT_LABEL, type Route, type Service } from '../../../crds/gateway.ts';
+import { readRecord } from '../rollout-record.ts';
 import type { Problem } from '../types.ts';
-import { findPairs, type Pair, type ServiceNames } from './routes.ts';
+import { findRules } from './fixed-rules.ts';
+import { hasSameServices, type Pair, type ServiceNames } from './routes.ts';
+import { canSelect } from './selectors.ts';
 import { isAccepted, listVerdicts } from './verdicts.ts';
 
 export interface Network {
@@ -15,11 +18,8 @@ export interface Network {
 
 const nameOf = ({ kind, metadata }: Route): string => `${kind} ${metadata.name}`;
 
-function findServiceProblem(
-  { metadata, spec }: Deployment,
-  names: ServiceNames,
-  { services }: Network,
-): Problem | undefined {
+function findServiceProblem(deployment: Deployment, names: ServiceNames, { services }: Network): Problem | undefined {
+  const { metadata, spec } = deployment;
   if (spec.selector.matchExpressions?.length)
     return {
       reason: 'UnsupportedSelector',
@@ -34,10 +34,10 @@ function findServiceProblem(
         reason: 'ServiceMissing',
         message: `${subject} does not exist or lacks the label ${DEPLOYMENT_LABEL}: ${metadata.name}`,
       };
-    if (service.selectorApplier !== undefined)
+    if (!canSelect(service, deployment))
       return {
         reason: 'SelectorConflict',
-        message: `${subject} gets its spec.selector from ${service.selectorApplier}, whose next apply would expose the canary: remove the selector from its manifest`,
+        message: `${subject} has a spec.selector that does not match the labels of the pod template`,
       };
   }
   return undefined;
@@ -61,11 +61,13 @@ export function findTrafficProblem(
 ): Problem | undefined {
   const problem = findServiceProblem(deployment, names, network);
   if (problem !== undefined) return problem;
-  const pairs = findPairs(network.routes, names);
+  const stored = readRecord(deployment)?.traffic;
+  const { pairs, fixed } = findRules(network, names, hasSameServices(names, stored?.settings) ? stored : undefined);
+  const rest = fixed.length > 0 ? `, with weight 100 for ${names.stableService}` : '';
   if (pairs.length === 0 && steps.some(({ weight = 0 }) => weight > 0))
     return {
       reason: 'RouteMissing',
-      message: `No rule of an HTTPRoute or GRPCRoute in this namespace has both ${names.stableService} and ${names.canaryService} in its backendRefs`,
+      message: `No rule of an HTTPRoute or GRPCRoute in this namespace has both ${names.stableService} and ${names.canaryService} in its backendRefs${rest}`,
     };
   for (const pair of pairs) {
     const { route, rule, flaw = findMissingPort(pair, names, network) } = pair;

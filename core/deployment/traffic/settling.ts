@@ -1,7 +1,6 @@
 /** The clock of a rollout's traffic. A gateway acts on a change some time after it has accepted it. */
 import { shortHash } from '../../util/hash.ts';
 import type { BaseSnapshot } from '../base-snapshot.ts';
-import { availableOf } from '../replica-sets.ts';
 import { isCompleted, type TrafficRecord } from '../rollout-record.ts';
 import type { Problem } from '../types.ts';
 import type { Observation } from './observe.ts';
@@ -14,8 +13,7 @@ const REPORT_AFTER_MS = 30_000;
 const SETTLES_WITHOUT_VERDICT = 10;
 /** No event tells that a cache has recovered. */
 const STALE_RECHECK_MS = 5_000;
-/** A reset counts up to four times: for two writes, and for the gateway's verdict on each. */
-const MAX_RESTARTS = 16;
+const MAX_RESTARTS = 8;
 /** Resets can come in a burst, and the selectors need their time all the same. */
 const MIN_SETTLES = 3;
 
@@ -30,44 +28,50 @@ export interface Settling {
   recheckAtMs: number | undefined;
 }
 
-/** The generation is included, so that weights which were reset and restored between two plans count as a change. */
-const digest = ({ stableService, canaryService, pairs, obstacle, canary }: Observation): string =>
+/** The versions are included, so that what was reset and restored between two plans counts as a change. */
+const digest = ({ stableService, canaryService, others, pairs, obstacle, isServing }: Observation): string =>
   shortHash(
     JSON.stringify([
-      [stableService, canaryService].map((service) => [service?.metadata.uid, pinOf(service)]),
+      [stableService, canaryService].map(pinOf),
+      [stableService, canaryService, ...others].map((service) => service?.metadata.resourceVersion ?? '').sort(),
       pairs.map(({ route: { metadata } }) => `${metadata.uid} ${metadata.generation}`).sort(),
       obstacle?.reason,
-      canary !== undefined && availableOf(canary) > 0,
+      isServing,
     ]),
   );
 
+/**
+ * Each change restarts the clock. A tool such as Flux can reset the selectors and weights more often than they settle, so
+ * a state that the gateway has accepted many times in a row counts as quiet too.
+ */
+function runClock(observed: Observation, nowMs: number, settleMs: number): Pick<Settling, 'clock' | 'isQuiet'> {
+  const { stored, pairs, obstacle } = observed;
+  const seen = digest(observed);
+  if (stored === undefined) return { clock: { seen, sinceMs: nowMs }, isQuiet: false };
+  const { sinceMs, movedAtMs, restarts = 0 } = stored;
+  const isAccepted = obstacle === undefined && haveWeight(pairs, stored.weight);
+  const hasRunOut = nowMs >= sinceMs + settleMs;
+  if (stored.seen !== seen) {
+    const count = hasRunOut ? 0 : Math.min(MAX_RESTARTS, restarts + Number(isAccepted));
+    return { clock: { seen, sinceMs: nowMs, restarts: count }, isQuiet: false };
+  }
+  const outlastsResets = isAccepted && restarts >= MAX_RESTARTS && nowMs >= movedAtMs + MIN_SETTLES * settleMs;
+  return { clock: { seen, sinceMs, restarts }, isQuiet: hasRunOut || outlastsResets };
+}
+
 export function trackSettling(observed: Observation, { input, record }: BaseSnapshot): Settling {
-  const { stored, settings, pairs, canary, stableService, problem, obstacle } = observed;
+  const { settings, canary, stableService, problem, obstacle } = observed;
   const { nowMs, areRoutesStale } = input;
   const settleMs = settings.settleSeconds * 1000;
-  const seen = digest(observed);
-  const isAtRest = stored === undefined && obstacle === undefined && haveWeight(pairs, 0);
-  const sinceMs = stored?.seen === seen ? stored.sinceMs : nowMs - (isAtRest ? settleMs : 0);
-  const outlastsResets =
-    stored?.restarts === MAX_RESTARTS &&
-    nowMs >= stored.movedAtMs + MIN_SETTLES * settleMs &&
-    obstacle === undefined &&
-    haveWeight(pairs, stored.weight);
-  const isQuiet = stored?.seen === seen && (nowMs >= sinceMs + settleMs || outlastsResets);
-  const restarts =
-    stored === undefined || stored.seen === seen
-      ? stored?.restarts
-      : nowMs >= stored.sinceMs + settleMs
-        ? undefined
-        : Math.min(MAX_RESTARTS, (stored.restarts ?? 0) + 1);
-
+  const { clock, isQuiet } = runClock(observed, nowMs, settleMs);
+  const { sinceMs } = clock;
   const patienceMs = Math.max(REPORT_AFTER_MS, problem ? 0 : SETTLES_WITHOUT_VERDICT * settleMs);
   const isHeldUp = obstacle !== undefined && (canary !== undefined || (isCompleted(record) && !stableService));
   const reportAtMs = isHeldUp ? sinceMs + patienceMs : Number.POSITIVE_INFINITY;
   const staleAtMs = areRoutesStale ? nowMs + STALE_RECHECK_MS : 0;
   const recheckAtMs = Math.min(...[sinceMs + settleMs, reportAtMs, staleAtMs].filter((atMs) => atMs > nowMs));
   return {
-    clock: { seen, sinceMs, restarts },
+    clock,
     isQuiet,
     isSettled: isQuiet && obstacle === undefined && areRoutesStale !== true,
     stall: nowMs >= reportAtMs ? obstacle : undefined,

@@ -1,14 +1,14 @@
 /** Puts together what a plan knows about a rollout's traffic. See docs/adr/0045-traffic-weights.md. */
 import type { BaseSnapshot } from '../base-snapshot.ts';
 import type { TrafficRecord } from '../rollout-record.ts';
-import { hasCanaryPods, type Observation, observeRoutes } from './observe.ts';
-import { type Phase, phaseOf } from './phase.ts';
+import { observeRoutes } from './observe.ts';
+import { phaseOf, type Situation } from './phase.ts';
 import { haveWeight } from './routes.ts';
 import { pinOf } from './selectors.ts';
-import { type Settling, trackSettling } from './settling.ts';
+import { trackSettling } from './settling.ts';
+import { chooseWeight } from './weight.ts';
 
-export interface Traffic extends Observation, Settling {
-  phase: Phase;
+export interface Traffic extends Situation {
   /** What the rollout record should have. */
   next: TrafficRecord;
 }
@@ -18,37 +18,40 @@ export function observeTraffic(base: BaseSnapshot): Traffic | undefined {
   const observed = observeRoutes(base);
   if (observed === undefined) return undefined;
   const settling = trackSettling(observed, base);
-  const state = { ...observed, ...settling, phase: phaseOf(observed, settling) };
-  return { ...state, next: buildRecord(state, base) };
+  const situation = { ...observed, ...settling, phase: phaseOf(observed, settling) };
+  return { ...situation, next: buildRecord(situation, base) };
 }
 
-function chooseWeight(state: Omit<Traffic, 'next'>, { isHeld }: BaseSnapshot): number {
-  const { phase, stored, pairs, goal, isSettled } = state;
-  const current = stored?.weight ?? 0;
-  if (phase === 'handingOver') return current;
-  if (phase !== 'serving') return 0;
-  const mayRaise = isSettled && haveWeight(pairs, current) && !isHeld && hasCanaryPods(state);
-  return mayRaise ? goal.weight : Math.min(current, goal.weight);
+/** Routes that send nothing to the canary Service at the start of a rollout have nothing to settle. */
+function isDrained({ stored, pairs, obstacle, isSettled, isListNeeded }: Situation): boolean {
+  const wasAtRest = stored === undefined && obstacle === undefined && !isListNeeded;
+  return haveWeight(pairs, 0) && !stored?.weight && (isSettled || wasAtRest || stored?.isDrained === true);
 }
 
-function buildRecord(state: Omit<Traffic, 'next'>, base: BaseSnapshot): TrafficRecord {
-  const { settings, stored, pairs, canary, stableService, canaryService, isServing } = state;
-  const { restarts, ...clock } = state.clock;
-  const weight = chooseWeight(state, base);
+function buildRecord(situation: Situation, base: BaseSnapshot): TrafficRecord {
+  const { settings, stored, pairs, fixed, canary, stableService, canaryService, isServing } = situation;
+  const { restarts, ...clock } = situation.clock;
+  const { weight, pods } = chooseWeight(situation, base);
   const pins = [stableService, canaryService].map(pinOf).join();
-  const isSame = stored?.weight === weight && stored.pins === pins;
-  const isApplied = haveWeight(pairs, weight) || (stored?.isApplied && stored.weight === weight);
+  const isUnmoved = stored?.weight === weight && stored.pins === pins && isServing === (stored.isServing ?? false);
   const isOnTrial = canary !== undefined && !base.isRecordNew;
-  const isInterrupted = isOnTrial && (stored?.isInterrupted || (stored?.isServing && !isServing));
+  const flags = {
+    isApplied: haveWeight(pairs, weight) || (stored?.isApplied && stored.weight === weight),
+    isDrained: weight === 0 && isDrained(situation),
+    isServing,
+    isInterrupted: isOnTrial && (stored?.isInterrupted || (stored?.isServing && !isServing)),
+  };
+  const others = [...new Set([...(stored?.others ?? []), ...situation.others.map(({ metadata }) => metadata.name)])];
   return {
     settings,
     weight,
     pins,
     ...clock,
-    movedAtMs: isSame && isServing === (stored.isServing ?? false) ? stored.movedAtMs : base.input.nowMs,
-    ...(isSame && weight > 0 && restarts && { restarts }),
-    ...(isApplied && { isApplied: true }),
-    ...(isServing && { isServing }),
-    ...(isInterrupted && { isInterrupted: true }),
+    movedAtMs: isUnmoved ? stored.movedAtMs : base.input.nowMs,
+    ...(pods && { pods }),
+    ...(isUnmoved && restarts && { restarts }),
+    ...((weight === 100 || situation.isListNeeded) && !flags.isDrained && { fixed }),
+    ...(others.length > 0 && { others }),
+    ...Object.fromEntries(Object.entries(flags).filter(([, isSet]) => isSet)),
   };
 }

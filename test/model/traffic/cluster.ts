@@ -2,18 +2,22 @@
 import { type DeploymentMode, hasCanaryAnnotation } from '../../../core/deployment/forms.ts';
 import { HELD_LABEL, isHeldAs } from '../../../core/deployment/held.ts';
 import { buildReplicaSet } from '../../../core/deployment/new-replica-set.ts';
-import { availableOf, findNewReplicaSet, sizeOf } from '../../../core/deployment/replica-sets.ts';
+import { availableOf, findNewReplicaSet, sizeOf, sumOf } from '../../../core/deployment/replica-sets.ts';
 import { type RolloutRecord, readRecord } from '../../../core/deployment/rollout-record.ts';
 import type { DeploymentInput } from '../../../core/deployment/types.ts';
 import { formatRfc3339 } from '../../../core/util/timestamps.ts';
+import type { Autoscaler } from '../../../crds/autoscaler.ts';
 import { readCanarySettings } from '../../../crds/canary-annotation.ts';
 import type { Deployment, ReplicaSet } from '../../../crds/deployment.ts';
-import type { BackendRef, Route, Service } from '../../../crds/gateway.ts';
+import type { BackendRef, DisruptionBudget, Route, RouteRule, Service } from '../../../crds/gateway.ts';
 import { NOW, SimulatedDeployment } from '../../support/fixtures/deployments.ts';
 import type { Random } from '../random.ts';
 
 export const SETTLE_SECONDS = 4;
 export const TRAFFIC = { stableService: 'web', canaryService: 'web-canary', settleSeconds: SETTLE_SECONDS };
+
+/** The last is a further Service with the label. */
+export const SERVICES = ['web', 'web-canary', 'web-internal'];
 
 export type Selector = Record<string, string> | undefined;
 
@@ -25,11 +29,12 @@ export const selects = (selector: Selector, { spec }: ReplicaSet): boolean =>
 
 const backend = (name: string, weight: number): BackendRef => ({ name, port: 80, weight });
 
-/** The routes as they are in Git. The second has another backend, another order, a larger sum and an unrelated rule. */
-export const RULES: Record<Route['kind'], { backendRefs: BackendRef[] }[]> = {
+/** The routes as they are in Git. The second has another backend, another order, a larger sum, an unrelated rule and a fixed one. */
+export const RULES: Record<Route['kind'], RouteRule[]> = {
   HTTPRoute: [{ backendRefs: [backend('web', 100), backend('web-canary', 0)] }],
   GRPCRoute: [
-    { backendRefs: [backend('web', 1)] },
+    { matches: 'unrelated', backendRefs: [backend('web', 1)] },
+    { matches: 'testers', backendRefs: [backend('web', 0), backend('web-canary', 100)] },
     { backendRefs: [backend('web-canary', 0), backend('legacy', 7), backend('web', 1000)] },
   ],
 };
@@ -47,12 +52,19 @@ export class Cluster {
   sets: ReplicaSet[];
   services: Service[] = [];
   readonly routes: Route[];
+  readonly budgets: DisruptionBudget[] = [{ kind: 'PodDisruptionBudget', metadata: { name: 'web', uid: 'budget' } }];
+  readonly autoscalers: Autoscaler[] = [];
+  /** False for manifests as release 0.4.0 asked for them. */
+  readonly hasSelectors: boolean;
+  /** The images of which no pod is added. */
+  readonly refused = new Set<string>();
   /** No pod of these images is available. */
   readonly broken = new Set<string>();
-  /** Parsing the annotation costs as much as a plan. */
   #created = 0;
+  #versions = 0;
 
-  constructor(mode: DeploymentMode, replicas: number, steps: object[], kinds: Route['kind'][]) {
+  constructor(mode: DeploymentMode, replicas: number, steps: object[], kinds: Route['kind'][], hasSelectors: boolean) {
+    this.hasSelectors = hasSelectors;
     this.mode = mode;
     const start = new SimulatedDeployment({ replicas }, [replicas], { traffic: TRAFFIC, steps });
     this.deployment = start.deployment;
@@ -62,7 +74,8 @@ export class Cluster {
       metadata: { name: 'web', namespace: 'default', uid: kind, generation: 1 },
       spec: { parentRefs: [{ name: 'public' }], rules: structuredClone(RULES[kind]) },
     }));
-    for (const name of ['web', 'web-canary']) this.createService(name);
+    for (const name of SERVICES) this.createService(name);
+    this.setSelector(this.budgets[0]!, { app: 'web' });
   }
 
   get record(): RolloutRecord | undefined {
@@ -70,9 +83,21 @@ export class Cluster {
   }
 
   get input(): DeploymentInput {
-    const { mode, deployment, sets: replicaSets, services, routes, nowMs } = this;
+    const { mode, deployment, sets: replicaSets, services, budgets, autoscalers, routes, nowMs } = this;
     const settings = readCanarySettings(deployment);
-    return { mode, deployment, settings, replicaSets, services, routes, imageLoaders: [], hookRuns: [], nowMs };
+    return {
+      mode,
+      deployment,
+      settings,
+      replicaSets,
+      services,
+      budgets,
+      autoscalers,
+      routes,
+      imageLoaders: [],
+      hookRuns: [],
+      nowMs,
+    };
   }
 
   selectorOf(name: string): Selector {
@@ -84,7 +109,38 @@ export class Cluster {
   }
 
   createService(name: string): void {
-    this.services.push({ metadata: { name, namespace: 'default', uid: `${this.#created++}` }, spec: {} });
+    const service = { metadata: { name, namespace: 'default', uid: `${this.#created++}` } };
+    this.services.push(service);
+    this.setSelector(service, this.hasSelectors ? { app: 'web' } : undefined);
+  }
+
+  setSelector(object: Service | DisruptionBudget, selector: Selector): void {
+    const spec = { selector: object.kind === 'PodDisruptionBudget' ? { matchLabels: selector } : selector };
+    if (JSON.stringify(spec) === JSON.stringify(object.spec)) return;
+    Object.assign(object, { spec }, !this.hasSelectors && { isSelectorUnowned: true });
+    object.metadata.resourceVersion = `${++this.#versions}`;
+  }
+
+  /** A server-side apply of all manifests but the Deployment's. */
+  applyAgain(): void {
+    for (const object of [...(this.hasSelectors ? this.services : []), ...this.budgets])
+      this.setSelector(object, { app: 'web' });
+    for (const route of this.routes) this.setRules(route, RULES[route.kind]);
+  }
+
+  /** Evicts as many pods as the budget allows. It has `maxUnavailable: 1`. */
+  drain(): void {
+    const covered = this.sets.filter((set) => selects(this.budgets[0]!.spec!.selector!.matchLabels, set));
+    let allowed = sumOf(covered, availableOf) - (this.deployment.spec.replicas - 1);
+    for (const set of this.sets) {
+      const evicted = covered.includes(set) ? Math.max(0, Math.min(allowed, availableOf(set))) : availableOf(set);
+      if (covered.includes(set)) allowed -= evicted;
+      this.keepPods(set, availableOf(set) - evicted);
+    }
+  }
+
+  keepPods(set: ReplicaSet, count: number): void {
+    set.status = { ...set.status, readyReplicas: count, availableReplicas: count };
   }
 
   createSet(set: ReplicaSet): void {
@@ -98,7 +154,7 @@ export class Cluster {
     set.spec = { ...set.spec, replicas };
   }
 
-  setRules(route: Route, rules: { backendRefs?: BackendRef[] }[]): void {
+  setRules(route: Route, rules: RouteRule[]): void {
     if (JSON.stringify(rules) !== JSON.stringify(route.spec!.rules)) route.metadata.generation! += 1;
     route.spec!.rules = structuredClone(rules);
   }
@@ -109,7 +165,8 @@ export class Cluster {
       const isBroken = this.broken.has(imageOf(set));
       if (!isBroken && random.chance(0.3)) continue;
       const replicas = sizeOf(set);
-      const ready = isBroken ? 0 : Math.min(replicas, availableOf(set) + random.below(4));
+      const added = this.refused.has(imageOf(set)) ? 0 : random.below(4);
+      const ready = isBroken ? 0 : Math.min(replicas, availableOf(set) + added);
       const observedGeneration = set.metadata.generation;
       set.status = { observedGeneration, replicas, readyReplicas: ready, availableReplicas: ready };
     }

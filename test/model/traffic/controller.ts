@@ -67,18 +67,17 @@ export class Controller {
 
   *#writeTraffic(action: TrafficAction): Writes {
     if (action.type === 'set-selectors') {
-      for (const { object: service, selector } of action.selections) {
-        Object.assign(service, { spec: { selector }, hasOwnEntry: true });
-        yield;
-        yield* this.#writeTraffic({ type: 'disown', object: service });
+      for (const { object, selector } of action.selections) {
+        const isUnowned = object.isSelectorUnowned && object.kind === undefined;
+        if (isUnowned) object.hasOwnEntry = true;
+        yield this.#cluster.setSelector(object, selector);
+        if (isUnowned) yield* this.#writeTraffic({ type: 'disown', object });
       }
     } else if (action.type === 'set-weights') {
       for (const { route, changes } of [action, ...action.others]) {
         const rules = structuredClone(route.spec!.rules!);
         for (const { rule, backend, weight } of changes) rules[rule]!.backendRefs![backend]!.weight = weight;
-        route.hasOwnEntry = true;
         yield this.#cluster.setRules(route, rules);
-        yield* this.#writeTraffic({ type: 'disown', object: route });
       }
     } else {
       delete action.object.hasOwnEntry;

@@ -1,10 +1,11 @@
 /** What users, tools and faults do to a simulation. */
+import { availableOf } from '../../../core/deployment/replica-sets.ts';
 import type { RolloutCommand } from '../../../core/rollout/types.ts';
 import { CANARY_ANNOTATION } from '../../../crds/api.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
 import { aDeployment } from '../../support/fixtures/deployments.ts';
 import type { Random } from '../random.ts';
-import { imageOf, RULES } from './cluster.ts';
+import { imageOf, RULES, SERVICES } from './cluster.ts';
 import type { Simulation } from './simulation.ts';
 
 type Happen = (simulation: Simulation) => void;
@@ -32,14 +33,18 @@ function optOut(simulation: Simulation, annotation: string | undefined): void {
   edit(simulation, {});
 }
 
-const SERVICES = ['web', 'web-canary'];
+/** With an autoscaler, it is the load that changes. */
+function scale(simulation: Simulation, replicas: number): void {
+  if (simulation.autoscaler) simulation.autoscaler.load = 2 * replicas;
+  else edit(simulation, { replicas });
+}
 
 /** Each event has a relative frequency. */
 const EVENTS: Record<string, [number, Happen]> = {
   'another template': [5, (run) => setImage(run, `web:${1 + run.random.below(4)}`)],
   'a revert': [2, (run) => setImage(run, 'web:1')],
-  scaling: [4, (run) => edit(run, { replicas: 1 + run.random.below(6) })],
-  'scaling to 0': [1, (run) => edit(run, { replicas: 0 })],
+  scaling: [4, (run) => scale(run, 1 + run.random.below(6))],
+  'scaling to 0': [1, (run) => scale(run, 0)],
   'spec.paused': [1, (run) => edit(run, { paused: !run.cluster.deployment.spec.paused })],
   abort: [2, send('abort')],
   retry: [4, send('retry')],
@@ -56,8 +61,22 @@ const EVENTS: Record<string, [number, Happen]> = {
   ],
   'a Service is replaced': [
     2,
-    ({ cluster, random }) => Object.assign(random.pick(cluster.services) ?? {}, { spec: {} }),
+    ({ cluster, random }) => {
+      const service = random.pick(cluster.services);
+      if (service) cluster.setSelector(service, cluster.hasSelectors ? { app: 'web' } : undefined);
+    },
   ],
+  'everything is applied again': [4, ({ cluster }) => cluster.applyAgain()],
+  'a drain': [3, ({ cluster }) => cluster.drain()],
+  'most new pods are lost': [
+    3,
+    ({ cluster }) => {
+      cluster.refused.add(imageOf(cluster.deployment));
+      for (const set of cluster.sets)
+        if (imageOf(set) === imageOf(cluster.deployment)) cluster.keepPods(set, Math.min(1, availableOf(set)));
+    },
+  ],
+  'the controller stops': [2, (run) => run.stop(5 + run.random.below(25))],
   'a Service is deleted': [1, ({ cluster, random }) => cluster.deleteService(random.pick(SERVICES)!)],
   'the gateway rejects': [1, ({ gateway }) => Object.assign(gateway, { mood: 'rejects' })],
   'the gateway is silent': [2, ({ gateway }) => Object.assign(gateway, { mood: 'is silent' })],

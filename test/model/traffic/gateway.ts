@@ -1,7 +1,7 @@
 /** A gateway that judges routes late, and follows an accepted route or a selector up to `settleSeconds` later. */
 import type { Route } from '../../../crds/gateway.ts';
 import type { Random } from '../random.ts';
-import { type Cluster, canaryPercentOf, SETTLE_SECONDS, type Selector } from './cluster.ts';
+import { type Cluster, canaryPercentOf, SERVICES, SETTLE_SECONDS, type Selector } from './cluster.ts';
 
 /** A value that follows its source with a delay, and in order. */
 class Delayed<T> {
@@ -26,7 +26,7 @@ export class Gateway {
   mood: 'accepts' | 'rejects' | 'is silent' = 'accepts';
   readonly #cluster: Cluster;
   readonly #weights: Map<Route, Delayed<number>>;
-  readonly #selectors = new Map(['web', 'web-canary'].map((name) => [name, new Delayed<Selector>(undefined)]));
+  readonly #selectors = new Map(SERVICES.map((name) => [name, new Delayed<Selector>(undefined)]));
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;

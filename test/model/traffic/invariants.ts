@@ -1,18 +1,25 @@
 /** Judges a simulation by its objects and by what the gateway really serves. It uses nothing of the traffic planner. */
-import { availableOf, HASH_LABEL, isActive, sizeOf } from '../../../core/deployment/replica-sets.ts';
+import { availableOf, HASH_LABEL, isActive, sizeOf, sumOf } from '../../../core/deployment/replica-sets.ts';
 import { isCompleted } from '../../../core/deployment/rollout-record.ts';
 import type { RolloutState } from '../../../core/rollout/state.ts';
 import type { Step } from '../../../core/rollout/types.ts';
 import type { ReplicaSet } from '../../../crds/deployment.ts';
 import type { Route } from '../../../crds/gateway.ts';
-import { type Cluster, canaryPercentOf, imageOf, RULES, type Selector, selects } from './cluster.ts';
+import type { SimulatedAutoscaler } from './autoscaler.ts';
+import type { Store } from './caches.ts';
+import { type Cluster, canaryPercentOf, imageOf, RULES, SERVICES, type Selector, selects } from './cluster.ts';
 import type { Gateway } from './gateway.ts';
 
 export class Violation extends Error {}
 
+/** Nobody can act on what a cache does not show yet. */
+export type IsStale = (store: Store) => boolean;
+
 function demand(holds: boolean, message: string): void {
   if (!holds) throw new Violation(message);
 }
+
+const STORES_OF_A_STEP: Store[] = ['routes', 'services', 'replicaSets'];
 
 const weightAt = (steps: Step[], index: number): number =>
   index >= steps.length ? 100 : (steps.slice(0, index + 1).findLast((step) => 'weight' in step)?.weight ?? 0);
@@ -23,7 +30,8 @@ const isPinnedTo = (selector: Selector, set: ReplicaSet | undefined): boolean =>
 /** A route's rules, with the whole weight of each pair on the stable Service. */
 const withoutSplit = (rules: NonNullable<Route['spec']>['rules'] = []): string =>
   JSON.stringify(
-    rules.map(({ backendRefs = [] }) => {
+    rules.map(({ matches, backendRefs = [] }) => {
+      if (matches !== undefined) return backendRefs;
       const moved = backendRefs.find(({ name }) => name === 'web-canary')?.weight ?? 0;
       const shifts: Record<string, number> = { web: moved, 'web-canary': -moved };
       return backendRefs.map((ref) => ({ ...ref, weight: ref.weight! + (shifts[ref.name] ?? 0) }));
@@ -38,48 +46,70 @@ export class Invariants {
   readonly #steps: Step[];
   /** The last revision whose completion was stored. */
   #stable: ReplicaSet;
+  readonly #autoscaler: SimulatedAutoscaler | undefined;
   /** Identifies the hook or pause during which the canary was seen without an available pod. */
-  #spoiled: string | undefined;
+  #spoiled: { attempt: string; atMs: number } | undefined;
+  /** What Holdfast last pinned the canary Service to. */
+  #canaryPin: string | undefined;
+  readonly #firstReplicas: number;
+  #hasBeenScaled = false;
+  #isGatewayLate = false;
 
-  constructor(cluster: Cluster, gateway: Gateway, steps: Step[]) {
+  constructor(cluster: Cluster, gateway: Gateway, steps: Step[], autoscaler?: SimulatedAutoscaler) {
+    this.#autoscaler = autoscaler;
     this.#cluster = cluster;
     this.#gateway = gateway;
     this.#steps = steps;
     this.#stable = cluster.sets[0]!;
+    this.#firstReplicas = cluster.deployment.spec.replicas;
   }
 
   /** Call before a write of Holdfast, and call the result after it. */
-  watchWrite(): () => void {
+  watchWrite(isStale: IsStale): () => void {
     const cluster = this.#cluster;
     const { record } = cluster;
     const active = cluster.sets.filter(isActive);
     const weights = cluster.routes.map(canaryPercentOf);
     const [stable, canary] = [cluster.selectorOf('web'), cluster.selectorOf('web-canary')];
     const selected = active.filter((set) => selects(stable, set));
+    const largest = Math.max(...cluster.sets.map(sizeOf));
     return () => {
       if (isCompleted(cluster.record)) this.#stable = this.#named(cluster.record?.to)!;
+      // Holdfast trusts an accepted route at rest. A gateway that was silent for a whole hand-over may not have followed it.
+      if (record === undefined) this.#isGatewayLate = Math.max(...this.#gateway.weights) > 0;
+      // A revert in the hand-over makes the previous revision stable again.
+      if (isCompleted(record) && cluster.record?.rolledBack && cluster.record.to === record?.from)
+        this.#stable = this.#named(record.from)!;
       // Without pods, the replace mode has no stable revision to keep.
       if (cluster.mode === 'replace' && active.length === 0 && record?.from === record?.to)
         this.#stable = this.#named(cluster.record?.from) ?? cluster.sets.find(isActive) ?? this.#stable;
-      for (const set of active) if (!isActive(set)) this.#checkEmptied(set);
+      for (const set of active) if (!isActive(set)) this.#checkEmptied(set, isStale);
       for (const [index, route] of cluster.routes.entries()) {
         demand(withoutSplit(route.spec?.rules) === withoutSplit(RULES[route.kind]), 'more than the split has changed');
-        if (canaryPercentOf(route) > weights[index]!) this.#checkWeight(canaryPercentOf(route));
+        if (canaryPercentOf(route) > weights[index]!) this.#checkWeight(canaryPercentOf(route), isStale);
       }
       if (!this.hasTraffic) return;
+      if (active.length > 1 && !isStale('autoscalers')) this.#checkGrowth(largest);
       // The previous stable revision stays selected until the hand-over.
       for (const set of this.#exposed())
         demand(selected.includes(set), `the stable Service selects ${imageOf(set)} before its completion`);
-      if (cluster.selectorOf('web') !== stable && this.#hasEndpoints(stable))
+      // Holdfast restores a pin even to a revision without pods, rather than expose one that nobody has approved.
+      if (
+        stable?.[HASH_LABEL] &&
+        cluster.selectorOf('web') !== stable &&
+        this.#hasEndpoints(stable) &&
+        !isStale('replicaSets')
+      )
         demand(this.#hasEndpoints(cluster.selectorOf('web')), 'the stable Service has lost its available pods');
-      if (cluster.selectorOf('web-canary') !== canary) this.#checkCanaryMoved();
+      if (cluster.selectorOf('web-canary') !== canary) this.#checkCanaryMoved(canary);
     };
   }
 
   /** Call when the planner, or without Temporal the leader, has nothing left to write. */
-  checkReconciled(rollout: RolloutState | undefined): void {
+  checkReconciled(rollout: RolloutState | undefined, hasTemporal: boolean): void {
     const weight = Math.max(...this.#cluster.routes.map(canaryPercentOf));
-    if (weight > 0) this.#checkWeight(weight);
+    if (weight > 0) this.#checkWeight(weight, () => false);
+    if (this.hasTraffic) this.#checkPods(weight, hasTemporal);
     const isRejected = this.#cluster.routes.some(
       ({ status }) => status?.parents?.[0]?.conditions?.[0]?.status === 'False',
     );
@@ -87,25 +117,30 @@ export class Invariants {
     for (const { metadata, spec } of this.#cluster.services)
       demand(spec?.selector?.app === 'web', `Service ${metadata.name} has no selector`);
     const canary = this.#named(rollout?.toRevision);
-    if (rollout && isMeasuring(rollout) && canary && availableOf(canary) === 0) this.#spoiled = attemptOf(rollout);
+    if (rollout === undefined || canary === undefined || !isMeasuring(rollout)) return;
+    if (availableOf(canary) === 0) this.#spoiled = { attempt: attemptOf(rollout), atMs: this.#cluster.nowMs };
+    // A pause that runs again after it had ended has no entry of its own in the step log.
+    else if ((rollout.pause?.startedAtMs ?? 0) > (this.#spoiled?.atMs ?? 0)) this.#spoiled = undefined;
   }
 
   /** Call when the planner reports that the stored allowance is reached. */
-  checkReached(): void {
+  checkReached(isStale: IsStale): void {
     const { record } = this.#cluster;
     const { view } = record!.last!;
     const canary = this.#named(record!.to)!;
     if (!this.hasTraffic || record!.from === record!.to || view.phase === 'Aborted' || view.release?.isReturning)
       return;
     if (this.#cluster.deployment.spec.replicas === 0 && view.stepIndex >= view.stepCount) return;
+    if (STORES_OF_A_STEP.some(isStale)) return;
     const weight = weightAt(this.#steps, view.stepIndex);
     const served = this.#gateway.weights;
     demand(
       served.every((each) => each === weight),
       `weight ${weight} is reached while the gateway serves ${served}`,
     );
+    if (!isActive(canary)) return;
     demand(isPinnedTo(this.#gateway.selectorOf('web-canary'), canary), 'a step is reached without the canary Service');
-    const share = Math.ceil((this.#cluster.deployment.spec.replicas * weight) / 100);
+    const share = Math.ceil((sizeOf(this.#stable) * weight) / 100);
     const pods = this.#hasOwnSize(view.stepIndex) ? 1 : share;
     demand(availableOf(canary) >= pods, `weight ${weight} is reached with ${availableOf(canary)} pods`);
   }
@@ -114,7 +149,10 @@ export class Invariants {
   checkStepPassed(before: RolloutState | undefined, after: RolloutState | undefined): void {
     if (!this.hasTraffic || before === undefined || after?.number !== before.number) return;
     if (after.stepIndex > before.stepIndex)
-      demand(this.#spoiled !== attemptOf(before), `step ${before.stepIndex} passed although its canary had no pod`);
+      demand(
+        this.#spoiled?.attempt !== attemptOf(before),
+        `step ${before.stepIndex} passed although its canary had no pod`,
+      );
   }
 
   #hasOwnSize(index: number): boolean {
@@ -136,19 +174,23 @@ export class Invariants {
     return this.#cluster.sets.filter((set) => set !== this.#stable && isActive(set) && selects(selector, set));
   }
 
-  #checkEmptied(set: ReplicaSet): void {
+  #checkEmptied(set: ReplicaSet, isStale: IsStale): void {
     if (this.#cluster.deployment.spec.replicas === 0) return;
-    for (const name of ['web', 'web-canary']) {
+    for (const name of SERVICES) {
       const [stored, served] = [this.#cluster.selectorOf(name), this.#gateway.selectorOf(name)];
-      const isReached = this.hasTraffic ? selects(stored, set) || selects(served, set) : isPinnedTo(stored, set);
+      const isReached =
+        this.hasTraffic && !isStale('services')
+          ? selects(stored, set) || selects(served, set)
+          : isPinnedTo(stored, set);
       demand(!isReached, `${imageOf(set)} was emptied while Service ${name} reaches it`);
     }
   }
 
-  #checkWeight(weight: number): void {
+  #checkWeight(weight: number, isStale: IsStale): void {
+    if (isStale('services')) return;
     const { record } = this.#cluster;
     const selector = this.#cluster.selectorOf('web-canary');
-    demand(this.#hasEndpoints(selector), `weight ${weight} points at no available pod`);
+    demand(isStale('replicaSets') || this.#hasEndpoints(selector), `weight ${weight} points at no available pod`);
     // That is the hand-over.
     if (this.hasTraffic && isPinnedTo(selector, this.#stable)) return;
     const view = record?.last?.view;
@@ -158,10 +200,42 @@ export class Invariants {
     demand(weight <= allowed, `weight ${weight} exceeds the allowance of ${allowed}`);
   }
 
-  #checkCanaryMoved(): void {
+  /** The second revision's pods must not be what makes the autoscaler's replicas count. */
+  #checkGrowth(before: number): void {
+    const size = Math.max(...this.#cluster.sets.map(sizeOf));
+    const need = this.#autoscaler?.need;
+    if (need !== undefined) demand(size <= Math.max(before, 3, 3 * need), `${size} pods for a load of ${need}`);
+  }
+
+  #checkPods(weight: number, hasTemporal: boolean): void {
+    const cluster = this.#cluster;
+    const selectedBy = (selector: Selector) => cluster.sets.filter((set) => isActive(set) && selects(selector, set));
+    const [stable = [], canary = [], further = []] = SERVICES.map((name) => selectedBy(cluster.selectorOf(name)));
+    this.#hasBeenScaled ||=
+      cluster.sets.some((set) => sizeOf(set) > this.#firstReplicas) ||
+      cluster.deployment.spec.replicas !== this.#firstReplicas;
+    const need = this.#autoscaler?.need ?? 0;
+    if (hasTemporal) demand(sumOf(stable, sizeOf) >= need || stable.length === 0, `too few pods for a load of ${need}`);
+    if (cluster.services.length < SERVICES.length) return;
+    const covered = selectedBy(cluster.budgets[0]!.spec!.selector!.matchLabels);
+    for (const [what, sets] of Object.entries({ 'the further Service': further, 'the budget': covered }))
+      demand(sets.map(imageOf).join() === stable.map(imageOf).join(), `${what} has other pods than the stable Service`);
+    if (availableOf(this.#stable) > 0) demand(sumOf(canary, availableOf) > 0, 'testers get no answer');
+    const [front, back] = [canary[0], stable[0]];
+    const isSpare = back !== undefined && back !== front && availableOf(back) === sizeOf(back);
+    // With all requests, the canary had as many pods as there were replicas.
+    if (weight === 100 && isSpare && !this.#hasBeenScaled)
+      demand(2 * availableOf(front!) >= sizeOf(back), `weight 100 stays on ${availableOf(front!)} pods`);
+  }
+
+  #checkCanaryMoved(before: Selector): void {
     const selector = this.#cluster.selectorOf('web-canary');
+    const lastPin = this.#canaryPin;
+    this.#canaryPin = selector?.[HASH_LABEL];
+    // A pin that an apply has removed is restored under its weight.
+    if (before?.[HASH_LABEL] === undefined && lastPin === this.#canaryPin) return;
     const canary = this.#cluster.sets.find((set) => set !== this.#stable && sizeOf(set) > 0 && selects(selector, set));
-    if (canary !== undefined)
+    if (canary !== undefined && !this.#isGatewayLate)
       demand(Math.max(...this.#gateway.weights) === 0, `${imageOf(canary)} inherits a weight that is still served`);
   }
 }

@@ -8,11 +8,13 @@ import { toStep } from '../../../core/rollout/steps-hash.ts';
 import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
 import type { DeploymentStep } from '../../../crds/canary-step.ts';
 import { Random } from '../random.ts';
-import { Cluster, canaryPercentOf, imageOf } from './cluster.ts';
+import { SimulatedAutoscaler } from './autoscaler.ts';
+import { Caches, STORES } from './caches.ts';
+import { Cluster, canaryPercentOf, imageOf, SERVICES } from './cluster.ts';
 import { Controller } from './controller.ts';
 import { pickEvent, setImage } from './events.ts';
 import { Gateway } from './gateway.ts';
-import { Invariants, Violation } from './invariants.ts';
+import { Invariants, type IsStale, Violation } from './invariants.ts';
 
 const hook = { templateName: 'check' };
 const STEP_LISTS: DeploymentStep[][] = [
@@ -39,6 +41,7 @@ export class Simulation {
   readonly gateway: Gateway;
   readonly controller: Controller;
   readonly invariants: Invariants;
+  readonly autoscaler: SimulatedAutoscaler | undefined;
   /** What has happened, for the report of a violation. */
   readonly log: string[] = [];
   /** The situations that the run has been in. */
@@ -46,6 +49,9 @@ export class Simulation {
   /** The controller crashes after this many more writes. */
   writesLeft = Number.POSITIVE_INFINITY;
   isTemporalDown = false;
+  /** The leader and the activity may run in different replicas. */
+  readonly #caches: Record<'leader' | 'activity', Caches>;
+  readonly #lagRate: number;
   #second = 0;
   #restartsAt = 0;
   /** What the last plan without an action saw, and when it asked to be made again. */
@@ -57,12 +63,23 @@ export class Simulation {
     const mode = random.pick(['replace', 'opt-in'] as const)!;
     const kinds = (['HTTPRoute', 'GRPCRoute'] as const).slice(0, 1 + random.below(2));
     this.random = random;
-    this.cluster = new Cluster(mode, 1 + random.below(5), steps, kinds);
+    this.cluster = new Cluster(mode, 1 + random.below(5), steps, kinds, random.chance(0.75));
+    this.autoscaler = random.chance(0.25) ? new SimulatedAutoscaler(this.cluster) : undefined;
+    this.#caches = { leader: new Caches(this.cluster), activity: new Caches(this.cluster) };
+    this.#lagRate = random.pick([0, 0.5])!;
     this.gateway = new Gateway(this.cluster);
     this.controller = new Controller(this.cluster);
-    this.invariants = new Invariants(this.cluster, this.gateway, steps.map(toStep));
+    this.invariants = new Invariants(this.cluster, this.gateway, steps.map(toStep), this.autoscaler);
     if (random.chance(0.25)) this.cluster.deployment.metadata.labels = { [RELEASE_LABEL]: 'shards' };
-    this.log.push(JSON.stringify({ mode, steps, ...this.cluster.deployment.metadata.labels }));
+    this.log.push(
+      JSON.stringify({
+        mode,
+        steps,
+        lagRate: this.#lagRate,
+        isAutoscaled: this.autoscaler !== undefined,
+        ...this.cluster.deployment.metadata.labels,
+      }),
+    );
   }
 
   /** Returns the first violation. */
@@ -85,6 +102,13 @@ export class Simulation {
     }
   }
 
+  /** A replica that starts fills its caches first. */
+  stop(seconds: number): void {
+    this.#restartsAt = this.#second + seconds;
+    this.#idle = undefined;
+    for (const caches of Object.values(this.#caches)) caches.catchUp();
+  }
+
   #disturb(): void {
     const [name, happen] = pickEvent(this.random);
     const phase = this.cluster.record?.last?.view.phase;
@@ -99,7 +123,8 @@ export class Simulation {
     this.isTemporalDown = false;
     this.gateway.mood = 'accepts';
     cluster.broken.clear();
-    for (const name of ['web', 'web-canary'])
+    cluster.refused.clear();
+    for (const name of SERVICES)
       if (!cluster.services.some(({ metadata }) => metadata.name === name)) cluster.createService(name);
     const { rollout } = controller;
     if (rollout === undefined || !this.#isUp) return;
@@ -122,7 +147,9 @@ export class Simulation {
       const active = cluster.sets.filter(isActive);
       const isAtRest =
         active.map(sizeOf).join() === `${spec.replicas}` &&
-        cluster.services.map(({ spec }) => Object.keys(spec?.selector ?? {})).join() === 'app,app' &&
+        [...SERVICES.map((name) => cluster.selectorOf(name)), cluster.budgets[0]!.spec!.selector!.matchLabels].every(
+          (selector) => Object.keys(selector ?? {}).join() === 'app',
+        ) &&
         cluster.routes.every((route) => canaryPercentOf(route) === 0) &&
         ![...cluster.services, ...cluster.routes].some(({ hasOwnEntry }) => hasOwnEntry);
       if (isAtRest && cluster.record === undefined && imageOf(active[0]!) === imageOf(cluster.deployment)) return;
@@ -140,6 +167,7 @@ export class Simulation {
     this.#second += 1;
     cluster.nowMs += 1000;
     if (this.controller.rollout) this.controller.rollout.nowMs = cluster.nowMs;
+    this.autoscaler?.run();
     cluster.runNativeController();
     cluster.runPods(random);
     this.gateway.run(random);
@@ -147,6 +175,10 @@ export class Simulation {
     // After an outage, a timer or a hook's result overtakes the planner.
     if (!this.isTemporalDown) this.#runWorkflow();
     this.#reconcile();
+    for (const caches of Object.values(this.#caches)) {
+      caches.advance();
+      if (this.#isUp && random.chance(this.#lagRate)) caches.lag(random);
+    }
   }
 
   #runWorkflow(): void {
@@ -165,31 +197,41 @@ export class Simulation {
     const hasNews = !this.isTemporalDown && controller.rollout?.sent.length;
     const isDue = cluster.nowMs >= (this.#idle?.recheckAtMs ?? Number.POSITIVE_INFINITY);
     if (!hasNews && !isDue && this.#idle?.objects === this.#objects()) return;
+    const { leader, activity } = this.#caches;
+    this.#idle = undefined;
     for (let count = 0; count < MAX_ACTIONS; count += 1) {
-      const { input } = cluster;
       // The leader and the activity race.
-      const guard = this.isTemporalDown || this.random.chance(0.2) ? planTrafficGuard(input) : undefined;
-      const plan = guard || this.isTemporalDown ? undefined : planDeployment(input);
-      const action = guard ?? (this.isTemporalDown ? planScaleOut(input) : plan?.action);
+      const isLeaderDue = this.isTemporalDown || this.random.chance(0.2);
+      const guard = isLeaderDue ? planTrafficGuard(leader.input) : undefined;
+      const caches = guard || this.isTemporalDown ? leader : activity;
+      const plan = caches === activity ? planDeployment(activity.input) : undefined;
+      const action = guard ?? (this.isTemporalDown ? planScaleOut(leader.input) : plan?.action);
       // The planner repeats a start until the workflow has stored its first allowance.
       if (!this.isTemporalDown && (!action || this.random.chance(0.5)) && this.#storeAllowance()) continue;
+      const stale = STORES.filter((store) => caches.isStale(store));
       if (action === undefined) {
-        this.invariants.checkReconciled(controller.rollout?.state);
+        if (stale.length > 0) return;
+        this.invariants.checkReconciled(controller.rollout?.state, plan !== undefined);
         this.#idle = plan && { objects: this.#objects(), recheckAtMs: plan.recheckAtMs };
         return;
       }
-      if (!this.#apply(action)) return;
+      const admitted = caches.admit(action);
+      if (stale.length > 0) this.seen.add(admitted ? 'a write from a stale cache' : 'a refused write');
+      if (admitted === undefined || !this.#apply(admitted, (store) => stale.includes(store))) return;
+      // Two replicas that disagree go on until their caches have caught up.
+      if (stale.length > 0 && count > MAX_ACTIONS / 10) return;
     }
     throw new Violation('the planner does not stop writing');
   }
 
   #objects(): string {
-    const { deployment, sets, services, routes } = this.cluster;
-    return JSON.stringify([deployment, sets.map(({ spec, status }) => [spec.replicas, status]), services, routes]);
+    const { deployment, sets, services, budgets, autoscalers, routes } = this.cluster;
+    const sizes = sets.map(({ spec, status }) => [spec.replicas, status]);
+    return JSON.stringify([deployment, sizes, services, budgets, autoscalers, routes]);
   }
 
   #storeAllowance(): boolean {
-    const check = this.invariants.watchWrite();
+    const check = this.invariants.watchWrite(() => false);
     if (!this.controller.storeAllowance()) return false;
     this.#note('allow');
     check();
@@ -197,21 +239,22 @@ export class Simulation {
   }
 
   /** Returns false after a crash. */
-  #apply(action: DeploymentAction): boolean {
-    if (action.type === 'send-reached') this.invariants.checkReached();
+  #apply(action: DeploymentAction, isStale: IsStale): boolean {
+    if (action.type === 'send-reached') this.invariants.checkReached(isStale);
     if (action.type === 'set-weights' && action.isReset) this.seen.add('a reset is undone');
+    if (action.type === 'set-weights' && ![0, 5, 10, 30, 50, 60, 100].includes(action.percent))
+      this.seen.add('a weight follows lost pods');
     this.seen.add(action.type);
-    let check = this.invariants.watchWrite();
+    let check = this.invariants.watchWrite(isStale);
     const before = this.controller.rollout?.state;
     for (const _ of this.controller.apply(action)) {
       this.#note(action.type);
       check();
       this.invariants.checkStepPassed(before, this.controller.rollout?.state);
-      check = this.invariants.watchWrite();
+      check = this.invariants.watchWrite(isStale);
       if (--this.writesLeft > 0) continue;
       this.writesLeft = Number.POSITIVE_INFINITY;
-      this.#restartsAt = this.#second + 1 + this.random.below(8);
-      this.#idle = undefined;
+      this.stop(1 + this.random.below(8));
       this.seen.add(`a crash in ${action.type}`);
       this.#note('CRASH');
       return false;
@@ -221,7 +264,7 @@ export class Simulation {
 
   #note(what: string): void {
     const { deployment, sets, routes, record } = this.cluster;
-    const pins = ['web', 'web-canary'].map((name) => {
+    const pins = SERVICES.map((name) => {
       const selector = this.cluster.selectorOf(name);
       const set = sets.find(({ metadata }) => metadata.labels?.[HASH_LABEL] === selector?.[HASH_LABEL]);
       return set ? imageOf(set) : selector && (selector[HASH_LABEL] ?? 'all');

@@ -7,7 +7,8 @@ const SITUATIONS = [
   ...EVENT_NAMES,
   ...['another template', 'a revert', 'a route is applied again'].map((name) => `${name} in the hand-over`),
   ...['set-weights', 'set-selectors', 'update', 'write-status', 'send-reached'].map((type) => `a crash in ${type}`),
-  ...['a reset is undone', 'send-interrupted'],
+  ...['a reset is undone', 'send-interrupted', 'a weight follows lost pods'],
+  ...['a write from a stale cache', 'a refused write'],
 ];
 
 /** The rarest situation needs this many runs, in any tier. */
