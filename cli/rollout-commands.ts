@@ -1,12 +1,16 @@
 /** `holdfast pause`, `resume`, `skip`, `retry`, `abort` and `promote`. A rejected command exits with code 1. */
 import type { Command } from 'commander';
 import { completeBinding, readTarget, resumesPastFailure } from '../client/commands/binding.ts';
+import type { TargetKey } from '../client/commands/other-cluster.ts';
 import type { WithCluster } from '../client/connections.ts';
 import { isPodMissing, sendRolloutCommand } from '../client/rollout/commands.ts';
 import { describeNoPodHooks } from '../core/commands/route.ts';
+import { isCompleted, readRecord } from '../core/deployment/rollout-record.ts';
 import { UserFacingError } from '../core/errors.ts';
+import { holdfastCommand } from '../core/rollout/command-text.ts';
 import { ROLLOUT_TARGETS, type RolloutKind } from '../core/rollout/target.ts';
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../core/rollout/types.ts';
+import type { Deployment } from '../crds/deployment.ts';
 import { type BindingFlags, readBinding } from './binding-flags.ts';
 import { getContextNamespace, hasKubeconfig, type NamespaceFlags, withCluster } from './cluster.ts';
 import { addPathOptions, type PathFlags, sendCommand } from './command-path.ts';
@@ -112,7 +116,11 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
       sendToTemporal: (withTemporal) =>
         sendRolloutCommand({ withCluster: useCluster, withTemporal }, { kind, namespace, name }, commandName, update),
     },
-  );
+  ).catch(async (error: unknown) => {
+    const isAbort = commandName === 'abort' && kind === 'Deployment' && error instanceof UserFacingError;
+    if (!isAbort || !(await hasKubeconfig(flags))) throw error;
+    throw await withRollbackHint(error, useCluster, { kind, namespace, name });
+  });
   process.stdout.write(`${response}\n`);
   if (resumesPastFailure(commandName, binding, object))
     warn('passing a failure with resume is deprecated: use `holdfast skip`');
@@ -121,6 +129,16 @@ async function send(commandName: RolloutCommand, args: string[], flags: CommandF
   // The hook of a deleted pod may still be waiting for a command, so a missing pod is not an error. Warn in case of a
   // typo.
   if (isMissing) warn(`there is no pod ${pod} in namespace ${namespace}`);
+}
+
+/** During the hand-over the rollout has completed, although the old pods are still there. */
+async function withRollbackHint(cause: UserFacingError, useCluster: WithCluster, key: TargetKey): Promise<Error> {
+  const object = await useCluster((client) => readTarget(client, key)).catch(() => undefined);
+  const record = object && readRecord(object as Deployment);
+  if (record?.traffic === undefined || !isCompleted(record)) return cause;
+  const rollback = holdfastCommand('rollback', { kind: key.kind, metadata: key });
+  const hint = `The rollout has completed and is handing over. To return to the previous revision, run \`${rollback}\``;
+  return new UserFacingError(`${cause.message}\n${hint}`, { cause, exitCode: cause.exitCode });
 }
 
 function warn(message: string): void {

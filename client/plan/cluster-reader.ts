@@ -136,6 +136,15 @@ export class ClusterReader {
     return this.#once(`replicasets/${deployment.metadata.uid}`, () => listOwnedSets(this.client, deployment));
   }
 
+  /** Empty if the user may not list pods. */
+  async selectedPods({ metadata: { namespace }, spec }: Deployment): Promise<Pod[]> {
+    const labelSelector = formatLabelSelector(spec.selector);
+    const selected = await this.#once(`selected/${namespace}/${labelSelector}`, () =>
+      this.#ifPermitted(pods, this.#list(pods, { namespace, labelSelector })),
+    );
+    return selected === FORBIDDEN ? [] : selected;
+  }
+
   /** Includes the orphans that the workload would adopt. */
   async dependents(workload: GameWorkload): Promise<{ pods: Pod[]; controllerRevisions: ControllerRevision[] }> {
     const { namespace, uid } = workload.metadata;

@@ -27,7 +27,7 @@ import { checkTemplate, dryRunDeploymentPod, dryRunPod } from './check-template.
 import type { ClusterReader } from './cluster-reader.ts';
 import { type Edit, keyOf } from './drafts.ts';
 import type { SkippedObject } from './targets.ts';
-import { checkTraffic, TRAFFIC_TYPES } from './traffic.ts';
+import { findStall, listWarnings, TRAFFIC_TYPES } from './traffic.ts';
 
 export interface PreviewContext {
   reader: ClusterReader;
@@ -133,8 +133,11 @@ async function previewPlainDeployment(context: PreviewContext, edit: Edit<Deploy
     findings,
   );
   if (typeof settings.applied !== 'object' || settings.applied.traffic === undefined) return preview;
+  const { traffic, steps } = settings.applied;
   const objects = await listAfterApply(context, TRAFFIC_TYPES, applied.metadata.namespace ?? '');
-  return withTrafficProblem(preview, await checkTraffic(reader, applied, settings.applied, objects));
+  const state = { deployment: applied, replicaSets, objects };
+  const warned = withFindings(preview, { ...NO_FINDINGS, warnings: await listWarnings(reader, state, traffic) });
+  return withTrafficProblem(warned, findStall(reader, state, traffic, steps));
 }
 
 /** Such a problem holds up only a canary, so without one it is about the next rollout. */

@@ -28,6 +28,7 @@ import { startPodCheck } from './pod-check.ts';
 import { scaleOutDeployments } from './scale-out.ts';
 import { watchTraffic } from './traffic-caches.ts';
 import { startTrafficGuard } from './traffic-guard.ts';
+import { startTrafficWarnings } from './traffic-warnings.ts';
 
 /** Each Deployment in transition holds a slot. */
 const ACTIVITY_SLOTS = 2_000;
@@ -65,7 +66,7 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
   for (const policy of Object.values(policies)) policy.onChange(rescan);
   return {
     loops: [...traffic.loops, ...listLoops(context, ports, { native, policies, rescan })],
-    leaderTasks: [() => startPodCheck(ports), () => startTrafficGuard(ports)],
+    leaderTasks: [() => startPodCheck(ports), () => startTrafficGuard(ports), () => startTrafficWarnings(ports)],
     workers: ({ client }) => [
       {
         taskQueue: DEPLOYMENT_QUEUE,

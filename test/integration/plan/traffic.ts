@@ -13,7 +13,14 @@ export const aService = (name: string, spec: object = {}) => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name, labels: { 'holdfast.dev/deployment': 'web' } },
-  spec: { ports: [{ port: 80 }], ...spec },
+  spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec },
+});
+
+export const aBudget = (maxUnavailable = 1) => ({
+  apiVersion: 'policy/v1',
+  kind: 'PodDisruptionBudget',
+  metadata: { name: 'web', labels: { 'holdfast.dev/deployment': 'web' } },
+  spec: { maxUnavailable, selector: { matchLabels: { app: 'web' } } },
 });
 
 export const aRoute = (canary: object = { weight: 0 }, path = '/') => ({
