@@ -1,10 +1,12 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
-import { DEPLOYMENT_LABEL, type Service } from '../../crds/gateway.ts';
+import { type DeploymentPorts, readCachedInput } from '../../activities/deployment/ports.ts';
+import type { Autoscaler } from '../../crds/autoscaler.ts';
+import { DEPLOYMENT_LABEL, type DisruptionBudget, type Service } from '../../crds/gateway.ts';
 import type { ObjectStore } from '../../kubernetes/store.ts';
 import { DeploymentCaches } from '../../test/support/fixtures/deployment-caches.ts';
 import { NOW, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
+import { onTrafficChange } from './traffic-caches.ts';
 import { startTrafficGuard } from './traffic-guard.ts';
 
 useTestClock('manual');
@@ -31,4 +33,29 @@ test('a change of the Deployment ends a backoff, and a change of its Service doe
   caches.put(web.setImage(2));
   await vi.advanceTimersByTimeAsync(0);
   expect(attempts).toEqual([0, 1_000, 3_000, 3_500]);
+});
+
+test('an autoscaler concerns its Deployment only if that has a labeled Service or budget', () => {
+  const [caches, web] = [new DeploymentCaches('replace'), new SimulatedDeployment({}, [4])];
+  caches.put(web);
+  const { namespace, name } = web.deployment.metadata;
+  const listener = vi.fn();
+  onTrafficChange(caches.ports, listener);
+  const addAutoscaler = (kind: string, uid: string) =>
+    (caches.ports.autoscalers as ObjectStore<Autoscaler>).apply('ADDED', {
+      metadata: { namespace, name: uid, uid },
+      spec: { scaleTargetRef: { kind, name } },
+    });
+  addAutoscaler('Deployment', 'first');
+  expect(listener).not.toHaveBeenCalled();
+  expect(readCachedInput(caches.ports, web.deployment).autoscalers).toEqual([]);
+
+  const metadata = { namespace, name, uid: 'budget', labels: { [DEPLOYMENT_LABEL]: name } };
+  (caches.ports.budgets as ObjectStore<DisruptionBudget>).apply('ADDED', { kind: 'PodDisruptionBudget', metadata });
+  addAutoscaler('StatefulSet', 'other');
+  expect(listener).toHaveBeenCalledTimes(1);
+  addAutoscaler('Deployment', 'second');
+  expect(listener).toHaveBeenCalledTimes(2);
+  const { budgets, autoscalers } = readCachedInput(caches.ports, web.deployment);
+  expect([budgets?.length, autoscalers?.length]).toEqual([1, 2]);
 });

@@ -18,7 +18,7 @@ import { ShardNamespace } from '../release/shard-namespace.ts';
 
 const GATEWAY_API = 'gateway.networking.k8s.io/v1';
 const SERVICES = ['web', 'web-canary'];
-const TRAFFIC = { stableService: 'web', canaryService: 'web-canary', settleSeconds: 1 };
+export const TRAFFIC = { stableService: 'web', canaryService: 'web-canary', settleSeconds: 1 };
 
 /** What a user sees. A Service shows the image that it is pinned to, `all` or `none`. */
 interface Shown {
@@ -52,8 +52,11 @@ export const aService = (name: string, spec = {}) => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: { name, labels: { 'holdfast.dev/deployment': 'web' } },
-  spec: { ports: [{ port: 80 }], ...spec },
+  spec: { selector: { app: 'web' }, ports: [{ port: 80 }], ...spec },
 });
+
+/** The form that 0.4.0 requires. */
+export const withoutSelectors = (spec = {}) => SERVICES.map((name) => aService(name, { selector: undefined, ...spec }));
 
 export const aBudget = (selector: object = { matchLabels: { app: 'web' } }) => ({
   apiVersion: 'policy/v1',
@@ -81,6 +84,11 @@ export interface AppOptions {
   spec?: Partial<Deployment['spec']>;
   metadata?: Partial<Deployment['metadata']>;
   gateway?: App['gateway'];
+  settleSeconds?: number;
+}
+
+interface EndpointSlice {
+  endpoints: { conditions: { ready: boolean }; targetRef: { name: string } }[] | null;
 }
 
 export class App {
@@ -96,33 +104,42 @@ export class App {
     this.deployment = observe(cluster.cluster, 'web', home.name);
   }
 
-  /** Returns when four pods of web:1 are available. */
+  static async create(cluster: OperatorFixture, namespace: string): Promise<App> {
+    return new App(cluster, await ShardNamespace.create(cluster, namespace));
+  }
+
+  /** Returns when the pods of web:1 are available. There are four by default. */
   static async install(cluster: OperatorFixture, namespace: string, options: AppOptions): Promise<App> {
     const { steps, objects = [...SERVICES.map((name) => aService(name)), aRoute()], spec, metadata } = options;
-    const app = new App(cluster, await ShardNamespace.create(cluster, namespace));
+    const app = await App.create(cluster, namespace);
+    const traffic = { ...TRAFFIC, settleSeconds: options.settleSeconds ?? TRAFFIC.settleSeconds };
     app.gateway = options.gateway ?? 'accepts';
-    const deployment = aDeployment('web', 'web:1', { replicas: 4, ...spec }, { traffic: TRAFFIC, steps });
+    const deployment = aDeployment('web', 'web:1', { replicas: 4, ...spec }, { traffic, steps });
     const annotations = { ...deployment.metadata.annotations, ...metadata?.annotations };
     await app.apply(...objects, { ...deployment, metadata: { name: 'web', ...metadata, annotations } });
-    await app.deployment.hasPods('web:1=4/4');
-    await app.shows({ isOpen: false });
-    await eventually('web:1 is the stable revision', async () =>
-      (await app.deployment.sets()).some(({ metadata }) => metadata.labels?.['holdfast.dev/outcome'] === 'Completed'),
-    );
+    await app.isInstalled(deployment.spec.replicas);
     return app;
+  }
+
+  async isInstalled(replicas = 4): Promise<void> {
+    await this.deployment.hasPods(`web:1=${replicas}/${replicas}`);
+    await this.shows({ isOpen: false });
+    await eventually('web:1 is the stable revision', async () =>
+      (await this.deployment.sets()).some(({ metadata }) => metadata.labels?.['holdfast.dev/outcome'] === 'Completed'),
+    );
   }
 
   /** A server-side apply without `--force-conflicts`, as by Helm 4. */
   apply(...items: object[]): Promise<string> {
+    return this.#apply(['--server-side'], items);
+  }
+
+  applyClientSide(...items: object[]): Promise<string> {
     return this.#apply([], items);
   }
 
-  forceApply(...items: object[]): Promise<string> {
-    return this.#apply(['--force-conflicts'], items);
-  }
-
   #apply(flags: string[], items: object[]): Promise<string> {
-    const args = ['apply', '--server-side', `--namespace=${this.home.name}`, '--filename=-', ...flags];
+    const args = ['apply', `--namespace=${this.home.name}`, '--filename=-', ...flags];
     return this.#cluster.exec('kubectl', args, { apiVersion: 'v1', kind: 'List', items });
   }
 
@@ -150,9 +167,57 @@ export class App {
 
   /** kwok stops a container whose image has the tag 404, and starts it again when the image is restored. */
   async swapPodImages(from: string, to: string): Promise<void> {
-    const path = `/api/v1/namespaces/${this.home.name}/pods`;
-    for (const { metadata, spec } of (await this.home.call<{ items: Pod[] }>('GET', path)).items)
-      if (spec.containers[0]?.image === from) await this.kubectl('set', 'image', `pod/${metadata.name}`, `web=${to}`);
+    for (const name of await this.podsOf(from)) await this.kubectl('set', 'image', `pod/${name}`, `web=${to}`);
+  }
+
+  async pods(): Promise<Pod[]> {
+    return (await this.home.call<{ items: Pod[] }>('GET', `/api/v1/namespaces/${this.home.name}/pods`)).items;
+  }
+
+  async podsOf(image: string): Promise<string[]> {
+    const pods = (await this.pods()).filter(({ spec }) => spec.containers[0]?.image === image);
+    return pods.map(({ metadata }) => metadata.name).sort();
+  }
+
+  /** Returns once a quota keeps lost pods from being replaced. */
+  async forbidNewPods(): Promise<void> {
+    await this.kubectl('create', 'quota', 'no-pods', '--hard=pods=0');
+    await eventually('the quota is in force', () => this.#isOverQuota());
+  }
+
+  /** The ReplicaSet controller backs off for minutes after refused creates, and any edit ends that. */
+  async allowNewPods(): Promise<void> {
+    await this.kubectl('delete', 'quota/no-pods');
+    await eventually('the quota is gone', async () => !(await this.#isOverQuota()));
+    await this.kubectl('annotate', 'replicasets', '--all', 'test.dev/quota=gone');
+  }
+
+  async #isOverQuota(): Promise<boolean> {
+    return (await this.kubectl('run', 'probe', '--image=web:1', '--dry-run=server').catch(String)).includes(
+      'exceeded quota',
+    );
+  }
+
+  /** Waits until the Service's ready endpoints are these, such as `web:1=4`. A pod that no longer exists is `gone`. */
+  async hasEndpoints(service: string, expected: string): Promise<void> {
+    const path = `/apis/discovery.k8s.io/v1/namespaces/${this.home.name}/endpointslices?labelSelector=kubernetes.io/service-name=${service}`;
+    const probe = async (): Promise<string> => {
+      const images = new Map(
+        (await this.pods()).map(({ metadata, spec }) => [metadata.name, spec.containers[0]?.image]),
+      );
+      const { items } = await this.home.call<{ items: EndpointSlice[] }>('GET', path);
+      const ready = items.flatMap(({ endpoints }) => endpoints ?? []).filter(({ conditions }) => conditions.ready);
+      const groups = Map.groupBy(ready, ({ targetRef }) => images.get(targetRef.name) ?? 'gone');
+      return [...groups]
+        .map(([image, { length }]) => `${image}=${length}`)
+        .sort()
+        .join(' ');
+    };
+    await eventually(`${this.home.name}/${service} has ${expected}`, probe, { until: (seen) => seen === expected });
+  }
+
+  async selectorOf(name: string): Promise<Record<string, string> | undefined> {
+    return (await this.services()).find(({ metadata }) => metadata.name === name)?.spec?.selector;
   }
 
   async services(): Promise<Service[]> {

@@ -20,10 +20,10 @@ const CASES: Record<string, Case> = {
     reason: 'ServiceMissing',
     names: 'holdfast.dev/deployment: web',
   },
-  'applied-selector': {
-    objects: [aService('web', { selector: { app: 'web' } }), CANARY, aRoute()],
+  'other-selector': {
+    objects: [aService('web', { selector: { app: 'other' } }), CANARY, aRoute()],
     reason: 'SelectorConflict',
-    names: 'kubectl',
+    names: 'spec.selector',
   },
   'no-rule': { objects: withBackends(aPair().slice(0, 1)), reason: 'RouteMissing', names: 'web-canary' },
   'dropped-weight': { objects: withBackends(aPair({}, { weight: undefined })), reason: 'InvalidRoute', names: '101' },

@@ -7,7 +7,7 @@ import { App, AT_REST, aRoute, aService, PAUSED } from './fixture.ts';
 describe('a cluster that gets the Gateway API after the controller has started', () => {
   const cluster = useDeployments('opt-in');
 
-  test('previews without it, shifts traffic with it, and leaves the objects free for a server-side apply', async () => {
+  test('previews without it, shifts traffic with it, and never conflicts with a server-side apply', async () => {
     const services = [aService('web'), aService('web-canary')];
     const steps = [{ weight: 0, canaryReplicas: 1, pause: {} }];
     const app = await App.install(cluster, 'late', { steps, objects: services });
@@ -24,7 +24,7 @@ describe('a cluster that gets the Gateway API after the controller has started',
     await app.command('retry');
     await app.shows({ ...preview, weights: '80/20' });
 
-    await app.forceApply(aRoute());
+    await app.apply(...services, aRoute());
     expect(await app.deployment.hasEvent('WeightsReset')).toMatchObject({
       type: 'Warning',
       message: expect.stringContaining('HTTPRoute web to 20%'),

@@ -4,7 +4,7 @@ import { installGatewayApi } from '../../../devstack/gateway/crds.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { releasesSince } from '../../replay/releases.ts';
 import { eventually } from '../../support/eventually.ts';
-import { App, AT_REST, aRoute, PAUSED } from '../traffic/fixture.ts';
+import { App, AT_REST, aRoute, PAUSED, withoutSelectors } from '../traffic/fixture.ts';
 import { checkOut, type Installation, KWOK_STACK, OPT_IN_FLAGS, withRelease } from './release.ts';
 import { exportHistories, runIdsOf, waitForStatus } from './workflows.ts';
 
@@ -19,7 +19,7 @@ const DONE = { ...AT_REST, pods: 'web:2=4', weights: '100/0' };
 const rolloutOf = ({ home }: App) => `deployment/${home.name}/web/rollout`;
 
 async function startAtWeight(installation: Installation, namespace: string) {
-  const app = await App.install(installation, namespace, { steps: STEPS });
+  const app = await App.install(installation, namespace, { steps: STEPS, objects: [...withoutSelectors(), aRoute()] });
   await app.setImage('web:2');
   await app.shows(AT_WEIGHT);
   return app;
@@ -88,7 +88,7 @@ test.each(releasesSince('0.4.0'))('a canary that $version paused at a weight kee
     expect(await paused.read()).toMatchObject(AT_WEIGHT);
     expect(await Promise.all(apps.map(readTraffic))).toEqual(before);
     // The new controller also restores a weight that the release has set.
-    await paused.forceApply(aRoute());
+    await paused.apply(aRoute());
     await paused.deployment.hasEvent('WeightsReset');
     await paused.shows(AT_WEIGHT);
 
