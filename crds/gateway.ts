@@ -8,8 +8,6 @@ export const DEPLOYMENT_LABEL = 'holdfast.dev/deployment';
 export interface Ownership {
   /** Holdfast has an entry, with which a server-side apply would conflict. */
   hasOwnEntry?: true;
-  /** The field manager that has applied a Service's selector server-side. */
-  selectorApplier?: string;
   /** No other field manager owns a Service's selector, so it comes from no manifest. */
   isSelectorUnowned?: true;
 }

@@ -1,8 +1,8 @@
 /** Writes the weights of routes, and the selectors of Services and budgets. Each write returns once the cache shows it. */
 import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
-import { isPinnedTo } from '../../core/deployment/traffic/selectors.ts';
-import { listAbandonedServices } from '../../core/deployment/traffic/writes.ts';
-import type { DeploymentInput, TrafficAction } from '../../core/deployment/types.ts';
+import { hashOf } from '../../core/deployment/traffic/selectors.ts';
+import { listAbandonedBudgets, listAbandonedServices } from '../../core/deployment/traffic/writes.ts';
+import type { DeploymentInput, Selection, TrafficAction } from '../../core/deployment/types.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { DisruptionBudget, Route, Service } from '../../crds/gateway.ts';
@@ -29,8 +29,13 @@ interface CacheWaiter {
   waitForCache<T extends KubernetesObject>(store: StoreReader<T>, object: KubernetesObject): Promise<void>;
 }
 
+const budgetType = podDisruptionBudgets as ResourceType<DisruptionBudget>;
+
 const isRoute = (object: Target): object is Route => object.kind === 'HTTPRoute' || object.kind === 'GRPCRoute';
 const isBudget = (object: Target): object is DisruptionBudget => object.kind === 'PodDisruptionBudget';
+
+const withSelector = (live: Selection['object'], labels: Selection['selector']): SpecWrite =>
+  isBudget(live) ? withBudgetLabels(live, labels) : withServiceSelector(live, labels);
 
 export class TrafficWriter {
   readonly #ports: DeploymentPorts;
@@ -61,16 +66,29 @@ export class TrafficWriter {
     return undefined;
   }
 
-  /** Unpins the Services that `listAbandonedServices` names, if they select a revision of this Deployment. */
+  /** Unpins the Services and budgets that no cache has any more, if they select a revision of this Deployment. */
   async unpinAbandoned(input: DeploymentInput): Promise<void> {
     const { namespace, uid } = input.deployment.metadata;
-    for (const name of listAbandonedServices(input)) {
-      const service = await findObject(this.#ports.client, services, { namespace, name }, { signal: this.#signal });
-      const isOurs = input.replicaSets.some((set) => isControlledBy(set, uid) && isPinnedTo(service, set));
-      if (service === undefined || !isOurs) continue;
-      const { [HASH_LABEL]: _, ...selector } = service.spec?.selector ?? {};
-      const writer = this.#writerOf(service);
-      await writer.removeOwnEntry(await writer.write(service, withServiceSelector(service, selector)));
+    const hashes = input.replicaSets.filter((set) => isControlledBy(set, uid)).map(hashOf);
+    // An unsynced cache lacks every budget.
+    const budgets = this.#ports.budgets.isSynced ? listAbandonedBudgets(input) : [];
+    const abandoned = [
+      ...listAbandonedServices(input).map((name) => ({ type: services, name })),
+      ...budgets.map((name) => ({ type: budgetType, name })),
+    ];
+    for (const { type, name } of abandoned) {
+      const live = await findObject<Selection['object']>(
+        this.#ports.client,
+        type,
+        { namespace, name },
+        { signal: this.#signal },
+      );
+      if (live === undefined) continue;
+      const { [HASH_LABEL]: pin, ...selector } =
+        (isBudget(live) ? live.spec?.selector?.matchLabels : live.spec?.selector) ?? {};
+      if (pin === undefined || !hashes.includes(pin)) continue;
+      const writer = this.#writerOf(live);
+      await writer.removeOwnEntry(await writer.write(live, withSelector(live, selector)));
     }
   }
 
@@ -86,10 +104,7 @@ export class TrafficWriter {
     let refusal: ApiError | undefined;
     for (const { object, selector } of selections) {
       try {
-        const written = await this.#write(object, (live) =>
-          isBudget(live) ? withBudgetLabels(live, selector) : withServiceSelector(live, selector),
-        );
-        await this.#disown(written);
+        await this.#disown(await this.#write(object, (live) => withSelector(live, selector)));
       } catch (error) {
         if (!isApiError(error, 'forbidden', 'invalid', 'badRequest')) throw error;
         refusal ??= error;
@@ -144,5 +159,5 @@ export class TrafficWriter {
 
 function typeOf(object: Target): ResourceType<Target> {
   if (isRoute(object)) return routeTypes[object.kind];
-  return isBudget(object) ? (podDisruptionBudgets as ResourceType<DisruptionBudget>) : services;
+  return isBudget(object) ? budgetType : services;
 }

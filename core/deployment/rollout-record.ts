@@ -39,6 +39,8 @@ export interface TrafficRecord {
   fixed?: string[];
   /** The names of further Services that have been narrowed. */
   others?: string[];
+  /** The same for PodDisruptionBudgets. */
+  budgets?: string[];
   /** Weight 0 has settled, and no other has been granted since. */
   isDrained?: true;
   /** The routes have had `weight`, so any other is somebody's reset. */

@@ -8,7 +8,7 @@ import { NAMESPACE_INDEX, namespaceIndex } from '../../activities/ports.ts';
 import { scalesDeployment } from '../../core/deployment/traffic/autoscaler.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { shortHash } from '../../core/util/hash.ts';
-import { findSelectorApplier, isSelectorUnowned, managedFieldsOf } from '../../core/util/managed-fields.ts';
+import { isSelectorUnowned, managedFieldsOf } from '../../core/util/managed-fields.ts';
 import type { Autoscaler } from '../../crds/autoscaler.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import {
@@ -35,14 +35,8 @@ import type { FeatureContext } from '../feature.ts';
 import { isMissing, waitUntilInstalled } from '../optional-resource.ts';
 
 /** The store drops `managedFields` afterwards. */
-function readOwnership(object: KubernetesObject): Ownership {
-  const entries = managedFieldsOf(object);
-  const applier = findSelectorApplier(entries);
-  return {
-    ...(entries.some(isOwnEntry) && { hasOwnEntry: true }),
-    ...(applier && { selectorApplier: applier.manager }),
-  };
-}
+const readOwnership = (object: KubernetesObject): Ownership =>
+  managedFieldsOf(object).some(isOwnEntry) ? { hasOwnEntry: true } : {};
 
 const trimService = (service: Service): Service => ({
   ...service,

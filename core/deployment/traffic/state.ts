@@ -1,4 +1,5 @@
 /** Puts together what a plan knows about a rollout's traffic. See docs/adr/0045-traffic-weights.md. */
+import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { BaseSnapshot } from '../base-snapshot.ts';
 import type { TrafficRecord } from '../rollout-record.ts';
 import { observeRoutes } from './observe.ts';
@@ -28,6 +29,10 @@ function isDrained({ stored, pairs, obstacle, isSettled, isListNeeded }: Situati
   return haveWeight(pairs, 0) && !stored?.weight && (isSettled || wasAtRest || stored?.isDrained === true);
 }
 
+const addNames = (names: string[] = [], objects: readonly KubernetesObject[] = []): string[] => [
+  ...new Set([...names, ...objects.map(({ metadata }) => metadata.name)]),
+];
+
 function buildRecord(situation: Situation, base: BaseSnapshot): TrafficRecord {
   const { settings, stored, pairs, fixed, canary, stableService, canaryService, isServing } = situation;
   const { restarts, ...clock } = situation.clock;
@@ -41,7 +46,8 @@ function buildRecord(situation: Situation, base: BaseSnapshot): TrafficRecord {
     isServing,
     isInterrupted: isOnTrial && (stored?.isInterrupted || (stored?.isServing && !isServing)),
   };
-  const others = [...new Set([...(stored?.others ?? []), ...situation.others.map(({ metadata }) => metadata.name)])];
+  const others = addNames(stored?.others, situation.others);
+  const budgets = addNames(stored?.budgets, base.input.budgets);
   return {
     settings,
     weight,
@@ -52,6 +58,7 @@ function buildRecord(situation: Situation, base: BaseSnapshot): TrafficRecord {
     ...(isUnmoved && restarts && { restarts }),
     ...((weight === 100 || situation.isListNeeded) && !flags.isDrained && { fixed }),
     ...(others.length > 0 && { others }),
+    ...(budgets.length > 0 && { budgets }),
     ...Object.fromEntries(Object.entries(flags).filter(([, isSet]) => isSet)),
   };
 }

@@ -109,3 +109,9 @@ export function listAbandonedServices({ deployment, settings, services = [] }: D
   const stored = readRecord(deployment)?.traffic;
   return [...namesOf(stored?.settings), ...(stored?.others ?? [])].filter((name) => !known.includes(name));
 }
+
+/** The budgets of the record that have lost their label. Left narrowed, they would protect no pod after the rollout. */
+export const listAbandonedBudgets = ({ deployment, budgets = [] }: DeploymentInput): string[] =>
+  (readRecord(deployment)?.traffic?.budgets ?? []).filter(
+    (name) => !budgets.some(({ metadata }) => metadata.name === name),
+  );
