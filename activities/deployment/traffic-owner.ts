@@ -28,7 +28,7 @@ function chooseOwner(live: KubernetesObject, { field, appliedWith }: SpecWrite) 
     (entry) => isApplier(entry) && appliedWith.some((name) => ownsSpecField(entry, name)),
   );
   const owner = owners.find(isApplier) ?? owners[0] ?? appliers[0];
-  return { owner, hasRival: appliers.some((entry) => entry !== owner) };
+  return { owner, hasRival: [...appliers, ...owners.filter(isApplier)].some((entry) => entry !== owner) };
 }
 
 const LAST_APPLIED_PATH = `/metadata/annotations/${LAST_APPLIED_ANNOTATION.replace('/', '~1')}`;

@@ -109,12 +109,13 @@ function findAttention(
   return chooseAttention(outcome, findEmptyStable(deployment, sets) ?? trouble);
 }
 
-/** With traffic weights, the canary's pods do not stand in for the stable ones. */
+/** With traffic weights, the canary's pods do not stand in for the stable ones, but they hide that those are missing. */
 function findEmptyStable(deployment: Deployment, sets: ReplicaSet[]): Attention<Reason> | undefined {
   const record = readRecord(deployment);
   const stable = sets.find(({ metadata }) => metadata.name === record?.from);
   if (record?.traffic === undefined || record.from === record.to || isCompleted(record)) return undefined;
   if (stable === undefined || sizeOf(stable) === 0 || stable.status?.readyReplicas) return undefined;
+  if (!sets.some(({ status }) => status?.readyReplicas)) return undefined;
   return {
     reason: 'StableUnavailable',
     message: `The stable ReplicaSet ${record.from} has no ready pod, so requests to Service ${record.traffic.settings.stableService} fail`,

@@ -21,17 +21,17 @@ import { findExpiredReplicaSets, planAnnotatedRollback } from './history.ts';
 import { differs, planLabels } from './labels.ts';
 import { isComplete } from './native-status.ts';
 import { findAnnotationChanges } from './new-replica-set.ts';
-import { OUTCOME_LABEL } from './replica-sets.ts';
+import { isActive, OUTCOME_LABEL, sizeOf } from './replica-sets.ts';
 import { isCompleted, readRecord, withRecord } from './rollout-record.ts';
 import { type RolloutSignal, specKeyOf } from './rollout-spec.ts';
 import { OWN_CONDITIONS } from './rollout-status.ts';
-import { planSizes } from './sizes.ts';
+import { planSizes, resize } from './sizes.ts';
 import { findDeploymentSkipReason } from './skip-steps.ts';
 import { buildSnapshot, exists, type Snapshot } from './snapshot.ts';
 import { onlyUpdatesCounts, planStatus } from './status.ts';
 import { isBackAtRest } from './traffic/sizes.ts';
 import { planTrafficWrite } from './traffic/writes.ts';
-import type { DeploymentAction, DeploymentInput, DeploymentPlan, KeyChanges } from './types.ts';
+import type { DeploymentAction, DeploymentInput, DeploymentPlan, KeyChanges, TrafficAction } from './types.ts';
 
 const LABELS: KeyChanges = { ...NOT_HELD, [OUTCOME_LABEL]: null };
 /** Otherwise `kubectl rollout undo` would opt the Deployment in again. */
@@ -49,7 +49,9 @@ export function planDeployment(input: DeploymentInput): DeploymentPlan {
   if (isTerminating(deployment)) return { action: writeStatus, isInTransition: false };
   if (snapshot.isOverruled)
     return { action: planTraffic() ?? writeStatus ?? planEndOfBypass(snapshot), isInTransition: false };
-  const write = obstacle ? undefined : (planTraffic(snapshot) ?? planWrite(snapshot, status));
+  const write = obstacle
+    ? undefined
+    : (growStableFirst(snapshot, planTraffic(snapshot)) ?? planWrite(snapshot, status));
   const signal = write === undefined ? planSignal(snapshot) : undefined;
   const isInTransition = expectsChange(snapshot, status);
   const isLastAction = write === undefined && signal === undefined;
@@ -61,6 +63,15 @@ export function planDeployment(input: DeploymentInput): DeploymentPlan {
       .filter((atMs) => atMs !== undefined)
       .sort((a, b) => a - b)[0],
   };
+}
+
+/** A write to a Service, budget or route may be refused for a long time, and the stable revision must scale all the same. */
+function growStableFirst(snapshot: Snapshot, write: TrafficAction | undefined): DeploymentAction | undefined {
+  const { traffic, isRecordNew } = snapshot;
+  if (write === undefined || traffic === undefined || isRecordNew) return write;
+  const { stable, budget } = traffic;
+  const isShort = isActive(stable) && sizeOf(stable) < budget.replicas;
+  return isShort ? { type: 'update', updates: [resize(snapshot, stable, budget.replicas)] } : write;
 }
 
 function expectsChange(snapshot: Snapshot, { terminatingReplicas }: DeploymentStatus): boolean {

@@ -23,10 +23,10 @@ export interface Permit {
 /** The state of a rollout's Services and routes. It passes on to the next rollout, if that begins before they are at rest. */
 export interface TrafficRecord {
   settings: TrafficSettings;
-  /** The percentage that the canary Service is granted. */
+  /** The percentage that the canary Service is to get. */
   weight: number;
-  /** The number of pods for which it was granted. */
-  pods?: number;
+  /** What a step has granted, and for how many pods. `weight` is lower while most of them are gone. */
+  grant?: { weight: number; pods: number };
   /** A digest of the selectors and routes, and when it was first seen. */
   seen: string;
   sinceMs: number;
@@ -37,9 +37,8 @@ export interface TrafficRecord {
   restarts?: number;
   /** The rules in which the user gives the canary Service everything. See traffic/fixed-rules.ts. */
   fixed?: string[];
-  /** The names of further Services that have been narrowed. */
+  /** The names of the further Services and of the budgets that have been narrowed. */
   others?: string[];
-  /** The same for PodDisruptionBudgets. */
   budgets?: string[];
   /** Weight 0 has settled, and no other has been granted since. */
   isDrained?: true;

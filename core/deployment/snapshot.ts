@@ -110,26 +110,24 @@ function hasChecksLeft(record: RolloutRecord | undefined, { steps, safeguards }:
   return !isCompleted(record) && (view.stepIndex < view.stepCount || isMeasured || view.abortsAtDeadline === true);
 }
 
-/** While the previous revision has its pods, a revert in the hand-over is a return to the stable revision. */
-function canSwitchBack({ deployment, settings, newSet }: Revisions, { from }: RolloutRecord): boolean {
+/**
+ * A hand-over takes a minute, for which a new template must not wait. This stands for the completed rollout, with the
+ * revision that is stable for the next one in `from`. For a revert that is the previous one, while it has its pods.
+ */
+function describeHandOver({ deployment, settings, newSet }: Revisions, { from, to }: RolloutRecord): RolloutRecord {
   const { minAvailable } = resolveBudget(sizeOf(newSet), rollingBudgetOf(deployment, settings));
-  return newSet.metadata.name === from && availableOf(newSet) >= Math.max(1, minAvailable);
+  const canSwitchBack = newSet.metadata.name === from && availableOf(newSet) >= Math.max(1, minAvailable);
+  // `rolledBack` keeps equal revisions from counting as a first one.
+  return { from: canSwitchBack ? from : to, to, rolledBack: true, spec: '' };
 }
 
 function readRollout(revisions: Revisions): Pick<Snapshot, 'record' | 'isRecordNew' | 'rolloutSpec' | 'stableName'> {
   const { input, deployment, problem, newSet } = revisions;
   const stored = readRecord(deployment);
-  // A hand-over takes a minute, for which a new template must not wait.
-  const handedOver = isCompleted(stored) &&
-    stored?.traffic && {
-      from: canSwitchBack(revisions, stored) ? stored.from : stored.to,
-      to: stored.to,
-      rolledBack: true,
-      spec: '',
-    };
+  const handedOver = stored?.traffic && isCompleted(stored) ? describeHandOver(revisions, stored) : undefined;
   const isClosing = isCompleted(stored) && !handedOver;
   const mayOpen = problem === undefined && !(isPausedByUser(deployment) || input.isBootstrap || isClosing);
-  const opened = mayOpen ? openRollout(revisions, handedOver || stored) : undefined;
+  const opened = mayOpen ? openRollout(revisions, handedOver ?? stored) : undefined;
   const record = opened ?? (input.isBootstrap && stored?.to !== newSet.metadata.name ? undefined : stored);
   const rolloutSpec = buildRolloutSpec(revisions, record);
   const stableName = isCompleted(record) ? record?.to : record?.from;

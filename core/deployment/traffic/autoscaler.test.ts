@@ -13,6 +13,16 @@ const latency = [{ external: { target: { value: '1' } } }, { external: { current
 const unread = [resource('cpu', 0)[0]!, {}];
 const NONE = Number.POSITIVE_INFINITY;
 
+/** Each metric is a pair of its spec and its status. */
+function anAutoscaler(metrics: object[][]) {
+  const [spec, currentMetrics] = [0, 1].map((side) => metrics.map((metric) => metric[side]!));
+  return {
+    metadata: { name: 'web' },
+    spec: { minReplicas: 4, metrics: spec },
+    status: { desiredReplicas: 6, currentMetrics },
+  };
+}
+
 it.each([
   ['memory under its target', [resource('memory', 56)], 4],
   ['memory as an amount', [bytes('700Mi')], 4],
@@ -20,13 +30,12 @@ it.each([
   ['memory above its target', [bytes('1200Mi')], NONE],
   ['CPU alone', [resource('cpu', 56)], NONE],
   ['memory, and CPU that needs five pods', [resource('memory', 56), resource('cpu', 50)], 5],
-  ['memory, and CPU without a reading', [resource('memory', 56), unread], NONE],
+  ['memory, and CPU without a reading', [resource('memory', 56), unread], 4],
+  ['memory without a reading', [[resource('memory', 0)[0]!, {}]], NONE],
 ])('with %s, eight pods and six replicas', (_, metrics, limit) => {
-  const [spec, currentMetrics] = [0, 1].map((side) => metrics.map((metric) => metric[side]!));
-  const autoscaler = {
-    metadata: { name: 'web' },
-    spec: { minReplicas: 4, metrics: spec },
-    status: { desiredReplicas: 6, currentMetrics },
-  };
-  expect(findGrowthLimit(autoscaler, 6, 8)).toBe(limit);
+  expect(findGrowthLimit(anAutoscaler(metrics), 6, 8)).toBe(limit);
+});
+
+it('follows a person who scales out because a metric is broken', () => {
+  expect(findGrowthLimit(anAutoscaler([resource('memory', 56), unread]), 9, 8)).toBe(NONE);
 });

@@ -41,10 +41,11 @@ export const listReadings = ({ spec, status }: Autoscaler): Reading[] =>
  */
 export function findGrowthLimit(autoscaler: Autoscaler, replicas: number, pods: number): number {
   const readings = listReadings(autoscaler);
-  const shared = readings.filter(({ isShared }) => isShared);
-  const isInflated =
-    shared.length < readings.length &&
-    readings.every(({ ratio, isShared }) => (isShared ? Number.isFinite(ratio) : ratio <= TOLERANCE));
+  const shared = readings.filter(({ isShared, ratio }) => isShared && Number.isFinite(ratio));
+  const unshared = readings.filter(({ isShared }) => !isShared);
+  // With a broken metric, people scale by hand. A metric under its target never asks for more pods than there are.
+  const isByHand = shared.length + unshared.length < readings.length && replicas > pods;
+  const isInflated = !isByHand && unshared.length > 0 && unshared.every(({ ratio }) => ratio <= TOLERANCE);
   if (!isInflated) return Number.POSITIVE_INFINITY;
   // The autoscaler writes `replicas` first, and then the readings that led to it.
   const current = autoscaler.status?.desiredReplicas === replicas ? shared : [];

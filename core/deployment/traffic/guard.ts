@@ -1,10 +1,13 @@
 /** Plans what the leader does for a Deployment's traffic without a workflow. */
+
+import type { Service } from '../../../crds/gateway.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { conditionsOf } from '../conditions.ts';
 import { formOf } from '../forms.ts';
 import { readRecord, withRecord } from '../rollout-record.ts';
 import { buildSnapshot } from '../snapshot.ts';
 import type { DeploymentAction, DeploymentInput, TrafficAction } from '../types.ts';
+import { pinOf } from './selectors.ts';
 import { planTrafficWrite } from './writes.ts';
 
 /**
@@ -20,7 +23,9 @@ export function planTrafficGuard(
   const write = planTrafficWrite(input, snapshot);
   // The leader's cache may lack a ReplicaSet that an activity has just created, so the activity removes the pins.
   if (snapshot?.traffic?.phase === 'atRest' && write?.type === 'set-selectors') {
-    const selections = write.selections.filter(({ object }) => object.spec?.selector === undefined);
+    const selections = write.selections.filter(
+      ({ object }) => object.kind !== 'PodDisruptionBudget' && pinOf(object as Service) === undefined,
+    );
     return selections.length === 0 ? undefined : { ...write, selections };
   }
   const [record, traffic] = [readRecord(deployment), snapshot?.traffic?.next];

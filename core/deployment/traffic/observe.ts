@@ -93,7 +93,7 @@ function findSelected({ sets }: BaseSnapshot, services: (Service | undefined)[],
 }
 
 function limitBudget({ budget, deployment, settings, sets, input }: BaseSnapshot, stable: ReplicaSet): Budget {
-  const pods = sumOf(sets, ({ status }) => status?.replicas);
+  const pods = sumOf(sets, (set) => Math.max(sizeOf(set), set.status?.replicas ?? 0));
   const limits = (input.autoscalers ?? []).map((each) => findGrowthLimit(each, budget.replicas, pods));
   const replicas = Math.max(sizeOf(stable), ...limits);
   const isLimited = limits.length > 0 && replicas < budget.replicas;

@@ -34,12 +34,12 @@ function pinCanaryService(traffic: Traffic, { isRecordNew }: BaseSnapshot): Pins
   return current !== canary && isIdle && !isRecordNew ? stable : current;
 }
 
-/** A rollout moves no pin before its record is stored. */
+/** A rollout moves no pin before its record is stored. A revert does, because the leader stores none while Temporal is down. */
 export function choosePins(traffic: Traffic, base: BaseSnapshot): Pins {
   const { phase, selected, isStableAlone } = traffic;
   const { isRecordNew } = base;
   if (isRecordNew && isStableAlone) return { stable: selected.byStable, canary: selected.byCanary };
   if (phase === 'atRest') return {};
-  const kept = isRecordNew ? selected.byStable : undefined;
+  const kept = isRecordNew && !base.record?.rolledBack ? selected.byStable : undefined;
   return { stable: kept ?? pinStableService(traffic, base), canary: pinCanaryService(traffic, base) };
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { route, Scenario, service, TRAFFIC } from '../../../test/support/fixtures/traffic.ts';
+import { planDeployment } from '../planner.ts';
 import { planTrafficGuard } from './guard.ts';
 import { listAbandonedServices } from './writes.ts';
 
@@ -93,16 +94,22 @@ describe('Services', () => {
     expect(selectorsOf(scenario.wait(5))).toEqual([{ app: 'web' }, { app: 'web' }]);
   });
 
-  it("only narrows a manifest's selector, and keeps a key that only running pods have", () => {
+  it("only narrows a manifest's selector", () => {
     const scenario = new Scenario();
-    const selector = { app: 'web', role: 'leader' };
+    const selector = { app: 'web', component: 'http' };
+    const { deployment, sets } = scenario.simulated;
+    const addLabel = ({ template: { metadata } }: (typeof sets)[0]['spec']) => {
+      metadata!.labels = { ...metadata!.labels, component: 'http' };
+    };
+    for (const { spec } of [deployment, ...sets]) addLabel(spec);
     scenario.services[0]!.spec!.selector = selector;
-    expect(selectorsOf(scenario.reachHalf())[0]).toEqual(pinned(selector));
+    addLabel(scenario.wait(5).simulated.setImage(2).deployment.spec);
+    expect(selectorsOf(scenario.wait(5))[0]).toEqual(pinned(selector));
     expect(selectorsOf(scenario.complete().wait(180))[0]).toEqual(selector);
   });
 
-  it.each<Record<string, string>>([{ app: 'other' }, { name: 'other' }])(
-    'never writes the selector %j, which is for other pods',
+  it.each<Record<string, string>>([{ app: 'other' }, { name: 'other' }, { app: 'web', role: 'leader' }])(
+    'never writes the selector %j, which may miss a revision',
     (selector) => {
       const scenario = new Scenario();
       scenario.services[0]!.spec!.selector = selector;
@@ -118,6 +125,9 @@ describe('Services', () => {
     scenario.simulated.deployment.spec.template.metadata!.labels = selector;
     scenario.services[0]!.spec!.selector = selector;
     expect(selectorsOf(scenario.wait(5))[0]).toEqual(pinned({ app: 'web' }));
+    scenario.allow({ partition: 0 }, { phase: 'Aborted' }).wait(120).services[0]!.spec!.selector = selector;
+    expect(planTrafficGuard(scenario.input)).toMatchObject({ selections: [{ object: scenario.services[0] }] });
+    expect(selectorsOf(scenario.wait(5))[0]).toEqual({ app: 'web' });
   });
 
   it('restores the pins before the weight after an apply, and the step goes on', () => {
@@ -128,6 +138,20 @@ describe('Services', () => {
     expect(planTrafficGuard(scenario.input)?.type).toBe('set-selectors');
     expect(selectorsOf(scenario.wait(5))).toEqual(before);
     expect([scenario.written, scenario.record?.traffic?.isInterrupted]).toEqual([[50], undefined]);
+  });
+
+  it('pins a stable Service that was deleted as before, also while the stable revision lacks pods', () => {
+    const scenario = new Scenario().reachHalf();
+    const { selector } = scenario.services.shift()!.spec!;
+    scenario.keepPods(0, 2).services.unshift({ ...service('web'), spec: { selector: { app: 'web' } } });
+    expect(selectorsOf(scenario.wait(5))[0]).toEqual(selector);
+  });
+
+  it('scales the stable revision before it writes a selector, which may be refused', () => {
+    const scenario = new Scenario().reachHalf();
+    scenario.services.push(service('internal'));
+    scenario.simulated.deployment.spec.replicas = 10;
+    expect(planDeployment(scenario.input).action).toMatchObject({ updates: [{ replicas: 10 }] });
   });
 
   it('names a further Service that has lost its label', () => {
@@ -205,6 +229,7 @@ describe('a rule that gives the canary Service everything', () => {
   it('is reported if no other rule can carry the weights', () => {
     const scenario = new Scenario();
     scenario.routes[0]!.spec!.rules = [fixedRule('/')];
+    scenario.annotate({ traffic: TRAFFIC, steps: [{ weight: 0, canaryReplicas: '100%' }] });
     expect(scenario.reachHalf().simulated.condition('Stalled')?.message).toContain('with weight 100 for web');
     expect(scenario.simulated.sizes).toBe('4/0');
   });
@@ -217,11 +242,10 @@ describe('a rule that gives the canary Service everything', () => {
 });
 
 describe('lost pods', () => {
-  it('lower the weight once most are gone, until they are back', () => {
+  it('lower the weight while most are gone, and the stable revision has its own', () => {
     const scenario = new Scenario().reachHalf().reachAll();
-    expect([3, 2, 1].map((count) => scenario.keepPods(1, count).weight)).toEqual([100, 100, 25]);
-    scenario.startsPods = true;
-    expect(scenario.wait(40).weight).toBe(100);
+    expect([3, 2, 1, 3, 1].map((count) => scenario.keepPods(1, count).weight)).toEqual([100, 100, 25, 100, 25]);
+    expect(scenario.keepPods(0, 0).weight).toBe(100);
   });
 
   it('do not lower it for a stable revision that has lost as many', () => {
@@ -257,6 +281,15 @@ describe('a revert in the hand-over', () => {
     scenario.complete().wait(5).simulated.setImage(1);
     expect([scenario.wait(1, 1).weight, scenario.services[0]!.spec!.selector]).toEqual([0, selector]);
     expect(scenario.record).toMatchObject({ from: scenario.record!.to, rolledBack: true });
+  });
+
+  it('needs no Temporal', () => {
+    const scenario = new Scenario().reachHalf();
+    const { selector } = scenario.services[0]!.spec!;
+    scenario.complete().wait(5).simulated.setImage(1);
+    expect(planTrafficGuard(scenario.input)).toMatchObject({ percent: 0 });
+    scenario.resetWeights();
+    expect(planTrafficGuard(scenario.input)).toMatchObject({ selections: [{ selector }] });
   });
 
   it('is a rollout like any other if the previous revision has lost its pods', () => {

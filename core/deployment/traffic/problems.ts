@@ -37,7 +37,7 @@ function findServiceProblem(deployment: Deployment, names: ServiceNames, { servi
     if (!canSelect(service, deployment))
       return {
         reason: 'SelectorConflict',
-        message: `${subject} has a spec.selector that does not match the labels of the pod template`,
+        message: `${subject} has a spec.selector with a label that the pod template lacks, so a revision might have no pod behind it`,
       };
   }
   return undefined;
@@ -63,8 +63,9 @@ export function findTrafficProblem(
   if (problem !== undefined) return problem;
   const stored = readRecord(deployment)?.traffic;
   const { pairs, fixed } = findRules(network, names, hasSameServices(names, stored?.settings) ? stored : undefined);
+  // If every rule looks fixed, a deleted Deployment may have left them at weight 100.
   const rest = fixed.length > 0 ? `, with weight 100 for ${names.stableService}` : '';
-  if (pairs.length === 0 && steps.some(({ weight = 0 }) => weight > 0))
+  if (pairs.length === 0 && (fixed.length > 0 || steps.some(({ weight = 0 }) => weight > 0)))
     return {
       reason: 'RouteMissing',
       message: `No rule of an HTTPRoute or GRPCRoute in this namespace has both ${names.stableService} and ${names.canaryService} in its backendRefs${rest}`,

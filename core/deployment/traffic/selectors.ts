@@ -28,42 +28,47 @@ const select = (object: Selection['object'], current: Labels = {}, selector: Lab
 const hasOwnSelector = (service: Service): boolean =>
   !service.isSelectorUnowned && Object.keys(withPin(service.spec?.selector)).length > 0;
 
-/** A key that the template lacks, such as `role: leader`, may be added to running pods. */
-export function canSelect(service: Service, deployment: Deployment): boolean {
-  const labels = labelsOf(deployment);
-  const known = Object.entries(withPin(service.spec?.selector)).filter(([key]) => Object.hasOwn(labels, key));
-  return !hasOwnSelector(service) || (known.length > 0 && known.every(([key, value]) => labels[key] === value));
-}
+/** False also for a key that only running pods have, such as `role: leader`. Such a pod may be in either revision. */
+export const canSelect = (service: Service, deployment: Deployment): boolean =>
+  !hasOwnSelector(service) ||
+  matchesLabelSelector({ matchLabels: withPin(service.spec?.selector) }, labelsOf(deployment));
 
-/** The selector without a pin. `active` are the ReplicaSets that have pods. */
-function findBase(service: Service, deployment: Deployment, active: ReplicaSet[], pin?: string): Labels | undefined {
-  const own = withPin(service.spec?.selector);
+/** For a Service whose manifest has no selector. Undefined if `matchLabels` alone could select the pods of others. */
+function provideSelector(current: Labels, deployment: Deployment, active: ReplicaSet[]): Labels | undefined {
   const { matchLabels, matchExpressions } = deployment.spec.selector;
-  const templates = [deployment, ...active].map(labelsOf);
-  if (!hasOwnSelector(service)) {
-    const matchesAll = templates.every((labels) => matchesLabelSelector({ matchLabels: own }, labels));
-    if (matchesAll && Object.keys(own).length > 0) return own;
-    // `matchLabels` alone could select the pods of others.
-    return matchExpressions?.length ? undefined : matchLabels;
-  }
-  // A key that tells the revisions apart, such as `version`, would leave the pinned Service without a pod.
-  const pinned = active.find((set) => hashOf(set) === pin);
-  const excludesPinned = ([key, value]: [string, string]): boolean =>
-    pinned !== undefined && labelsOf(pinned)[key] !== value && templates.some((labels) => labels[key] === value);
-  const kept = Object.entries(own).filter((entry) => !excludesPinned(entry));
-  return kept.length === Object.keys(own).length ? own : { ...matchLabels, ...Object.fromEntries(kept) };
+  const matchesAll = [deployment, ...active].every((each) =>
+    matchesLabelSelector({ matchLabels: current }, labelsOf(each)),
+  );
+  if (matchesAll && Object.keys(current).length > 0) return current;
+  return matchExpressions?.length ? undefined : matchLabels;
 }
 
-/** Undefined if the Service needs no write. */
-export function pinService(
-  service: Service,
-  pin: string | undefined,
-  deployment: Deployment,
-  active: ReplicaSet[],
-): Selection | undefined {
-  if (pin !== undefined && !canSelect(service, deployment) && pinOf(service) === undefined) return undefined;
-  const base = findBase(service, deployment, active, pin);
-  return base && select(service, service.spec?.selector, withPin(base, pin));
+/** A key that only the new template has, such as `version: 2`, would leave the Service without the pods of `set`. */
+function widenFor(set: ReplicaSet, own: Labels, deployment: Deployment): Labels {
+  const kept = Object.entries(own).filter(([key, value]) => labelsOf(set)[key] === value);
+  const isWhole = kept.length === Object.keys(own).length;
+  return isWhole ? own : { ...deployment.spec.selector.matchLabels, ...Object.fromEntries(kept) };
+}
+
+interface Target {
+  /** The revision to select alone. */
+  pinned: ReplicaSet | undefined;
+  /** During a rollout, the revision that a Service without a pin must not miss. */
+  stable: ReplicaSet | undefined;
+  /** The ReplicaSets that have pods. */
+  active: ReplicaSet[];
+}
+
+/** Undefined if the Service needs no write. One that is not for this Deployment's pods gets no first pin. */
+export function pinService(service: Service, deployment: Deployment, target: Target): Selection | undefined {
+  const { pinned, stable, active } = target;
+  const current = service.spec?.selector;
+  const isOurs = canSelect(service, deployment);
+  if (!isOurs && pinOf(service) === undefined) return undefined;
+  const [own, needed] = [withPin(current), pinned ?? stable];
+  const widened = needed && isOurs ? widenFor(needed, own, deployment) : own;
+  const base = hasOwnSelector(service) ? widened : provideSelector(own, deployment, active);
+  return base && select(service, current, withPin(base, pinned && hashOf(pinned)));
 }
 
 /** A budget that does not cover `pinned` would be left with no pod at all. */

@@ -36,8 +36,9 @@ const addNames = (names: string[] = [], objects: readonly KubernetesObject[] = [
 function buildRecord(situation: Situation, base: BaseSnapshot): TrafficRecord {
   const { settings, stored, pairs, fixed, canary, stableService, canaryService, isServing } = situation;
   const { restarts, ...clock } = situation.clock;
-  const { weight, pods } = chooseWeight(situation, base);
-  const pins = [stableService, canaryService].map(pinOf).join();
+  const { weight, grant } = chooseWeight(situation, base);
+  // A stable Service that is deleted gets the same pin again when it is back.
+  const pins = [stableService ? pinOf(stableService) : stored?.pins.split(',')[0], pinOf(canaryService)].join();
   const isUnmoved = stored?.weight === weight && stored.pins === pins && isServing === (stored.isServing ?? false);
   const isOnTrial = canary !== undefined && !base.isRecordNew;
   const flags = {
@@ -54,7 +55,7 @@ function buildRecord(situation: Situation, base: BaseSnapshot): TrafficRecord {
     pins,
     ...clock,
     movedAtMs: isUnmoved ? stored.movedAtMs : base.input.nowMs,
-    ...(pods && { pods }),
+    ...(grant && { grant }),
     ...(isUnmoved && restarts && { restarts }),
     ...((weight === 100 || situation.isListNeeded) && !flags.isDrained && { fixed }),
     ...(others.length > 0 && { others }),

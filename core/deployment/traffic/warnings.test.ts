@@ -34,12 +34,15 @@ describe('a Service', () => {
   test.each<[string, Labels]>([
     ["the Deployment's labels", { app: 'web' }],
     ['another label of the template', { tier: 'front' }],
-    ['a label that a running pod has gained', { app: 'web', role: 'leader' }],
   ])('that selects %s reaches the canary', (_, selector) => {
     expect(check(selector)).toEqual([
       expect.stringMatching(/^UnlabeledService: Service web-internal .*holdfast.dev\/deployment: web\.$/),
     ]);
     expect(check(selector, { labels: LABELED })).toEqual([]);
+  });
+
+  test.each([{}, { labels: LABELED }])('that selects a label of running pods reaches it with %j', (metadata) => {
+    expect(check({ app: 'web', role: 'leader' }, metadata)).toEqual([expect.stringContaining('does not narrow it')]);
   });
 
   test.each<[string, Labels | undefined]>([

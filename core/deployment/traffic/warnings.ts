@@ -8,6 +8,7 @@ import { formatLabelSelector, matchesLabelSelector } from '../../util/label-sele
 import { isControlledBy } from '../../util/ownership.ts';
 import { HASH_LABEL } from '../replica-sets.ts';
 import { listReadings, scalesDeployment } from './autoscaler.ts';
+import { canSelect } from './selectors.ts';
 
 type Labels = Record<string, string>;
 
@@ -58,22 +59,25 @@ export function listTrafficWarnings(
 ): TrafficWarning[] {
   const label = `${DEPLOYMENT_LABEL}: ${deployment.metadata.name}`;
   const canaryLabels = listCanaryLabels(deployment, neighbors);
-  const staysWide = ({ metadata }: KubernetesObject, selector: LabelSelector | undefined): boolean =>
-    metadata.labels?.[DEPLOYMENT_LABEL] === undefined &&
-    selector !== undefined &&
-    canaryLabels.some((labels) => matchesLabelSelector(selector, labels));
+  const reachesCanary = (selector: LabelSelector | undefined): boolean =>
+    selector !== undefined && canaryLabels.some((labels) => matchesLabelSelector(selector, labels));
+  const isUnlabeled = ({ metadata }: KubernetesObject): boolean => metadata.labels?.[DEPLOYMENT_LABEL] === undefined;
   const services = neighbors.services
-    // If one of these two lacks the label, the rollout stalls with `ServiceMissing`.
+    // If one of these two cannot be narrowed, the rollout stalls.
     .filter(({ metadata: { name } }) => name !== stableService && name !== canaryService)
-    .filter((service) => hasSelector(service) && staysWide(service, { matchLabels: service.spec?.selector }))
-    .map(
-      ({ metadata }): TrafficWarning => ({
+    .filter((service) => hasSelector(service) && reachesCanary({ matchLabels: service.spec?.selector }))
+    .filter((service) => isUnlabeled(service) || !canSelect(service, deployment))
+    .map((service): TrafficWarning => {
+      const remedy = canSelect(service, deployment)
+        ? `To keep this Service on the stable revision, add the label ${label}.`
+        : 'Holdfast does not narrow it, because it selects by a label that only some running pods have.';
+      return {
         reason: 'UnlabeledService',
-        message: `Service ${metadata.name} sends requests to the canary, whatever its weight. To keep this Service on the stable revision, add the label ${label}.`,
-      }),
-    );
+        message: `Service ${service.metadata.name} sends requests to the canary, whatever its weight. ${remedy}`,
+      };
+    });
   const budgets = neighbors.budgets
-    .filter((budget) => staysWide(budget, budget.spec?.selector))
+    .filter((budget) => isUnlabeled(budget) && reachesCanary(budget.spec?.selector))
     .map(
       ({ metadata }): TrafficWarning => ({
         reason: 'UnlabeledDisruptionBudget',

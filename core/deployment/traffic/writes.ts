@@ -18,7 +18,7 @@ import {
   type ServiceNames,
   toWeightChanges,
 } from './routes.ts';
-import { hashOf, pinBudget, pinOf, pinService } from './selectors.ts';
+import { pinBudget, pinOf, pinService } from './selectors.ts';
 import type { Traffic } from './state.ts';
 
 type SetWeights = Extract<TrafficAction, { type: 'set-weights' }>;
@@ -56,6 +56,10 @@ function planWeights(traffic: Traffic, { isRecordNew }: Snapshot): SetWeights | 
   return { ...action, isReset: stored.isApplied === true && stored.weight === next.weight };
 }
 
+/** Until the canary has them, a budget protects the stable pods, on which it can fall back. */
+const hasAllRequests = ({ pairs, stored, next }: Traffic): boolean =>
+  pairs.length > 0 && stored?.weight === 100 && next.weight === 100;
+
 function planSelectors(input: DeploymentInput, snapshot?: Snapshot): TrafficAction | undefined {
   const { deployment, replicaSets, services = [], budgets = [] } = input;
   // Until they are adopted, nothing says whether they are a canary.
@@ -67,11 +71,10 @@ function planSelectors(input: DeploymentInput, snapshot?: Snapshot): TrafficActi
   const active = replicaSets.filter((set) => isControlledBy(set, deployment.metadata.uid) && isActive(set));
   const selections = [
     ...services.map((service) => {
-      const set = service === traffic?.canaryService ? pins.canary : pins.stable;
-      return pinService(service, set && hashOf(set), deployment, active);
+      const pinned = service === traffic?.canaryService ? pins.canary : pins.stable;
+      return pinService(service, deployment, { pinned, stable: traffic?.stable, active });
     }),
-    // The canary falls back on the stable revision, which has nothing to fall back on.
-    ...budgets.map((budget) => pinBudget(budget, pins.stable)),
+    ...budgets.map((budget) => pinBudget(budget, traffic && hasAllRequests(traffic) ? pins.canary : pins.stable)),
   ].filter((selection) => selection !== undefined);
   return selections.length === 0 ? undefined : { type: 'set-selectors', selections };
 }

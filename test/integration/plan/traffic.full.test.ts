@@ -96,7 +96,7 @@ test('names the Services and budgets that would count the canary, and not those 
     blockers: [],
     warnings: starting('Service web-internal', 'Service web-leader', 'PodDisruptionBudget web'),
   });
-  expect(await app.warnings(next, internal, leader, budget)).toEqual([]);
+  expect(await app.warnings(next, internal, leader, budget)).toEqual(starting('Service web-leader'));
   const malformed = { ...unlabeled(budget), spec: { selector: { matchExpressions: [null, { operator: 'In' }] } } };
   expect(await app.warnings(next, internal, { ...unlabeled(leader), spec: { selector: 'x' } }, malformed)).toEqual([]);
 

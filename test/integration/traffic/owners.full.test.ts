@@ -206,12 +206,16 @@ describe('a field that an applier owns', () => {
     }
   });
 
-  test('goes to the later of two appliers of a Service', async () => {
+  test('conflicts with neither of two appliers of a Service', async () => {
     const manifest = aService('two-appliers', { selector: WIDE });
-    for (const manager of ['argo', 'helm']) await apply(manager, manifest);
-    expect(await select(manifest, NARROW)).toEqual(['helm']);
-    await apply('helm', manifest);
-    await apply('argo', manifest);
+    for (const order of [
+      ['argo', 'helm'],
+      ['helm', 'argo'],
+    ]) {
+      for (const manager of order) await apply(manager, manifest);
+      expect(await select(manifest, NARROW)).toEqual([]);
+      await apply(order[0]!, manifest);
+    }
   });
 });
 

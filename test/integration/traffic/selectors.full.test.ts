@@ -73,16 +73,14 @@ describe('the selectors of an application', () => {
     await app.hasEndpoints('web', 'web:2=4');
   });
 
-  test.concurrent('keep a key that only running pods have', async ({ expect }) => {
+  test.concurrent('keep a key that only running pods have, and no canary starts', async ({ expect }) => {
     const selector = { app: 'web', role: 'leader' };
     const app = await App.install(cluster, 'leader', { steps: HALF, objects: [CANARY, aRoute()] });
     await app.applyClientSide(aService('web', { selector }));
     await app.kubectl('label', `pod/${(await app.podsOf('web:1'))[0]}`, 'role=leader');
     await app.setImage('web:2');
-    await app.shows(AT_HALF);
-    expect(await app.selectorOf('web')).toEqual({ ...selector, ...PINNED });
+    expect(await app.shows({ stalled: 'SelectorConflict' })).toMatchObject({ pods: 'web:1=4' });
     await app.hasEndpoints('web', 'web:1=1');
-    await finish(app);
     expect(await app.selectorOf('web')).toEqual(selector);
   });
 

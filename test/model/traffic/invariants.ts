@@ -1,6 +1,6 @@
 /** Judges a simulation by its objects and by what the gateway really serves. It uses nothing of the traffic planner. */
 import { availableOf, HASH_LABEL, isActive, sizeOf, sumOf } from '../../../core/deployment/replica-sets.ts';
-import { isCompleted } from '../../../core/deployment/rollout-record.ts';
+import { isCompleted, type RolloutRecord } from '../../../core/deployment/rollout-record.ts';
 import type { RolloutState } from '../../../core/rollout/state.ts';
 import type { Step } from '../../../core/rollout/types.ts';
 import type { ReplicaSet } from '../../../crds/deployment.ts';
@@ -77,9 +77,7 @@ export class Invariants {
       if (isCompleted(cluster.record)) this.#stable = this.#named(cluster.record?.to)!;
       // Holdfast trusts an accepted route at rest. A gateway that was silent for a whole hand-over may not have followed it.
       if (record === undefined) this.#isGatewayLate = Math.max(...this.#gateway.weights) > 0;
-      // A revert in the hand-over makes the previous revision stable again.
-      if (isCompleted(record) && cluster.record?.rolledBack && cluster.record.to === record?.from)
-        this.#stable = this.#named(record.from)!;
+      if (record !== undefined && isCompleted(record)) this.#followRevert(record);
       // Without pods, the replace mode has no stable revision to keep.
       if (cluster.mode === 'replace' && active.length === 0 && record?.from === record?.to)
         this.#stable = this.#named(cluster.record?.from) ?? cluster.sets.find(isActive) ?? this.#stable;
@@ -155,6 +153,16 @@ export class Invariants {
       );
   }
 
+  /** A revert in the hand-over makes the previous revision stable again, unless its pods were removed at that moment. */
+  #followRevert({ from, to }: RolloutRecord): void {
+    const cluster = this.#cluster;
+    const previous = this.#named(from)!;
+    const isReverted = imageOf(previous) === imageOf(cluster.deployment);
+    const isPinned = SERVICES.some((name) => isPinnedTo(cluster.selectorOf(name), previous));
+    const isBack = isCompleted(cluster.record) ? isPinned : cluster.record?.rolledBack;
+    this.#stable = isReverted && isBack ? previous : this.#named(to)!;
+  }
+
   #hasOwnSize(index: number): boolean {
     const passed = index < this.#steps.length ? this.#steps.slice(0, index + 1) : [];
     return passed.findLast((step) => 'weight' in step || 'canaryReplicas' in step)?.canaryReplicas !== undefined;
@@ -218,8 +226,9 @@ export class Invariants {
     if (hasTemporal) demand(sumOf(stable, sizeOf) >= need || stable.length === 0, `too few pods for a load of ${need}`);
     if (cluster.services.length < SERVICES.length) return;
     const covered = selectedBy(cluster.budgets[0]!.spec!.selector!.matchLabels);
-    for (const [what, sets] of Object.entries({ 'the further Service': further, 'the budget': covered }))
-      demand(sets.map(imageOf).join() === stable.map(imageOf).join(), `${what} has other pods than the stable Service`);
+    const imagesOf = (sets: ReplicaSet[]): string => sets.map(imageOf).join();
+    demand(imagesOf(further) === imagesOf(stable), 'the further Service has other pods than the stable Service');
+    demand(imagesOf(covered) === imagesOf(weight === 100 ? canary : stable), 'the budget covers idle pods');
     if (availableOf(this.#stable) > 0) demand(sumOf(canary, availableOf) > 0, 'testers get no answer');
     const [front, back] = [canary[0], stable[0]];
     const isSpare = back !== undefined && back !== front && availableOf(back) === sizeOf(back);
