@@ -1,7 +1,7 @@
 /** Decides which revision each of the two Services selects. Undefined stands for all revisions. */
 import type { ReplicaSet } from '../../../crds/deployment.ts';
 import type { BaseSnapshot } from '../base-snapshot.ts';
-import { availableOf } from '../replica-sets.ts';
+import { availableOf, isActive } from '../replica-sets.ts';
 import { haveWeight } from './routes.ts';
 import type { Traffic } from './state.ts';
 
@@ -9,6 +9,12 @@ export interface Pins {
   stable?: ReplicaSet;
   canary?: ReplicaSet;
 }
+
+/** A new ReplicaSet counts as empty only once it is observed. Pinning meanwhile would get a faulty route rewritten. */
+const isBlockedAtRest = ({ problem, selected, stable }: Traffic, { sets }: BaseSnapshot): boolean =>
+  problem !== undefined &&
+  (selected.byStable ?? selected.byCanary) === undefined &&
+  sets.every((set) => set === stable || !(isActive(set) || set.status?.replicas));
 
 /** It leaves other pods only for pods that can take their place. */
 function pinStableService(
@@ -39,7 +45,7 @@ export function choosePins(traffic: Traffic, base: BaseSnapshot): Pins {
   const { phase, selected, isStableAlone } = traffic;
   const { isRecordNew } = base;
   if (isRecordNew && isStableAlone) return { stable: selected.byStable, canary: selected.byCanary };
-  if (phase === 'atRest') return {};
+  if (phase === 'atRest' || isBlockedAtRest(traffic, base)) return {};
   const kept = isRecordNew && !base.record?.rolledBack ? selected.byStable : undefined;
   return { stable: kept ?? pinStableService(traffic, base), canary: pinCanaryService(traffic, base) };
 }

@@ -21,6 +21,19 @@ describe('routes', () => {
     expect(scenario.simulated.condition('Stalled')?.message).toContain('Service web-canary has no port 80');
   });
 
+  it('leaves a faulty route and its Services alone while the new ReplicaSet is not observed yet', () => {
+    const scenario = new Scenario();
+    scenario.routes[0]!.spec!.rules![0]!.backendRefs![1]!.weight = 1;
+    scenario
+      .start()
+      .allow({ traffic: { weight: 50 } })
+      .wait(5);
+    scenario.simulated.sets[1]!.metadata.generation = 1;
+    scenario.simulated.sets[1]!.status = { replicas: 0, observedGeneration: 0 };
+    expect(planTrafficGuard(scenario.input)).toBeUndefined();
+    expect(scenario.weight).toBe(1);
+  });
+
   it('waits ten times settleSeconds for a verdict before it reports a stall', () => {
     const scenario = new Scenario().reachHalf();
     scenario.verdict = undefined;
