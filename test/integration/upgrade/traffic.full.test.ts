@@ -54,7 +54,10 @@ async function runToEnd(installation: Installation, namespace: string) {
 /** A route's generation counts each change of a weight, even one that was undone. */
 const readTraffic = async (app: App) => ({
   routes: (await app.routes()).map(({ metadata, spec }) => ({ generation: metadata.generation, spec })),
-  services: await app.services(),
+  // The canary Service of an interrupted rollout returns to the stable pods, which 0.4.0 did not do.
+  services: (await app.services()).filter(
+    ({ metadata }) => `${metadata.namespace}/${metadata.name}` !== 'interrupted/web-canary',
+  ),
   pods: await app.deployment.podNames(),
   pausedAtMs: (await app.record())?.last?.view.pause?.startedAtMs,
 });
@@ -87,6 +90,7 @@ test.each(releasesSince('0.4.0'))('a canary that $version paused at a weight kee
     await Promise.all(apps.map(waitForSync));
     expect(await paused.read()).toMatchObject(AT_WEIGHT);
     expect(await Promise.all(apps.map(readTraffic))).toEqual(before);
+    await interrupted.shows({ stable: 'web:1', canary: 'web:1', weights: '100/0' });
     // The new controller also restores a weight that the release has set.
     await paused.apply(aRoute());
     await paused.deployment.hasEvent('WeightsReset');
