@@ -74,14 +74,23 @@ export function warnAboutTarget(history: History, entry: HistoryEntry): string[]
   return [`the last rollout to revision ${entry.number} did not complete: its outcome is ${entry.outcome}`];
 }
 
-/** True if pods still run a revision other than the stable one, or the status still reports a rollout. */
+/**
+ * True if pods still run a revision other than the stable one, or the status still reports a rollout. A hand-over has such
+ * pods too, but its rollout has completed.
+ */
 const isInProgress = ({ workload: { status = {} }, entries, stable }: History): boolean =>
-  hasOpenRollout(status) || entries.some(({ name, pods }) => pods > 0 && name !== stable?.name);
+  status.traffic?.isHandingOver !== true &&
+  (hasOpenRollout(status) || entries.some(({ name, pods }) => pods > 0 && name !== stable?.name));
 
 function waitsIfMember({ workload, entries, stable }: History, entry: HistoryEntry): boolean {
   if (entry.name !== stable?.name) return true;
   return !isAborted(workload.status) && entries.some(({ name, pods }) => pods > 0 && name !== entry.name);
 }
+
+const SWITCHES_BACK = 'The hand-over has not removed the pods of this revision: requests return to them without steps.';
+
+const switchesBack = ({ workload, stable }: History, { name, pods }: HistoryEntry): boolean =>
+  workload.status?.traffic?.isHandingOver === true && name !== stable?.name && pods > 0;
 
 /** Describes the effects of the rollback on pods, one per line. */
 export function describeRollback(history: History, entry: HistoryEntry): string[] {
@@ -95,7 +104,7 @@ export function describeRollback(history: History, entry: HistoryEntry): string[
       ? 'This is the stable revision: all pods roll back without steps, and pending hooks and pauses of the rollout are canceled.'
       : `A new rollout to this revision starts${steps === 0 ? '' : withSteps}.`;
   return [
-    summary,
+    switchesBack(history, entry) ? SWITCHES_BACK : summary,
     describeChange(history, entry),
     ...exemptClaims(workload),
     ...(waitsIfMember(history, entry) ? describeAdmission(workload, false) : []),
@@ -107,12 +116,14 @@ export function describeRollback(history: History, entry: HistoryEntry): string[
 }
 
 /** Describes how the revision differs from `spec.template`, and whether pods must be recreated. */
-function describeChange({ workload }: History, { template }: HistoryEntry): string {
+function describeChange(history: History, entry: HistoryEntry): string {
+  const [{ workload }, { template }] = [history, entry];
   const { type = 'RollingUpdate', inPlaceUpdateStrategy } = workload.spec.updateStrategy ?? {};
   const from = workload.spec.template;
   const diff = diffRevisions(from, template);
   const isInPlace = type === 'InplaceUpdate' || type === 'HotPatchUpdate';
-  const recreation = type === 'OnDelete' ? 'pods are updated only when they are deleted' : 'pods are recreated';
+  const replacement = switchesBack(history, entry) ? 'the newer pods are removed' : 'pods are recreated';
+  const recreation = type === 'OnDelete' ? 'pods are updated only when they are deleted' : replacement;
   const isResized = resizeOf(diff) !== undefined;
   switch (diff.kind) {
     case 'images':

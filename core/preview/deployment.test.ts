@@ -96,4 +96,18 @@ describe('with traffic weights', () => {
       steps: [],
     });
   });
+
+  test('a revert in the hand-over has no steps, as long as the previous revision has its pods', () => {
+    const revert = (pods: number) =>
+      preview(during({ phase: 'Completed' }), weighted('v1'), [
+        aSet('v1', pods, { [HELD_SIZE_LABEL]: String(pods) }),
+        aSet('v2', 4, { [HELD_LABEL]: 'stable' }),
+      ]);
+    expect(revert(4)).toMatchObject({
+      rollout: { state: 'rollsBack', toRevision: 'v1' },
+      steps: [{ pods: [{ action: 'surgeDelete', count: 4 }] }],
+      untouched: 4,
+    });
+    expect(revert(0)).toMatchObject({ rollout: { state: 'starts', fromRevision: 'v2' }, totals: { recreate: 4 } });
+  });
 });

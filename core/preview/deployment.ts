@@ -7,7 +7,7 @@ import { isHeldAsStable } from '../deployment/held.ts';
 import { resolvePartition } from '../deployment/partition.ts';
 import { isActive, outcomeOf, sizeOf, sumOf } from '../deployment/replica-sets.ts';
 import { splitReplicas } from '../deployment/rolling.ts';
-import { isAborted, isCompleted, type Permit, readRecord } from '../deployment/rollout-record.ts';
+import { isAborted, isCompleted, type Permit, type RolloutRecord, readRecord } from '../deployment/rollout-record.ts';
 import { scaleUnadmitted } from '../deployment/sizes.ts';
 import { findDeploymentSkipReason } from '../deployment/skip-steps.ts';
 import { buildSnapshot, type Snapshot } from '../deployment/snapshot.ts';
@@ -36,18 +36,9 @@ export interface DeploymentState {
 }
 
 export function previewDeployment(state: DeploymentState): WorkloadPreview {
-  const { live, applied, nowMs } = state;
-  const replicaSets = finishHandOver(state);
-  // Only opt-in mode sets this label. Without it, the rules of replace mode are also those of the native controller.
-  const isOptIn = replicaSets.some(isHeldAsStable) || (live !== undefined && isPausedForm(live));
-  const mode = isOptIn && hasCanaryAnnotation(applied) ? 'opt-in' : 'replace';
-  // The native controller takes over a Deployment that opts out, and knows nothing of its abort or its steps.
-  const isRecordVoid = (isOptIn && mode === 'replace') || isCompleted(live && readRecord(live));
+  const { live, applied } = state;
   const isPaused = isPausedByUser(applied);
-  const status = isRecordVoid ? undefined : live?.status;
-  const deployment = { ...applied, spec: { ...applied.spec, ...(isPaused && { paused: false }) }, status };
-  const settings = state.settings.applied;
-  const snapshot = buildSnapshot({ mode, deployment, settings, replicaSets, imageLoaders: [], hookRuns: [], nowMs });
+  const snapshot = snapshotAfterApply(state, isPaused);
   const outline = outlineRollout(state, snapshot, isPaused);
   const { steps, untouched } = countSteps(snapshot, outline, live?.spec.replicas ?? 0);
   const { replicas, minAvailable, maxTotal, isRolling } = snapshot.budget;
@@ -66,10 +57,26 @@ export function previewDeployment(state: DeploymentState): WorkloadPreview {
   };
 }
 
-/** The old pods of a completed rollout go with or without the apply. */
-function finishHandOver({ live, replicaSets }: DeploymentState): ReplicaSet[] {
+function snapshotAfterApply(state: DeploymentState, isPaused: boolean): Snapshot {
+  const { live, applied, replicaSets, nowMs } = state;
+  // Only opt-in mode sets this label. Without it, the rules of replace mode are also those of the native controller.
+  const isOptIn = replicaSets.some(isHeldAsStable) || (live !== undefined && isPausedForm(live));
+  const mode = isOptIn && hasCanaryAnnotation(applied) ? 'opt-in' : 'replace';
+  const spec = { ...applied.spec, ...(isPaused && { paused: false }) };
+  const input = { mode, settings: state.settings.applied, imageLoaders: [], hookRuns: [], nowMs } as const;
+  const build = (status: Deployment['status'], sets: ReplicaSet[]): Snapshot =>
+    buildSnapshot({ ...input, deployment: { ...applied, spec, status }, replicaSets: sets });
   const record = live && readRecord(live);
-  if (record?.traffic === undefined || !isCompleted(record)) return replicaSets;
+  // The native controller takes over a Deployment that opts out, and knows nothing of its abort or its steps.
+  const status = isOptIn && mode === 'replace' ? undefined : live?.status;
+  const snapshot = build(status, replicaSets);
+  const switchesBack = snapshot.isRecordNew && snapshot.record?.rolledBack === true && status !== undefined;
+  return isCompleted(record) && !switchesBack ? build(undefined, finishHandOver(record, replicaSets)) : snapshot;
+}
+
+/** The old pods of a completed rollout go, unless the apply switches back to them. */
+function finishHandOver(record: RolloutRecord | undefined, replicaSets: ReplicaSet[]): ReplicaSet[] {
+  if (record?.traffic === undefined) return replicaSets;
   return replicaSets.map((set) => (set.metadata.name === record.to ? set : withSize(set, 0)));
 }
 

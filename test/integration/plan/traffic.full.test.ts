@@ -5,10 +5,11 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { installGatewayApi } from '../../../devstack/gateway/crds.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { eventually } from '../../support/eventually.ts';
+import { HANG_LIMIT_MS } from '../../support/hang-limit.ts';
 import { useOperator } from '../../support/operator.ts';
 import { listOf } from '../release/fixture.ts';
 import { planAll, runPlan } from './fixture.ts';
-import { aBudget, aRoute, aService, aWeightedWeb, playGateway, withRouting } from './traffic.ts';
+import { aBudget, aRoute, aService, aWeightedWeb, playGateway, untilTraffic, withRouting } from './traffic.ts';
 
 const FLAGS = ['--deployments=opt-in'];
 const WEB = 'deployment/web';
@@ -62,7 +63,8 @@ async function install(namespace: string, objects: object[]) {
   async function listEvents(): Promise<string[]> {
     const { items } = await cluster.get('events', flag, '--field-selector=type=Warning,involvedObject.kind=Deployment');
     const texts: string[] = items.map(({ reason, message }: Record<string, string>) => `${reason}: ${message}`);
-    return [...new Set(texts)].sort();
+    // The native controller reports that the admission policy has held it back.
+    return [...new Set(texts)].filter((text) => !text.startsWith('ReplicaSetCreateError')).sort();
   }
   return {
     kubectl,
@@ -82,7 +84,7 @@ test('names the Services and budgets that would count the canary, and not those 
   const leader = aService('web-leader', { selector: { app: 'web', role: 'leader' } });
   const others = [WORKER, unlabeled(aService('worker', { selector: WORKER.metadata.labels })), unlabeled(leader)];
   const app = await install('beside', [
-    ...withRouting(aWeightedWeb('1')),
+    ...[aWeightedWeb('1'), aService('web'), aService('web-canary'), aRoute()],
     ...others,
     ...[internal, budget].map(unlabeled),
   ]);
@@ -117,7 +119,12 @@ test('names a selector that the apply removes, and a Service that depends on Hol
 
   await app.apply(web, ...bare, aRoute());
   for (const name of ['web', 'web-canary'])
-    await app.kubectl('wait', `service/${name}`, '--for=jsonpath={.spec.selector.app}=web', '--timeout=2m');
+    await app.kubectl(
+      'wait',
+      `service/${name}`,
+      '--for=jsonpath={.spec.selector.app}=web',
+      `--timeout=${HANG_LIMIT_MS}ms`,
+    );
   expect(await app.warnings(web, ...bare)).toEqual(
     starting('Service web has no selector,', 'Service web-canary has no selector,'),
   );
@@ -168,22 +175,30 @@ test('a user who may not list budgets, autoscalers or pods gets the other checks
 });
 
 test('in the hand-over, an abort points to a rollback, and a revert is planned without steps', async () => {
-  const version = (tag: string, settleSeconds: number) =>
+  const version = (tag: string, settleSeconds = 8) =>
     aWeightedWeb(tag, { steps: [{ weight: 100, pause: {} }], settleSeconds });
-  const app = await install('hand-over', withRouting(version('1', 1)));
+  const app = await install('hand-over', withRouting(version('1')));
   expect((await app.holdfast('abort', WEB)).stderr).not.toContain('rollback');
-  await app.apply(version('2', 1));
+  await app.apply(version('2'));
   expect(await app.holdfast('status', WEB)).toMatchObject({ code: 3 });
-  // The hand-over lasts until the old pods are gone, which needs the ReplicaSet controller.
-  const manager = cluster.stack.process('kube-controller-manager');
-  manager.freeze();
-  onTestFinished(() => manager.resume());
   await app.holdfast('resume', WEB);
-  await eventually('the hand-over', async () => (await app.holdfast('get', WEB)).stdout.includes('handing over'));
+  const phase = '{.status.conditions[?(@.type=="RolloutState")].reason}';
+  await app.kubectl('wait', WEB, `--for=jsonpath=${phase}=Completed`, `--timeout=${HANG_LIMIT_MS}ms`);
+  // The old pods stay for twice `settleSeconds`.
+  await app.apply(version('2', 600));
 
   for (const flags of [[], ['--revision=web-old']])
     expect(await app.holdfast('abort', WEB, ...flags)).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('run `holdfast rollback deployment/web -n hand-over`'),
     });
+  const { workload } = await app.plan(version('1'));
+  expect(workload).toMatchObject({ rollout: { state: 'rollsBack' }, untouched: 2 });
+  expect(workload?.steps).toEqual([{ pods: [{ action: 'surgeDelete', count: 2, pods: [] }] }]);
+
+  expect(await app.holdfast('rollback', WEB)).toMatchObject({
+    stderr: '',
+    stdout: expect.stringContaining('requests return to them without steps'),
+  });
+  await untilTraffic(cluster.stack, 'hand-over', { weights: [100, 0], stable: 'web:1 web:1' });
 });
