@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { RELEASE_LABEL } from '../core/well-known-keys.ts';
 import { API_VERSION, COMPUTE_API_VERSION } from '../crds/api.ts';
+import { DEPLOYMENT_LABEL } from '../crds/gateway.ts';
 import { GAME_PORTS } from '../devstack/arena/client.ts';
 import { gameImage } from '../devstack/arena/image.ts';
 import { shopImage } from '../devstack/gateway/shop.ts';
@@ -40,7 +41,7 @@ export function buildShop(version: number): object[] {
   const budget = {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
-    metadata: { name: SHOP },
+    metadata: { name: SHOP, labels: { [DEPLOYMENT_LABEL]: SHOP } },
     spec: { maxUnavailable: 1, selector: { matchLabels: { app: SHOP } } },
   };
   return [...texts.flatMap((text) => parse(text.replace(shopImage('1'), shopImage(String(version))))), budget];

@@ -1,10 +1,11 @@
-# The Services have no selector. Their label lets Holdfast set one.
+# The label lets Holdfast narrow a Service's selector to one revision during a rollout.
 apiVersion: v1
 kind: Service
 metadata:
   name: shop
   labels: { holdfast.dev/deployment: shop }
 spec:
+  selector: { app: shop }
   ports: [{ port: 80, targetPort: 8080 }]
 ---
 apiVersion: v1
@@ -13,6 +14,7 @@ metadata:
   name: shop-canary
   labels: { holdfast.dev/deployment: shop }
 spec:
+  selector: { app: shop }
   ports: [{ port: 80, targetPort: 8080 }]
 ---
 # These weights send everything to the stable revision, so it is safe to apply this file during a rollout.

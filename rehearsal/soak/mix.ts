@@ -54,7 +54,7 @@ function buildShop(name: string): Manifest[] {
   const service = (serviceName: string): Manifest => ({
     type: types.services,
     metadata: { name: serviceName, labels: { 'holdfast.dev/deployment': name } },
-    spec: { ports: [{ port: 80 }] },
+    spec: { selector: { app: name }, ports: [{ port: 80 }] },
   });
   const backendRefs = [
     { name: stableService, port: 80, weight: 100 },

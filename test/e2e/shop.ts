@@ -152,7 +152,7 @@ function buildObjects(namespace: string, version: string, options: ShopOptions):
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name, labels: { 'holdfast.dev/deployment': 'shop' } },
-    spec: { ports: [{ port: 80, targetPort: 8080 }] },
+    spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] },
   }));
   const backendRefs = [
     { name: 'shop', port: 80, weight: 100 },

@@ -1,5 +1,5 @@
 /** The Argo CD section of docs/guides/traffic.md. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import {
   aRoute,
@@ -21,10 +21,15 @@ export function testTraffic(argo: ArgoCdFixture) {
   });
   afterAll(() => stopGateway());
 
+  describe('applied client-side', () => testRollouts(argo, 'weights', []));
+  describe('applied server-side', () => testRollouts(argo, 'weights-ssa', ['ServerSideApply=true']));
+}
+
+function testRollouts(argo: ArgoCdFixture, prefix: string, syncOptions: string[]) {
   /** Returns at the pause of the first step. */
   async function startCanary(name: string) {
     const [, snippet = ''] = /```yaml\n(spec:\n {2}ignoreDifferences:.*?)```/s.exec(readDoc('guides/traffic.md')) ?? [];
-    const app = await createApplication(argo, name, { spec: parse(snippet).spec });
+    const app = await createApplication(argo, name, { spec: parse(snippet).spec, syncPolicy: { syncOptions } });
     await app.isHealthyAt(await app.commit(withRouting(aWeightedWeb('1'))));
     await untilTraffic(argo.stack, name, atRest('1'));
     const revision = await app.commit(withRouting(aWeightedWeb('2')));
@@ -33,7 +38,7 @@ export function testTraffic(argo: ArgoCdFixture) {
   }
 
   test('self-heal keeps the weights and selectors, a sync applies an edit of the route, and the rollout completes', async () => {
-    const { app, revision } = await startCanary('weights');
+    const { app, revision } = await startCanary(prefix);
     const { generation } = (await app.get('httproute/web')).metadata;
     await app.refresh();
     await app.hasStatus({ sync: { status: 'Synced', revision } });
@@ -52,7 +57,7 @@ export function testTraffic(argo: ArgoCdFixture) {
   });
 
   test('a revert returns all traffic to the stable revision', async () => {
-    const { app } = await startCanary('weights-revert');
+    const { app } = await startCanary(`${prefix}-revert`);
     expect(await readTraffic(argo.stack, app.name)).toEqual(atFirstStep('1', '2'));
     await app.isHealthyAt(await app.revert());
     await untilTraffic(argo.stack, app.name, atRest('1'));

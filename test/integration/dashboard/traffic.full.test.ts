@@ -6,7 +6,16 @@ import { NO_PROBLEMS } from '../../support/browser.ts';
 import { useOperator } from '../../support/operator.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { planAll, runPlan } from '../plan/fixture.ts';
-import { aRoute, aService, atRest, aWeightedWeb, playGateway, untilTraffic, withRouting } from '../plan/traffic.ts';
+import {
+  aBudget,
+  aRoute,
+  aService,
+  atRest,
+  aWeightedWeb,
+  playGateway,
+  untilTraffic,
+  withRouting,
+} from '../plan/traffic.ts';
 import { listOf } from '../release/fixture.ts';
 import { createUser, EDITOR, useDashboards } from './browser-fixture.ts';
 import { region, untilText } from './page-parts.ts';
@@ -25,7 +34,7 @@ describeWith([CHROMIUM], 'traffic weights', () => {
   afterAll(() => stopGateway?.());
 
   beforeAll(async () => {
-    await apply([aWeightedWeb('1'), aService('web'), aService('web-canary')]);
+    await apply([aWeightedWeb('1'), aService('web'), aService('web-canary'), aBudget()]);
     await cluster.holdfast('status', WEB);
   });
 
@@ -47,7 +56,7 @@ describeWith([CHROMIUM], 'traffic weights', () => {
     expect(await plan(next, aRoute({}))).toMatchObject(blockedBy('add up to 101'));
     const unlabeled = { ...aService('web'), metadata: { name: 'web' } };
     expect(await plan(next, unlabeled)).toMatchObject(blockedBy('lacks the label'));
-    expect(await plan(next, aService('web', { selector: { app: 'web' } }))).toMatchObject(blockedBy('from kubectl'));
+    expect(await plan(next, aService('web', { selector: { app: 'db' } }))).toMatchObject(blockedBy('selector'));
 
     const { code, stdout } = await runPlan(cluster, next, '--fail-on=blocked');
     expect(stdout).toMatch(/step 0 +sends 5% of the traffic to 1 canary pod.*needs room for 4 pods/s);

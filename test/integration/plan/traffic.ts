@@ -1,6 +1,7 @@
 /** A Deployment with traffic weights as its user keeps it in Git, and a gateway that only accepts routes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
+import { GATEWAY_GROUP } from '../../../crds/api.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment } from '../../support/fixtures/deployments.ts';
@@ -23,18 +24,19 @@ export const aBudget = (maxUnavailable = 1) => ({
   spec: { maxUnavailable, selector: { matchLabels: { app: 'web' } } },
 });
 
+/** Has the API server's defaults, without which Argo CD takes a route that it applies server-side for out of sync. */
 export const aRoute = (canary: object = { weight: 0 }, path = '/') => ({
   apiVersion: GATEWAY_API,
   kind: 'HTTPRoute',
   metadata: { name: 'web' },
   spec: {
-    parentRefs: [{ name: 'public' }],
+    parentRefs: [{ group: GATEWAY_GROUP, kind: 'Gateway', name: 'public' }],
     rules: [
       {
         matches: [{ path: { type: 'PathPrefix', value: path } }],
         backendRefs: [
-          { name: 'web', port: 80, weight: 100 },
-          { name: 'web-canary', port: 80, ...canary },
+          { group: '', kind: 'Service', name: 'web', port: 80, weight: 100 },
+          { group: '', kind: 'Service', name: 'web-canary', port: 80, ...canary },
         ],
       },
     ],
@@ -52,6 +54,7 @@ export const withRouting = (deployment: object, route: object = aRoute()): objec
   deployment,
   aService('web'),
   aService('web-canary'),
+  aBudget(),
   route,
 ];
 
@@ -86,22 +89,25 @@ export function playGateway(stack: Api): () => Promise<void> {
 
 interface Traffic {
   weights: number[];
-  /** The images of the pods that each Service selects. */
+  /** The images of the pods that each Service and the budget select. */
   stable: string;
   canary: string;
+  budget: string;
   isPinned: boolean;
 }
 
 export async function readTraffic(stack: Api, namespace: string): Promise<Traffic> {
-  const [[route], services, pods] = await Promise.all([
+  const [[route], services, [{ spec: budgetSpec }], pods] = await Promise.all([
     list(stack, `/apis/${GATEWAY_API}/namespaces/${namespace}/httproutes`),
     list(stack, `/api/v1/namespaces/${namespace}/services?labelSelector=holdfast.dev/deployment`),
+    list(stack, `/apis/policy/v1/namespaces/${namespace}/poddisruptionbudgets`),
     list(stack, `/api/v1/namespaces/${namespace}/pods`),
   ]);
-  const selectors: Record<string, string>[] = services.map(
-    ({ spec }: { spec: { selector?: object } }) => spec.selector,
-  );
-  const [stable = '', canary = ''] = selectors.map((selector) =>
+  const selectors: Record<string, string>[] = [
+    ...services.map(({ spec }: { spec: { selector?: object } }) => spec.selector),
+    budgetSpec.selector.matchLabels,
+  ];
+  const [stable = '', canary = '', budget = ''] = selectors.map((selector) =>
     (pods as { metadata: { labels: Record<string, string> }; spec: { containers: { image: string }[] } }[])
       .filter(({ metadata }) => Object.entries(selector).every(([key, value]) => metadata.labels[key] === value))
       .map(({ spec }) => spec.containers[0]?.image)
@@ -109,12 +115,12 @@ export async function readTraffic(stack: Api, namespace: string): Promise<Traffi
       .join(' '),
   );
   const weights = route.spec.rules[0].backendRefs.map(({ weight }: { weight: number }) => weight);
-  return { weights, stable, canary, isPinned: selectors.some((selector) => 'pod-template-hash' in selector) };
+  return { weights, stable, canary, budget, isPinned: selectors.some((selector) => 'pod-template-hash' in selector) };
 }
 
 export const atRest = (version: string): Traffic => {
   const pods = `web:${version} web:${version}`;
-  return { weights: [100, 0], stable: pods, canary: pods, isPinned: false };
+  return { weights: [100, 0], stable: pods, canary: pods, budget: pods, isPinned: false };
 };
 
 export const atFirstStep = (from: string, to: string): Traffic => ({
