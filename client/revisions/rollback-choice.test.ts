@@ -19,6 +19,14 @@ describe('rollback target', () => {
     expect(chosen(aHistory({ spec: { template: templateOf('game:9') } }))).toBe(3);
   });
 
+  test('is the previous revision during a hand-over, whose old pods are no sign of a rollback', () => {
+    const status = { traffic: { weight: 100, isHandingOver: true } } as object;
+    const history = aHistory({ status, pods: { 'lobby-b': 3, 'lobby-c': 3 } });
+    const target = chooseRollbackTarget(history, undefined);
+    expect(target.number).toBe(2);
+    expect(describeRollback(history, target).join(' ')).toMatch(/without steps.*the newer pods are removed/);
+  });
+
   test.each(['2', 'lobby-b'])('is the requested revision: %s', (wanted) => {
     expect(chosen(aHistory(), wanted)).toBe(2);
   });
