@@ -62,7 +62,12 @@ describe('with traffic weights', () => {
     aDeployment(image, 4, { [CANARY_ANNOTATION]: JSON.stringify({ traffic, steps }) });
   const during = (view: object): Deployment => {
     const last = { allowance: { revision: 'v2', partition: '100%', paused: false }, view };
-    const record = { from: 'v1', to: 'v2', last, traffic: { settings: traffic, weight: 5 } } as RolloutRecord;
+    const record = {
+      from: 'v1',
+      to: 'v2',
+      last,
+      traffic: { settings: traffic, weight: 5, pins: ',' },
+    } as RolloutRecord;
     return { ...weighted('v2'), status: { conditions: withRecord([], record, 0) } };
   };
   const stable = aSet('v1', 4, { [HELD_LABEL]: 'stable' });
