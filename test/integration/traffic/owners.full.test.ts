@@ -213,7 +213,8 @@ describe('a field that an applier owns', () => {
       ['helm', 'argo'],
     ]) {
       for (const manager of order) await apply(manager, manifest);
-      expect(await select(manifest, NARROW)).toEqual([]);
+      await select(manifest, NARROW);
+      expect(await ownersOf(manifest, 'selector')).toEqual([]);
       await apply(order[0]!, manifest);
     }
   });
