@@ -56,6 +56,10 @@ describe('a Service', () => {
     expect(check(selector)).toEqual([]);
   });
 
+  test('that is meant to reach the canary has the label with an empty value', () => {
+    expect(check({ app: 'web' }, { labels: { 'holdfast.dev/deployment': '' } })).toEqual([]);
+  });
+
   test('that the annotation names is left to ServiceMissing', () => {
     expect(check({ app: 'web' }, { name: 'web-canary' })).toEqual([]);
   });
