@@ -18,6 +18,8 @@ export interface ShopOptions {
   replicas?: number;
   settleSeconds?: number;
   routeKind?: 'HTTPRoute' | 'GRPCRoute';
+  /** False for Services as release 0.4.0 asked for them. */
+  hasSelectors?: boolean;
   /** Helm 4 applies server-side, but does not force conflicts. Defaults to kubectl, which does. */
   tool?: 'kubectl' | 'helm';
 }
@@ -132,7 +134,7 @@ const hostOf = (namespace: string) => `${namespace}.test`;
 const replicasOf = ({ replicas = 2 }: ShopOptions) => replicas;
 
 function buildObjects(namespace: string, version: string, options: ShopOptions): object[] {
-  const { steps, settleSeconds = 5, routeKind = 'HTTPRoute' } = options;
+  const { steps, settleSeconds = 5, routeKind = 'HTTPRoute', hasSelectors = true } = options;
   const traffic = { stableService: 'shop', canaryService: 'shop-canary', settleSeconds };
   const labels = { app: 'shop' };
   const readinessProbe = { httpGet: { path: '/ready', port: 8080 }, periodSeconds: 1, timeoutSeconds: 10 };
@@ -152,7 +154,7 @@ function buildObjects(namespace: string, version: string, options: ShopOptions):
     apiVersion: 'v1',
     kind: 'Service',
     metadata: { name, labels: { 'holdfast.dev/deployment': 'shop' } },
-    spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] },
+    spec: { ...(hasSelectors && { selector: labels }), ports: [{ port: 80, targetPort: 8080 }] },
   }));
   const backendRefs = [
     { name: 'shop', port: 80, weight: 100 },

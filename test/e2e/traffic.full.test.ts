@@ -62,15 +62,19 @@ describeWith(TRAEFIK_PREREQUISITES, 'a Deployment behind Traefik', () => {
     shop.expectNoFailure();
   });
 
-  test('blue/green: the preview gets no request, also when the route is applied again', async (context) => {
-    const shop = await openShop(context, 'blue-green', { steps: BLUE_GREEN });
+  test.for([
+    ['ends its exposure by an apply', true],
+    ['without selectors is not exposed by an apply', false],
+  ] as const)('blue/green: the preview gets no request, and %s', async ([, hasSelectors], context) => {
+    const shop = await openShop(context, `blue-green-${hasSelectors}`, { steps: BLUE_GREEN, hasSelectors });
     await startCanary(shop, '2', 0);
     expect((await shop.developer.get('deployment/shop')).status).toMatchObject({
       updatedReplicas: 2,
       readyReplicas: 4,
     });
-    await startCanary(shop, '2', 0);
     expect(countVersion(shop.visitors.visits, '2')).toBe(0);
+    await startCanary(shop, '2', 0);
+    if (!hasSelectors) expect(countVersion(shop.visitors.visits, '2')).toBe(0);
     await shop.command('resume');
     await shop.waitForPause('2', 100);
     await shop.expectOnly('2');
@@ -114,7 +118,8 @@ describeWith(TRAEFIK_PREREQUISITES, 'a Deployment behind Traefik', () => {
     await cluster.controller.kill();
     await shop.expectShare('2', 50);
     await shop.deploy('2');
-    await shop.expectOnly('1');
+    // The apply has removed the pins, so each of the three pods gets its share.
+    await shop.expectShare('2', 33);
     await cluster.controller.start();
     await shop.expectShare('2', 50);
     await shop.command('resume');
