@@ -12,6 +12,7 @@ import type { Client, Problems } from './client.ts';
 
 const WRITE_INTERVAL_MS = 500;
 const SILENCE_MS = 5_000;
+const RECOVER_ATTEMPTS = 3;
 const MARKER = '/data/marker';
 
 /** A file on the VM's disk tells whether the disk is still the one that it began with. */
@@ -111,7 +112,15 @@ export class Guests implements Client {
     const backupAt = Math.max(lastBackupAt, lastWriteAt - 2 * BACKUP_MINUTES * 60_000);
     const backedUp = this.#progress.findLast(({ at }) => at < backupAt)?.acknowledged ?? 0;
     this.#recovery = { node, backedUp, acknowledged };
-    await this.#cluster.admin.holdfast('vm', 'recover', `--node=${node}`, this.db.name, '--force', '--timeout=300');
+    // If Temporal was on the node too, the Command expires undelivered, and a person sends it again.
+    for (let attempt = 1; ; attempt++) {
+      try {
+        await this.#cluster.admin.holdfast('vm', 'recover', `--node=${node}`, this.db.name, '--force', '--timeout=300');
+        break;
+      } catch (error) {
+        if (attempt === RECOVER_ATTEMPTS) throw error;
+      }
+    }
     return `recover ${this.db.name}`;
   }
 
