@@ -12,7 +12,7 @@ export const RESTORE_ANNOTATION = `${KEY_PREFIX}restore-to`;
 export const NAME_LABEL = `${KEY_PREFIX}name`;
 /** `status.placement.instanceId`, on all objects of a ComputeNode. */
 export const INSTANCE_LABEL = `${KEY_PREFIX}instance`;
-/** "true" on the pod of a VM that may be running. Its PodDisruptionBudget selects this. */
+/** "true" on the pod of a VM that may be running, or whose disk a drain must wait for. Its PodDisruptionBudget selects this. */
 export const PROTECTED_LABEL = `${KEY_PREFIX}protected`;
 /** The instance ID of the VM that uses a claim. An admission policy refuses to delete such a claim. */
 export const USED_BY_LABEL = `${KEY_PREFIX}used-by`;

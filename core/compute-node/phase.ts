@@ -8,6 +8,7 @@ import { explainAwaitedBackup } from './backup/last-backup.ts';
 import { summarizeRestore } from './backup/restored-vm.ts';
 import { isCopy } from './disks/disk.ts';
 import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readiness.ts';
+import { explainEvictedVm } from './migration/cordon.ts';
 import { explainStuckPeer } from './migration/peer.ts';
 import { summarizeHandover } from './migration/summary.ts';
 import { ABANDON_ANNOTATION, AGENT_CONTAINER } from './names.ts';
@@ -74,13 +75,16 @@ const failed = ({ reason, message }: Partial<Cause>): Summary => ({
   message,
 });
 
-function summarizeInstance(vm: Vm, { pod, agent, runtime, failedNodeAgent }: Instance, nowMs: number): Summary {
+function summarizeInstance(vm: Vm, instance: Instance, nowMs: number): Summary {
+  const { pod, agent, runtime, failedNodeAgent } = instance;
   if (pod === undefined && awaitsRecovery(vm))
     return {
       phase: 'Lost',
       reason: 'PodLost',
       message: 'The pod is gone and spec.recoveryPolicy is Manual. Start the VM to reattach its disk',
     };
+  const evicted = explainEvictedVm(vm, instance);
+  if (evicted !== undefined) return { phase: 'Stopped', ...evicted };
   if (pod === undefined && runtime === undefined)
     return {
       phase: 'Provisioning',

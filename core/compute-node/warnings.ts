@@ -7,7 +7,7 @@ import { isNodeLocal } from './disks/disk.ts';
 import { explainSize } from './disks/growth.ts';
 import { findTerminatingVolumeClaim } from './disks/protection.ts';
 import { listChangedFields } from './machine-change.ts';
-import { explainBlockedDrain } from './migration/cordon.ts';
+import { explainBlockedDrain, explainDisksLeftOnNode } from './migration/cordon.ts';
 import { NAME_LABEL } from './names.ts';
 import {
   type Cause,
@@ -77,7 +77,7 @@ function explainBlockedChange(vm: PlacedVm, { change }: Instance): Cause | undef
 
 function explainRisk(vm: PlacedVm, instance: Instance): Cause | undefined {
   const claim = findTerminatingVolumeClaim(vm, instance);
-  if (claim === undefined) return explainNodeRemoval(vm, instance);
+  if (claim === undefined) return explainNodeRemoval(vm, instance) ?? explainDisksLeftOnNode(vm, instance);
   return {
     reason: 'ClaimTerminating',
     message: `PersistentVolumeClaim ${claim.name} is being deleted, and goes when the VM's pod does. To save its data, set persistentVolumeReclaimPolicy: Retain on its PersistentVolume now`,

@@ -12,7 +12,7 @@ export const migrationPolicySchema = z.object({
     .enum(['Stay', 'Live', 'LiveOrRestart'])
     .default('Stay')
     .describe(
-      'What happens when the node is cordoned, as by `kubectl drain`, or an autoscaler is about to delete it. `Live` moves the VM only without a reboot. `LiveOrRestart` reboots it once if it cannot move live.',
+      'What happens when the node is cordoned, as by `kubectl drain`, or an autoscaler is about to delete it. `Live` moves the VM only without a reboot. `LiveOrRestart` reboots it once if it cannot move live. With `Stay`, a drain evicts the VM while it is stopped, and its disks stay on the node.',
     ),
 });
 

@@ -613,12 +613,12 @@ spec:
                     type: string
                     maxLength: 255
                 migration:
-                  description: When the VM moves to another node by itself. If absent, it leaves only a node that an autoscaler is about to delete, with a reboot if necessary.
+                  description: When the VM moves to another node by itself. If absent, it leaves a node that an autoscaler is about to delete, with a reboot if necessary. While it is stopped, it also leaves a cordoned node that has the only copy of its root disk.
                   type: object
                   properties:
                     onCordon:
                       default: Stay
-                      description: What happens when the node is cordoned, as by `kubectl drain`, or an autoscaler is about to delete it. `Live` moves the VM only without a reboot. `LiveOrRestart` reboots it once if it cannot move live.
+                      description: What happens when the node is cordoned, as by `kubectl drain`, or an autoscaler is about to delete it. `Live` moves the VM only without a reboot. `LiveOrRestart` reboots it once if it cannot move live. With `Stay`, a drain evicts the VM while it is stopped, and its disks stay on the node.
                       type: string
                       enum:
                         - Stay

@@ -52,7 +52,7 @@ export function renderVolumeClaim(vm: PlacedVm): Manifest {
   };
 }
 
-/** Refuses the eviction of a VM unless it is stopped. Readiness cannot decide that: it drops when the agent restarts. */
+/** Refuses the eviction of a pod with `PROTECTED_LABEL`. Readiness cannot decide that: it drops when the agent restarts. */
 export function renderDisruptionBudget(vm: StoredVm): Manifest {
   const metadata = instanceMetadata(vm);
   return {

@@ -35,7 +35,8 @@ test.each([
 });
 
 test("the VM's pod gets the receiver's report, and a stopped VM refuses eviction", () => {
-  const { metadata } = metadataPatch(...offered([offer], { activeCopy }, { agent: { state: 'stopped' } })) ?? {};
+  const evictable = { agent: { state: 'stopped' }, spec: { migration: { onCordon: 'Stay' } } };
+  const { metadata } = metadataPatch(...offered([offer], { activeCopy }, evictable)) ?? {};
   expect(metadata?.labels).toEqual({ [PROTECTED_LABEL]: 'true' });
   expect(JSON.parse(metadata?.annotations?.[POWER_REQUEST_ANNOTATION] ?? '').transfer).toEqual({
     id: 't',

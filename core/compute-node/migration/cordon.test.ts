@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
 import { type Changes, OPTIONS, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
+import { PROTECTED_LABEL } from '../names.ts';
+import type { PlacedVm } from '../observation.ts';
 import { planVm } from '../plan.ts';
+import { metadataPatch } from '../pod-updates.ts';
 import { deservesWarningEvent } from '../warnings.ts';
 
 function plan(changes: Changes) {
@@ -33,6 +36,94 @@ test.for<[string, Changes, unknown[]]>([
   expect(plan(changes)).toEqual(expected);
 });
 
-test('a plain cordon does not move a VM without a policy', () => {
+test('a plain cordon does not move a running VM without a policy', () => {
   expect(plan({ instance: { isBeingRemoved: false } })).toEqual([undefined]);
+});
+
+const ON_CLAIM = { root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 } };
+const USERS_CLAIM = { spec: { root: { claimName: 'own' } }, placement: { claimName: 'own' } };
+const EVICTED = { podSpec: { nodeName: undefined }, instance: { agent: undefined } };
+const LEFT_ON_NODE = 'DiskAtRisk NodeCordoned';
+
+function claimOn(name: string, ...values: string[]) {
+  const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values }];
+  return { claims: [{ name, nodeTerms: [{ matchExpressions }] }] };
+}
+
+/** A VM that is off, on a cordoned node. Unless it has halted itself, a stop has reached its agent. */
+function stoppedVm(changes: Changes, { hasHalted = false, bootCount = 1 } = {}) {
+  const { vm, instance } = scenario({
+    ...changes,
+    agent: { state: 'stopped', bootCount, rootSizeGiB: 1 },
+    instance: { isCordoned: true, ...changes.instance },
+  });
+  vm.status.bootCount = bootCount;
+  if (!hasHalted) vm.status.power.state = 'Stopped';
+  return { vm, instance };
+}
+
+function drain({ vm, instance }: ReturnType<typeof stoppedVm>) {
+  const { migration, conditions = [] } = planVm(vm, instance, OPTIONS).status;
+  const uncordoned = { ...instance, isCordoned: false };
+  const labels = { ...instance.pod?.metadata.labels, ...metadataPatch(vm, uncordoned)?.metadata?.labels };
+  return [
+    labels[PROTECTED_LABEL] ? 'protected' : 'evictable',
+    migration === undefined ? 'stays' : 'moves',
+    ...conditions.filter(deservesWarningEvent).map(({ type, reason }) => `${type} ${reason}`),
+  ];
+}
+
+test.for<[string, ReturnType<typeof stoppedVm>, string[]]>([
+  ['has a node-local disk', stoppedVm({}), ['protected', 'moves']],
+  ['has halted itself', stoppedVm({}, { hasHalted: true }), ['protected', 'moves']],
+  ['has the pod that 0.4.0 left evictable', stoppedVm({ podMetadata: { labels: {} } }), ['protected', 'moves']],
+  ['has a local volume', stoppedVm({ spec: ON_CLAIM, instance: claimOn('vm-db-i', 'n') }), ['protected', 'moves']],
+  [
+    'has a shared volume',
+    stoppedVm({ spec: ON_CLAIM, instance: claimOn('vm-db-i', 'n', 'm') }),
+    ['evictable', 'stays'],
+  ],
+  ['has never booted', stoppedVm({ podMetadata: { labels: {} } }, { bootCount: 0 }), ['evictable', 'stays']],
+  ['must stay', stoppedVm(policy('Stay')), ['evictable', 'stays', LEFT_ON_NODE]],
+  [
+    'has a local volume that no migration copies',
+    stoppedVm({ ...USERS_CLAIM, instance: claimOn('own', 'n') }),
+    ['evictable', 'stays', LEFT_ON_NODE],
+  ],
+  ['is evictable while the claims are unknown', stoppedVm({ spec: ON_CLAIM }), ['evictable', 'stays']],
+  [
+    'is protected while the claims are unknown',
+    stoppedVm({ spec: ON_CLAIM, podMetadata: { labels: { [PROTECTED_LABEL]: 'true' } } }),
+    ['protected', 'moves'],
+  ],
+])('on a cordoned node, a stopped VM that %s', ([, situation, expected]) => {
+  expect(drain(situation)).toEqual(expected);
+});
+
+test('a halted guest whose pod was evicted gets a pod that can move its disk', () => {
+  const { vm, instance } = stoppedVm(EVICTED, { hasHalted: true });
+  vm.status.conditions = [{ type: 'Halted', status: 'True', reason: 'Halted' }];
+  expect(planVm(vm, instance, OPTIONS)).toMatchObject({
+    step: 'deleteVmPod',
+    status: { migration: { phase: 'Pending', cause: 'Cordon' } },
+  });
+});
+
+test('an evicted VM is Stopped, and its disk stays at risk once it waits to start', () => {
+  const { vm, instance } = stoppedVm({ ...EVICTED, ...policy('Stay') });
+  const atRisk = expect.objectContaining({ type: 'DiskAtRisk', message: expect.stringContaining('root disk i.') });
+  const conditions = expect.arrayContaining([atRisk]);
+  expect(planVm(vm, instance, OPTIONS).status).toMatchObject({ phase: 'Stopped', reason: 'NodeCordoned', conditions });
+  Object.assign(vm.status.power, { state: 'Running', sequence: 2 });
+  expect(planVm(vm, instance, OPTIONS).status).toMatchObject({ phase: 'Provisioning', conditions });
+});
+
+test('a start ends the wait for a target, and does not count as a failure', () => {
+  const { vm, instance } = stoppedVm({});
+  const waiting = { ...vm, status: planVm(vm, instance, OPTIONS).status } as PlacedVm;
+  Object.assign(waiting.status.power, { state: 'Running', sequence: 2 });
+  expect(planVm(waiting, instance, OPTIONS)).toMatchObject({
+    step: 'updateVmPod',
+    status: { migration: { phase: 'Failed', failures: undefined } },
+  });
 });

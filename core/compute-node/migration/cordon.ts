@@ -1,13 +1,22 @@
 /** Migrates a VM off a cordoned node. Its budget holds up `kubectl drain` meanwhile, so no webhook is needed. */
 import type { Migration } from '../../../crds/compute/migration.ts';
 import { isTerminating } from '../../pods/predicates.ts';
-import type { Cause, Instance, PlacedVm } from '../observation.ts';
+import { truncateText } from '../../util/truncate.ts';
+import { isCopy } from '../disks/disk.ts';
+import type { Cause, Instance, PlacedVm, Vm } from '../observation.ts';
 import { cordonPolicyOf, findLiveBlocker, findMigrationBlocker } from './eligibility.ts';
+import { describeNodeDisks, isMeantToBeOff } from './node-disks.ts';
 import { explainStuckPeer } from './peer.ts';
 import { ABORTED, activeMigration, beginMigration, msInPhase } from './record.ts';
 
+const NODE_CORDONED = 'NodeCordoned';
 const MAX_FAILURES = 3;
 const RETRY_DELAY_MS = 10_000;
+/** Leaves room in the condition's message for the disks and the advice. */
+const MAX_CAUSE_LENGTH = 500;
+
+const WAYS_OUT =
+  'Remove the cause, or uncordon the node. If the node will return, set spec.migration.onCordon: Stay to let the drain pass';
 
 const STAYS: Cause = {
   reason: 'PolicyStay',
@@ -36,8 +45,8 @@ export function followCordon(vm: PlacedVm, instance: Instance, nowMs: number): M
 
 function findRefusal(vm: PlacedVm, instance: Instance): Cause | undefined {
   if (cordonPolicyOf(vm, instance) === 'Stay') return STAYS;
-  const { migration: last, power } = vm.status;
-  const isOff = power.state === 'Stopped' || instance.agent?.state === 'stopped';
+  const { migration: last } = vm.status;
+  const isOff = isMeantToBeOff(vm, instance) || instance.agent?.state === 'stopped';
   const mayRestart = cordonPolicyOf(vm, instance) === 'LiveOrRestart';
   const blocker = findMigrationBlocker(vm) ?? (isOff || mayRestart ? undefined : findLiveBlocker(vm, instance));
   if (blocker !== undefined || last?.failures === undefined) return blocker;
@@ -54,5 +63,37 @@ export function explainBlockedDrain(vm: PlacedVm, instance: Instance): Cause | u
   const { phase, reason, message = '' } = activeMigration(vm) ?? {};
   const waiting = phase === 'Pending' && reason !== undefined ? { reason, message } : explainStuckPeer(vm, instance);
   const cause = phase === undefined ? findRefusal(vm, instance) : waiting;
-  return cause && { ...cause, message: `The VM cannot leave node ${vm.status.placement.node}. ${cause.message}` };
+  if (cause === undefined) return undefined;
+  const subject = `The VM cannot leave node ${vm.status.placement.node}`;
+  const disks = isMeantToBeOff(vm, instance) ? describeNodeDisks(vm, instance) : undefined;
+  if (disks === undefined) return { ...cause, message: `${subject}. ${cause.message}` };
+  const advice = instance.isBeingRemoved ? [] : [WAYS_OUT];
+  const detail = truncateText(cause.message, MAX_CAUSE_LENGTH).replace(/\.$/, '');
+  return { ...cause, message: [subject, detail, disks, ...advice].join('. ') };
+}
+
+const staysOnCordonedNode = (vm: Vm, { isCordoned }: Instance): boolean =>
+  isCordoned === true && vm.status.placement?.state === 'Bound' && activeMigration(vm) === undefined;
+
+/** Names the disks that a drain passes over, because their VM is off or has no pod on the node. */
+export function explainDisksLeftOnNode(vm: PlacedVm, instance: Instance): Cause | undefined {
+  if (!staysOnCordonedNode(vm, instance) || mustLeave(vm, instance) || isTerminating(vm) || isCopy(vm))
+    return undefined;
+  const holdsDrain = !isMeantToBeOff(vm, instance) && instance.pod?.spec.nodeName !== undefined;
+  const disks = holdsDrain ? undefined : describeNodeDisks(vm, instance);
+  if (disks === undefined) return undefined;
+  return {
+    reason: NODE_CORDONED,
+    message: `${disks}. The node is cordoned, and a drain does not wait for this VM. If the node will not return, move or back up the VM first`,
+  };
+}
+
+/** Why a VM that is off has no pod on its node, as after an eviction. */
+export function explainEvictedVm(vm: Vm, instance: Instance): Cause | undefined {
+  const hasPodOnNode = instance.pod?.spec.nodeName !== undefined;
+  if (hasPodOnNode || !staysOnCordonedNode(vm, instance) || !isMeantToBeOff(vm, instance)) return undefined;
+  return {
+    reason: NODE_CORDONED,
+    message: `The VM has no pod on node ${vm.status.placement?.node}, and cannot start there until the node is uncordoned`,
+  };
 }

@@ -4,12 +4,20 @@ import { restartsSidecars } from '../../pods/kubelet-features.ts';
 import { hasNoDiskYet } from '../disks/disk.ts';
 import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { usesHostCpu } from '../placement/cpu.ts';
+import { hasNodeDiskToCopy, isMeantToBeOff } from './node-disks.ts';
 import { isAlive } from './peer.ts';
 import { keepsVolumeClaim } from './record.ts';
 
-/** A node that is deleted takes the guest and a node-local disk along, so a reboot is the better default there. */
-export const cordonPolicyOf = ({ spec }: Vm, { isBeingRemoved }: Pick<Instance, 'isBeingRemoved'>): CordonPolicy =>
-  spec.migration?.onCordon ?? (isBeingRemoved ? 'LiveOrRestart' : 'Stay');
+export function cordonPolicyOf(
+  vm: PlacedVm,
+  instance: Pick<Instance, 'isBeingRemoved' | 'agent' | 'claims' | 'pod'>,
+): CordonPolicy {
+  if (vm.spec.migration !== undefined) return vm.spec.migration.onCordon;
+  // A node that is deleted takes the guest and a node-local disk along, so a reboot is the better default there.
+  if (instance.isBeingRemoved) return 'LiveOrRestart';
+  // A cordon does not say whether the node will return. A running guest holds up the drain, so its disk is safe.
+  return isMeantToBeOff(vm, instance) && hasNodeDiskToCopy(vm, instance) ? 'Live' : 'Stay';
+}
 
 export function findMigrationBlocker(vm: Vm): Cause | undefined {
   if (vm.status.power.state === 'Stopped' && hasNoDiskYet(vm))

@@ -13,7 +13,7 @@ import { activeRestore, bytesOf, fieldOf, listPlacedDisks } from './record.ts';
 const NODE_KEY = /[./](hostname|node|nodename|nodeid)$/i;
 
 /** The Node and its labels may be gone. A zone that has no other node right now still has its volumes. */
-const isOneNode = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, node: string): boolean =>
+export const isOneNode = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, node: string): boolean =>
   [...matchExpressions, ...matchFields].some(
     ({ key, operator, values }) =>
       operator === 'In' && values?.length === 1 && (values[0] === node || NODE_KEY.test(key)),

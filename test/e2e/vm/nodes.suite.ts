@@ -56,7 +56,7 @@ export function testNodeChecks(fixture: VmFixture): void {
     const guide = readFileSync(join(ROOT, 'docs/guides/virtual-machines.md'), 'utf8');
     const command = /kubectl (drain NODE [^`\n]+)/.exec(guide)![1]!.replace('NODE', NODE);
     await expectDataToSurvive(vm, async () => {
-      await vm.patchSpec({ powerState: 'Stopped' });
+      await vm.patchSpec({ powerState: 'Stopped', migration: { onCordon: 'Stay' } });
       await vm.waitForPhase('Stopped');
       expect(await fixture.kubectl(...command.split(' '))).toContain(`node/${NODE} drained`);
       await fixture.kubectl('uncordon', NODE);

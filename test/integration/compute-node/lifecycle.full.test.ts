@@ -92,7 +92,7 @@ describe.concurrent('power', () => {
   });
 
   test('only a stopped VM can be evicted', async () => {
-    await plane.createVm('evicted');
+    await plane.createVm('evicted', { migration: { onCordon: 'Stay' } });
     const { podName: name } = await plane.whenStatus('evicted', RUNNING);
     const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
     const evict = async () =>

@@ -133,11 +133,11 @@ test('a migration that finds no node, or no quota, says why', async () => {
 });
 
 test('a stopped VM whose pod was evicted still leaves the cordoned node', async () => {
-  await createVm('db');
+  await createVm('db', { migration: { onCordon: 'Stay' } });
   await command('db', 'stop');
   await plane.whenStatus('db', { phase: 'Stopped' });
   await drain();
-  await plane.whenStatus('db', { reason: 'Unschedulable' });
+  await plane.whenStatus('db', { reason: 'NodeCordoned' });
   await command('db', 'migrate');
   await plane.whenStatus('db', { phase: 'Stopped', placement: { node: 'node-2' }, migration: { phase: 'Completed' } });
 });

@@ -1,0 +1,43 @@
+/** The disks that exist only on a VM's node, and so would be lost if a drain is followed by the node's removal. */
+import { hasNoDiskYet, listDisksOf, rootDiskOf } from '../disks/disk.ts';
+import { PROTECTED_LABEL } from '../names.ts';
+import type { Instance, PlacedVm, Vm } from '../observation.ts';
+import { isOneNode } from '../restore/lost-disks.ts';
+import { isHalted } from '../restore/recover.ts';
+import { activeMigration, keepsVolumeClaim } from './record.ts';
+
+/** True if the VM is to be off, or its guest has stopped by itself. This holds without a pod too. */
+export function isMeantToBeOff(vm: Vm, { agent }: Pick<Instance, 'agent'>): boolean {
+  const { state, sequence } = vm.status.power;
+  if (state === 'Stopped') return true;
+  // A migration also stops guests.
+  const isTransferring = (activeMigration(vm)?.phase ?? 'Pending') !== 'Pending';
+  return agent?.sequence === sequence && !isTransferring ? agent.state === 'stopped' : isHalted(vm);
+}
+
+function isVolumeOnNode({ status }: PlacedVm, { claims }: Pick<Instance, 'claims'>, claimName: string): boolean {
+  const [term, ...others] = claims?.find(({ name }) => name === claimName)?.nodeTerms ?? [];
+  return term !== undefined && others.length === 0 && isOneNode(term, status.placement.node);
+}
+
+/** A migration copies only the root disk, and not if that is in the user's own claim. */
+export function hasNodeDiskToCopy(vm: PlacedVm, instance: Pick<Instance, 'claims' | 'pod'>): boolean {
+  if (hasNoDiskYet(vm) || keepsVolumeClaim(vm)) return false;
+  const { claimName } = rootDiskOf(vm, vm.status.placement);
+  if (claimName === undefined) return true;
+  if (instance.claims !== undefined) return isVolumeOnNode(vm, instance, claimName);
+  // A controller that has not listed the claims yet must neither release the pod nor end a migration.
+  return instance.pod?.metadata.labels?.[PROTECTED_LABEL] !== undefined || activeMigration(vm) !== undefined;
+}
+
+/** A sentence that names those disks. Undefined if there is none. */
+export function describeNodeDisks(vm: PlacedVm, instance: Pick<Instance, 'claims'>): string | undefined {
+  const [root, ...dataDisks] = listDisksOf(vm);
+  const disks = root === undefined || hasNoDiskYet(vm) ? dataDisks : [root, ...dataDisks];
+  const names = disks.flatMap(({ diskId, claimName }) => {
+    if (claimName === undefined) return `root disk ${diskId}`;
+    return isVolumeOnNode(vm, instance, claimName) ? `PersistentVolumeClaim ${claimName}` : [];
+  });
+  if (names.length === 0) return undefined;
+  return `Apart from any backup, node ${vm.status.placement.node} has the only copy of ${[...new Set(names)].join(', ')}`;
+}
