@@ -107,6 +107,9 @@ const statusSchema = z
     firmware: z.enum(['BIOS', 'UEFI']).optional().describe("The firmware of the VM's latest boot."),
     source: sourceSchema.optional().describe('The VM at the time of the backup.'),
     snapshot: backupSnapshotSchema.optional().describe('The backup in its repository, once it is complete.'),
+    damageFoundAt: timestamp
+      .optional()
+      .describe('When this backup met damaged data in its repository. The repository then verifies all backups.'),
     pauseMs: count.optional().describe('How long the guest was paused for a backup to a repository.'),
     cluster: name.optional().describe('Name of the ComputeCluster that has the claim or the restic pod, or `local`.'),
     clusterUid: name.optional().describe("UID of that cluster's `kube-system` namespace."),

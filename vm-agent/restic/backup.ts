@@ -1,5 +1,5 @@
 /** The `Backup` task: copies a VM's disks to the stage, and uploads them as one snapshot. */
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -17,8 +17,9 @@ import { stageDisks } from '../snapshot/reader.ts';
 import { createKey, publicKeyOf } from '../transfer/keys.ts';
 import type { TaskContext } from './context.ts';
 import { findMismatchedDisks, parseRecord, toListed } from './record.ts';
-import { EXIT, errorOf, parseJson } from './restic.ts';
+import { parseJson } from './restic.ts';
 import { watchProgress } from './stall.ts';
+import { storeSnapshot } from './store.ts';
 
 export type StageDisks = typeof stageDisks;
 
@@ -93,27 +94,12 @@ async function waitForSource({ directories, signal }: TaskContext): Promise<Snap
 }
 
 /** Returns the ID of the snapshot. */
-async function upload(record: SnapshotRecord, { restic, reporter, directories, limits }: TaskContext): Promise<string> {
+function upload(record: SnapshotRecord, context: TaskContext): Promise<string> {
   const names = [RECORD_FILE, ...record.files.map(({ name }) => name)];
-  // This throws for an absent file, which restic would skip.
-  const totalBytes = names.reduce((sum, name) => sum + statSync(join(directories.stage, name)).size, 0);
   const flags = [
-    '--force',
-    `--retry-lock=${limits.lockMs}ms`,
     `--host=${snapshotHost(record.vm)}`,
     `--tag=${snapshotTags(record).join(',')}`,
     `--time=${new Date(record.takenAt).toISOString().replace('T', ' ').replace('Z', '')}`,
   ];
-  let id: string | undefined;
-  const result = await restic.attempt(['backup', ...flags, '--', ...names], {
-    cwd: directories.stage,
-    onMessage({ message_type, percent_done = 0, snapshot_id }) {
-      if (message_type === 'status') reporter.setProgress(percent_done * totalBytes, totalBytes);
-      if (message_type === 'summary') id = snapshot_id;
-    },
-  });
-  if (result.code === EXIT.ok && id !== undefined) return id;
-  // Another backup's lock can prevent this. `lacksFiles` then keeps the snapshot out of listings.
-  if (id !== undefined) await restic.attempt(['forget', id]);
-  throw errorOf(result);
+  return storeSnapshot(names, flags, context);
 }

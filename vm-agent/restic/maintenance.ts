@@ -6,6 +6,7 @@ import { causeOf, messageOf, VmError } from '../failure.ts';
 import type { TaskContext } from './context.ts';
 import { firstOfEachVm, lacksFiles, listIds, readInventory, type Snapshot, shortId } from './repository.ts';
 import { EXIT, errorOf, parseJson, type Restic } from './restic.ts';
+import { listDrafts } from './store.ts';
 import { checkStructure, verify } from './verify.ts';
 
 export interface MaintenanceOutcome {
@@ -24,6 +25,8 @@ export async function maintain(maintenance: Maintenance, context: TaskContext): 
   const outcome: MaintenanceOutcome = { unwanted: [...maintenance.forget] };
   try {
     await removeStaleLocks(restic, maintenance.endedHostPrefix);
+    // A draft keeps data that was forgotten, and a damaged one would prevent the prune.
+    if (maintenance.verify || maintenance.prune) await forget(restic, await listDrafts(restic));
     if (maintenance.verify) outcome.damaged = await verify(context);
     let { damaged } = outcome;
     const removed = await forget(restic, maintenance.forget);

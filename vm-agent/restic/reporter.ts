@@ -22,6 +22,10 @@ export class Reporter {
     });
   }
 
+  get latest(): ResticReport {
+    return this.#report;
+  }
+
   set(report: ResticReport): void {
     this.#report = report;
     this.#setAtMs = performance.now();

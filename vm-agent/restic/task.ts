@@ -54,6 +54,7 @@ export async function runTask(options: TaskOptions): Promise<ResticReport> {
       : causeOf(error, hasCode(error, 'ENOSPC', 'EDQUOT') ? 'NoSpace' : 'ResticFailed');
     report = { state: 'failed', ...cause };
   }
+  if (reporter.latest.hasMetDamage) report.hasMetDamage = true;
   log(`the task has ${report.state}`, { reason: report.reason, error: report.message });
   await reporter.finish(report, signal);
   return report;

@@ -48,6 +48,15 @@ export async function checkStructure(context: TaskContext): Promise<string[]> {
   return attribute(context.restic, await repairStructure(context));
 }
 
+/**
+ * Takes missing and truncated files out of the index, and rebuilds a damaged index. It reads no other data, so an altered
+ * pack stays. Only the changes need restic's exclusive lock, for which `lockFlag` waits.
+ */
+export async function repairBesideBackups(context: TaskContext, lockFlag: string): Promise<void> {
+  const findings = await check(context.restic, '--no-lock');
+  if (findings.count > 0) await repair(findings, context, lockFlag);
+}
+
 async function check(restic: Restic, ...flags: string[]): Promise<Findings> {
   const result = await restic.attempt(['check', ...flags]);
   const { code, stdout, errors } = result;
@@ -63,19 +72,24 @@ async function repairStructure(context: TaskContext): Promise<Findings> {
   const { restic } = context;
   const before = await check(restic);
   if (before.count === 0) return before;
-  await confirmAccess(restic);
-  // This saves the intact part of a truncated pack, which `repair index` would drop.
-  await repairPacks(before.brokenPacks, context);
-  await restic.run(['repair', 'index'], { maxBytes: 0 });
+  await repair(before, context);
   const after = await check(restic);
   if (after.hasBadIndex) throw unexplained(after);
   return after;
 }
 
-async function repairPacks(packs: string[], { restic, directories }: TaskContext): Promise<void> {
+async function repair({ brokenPacks }: Findings, context: TaskContext, ...flags: string[]): Promise<void> {
+  await confirmAccess(context.restic);
+  // This saves the intact part of a truncated pack, which `repair index` would drop.
+  await repairPacks(brokenPacks, context, ...flags);
+  await context.restic.run(['repair', 'index', ...flags], { maxBytes: 0 });
+}
+
+async function repairPacks(packs: string[], { restic, directories }: TaskContext, ...flags: string[]): Promise<void> {
   for (let start = 0; start < packs.length; start += PACKS_PER_REPAIR) {
     const cwd = await mkdtemp(join(directories.temporary, 'packs-'));
-    await restic.run(['repair', 'packs', ...packs.slice(start, start + PACKS_PER_REPAIR)], { cwd, maxBytes: 0 });
+    const batch = packs.slice(start, start + PACKS_PER_REPAIR);
+    await restic.run(['repair', 'packs', ...flags, ...batch], { cwd, maxBytes: 0 });
     await rm(cwd, { recursive: true });
   }
 }

@@ -191,6 +191,17 @@ describe('an attempt', () => {
     });
   });
 
+  test.each<[string, ResticReport]>([
+    ['Copying', { state: 'running' }],
+    ['Failed', { state: 'failed', reason: 'RepositoryDamaged' }],
+    ['Completed', { state: 'succeeded', snapshot: snapshotOf(ALL_FILES) }],
+  ])('records damage that its pod has met, and is %s', (phase, report) => {
+    expect(plan(at('Sent'), reporting(report)).damageFoundAt).toBeUndefined();
+    const damaged = reporting({ ...report, hasMetDamage: true });
+    expect(plan(at('Sent'), damaged)).toMatchObject({ phase, damageFoundAt: new Date(NOW).toISOString() });
+    expect(plan(upload({ ...at('Sent').status, damageFoundAt: LONG_AGO }), damaged).damageFoundAt).toBe(LONG_AGO);
+  });
+
   test("gives the VM's agent a moment to say why the export broke", () => {
     const broken = reporting({ state: 'failed', reason: 'SnapshotBroken' });
     const { status } = plan(at('Copying', { since: LONG_AGO }), broken, exporting());

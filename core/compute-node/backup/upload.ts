@@ -40,10 +40,17 @@ export function advanceUpload(
   observation: UploadObservation,
   options: BackupPlanOptions,
 ): BackupStatus {
-  const status = isOpen(backup) ? advanceOpen(backup, observation, options) : { ...backup.status, ...ENDED };
+  const status = isOpen(backup) ? advanceOpen(noteDamage(backup, observation, options), observation, options) : { ...backup.status, ...ENDED };
   const { cluster } = observation;
   const isPodGone = status.transfer === undefined && cluster.kind === 'objects' && cluster.pod === undefined;
   return isPodGone ? { ...status, cluster: undefined, clusterUid: undefined } : status;
+}
+
+/** Earlier backups can share the damage, so the repository verifies itself even if this backup succeeds. */
+function noteDamage(backup: Backup, { cluster }: UploadObservation, { nowMs }: BackupPlanOptions): Backup {
+  if (cluster.kind !== 'objects' || !cluster.report?.hasMetDamage) return backup;
+  const { damageFoundAt = new Date(nowMs).toISOString() } = backup.status;
+  return { ...backup, status: { ...backup.status, damageFoundAt } };
 }
 
 function advanceOpen(backup: Backup, observation: UploadObservation, options: BackupPlanOptions): BackupStatus {

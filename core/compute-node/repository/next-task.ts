@@ -154,6 +154,8 @@ function findDueVerify(repository: Repository, { backups }: RepositoryObservatio
   if (findFailure(status, 'Verify') !== undefined) return { work, isUrgent: false };
   const checked = new Set([...(status.damaged ?? []), ...(status.checkedSuspects ?? [])]);
   if (suspects.some((id) => !checked.has(id))) return { work, isUrgent: true };
+  const isUnverified = (time?: string): boolean => time !== undefined && ageMs(status.verifiedAt, Date.parse(time)) > 0;
+  if (backups.some((backup) => isUnverified(backup.status?.damageFoundAt))) return { work, isUrgent: true };
   // A rebuilt cluster has restores to do first.
   const elapsedMs = Math.min(ageMs(status.verifiedAt, nowMs), ageMs(metadata.creationTimestamp, nowMs));
   return elapsedMs >= VERIFY_INTERVAL_MS ? { work, isUrgent: false } : undefined;

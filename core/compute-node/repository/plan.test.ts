@@ -341,6 +341,15 @@ describe('verification', () => {
     expect(problems()).toEqual({ 'db-1': 'none', 'db-2': 'none' });
   });
 
+  test('runs once after a backup has met damage, when that backup has ended', () => {
+    list(1).nowMs += MINUTE_MS;
+    addBackup('last', { ...UNDER_WAY, damageFoundAt: sim.now });
+    expect(sim.run().status.task).toMatchObject({ kind: 'Verify', stage: 'Waiting', isExclusive: true });
+    Object.assign(sim.backup('last').status!, { phase: 'Failed', transfer: undefined });
+    expect(sim.run().succeed({ damaged: [snapshotId(1)] }).status.task).toBeUndefined();
+    expect(problems()).toMatchObject({ 'db-1': 'Damaged' });
+  });
+
   test('runs once for each snapshot in which a restore finds damage', () => {
     list(1, 2);
     findDamage(1);

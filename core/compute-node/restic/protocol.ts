@@ -141,6 +141,8 @@ export interface ResticReport {
   progress?: { diskBytes: number; diskTotalBytes: number };
   /** Only a `Backup`: for `SnapshotRequest.readerKey`. */
   readerKey?: string;
+  /** Only a `Backup`: true once it has failed to read data back, even if it has repaired that. */
+  hasMetDamage?: boolean;
   /** The result of a `Backup`. */
   snapshot?: ListedSnapshot;
   /** The result of a `Restore`: the files of the snapshot whose disks existed, and were not written. */

@@ -114,7 +114,7 @@ describeWith(RESTIC_PREREQUISITES, 'faults of restic tasks', () => {
 
   test('a snapshot without a file that restic could not read is removed, or else never listed', async () => {
     const program = wrapRestic(
-      '[ ! -e root.qcow2 ] || chmod 0 root.qcow2; exec setpriv --bounding-set=-all "$restic" "$@"',
+      'case "$*" in *--parent=*) chmod 0 root.qcow2 ;; esac; exec setpriv --bounding-set=-all "$restic" "$@"',
     );
     const other = await TestRepository.create();
     const failure = { state: 'failed', message: expect.stringContaining('code 3') };

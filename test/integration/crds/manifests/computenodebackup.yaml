@@ -59,6 +59,7 @@ status:
   reason: Damaged
   message: The repository has damaged data
   completedAt: "2026-01-02T00:01:00Z"
+  damageFoundAt: "2026-01-02T00:00:30Z"
   pauseMs: 12
   snapshot:
     id: 5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e
