@@ -32,6 +32,9 @@ export interface S3Server {
 
 export const S3_PREREQUISITES: readonly Prerequisite[] = [onPath('micromamba', 'the S3 server')];
 
+/** The server takes the host name `<bucket>.<S3_DOMAIN>` for a bucket. Nothing resolves it. */
+export const S3_DOMAIN = 's3.test';
+
 const BUCKET = 'backups';
 
 export async function startS3({ dir, log = () => {}, signal }: S3Options): Promise<S3Server> {
@@ -51,6 +54,7 @@ export async function startS3({ dir, log = () => {}, signal }: S3Options): Promi
       HOME: dir,
       MINIO_ROOT_USER: credentials.AWS_ACCESS_KEY_ID,
       MINIO_ROOT_PASSWORD: credentials.AWS_SECRET_ACCESS_KEY,
+      MINIO_DOMAIN: S3_DOMAIN,
       MINIO_UPDATE: 'off',
       MINIO_CALLHOME_ENABLE: 'off',
       // The console would listen on all addresses.

@@ -25,6 +25,12 @@ const specSchema = z.object({
   secretName: dnsName.describe(
     'A Secret in this namespace with `RESTIC_PASSWORD`, `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. It may also have `AWS_DEFAULT_REGION` and `ca.crt`.',
   ),
+  virtualHostedStyle: z
+    .boolean()
+    .optional()
+    .describe(
+      'If true, requests go to `BUCKET.HOST` instead of `HOST/BUCKET`, as some providers require. `url` keeps its form.',
+    ),
   readOnly: z
     .boolean()
     .default(false)

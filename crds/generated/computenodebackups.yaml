@@ -355,6 +355,11 @@ spec:
                       enum:
                         - Damaged
                         - SnapshotMissing
+                damageFoundAt:
+                  description: When this backup met damaged data in its repository. The repository then verifies all backups.
+                  type: string
+                  maxLength: 64
+                  format: date-time
                 pauseMs:
                   description: How long the guest was paused for a backup to a repository.
                   type: integer

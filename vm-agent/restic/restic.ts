@@ -14,6 +14,7 @@ import { countTransferredBytes, type TimeLimits, watchProgress } from './stall.t
 export interface ResticOptions {
   program: string;
   url: string;
+  virtualHostedStyle?: boolean;
   directories: ResticDirectories;
   limits: TimeLimits;
   signal: AbortSignal;
@@ -119,11 +120,12 @@ export class Restic {
 
   /** Returns any exit code. @throws VmError if restic stalls, is interrupted or is killed. */
   async attempt(args: string[], options: CallOptions = {}): Promise<ResticResult> {
-    const { program, directories, limits, signal } = this.#options;
+    const { program, virtualHostedStyle, directories, limits, signal } = this.#options;
     const { cwd = directories.temporary, limit = 'stallMs' } = options;
     const [command = ''] = args;
     signal.throwIfAborted();
-    const child = spawn(program, ['--no-cache', '--json', ...args], {
+    const lookup = virtualHostedStyle ? ['--option=s3.bucket-lookup=dns'] : [];
+    const child = spawn(program, ['--no-cache', '--json', ...lookup, ...args], {
       cwd,
       env: this.#environment,
       stdio: ['ignore', 'pipe', 'pipe'],

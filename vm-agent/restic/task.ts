@@ -43,7 +43,8 @@ export async function runTask(options: TaskOptions): Promise<ResticReport> {
     // The error of JSON.parse would quote the file, which can hold user data.
     const task = parseJson<ResticTask>(readFileSync(join(directories.secret, TASK_FILE), 'utf8'));
     if (task === undefined) throw new VmError('InvalidTask', `${TASK_FILE} is not JSON`);
-    const restic = new Restic({ program, url: task.url, directories, limits, signal });
+    const { url, virtualHostedStyle } = task;
+    const restic = new Restic({ program, url, virtualHostedStyle, directories, limits, signal });
     const result = await perform(task, { restic, reporter, directories, limits, signal }, options.stageDisks);
     report = { ...result, state: 'succeeded' };
     if (jsonBytes(report) > MAX_REPORT_BYTES)

@@ -11,7 +11,7 @@ import {
   RESTORE_OF_ANNOTATION,
   RESTORED_ANNOTATION,
 } from '../../../core/compute-node/restic/listed.ts';
-import { type ResticPodInput, taskSecretName } from '../../../core/compute-node/restic/pod.ts';
+import { locationOf, type ResticPodInput, taskSecretName } from '../../../core/compute-node/restic/pod.ts';
 import {
   DAMAGED,
   RESTORES_LABEL,
@@ -92,7 +92,7 @@ async function startTask(context: StepContext, restore: Restore, { task, disks, 
     runtime,
     name: restorePodName(vm),
     labels: { [RESTORES_LABEL]: vm.metadata.name },
-    task: { ...task, id, url: repository.spec.url, repositoryId: repository.status?.repositoryId },
+    task: { ...task, id, ...locationOf(repository) },
     affinity: affinityTo(node),
     // The VM can leave a node only once it has its disks. Only the scheduler binds the claim of a stage.
     tolerations: [{ key: CORDON_TAINT, operator: 'Exists', effect: 'NoSchedule' }, ...userTolerations(vm)],

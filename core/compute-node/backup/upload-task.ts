@@ -12,7 +12,7 @@ import { userTolerations } from '../pod/vm-pod.ts';
 import type { PodPatch } from '../pod-updates.ts';
 import type { NodeRuntime } from '../protocol.ts';
 import { SCHEDULE_LABEL } from '../restic/listed.ts';
-import type { ResticPodInput } from '../restic/pod.ts';
+import { locationOf, type ResticPodInput } from '../restic/pod.ts';
 import { type BackupTask, SNAPSHOT_SOURCE_ANNOTATION } from '../restic/protocol.ts';
 import { volumeClaimInSpec } from '../restore/overrides.ts';
 import type { SnapshotSource } from '../snapshot.ts';
@@ -84,8 +84,7 @@ export function toUploadPod(input: UploadInput): ResticPodInput & { task: Backup
     task: {
       kind: 'Backup',
       id: backup.status.transfer?.id ?? '',
-      url: repository.spec.url,
-      repositoryId: repository.status?.repositoryId,
+      ...locationOf(repository),
       record: {
         backup: name,
         schedule: labels?.[SCHEDULE_LABEL],

@@ -40,7 +40,9 @@ export function advanceUpload(
   observation: UploadObservation,
   options: BackupPlanOptions,
 ): BackupStatus {
-  const status = isOpen(backup) ? advanceOpen(noteDamage(backup, observation, options), observation, options) : { ...backup.status, ...ENDED };
+  const status = isOpen(backup)
+    ? advanceOpen(noteDamage(backup, observation, options), observation, options)
+    : { ...backup.status, ...ENDED };
   const { cluster } = observation;
   const isPodGone = status.transfer === undefined && cluster.kind === 'objects' && cluster.pod === undefined;
   return isPodGone ? { ...status, cluster: undefined, clusterUid: undefined } : status;

@@ -79,6 +79,10 @@ function findDamage(day: number) {
 }
 
 describe('listing', () => {
+  test('tells its pod how to address the bucket', () => {
+    expect(changeSpec({ virtualHostedStyle: true }).task).toMatchObject({ virtualHostedStyle: true });
+  });
+
   test('is Ready only after the last page, and then repeats hourly', () => {
     sim.bucket = [listedSnapshot(1), listedSnapshot(2)];
     expect(sim.run().task).toMatchObject({ mayInitialize: true, maintenance: undefined });

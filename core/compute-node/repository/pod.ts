@@ -1,6 +1,6 @@
 /** What the pod of `status.task` is told to do. */
 import type { RepositoryTask } from '../../../crds/compute/compute-backup-repository.ts';
-import type { ResticPodInput } from '../restic/pod.ts';
+import { locationOf, type ResticPodInput } from '../restic/pod.ts';
 import type { ListTask, Maintenance } from '../restic/protocol.ts';
 import { findEndedHosts } from './locks.ts';
 import { TASK_LABEL, taskPodName } from './names.ts';
@@ -21,8 +21,7 @@ export function describeTaskPod(
   const task: ListTask = {
     kind: 'List',
     id,
-    url: spec.url,
-    repositoryId: status.repositoryId,
+    ...locationOf(repository),
     mayInitialize: !spec.readOnly && !wasSeen,
     known: listKnown(repository, observation),
     maintenance: kind === 'List' ? undefined : describeMaintenance(repository, kind, observation),

@@ -60,6 +60,16 @@ export const hostPrefixOf = ({ metadata: { uid = '' } }: ComputeBackupRepository
 export const hostNameOf = (repository: ComputeBackupRepository, taskId: string): string =>
   hostPrefixOf(repository) + taskId.slice(0, 8);
 
+/** What every task needs to reach the repository. */
+export const locationOf = ({
+  spec,
+  status,
+}: ComputeBackupRepository): Pick<ResticTask, 'url' | 'virtualHostedStyle' | 'repositoryId'> => ({
+  url: spec.url,
+  virtualHostedStyle: spec.virtualHostedStyle,
+  repositoryId: status?.repositoryId,
+});
+
 /** Pod names can repeat, and a pod must never get the task of an earlier one. */
 export const taskSecretName = (taskId: string): string => `restic-${taskId}`;
 

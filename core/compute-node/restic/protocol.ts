@@ -50,6 +50,7 @@ interface TaskBase {
   /** A UUID for one attempt. */
   id: string;
   url: string;
+  virtualHostedStyle?: boolean;
   /** restic's ID of the repository. The task fails with `RepositoryChanged` if the URL leads to another one. */
   repositoryId?: string;
 }

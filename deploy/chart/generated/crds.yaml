@@ -7905,6 +7905,11 @@ spec:
                       enum:
                         - Damaged
                         - SnapshotMissing
+                damageFoundAt:
+                  description: When this backup met damaged data in its repository. The repository then verifies all backups.
+                  type: string
+                  maxLength: 64
+                  format: date-time
                 pauseMs:
                   description: How long the guest was paused for a backup to a repository.
                   type: integer
@@ -8174,6 +8179,9 @@ spec:
                       message: The name must contain only lower case letters, digits, - and dots.
                       reason: FieldValueInvalid
                   description: A Secret in this namespace with `RESTIC_PASSWORD`, `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. It may also have `AWS_DEFAULT_REGION` and `ca.crt`.
+                virtualHostedStyle:
+                  description: If true, requests go to `BUCKET.HOST` instead of `HOST/BUCKET`, as some providers require. `url` keeps its form.
+                  type: boolean
                 readOnly:
                   default: false
                   description: If true, Holdfast only lists and restores backups, and never writes to the bucket.

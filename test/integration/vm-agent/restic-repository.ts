@@ -88,6 +88,9 @@ export class TestRepository {
   readonly path = randomUUID();
   readonly #credentials = { ...server.credentials, RESTIC_PASSWORD: PASSWORD };
   readonly #environment = { ...this.#credentials, PATH: process.env.PATH, RESTIC_REPOSITORY: server.url(this.path) };
+  readonly url = server.url(this.path);
+  /** What the tasks are told. */
+  location: { url: string; virtualHostedStyle?: boolean } = { url: this.url };
   id?: string;
 
   static async create() {
@@ -97,7 +100,7 @@ export class TestRepository {
   }
 
   run(task: object, { directories = createDirectories(), secret, ...options }: RunOptions = {}) {
-    const json = JSON.stringify({ id: randomUUID(), url: server.url(this.path), repositoryId: this.id, ...task });
+    const json = JSON.stringify({ id: randomUUID(), ...this.location, repositoryId: this.id, ...task });
     for (const [name, value] of Object.entries({ ...this.#credentials, ...secret, [TASK_FILE]: json }))
       writeFileSync(join(directories.secret, name), `${value}\n`);
     const limits = { ...TIME_LIMITS, openMs: TIME_LIMITS.stallMs, lockMs: 0 };
