@@ -5,6 +5,7 @@ import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { S3_DOMAIN } from '../../../devstack/s3.ts';
+import { TIME_LIMITS } from '../../../vm-agent/restic/stall.ts';
 import { makeCertificate } from '../../support/certificates.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import {
@@ -59,16 +60,17 @@ describeWith(RESTIC_PREREQUISITES, 'the endpoint of a bucket', () => {
     const repository = new TestRepository();
     const issuer = makeCertificate({ name: 'storage' });
     const { cert, key } = makeCertificate({ name: 's3', issuer });
-    const address = await listen(createTlsServer({ cert, key }, forwardTo(repository)));
+    const server = createTlsServer({ cert, key }, forwardTo(repository));
+    const address = await listen(server);
     repository.location = { url: `s3:https://${address}/backups/${repository.path}` };
     const secret = { 'ca.crt': issuer.cert };
     await repository.list({ mayInitialize: true }, { secret });
     const snapshot = await repository.backUp({ 'root.qcow2': await createDisk() }, { secret });
     succeeded(await repository.restore(snapshot, createDirectories(), {}, { secret }));
-    const untrusted = {
-      secret: { 'ca.crt': makeCertificate({ name: 'other' }).cert },
-      limits: { stallMs: 3000, openMs: 3000, lockMs: 0 },
-    };
+    const limits = { ...TIME_LIMITS };
+    // restic would repeat the handshake until this limit.
+    server.once('tlsClientError', () => Object.assign(limits, { openMs: 0 }));
+    const untrusted = { secret: { 'ca.crt': makeCertificate({ name: 'other' }).cert }, limits };
     expect(await repository.restore(snapshot, createDirectories(), {}, untrusted)).toMatchObject({
       reason: 'RepositoryUnreachable',
     });

@@ -58,6 +58,15 @@ describeWith(RESTIC_PREREQUISITES, 'reading a backup back', () => {
     expect([repository.objects('snapshots').length, repository.objects('locks')]).toEqual([2, []]);
   });
 
+  test('backups that meet the same damage at once all succeed', async () => {
+    const prepared = await prepare();
+    const { repository, files, pack } = prepared;
+    await repository.delete(pack);
+    const limits = { ...TIME_LIMITS, openMs: TIME_LIMITS.stallMs };
+    const ids = await Promise.all(['web', 'mail'].map((name) => repository.backUp(files, { vm: { name }, limits })));
+    for (const id of ids) await expectRestorable(prepared, id);
+  });
+
   test('an altered pack fails only the backups that need it, until a verification', async () => {
     const prepared = await prepare();
     const { repository, files, first, pack } = prepared;
