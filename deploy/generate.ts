@@ -18,6 +18,7 @@ import { notifierPolicyObjects } from '../manifests/notifier-policy.ts';
 import { EXEC_HOOK_RULES, HOOK_KIND_VERBS, LEADER_ELECTION_RULES, RULES, rbacObjects } from '../manifests/rbac.ts';
 import { releasePolicyObjects } from '../manifests/release-policy.ts';
 import { releaseMemberRole, userRoleObjects } from '../manifests/user-roles.ts';
+import { vmClaimWarningObjects, vmLocalDiskWarningObjects, vmProtectionObjects } from '../manifests/vm-deletion.ts';
 import { memberAccountObjects, VM_CONTROLLER_RULES, vmAgentAccessObjects } from '../manifests/vm-rbac.ts';
 import { WRITE_PAUSED_RULES, writePausedObjects } from '../manifests/write-paused.ts';
 import { readVersion } from '../workers/version.ts';
@@ -49,6 +50,9 @@ const chartCrds = KIND_DEFINITIONS.map(toCustomResourceDefinition).map(keep);
 
 /** VMs outlive the release. Their agents still need the ClusterRole, and the policy that limits it. */
 const chartVmObjects = [...vmAgentAccessObjects().map(keep), ...nodeAgentDependencies()];
+
+/** A marked VM stays protected after an uninstall. */
+const chartVmDeletion = [...vmProtectionObjects().map(keep), ...vmClaimWarningObjects()];
 
 /** Opted-in Deployments outlive the release. Without these policies, the native controller would roll out their open canaries. */
 const chartDeploymentPolicies = {
@@ -101,6 +105,8 @@ const FILES: Record<string, string> = {
   'chart/generated/delete-protection.yaml': yamlFile('manifests/delete-protection.ts', deleteProtectionObjects()),
   'chart/generated/deployment-policies.yaml': yamlFile('manifests/deployment-policies.ts', [chartDeploymentPolicies]),
   'chart/generated/vm.yaml': yamlFile('manifests/vm-rbac.ts and manifests/node-agent.ts', chartVmObjects),
+  'chart/generated/vm-deletion.yaml': yamlFile('manifests/vm-deletion.ts', chartVmDeletion),
+  'chart/generated/vm-disk-warnings.yaml': yamlFile('manifests/vm-deletion.ts', vmLocalDiskWarningObjects()),
   'chart/generated/vm-member.yaml': yamlFile('manifests/vm-rbac.ts', memberAccountObjects()),
   'chart/generated/node-agent.yaml': yamlFile('manifests/node-agent.ts', [chartDaemonSets]),
 };

@@ -13,8 +13,13 @@ export function object(
 }
 
 /** A ValidatingAdmissionPolicy, and the binding that enforces it in all namespaces. */
-export function policyObjects(name: string, spec: object, action: 'Deny' | 'Warn' = 'Deny'): KubernetesObject[] {
-  const binding = { policyName: name, validationActions: [action] };
+export function policyObjects(
+  name: string,
+  spec: object,
+  action: 'Deny' | 'Warn' = 'Deny',
+  bindingFields: object = {},
+): KubernetesObject[] {
+  const binding = { policyName: name, validationActions: [action], ...bindingFields };
   return [
     object(POLICY_API, 'ValidatingAdmissionPolicy', { name }, { spec: { failurePolicy: 'Fail', ...spec } }),
     object(POLICY_API, 'ValidatingAdmissionPolicyBinding', { name }, { spec: binding }),

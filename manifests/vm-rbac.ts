@@ -20,6 +20,7 @@ import {
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { object, policyObjects } from './objects.ts';
 import { boundRole, type PolicyRule, RBAC_GROUP, rule, WATCH } from './rbac.ts';
+import { vmClaimWarningObjects, vmProtectionObjects } from './vm-deletion.ts';
 
 /** The controller's identity in a member cluster: one that runs VMs but no controller. */
 const MEMBER_ACCOUNT = { name: 'holdfast-member', namespace: SYSTEM_NAMESPACE };
@@ -108,8 +109,10 @@ export function memberAccountObjects(): KubernetesObject[] {
   return [object('v1', 'ServiceAccount', MEMBER_ACCOUNT), ...boundRole(MEMBER_ACCOUNT.name, rules, MEMBER_ACCOUNT)];
 }
 
-/** The permissions of the controller and the agents in the controller's own cluster. */
+/** The permissions and policies in the controller's own cluster, which has the ComputeNodes. */
 export const vmControllerObjects = (): KubernetesObject[] => [
+  ...vmProtectionObjects(),
+  ...vmClaimWarningObjects(),
   ...vmAgentAccessObjects(),
   ...boundRole('holdfast-vms', VM_CONTROLLER_RULES),
 ];

@@ -8,6 +8,9 @@ export const ABANDON_ANNOTATION = `${KEY_PREFIX}abandon`;
 /** On a ComputeNode whose cluster was rebuilt: the UID of the new cluster, in which the VM may then run. */
 export const RESTORE_ANNOTATION = `${KEY_PREFIX}restore-to`;
 
+/** On a ComputeNode, unless it is "false": admission policies refuse to delete the VM and its namespace. */
+export const DELETE_PROTECTION_LABEL = `${KEY_PREFIX}delete-protection`;
+
 /** The name of the ComputeNode, on all its objects. Services can select it. */
 export const NAME_LABEL = `${KEY_PREFIX}name`;
 /** `status.placement.instanceId`, on all objects of a ComputeNode. */

@@ -24,5 +24,8 @@
 {{- if $vm.member }}
 ---
 {{ .Files.Get "generated/vm-member.yaml" }}
+{{- else }}
+---
+{{ .Files.Get "generated/vm-deletion.yaml" }}
 {{- end }}
 {{- end }}

@@ -154,6 +154,8 @@ describe('a release', () => {
       'computenode/database',
       'namespace/holdfast-vm-system',
       ...kinds.map((kind) => `${kind}/holdfast-vm-agent`),
+      'validatingadmissionpolicybinding/holdfast-vm-protection',
+      'validatingadmissionpolicybinding/holdfast-vm-namespace-protection',
     ];
     await cluster.helm(['uninstall', 'holdfast', NAMESPACE]);
     expect((await cluster.get('daemonsets', VM_NAMESPACE)).items).toEqual([]);

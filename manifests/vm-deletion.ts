@@ -1,0 +1,115 @@
+/** The admission policies that refuse the deletion of a marked VM, and that warn before a deletion erases a disk. */
+import { ABANDON_ANNOTATION, DELETE_PROTECTION_LABEL } from '../core/compute-node/names.ts';
+import { API_VERSION_NAME, COMPUTE_API_VERSION, COMPUTE_GROUP, COMPUTE_NODE } from '../crds/api.ts';
+import type { KubernetesObject } from '../crds/kubernetes.ts';
+import { policyObjects } from './objects.ts';
+
+type Action = 'Deny' | 'Warn';
+
+/** CEL expressions about `variables.vm`. */
+interface Check {
+  appliesIf: string;
+  message: string;
+}
+
+/** A mistyped value protects too. */
+const MARKED = {
+  matchExpressions: [
+    { key: DELETE_PROTECTION_LABEL, operator: 'Exists' },
+    { key: DELETE_PROTECTION_LABEL, operator: 'NotIn', values: ['false'] },
+  ],
+};
+
+const VM = 'variables.vm';
+const NAME = `string(${VM}.metadata.name)`;
+const IS_UNMARKED = `${VM}.metadata.?labels[?"${DELETE_PROTECTION_LABEL}"].orValue("false") == "false"`;
+const IS_ON_CLAIM = `${VM}.spec.root.storage == "PersistentVolumeClaim"`;
+/** The opposite of `hasNoDiskYet`, for a disk that the VM has created. */
+const HAS_OWN_DISK = [
+  `!has(${VM}.spec.root.disk) && !has(${VM}.spec.root.claimName) && ${VM}.?status.?placement.hasValue()`,
+  `(${VM}.status.?bootCount.orValue(0) > 0 || ${VM}.status.?restore.?completedAt.hasValue())`,
+].join(' && ');
+const DELETES_ROOT_DISK = [
+  IS_UNMARKED,
+  HAS_OWN_DISK,
+  `${VM}.spec.deletionPolicy != "Retain"`,
+  `${VM}.metadata.?annotations[?"${ABANDON_ANNOTATION}"].orValue("") != "true"`,
+].join(' && ');
+const HAS_DATA_IN_CLAIMS = [
+  `(${IS_ON_CLAIM} && ${HAS_OWN_DISK})`,
+  `has(${VM}.spec.root.claimName)`,
+  `${VM}.?status.?placement.?claimName.hasValue()`,
+  `size(${VM}.spec.?dataDisks.orValue([])) > 0`,
+].join(' || ');
+
+const PROTECTED: Check = {
+  appliesIf: 'true',
+  message: `"ComputeNode " + ${NAME} + " is protected against deletion, and so is its namespace. To allow it, run: kubectl label computenode " + ${NAME} + " --namespace " + string(${VM}.metadata.namespace) + " ${DELETE_PROTECTION_LABEL}-"`,
+};
+
+const ERASES_ROOT_CLAIM: Check = {
+  appliesIf: `${IS_ON_CLAIM} && ${DELETES_ROOT_DISK}`,
+  message: `"Deleting ComputeNode " + ${NAME} + " deletes the PersistentVolumeClaim of its root disk at once, because spec.deletionPolicy is not Retain."`,
+};
+
+const ERASES_CLAIMS: Check = {
+  appliesIf: `${IS_UNMARKED} && (${HAS_DATA_IN_CLAIMS})`,
+  message: `"ComputeNode " + ${NAME} + " has disks in PersistentVolumeClaims. Deleting a namespace deletes its claims at once, even with deletionPolicy: Retain."`,
+};
+
+const ERASES_LOCAL_DISK: Check = {
+  appliesIf: `!(${IS_ON_CLAIM}) && ${DELETES_ROOT_DISK}`,
+  message: `"Deleting ComputeNode " + ${NAME} + " erases its node-local root disk at once, because spec.deletionPolicy is not Retain."`,
+};
+
+/** `dyn` hides the CRD's schema, which has no labels, from the type check. A deletion that has begun needs no check. */
+const toRules = (vm: 'oldObject' | 'params', { appliesIf, message }: Check): object => ({
+  variables: [{ name: 'vm', expression: `dyn(${vm})` }],
+  validations: [
+    {
+      expression: `has(dyn(oldObject).metadata.deletionTimestamp) || has(${VM}.metadata.deletionTimestamp) || !(${appliesIf})`,
+      messageExpression: message,
+      reason: 'Forbidden',
+    },
+  ],
+});
+
+function onVmDeletion(name: string, action: Action, check: Check, objectSelector?: object): KubernetesObject[] {
+  const rule = { apiGroups: [COMPUTE_GROUP], apiVersions: [API_VERSION_NAME], resources: [COMPUTE_NODE.plural] };
+  const matchConstraints = {
+    ...(objectSelector && { objectSelector }),
+    resourceRules: [{ ...rule, operations: ['DELETE'] }],
+  };
+  return policyObjects(name, { matchConstraints, ...toRules('oldObject', check) }, action);
+}
+
+/** The API server runs the check for each selected ComputeNode of the namespace, from a cache of its own. */
+function onNamespaceDeletion(name: string, action: Action, check: Check, selector: object = {}): KubernetesObject[] {
+  const spec = {
+    // With Fail, no namespace could be deleted while the ComputeNode CRD is missing.
+    failurePolicy: 'Ignore',
+    paramKind: { apiVersion: COMPUTE_API_VERSION, kind: COMPUTE_NODE.kind },
+    matchConstraints: {
+      resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['namespaces'], operations: ['DELETE'] }],
+    },
+    ...toRules('params', check),
+  };
+  return policyObjects(name, spec, action, { paramRef: { selector, parameterNotFoundAction: 'Allow' } });
+}
+
+/** A marked VM is refused even in a terminating namespace. That then waits, which saves a node-local disk. */
+export const vmProtectionObjects = (): KubernetesObject[] => [
+  ...onVmDeletion('holdfast-vm-protection', 'Deny', PROTECTED, MARKED),
+  ...onNamespaceDeletion('holdfast-vm-namespace-protection', 'Deny', PROTECTED, MARKED),
+];
+
+export const vmClaimWarningObjects = (): KubernetesObject[] => [
+  ...onVmDeletion('holdfast-vm-root-claim', 'Warn', ERASES_ROOT_CLAIM),
+  ...onNamespaceDeletion('holdfast-vm-namespace-claims', 'Warn', ERASES_CLAIMS),
+];
+
+/** Only for an installation that does not keep the disks of deleted VMs for a day. */
+export const vmLocalDiskWarningObjects = (): KubernetesObject[] => [
+  ...onVmDeletion('holdfast-vm-local-disk', 'Warn', ERASES_LOCAL_DISK),
+  ...onNamespaceDeletion('holdfast-vm-namespace-disks', 'Warn', ERASES_LOCAL_DISK),
+];
