@@ -57,6 +57,7 @@ const vm = z.strictObject({
   accelerator: z.enum(['kvm', 'tcg']),
   nodeSelector: labels,
   tolerations: objects,
+  keepDeletedDisks: flag,
   controller: vmController.partial(),
 });
 

@@ -1,7 +1,13 @@
 /** The first init container of a VM's pod. It runs again whenever the pod gets a new sandbox. */
-import { chmodSync, chownSync, copyFileSync, existsSync } from 'node:fs';
+import { chmodSync, chownSync, copyFileSync, existsSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { POD_DIRECTORIES, STATE_PARENT_DIRECTORY, TOOLS_DIRECTORY, VM_USER } from '../core/compute-node/pod/layout.ts';
+import {
+  EXPIRY_LINK,
+  POD_DIRECTORIES,
+  STATE_PARENT_DIRECTORY,
+  TOOLS_DIRECTORY,
+  VM_USER,
+} from '../core/compute-node/pod/layout.ts';
 import { readDefinition } from './inputs.ts';
 import { setUpNetwork } from './network/setup.ts';
 
@@ -21,4 +27,6 @@ function prepareNodeDirectory(): void {
   chmodSync(STATE_PARENT_DIRECTORY, 0o700);
   chownSync(POD_DIRECTORIES.state, VM_USER, VM_USER);
   chmodSync(POD_DIRECTORIES.state, 0o770);
+  // The disk of a deleted VM no longer expires once another VM has it.
+  rmSync(join(STATE_PARENT_DIRECTORY, EXPIRY_LINK), { force: true });
 }

@@ -8,6 +8,7 @@ import type { VmPorts } from './ports.ts';
 import { recordVmEvent } from './status.ts';
 
 export const UNDECIDED_COPY = 'This copy is from an unfinished move: it may be incomplete, or have the newest data';
+export const EXPIRES_IN_A_DAY = 'It is erased in a day, or sooner if the node needs the space. See holdfast get disks';
 
 /** A VM that is abandoned during a migration leaves a disk on both sides. */
 export function reportAbandonedDisks(ports: VmPorts, vm: PlacedVm): void {
@@ -21,14 +22,23 @@ export function reportAbandonedDisks(ports: VmPorts, vm: PlacedVm): void {
 export function reportKeptDisk(
   ports: VmPorts,
   vm: PlacedVm,
-  reason: 'DiskRetained' | 'Abandoned' | 'DiskLeftBehind',
+  reason: 'DiskRetained' | 'DiskExpiring' | 'Abandoned' | 'DiskLeftBehind',
   note?: string,
 ): void {
   const disk = describeDisk(vm);
   ports.log.info({ computeNode: ownerOf(vm), reason, disk }, 'kept a disk that no VM holds');
-  recordVmEvent(ports, vm, reason === 'DiskRetained' ? 'Normal' : 'Warning', {
+  recordVmEvent(ports, vm, reason === 'DiskRetained' || reason === 'DiskExpiring' ? 'Normal' : 'Warning', {
     reason,
     message: `Kept ${disk}${note ? `. ${note}` : ''}`,
+  });
+}
+
+export function reportErasedDisk(ports: VmPorts, vm: PlacedVm): void {
+  const disk = describeDisk(vm);
+  ports.log.info({ computeNode: ownerOf(vm), disk }, 'deleted the root disk with its VM');
+  recordVmEvent(ports, vm, 'Normal', {
+    reason: 'DiskDeleted',
+    message: `Deleted ${disk}, because the VM has deletionPolicy: Delete`,
   });
 }
 

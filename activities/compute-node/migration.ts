@@ -113,7 +113,7 @@ export async function releasePeer(
   ports: VmPorts,
   provider: VmProvider,
   vm: PlacedVm,
-  { peer, backups }: Instance,
+  { peer, backups, keepsDeletedDisks }: Instance,
 ): Promise<void> {
   const { migration } = vm.status;
   const side = asPeer(vm);
@@ -122,7 +122,8 @@ export async function releasePeer(
   const { placement } = side.status;
   // After a forced abort the target may have newer data. So may either side of a migration that was never decided.
   const mayBeNewer =
-    (migration.phase === 'Refused' && migration.isForced) || (isUndecided(migration) && keepsDisk(vm, { backups }));
+    (migration.phase === 'Refused' && migration.isForced) ||
+    (isUndecided(migration) && keepsDisk(vm, { backups, keepsDeletedDisks }));
   const isOutOfReach = peer.node !== 'Ready' && rootDiskOf(side, placement).diskId !== undefined;
   const keepDisk = placement.state === 'Bound' && (mayBeNewer || isOutOfReach);
   try {

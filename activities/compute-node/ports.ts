@@ -16,6 +16,8 @@ export interface VmConfig {
   schedulingTimeoutMs: number;
   /** The keys allowed in `spec.network.podAnnotations`. */
   podAnnotations: string[];
+  /** Whether the node-local root disk of a deleted VM gets a grace period. */
+  keepsDeletedDisks: boolean;
 }
 
 export interface VmPorts extends Pick<RecorderPorts, 'client' | 'recorder' | 'log' | 'nowMs'> {

@@ -25,7 +25,13 @@ export interface VmProvider {
   /** Shuts the guest down and deletes the pod. The disk stays. */
   deletePod(vm: PlacedVm, instance: Instance, gracePeriodSeconds?: number): Promise<void>;
   /** Deletes everything else. The pod must be gone. @throws StepError until it has finished. */
-  destroy(vm: PlacedVm, instance: Instance, options: { keepDisk: boolean }): Promise<void>;
+  destroy(vm: PlacedVm, instance: Instance, options: DiskRelease): Promise<void>;
+}
+
+export interface DiskRelease {
+  keepDisk: boolean;
+  /** A node-local disk that is not kept is erased at this time, instead of now. */
+  expiresAt?: string;
 }
 
 /** The reason of the StepError with which `destroy` waits for the node. */

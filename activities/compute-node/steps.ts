@@ -2,21 +2,25 @@
 
 import pLimit from 'p-limit';
 import { findUnsavedBackup } from '../../core/compute-node/backup/last-backup.ts';
+import { listNamedDisks } from '../../core/compute-node/disks/aliases.ts';
 import { findRival, isRootDiskTaken } from '../../core/compute-node/disks/conflicts.ts';
 import { indexHolders, usesExistingDisk } from '../../core/compute-node/disks/disk.ts';
+import { deletesData, GRACE_PERIOD_MS, getsGracePeriod } from '../../core/compute-node/disks/expiry.ts';
 import { upcomingPlacement } from '../../core/compute-node/machine-change.ts';
 import { FINALIZER } from '../../core/compute-node/names.ts';
 import { type Instance, isPlaced, type PlacedVm, type Vm } from '../../core/compute-node/observation.ts';
 import { restoreTarget, type Step } from '../../core/compute-node/steps.ts';
+import { formatRfc3339 } from '../../core/util/timestamps.ts';
 import type { Restore } from '../../crds/compute/restore.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { checkInputs, readUserData } from './inputs.ts';
 import { listOtherVms } from './inventory.ts';
-import { reportAbandonedDisks, reportKeptDisk } from './kept-disk.ts';
+import { EXPIRES_IN_A_DAY, reportAbandonedDisks, reportErasedDisk, reportKeptDisk } from './kept-disk.ts';
 import { adoptTarget, createTarget, relay, releasePeer, releaseStandby, reserveTarget } from './migration.ts';
 import type { VmPorts } from './ports.ts';
 import { StepError, type VmProvider } from './provider.ts';
+import { stopErasure } from './qemu/erasure.ts';
 import { reserve, reserveChange } from './reserve.ts';
 import { recover, replaceObjects } from './restore/recover.ts';
 import { completeRestore, deleteRestorePod, restoreDisks, restoreUserData, type StepContext } from './restore/steps.ts';
@@ -43,7 +47,10 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
   return {
     addVmFinalizer: ({ vm }) => setFinalizers(ports, vm, [...(vm.metadata.finalizers ?? []), FINALIZER]),
     async placeVm({ vm, observation }) {
-      if (!isPlaced(vm)) await checkInputs(ports, vm);
+      if (!isPlaced(vm)) {
+        await checkInputs(ports, vm);
+        await stopErasureOfNamedDisks(ports, vm);
+      }
       await oneAtATime(() => reserve(ports, vm, restoreTarget(vm, observation)));
     },
     reserveVmChange: withProvider(async (_provider, vm, { change }) => {
@@ -84,6 +91,14 @@ async function setFinalizers({ client }: VmPorts, { metadata }: Vm, finalizers: 
   await client.patch(computeNodes, metadata, mergePatch(metadata, { metadata: { finalizers } }));
 }
 
+async function stopErasureOfNamedDisks({ clusters }: VmPorts, vm: Vm): Promise<void> {
+  for (const { connection } of clusters.list()) {
+    if (!connection?.isFresh()) continue;
+    for (const disk of listNamedDisks(vm, connection.cache.storage))
+      if ('node' in disk) await stopErasure(connection.client, disk.diskId);
+  }
+}
+
 async function createPod(ports: VmPorts, provider: VmProvider, vm: PlacedVm, instance: Instance): Promise<void> {
   const upcoming = { ...vm, status: { ...vm.status, placement: upcomingPlacement(vm) } };
   const rival = findRival({
@@ -103,9 +118,13 @@ async function release(ports: VmPorts, provider: VmProvider, vm: PlacedVm, insta
   const isTaken = isRootDiskTaken({ vm, storage: provider.storage, findHolder: indexHolders(listOtherVms(ports, vm)) });
   const unsaved = findUnsavedBackup(vm, instance);
   const keepDisk = isRetained || unsaved !== undefined || isTaken || usesExistingDisk(vm);
-  await provider.destroy(vm, instance, { keepDisk });
+  const isExpiring = !keepDisk && getsGracePeriod(vm, instance);
+  const expiresAt = isExpiring ? formatRfc3339(ports.nowMs() + GRACE_PERIOD_MS) : undefined;
+  await provider.destroy(vm, instance, { keepDisk, expiresAt });
   await writeStatus(ports, vm, status);
   if (keepDisk && placement.state === 'Bound') reportKeptDisk(ports, vm, 'DiskRetained');
+  else if (isExpiring) reportKeptDisk(ports, vm, 'DiskExpiring', EXPIRES_IN_A_DAY);
+  else if (deletesData(vm)) reportErasedDisk(ports, vm);
   if (unsaved !== undefined)
     recordVmEvent(ports, vm, 'Warning', {
       reason: 'LastBackupFailed',

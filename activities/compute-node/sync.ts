@@ -115,7 +115,14 @@ function withInventory(ports: VmPorts, vm: StoredVm, instance: Instance): VmObse
   const canTell = instance.runtime !== undefined && instance.node === 'Ready';
   const change =
     canTell && !matchesSpec(vm, placement) ? placeChange(readChangeInput(ports, vm, placement)) : undefined;
-  return { ...instance, change, leftovers: readLeftovers(ports, vm), source: readRestoreSource(ports, vm) };
+  const { keepsDeletedDisks } = ports.config;
+  return {
+    ...instance,
+    change,
+    keepsDeletedDisks,
+    leftovers: readLeftovers(ports, vm),
+    source: readRestoreSource(ports, vm),
+  };
 }
 
 const plan = ({ nowMs, config }: VmPorts, vm: ComputeNode, observation: VmObservation): VmPlan =>

@@ -21,7 +21,7 @@ export const diskColumns: Columns<ComputeDisk> = {
 /** The result has no trailing newline. */
 export function renderDisk(disk: ComputeDisk, width: number): string {
   const { namespace, name } = disk.metadata;
-  const { state, reason, message, storage, cluster, node, path, claimName } = disk.spec;
+  const { state, reason, message, storage, cluster, node, path, claimName, expiresAt, lostAt } = disk.spec;
   const summary = `ComputeDisk ${namespace}/${name} is ${state}${reason ? ` (${reason})` : ''}${message ? `: ${message}` : ''}`;
   const fields = {
     'Last VM': lastVmOf(disk),
@@ -30,6 +30,8 @@ export function renderDisk(disk: ComputeDisk, width: number): string {
     Node: node,
     Path: path,
     Claim: claimName,
+    Expires: expiresAt,
+    Lost: lostAt,
   };
   const lines = Object.entries(fields).flatMap(([label, value]) =>
     value ? `${`${label}:`.padEnd(12)}${printable(value)}` : [],

@@ -21,6 +21,8 @@ export const PROTECTED_LABEL = `${KEY_PREFIX}protected`;
 export const USED_BY_LABEL = `${KEY_PREFIX}used-by`;
 /** `DiskOwner` as JSON, on a claim that has a root disk. */
 export const DISK_OWNER_ANNOTATION = `${KEY_PREFIX}disk-owner`;
+/** The ID of a node-local disk, on the pods that erase it after its expiry or cancel that. */
+export const EXPIRING_DISK_LABEL = `${KEY_PREFIX}expiring-disk`;
 /** "true" on the pods of the node agent DaemonSet. */
 export const NODE_AGENT_LABEL = `${KEY_PREFIX}node-agent`;
 

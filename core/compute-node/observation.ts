@@ -61,6 +61,8 @@ export interface Instance {
   backups?: VmBackups;
   source?: RestoreSource;
   restorePod?: ResticPod;
+  /** The controller's `--vm-keep-deleted-disks`. */
+  keepsDeletedDisks?: boolean;
 }
 
 /** What earlier ComputeNodes of the same namespace and name have left. */

@@ -149,6 +149,8 @@ export interface LocalDisk {
   id: string;
   /** Absent if only agents of 0.2 have used the disk. */
   owner?: DiskOwner;
+  /** From `EXPIRY_LINK`, for the disk of a deleted VM. */
+  expiresAt?: string;
 }
 
 /** What a node's qemu can give to guests. Lists are separated by spaces, because the controller caches every report. */
@@ -175,6 +177,8 @@ export interface NodeReport {
   bridgeError?: string;
   /** Absent for the agent images before 0.4. */
   hasRestic?: boolean;
+  /** Whether expiring disks should give way. Absent for the agents before 0.5, which ignore `EXPIRY_LINK`. */
+  isShortOfSpace?: boolean;
 }
 
 /** What a node offers to VMs. The images are those of its running node agent, so they are known to be on the node. */

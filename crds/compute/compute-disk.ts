@@ -7,16 +7,28 @@ const name = z.string().max(253);
 
 const specSchema = z.object({
   state: z
-    .enum(['Retained', 'Orphaned'])
+    .enum(['Retained', 'Orphaned', 'Lost'])
     .describe(
-      'A `Retained` disk is ready for `spec.root.disk` of a ComputeNode in this namespace. An `Orphaned` one is not.',
+      'A `Retained` disk is ready for `spec.root.disk` of a ComputeNode in this namespace. An `Orphaned` one is not. A `Lost` one was on a node that has been deleted.',
     ),
-  reason: name.optional().describe('Why the disk is orphaned: `UsedByPod`, `NoOwner` or `NamespaceGone`.'),
+  reason: name
+    .optional()
+    .describe('Why the disk is orphaned: `UsedByPod`, `NoOwner` or `NamespaceGone`. Why it is lost: `NodeDeleted`.'),
   message: z
     .string()
     .max(4096)
     .optional()
     .describe('What is wrong and what to do about it, or the earlier names of the disk.'),
+  expiresAt: name
+    .optional()
+    .describe(
+      'When the disk of a deleted VM is erased, unless a VM takes it. It goes sooner if its node needs the space. Absent if the disk stays.',
+    ),
+  nodeState: z
+    .enum(['Cordoned', 'BeingRemoved', 'Deleted'])
+    .optional()
+    .describe('Set if the node of a node-local disk is cordoned, is marked for removal by an autoscaler, or is gone.'),
+  lostAt: name.optional().describe('When the controller found the disk lost.'),
   lastUsedBy: z
     .object({
       namespace: name.describe('Its namespace. Only VMs of that namespace can use the disk.'),
@@ -48,6 +60,7 @@ export const computeDiskDefinition: KindDefinition = {
     { name: 'STORAGE', type: 'string', jsonPath: '.spec.storage' },
     { name: 'CLUSTER', type: 'string', jsonPath: '.spec.cluster' },
     { name: 'NODE', type: 'string', jsonPath: '.spec.node' },
+    { name: 'EXPIRES', type: 'string', jsonPath: '.spec.expiresAt', priority: 1 },
     { name: 'AGE', type: 'date', jsonPath: '.metadata.creationTimestamp' },
     { name: 'MESSAGE', type: 'string', jsonPath: '.spec.message', priority: 1 },
   ],

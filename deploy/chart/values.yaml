@@ -206,7 +206,9 @@ vm:
   nodeSelector: {}
   tolerations:
     - operator: Exists
-  # The --vm-* flags of `holdfast controller`.
+  # Keeps the node-local root disk of a deleted VM for a day, unless its node needs the space. If false, it is erased at once.
+  keepDeletedDisks: true
+  # The other --vm-* flags of `holdfast controller`.
   controller:
     # vCPUs per host CPU, with at most two decimals.
     cpuOvercommit: 4

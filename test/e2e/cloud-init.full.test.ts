@@ -7,6 +7,7 @@ import { onPath } from '../../devstack/prerequisites.ts';
 import { run } from '../../devstack/run.ts';
 import { GuestVm } from '../../devstack/vm/guest-vm.ts';
 import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
+import { findDisk } from './vm/disk-scenarios.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { DEBIAN_GUEST_PREREQUISITES, debianGuestImage } from './cloud-init/debian-guest.ts';
@@ -85,9 +86,9 @@ describeWith(PREREQUISITES, 'a Debian guest with cloud-init', () => {
     expect(await ssh(vm, READ_VARIABLE)).toBe('kept');
 
     await vm.patchSpec({ deletionPolicy: 'Retain' });
+    const { placement } = await vm.status();
     await vm.delete();
-    const findDisk = async (): Promise<string> => (await fixture.get('computedisks')).items[0].metadata.name;
-    const disk = await eventually('the disk is listed', findDisk);
+    const disk = await findDisk(fixture, placement!.instanceId);
     const next = await bootDebian('uefi-next', { image: undefined, root: { disk } });
     expect((await next.status()).firmware).toBe('UEFI');
     expect(await ssh(next, READ_VARIABLE)).toBe('kept');

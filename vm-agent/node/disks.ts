@@ -1,8 +1,8 @@
 /** Finds the node-local disks for the node's report. qemu can write a disk's directory, so its content is not trusted. */
-import { closeSync, fstatSync, lstatSync, readdirSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, lstatSync, readdirSync, readlinkSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDiskOwner } from '../../core/compute-node/disk-owner.ts';
-import { isUuid, OWNER_FILE } from '../../core/compute-node/pod/layout.ts';
+import { EXPIRY_LINK, isUuid, OWNER_FILE } from '../../core/compute-node/pod/layout.ts';
 import type { DiskOwner, LocalDisk } from '../../core/compute-node/protocol.ts';
 import { rootDisk } from '../disk/root-disk.ts';
 import { hasCode, messageOf } from '../failure.ts';
@@ -12,12 +12,14 @@ const MAX_OWNER_BYTES = 4096;
 /** The API server allows 256 KiB for all annotations of a pod. This is enough for about 1,000 disks. */
 const MAX_REPORT_BYTES = 192 * 1024;
 
-/** Returns a function that lists the disks by ID and never throws. It logs a problem once for as long as it lasts. */
+/** Returns a function that lists the disks and never throws. It logs a problem once for as long as it lasts. */
 export function createDiskLister(root: string, log: (line: string) => void): () => LocalDisk[] {
   let previous = new Set<string>();
   return () => {
     const problems = new Set<string>();
-    const disks = limitSize(listDisks(root, problems), problems);
+    // If the report is full, the disks that expire last are left out.
+    const byExpiry = listDisks(root, problems).toSorted((a, b) => expiryOf(a) - expiryOf(b));
+    const disks = limitSize(byExpiry, problems);
     for (const problem of problems) if (!previous.has(problem)) log(problem);
     previous = problems;
     return disks;
@@ -37,7 +39,8 @@ function listDisks(root: string, problems: Set<string>): LocalDisk[] {
     const data = join(root, id, 'data');
     if (!attempt(data, hasRootDisk)) return [];
     const owner = attempt(join(data, OWNER_FILE), readOwner);
-    return [{ id, ...(owner && { owner }) }];
+    const expiresAt = attempt(join(root, id, EXPIRY_LINK), readExpiry);
+    return [{ id, ...(owner && { owner }), ...(expiresAt && { expiresAt }) }];
   });
 }
 
@@ -52,6 +55,14 @@ function hasRootDisk(data: string): boolean {
   return (
     lstatSync(data).isDirectory() && candidates.some(({ path }) => lstatSync(path, { throwIfNoEntry: false })?.isFile())
   );
+}
+
+const expiryOf = ({ expiresAt }: LocalDisk): number => (expiresAt === undefined ? 0 : Date.parse(expiresAt));
+
+function readExpiry(path: string): string {
+  const time = readlinkSync(path);
+  if (/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/.test(time) && !Number.isNaN(Date.parse(time))) return time;
+  throw new Error('its target is not a time such as 2026-01-31T12:00:00Z');
 }
 
 function readOwner(path: string): DiskOwner | undefined {

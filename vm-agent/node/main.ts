@@ -13,6 +13,7 @@ import { copyDevices, selectDevices } from './devices.ts';
 import { createDiskLister } from './disks.ts';
 import { NodeAgent } from './node-agent.ts';
 import { CHECK_DIRECTORY, DEVICE_DIRECTORY, HOST_DEV, PLUGIN_DIRECTORY, READINESS_PORT } from './settings.ts';
+import { isShortOfSpace } from './space.ts';
 import { readSharedTopology } from './topology.ts';
 
 /** Runs until SIGTERM. `args` are the arguments after `node`. @throws Error if the node cannot run VMs. */
@@ -35,6 +36,7 @@ export async function runNodeAgent(args: string[]): Promise<void> {
       cpuSupport,
       bridgeError,
       hasRestic: true,
+      isShortOfSpace: isShortOfSpace(DISK_ROOT, PLUGIN_DIRECTORY),
     }),
     writeReport: (json) => annotateOwnPod(NODE_REPORT_ANNOTATION, json),
     log,

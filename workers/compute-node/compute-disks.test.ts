@@ -64,7 +64,14 @@ function createFixture() {
   const namespaces = freshStore();
   fill(namespaces, { metadata: { name: 'team' } });
   const registry = { list: () => clusters as unknown as ClusterEntry[] };
-  const ports = { ...stores, namespaces, client, log: { warn }, clusters: registry } as unknown as DiskSyncPorts;
+  const ports = {
+    ...stores,
+    namespaces,
+    client,
+    log: { warn },
+    nowMs: Date.now,
+    clusters: registry,
+  } as unknown as DiskSyncPorts;
   onTestFinished(syncComputeDisks(ports));
   const listed = () => client.all<ComputeDisk>('computedisks');
   /** Updates the cache once per second, and returns the keys of the ComputeDisks. The loop plans every 2 s. */
@@ -106,7 +113,7 @@ test.each<[string, (fixture: Fixture) => unknown, string[]]>([
   ['the claims cannot be watched', ({ cache }) => (cache.storage.claims.isFresh = () => false), BOTH],
   ['the claim is deleted', ({ cache }) => fill(cache.storage.claims), [`team/${ID}`]],
   ['the directory is removed', ({ cache }) => fill(cache.pods, nodeAgent([])), ['team/vm-web-1']],
-  ['the node is removed', ({ cache }) => [fill(cache.nodes), fill(cache.pods)], ['team/vm-web-1']],
+  ['the node is removed', ({ cache }) => [fill(cache.nodes), fill(cache.pods)], BOTH],
   ['the ComputeCluster is removed', ({ clusters }) => clusters.pop(), []],
   [
     'a VM holds the disk of a node that does not report',

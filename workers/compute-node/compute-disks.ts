@@ -2,7 +2,6 @@
 
 import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
 import type { ClusterEntry } from '../../activities/compute-node/clusters/registry.ts';
-import type { VmPorts } from '../../activities/compute-node/ports.ts';
 import {
   type DiskWrite,
   hasSameSpec,
@@ -12,24 +11,25 @@ import {
 } from '../../core/compute-node/disks/compute-disk-writes.ts';
 import { describeDisks, keyOf, type UnheldDisk } from '../../core/compute-node/disks/compute-disks.ts';
 import { type DiskRef, indexHolders } from '../../core/compute-node/disks/disk.ts';
+import { dateLosses, findNodeEvent, recallDisk, toNodeState } from '../../core/compute-node/disks/node-loss.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
 import type { ComputeDisk } from '../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { recordEvent } from '../../kubernetes/event-recorder.ts';
 import { computeDisks, namespaces } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { waitUntilInstalled } from '../optional-resource.ts';
 import { startLoop } from '../reconcile-loop.ts';
+import { type DiskExpiryPorts, expireDisks } from './disk-expiry.ts';
 
 const INTERVAL_MS = 2_000;
 
-export interface DiskSyncPorts extends Pick<VmPorts, 'client' | 'log' | 'computeNodes'> {
-  clusters: Pick<VmPorts['clusters'], 'list'>;
+export interface DiskSyncPorts extends DiskExpiryPorts {
   computeClusters: StoreReader<ComputeCluster>;
-  computeDisks: StoreReader<ComputeDisk>;
   namespaces: StoreReader<KubernetesObject>;
 }
 
@@ -48,7 +48,7 @@ export function setUpComputeDisks(
   };
   return {
     loops: [(signal) => waitUntilInstalled(shared, computeDisks, signal).then(fillStores, () => undefined)],
-    leaderTasks: [() => syncComputeDisks({ ...vmPorts, ...stores })],
+    leaderTasks: [() => syncComputeDisks({ ...vmPorts, ...stores }), () => expireDisks({ ...vmPorts, ...stores })],
   };
 }
 
@@ -72,9 +72,12 @@ export function syncComputeDisks(ports: DiskSyncPorts): () => void {
       wanted = new Map();
       return [];
     }
-    const { disks, isUnobservable } = observeDisks(ports.clusters.list(), ports.computeNodes.list());
-    wanted = trackWanted(wanted, describeDisks(disks, isActive), nowMs);
-    return planWrites({ wanted, existing: ports.computeDisks.list(), isUnobservable, nowMs });
+    const existing = ports.computeDisks.list();
+    const { disks, isUnobservable } = observeDisks(ports.clusters.list(), ports.computeNodes.list(), existing);
+    const findLostAt = (object: ComputeDisk): string | undefined =>
+      ports.computeDisks.get(object.metadata)?.spec.lostAt ?? wanted.get(keyOf(object))?.object.spec.lostAt;
+    wanted = trackWanted(wanted, dateLosses(describeDisks(disks, isActive), findLostAt, ports.nowMs()), nowMs);
+    return planWrites({ wanted, existing, isUnobservable, nowMs });
   };
   return startLoop({
     log: ports.log,
@@ -90,12 +93,32 @@ export function syncComputeDisks(ports: DiskSyncPorts): () => void {
     },
     async reconcile(metadata, signal) {
       const write = writes.get(keyOf({ metadata }));
-      if (write !== undefined) await send(ports.client, write, signal);
+      if (write === undefined) return;
+      const before = ports.computeDisks.get(metadata);
+      const stored = await send(ports.client, write, signal);
+      if (stored !== undefined && write.verb !== 'delete') reportNodeChange(ports, before, stored);
     },
   });
 }
 
-async function send(client: KubernetesClient, { verb, object }: DiskWrite, signal: AbortSignal): Promise<unknown> {
+/** Also logs, because events expire. */
+function reportNodeChange(
+  { log, recorder }: DiskSyncPorts,
+  before: ComputeDisk | undefined,
+  stored: ComputeDisk,
+): void {
+  const event = findNodeEvent(before, stored);
+  if (event === undefined) return;
+  const { cluster, node, nodeState, lastUsedBy } = stored.spec;
+  log.info({ computeDisk: keyOf(stored), lastUsedBy, cluster, node, nodeState }, "a disk's node is leaving or gone");
+  recordEvent(recorder, stored, 'Reconcile', event);
+}
+
+async function send(
+  client: KubernetesClient,
+  { verb, object }: DiskWrite,
+  signal: AbortSignal,
+): Promise<ComputeDisk | undefined> {
   switch (verb) {
     case 'create':
       return await client.create(computeDisks, object, { signal });
@@ -118,7 +141,11 @@ interface DiskObservation {
 }
 
 /** Finds the disks that no ComputeNode holds, in the caches of all clusters. */
-function observeDisks(clusters: readonly ClusterEntry[], vms: readonly ComputeNode[]): DiskObservation {
+function observeDisks(
+  clusters: readonly ClusterEntry[],
+  vms: readonly ComputeNode[],
+  existing: readonly ComputeDisk[],
+): DiskObservation {
   const findHolder = indexHolders(vms);
   // Several ComputeClusters can refer to one cluster.
   const visited = new Set<string>();
@@ -128,11 +155,21 @@ function observeDisks(clusters: readonly ClusterEntry[], vms: readonly ComputeNo
       const uid = connection?.uid;
       if (uid === undefined || !connection?.isFresh() || visited.has(uid)) return [];
       visited.add(uid);
-      const { storage } = connection.cache;
-      return storage
+      const { cache } = connection;
+      const { storage } = cache;
+      const recalled = existing
+        .filter((object) => object.spec.cluster === name && !findHolder(uid, diskOf(object)))
+        .flatMap((object) => recallUnreported(cache, object) ?? []);
+      const reported = storage
         .listDisks()
         .filter((disk) => (disk.claimName === undefined || storage.claims.isFresh()) && !findHolder(uid, disk))
-        .map((disk) => ({ disk, cluster: name, pod: storage.podsUsing(disk).map(keyOf).toSorted()[0] }));
+        .map((disk) => ({
+          disk,
+          cluster: name,
+          pod: storage.podsUsing(disk).map(keyOf).toSorted()[0],
+          nodeState: 'node' in disk ? toNodeState(cache.describeNode(disk.node)) : undefined,
+        }));
+      return [...reported, ...recalled];
     });
   const isUnobservable = (object: ComputeDisk): boolean => {
     const cluster = clusters.find(({ name }) => name === object.spec.cluster);
@@ -145,8 +182,14 @@ function observeDisks(clusters: readonly ClusterEntry[], vms: readonly ComputeNo
 const diskOf = ({ metadata, spec: { claimName, lastUsedBy } }: ComputeDisk): DiskRef =>
   claimName === undefined ? { diskId: metadata.name } : { namespace: lastUsedBy?.namespace ?? '', claimName };
 
-/** The disks of a node that was removed from its cluster are gone with it. */
-function canObserve(cache: ClusterCache, { spec: { node } }: ComputeDisk): boolean {
+function recallUnreported(cache: ClusterCache, object: ComputeDisk): UnheldDisk | undefined {
+  const { node } = object.spec;
+  if (node === undefined || cache.storage.findLocalDisks(object.metadata.name).length > 0) return undefined;
+  return recallDisk(object, toNodeState(cache.describeNode(node)), cache.runtimeOf(node)?.disks !== undefined);
+}
+
+/** The disks of a node that was removed from its cluster are lost with it. */
+function canObserve(cache: ClusterCache, { spec: { node, state } }: ComputeDisk): boolean {
   if (node === undefined) return cache.storage.claims.isFresh();
-  return cache.runtimeOf(node)?.disks !== undefined || cache.describeNode(node).node === 'Missing';
+  return state === 'Lost' || cache.runtimeOf(node)?.disks !== undefined || cache.describeNode(node).node === 'Missing';
 }

@@ -1,7 +1,12 @@
-/** What is kept of a pod in a cluster that runs VMs. Of other pods than those of VMs and backups, that is the node, requests and disks. */
+/** What is kept of a pod in a cluster that runs VMs. Of other pods than Holdfast's, that is the node, requests and disks. */
 import { BACKUP_LABEL } from '../../../core/compute-node/backup/names.ts';
 import { listMountedDisks } from '../../../core/compute-node/disks/disk.ts';
-import { NAME_LABEL, NODE_AGENT_LABEL, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
+import {
+  EXPIRING_DISK_LABEL,
+  NAME_LABEL,
+  NODE_AGENT_LABEL,
+  SYSTEM_NAMESPACE,
+} from '../../../core/compute-node/names.ts';
 import type { FailedNodeAgent } from '../../../core/compute-node/node-failure.ts';
 import { podRequests } from '../../../core/compute-node/placement/requests.ts';
 import type { Resources } from '../../../core/compute-node/placement/types.ts';
@@ -27,7 +32,10 @@ export function trimPod(pod: CachedPod): CachedPod {
   const { name, namespace, uid, resourceVersion, labels = {} } = pod.metadata;
   const requests = podRequests(pod);
   const mountedDisks = isTerminal(pod) ? undefined : listMountedDisks(pod);
-  if ((labels[NAME_LABEL] ?? labels[BACKUP_LABEL] ?? labels[REPOSITORY_LABEL]) !== undefined)
+  if (
+    (labels[NAME_LABEL] ?? labels[BACKUP_LABEL] ?? labels[REPOSITORY_LABEL] ?? labels[EXPIRING_DISK_LABEL]) !==
+    undefined
+  )
     return { ...pod, requests, mountedDisks };
   const isNodeAgent = namespace === SYSTEM_NAMESPACE && labels[NODE_AGENT_LABEL] === 'true';
   const runtime = isNodeAgent ? readNodeRuntime(pod) : undefined;

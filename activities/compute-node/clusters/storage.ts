@@ -3,9 +3,11 @@ import { BACKUP_LABEL, RECORD_ANNOTATION } from '../../../core/compute-node/back
 import { type Disk, type DiskRef, diskKey, type VolumeClaim } from '../../../core/compute-node/disks/disk.ts';
 import {
   DISK_OWNER_ANNOTATION,
+  EXPIRING_DISK_LABEL,
   INSTANCE_LABEL,
   KEY_PREFIX,
   NAME_LABEL,
+  SYSTEM_NAMESPACE,
   USED_BY_LABEL,
 } from '../../../core/compute-node/names.ts';
 import { toMiB } from '../../../core/compute-node/placement/requests.ts';
@@ -23,6 +25,8 @@ const ownerKey = ({ namespace, name }: Partial<DiskOwner>): string => `${namespa
 /** The indexes of the pod store that this module reads. */
 export const POD_DISK_INDEXES = {
   mountedDisk: ({ mountedDisks = [] }: CachedPod): string[] => mountedDisks,
+  expiringDisk: ({ metadata }: CachedPod): string[] =>
+    [metadata.namespace === SYSTEM_NAMESPACE ? (metadata.labels?.[EXPIRING_DISK_LABEL] ?? []) : []].flat(),
   localDisk: (pod: CachedPod): string[] => localDisksOf(pod).map(({ name }) => name),
   diskName: (pod: CachedPod): string[] => [...new Set(reportedDisksOf(pod).flatMap(namesOf))],
   diskOwner: (pod: CachedPod): string[] => [...new Set(ownerKeys(localDisksOf(pod)))],
@@ -96,6 +100,11 @@ export class StorageCache implements ClusterStorage {
     return this.#pods.byIndex('mountedDisk', diskKey(disk));
   }
 
+  /** The pods that erase an expiring disk or cancel its expiry. */
+  listExpiryPods(): Pod[] {
+    return this.#pods.indexKeys('expiringDisk').flatMap((id) => this.#pods.byIndex('expiringDisk', id));
+  }
+
   /** The root disks that Holdfast created, in use or not. Those of a node without a ready node agent are missing. */
   listDisks(): Disk[] {
     const nodeAgents = this.#pods.indexKeys('runtime').flatMap((node) => this.#pods.byIndex('runtime', node)[0] ?? []);
@@ -118,11 +127,12 @@ const ownerKeys = (disks: Disk[]): string[] =>
 
 /** The name is the ID, which stays the same when another VM takes the disk. */
 const reportedDisksOf = ({ spec, runtime, offlineDisks }: CachedPod): LocalDisk[] =>
-  (runtime?.disks ?? offlineDisks ?? []).map(({ id, owner }) => ({
+  (runtime?.disks ?? offlineDisks ?? []).map(({ id, owner, expiresAt }) => ({
     name: id,
     diskId: id,
     node: spec.nodeName ?? '',
     owner,
+    expiresAt,
     isOffline: runtime === undefined,
   }));
 

@@ -1,11 +1,11 @@
 /** Creates, protects, expands and deletes the disks of VMs. */
-import { rootDiskOf, usesExistingDisk } from '../../../core/compute-node/disks/disk.ts';
+import { hasNoDiskYet, rootDiskOf, usesExistingDisk } from '../../../core/compute-node/disks/disk.ts';
 import { volumeClaimExpansion } from '../../../core/compute-node/disks/growth.ts';
 import { listVolumeClaimNames, listVolumeClaimPatches } from '../../../core/compute-node/disks/protection.ts';
 import { upcomingPlacement } from '../../../core/compute-node/machine-change.ts';
 import { SYSTEM_NAMESPACE, USED_BY_LABEL } from '../../../core/compute-node/names.ts';
 import type { Instance, PlacedVm, StoredVm } from '../../../core/compute-node/observation.ts';
-import { cleanupPodName, renderCleanupPod } from '../../../core/compute-node/pod/cleanup-pod.ts';
+import { cleanupPodName, renderCleanupPod, renderRetainPod } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import { DISK_MISSING } from '../../../core/compute-node/protocol.ts';
 import { isTerminal, isTerminating } from '../../../core/pods/predicates.ts';
 import type { Placement } from '../../../crds/compute/allocation.ts';
@@ -15,7 +15,8 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch, type PatchBody } from '../../../kubernetes/patches.ts';
 import { type ObjectRef, persistentVolumeClaims, pods } from '../../../kubernetes/resource-types.ts';
 import type { StorageCache } from '../clusters/storage.ts';
-import { DELETING_DISK, StepError } from '../provider.ts';
+import { DELETING_DISK, type DiskRelease, StepError } from '../provider.ts';
+import { stopErasure } from './erasure.ts';
 import { renderVolumeClaim, volumeClaimResources } from './objects.ts';
 import { ensure, remove, whenCached } from './writes.ts';
 
@@ -41,9 +42,13 @@ export class VmDisks {
   }
 
   /** Creates a new root claim. @throws StepError if a disk of the next pod is gone. */
-  async prepare(vm: PlacedVm): Promise<void> {
+  async prepare(vm: PlacedVm, instance: Instance): Promise<void> {
     const placement = upcomingPlacement(vm);
-    const { claimName } = rootDiskOf(vm, placement);
+    const { claimName, diskId } = rootDiskOf(vm, placement);
+    if (diskId !== undefined && !hasNoDiskYet(vm)) {
+      await stopErasure(this.#client, diskId);
+      await this.#cancelExpiry(vm, instance, diskId);
+    }
     if (claimName !== undefined && !(await this.#hasClaim(vm, claimName))) {
       if (vm.status.bootCount > 0 || usesExistingDisk(vm)) throw goneError('spec.root', claimName);
       await ensure(this.#client, persistentVolumeClaims, renderVolumeClaim(vm));
@@ -97,18 +102,33 @@ export class VmDisks {
   }
 
   /** Lets users delete the VM's claims again, and deletes its root disk unless that is kept. */
-  async release(vm: PlacedVm, instance: Instance, keepDisk: boolean): Promise<void> {
+  async release(vm: PlacedVm, instance: Instance, { keepDisk, expiresAt }: DiskRelease): Promise<void> {
     const { namespace } = vm.metadata;
     const { placement } = vm.status;
     for (const name of this.#listVolumeClaimNames(vm)) await this.#unmark({ namespace, name }, placement.instanceId);
-    const { claimName } = rootDiskOf(vm, placement);
-    if (claimName !== undefined) {
+    const { claimName, diskId } = rootDiskOf(vm, placement);
+    if (diskId === undefined) {
       if (!keepDisk) await remove(this.#client, persistentVolumeClaims, { namespace, name: claimName });
       return;
     }
     const cleanupPod = { namespace: SYSTEM_NAMESPACE, name: cleanupPodName(placement.instanceId) };
-    if (!keepDisk && placement.state === 'Bound') await this.#deleteLocalDisk(placement, instance, cleanupPod);
+    if (keepDisk) await this.#cancelExpiry(vm, instance, diskId);
+    else if (placement.state === 'Bound') await this.#deleteLocalDisk(placement, instance, cleanupPod, expiresAt);
     await remove(this.#client, pods, cleanupPod);
+  }
+
+  /**
+   * A VM's pod cancels the expiry too, but it may never start, or have an agent before 0.5. Such a node agent does not
+   * report an expiry either. The leader erases no disk while this pod exists, and deletes the pod.
+   */
+  async #cancelExpiry(vm: PlacedVm, { runtime, failedNodeAgent }: Instance, diskId: string): Promise<void> {
+    const image = runtime ?? failedNodeAgent;
+    const mayExpire =
+      runtime?.isShortOfSpace === undefined
+        ? usesExistingDisk(vm)
+        : runtime.disks?.some(({ id, expiresAt }) => id === diskId && expiresAt !== undefined);
+    if (image !== undefined && mayExpire)
+      await ensure(this.#client, pods, renderRetainPod({ diskId, node: vm.status.placement.node }, image));
   }
 
   async #unmark(ref: ObjectRef, instanceId: string): Promise<void> {
@@ -121,7 +141,7 @@ export class VmDisks {
     });
   }
 
-  async #deleteLocalDisk(placement: Placement, instance: Instance, ref: ObjectRef): Promise<void> {
+  async #deleteLocalDisk(placement: Placement, instance: Instance, ref: ObjectRef, expiresAt?: string): Promise<void> {
     const runtime = instance.runtime ?? instance.failedNodeAgent;
     const pod = await findObject(this.#client, pods, ref);
     if (pod?.status?.phase === 'Succeeded') return;
@@ -130,7 +150,7 @@ export class VmDisks {
         reason: 'NodeAgentNotReady',
         message: `The disk cannot be deleted while the node agent on ${placement.node} is not ready`,
       });
-    if (pod === undefined) await ensure(this.#client, pods, renderCleanupPod(placement, runtime));
+    if (pod === undefined) await ensure(this.#client, pods, renderCleanupPod(placement, runtime, expiresAt));
     else if (isTerminal(pod)) await remove(this.#client, pods, ref, { uid: pod.metadata.uid });
     throw new StepError({ reason: DELETING_DISK, message: `Waiting for pod ${ref.namespace}/${ref.name} to succeed` });
   }

@@ -22,7 +22,7 @@ import { findObject } from '../../../kubernetes/find-object.ts';
 import { type Patch, strategicPatch } from '../../../kubernetes/patches.ts';
 import { podDisruptionBudgets, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import type { ClusterCache } from '../clusters/cache.ts';
-import type { VmProvider } from '../provider.ts';
+import type { DiskRelease, VmProvider } from '../provider.ts';
 import { VmDisks } from './disks.ts';
 import { withLimitRanges } from './limit-ranges.ts';
 import { prepareNamespace } from './namespace.ts';
@@ -92,7 +92,7 @@ export class QemuProvider implements VmProvider {
     // The copy outlives the pod, so the user's Secret is needed only once.
     if ((await findObject(this.#client, secrets, instanceMetadata(vm))) === undefined)
       await ensure(this.#client, secrets, renderSecret(vm, await this.#inheritUserData(asStandby(vm), readUserData)));
-    await this.#disks.prepare(vm);
+    await this.#disks.prepare(vm, instance);
     await ensure(this.#client, podDisruptionBudgets, renderDisruptionBudget(vm));
     const placement = upcomingPlacement(vm);
     const input = {
@@ -172,11 +172,11 @@ export class QemuProvider implements VmProvider {
     });
   }
 
-  async destroy(vm: PlacedVm, instance: Instance, { keepDisk }: { keepDisk: boolean }): Promise<void> {
+  async destroy(vm: PlacedVm, instance: Instance, options: DiskRelease): Promise<void> {
     const ref = instanceMetadata(vm);
     await remove(this.#client, podDisruptionBudgets, ref);
     await remove(this.#client, secrets, ref);
-    await this.#disks.release(vm, instance, keepDisk);
+    await this.#disks.release(vm, instance, options);
   }
 
   /** The preconditions keep a delayed request from overwriting a newer one. */

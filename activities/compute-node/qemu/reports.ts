@@ -76,7 +76,11 @@ function readOwner(value: unknown): DiskOwner | undefined {
 }
 
 const ownerSchema = z.unknown().transform(readOwner);
-const localDiskSchema = z.object({ id: z.string().refine(isUuid), owner: ownerSchema.optional() });
+const localDiskSchema = z.object({
+  id: z.string().refine(isUuid),
+  owner: ownerSchema.optional(),
+  expiresAt: z.iso.datetime().optional().catch(undefined),
+});
 
 const cpuSupportSchema = z.object({
   present: z.string(),
@@ -95,6 +99,7 @@ const nodeReportSchema: z.ZodType<NodeReport> = z.object({
     .optional(),
   disks: z.array(localDiskSchema).optional(),
   hasRestic: z.boolean().optional(),
+  isShortOfSpace: z.boolean().optional(),
 });
 
 export function parseAnnotation<T>({ metadata }: KubernetesObject, key: string, schema: z.ZodType<T>): T | undefined {

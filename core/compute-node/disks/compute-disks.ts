@@ -12,7 +12,12 @@ export interface UnheldDisk {
   cluster: string;
   /** `namespace/name` of a pod that still uses it. */
   pod?: string;
+  nodeState?: NodeState;
+  /** The namespace of its ComputeDisk, if that is all that is known of the disk. */
+  listedIn?: string;
 }
+
+export type NodeState = ComputeDiskSpec['nodeState'];
 
 type Location = Pick<ComputeDiskSpec, 'storage' | 'cluster' | 'node' | 'path' | 'claimName'>;
 type Problem = Required<Pick<ComputeDiskSpec, 'reason' | 'message'>>;
@@ -26,22 +31,39 @@ export function describeDisks(disks: readonly UnheldDisk[], isActive: (namespace
 }
 
 function describeDisk(unheld: UnheldDisk, isActive: (namespace: string) => boolean): ComputeDisk {
-  const { name, owner } = unheld.disk;
+  const { name, owner, expiresAt } = unheld.disk;
   const namespace = owner !== undefined && isActive(owner.namespace) ? owner.namespace : undefined;
   const location = locate(unheld);
+  const { nodeState } = unheld;
+  const isLost = nodeState === 'Deleted';
   const problem = findProblem(unheld, location, namespace !== undefined);
+  const aliases = owner?.aliases && `Its earlier names also find it: ${owner.aliases.join(', ')}.`;
+  const expiry = expiresAt && `It is erased at ${expiresAt}, or sooner if its node needs the space.`;
+  const notes = [explainNode(nodeState, location.node), ...(isLost ? [] : [problem?.message ?? aliases, expiry])];
+  const message = notes.filter(Boolean).join(' ');
   return {
     apiVersion: COMPUTE_API_VERSION,
     kind: COMPUTE_DISK.kind,
-    metadata: { namespace: namespace ?? SYSTEM_NAMESPACE, name },
+    metadata: { namespace: unheld.listedIn ?? namespace ?? SYSTEM_NAMESPACE, name },
     spec: {
       state: problem === undefined ? 'Retained' : 'Orphaned',
-      ...(owner?.aliases && { message: `Its earlier names also find it: ${owner.aliases.join(', ')}.` }),
-      ...problem,
+      ...(problem && { reason: problem.reason }),
+      ...(isLost && { state: 'Lost', reason: 'NodeDeleted' }),
+      ...(message && { message }),
+      ...(expiresAt && { expiresAt }),
+      ...(nodeState && { nodeState }),
       ...(owner && { lastUsedBy: { namespace: owner.namespace, name: owner.name } }),
       ...location,
     },
   };
+}
+
+function explainNode(state: NodeState, node: string | undefined): string | undefined {
+  if (state === undefined) return undefined;
+  if (state === 'Deleted')
+    return `Node ${node} was deleted with the disk on it. The disk is back if the node returns with its files.`;
+  const cause = state === 'Cordoned' ? 'is cordoned' : 'is marked for removal';
+  return `Node ${node} ${cause}, and no drain moves this disk. It is lost if the node is deleted.`;
 }
 
 const locate = ({ disk, cluster }: UnheldDisk): Location =>
@@ -78,8 +100,9 @@ function findProblem(
 function mergeCopies(copies: ComputeDisk[]): ComputeDisk {
   const placeOf = ({ spec: { cluster, node } }: ComputeDisk): string =>
     `cluster ${cluster}${node === undefined ? '' : `, node ${node}`}`;
-  const [first, second] = copies.toSorted((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1));
+  const remaining = copies.filter(({ spec }) => spec.state !== 'Lost');
+  const [first = copies[0], second] = remaining.toSorted((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1));
   if (second === undefined) return first!;
-  const note = `${copies.length} disks have this name. Another is in ${placeOf(second)}.`;
+  const note = `${remaining.length} disks have this name. Another is in ${placeOf(second)}.`;
   return { ...first!, spec: { ...first!.spec, message: [first!.spec.message, note].filter(Boolean).join(' ') } };
 }

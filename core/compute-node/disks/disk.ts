@@ -16,6 +16,8 @@ export type Disk = {
   owner?: DiskOwner;
   /** It is known only from the last report of a node agent that is not ready. */
   isOffline?: boolean;
+  /** Set on the node-local disk of a deleted VM that did not retain it. */
+  expiresAt?: string;
 } & (
   | { diskId: string; node: string; claimName?: undefined }
   | { namespace: string; claimName: string; diskId?: undefined }

@@ -12,7 +12,10 @@ type Storage = ClusterStorage & { listDisksOwnedBy(vm: ComputeNode['metadata']):
 export function listRelatedDisks(vm: ComputeNode, storage: Storage): Disk[] {
   // Such a VM does not hold its own disk any more, or not yet.
   if (isTerminating(vm) || (usesExistingDisk(vm) && !isPlaced(vm))) return [];
-  const disks = usesExistingDisk(vm) ? listNamedDisks(vm, storage) : storage.listDisksOwnedBy(vm.metadata);
+  // Whoever deleted the earlier VM did not ask for its disk to be retained.
+  const disks = usesExistingDisk(vm)
+    ? listNamedDisks(vm, storage)
+    : storage.listDisksOwnedBy(vm.metadata).filter(({ expiresAt }) => expiresAt === undefined);
   // A node agent goes on reporting a deleted disk until its next scan.
   return disks.filter(({ name, isOffline }) => !isOffline && name !== vm.status?.migration?.removedDisk);
 }

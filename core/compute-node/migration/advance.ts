@@ -7,6 +7,7 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { truncateText } from '../../util/truncate.ts';
 import { findUnsavedBackup } from '../backup/last-backup.ts';
 import { usesExistingDisk } from '../disks/disk.ts';
+import { getsGracePeriod } from '../disks/expiry.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import type { Cause, Instance, PlacedVm } from '../observation.ts';
 import type { TransferState } from '../transfer.ts';
@@ -81,8 +82,11 @@ export function awaitsRollBack(vm: PlacedVm, instance: Instance): boolean {
   return !isTerminating(vm) || (keepsDisk(vm, instance) && isAlive(instance.pod));
 }
 
-export const keepsDisk = (vm: PlacedVm, instance: Pick<Instance, 'backups'>): boolean =>
-  vm.spec.deletionPolicy === 'Retain' || usesExistingDisk(vm) || findUnsavedBackup(vm, instance) !== undefined;
+export const keepsDisk = (vm: PlacedVm, instance: Pick<Instance, 'backups' | 'keepsDeletedDisks'>): boolean =>
+  vm.spec.deletionPolicy === 'Retain' ||
+  usesExistingDisk(vm) ||
+  findUnsavedBackup(vm, instance) !== undefined ||
+  getsGracePeriod(vm, instance);
 
 export function fail(migration: Migration, { isCordoned }: Pick<Instance, 'isCordoned'>, nowMs: number): Migration {
   const failures = isCordoned && countsAsFailure(migration) ? (migration.failures ?? 0) + 1 : migration.failures;

@@ -7465,6 +7465,10 @@ spec:
         - name: NODE
           type: string
           jsonPath: .spec.node
+        - name: EXPIRES
+          type: string
+          jsonPath: .spec.expiresAt
+          priority: 1
         - name: AGE
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -7500,15 +7504,31 @@ spec:
                   enum:
                     - Retained
                     - Orphaned
-                  description: A `Retained` disk is ready for `spec.root.disk` of a ComputeNode in this namespace. An `Orphaned` one is not.
+                    - Lost
+                  description: A `Retained` disk is ready for `spec.root.disk` of a ComputeNode in this namespace. An `Orphaned` one is not. A `Lost` one was on a node that has been deleted.
                 reason:
-                  description: "Why the disk is orphaned: `UsedByPod`, `NoOwner` or `NamespaceGone`."
+                  description: "Why the disk is orphaned: `UsedByPod`, `NoOwner` or `NamespaceGone`. Why it is lost: `NodeDeleted`."
                   type: string
                   maxLength: 253
                 message:
                   description: What is wrong and what to do about it, or the earlier names of the disk.
                   type: string
                   maxLength: 4096
+                expiresAt:
+                  description: When the disk of a deleted VM is erased, unless a VM takes it. It goes sooner if its node needs the space. Absent if the disk stays.
+                  type: string
+                  maxLength: 253
+                nodeState:
+                  description: Set if the node of a node-local disk is cordoned, is marked for removal by an autoscaler, or is gone.
+                  type: string
+                  enum:
+                    - Cordoned
+                    - BeingRemoved
+                    - Deleted
+                lostAt:
+                  description: When the controller found the disk lost.
+                  type: string
+                  maxLength: 253
                 lastUsedBy:
                   description: The ComputeNode that last used the disk. Absent if none is recorded.
                   type: object

@@ -17,10 +17,13 @@ import { clearNamespace } from '../fixture.ts';
 
 export const NODE = 'real-1';
 
+/** For tests that take any other directory on a node for a leftover. */
+export const ERASE_AT_ONCE = { controllerFlags: ['--vm-keep-deleted-disks=false'] };
+
 export type VmFixture = Operator & Commands;
 
 /** Call in a `describe` block. The result is filled in before the first hook and test. */
-export function useVmFixture(options: Pick<OperatorOptions, 'kubernetes' | 'realNodes'> = {}): VmFixture {
+export function useVmFixture(options: Pick<OperatorOptions, 'kubernetes' | 'realNodes'> & { controllerFlags?: string[] } = {}): VmFixture {
   const fixture = {} as VmFixture;
   aroundAll((runSuite) =>
     withVmOperator(

@@ -1,6 +1,8 @@
 /** One VM from creation to deletion, with a crash of each part. The tests depend on their order. */
 
-import { existsSync } from 'node:fs';
+import { existsSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { EXPIRY_LINK } from '../../../core/compute-node/pod/layout.ts';
 import { expect, test } from 'vitest';
 import { CHROMIUM } from '../../../devstack/chromium.ts';
 import type { GuestVm } from '../../../devstack/vm/guest-vm.ts';
@@ -89,11 +91,16 @@ export function testLifecycle(fixture: VmFixture): void {
     expect(await vm.status()).toMatchObject({ crashCount: 1 });
   });
 
-  test('deletion removes the disk and all objects', async () => {
+  test('deletion removes all objects, and the disk once it has expired', async () => {
     const directory = await diskDirectory(fixture.stack, vm);
     expect(qcow2FilesIn(directory)).toHaveLength(1);
     await vm.delete();
-    expect(existsSync(directory)).toBe(false);
+    expect(qcow2FilesIn(directory)).toHaveLength(1);
+    const link = join(directory, EXPIRY_LINK);
+    expect(Date.parse(readlinkSync(link))).toBeGreaterThan(Date.now());
+    rmSync(link);
+    symlinkSync('2020-01-01T00:00:00Z', link);
+    await expect.poll(() => existsSync(directory)).toBe(false);
     expect(await fixture.kubectl('get', 'pods,secrets,pdb', '--output=name')).toBe('secret/db\n');
   });
 }

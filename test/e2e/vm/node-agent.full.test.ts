@@ -70,6 +70,7 @@ describeWith(VM_PREREQUISITES, 'the node agent', () => {
       numaNodes: readSharedTopology(),
       disks: [],
       hasRestic: true,
+      isShortOfSpace: expect.any(Boolean),
       cpuSupport: expect.objectContaining({ models: expect.objectContaining({ qemu64: '0' }) }),
     });
     await waitForDevices('1k');

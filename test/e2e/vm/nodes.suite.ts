@@ -1,9 +1,10 @@
 /** VMs under a LimitRange, through a drain, and on a node that fails its check. The tests depend on their order. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { NODE_REPORT_ANNOTATION, SYSTEM_NAMESPACE } from '../../../core/compute-node/names.ts';
 import { podRequests } from '../../../core/compute-node/placement/requests.ts';
+import { EXPIRY_LINK } from '../../../core/compute-node/pod/layout.ts';
 import { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { VM_IMAGES } from '../../../devstack/vm/images.ts';
 import { vmInstallFlags } from '../../../devstack/vm/operator.ts';
@@ -89,7 +90,7 @@ export function testNodeChecks(fixture: VmFixture): void {
     await expectDataToSurvive(vm, () => fixture.holdfast('vm', 'restart', 'db'));
     const directory = await diskDirectory(fixture.stack, vm);
     await vm.delete();
-    expect(existsSync(directory)).toBe(false);
+    expect(readdirSync(directory)).toContain(EXPIRY_LINK);
   });
 
   test('an agent image without the check gets ready, and the waiting VM starts', async () => {

@@ -20,13 +20,13 @@ import { ControllerProcess } from '../../support/faults/process.ts';
 import { computeNode } from '../../support/fixtures/compute-nodes.ts';
 import { UNTIL_HUNG } from '../../support/hang-limit.ts';
 import { TEST_IDENTITY } from '../../support/temporal.ts';
-import { createNodeAgent, runAgents } from './simulated-agents.ts';
+import { type AgentOptions, createNodeAgent, runAgents } from './simulated-agents.ts';
 
 export type VmCluster = Awaited<ReturnType<typeof startVmCluster>>;
 export type ControlPlane = Awaited<ReturnType<typeof startControlPlane>>;
 
 /** A cluster that can run VMs on node-1 and so on. */
-export async function startVmCluster(nodes: number, components: ComponentName[] = []) {
+export async function startVmCluster(nodes: number, components: ComponentName[] = [], agentOptions?: AgentOptions) {
   const stack = await startDevstack({
     nodes,
     components: ['kube-controller-manager', 'kube-scheduler', 'kwok', ...components],
@@ -41,7 +41,7 @@ export async function startVmCluster(nodes: number, components: ComponentName[] 
   });
   for (let number = 1; number <= nodes; number++) await createNodeAgent(client, `node-${number}`);
   const stopped = new AbortController();
-  const agents = runAgents(client, stopped.signal);
+  const agents = runAgents(client, stopped.signal, agentOptions);
   return {
     stack,
     client,
@@ -68,8 +68,8 @@ export async function startVmCluster(nodes: number, components: ComponentName[] 
 }
 
 /** Such a cluster with Holdfast installed and one controller, which gets `flags`. */
-export async function startControlPlane({ nodes = 1, flags = [] as string[] } = {}) {
-  const cluster = await startVmCluster(nodes, ['temporal']);
+export async function startControlPlane({ nodes = 1, flags = [] as string[], agents = {} as AgentOptions } = {}) {
+  const cluster = await startVmCluster(nodes, ['temporal'], agents);
   const env = cluster.stack.env as Record<string, string>;
   await cluster.holdfast('install');
   const controllers: (ControllerProcess & { url: string })[] = [];

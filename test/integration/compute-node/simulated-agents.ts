@@ -20,6 +20,7 @@ const REPORT: NodeReport = {
   accelerator: 'tcg',
   disks: [],
   hasRestic: true,
+  isShortOfSpace: false,
   numaNodes: [
     { id: 0, cpus: [0, 1, 2, 3], memoryMiB: 8192 },
     { id: 1, cpus: [4, 5, 6, 7], memoryMiB: 8192 },
@@ -54,11 +55,18 @@ export async function createNodeAgent(client: KubernetesClient, nodeName: string
   });
 }
 
+export interface AgentOptions {
+  labelSelector?: string;
+  intervalMs?: number;
+  /** Returns false while the pod is not to succeed. By default, cleanup pods succeed and do nothing. */
+  runCleanup?(pod: Pod): boolean;
+}
+
 /** Carries out every power request at once. Runs until `signal` is aborted. */
 export async function runAgents(
   client: KubernetesClient,
   signal: AbortSignal,
-  { labelSelector, intervalMs = 250 }: { labelSelector?: string; intervalMs?: number } = {},
+  { labelSelector, intervalMs = 250, runCleanup = () => true }: AgentOptions = {},
 ) {
   const bootCounts = new Map<string, number>();
   while (!signal.aborted) {
@@ -67,7 +75,7 @@ export async function runAgents(
         .items) {
         if (pod.spec.restartPolicy !== 'Never') await acknowledge(client, pod, bootCounts);
         // The tests write the reports of restic pods themselves.
-        else if (pod.metadata.labels?.[REPOSITORY_LABEL] === undefined)
+        else if (pod.metadata.labels?.[REPOSITORY_LABEL] === undefined && runCleanup(pod))
           await client.patch(pods, pod.metadata, mergePatch({}, { status: { phase: 'Succeeded' } }), {
             subresource: 'status',
           });

@@ -7,14 +7,14 @@ import { GuestVm } from '../../../../devstack/vm/guest-vm.ts';
 import { VM_PREREQUISITES } from '../../../../devstack/vm/operator.ts';
 import { describeWith } from '../../../support/prerequisites.ts';
 import { findDisk } from '../disk-scenarios.ts';
-import { useVmFixture } from '../fixture.ts';
+import { ERASE_AT_ONCE, useVmFixture } from '../fixture.ts';
 import { ABORT, GUEST_REBOOT, RESTART, releaseAfterOrder, STOP } from './commands.ts';
 import { Hold, POINTS, type Point } from './holds.ts';
 import { sharedVm, testFault } from './matrix.ts';
 import { Move } from './move.ts';
 
 describeWith(VM_PREREQUISITES, 'a live migration', () => {
-  const fixture = useVmFixture({ realNodes: 2 });
+  const fixture = useVmFixture({ realNodes: 2, ...ERASE_AT_ONCE });
   for (const fault of [ABORT, STOP, RESTART, GUEST_REBOOT]) testFault(fixture, fault);
 
   async function deleteAt(point: Point, deletionPolicy: 'Delete' | 'Retain'): Promise<Move> {

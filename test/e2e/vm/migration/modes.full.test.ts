@@ -3,12 +3,12 @@
 import { VM_PREREQUISITES } from '../../../../devstack/vm/operator.ts';
 import { TEST_POD_PREREQUISITES } from '../../../integration/vm-network/test-pod.ts';
 import { describeWith } from '../../../support/prerequisites.ts';
-import { describeVms, useVmFixture } from '../fixture.ts';
+import { ERASE_AT_ONCE, describeVms, useVmFixture } from '../fixture.ts';
 import { testNetworkModes } from '../network.suite.ts';
 import { testMigrations } from './moves.suite.ts';
 
 describeWith([...VM_PREREQUISITES, ...TEST_POD_PREREQUISITES], 'on two real nodes', () => {
-  const fixture = useVmFixture({ realNodes: 2 });
+  const fixture = useVmFixture({ realNodes: 2, ...ERASE_AT_ONCE });
   describeVms('a migration', fixture, testMigrations);
   // This comes last, because it changes the nodes' CNI plugins.
   describeVms('network modes', fixture, testNetworkModes);

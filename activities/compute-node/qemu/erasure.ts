@@ -1,0 +1,48 @@
+/**
+ * Keeps the erasure of an expiring disk and a VM that takes it apart, without trusting a cache. The leader creates a gated
+ * pod, then lists the VMs, and only then removes the gate. A VM exists before it looks for that pod. So at least one of
+ * them sees the other.
+ */
+import { erasePodRef, isGated, retainPodRef } from '../../../core/compute-node/pod/cleanup-pod.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import type { KubernetesClient } from '../../../kubernetes/client.ts';
+import { findObject } from '../../../kubernetes/find-object.ts';
+import { mergePatch } from '../../../kubernetes/patches.ts';
+import { pods } from '../../../kubernetes/resource-types.ts';
+import { StepError } from '../provider.ts';
+import { ensure, remove } from './writes.ts';
+
+export interface Erasure {
+  diskId: string;
+  /** From `renderErasePod`. */
+  pod: Pod;
+  /** Must ask the API server. */
+  isUnused(): Promise<boolean>;
+  /** Called before the pod can start, so that no crash leaves an erasure unreported. */
+  report(): void;
+}
+
+export async function startErasure(client: KubernetesClient, erasure: Erasure, signal: AbortSignal): Promise<void> {
+  const { diskId } = erasure;
+  const pod = (await ensure(client, pods, erasure.pod)) ?? (await client.get(pods, erasePodRef(diskId)));
+  if (!isGated(pod)) return;
+  // A VM creates the retain pod before it goes, so the order of these two reads matters.
+  const mayErase = (await erasure.isUnused()) && (await findObject(client, pods, retainPodRef(diskId))) === undefined;
+  signal.throwIfAborted();
+  if (!mayErase) return await removeUnchanged(client, pod);
+  erasure.report();
+  const patch = mergePatch({ uid: pod.metadata.uid }, { spec: { schedulingGates: null } });
+  await client.patch(pods, pod.metadata, patch, { signal });
+}
+
+/** For a VM that is about to take the disk. @throws StepError if it is too late. */
+export async function stopErasure(client: KubernetesClient, diskId: string): Promise<void> {
+  const pod = await findObject(client, pods, erasePodRef(diskId));
+  if (pod === undefined || pod.status?.phase === 'Failed') return;
+  if (isGated(pod)) return await removeUnchanged(client, pod);
+  throw new StepError({ reason: 'DiskNotFound', message: `spec.root: disk ${diskId} of a deleted VM is being erased` });
+}
+
+/** @throws a conflict if the pod has changed, as it does when its gate is removed. */
+export const removeUnchanged = (client: KubernetesClient, { metadata }: Pod): Promise<void> =>
+  remove(client, pods, metadata, { uid: metadata.uid, resourceVersion: metadata.resourceVersion });

@@ -1,0 +1,58 @@
+/** What is said about a disk that no VM holds when its node is about to go, or has gone. */
+import type { ComputeDisk } from '../../../crds/compute/compute-disk.ts';
+import { formatRfc3339, parseTimestampMs } from '../../util/timestamps.ts';
+import type { Cause, Instance } from '../observation.ts';
+import type { NodeState, UnheldDisk } from './compute-disks.ts';
+import { GRACE_PERIOD_MS } from './expiry.ts';
+
+export const LIST_LOST_MS = 7 * 24 * 3_600_000;
+
+export function toNodeState({
+  node,
+  isCordoned,
+  isBeingRemoved,
+}: Pick<Instance, 'node' | 'isCordoned' | 'isBeingRemoved'>): NodeState {
+  if (node === 'Missing') return 'Deleted';
+  if (isBeingRemoved) return 'BeingRemoved';
+  return isCordoned ? 'Cordoned' : undefined;
+}
+
+/**
+ * For a listed disk that its node does not report. Undefined if the object needs no change, or the disk was removed.
+ * A lost disk stays lost until it is reported, because a new node can have the old one's name.
+ */
+export function recallDisk(object: ComputeDisk, current: NodeState, isNodeReporting: boolean): UnheldDisk | undefined {
+  const { name, namespace } = object.metadata;
+  const { state, cluster, node, lastUsedBy: owner, expiresAt } = object.spec;
+  const nodeState = state === 'Lost' ? 'Deleted' : current;
+  const isNews = nodeState === 'Deleted' || (!isNodeReporting && nodeState !== object.spec.nodeState);
+  if (node === undefined || !isNews) return undefined;
+  return { disk: { name, diskId: name, node, owner, expiresAt }, cluster, nodeState, listedIn: namespace };
+}
+
+/** Adds the time of each loss, and drops the disks that have been listed as lost for long enough. */
+export function dateLosses(
+  objects: readonly ComputeDisk[],
+  findLostAt: (object: ComputeDisk) => string | undefined,
+  nowMs: number,
+): ComputeDisk[] {
+  return objects.flatMap((object) => {
+    if (object.spec.state !== 'Lost') return object;
+    const lostAt = findLostAt(object) ?? formatRfc3339(nowMs);
+    const listMs = object.spec.expiresAt === undefined ? LIST_LOST_MS : GRACE_PERIOD_MS;
+    return nowMs - parseTimestampMs(lostAt) < listMs ? { ...object, spec: { ...object.spec, lostAt } } : [];
+  });
+}
+
+/** The event for a change of a ComputeDisk. A disk that expires anyway gets no Warning. */
+export function findNodeEvent(
+  before: ComputeDisk | undefined,
+  { metadata, spec }: ComputeDisk,
+): (Cause & { type: 'Normal' | 'Warning' }) | undefined {
+  const { nodeState, expiresAt, lastUsedBy } = spec;
+  if (nodeState === undefined || nodeState === before?.spec.nodeState) return undefined;
+  const owner = lastUsedBy ? ` of VM ${lastUsedBy.namespace}/${lastUsedBy.name}` : '';
+  const message = `Disk ${metadata.name}${owner}: ${spec.message}`;
+  if (nodeState === 'Deleted') return { type: expiresAt ? 'Normal' : 'Warning', reason: 'DiskLost', message };
+  return expiresAt ? undefined : { type: 'Warning', reason: 'DiskAtRisk', message };
+}
