@@ -29,7 +29,9 @@ export const vmInstallFlags = ({ agent, runtime }: { agent: string; runtime: str
 
 /** Calls `use` once the node agents are ready, and always tears everything down. One node is the default. */
 export async function withVmOperator<T>(
-  options: Pick<OperatorOptions, 'log' | 'signal' | 'userAgent' | 'audit' | 'kubernetes' | 'realNodes'> & { controllerFlags?: string[] },
+  options: Pick<OperatorOptions, 'log' | 'signal' | 'userAgent' | 'audit' | 'kubernetes' | 'realNodes'> & {
+    controllerFlags?: string[];
+  },
   use: (operator: Operator) => Promise<T>,
 ): Promise<T> {
   checkPrerequisites(VM_PREREQUISITES);

@@ -7,10 +7,10 @@ import { onPath } from '../../devstack/prerequisites.ts';
 import { run } from '../../devstack/run.ts';
 import { GuestVm } from '../../devstack/vm/guest-vm.ts';
 import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
-import { findDisk } from './vm/disk-scenarios.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { DEBIAN_GUEST_PREREQUISITES, debianGuestImage } from './cloud-init/debian-guest.ts';
+import { findDisk } from './vm/disk-scenarios.ts';
 import { useVmFixture } from './vm/fixture.ts';
 
 const PREREQUISITES = [

@@ -23,7 +23,9 @@ export const ERASE_AT_ONCE = { controllerFlags: ['--vm-keep-deleted-disks=false'
 export type VmFixture = Operator & Commands;
 
 /** Call in a `describe` block. The result is filled in before the first hook and test. */
-export function useVmFixture(options: Pick<OperatorOptions, 'kubernetes' | 'realNodes'> & { controllerFlags?: string[] } = {}): VmFixture {
+export function useVmFixture(
+  options: Pick<OperatorOptions, 'kubernetes' | 'realNodes'> & { controllerFlags?: string[] } = {},
+): VmFixture {
   const fixture = {} as VmFixture;
   aroundAll((runSuite) =>
     withVmOperator(

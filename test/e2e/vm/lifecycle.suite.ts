@@ -2,8 +2,8 @@
 
 import { existsSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { EXPIRY_LINK } from '../../../core/compute-node/pod/layout.ts';
 import { expect, test } from 'vitest';
+import { EXPIRY_LINK } from '../../../core/compute-node/pod/layout.ts';
 import { CHROMIUM } from '../../../devstack/chromium.ts';
 import type { GuestVm } from '../../../devstack/vm/guest-vm.ts';
 import { eventually } from '../../support/eventually.ts';

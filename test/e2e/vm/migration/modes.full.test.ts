@@ -3,7 +3,7 @@
 import { VM_PREREQUISITES } from '../../../../devstack/vm/operator.ts';
 import { TEST_POD_PREREQUISITES } from '../../../integration/vm-network/test-pod.ts';
 import { describeWith } from '../../../support/prerequisites.ts';
-import { ERASE_AT_ONCE, describeVms, useVmFixture } from '../fixture.ts';
+import { describeVms, ERASE_AT_ONCE, useVmFixture } from '../fixture.ts';
 import { testNetworkModes } from '../network.suite.ts';
 import { testMigrations } from './moves.suite.ts';
 
