@@ -27,5 +27,9 @@
 {{- else }}
 ---
 {{ .Files.Get "generated/vm-deletion.yaml" }}
+{{- if and (hasKey $vm "keepDeletedDisks") (not $vm.keepDeletedDisks) }}
+---
+{{ .Files.Get "generated/vm-disk-warnings.yaml" }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -60,6 +60,12 @@ describe('rendering', () => {
     expect(Object.keys(objects).join()).not.toMatch(/(?<!release-)member/);
   });
 
+  test('deletions warn of node-local disks only if those are not kept', async () => {
+    const policy = 'ValidatingAdmissionPolicy/holdfast-vm-local-disk';
+    expect(Object.keys(await renderChart(cluster, { vm: ENABLED }))).not.toContain(policy);
+    expect(Object.keys(await renderChart(cluster, { vm: { ...ENABLED, keepDeletedDisks: false } }))).toContain(policy);
+  });
+
   test('vm.member equals --vm-member, and has no controller, CRD or Temporal', async () => {
     const settings = { accelerator: 'tcg', nodeSelector: { vms: 'true' }, imagePullSecrets: [{ name: 'login' }] };
     const flags = ['--vm-accelerator=tcg', '--vm-node-selector=vms=true', '--vm-pull-secrets=login'];
