@@ -3,7 +3,13 @@ import type { Command } from 'commander';
 import pLimit from 'p-limit';
 import { type AcceptedCommand, waitForOutcome } from '../../client/compute-node/commands.ts';
 import { listBackups, listVms } from '../../client/compute-node/read.ts';
-import { type Candidate, isOfNode, recoveryOutcome, toCandidate } from '../../client/compute-node/recovery.ts';
+import {
+  type Candidate,
+  explainLeftOut,
+  isOfNode,
+  recoveryOutcome,
+  toCandidate,
+} from '../../client/compute-node/recovery.ts';
 import { describePhase, printable } from '../../client/compute-node/status-text.ts';
 import { parseRecoverCommandInput } from '../../core/compute-node/commands.ts';
 import { OUT_OF_SERVICE_TAINT } from '../../core/compute-node/names.ts';
@@ -37,6 +43,7 @@ const ACTIONS: Record<Candidate['action'], string> = {
 
 const HELP = `
 The node must be powered off and have the taint ${OUT_OF_SERVICE_TAINT}.
+Without -A, it recovers the VMs of one namespace, and names those that it leaves out.
 Deleting a Node does not stop its guests: make sure that the machine is off, and then use --force.
 Only disks that are tied to the node are restored, even with --backup. For others, see vm restore --name.
 A restored disk lacks the writes since its backup. Ctrl-C and --timeout end only the waiting.
@@ -50,7 +57,7 @@ export function addRecoverCommand(parent: Command): void {
   const command = parent
     .command('recover')
     .description('Brings the VMs of a dead node back on other nodes, from their newest backups.')
-    .argument('[names...]', 'names of the ComputeNodes (default: all on the node)')
+    .argument('[names...]', 'names of the ComputeNodes (default: all of the namespace on the node)')
     .requiredOption('--node <name>', 'the dead node')
     .option('--backup <name>', 'for one named VM: use this backup instead of the newest')
     .option('--force', 'for a deleted Node: confirm that its machine is off')
@@ -79,6 +86,9 @@ async function runRecoverCommand(names: string[], flags: RecoverFlags): Promise<
   if (usageError !== undefined) throw new UserFacingError(usageError, { exitCode: 2 });
   const timeoutSeconds = readTimeoutSeconds(flags) ?? TIMEOUT_SECONDS;
   await withCluster(flags, async (client, namespace) => {
+    const isWholeNamespace = names.length === 0 && !flags.allNamespaces;
+    const leftOut = isWholeNamespace ? await explainLeftOut(client, namespace, flags.node) : undefined;
+    if (leftOut !== undefined) process.stderr.write(`Warning: ${leftOut}\n`);
     const candidates = await listCandidates(client, flags.allNamespaces ? undefined : namespace, names, flags);
     process.stdout.write(`${formatCandidates(candidates, flags)}\n`);
     for (const candidate of candidates) warnOfSkippedBackup(candidate, flags);

@@ -3,10 +3,13 @@ import { isNodeLocal } from '../../core/compute-node/disks/disk.ts';
 import { isPlaced } from '../../core/compute-node/observation.ts';
 import { findNewestGoodBackup } from '../../core/compute-node/restic/listed.ts';
 import { activeRestore } from '../../core/compute-node/restore/record.ts';
-import { UserFacingError } from '../../core/errors.ts';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
 import type { AcceptedCommand, CommandOutcome } from './commands.ts';
+import { listVms } from './read.ts';
 import { describePhase } from './status-text.ts';
 
 export interface Candidate {
@@ -22,6 +25,30 @@ export interface Candidate {
 export const isOfNode = ({ status }: ComputeNode, node: string): boolean =>
   status?.placement?.node === node || (status?.recovery?.node === node && status.recovery.phase !== 'Cancelled');
 
+const isRecovered = (vm: ComputeNode, node: string): boolean =>
+  vm.status?.placement?.node !== node && activeRestore(vm) === undefined;
+
+/** What a recovery in `namespace` leaves on the node. It never throws, because that recovery must go on. */
+export async function explainLeftOut(
+  client: KubernetesClient,
+  namespace: string,
+  node: string,
+): Promise<string | undefined> {
+  const scope = `Only the VMs of namespace ${namespace} are included.`;
+  const command = `holdfast vm recover --node ${node} -A`;
+  try {
+    const names = (await listVms(client, {}))
+      .filter((vm) => vm.metadata.namespace !== namespace && isOfNode(vm, node) && !isRecovered(vm, node))
+      .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
+    if (names.length === 0) return undefined;
+    return `${scope} These VMs of node ${node} are left out: ${names.join(', ')}. To include them, run: ${command}`;
+  } catch (error) {
+    return isApiError(error, 'forbidden')
+      ? `${scope} You may not list the VMs of all namespaces, so node ${node} may have others. Use -n for each namespace, or have an administrator run: ${command}`
+      : `${scope} Node ${node} may have others, which could not be listed (${formatErrorLine(error)}). To include them, run: ${command}`;
+  }
+}
+
 const isReady = ({ status }: ComputeNodeBackup): boolean => status?.phase === 'Completed';
 
 /** @throws UserFacingError if `named` is not a good backup of this VM. */
@@ -32,8 +59,8 @@ export function toCandidate(
   named?: string,
 ): Candidate {
   const { namespace, name } = vm.metadata;
-  const { placement, recovery, uuid } = vm.status ?? {};
-  if (placement?.node !== node && activeRestore(vm) === undefined) {
+  const { recovery, uuid } = vm.status ?? {};
+  if (isRecovered(vm, node)) {
     if (named === undefined || named === recovery?.backup) return { vm, action: 'recovered' };
     throw new UserFacingError(
       `--backup: computenode/${name} is already recovered. To get the data of ${named}, see holdfast vm restore`,

@@ -160,3 +160,8 @@ test('a replaced root claim asks for no edit of the existing VM', () => {
   const vm = recovered(onDeadNode({ spec: { root: { claimName: 'c' } }, placement: { claimName: 'c' } }));
   expect(explainReplacedVolumeClaims(vm)?.message).toMatch(/instead of c.*needs no edit.*next create/);
 });
+
+test('the message of a VM on a dead node has a command that works from any namespace', () => {
+  const { vm, instance } = onDeadNode({ metadata: { namespace: 'shop' } });
+  expect(planVm(vm, instance, OPTIONS).status.message).toContain('holdfast vm recover db -n shop --node n');
+});

@@ -139,11 +139,16 @@ export function summarizeRecovery(
   };
 }
 
-export function withRecoveryAdvice({ status }: Vm, observation: VmObservation, cause: Cause): Cause {
+/** Names the namespace, so that it works whichever one the reader's kubeconfig has. */
+export const formatRecoverCommand = ({ metadata }: ComputeNode, node: string): string =>
+  `holdfast vm recover ${metadata.name} -n ${metadata.namespace} --node ${node}`;
+
+export function withRecoveryAdvice(vm: Vm, observation: VmObservation, cause: Cause): Cause {
+  const { status } = vm;
   if (observation.kind !== 'instance' || status.placement?.state !== 'Bound') return cause;
   return {
     ...cause,
-    message: `${cause.message}. If it is lost, see holdfast vm recover --node ${status.placement.node}`,
+    message: `${cause.message}. If it is lost, see ${formatRecoverCommand(vm, status.placement.node)}`,
   };
 }
 

@@ -6,6 +6,7 @@ import { DAMAGED } from '../restic/protocol.ts';
 import { UEFI_FILE } from '../restic/record.ts';
 import { findRestoreObstacle, hasPreparedVolumes } from './advance.ts';
 import { activeRestore, awaitsUserData, fieldOf, fileOf } from './record.ts';
+import { formatRecoverCommand } from './recover.ts';
 
 type Summary = Cause & { phase: 'Provisioning' | 'Failed' };
 
@@ -20,10 +21,10 @@ export function summarizeRepositoryRestore(vm: Vm, observation: VmObservation, n
   return { phase, reason, message: `ComputeNodeBackup ${restore.backup}: ${message}${advice}` };
 }
 
-const adviseOtherBackup = ({ status: { recovery } }: Vm): string =>
-  recovery === undefined
+const adviseOtherBackup = (vm: Vm): string =>
+  vm.status.recovery === undefined
     ? 'Create the VM again with another spec.image.backup'
-    : `To use an older backup, run holdfast vm recover --node ${recovery.node} again`;
+    : `To use an older backup, run ${formatRecoverCommand(vm, vm.status.recovery.node)} again`;
 
 const restoring = (message: string): Summary => ({ phase: 'Provisioning', reason: 'RestoringBackup', message });
 

@@ -69,7 +69,10 @@ afterAll(() => plane?.stop());
 
 test('a node that is only down is refused, and a dry run shows the backups', async () => {
   await setReady('node-1', false);
-  await plane.whenStatus('db', { phase: 'Unknown', message: expect.stringContaining('vm recover --node node-1') });
+  await plane.whenStatus('db', {
+    phase: 'Unknown',
+    message: expect.stringContaining('vm recover db -n default --node node-1'),
+  });
   expect(await recover('db --node node-1')).toMatchObject({
     code: 1,
     stderr: expect.stringContaining(`kubectl taint node node-1 ${OUT_OF_SERVICE_TAINT}`),
