@@ -104,3 +104,6 @@ export const MAX_REPLICAS = 150_000;
 /** Limits of the lists of snapshots in a ComputeBackupRepository's status. A pod's report holds fewer. */
 export const MAX_SHORT_IDS = 4096;
 export const MAX_UNREADABLE = 1024;
+
+/** The number of periods in the history of a VM's disks. */
+export const MAX_LINEAGE = 16;

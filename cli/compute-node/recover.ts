@@ -13,6 +13,7 @@ import {
 import { describePhase, printable } from '../../client/compute-node/status-text.ts';
 import { parseRecoverCommandInput } from '../../core/compute-node/commands.ts';
 import { OUT_OF_SERVICE_TAINT } from '../../core/compute-node/names.ts';
+import { formatRecoverCommand } from '../../core/compute-node/restore/recover.ts';
 import { explainUnusedBackup } from '../../core/compute-node/restore/summary.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
@@ -46,6 +47,7 @@ The node must be powered off and have the taint ${OUT_OF_SERVICE_TAINT}.
 Without -A, it recovers the VMs of one namespace, and names those that it leaves out.
 Deleting a Node does not stop its guests: make sure that the machine is off, and then use --force.
 Only disks that are tied to the node are restored, even with --backup. For others, see vm restore --name.
+Each VM gets the newest backup that its disks descend from, unless --backup names another.
 A restored disk lacks the writes since its backup. Ctrl-C and --timeout end only the waiting.
 
 Examples:
@@ -91,7 +93,10 @@ async function runRecoverCommand(names: string[], flags: RecoverFlags): Promise<
     if (leftOut !== undefined) process.stderr.write(`Warning: ${leftOut}\n`);
     const candidates = await listCandidates(client, flags.allNamespaces ? undefined : namespace, names, flags);
     process.stdout.write(`${formatCandidates(candidates, flags)}\n`);
-    for (const candidate of candidates) warnOfSkippedBackup(candidate, flags);
+    for (const candidate of candidates) {
+      warnOfSkippedBackup(candidate, flags);
+      warnOfUnrelatedBackup(candidate, flags);
+    }
     const limit = pLimit(MAX_CONCURRENT_REQUESTS);
     const failed = new Set(candidates.filter(({ action }) => action === 'noBackup'));
     const recover = async (candidate: Candidate): Promise<void> => {
@@ -144,6 +149,17 @@ function warnOfSkippedBackup({ vm, skipped }: Candidate, flags: RecoverFlags): v
   process.stderr.write(
     `Warning: ${nameOf(vm, flags)}: the newer backup ${metadata.name} is skipped, because it is not Ready: ${printable(status?.message)}\n`,
   );
+}
+
+function warnOfUnrelatedBackup({ vm, backup, unrelated }: Candidate, flags: RecoverFlags): void {
+  if (unrelated === undefined) return;
+  const { name } = unrelated.metadata;
+  const problem = `its disks are not known to descend from the backup ${name}, which may have data that a restore has discarded, or be of a copy in another cluster`;
+  const outcome =
+    unrelated === backup
+      ? 'It is used, because --backup has named it'
+      : `It is skipped. To use it, run: ${formatRecoverCommand(vm, flags.node)} --backup ${name}`;
+  process.stderr.write(`Warning: ${nameOf(vm, flags)}: ${problem}. ${outcome}\n`);
 }
 
 async function request({ vm, backup, action }: Candidate, flags: RecoverFlags): Promise<AcceptedCommand<'recover'>> {

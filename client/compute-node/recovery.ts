@@ -2,6 +2,7 @@
 import { isNodeLocal } from '../../core/compute-node/disks/disk.ts';
 import { isPlaced } from '../../core/compute-node/observation.ts';
 import { findNewestGoodBackup } from '../../core/compute-node/restic/listed.ts';
+import { listAncestors } from '../../core/compute-node/restore/lineage.ts';
 import { activeRestore } from '../../core/compute-node/restore/record.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
@@ -17,6 +18,8 @@ export interface Candidate {
   backup?: ComputeNodeBackup;
   /** A newer backup that is not Ready. */
   skipped?: ComputeNodeBackup;
+  /** A backup that the VM's disks do not descend from: `backup` itself if a user has named it, or else a newer one. */
+  unrelated?: ComputeNodeBackup;
   /** `reattach` succeeds only if the controller finds that every claim has survived. Users cannot read volumes. */
   action: 'restore' | 'reattach' | 'noBackup' | 'recovered';
 }
@@ -66,25 +69,26 @@ export function toCandidate(
       `--backup: computenode/${name} is already recovered. To get the data of ${named}, see holdfast vm restore`,
     );
   }
-  const find = (wanted?: string, among = backups): ComputeNodeBackup | undefined =>
-    findNewestGoodBackup(
-      among.filter(({ metadata }) => metadata.namespace === namespace && metadata.name === (wanted ?? metadata.name)),
-      { name, uuid },
-    );
+  const all = backups.filter(({ metadata }) => metadata.namespace === namespace);
+  const ancestors = listAncestors(vm, all);
+  const newestOf = (among: ComputeNodeBackup[]): ComputeNodeBackup | undefined =>
+    findNewestGoodBackup(among, { name, uuid });
   // A second run must not undo the --backup of the first.
-  const chosen = recovery?.phase === 'Pending' ? recovery.backup : activeRestore(vm)?.backup;
-  const wanted = named ?? chosen;
-  const backup = wanted === undefined ? undefined : find(wanted);
-  if (backup !== undefined) return { vm, backup, action: 'restore' };
+  const wanted = named ?? (recovery?.phase === 'Pending' ? recovery.backup : activeRestore(vm)?.backup);
+  const backup = newestOf(all.filter(({ metadata }) => metadata.name === wanted));
+  if (backup !== undefined)
+    return { vm, backup, unrelated: ancestors.includes(backup) ? undefined : backup, action: 'restore' };
   if (named !== undefined)
     throw new UserFacingError(
       `--backup: ${named} is not a usable backup of computenode/${name} in a repository. See holdfast get backups`,
     );
-  const newest = find();
-  const ready = find(undefined, backups.filter(isReady));
-  if (newest && ready && !isReady(newest)) return { vm, backup: ready, skipped: newest, action: 'restore' };
-  if (newest !== undefined) return { vm, backup: newest, action: 'restore' };
-  return { vm, action: isPlaced(vm) && isNodeLocal(vm, vm.status.placement) ? 'noBackup' : 'reattach' };
+  const newest = newestOf(ancestors);
+  const newestOfAll = newestOf([...ancestors, ...all]);
+  const unrelated = newestOfAll === newest ? undefined : newestOfAll;
+  const ready = newestOf(ancestors.filter(isReady));
+  if (newest && ready && !isReady(newest)) return { vm, backup: ready, skipped: newest, unrelated, action: 'restore' };
+  if (newest !== undefined) return { vm, backup: newest, unrelated, action: 'restore' };
+  return { vm, unrelated, action: isPlaced(vm) && isNodeLocal(vm, vm.status.placement) ? 'noBackup' : 'reattach' };
 }
 
 export function recoveryOutcome(

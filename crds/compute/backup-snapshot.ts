@@ -1,5 +1,6 @@
 /** What a ComputeNodeBackup shows of its restic snapshot. */
 import { z } from 'zod';
+import { MAX_LINEAGE } from '../api.ts';
 import { timestamp } from '../primitives.ts';
 import { MAX_DATA_DISKS } from './disks.ts';
 import { dnsName, matching } from './rules.ts';
@@ -19,6 +20,14 @@ const claimSchema = z.object({
   accessModes: z.array(name).max(4).describe('Its access modes.'),
 });
 
+const periodSchema = z.object({
+  id: name.optional().describe("The VM's UID, or the ID of its restore. Absent if release 0.4.0 did not record it."),
+  since: timestamp.optional().describe('When the period began. Absent if no earlier VM had this UUID.'),
+  until: timestamp.optional().describe('The instant of the backup from which the next period was restored.'),
+});
+
+export const lineageSchema = z.array(periodSchema).max(MAX_LINEAGE);
+
 const vmSchema = z.object({
   namespace: name.describe('Namespace of the ComputeNode.'),
   name: dnsName.describe('Its name.'),
@@ -30,6 +39,9 @@ const vmSchema = z.object({
     .max(MAX_DATA_DISKS + 1)
     .describe('The claims of its disks.'),
   hasUserData: z.boolean().describe('True if the snapshot has its user data.'),
+  lineage: lineageSchema
+    .optional()
+    .describe('The history of its disks, newest first. Each restore begins a period. Absent in backups of 0.4.0.'),
 });
 
 const fileSchema = z.object({
@@ -49,5 +61,6 @@ export const backupSnapshotSchema = z.object({
 });
 
 export type BackupSnapshotStatus = z.infer<typeof backupSnapshotSchema>;
+export type DiskPeriod = z.infer<typeof periodSchema>;
 export type RecordedVm = z.infer<typeof vmSchema>;
 export type RecordedVolumeClaim = z.infer<typeof claimSchema>;

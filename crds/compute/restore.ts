@@ -1,7 +1,7 @@
 /** What the status of a ComputeNode records about a restore from a repository. */
 import { z } from 'zod';
 import { count, timestamp } from '../primitives.ts';
-import { backupSnapshotSchema } from './backup-snapshot.ts';
+import { backupSnapshotSchema, lineageSchema } from './backup-snapshot.ts';
 import { MAX_DATA_DISKS } from './disks.ts';
 
 const name = z.string().max(253);
@@ -36,6 +36,7 @@ export const restoreSchema = z.object({
     .pick({ namespace: true, name: true, uuid: true, hasUserData: true })
     .describe('The VM that was backed up.'),
   files: backupSnapshotSchema.shape.files,
+  lineage: lineageSchema.optional().describe('The history of the disks up to that backup, newest first.'),
   userDataFor: name.optional().describe('The instance ID whose Secret has the user data.'),
   task: taskSchema.optional().describe('What the restic pod is doing.'),
   failure: failureSchema.optional().describe('Why the restore is retried.'),

@@ -14,6 +14,7 @@ import type { NodeRuntime } from '../protocol.ts';
 import { SCHEDULE_LABEL } from '../restic/listed.ts';
 import { locationOf, type ResticPodInput } from '../restic/pod.ts';
 import { type BackupTask, SNAPSHOT_SOURCE_ANNOTATION } from '../restic/protocol.ts';
+import { lineageOf } from '../restore/lineage.ts';
 import { volumeClaimInSpec } from '../restore/overrides.ts';
 import type { SnapshotSource } from '../snapshot.ts';
 import { BACKUP_LABEL, backupPodName } from './names.ts';
@@ -88,7 +89,16 @@ export function toUploadPod(input: UploadInput): ResticPodInput & { task: Backup
       record: {
         backup: name,
         schedule: labels?.[SCHEDULE_LABEL],
-        vm: { namespace, name: vm.metadata.name, uuid, mac, manifest: toManifest(vm), claims, hasUserData },
+        vm: {
+          namespace,
+          name: vm.metadata.name,
+          uuid,
+          mac,
+          manifest: toManifest(vm),
+          claims,
+          hasUserData,
+          lineage: lineageOf(vm),
+        },
         userData,
       },
     },

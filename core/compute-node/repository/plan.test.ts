@@ -253,6 +253,15 @@ describe('removal', () => {
     expect(sim.task?.maintenance?.protect.toSorted()).toEqual([2, 3, 4].map(snapshotId));
   });
 
+  test('retention spares the backup that a restored VM would be recovered from', () => {
+    list();
+    addSchedule({ last: 1 });
+    takeNightly(1, 2, 3);
+    const restore = { id: 'restore', takenAt: listedSnapshot(1).record.takenAt, completedAt: sim.now };
+    addVm('db', {}, { uuid: 'db-uuid', bootCount: 1, restore });
+    expect(sim.run().task?.maintenance?.protect.toSorted()).toEqual([1, 3].map(snapshotId));
+  });
+
   test('retention spares the backup of a recovery that waits for room', () => {
     list();
     addSchedule({ last: 1 });

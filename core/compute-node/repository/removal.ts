@@ -4,8 +4,9 @@ import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backu
 import { isTerminating } from '../../pods/predicates.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { shortHash } from '../../util/hash.ts';
-import { isBeingForgotten, isGoodBackup, SCHEDULE_LABEL } from '../restic/listed.ts';
+import { findNewestGoodBackup, isBeingForgotten, isGoodBackup, SCHEDULE_LABEL } from '../restic/listed.ts';
 import type { Listing, Maintenance } from '../restic/protocol.ts';
+import { listAncestors } from '../restore/lineage.ts';
 import { type RepositoryObservation, snapshotIdOf } from './observation.ts';
 
 const snapshotsOf = (backups: readonly ComputeNodeBackup[]): BackupSnapshotStatus[] =>
@@ -51,8 +52,22 @@ function listNeededByVms(observation: RepositoryObservation): string[] {
   return [...listBeingRestored(observation), ...awaited];
 }
 
+/** After a restore of an older backup, the one that a recovery would use is not the newest. */
+function listNeededForRecovery({ backups, vms }: RepositoryObservation): string[] {
+  const byVm = Map.groupBy(backups, ({ spec }) => spec.computeNode);
+  return vms.flatMap((vm) => {
+    const { name } = vm.metadata;
+    const backup = findNewestGoodBackup(listAncestors(vm, byVm.get(name) ?? []), { name, uuid: vm.status?.uuid });
+    return backup?.status?.snapshot?.id ?? [];
+  });
+}
+
 export const listProtected = (observation: RepositoryObservation): string[] => [
-  ...new Set([...listNewestGood(observation.backups), ...listNeededByVms(observation)]),
+  ...new Set([
+    ...listNewestGood(observation.backups),
+    ...listNeededByVms(observation),
+    ...listNeededForRecovery(observation),
+  ]),
 ];
 
 /**

@@ -25,6 +25,7 @@ export interface SnapshotRecord {
   attempt: string;
   /** RFC 3339 time of the instant that the disks show. */
   takenAt: string;
+  /** The agent of 0.4.0 lists all fields of this object, but no others that were added to the record since. */
   vm: RecordedVm;
   files: RecordedFile[];
   /** Base64. It can hold secrets, so it never enters a status, an annotation or a history as it is. */

@@ -11,6 +11,7 @@ import { toTargetPlacement } from '../migration/peer.ts';
 import { activeMigration, keepsVolumeClaim } from '../migration/record.ts';
 import { instanceName } from '../names.ts';
 import type { PlacedVm } from '../observation.ts';
+import { lineageOf } from './lineage.ts';
 import { listReplacedVolumeClaims, volumeClaimInSpec, wantedNodeOf } from './overrides.ts';
 import { activeRestore, beginRestore, listPlacedDisks } from './record.ts';
 import { isHalted } from './recover.ts';
@@ -88,7 +89,7 @@ export function toRecoveredStatus(
   const placement = toPlacement(vm, plan, allocation, identity);
   const disks = listPlacedDisks({ ...vm, status: { placement } });
   const kept = disks.filter(({ dataDisk }) => !findLost(plan, dataDisk)).map((disk) => ({ ...disk, isKept: true }));
-  const restore = backup && lost.length > 0 ? beginRestore(identity.instanceId, backup) : undefined;
+  const restore = backup && lost.length > 0 ? beginRestore(identity.instanceId, backup, lineageOf(vm)) : undefined;
   const isRootLost = findLost(plan, undefined) !== undefined;
   // A root disk that was yielded gets its name back only from the request of a Refused migration.
   const needsTakeBack = !isRootLost && !keepsVolumeClaim(vm) && status.migration?.phase === 'Refused';

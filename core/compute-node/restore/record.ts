@@ -1,4 +1,5 @@
 /** Reads and begins `status.restore`. */
+import type { DiskPeriod } from '../../../crds/compute/backup-snapshot.ts';
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
@@ -8,17 +9,20 @@ import { diskName, rootDiskOf } from '../disks/disk.ts';
 import type { StoredVm } from '../observation.ts';
 import { RESTORES_LABEL } from '../restic/protocol.ts';
 import { dataDiskFile, ROOT_FILE } from '../restic/record.ts';
+import { lineageUpTo } from './lineage.ts';
 
 /** While there is one, the VM's pod gets no power request. */
 export const activeRestore = ({ status }: ComputeNode): Restore | undefined =>
   status?.restore?.completedAt === undefined ? status?.restore : undefined;
 
 /** Copies all that the restore needs, so that a deleted or replaced ComputeNodeBackup cannot change it. */
-export function beginRestore(id: string, { metadata, spec, status }: ComputeNodeBackup): Restore | undefined {
+export function beginRestore(id: string, backup: ComputeNodeBackup, known: DiskPeriod[] = []): Restore | undefined {
+  const { metadata, spec, status } = backup;
   if (spec.repository === undefined || status?.snapshot === undefined) return undefined;
   const { id: snapshot, takenAt, files, vm } = status.snapshot;
   const source = { namespace: vm.namespace, name: vm.name, uuid: vm.uuid, hasUserData: vm.hasUserData };
-  return { id, backup: metadata.name, repository: spec.repository, snapshot, takenAt, source, files };
+  const lineage = lineageUpTo(backup, known);
+  return { id, backup: metadata.name, repository: spec.repository, snapshot, takenAt, source, files, lineage };
 }
 
 /** All attempts share the name, so the API server admits one only once the last is gone. */

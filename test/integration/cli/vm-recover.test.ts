@@ -3,9 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { beginRestore } from '../../../core/compute-node/restore/record.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { computeNode } from '../../support/fixtures/compute-nodes.ts';
+import { repositoryBackup } from '../../support/fixtures/repository-backup.ts';
 import { scenario } from '../../support/fixtures/vm-scenario.ts';
 import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 
@@ -70,4 +72,23 @@ test('a user of one namespace learns that the node may have other VMs', async ()
   await expect
     .poll(() => ada.tryHoldfast(...DRY_RUN))
     .toMatchObject({ code: 0, stderr: expect.stringContaining('You may not list the VMs of all namespaces') });
+});
+
+test('after a restore, it uses the discarded backup only if --backup names it, and says so', async () => {
+  const recorded = { namespace: NAMESPACE, uuid: 'u', lineage: [{ id: 'deleted-vm' }] };
+  const backups = [1, 2].map((day) => repositoryBackup(day, [], recorded));
+  for (const { status, metadata, ...backup } of backups) {
+    await admin.apply({ ...backup, metadata: { name: metadata.name } });
+    await setStatus(NAMESPACE, `computenodebackup/${metadata.name}`, status!);
+  }
+  const restore = { ...beginRestore('restored-vm', backups[0]!), completedAt: '2025-01-03T00:00:00Z' };
+  await setStatus(NAMESPACE, 'computenode/db', { restore });
+  expect(await admin.tryHoldfast(...DRY_RUN, 'db')).toMatchObject({
+    stdout: expect.stringMatching(/^db +db-1 /m),
+    stderr: expect.stringContaining(`run: holdfast vm recover db -n ${NAMESPACE} --node ${NODE} --backup db-2`),
+  });
+  expect(await admin.tryHoldfast(...DRY_RUN, 'db', '--backup=db-2')).toMatchObject({
+    stdout: expect.stringMatching(/^db +db-2 /m),
+    stderr: expect.stringContaining('It is used, because --backup has named it'),
+  });
 });

@@ -145,6 +145,7 @@ status:
     takenAt: "2026-01-01T00:00:00Z"
     source: { namespace: default, name: db, uuid: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13, hasUserData: true }
     files: [{ name: root.qcow2, virtualBytes: 21474836480 }]
+    lineage: [{ id: c4f1a2b3, since: "2025-12-01T00:00:00Z", until: "2026-01-01T00:00:00Z" }]
     userDataFor: c4f1a2b3
     disks: &restored [{ dataDisk: data, volume: db-data, isKept: true }]
     task: { id: 5d13c4f1, disks: *restored }
