@@ -39,6 +39,11 @@ const vmSchema = z.object({
     .max(MAX_DATA_DISKS + 1)
     .describe('The claims of its disks.'),
   hasUserData: z.boolean().describe('True if the snapshot has its user data.'),
+  clusterUid: name
+    .optional()
+    .describe(
+      'UID of the `kube-system` namespace of the cluster whose controller took the backup. Absent in backups of 0.4.0.',
+    ),
   lineage: lineageSchema
     .optional()
     .describe('The history of its disks, newest first. Each restore begins a period. Absent in backups of 0.4.0.'),

@@ -59,7 +59,9 @@ const statusSchema = z
     conditions: listByKey(conditionSchema, 'type')
       .max(8)
       .optional()
-      .describe('`Ready` while runs can take backups, and `Stalled` if that needs a change.'),
+      .describe(
+        '`Ready` while runs can take backups, `Stalled` if that needs a change, and `ForeignBackups` while the repository has backups that another cluster took under this name.',
+      ),
   })
   .default({ observedGeneration: -1 });
 

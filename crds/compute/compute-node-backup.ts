@@ -173,6 +173,7 @@ export const computeNodeBackupDefinition: KindDefinition = {
     { name: 'COMPLETED', type: 'date', jsonPath: '.status.completedAt' },
     { name: 'AGE', type: 'date', jsonPath: '.metadata.creationTimestamp' },
     { name: 'NODE', type: 'string', jsonPath: '.status.node', priority: 1 },
+    { name: 'TAKEN_BY', type: 'string', jsonPath: '.status.snapshot.vm.clusterUid', priority: 1 },
     { name: 'MESSAGE', type: 'string', jsonPath: '.status.message', priority: 1 },
   ],
 };

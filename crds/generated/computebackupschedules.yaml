@@ -226,7 +226,7 @@ spec:
                   type: string
                   maxLength: 4096
                 conditions:
-                  description: "`Ready` while runs can take backups, and `Stalled` if that needs a change."
+                  description: "`Ready` while runs can take backups, `Stalled` if that needs a change, and `ForeignBackups` while the repository has backups that another cluster took under this name."
                   maxItems: 8
                   type: array
                   x-kubernetes-list-type: map

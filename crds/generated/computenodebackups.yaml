@@ -46,6 +46,10 @@ spec:
           type: string
           jsonPath: .status.node
           priority: 1
+        - name: TAKEN_BY
+          type: string
+          jsonPath: .status.snapshot.vm.clusterUid
+          priority: 1
         - name: MESSAGE
           type: string
           jsonPath: .status.message
@@ -330,6 +334,31 @@ spec:
                         hasUserData:
                           type: boolean
                           description: True if the snapshot has its user data.
+                        clusterUid:
+                          description: UID of the `kube-system` namespace of the cluster whose controller took the backup. Absent in backups of 0.4.0.
+                          type: string
+                          maxLength: 253
+                        lineage:
+                          description: The history of its disks, newest first. Each restore begins a period. Absent in backups of 0.4.0.
+                          maxItems: 16
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              id:
+                                description: The VM's UID, or the ID of its restore. Absent if release 0.4.0 did not record it.
+                                type: string
+                                maxLength: 253
+                              since:
+                                description: When the period began. Absent if no earlier VM had this UUID.
+                                type: string
+                                maxLength: 64
+                                format: date-time
+                              until:
+                                description: The instant of the backup from which the next period was restored.
+                                type: string
+                                maxLength: 64
+                                format: date-time
                     files:
                       maxItems: 10
                       type: array

@@ -2382,6 +2382,27 @@ spec:
                             description: The size that the guest sees.
                             minimum: 0
                             format: int64
+                    lineage:
+                      description: The history of the disks up to that backup, newest first.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          id:
+                            description: The VM's UID, or the ID of its restore. Absent if release 0.4.0 did not record it.
+                            type: string
+                            maxLength: 253
+                          since:
+                            description: When the period began. Absent if no earlier VM had this UUID.
+                            type: string
+                            maxLength: 64
+                            format: date-time
+                          until:
+                            description: The instant of the backup from which the next period was restored.
+                            type: string
+                            maxLength: 64
+                            format: date-time
                     userDataFor:
                       description: The instance ID whose Secret has the user data.
                       type: string

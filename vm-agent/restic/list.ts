@@ -22,7 +22,7 @@ const MAX_UNREADABLE = 200;
 const MAX_LISTING_BYTES = MAX_REPORT_BYTES - MAX_UNREADABLE * 70;
 
 export async function list(task: ListTask, repositoryId: string, context: TaskContext): Promise<Listing> {
-  const outcome = task.maintenance && (await maintain(task.maintenance, context));
+  const outcome = task.maintenance && (await maintain(task.maintenance, task.known, context));
   const { own, ids, unloadable } = await readInventory(context.restic);
   const known = new Set(task.known);
   const ours = new Set([...known, ...own.map(({ id }) => id), ...unloadable]);
@@ -36,6 +36,7 @@ export async function list(task: ListTask, repositoryId: string, context: TaskCo
     missing: task.known.filter((id) => !ids.has(id) && !forgotten.has(id)),
     forgotten: [...forgotten],
     damaged: outcome?.damaged?.filter((id) => ids.has(id) && ours.has(id)),
+    knowsOwnRetention: task.maintenance?.ownRetention && true,
     maintenanceError: outcome?.error,
   };
   const unknown = [...new Set([...firstOfEachVm(own), ...own])].filter(({ id }) => !known.has(id));

@@ -1,6 +1,7 @@
 /** Removes stale locks, verifies, applies retention and frees space, in that order. */
-import type { Listing, Maintenance } from '../../core/compute-node/restic/protocol.ts';
-import { SNAPSHOT_TAG, scheduleTag, uuidTag } from '../../core/compute-node/restic/record.ts';
+import type { Listing, Maintenance, OwnRetention, RetentionRule } from '../../core/compute-node/restic/protocol.ts';
+import { CLUSTER_TAG_PREFIX, clusterTag, scheduleTag, uuidTag } from '../../core/compute-node/restic/record.ts';
+import { listExpired } from '../../core/compute-node/restic/retention.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import { causeOf, messageOf, VmError } from '../failure.ts';
 import type { TaskContext } from './context.ts';
@@ -18,9 +19,12 @@ export interface MaintenanceOutcome {
 
 /** Their IDs must fit in the report. The next maintenance removes the rest. */
 const MAX_EXPIRED = 1000;
-const KEEP_RULES = ['last', 'daily', 'weekly', 'monthly'] as const;
 
-export async function maintain(maintenance: Maintenance, context: TaskContext): Promise<MaintenanceOutcome> {
+export async function maintain(
+  maintenance: Maintenance,
+  known: string[],
+  context: TaskContext,
+): Promise<MaintenanceOutcome> {
   const { restic } = context;
   const outcome: MaintenanceOutcome = { unwanted: [...maintenance.forget] };
   try {
@@ -30,11 +34,13 @@ export async function maintain(maintenance: Maintenance, context: TaskContext): 
     if (maintenance.verify) outcome.damaged = await verify(context);
     let { damaged } = outcome;
     const removed = await forget(restic, maintenance.forget);
-    const expired = await findExpired(restic, maintenance);
+    const retention = maintenance.ownRetention ?? { rules: maintenance.retention, clusterUids: [], foreign: [] };
+    const own = retention.rules.length === 0 ? [] : await listOwn(restic, retention, known);
+    const expired = findExpired(own, retention.rules, maintenance.protect);
     if (expired.length > 0) {
       // An expired snapshot may be the last good one of its VM.
       damaged ??= await checkStructure(context);
-      const dispensable = (await withoutNewest(restic, expired, damaged)).slice(-MAX_EXPIRED);
+      const dispensable = withoutNewest(own, expired, damaged).slice(-MAX_EXPIRED);
       outcome.unwanted.push(...dispensable);
       removed.push(...(await forget(restic, dispensable)));
     }
@@ -63,24 +69,37 @@ async function removeStaleLocks(restic: Restic, endedHostPrefix: string | undefi
   if ((await listIds(restic, 'locks')).every((id) => locks.includes(id))) await restic.run(['unlock', '--remove-all']);
 }
 
-async function findExpired(restic: Restic, { retention, protect }: Maintenance): Promise<string[]> {
-  const expired: Snapshot[] = [];
-  for (const { namespace, schedule, uuids, keep } of retention) {
-    const rules = KEEP_RULES.flatMap((rule) => (keep[rule] ? `--keep-${rule}=${keep[rule]}` : []));
-    if (rules.length === 0) continue;
-    const selection = [`--tag=${SNAPSHOT_TAG},${scheduleTag(schedule)}`, '--group-by=host,tags'];
-    const output = await restic.run(['forget', '--dry-run', '--no-lock', ...selection, ...rules]);
-    const groups: { host: string; tags: string[]; remove: Snapshot[] | null }[] = JSON.parse(output.trim() || '[]');
-    const own = new Set(uuids.map(uuidTag));
-    for (const { host, tags, remove } of groups)
-      if (host.startsWith(`${namespace}/`) && tags.some((tag) => own.has(tag))) expired.push(...(remove ?? []));
-  }
+/** This cluster's snapshots, the newest first. One without a cluster tag counts only once the controller has read its record. */
+async function listOwn(restic: Restic, { clusterUids, foreign }: OwnRetention, known: string[]): Promise<Snapshot[]> {
+  const [ownTags, knownIds, foreignIds] = [new Set(clusterUids.map(clusterTag)), new Set(known), new Set(foreign)];
+  return (await readInventory(restic)).own.filter(({ id, tags }) => {
+    const tag = tags?.find(isClusterTag);
+    return tag === undefined ? knownIds.has(id) && !foreignIds.has(shortId(id)) : ownTags.has(tag);
+  });
+}
+
+const isClusterTag = (tag: string): boolean => tag.startsWith(CLUSTER_TAG_PREFIX);
+
+/** Leaves out the cluster, so that snapshots of 0.4.0 and of a cluster that was taken over give way to new ones. */
+const groupOf = ({ hostname, tags = [] }: Snapshot): string =>
+  [hostname, ...tags.filter((tag) => !isClusterTag(tag)).sort()].join();
+
+function findExpired(own: Snapshot[], rules: RetentionRule[], protect: string[]): string[] {
+  const expired = rules.flatMap(({ namespace, schedule, uuids, keep }) => {
+    const vms = new Set(uuids.map(uuidTag));
+    const selected = own.filter(
+      ({ hostname, tags = [] }) =>
+        hostname?.startsWith(`${namespace}/`) &&
+        tags.includes(scheduleTag(schedule)) &&
+        tags.some((tag) => vms.has(tag)),
+    );
+    return [...Map.groupBy(selected, groupOf).values()].flatMap((group) => listExpired(group, keep));
+  });
   return expired.map(({ id }) => id).filter((id) => !protect.includes(id));
 }
 
 /** Leaves out each VM's newest snapshot, and its newest good one. The result has the oldest last. */
-async function withoutNewest(restic: Restic, expired: string[], damaged: string[]): Promise<string[]> {
-  const { own } = await readInventory(restic);
+function withoutNewest(own: Snapshot[], expired: string[], damaged: string[]): string[] {
   const good = own.filter((snapshot) => !damaged.includes(snapshot.id) && !lacksFiles(snapshot));
   const newest = new Set([...firstOfEachVm(own), ...firstOfEachVm(good)]);
   return own.filter((snapshot) => expired.includes(snapshot.id) && !newest.has(snapshot)).map(({ id }) => id);

@@ -1,6 +1,6 @@
 import { Registry } from 'prom-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { backupAt, bootedVm, nightly, offsite } from '../../test/support/fixtures/backup-schedules.ts';
+import { backupAt, backupOfCluster, bootedVm, nightly, offsite } from '../../test/support/fixtures/backup-schedules.ts';
 import type { MetricsMode } from '../metrics/mode.ts';
 import { exposeBackupGauges } from './backup-metrics.ts';
 
@@ -17,6 +17,7 @@ async function scrape(mode: MetricsMode, stores: object = {}) {
   onTestFinished(() => void vi.useRealTimers());
   const registry = new Registry();
   exposeBackupGauges(registry, mode, {
+    clusters: { localUid: 'east' },
     computeNodes: storeOf(bootedVm()),
     backups: storeOf(backupAt('2026-03-08T04:00:00Z'), backupAt('2026-03-09T04:00:00Z')),
     schedules: storeOf(nightly()),
@@ -50,4 +51,12 @@ test('objects in trouble are named, also in the small mode', async () => {
 
 test('no VM is overdue or has an age while the backups are still being listed', async () => {
   expect(await scrape('small', { backups: { ...storeOf(), isSynced: false } })).toEqual([]);
+});
+
+test("another cluster's backup does not make a VM's own look newer", async () => {
+  const backups = storeOf(
+    backupOfCluster('east', '2026-03-09T03:00:00Z'),
+    backupOfCluster('west', '2026-03-09T04:00:00Z'),
+  );
+  expect(await scrape('small', { backups })).toEqual(['holdfast_computenode_backup_age_seconds 7200']);
 });

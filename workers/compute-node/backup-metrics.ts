@@ -2,6 +2,7 @@
 import { Gauge, type Registry } from 'prom-client';
 import { listBackupsOf } from '../../activities/compute-node/backup/indexes.ts';
 import { observeCachedSchedules, type ScheduleStores } from '../../activities/compute-node/schedule/observe.ts';
+import { foreignClusterOf } from '../../core/compute-node/restic/owner.ts';
 import { createdAtMs } from '../../core/compute-node/schedule/observation.ts';
 import { listOverdueVms, newestGoodInstantMs } from '../../core/compute-node/schedule/overdue.ts';
 import { findCondition } from '../../core/util/conditions.ts';
@@ -72,9 +73,17 @@ function exposeAges(registry: Registry, mode: MetricsMode, stores: ScheduleStore
 }
 
 function sampleAges(stores: ScheduleStores, mode: MetricsMode): Sample[] {
-  if (!stores.backups.isSynced) return [];
+  const { localUid } = stores.clusters;
+  if (!stores.backups.isSynced || localUid === undefined) return [];
   const ages = stores.computeNodes.list().flatMap((vm): Sample[] => {
-    const takenAtMs = newestGoodInstantMs(vm, listBackupsOf(stores, vm.metadata));
+    const own = listBackupsOf(stores, vm.metadata).filter((backup) => {
+      const repository = stores.repositories.get({
+        namespace: vm.metadata.namespace,
+        name: backup.spec.repository ?? '',
+      });
+      return foreignClusterOf(backup, localUid, repository) === undefined;
+    });
+    const takenAtMs = newestGoodInstantMs(vm, own);
     return takenAtMs === undefined ? [] : [[labelsOf(vm), Math.max(0, Date.now() - takenAtMs) / 1000]];
   });
   // A sum of ages would mean nothing.

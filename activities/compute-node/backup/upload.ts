@@ -55,14 +55,14 @@ export function toUploadObjects(
 export async function createUploadPod(
   ports: VmPorts,
   connection: ClusterConnection,
-  input: Omit<UploadInput, 'claims' | 'userData'>,
+  input: Omit<UploadInput, 'clusterUid' | 'claims' | 'userData'>,
 ): Promise<void> {
   const { backup, repository, vm } = input;
   const credentials = await readCredentials(ports.client, repository);
   const { claims, secret } = await connection.backups.readVmObjects(vm);
   // The user's Secret may have changed or gone since the guest got its copy.
   const userData = secret ? secret.data?.[USER_DATA_KEY] : (await readUserData(ports, vm))?.toString('base64');
-  const pod = toUploadPod({ ...input, claims, userData });
+  const pod = toUploadPod({ ...input, clusterUid: await ports.clusters.readLocalUid(), claims, userData });
   checkRecord(pod.task.record);
   await connection.restic.create(pod, credentials);
   const since = new Date(ports.nowMs()).toISOString();

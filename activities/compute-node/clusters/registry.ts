@@ -8,6 +8,7 @@ import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { InvalidKubeconfigError } from '../../../kubernetes/inline-kubeconfig.ts';
 import { KubeconfigFollower } from '../../../kubernetes/kubeconfig-follower.ts';
 import type { Unsubscribe } from '../../../kubernetes/listeners.ts';
+import { namespaces } from '../../../kubernetes/resource-types.ts';
 import { MissingSecretError, type SecretKeyRef } from '../../../kubernetes/secret-key.ts';
 import type { StoreReader } from '../../../kubernetes/store-reader.ts';
 import type { Logger } from '../../ports.ts';
@@ -56,6 +57,15 @@ export class ClusterRegistry {
       if (change.kind === 'modified' && change.previous.metadata.generation === metadata.generation) return;
       this.#follow(metadata.name, change.kind === 'deleted' ? undefined : spec.kubeconfigSecretRef);
     });
+  }
+
+  /** Identifies the controller's own cluster. Undefined until that has responded. */
+  get localUid(): string | undefined {
+    return this.#local.uid;
+  }
+
+  async readLocalUid(): Promise<string> {
+    return this.localUid ?? (await this.#options.client.get(namespaces, { name: 'kube-system' })).metadata.uid ?? '';
   }
 
   list(): ClusterEntry[] {

@@ -7,11 +7,11 @@ import { computeBackupRepositories, computeNodeBackups, computeNodes } from '../
 import { listBackupsIn } from '../backup/indexes.ts';
 import type { VmPorts } from '../ports.ts';
 
-export type ScheduleStores = Pick<VmPorts, 'schedules' | 'repositories' | 'computeNodes' | 'backups'>;
+export type ScheduleStores = Pick<VmPorts, 'schedules' | 'repositories' | 'computeNodes' | 'backups' | 'clusters'>;
 
 /** Reads past the caches, because a run skips for good what it does not see. */
 export async function observeSchedule(
-  { client }: VmPorts,
+  { client, clusters }: VmPorts,
   schedule: ComputeBackupSchedule,
 ): Promise<ScheduleObservation> {
   const { namespace, name } = schedule.metadata;
@@ -20,17 +20,20 @@ export async function observeSchedule(
     client.list(computeNodes, { namespace }),
     client.list(computeNodeBackups, { namespace, labelSelector: `${SCHEDULE_LABEL}=${name}` }),
   ]);
-  return { schedule, repository, vms: selectVms(schedule, vms.items), backups: backups.items };
+  const clusterUid = await clusters.readLocalUid();
+  return { clusterUid, schedule, repository, vms: selectVms(schedule, vms.items), backups: backups.items };
 }
 
 /** Empty until the caches are filled, since every repository and backup would seem to be missing. */
 export function observeCachedSchedules(stores: ScheduleStores): ScheduleObservation[] {
   const { schedules, repositories, backups } = stores;
-  if (schedules.size === 0 || !repositories.isSynced || !backups.isSynced) return [];
+  const clusterUid = stores.clusters.localUid;
+  if (clusterUid === undefined || schedules.size === 0 || !repositories.isSynced || !backups.isSynced) return [];
   const vms = Map.groupBy(stores.computeNodes.list(), ({ metadata }) => metadata.namespace);
   return schedules.list().map((schedule) => {
     const ref = { namespace: schedule.metadata.namespace, name: schedule.spec.repository };
     return {
+      clusterUid,
       schedule,
       repository: repositories.get(ref),
       vms: selectVms(schedule, vms.get(ref.namespace) ?? []),

@@ -28,6 +28,8 @@ export interface UploadInput {
   repository: ComputeBackupRepository;
   vm: StoredVm;
   runtime: NodeRuntime;
+  /** The cluster of this controller, which need not be the one that runs the VM. */
+  clusterUid: string;
   claims: RecordedVolumeClaim[];
   /** Base64. */
   userData: string | undefined;
@@ -66,7 +68,7 @@ function toManifest(vm: StoredVm): string {
 }
 
 export function toUploadPod(input: UploadInput): ResticPodInput & { task: BackupTask } {
-  const { backup, repository, vm, runtime, claims, userData } = input;
+  const { backup, repository, vm, runtime, clusterUid, claims, userData } = input;
   const { namespace = '', name, labels } = backup.metadata;
   const { uuid = '', mac = '', rootSizeGiB = 0 } = vm.status;
   const rootGiB = Math.max(rootSizeGiB, vm.spec.root.sizeGiB ?? 0);
@@ -97,6 +99,7 @@ export function toUploadPod(input: UploadInput): ResticPodInput & { task: Backup
           manifest: toManifest(vm),
           claims,
           hasUserData,
+          clusterUid,
           lineage: lineageOf(vm),
         },
         userData,

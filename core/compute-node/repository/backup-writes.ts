@@ -11,7 +11,7 @@ import { isBeingForgotten, SCHEDULE_LABEL, toCompletedStatus } from '../restic/l
 import type { ListedSnapshot, Listing } from '../restic/protocol.ts';
 import { shortId } from './names.ts';
 import { isUnfinished, type Repository, type RepositoryObservation, snapshotIdOf } from './observation.ts';
-import { inferExpiredElsewhere, inferForgotten } from './removal.ts';
+import { inferExpiredElsewhere, inferForgotten, listForeign, withoutForeign } from './removal.ts';
 
 type Problem = BackupSnapshotStatus['problem'];
 
@@ -31,11 +31,15 @@ export function listBackupWrites(
   return [...listChanges(repository, observation, listing), ...listAdditions(repository, observation, listing)];
 }
 
-function listForgotten({ spec, status }: Repository, observation: RepositoryObservation, listing: Listing): string[] {
-  if (spec.readOnly) return inferExpiredElsewhere(observation, listing);
+function listForgotten(repository: Repository, observation: RepositoryObservation, listing: Listing): string[] {
+  const { spec, status } = repository;
+  const expiredElsewhere = inferExpiredElsewhere(observation, listing);
+  if (spec.readOnly) return expiredElsewhere;
+  const foreign = listForeign(repository, observation);
+  const forgotten = [...listing.forgotten, ...expiredElsewhere.filter((id) => foreign.has(id))];
   const wasInterrupted = status.task?.retentionHash !== undefined && listing.maintenanceError !== undefined;
-  if (!status.hasUnreportedRetention && !wasInterrupted) return listing.forgotten;
-  return [...listing.forgotten, ...inferForgotten(observation, new Set(listing.missing))];
+  if (!status.hasUnreportedRetention && !wasInterrupted) return forgotten;
+  return [...forgotten, ...inferForgotten(withoutForeign(repository, observation), new Set(listing.missing))];
 }
 
 /** Short IDs. The repository remembers them, so that a damaged backup does not return as good after its object is deleted. */

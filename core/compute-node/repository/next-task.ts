@@ -126,11 +126,12 @@ function findDueWork(repository: Repository, observation: RepositoryObservation,
   return verify?.isUrgent ? verify : (prune ?? verify);
 }
 
-function findDuePrune({ status }: Repository, observation: RepositoryObservation): DueWork | undefined {
+function findDuePrune(repository: Repository, observation: RepositoryObservation): DueWork | undefined {
+  const { status } = repository;
   const work: Work = {
     kind: 'Prune',
     request: hashForgetRequests(observation),
-    retentionHash: hashRetention(observation),
+    retentionHash: hashRetention(repository, observation),
   };
   const isRetentionDue = work.retentionHash !== undefined && work.retentionHash !== status.retentionHash;
   const isDue = isRetentionDue || work.request !== undefined || findFailure(status, 'Prune') !== undefined;

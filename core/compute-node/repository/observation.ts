@@ -55,6 +55,10 @@ export const ageMs = (time: string | undefined, nowMs: number): number =>
 export const hasCluster = ({ clusters }: RepositoryObservation, uid: string | undefined): boolean =>
   clusters.some((cluster) => cluster.uid === uid);
 
+/** The cluster of this controller. */
+export const localClusterOf = ({ clusters }: RepositoryObservation): string | undefined =>
+  clusters.find(({ isLocal }) => isLocal)?.uid;
+
 export const hasVm = ({ vms }: RepositoryObservation, { spec }: ComputeNodeBackup): boolean =>
   vms.some(({ metadata }) => metadata.name === spec.computeNode);
 

@@ -9,6 +9,7 @@ import {
 import { RepositorySimulation, resticNode } from '../../../test/support/fixtures/repository-simulation.ts';
 import { findCondition } from '../../util/conditions.ts';
 import { FORGET_ANNOTATION, SCHEDULE_LABEL, toCompletedStatus } from '../restic/listed.ts';
+import { TAKE_OVER_ANNOTATION } from '../restic/owner.ts';
 import { type Listing, RESTORES_LABEL } from '../restic/protocol.ts';
 import { listBackupWrites, listNames } from './backup-writes.ts';
 import { LOCK_EXPIRY_MS } from './locks.ts';
@@ -228,7 +229,7 @@ describe('removal', () => {
     expect(list(1).task).toBeUndefined();
     for (const day of [2, 3]) {
       takeNightly(day);
-      expect(sim.run().task?.maintenance?.retention).toEqual([
+      expect(sim.run().task?.maintenance?.ownRetention?.rules).toEqual([
         { namespace: 'default', schedule: 'nightly', uuids: ['db-uuid'], keep: { last: 1 } },
       ]);
       expect(sim.succeed({ forgotten: [snapshotId(day - 1)] }).task).toBeUndefined();
@@ -288,7 +289,7 @@ describe('removal', () => {
     sim.bucket = [1, 2].map((day) => listedSnapshot(day, { schedule: 'nightly' }, { uuid: 'production' }));
     addBackup('db-2', {}, { [SCHEDULE_LABEL]: 'nightly' });
     takeNightly(3);
-    expect(sim.run().succeed().task?.maintenance?.retention).toMatchObject([{ uuids: ['db-uuid'] }]);
+    expect(sim.run().succeed().task?.maintenance?.ownRetention?.rules).toMatchObject([{ uuids: ['db-uuid'] }]);
   });
 
   test.each([
@@ -320,6 +321,44 @@ describe('removal', () => {
     expect(changeSpec({ readOnly: true }).task).toMatchObject({ maintenance: undefined });
     expect(askToVerify('now').succeed().pods).toEqual([]);
     expect(condition('Maintained')?.reason).toBe('ReadOnly');
+  });
+});
+
+describe('a second cluster', () => {
+  const ofWest = (day: number) => listedSnapshot(day, { schedule: 'nightly' }, { clusterUid: 'west' });
+  beforeEach(() => {
+    addSchedule({ last: 1 });
+    sim.bucket = [ofWest(1), ofWest(4)];
+    takeNightly(2, 3);
+    sim.run().succeed();
+  });
+
+  test('keeps its backups, which do not stand in for the newest one of this cluster', () => {
+    expect(sim.task?.maintenance).toMatchObject({
+      retention: [],
+      ownRetention: { clusterUids: ['east'], foreign: ['00000004', '00000001'] },
+      protect: [snapshotId(3)],
+    });
+    sim.succeed().bucket.push(ofWest(5));
+    expect(sim.run(HOUR_MS).succeed().task).toBeUndefined();
+  });
+
+  test('is taken over by an annotation that names it', () => {
+    sim.succeed().repository.metadata.annotations = { [TAKE_OVER_ANNOTATION]: 'west' };
+    expect(sim.run().task?.maintenance?.ownRetention).toMatchObject({ clusterUids: ['east', 'west'], foreign: [] });
+  });
+
+  test('expires its own backups, which then do not count as lost', () => {
+    sim.succeed().bucket = [ofWest(4), listedSnapshot(3)];
+    sim.run(HOUR_MS).succeed();
+    expect(problems()).toEqual({ 'db-2': 'SnapshotMissing', 'db-3': 'none', 'db-4': 'none' });
+  });
+
+  test('an agent of 0.4.0 expires nothing, which is reported until a later one has done it', () => {
+    sim.succeed({ knowsOwnRetention: undefined }).succeed();
+    expect(condition('Maintained')).toMatchObject({ status: 'False', reason: 'AgentOutdated' });
+    expect(sim.run(2 * MINUTE_MS).succeed({ forgotten: [snapshotId(2)] }).task).toBeUndefined();
+    expect(condition('Maintained')?.status).toBe('True');
   });
 });
 

@@ -6,7 +6,7 @@ import { findEndedHosts } from './locks.ts';
 import { TASK_LABEL, taskPodName } from './names.ts';
 import { type Repository, type RepositoryObservation, snapshotIdOf } from './observation.ts';
 import { chooseNodes } from './placement.ts';
-import { listProtected, listRetention, listToForget } from './removal.ts';
+import { describeRetention, listProtected, listToForget, withoutForeign } from './removal.ts';
 
 /** Undefined if the task's cluster has no node for it. */
 export function describeTaskPod(
@@ -49,8 +49,9 @@ function describeMaintenance(
   return {
     endedHostPrefix: findEndedHosts(repository, observation),
     forget: prune ? listToForget(observation) : [],
-    retention: prune ? listRetention(observation) : [],
-    protect: prune ? listProtected(observation) : [],
+    retention: [],
+    ownRetention: prune ? describeRetention(repository, observation) : undefined,
+    protect: prune ? listProtected(withoutForeign(repository, observation)) : [],
     prune,
     verify: kind === 'Verify',
   };

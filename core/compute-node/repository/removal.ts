@@ -5,9 +5,11 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { shortHash } from '../../util/hash.ts';
 import { findNewestGoodBackup, isBeingForgotten, isGoodBackup, SCHEDULE_LABEL } from '../restic/listed.ts';
-import type { Listing, Maintenance } from '../restic/protocol.ts';
+import { foreignClusterOf, listTakenOver } from '../restic/owner.ts';
+import type { Listing, OwnRetention, RetentionRule } from '../restic/protocol.ts';
 import { listAncestors } from '../restore/lineage.ts';
-import { type RepositoryObservation, snapshotIdOf } from './observation.ts';
+import { shortId } from './names.ts';
+import { localClusterOf, type Repository, type RepositoryObservation, snapshotIdOf } from './observation.ts';
 
 const snapshotsOf = (backups: readonly ComputeNodeBackup[]): BackupSnapshotStatus[] =>
   backups.flatMap(({ status }) => status?.snapshot ?? []);
@@ -29,6 +31,18 @@ const listBeingRestored = ({ vms }: RepositoryObservation): string[] =>
 
 const backupsOf = ({ backups }: RepositoryObservation, schedule: string): ComputeNodeBackup[] =>
   backups.filter(({ metadata }) => metadata.labels?.[SCHEDULE_LABEL] === schedule);
+
+/** The IDs of the snapshots that other clusters took, apart from the clusters that were taken over. */
+export function listForeign(repository: Repository, observation: RepositoryObservation): Set<string> {
+  const clusterUid = localClusterOf(observation);
+  const foreign = observation.backups.filter((backup) => foreignClusterOf(backup, clusterUid, repository));
+  return new Set(snapshotsOf(foreign).map(({ id }) => id));
+}
+
+export function withoutForeign(repository: Repository, observation: RepositoryObservation): RepositoryObservation {
+  const foreign = listForeign(repository, observation);
+  return { ...observation, backups: observation.backups.filter((each) => !foreign.has(snapshotIdOf(each) ?? '')) };
+}
 
 export function listToForget(observation: RepositoryObservation): string[] {
   const inUse = listBeingRestored(observation);
@@ -74,7 +88,7 @@ export const listProtected = (observation: RepositoryObservation): string[] => [
  * A schedule expires only the backups of VMs that it has backed up itself. Another cluster can have a schedule of the same
  * name, and a rebuilt cluster must not begin by removing data.
  */
-export function listRetention(observation: RepositoryObservation): Maintenance['retention'] {
+function listRetention(observation: RepositoryObservation): RetentionRule[] {
   return observation.schedules
     .flatMap(({ metadata: { namespace = '', name }, spec: { keep = {} } }) => {
       // A backup that was listed or adopted has no `startedAt`.
@@ -85,13 +99,17 @@ export function listRetention(observation: RepositoryObservation): Maintenance['
     .sort((a, b) => a.schedule.localeCompare(b.schedule));
 }
 
-/** Changes with each new backup of a schedule and with its `keep`, but not when retention has removed backups. */
-export function hashRetention(observation: RepositoryObservation): string | undefined {
-  const inputs = listRetention(observation).map((rule) => [
-    rule,
-    listNewestGood(backupsOf(observation, rule.schedule)),
-  ]);
-  return inputs.length === 0 ? undefined : shortHash(canonicalJson(inputs));
+export const describeRetention = (repository: Repository, observation: RepositoryObservation): OwnRetention => ({
+  rules: listRetention(withoutForeign(repository, observation)),
+  clusterUids: [localClusterOf(observation) ?? [], listTakenOver(repository)].flat(),
+  foreign: [...listForeign(repository, observation)].map(shortId),
+});
+
+/** Changes with each new backup of a schedule, with its `keep` and with a takeover, but not when retention has removed backups. */
+export function hashRetention(repository: Repository, observation: RepositoryObservation): string | undefined {
+  const own = withoutForeign(repository, observation);
+  const inputs = listRetention(own).map((rule) => [rule, listNewestGood(backupsOf(own, rule.schedule))]);
+  return inputs.length === 0 ? undefined : shortHash(canonicalJson([...inputs, ...listTakenOver(repository)]));
 }
 
 /**
@@ -114,7 +132,7 @@ export function inferForgotten(observation: RepositoryObservation, missing: Read
 }
 
 /**
- * For a read-only repository: the missing snapshots that have a newer one of their VM and schedule, and so count as expired
+ * For snapshots that this cluster does not expire: the missing ones that have a newer one of their VM and schedule, and so count as expired
  * by the cluster that writes. One that a VM needs keeps its object, which explains why that VM does not start.
  */
 export function inferExpiredElsewhere(observation: RepositoryObservation, listing: Listing): string[] {

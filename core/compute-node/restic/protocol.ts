@@ -90,14 +90,32 @@ export interface ListTask extends TaskBase {
   maintenance?: Maintenance;
 }
 
+/** Applies only to the VMs of `namespace` that have one of `uuids`. */
+export interface RetentionRule {
+  namespace: string;
+  schedule: string;
+  uuids: string[];
+  keep: Retention;
+}
+
+/** Retention that neither removes nor counts the snapshots of other clusters. */
+export interface OwnRetention {
+  rules: RetentionRule[];
+  /** This cluster, and those that it has taken over. */
+  clusterUids: string[];
+  /** Short IDs of the known snapshots of other clusters. One that an agent of 0.4.0 took has its cluster only in the record. */
+  foreign: string[];
+}
+
 /** These lock the repository, so they run between backups. */
 export interface Maintenance {
   /** All other restic pods whose host name begins with this have ended, so their locks are stale. */
   endedHostPrefix?: string;
   /** Snapshots that a user has asked to remove. */
   forget: string[];
-  /** Applies only to the VMs of `namespace` that have one of `uuids`. */
-  retention: { namespace: string; schedule: string; uuids: string[]; keep: Retention }[];
+  /** Empty unless the controller is of 0.4.0. An agent of that release would apply these rules to every cluster's snapshots. */
+  retention: RetentionRule[];
+  ownRetention?: OwnRetention;
   /** Snapshots that retention must keep. */
   protect: string[];
   /** Prunes even if this task forgets nothing: an earlier prune may have failed, or a killed backup left data. */
@@ -129,6 +147,8 @@ export interface Listing {
   forgotten: string[];
   /** Present if all data was read back: every snapshot that cannot be restored. */
   damaged?: string[];
+  /** True if the task had `ownRetention`, and the agent knows that field. */
+  knowsOwnRetention?: boolean;
   /** Why the maintenance did not finish. The listing is valid nevertheless. */
   maintenanceError?: { reason: string; message: string };
 }

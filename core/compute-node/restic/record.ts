@@ -35,6 +35,8 @@ export interface SnapshotRecord {
 export const SNAPSHOT_TAG = 'holdfast';
 export const uuidTag = (uuid: string): string => `uuid=${uuid}`;
 export const scheduleTag = (schedule: string): string => `schedule=${schedule}`;
+export const CLUSTER_TAG_PREFIX = 'cluster=';
+export const clusterTag = (uid: string): string => `${CLUSTER_TAG_PREFIX}${uid}`;
 export const snapshotHost = ({ namespace, name }: RecordedVm): string => `${namespace}/${name}`;
 
 /** Retention groups by host and tags, so a new VM never displaces the backups of an earlier one of its name. */
@@ -42,4 +44,5 @@ export const snapshotTags = ({ vm, schedule }: Pick<SnapshotRecord, 'vm' | 'sche
   SNAPSHOT_TAG,
   uuidTag(vm.uuid),
   ...(schedule === undefined ? [] : [scheduleTag(schedule)]),
+  ...(vm.clusterUid === undefined ? [] : [clusterTag(vm.clusterUid)]),
 ];

@@ -8,15 +8,29 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { matchesLabelSelector } from '../../util/label-selector.ts';
 import { isKnownTimeZone } from '../../util/time-zone.ts';
 import type { Cause } from '../observation.ts';
+import { SCHEDULE_LABEL } from '../restic/listed.ts';
+import { foreignClusterOf } from '../restic/owner.ts';
 import { type Cron, parseCron } from './cron.ts';
 
 export interface ScheduleObservation {
+  /** The cluster of this controller. */
+  clusterUid: string;
   schedule: ComputeBackupSchedule;
   repository: ComputeBackupRepository | undefined;
   /** The VMs that the schedule selects. */
   vms: readonly ComputeNode[];
   /** Includes at least the schedule's own backups in its repository. */
   backups: readonly ComputeNodeBackup[];
+}
+
+export const listOwnBackups = ({ backups, clusterUid, repository }: ScheduleObservation): ComputeNodeBackup[] =>
+  backups.filter((backup) => foreignClusterOf(backup, clusterUid, repository) === undefined);
+
+export function isOfSchedule({ metadata, spec, status }: ComputeNodeBackup, schedule: ComputeBackupSchedule): boolean {
+  if (metadata.labels?.[SCHEDULE_LABEL] !== schedule.metadata.name) return false;
+  // A repository also lists the backups of other namespaces.
+  const isOfNamespace = spec.snapshot === undefined || status?.snapshot?.vm.namespace === metadata.namespace;
+  return isOfNamespace && spec.repository === schedule.spec.repository;
 }
 
 export const selectVms = ({ metadata, spec }: ComputeBackupSchedule, vms: readonly ComputeNode[]): ComputeNode[] =>

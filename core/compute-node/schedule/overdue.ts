@@ -3,7 +3,7 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { findNewestGoodBackup } from '../restic/listed.ts';
 import { type Cron, lastDueMs, nextDueMs } from './cron.ts';
-import { createdAtMs, needsBackups, readCron, type ScheduleObservation } from './observation.ts';
+import { createdAtMs, listOwnBackups, needsBackups, readCron, type ScheduleObservation } from './observation.ts';
 
 const MAX_GRACE_MS = 86_400_000;
 
@@ -13,11 +13,12 @@ export function newestGoodInstantMs(vm: ComputeNode, backups: readonly ComputeNo
 }
 
 /** `backups` are those in the schedule's repository. One that was taken by hand counts too. */
-export function listOverdueVms({ schedule, vms, backups }: ScheduleObservation, nowMs: number): ComputeNode[] {
+export function listOverdueVms(observation: ScheduleObservation, nowMs: number): ComputeNode[] {
+  const { schedule, vms } = observation;
   const cron = readCron(schedule);
   if ('reason' in cron) return [];
   const dueMs = lastExpectedRunMs(cron, nowMs);
-  const byVm = Map.groupBy(backups, ({ spec }) => spec.computeNode);
+  const byVm = Map.groupBy(listOwnBackups(observation), ({ spec }) => spec.computeNode);
   return vms.filter(needsBackups).filter((vm) => {
     const takenAtMs = newestGoodInstantMs(vm, byVm.get(vm.metadata.name) ?? []);
     return (takenAtMs ?? Math.max(createdAtMs(schedule), createdAtMs(vm))) < dueMs;

@@ -3,12 +3,18 @@
  * is repeated does nothing, and any number of missed runs are made up by one.
  */
 import { COMPUTE_API_VERSION, COMPUTE_NODE_BACKUP } from '../../../crds/api.ts';
-import type { ComputeBackupSchedule } from '../../../crds/compute/compute-backup-schedule.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import { shortHash } from '../../util/hash.ts';
 import { SCHEDULE_LABEL } from '../restic/listed.ts';
 import { lastDueMs } from './cron.ts';
-import { checkSchedule, createdAtMs, needsBackups, type ScheduleObservation } from './observation.ts';
+import {
+  checkSchedule,
+  createdAtMs,
+  isOfSchedule,
+  listOwnBackups,
+  needsBackups,
+  type ScheduleObservation,
+} from './observation.ts';
 
 export interface ScheduleRun {
   dueMs: number;
@@ -24,14 +30,16 @@ const KEPT_FAILURES = 3;
 
 /** Undefined if no run is due. */
 export function planRun(observation: ScheduleObservation, nowMs: number): ScheduleRun | undefined {
-  const { schedule, vms, backups } = observation;
+  const { schedule, vms } = observation;
   const cron = checkSchedule(observation);
   if ('reason' in cron) return undefined;
   const dueMs = lastDueMs(cron, nowMs);
   // Without this, a backup that a user has removed would be taken again.
   if (Date.parse(schedule.status?.lastRunAt ?? '') >= dueMs) return undefined;
   const histories = Map.groupBy(
-    backups.filter((backup) => isOfSchedule(backup, schedule)).toSorted((a, b) => instantMs(b) - instantMs(a)),
+    listOwnBackups(observation)
+      .filter((backup) => isOfSchedule(backup, schedule))
+      .toSorted((a, b) => instantMs(b) - instantMs(a)),
     ({ spec }) => spec.computeNode,
   );
   const existedWhenDue = createdAtMs(schedule) <= dueMs;
@@ -39,21 +47,14 @@ export function planRun(observation: ScheduleObservation, nowMs: number): Schedu
   for (const { metadata } of vms.filter(needsBackups)) {
     const history = histories.get(metadata.name) ?? [];
     const [newest] = history;
-    // In a rebuilt cluster, the object is new, and only the backups show that a run was missed.
+    // If the object was created again, only the backups show that a run was missed.
     if (newest === undefined ? !existedWhenDue : instantMs(newest) >= dueMs) continue;
     const unfinished = history.find(({ status }) => status?.completedAt === undefined && status?.phase !== 'Failed');
-    if (unfinished === undefined) run.create.push(buildBackup(schedule, metadata.name, dueMs));
+    if (unfinished === undefined) run.create.push(buildBackup(observation, metadata.name, dueMs));
     else run.unfinished.push(unfinished);
   }
   run.remove = [...histories.values()].flatMap((history) => history.filter(hasFailed).slice(KEPT_FAILURES));
   return existedWhenDue || run.create.length > 0 ? run : undefined;
-}
-
-function isOfSchedule({ metadata, spec, status }: ComputeNodeBackup, schedule: ComputeBackupSchedule): boolean {
-  if (metadata.labels?.[SCHEDULE_LABEL] !== schedule.metadata.name) return false;
-  // A repository also lists the backups of other namespaces.
-  const isOfNamespace = spec.snapshot === undefined || status?.snapshot?.vm.namespace === metadata.namespace;
-  return isOfNamespace && spec.repository === schedule.spec.repository;
 }
 
 const instantMs = (backup: ComputeNodeBackup): number =>
@@ -63,20 +64,24 @@ const hasFailed = ({ status }: ComputeNodeBackup): boolean =>
   status?.phase === 'Failed' && status.snapshot === undefined;
 
 /** `nightly-db-20260329-0130-x7k2m9b`, in UTC. The hash tells `a-b` with `c` from `a` with `b-c`, and names that are cut. */
-export function scheduledBackupName(schedule: string, vm: string, dueMs: number): string {
+export function scheduledBackupName(schedule: string, vm: string, dueMs: number, salt = ''): string {
   const time = new Date(dueMs).toISOString().slice(0, 16).replace(/[-:]/g, '').replace('T', '-');
-  const suffix = `-${time}-${shortHash(`${schedule}/${vm}`)}`;
+  const suffix = `-${time}-${shortHash(`${schedule}/${vm}${salt}`)}`;
   return `${schedule}-${vm}`.slice(0, MAX_NAME_LENGTH - suffix.length).replace(/[-.]+$/, '') + suffix;
 }
 
 /** It has no owner, because deleting a schedule keeps its backups. */
-function buildBackup({ metadata, spec }: ComputeBackupSchedule, vm: string, dueMs: number): ComputeNodeBackup {
+function buildBackup(observation: ScheduleObservation, vm: string, dueMs: number): ComputeNodeBackup {
+  const { metadata, spec } = observation.schedule;
+  const usual = scheduledBackupName(metadata.name, vm, dueMs);
+  // A listing may have given that name to another cluster's backup of the same run.
+  const isTaken = observation.backups.some((backup) => backup.metadata.name === usual);
   return {
     apiVersion: COMPUTE_API_VERSION,
     kind: COMPUTE_NODE_BACKUP.kind,
     metadata: {
       namespace: metadata.namespace,
-      name: scheduledBackupName(metadata.name, vm, dueMs),
+      name: isTaken ? scheduledBackupName(metadata.name, vm, dueMs, observation.clusterUid) : usual,
       labels: { [SCHEDULE_LABEL]: metadata.name },
     },
     spec: { computeNode: vm, repository: spec.repository, storageClassName: spec.storageClassName },

@@ -1,7 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import { DNS_NAME_PATTERN } from '../../../crds/api.ts';
-import { backupAt, bootedVm, nightly, offsite, snapshotOf } from '../../../test/support/fixtures/backup-schedules.ts';
+import {
+  backupAt,
+  backupOfCluster,
+  bootedVm,
+  nightly,
+  offsite,
+  snapshotOf,
+} from '../../../test/support/fixtures/backup-schedules.ts';
 import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
+import { TAKE_OVER_ANNOTATION } from '../restic/owner.ts';
 import type { ScheduleObservation } from './observation.ts';
 import { listOverdueVms } from './overdue.ts';
 import { planRun, scheduledBackupName } from './run.ts';
@@ -15,6 +23,7 @@ const NOW = Date.parse(march(9, '12:00'));
 const JUST_CREATED = nightly({}, {}, march(9, '12:00'));
 const FAILED = { phase: 'Failed' } as const;
 const observe = (fields: Fields) => ({
+  clusterUid: 'east',
   schedule: nightly(),
   repository: offsite(),
   vms: [bootedVm()],
@@ -29,7 +38,7 @@ describe('a run', () => {
   test.each<[string, number, Fields]>([
     ['no backup yet', 1, {}],
     ['a week of missed runs', 1, { backups: [backupAt(march(1))] }],
-    ['a rebuilt cluster', 1, { schedule: JUST_CREATED, backups: [backupAt(march(8))] }],
+    ['a schedule that was created again', 1, { schedule: JUST_CREATED, backups: [backupAt(march(8))] }],
     ['an earlier failure', 1, { backups: [backupAt(march(8), FAILED)] }],
     ['a backup that hangs in the previous repository', 1, { backups: [backupAt(march(8), {}, { repository: 'old' })] }],
     [
@@ -122,4 +131,49 @@ test.each<[string, string, Fields]>([
 ])('a VM with %s is overdue from %s', (_, time, fields) => {
   const counts = [-1, 0].map((offsetMs) => listOverdueVms(observe(fields), Date.parse(time) + offsetMs).length);
   expect(counts).toEqual([0, 1]);
+});
+
+describe("another cluster's backups", () => {
+  const backups = [backupOfCluster('east', march(7)), backupOfCluster('west', march(9))];
+  const takingOver = (value: string) => {
+    const repository = offsite();
+    repository.metadata.annotations = { [TAKE_OVER_ANNOTATION]: value };
+    return repository;
+  };
+
+  test('stand in for no run, and leave its name to them', () => {
+    const name = scheduledBackupName('nightly', 'db', Date.parse(march(9)));
+    const listed = { ...backups[1]!, metadata: { ...backups[1]!.metadata, name } };
+    const create = planRun(observe({ backups: [listed] }), NOW)?.create;
+    expect(create).toHaveLength(1);
+    expect(create?.[0]?.metadata.name).not.toBe(name);
+    expect(listOverdueVms(observe({ backups }), NOW)).toHaveLength(1);
+  });
+
+  test('show no missed run', () => {
+    expect(
+      planRun(observe({ schedule: JUST_CREATED, backups: [backupOfCluster('west', march(1))] }), NOW),
+    ).toBeUndefined();
+  });
+
+  test('are reported with the command that takes them over', () => {
+    expect(
+      planScheduleStatus(observe({ backups, repository: takingOver('north') }), undefined, NOW).conditions,
+    ).toMatchObject([
+      { type: 'Ready', status: 'True' },
+      {
+        type: 'ForeignBackups',
+        message: expect.stringContaining(
+          `-n default computebackuprepository/offsite ${TAKE_OVER_ANNOTATION}=north,west`,
+        ),
+      },
+    ]);
+  });
+
+  test('count once they are taken over', () => {
+    const observation = observe({ backups, repository: takingOver('north, west') });
+    expect(planScheduleStatus(observation, undefined, NOW).conditions).toHaveLength(1);
+    expect(planRun(observation, NOW)?.create).toEqual([]);
+    expect(listOverdueVms(observation, NOW)).toEqual([]);
+  });
 });

@@ -3,9 +3,16 @@ import type { ScheduleStatus } from '../../../crds/compute/compute-backup-schedu
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { stampConditions } from '../../util/conditions.ts';
 import { formatRfc3339 } from '../../util/timestamps.ts';
+import { truncateText } from '../../util/truncate.ts';
 import type { Cause } from '../observation.ts';
+import { MAX_MESSAGE_LENGTH } from '../plan.ts';
+import { foreignClusterOf, listTakenOver, TAKE_OVER_ANNOTATION } from '../restic/owner.ts';
 import { nextDueMs } from './cron.ts';
-import { checkSchedule, createdAtMs, type ScheduleObservation } from './observation.ts';
+import { checkSchedule, createdAtMs, isOfSchedule, type ScheduleObservation } from './observation.ts';
+
+export const FOREIGN_BACKUPS = 'ForeignBackups';
+/** Anyone with the repository's keys can write records, and the message must fit in a condition. */
+const MAX_NAMED_CLUSTERS = 3;
 
 /** These have alerts of their own, and need no change of the schedule. */
 const PASSING_REASONS: readonly string[] = ['TemporalUnavailable', 'RepositoryNotReady'];
@@ -23,12 +30,13 @@ export function planScheduleStatus(
   const checked = checkSchedule(observation);
   const cron = 'reason' in checked ? checked : (temporalProblem ?? checked);
   const problem = 'reason' in cron ? cron : findRunProblem(observation);
+  const conditions = [...listConditions(problem, nowMs - createdAtMs(schedule)), ...reportForeignBackups(observation)];
   return {
     ...schedule.status,
     observedGeneration: schedule.metadata.generation,
     computeNodes: vms.length,
     nextRunAt: 'reason' in cron ? undefined : formatRfc3339(nextDueMs(cron, nowMs)),
-    conditions: stampConditions(schedule, listConditions(problem, nowMs - createdAtMs(schedule)), nowMs),
+    conditions: stampConditions(schedule, conditions, nowMs),
   };
 }
 
@@ -39,6 +47,30 @@ function findRunProblem({ schedule: { spec, status }, repository, vms }: Schedul
   const { phase = 'Pending' } = repository?.status ?? {};
   const message = `spec.repository: ComputeBackupRepository ${spec.repository} is ${phase}`;
   return phase === 'Ready' ? undefined : { reason: 'RepositoryNotReady', message };
+}
+
+function reportForeignBackups({ schedule, repository, backups, clusterUid }: ScheduleObservation): Condition[] {
+  const takenBy = backups
+    .filter((backup) => isOfSchedule(backup, schedule) && backup.status?.snapshot?.problem !== 'SnapshotMissing')
+    .flatMap((backup) => foreignClusterOf(backup, clusterUid, repository) ?? []);
+  // The message has a command, which a forged record must not extend.
+  const clusters = [...new Set(takenBy)]
+    .filter((uid) => /^[-\w]+$/.test(uid))
+    .sort()
+    .slice(0, MAX_NAMED_CLUSTERS);
+  if (clusters.length === 0) return [];
+  const { metadata, spec } = schedule;
+  const annotation = `${TAKE_OVER_ANNOTATION}=${[...listTakenOver(repository), ...clusters].join()}`;
+  const command = `kubectl annotate --overwrite -n ${metadata.namespace} computebackuprepository/${spec.repository} ${annotation}`;
+  const message = `The repository has backups that cluster ${clusters.join(' and ')} took under this schedule's name. They neither expire nor count here. If this cluster replaces that one, take them over with: ${command}`;
+  return [
+    {
+      type: FOREIGN_BACKUPS,
+      status: 'True',
+      reason: FOREIGN_BACKUPS,
+      message: truncateText(message, MAX_MESSAGE_LENGTH),
+    },
+  ];
 }
 
 /** kstatus, and so Flux, reads `Stalled` and `Reconciling`. */

@@ -122,7 +122,14 @@ test('a backup records the VM as it runs, frees it for the upload, and leaves no
 
   const { task, source } = await connect('monday');
   expect(source).toEqual({ address, details: 'for key' });
-  const vm = { uuid, hasUserData: true, claims: [{ ...claim, dataDisk: 'logs', sizeBytes: 3 * 2 ** 30 }] };
+  const clusterUid = (await plane.get('namespace', 'kube-system')).metadata.uid;
+  const vm = {
+    uuid,
+    clusterUid,
+    lineage: [{ id: uuid }],
+    hasUserData: true,
+    claims: [{ ...claim, dataDisk: 'logs', sizeBytes: 3 * 2 ** 30 }],
+  };
   expect(task).toMatchObject({
     repositoryId: idOf('offsite'),
     record: { schedule: 'nightly', userData: USER_DATA, vm },

@@ -112,7 +112,10 @@ test('a prune that loses its pod is unlocked, and what it removed does not count
   await east.kubectl('label', 'computenodebackup/db-2', `${SCHEDULE_LABEL}=nightly`);
   await apply('ComputeBackupSchedule', 'nightly', { repository: 'offsite', cron: '0 4 * * *', keep: { last: 1 } });
   const prune = await whenTask('Prune');
-  expect(prune.maintenance).toMatchObject({ retention: [{ schedule: 'nightly' }], protect: [snapshotId(3)] });
+  expect(prune.maintenance).toMatchObject({
+    ownRetention: { rules: [{ schedule: 'nightly' }] },
+    protect: [snapshotId(3)],
+  });
   await west.client.delete(pods, podOf(prune));
   // A listing comes first if the pod is still terminating.
   await expect.poll(readStatus).toMatchObject({ staleLock: { taskId: prune.id }, task: { stage: 'Running' } });

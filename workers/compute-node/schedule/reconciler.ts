@@ -14,7 +14,7 @@ import {
   type ScheduleObservation,
 } from '../../../core/compute-node/schedule/observation.ts';
 import { planRun } from '../../../core/compute-node/schedule/run.ts';
-import { planScheduleStatus } from '../../../core/compute-node/schedule/status.ts';
+import { FOREIGN_BACKUPS, planScheduleStatus } from '../../../core/compute-node/schedule/status.ts';
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { recordWarning } from '../../../kubernetes/event-recorder.ts';
@@ -123,4 +123,7 @@ async function writeStatus(
   const { reason, message = '' } = findCondition(status.conditions, 'Stalled') ?? {};
   if (reason !== undefined && reason !== findCondition(schedule.status?.conditions, 'Stalled')?.reason)
     recordWarning(recorder, schedule, FAIL_ACTION, { reason, message });
+  const foreign = findCondition(status.conditions, FOREIGN_BACKUPS)?.message;
+  if (foreign !== undefined && foreign !== findCondition(schedule.status?.conditions, FOREIGN_BACKUPS)?.message)
+    recordWarning(recorder, schedule, 'Reconcile', { reason: FOREIGN_BACKUPS, message: foreign });
 }

@@ -72,6 +72,7 @@ status:
       mac: "fa:16:3e:00:00:01"
       manifest: '{"labels":{},"spec":{}}'
       hasUserData: true
+      clusterUid: east-uid
       lineage:
         - { id: database-uid, since: "2026-01-01T12:00:00Z" }
         - { id: earlier-uid, until: "2026-01-01T00:00:00Z" }

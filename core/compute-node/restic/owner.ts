@@ -1,0 +1,25 @@
+/** Several clusters can write to one repository. Each expires and counts only its own backups. */
+import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import { KEY_PREFIX } from '../names.ts';
+
+/**
+ * On a ComputeBackupRepository: the UIDs of the clusters whose backups count as this cluster's, separated by commas. It
+ * names them, so that a manifest that is applied to one more cluster does not take over the present one.
+ */
+export const TAKE_OVER_ANNOTATION = `${KEY_PREFIX}take-over`;
+
+export const listTakenOver = (repository: ComputeBackupRepository | undefined): string[] =>
+  repository?.metadata.annotations?.[TAKE_OVER_ANNOTATION]?.split(/[\s,]+/).filter(Boolean) ?? [];
+
+/** The cluster that took the backup, unless that is `clusterUid` or was taken over. A backup of 0.4.0 names no cluster. */
+export function foreignClusterOf(
+  { status }: ComputeNodeBackup,
+  clusterUid: string | undefined,
+  repository: ComputeBackupRepository | undefined,
+): string | undefined {
+  const takenBy = status?.snapshot?.vm.clusterUid;
+  return takenBy === undefined || takenBy === clusterUid || listTakenOver(repository).includes(takenBy)
+    ? undefined
+    : takenBy;
+}
