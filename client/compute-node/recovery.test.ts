@@ -48,7 +48,10 @@ const choose = (vm: PlacedVm, ...backups: ComputeNodeBackup[]) => toCandidate(vm
 describe.each(['this release', '0.4.0'])('with backups of %s', (release) => {
   /** The backup `db-<day>`, taken at midnight. */
   function backUp(vm: PlacedVm, day: number, { isListed = false } = {}) {
-    const input = { backup: { metadata: { namespace: 'default' }, spec: {}, status: {} }, repository: { spec: {} } };
+    const input = {
+      backup: { metadata: { namespace: 'default', name: 'b' }, spec: {}, status: {} },
+      repository: { spec: {} },
+    };
     const recorded = toUploadPod({ ...input, vm, claims: [] } as never).task.record.vm;
     const backup = repositoryBackup(day, [], release === '0.4.0' ? { ...recorded, lineage: undefined } : recorded);
     if (!isListed) backup.status!.startedAt = backup.status!.completedAt;

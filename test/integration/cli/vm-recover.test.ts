@@ -19,14 +19,14 @@ const NODE = `${NAMESPACE}-node`;
 const DRY_RUN = ['vm', 'recover', `--node=${NODE}`, '--dry-run'];
 
 const setStatus = (namespace: string, object: string, status: object) =>
-  commandsFor(stack.env, namespace).kubectl(
-    ...['patch', object, '--subresource=status', '--type=merge', '-p', JSON.stringify({ status })],
+  admin.kubectl(
+    ...['patch', object, `--namespace=${namespace}`, '--subresource=status', '--type=merge', '-p', JSON.stringify({ status })],
   );
 
 /** Its root disk is in a claim, so it can be recovered without a backup. */
 async function createVm(namespace: string, name: string, node: string) {
   const root = { storage: 'PersistentVolumeClaim', sizeGiB: 1 };
-  await commandsFor(stack.env, namespace).apply({ ...computeNode(name, { root }), metadata: { namespace, name } });
+  await admin.apply({ ...computeNode(name, { root }), metadata: { namespace, name } });
   const { uuid, placement } = scenario({ placement: { node } }).vm.status;
   await setStatus(namespace, `computenode/${name}`, { uuid, placement });
 }
@@ -53,7 +53,7 @@ test("it names the node's VMs in other namespaces, and includes them only with -
 });
 
 test('it names them also if its own namespace has none, and without --dry-run', async () => {
-  const { code, stderr } = await commandsFor(stack.env, 'kube-public').tryHoldfast(
+  const { code, stderr } = await admin.tryHoldfast(
     ...['vm', 'recover', `--node=${NODE}`, '--namespace=kube-public'],
   );
   for (const name of [`${NAMESPACE}/db`, `${SHOP}/cart`]) expect(stderr).toContain(name);
