@@ -52,6 +52,13 @@ describe('rendering', () => {
     }
   });
 
+  test.for([true, false])('vm.keepDeletedDisks=%s sets the flag, and warns only if it is off', async (keeps) => {
+    const objects = await renderChart(cluster, { vm: { ...ENABLED, keepDeletedDisks: keeps } });
+    const { args } = objects['Deployment/holdfast'].spec.template.spec.containers[0];
+    expect(args).toContain(`--vm-keep-deleted-disks=${keeps}`);
+    expect('ValidatingAdmissionPolicy/holdfast-vm-local-disk' in objects).toBe(!keeps);
+  });
+
   test('vm.enabled equals --vms, and creates no member account', async () => {
     const { 'Namespace/holdfast-system': _, ...wanted } = await renderInstall('--vms', ...IMAGE_FLAGS);
     const objects = await renderChart(cluster, { vm: ENABLED });
