@@ -20,7 +20,15 @@ const DRY_RUN = ['vm', 'recover', `--node=${NODE}`, '--dry-run'];
 
 const setStatus = (namespace: string, object: string, status: object) =>
   admin.kubectl(
-    ...['patch', object, `--namespace=${namespace}`, '--subresource=status', '--type=merge', '-p', JSON.stringify({ status })],
+    ...[
+      'patch',
+      object,
+      `--namespace=${namespace}`,
+      '--subresource=status',
+      '--type=merge',
+      '-p',
+      JSON.stringify({ status }),
+    ],
   );
 
 /** Its root disk is in a claim, so it can be recovered without a backup. */
@@ -53,9 +61,7 @@ test("it names the node's VMs in other namespaces, and includes them only with -
 });
 
 test('it names them also if its own namespace has none, and without --dry-run', async () => {
-  const { code, stderr } = await admin.tryHoldfast(
-    ...['vm', 'recover', `--node=${NODE}`, '--namespace=kube-public'],
-  );
+  const { code, stderr } = await admin.tryHoldfast(...['vm', 'recover', `--node=${NODE}`, '--namespace=kube-public']);
   for (const name of [`${NAMESPACE}/db`, `${SHOP}/cart`]) expect(stderr).toContain(name);
   expect(code).toBe(1);
 });
