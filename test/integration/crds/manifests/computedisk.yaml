@@ -21,3 +21,17 @@ spec:
   storage: PersistentVolumeClaim
   cluster: east
   claimName: vm-db-5c1d9a42
+---
+apiVersion: compute.holdfast.dev/v1alpha1
+kind: ComputeDisk
+metadata:
+  name: 7c2f41be-90d3-4c1a-8b55-2e6a0f9d3c47
+spec:
+  state: Lost
+  reason: NodeDeleted
+  expiresAt: "2026-01-02T04:00:00Z"
+  nodeState: Deleted
+  lostAt: "2026-01-01T12:00:00Z"
+  storage: NodeLocal
+  cluster: east
+  node: node-2
