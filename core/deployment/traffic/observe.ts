@@ -13,7 +13,7 @@ import type { Problem } from '../types.ts';
 import { findGrowthLimit } from './autoscaler.ts';
 import { findRules, type Rules } from './fixed-rules.ts';
 import { findTrafficProblem, findUnacceptedRoute } from './problems.ts';
-import { hasSameServices } from './routes.ts';
+import { readTrafficRecord } from './routes.ts';
 import { hashOf, pinOf } from './selectors.ts';
 
 export interface Observation extends Rules {
@@ -109,8 +109,7 @@ export function observeRoutes(base: BaseSnapshot): Observation | undefined {
   if (settings === undefined || revisions === undefined) return undefined;
 
   const { stable, canary } = revisions;
-  const previous = readRecord(deployment)?.traffic;
-  const stored = previous && hasSameServices(previous.settings, settings) ? previous : undefined;
+  const stored = readTrafficRecord(deployment, settings);
   const [stableService, canaryService] = [settings.stableService, settings.canaryService].map((name) =>
     services.find(({ metadata }) => metadata.name === name),
   );

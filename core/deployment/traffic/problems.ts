@@ -2,10 +2,9 @@
 import type { CanarySettings } from '../../../crds/canary-annotation.ts';
 import type { Deployment } from '../../../crds/deployment.ts';
 import { DEPLOYMENT_LABEL, type Route, type Service } from '../../../crds/gateway.ts';
-import { readRecord } from '../rollout-record.ts';
 import type { Problem } from '../types.ts';
 import { findRules } from './fixed-rules.ts';
-import { hasSameServices, type Pair, type ServiceNames } from './routes.ts';
+import { type Pair, readTrafficRecord, type ServiceNames } from './routes.ts';
 import { canSelect } from './selectors.ts';
 import { isAccepted, listVerdicts } from './verdicts.ts';
 
@@ -61,8 +60,7 @@ export function findTrafficProblem(
 ): Problem | undefined {
   const problem = findServiceProblem(deployment, names, network);
   if (problem !== undefined) return problem;
-  const stored = readRecord(deployment)?.traffic;
-  const { pairs, fixed } = findRules(network, names, hasSameServices(names, stored?.settings) ? stored : undefined);
+  const { pairs, fixed } = findRules(network, names, readTrafficRecord(deployment, names));
   // If every rule looks fixed, a deleted Deployment may have left them at weight 100.
   const rest = fixed.length > 0 ? `, with weight 100 for ${names.stableService}` : '';
   if (pairs.length === 0 && (fixed.length > 0 || steps.some(({ weight = 0 }) => weight > 0)))

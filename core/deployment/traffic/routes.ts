@@ -1,12 +1,20 @@
 /** Reads the rules of HTTPRoutes and GRPCRoutes that split traffic between a Deployment's two Services. */
 import type { TrafficSettings } from '../../../crds/canary-annotation.ts';
+import type { Deployment } from '../../../crds/deployment.ts';
 import type { BackendRef, Route } from '../../../crds/gateway.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
+import { readRecord, type TrafficRecord } from '../rollout-record.ts';
 
 export type ServiceNames = Pick<TrafficSettings, 'stableService' | 'canaryService'>;
 
 export const hasSameServices = (left: ServiceNames, right: ServiceNames | undefined): boolean =>
   left.stableService === right?.stableService && left.canaryService === right.canaryService;
+
+/** What the Deployment's record has about its traffic, if that is about these Services. */
+export function readTrafficRecord(deployment: Deployment, names: ServiceNames): TrafficRecord | undefined {
+  const stored = readRecord(deployment)?.traffic;
+  return hasSameServices(names, stored?.settings) ? stored : undefined;
+}
 
 interface Backend {
   /** The position in the rule's `backendRefs`. */
