@@ -1,6 +1,6 @@
 /** Carries out the steps of a migration. */
 import { randomUUID } from 'node:crypto';
-import { listBackupNodes } from '../../core/compute-node/backup/shared-node.ts';
+import { listBackupNodes } from '../../core/compute-node/backup/claim/shared-node.ts';
 import { diskName, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
 import { fail, keepsDisk, withCause } from '../../core/compute-node/migration/advance.ts';
 import { asPeer, swapSides, toTargetPlacement } from '../../core/compute-node/migration/peer.ts';

@@ -1,10 +1,10 @@
 /** The activities of the computeNodeBackup workflow. Each reads the current state, so a retry or a duplicate is harmless. */
+
+import { listUnwantedVolumeClaims } from '../../../core/compute-node/backup/claim/steps.ts';
 import { BACKUP_FINALIZER } from '../../../core/compute-node/backup/names.ts';
 import { type Backup, findTransferVm, isComplete } from '../../../core/compute-node/backup/observation.ts';
 import { isSettled } from '../../../core/compute-node/backup/plan.ts';
-import { requestPatch } from '../../../core/compute-node/backup/pod.ts';
-import { type BackupStep, listUnwantedVolumeClaims } from '../../../core/compute-node/backup/steps.ts';
-import { sourcePatch } from '../../../core/compute-node/backup/upload-task.ts';
+import type { BackupStep } from '../../../core/compute-node/backup/steps.ts';
 import { isPlaced } from '../../../core/compute-node/observation.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
@@ -12,9 +12,9 @@ import { computeNodeBackups } from '../../../kubernetes/resource-types.ts';
 import type { VmPorts } from '../ports.ts';
 import { StepError } from '../provider.ts';
 import { createStepActivities, heartbeating } from '../step-runner.ts';
+import { storeOf } from './observe.ts';
 import { type BackupSnapshot, syncBackup } from './sync.ts';
 import type { BackupActivities, BackupProgress } from './types.ts';
-import { createUploadPod } from './upload.ts';
 
 const HANDLERS: Record<BackupStep, (snapshot: BackupSnapshot, ports: VmPorts) => Promise<void>> = {
   addBackupFinalizer: ({ backup }, ports) => setFinalizers(ports, backup, [BACKUP_FINALIZER]),
@@ -23,14 +23,12 @@ const HANDLERS: Record<BackupStep, (snapshot: BackupSnapshot, ports: VmPorts) =>
     if (vm === undefined || !isPlaced(vm) || instance?.runtime === undefined)
       throw new StepError({ reason: 'NodeAgentNotReady', message: "The node agent on the VM's node is not ready" });
     const input = { backup, vm, runtime: instance.runtime };
-    const repository = observation.repository?.object;
-    if (backup.spec.repository === undefined) await connection?.backups.create(input);
-    else if (connection && repository) await createUploadPod(ports, connection, { ...input, repository });
+    if (connection !== undefined) await storeOf(ports, backup).createPod(connection, input, observation);
   },
-  async updateBackupPod(snapshot) {
+  async updateBackupPod(snapshot, ports) {
+    const { backup, observation } = snapshot;
     const pod = podOf(snapshot);
-    const toPatch = snapshot.backup.spec.repository === undefined ? requestPatch : sourcePatch;
-    const patch = pod && toPatch(snapshot.backup, pod, snapshot.observation.vms);
+    const patch = pod && storeOf(ports, backup).toPodPatch(backup, pod, observation.vms);
     if (pod && patch) await snapshot.connection?.backups.patchPod(pod, patch);
   },
   async markBackupClaim({ backup, connection }) {

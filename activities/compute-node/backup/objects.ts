@@ -1,18 +1,18 @@
 /** Reads and writes the pods and claims of backups in one cluster. Every write is idempotent. */
 
 import {
+  type BackupPodInput,
+  renderBackupPod,
+  renderBackupVolumeClaim,
+} from '../../../core/compute-node/backup/claim/pod.ts';
+import { toRecord } from '../../../core/compute-node/backup/claim/record.ts';
+import {
   BACKUP_LABEL,
   backupPodName,
   newVolumeClaimName,
   RECORD_ANNOTATION,
 } from '../../../core/compute-node/backup/names.ts';
 import { type Backup, type BackupObjects, isComplete } from '../../../core/compute-node/backup/observation.ts';
-import {
-  type BackupPodInput,
-  renderBackupPod,
-  renderBackupVolumeClaim,
-} from '../../../core/compute-node/backup/pod.ts';
-import { toRecord } from '../../../core/compute-node/backup/record.ts';
 import type { Side } from '../../../core/compute-node/backup/side.ts';
 import { listAttachedVolumeClaims, toRecordedVolumeClaim } from '../../../core/compute-node/backup/upload-task.ts';
 import type { StoredVm } from '../../../core/compute-node/observation.ts';

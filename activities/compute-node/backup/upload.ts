@@ -1,7 +1,7 @@
 /** Observes the repository and the restic pod of a backup, and creates that pod. */
 import { BACKUP_LABEL, stageVolumeClaimName } from '../../../core/compute-node/backup/names.ts';
 import type { BackupObjects, ObservedRepository } from '../../../core/compute-node/backup/observation.ts';
-import { toUploadPod, type UploadInput } from '../../../core/compute-node/backup/upload-task.ts';
+import { sourcePatch, toUploadPod, type UploadInput } from '../../../core/compute-node/backup/upload-task.ts';
 import { USER_DATA_KEY } from '../../../core/compute-node/names.ts';
 import { SCHEDULE_LABEL } from '../../../core/compute-node/restic/listed.ts';
 import type { ResticPod } from '../../../core/compute-node/restic/outcome.ts';
@@ -11,7 +11,7 @@ import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backu
 import { dnsName } from '../../../crds/compute/rules.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
-import { computeBackupRepositories, computeNodeBackups } from '../../../kubernetes/resource-types.ts';
+import { computeBackupRepositories, computeNodeBackups, type ObjectRef } from '../../../kubernetes/resource-types.ts';
 import type { ClusterConnection } from '../clusters/connection.ts';
 import { readUserData } from '../inputs.ts';
 import type { VmPorts } from '../ports.ts';
@@ -19,20 +19,32 @@ import { StepError } from '../provider.ts';
 import { whenCached } from '../qemu/writes.ts';
 import { readCredentials } from '../restic/pods.ts';
 import { listTurns } from './indexes.ts';
+import { podRefOf } from './objects.ts';
+import type { BackupStore } from './store.ts';
 
-export function readCachedRepository(ports: VmPorts, backup: ComputeNodeBackup): ObservedRepository | undefined {
-  if (backup.spec.repository === undefined) return undefined;
-  const ref = { namespace: backup.metadata.namespace, name: backup.spec.repository };
-  return { object: ports.repositories.get(ref), isKnown: ports.repositories.isSynced, ...listTurns(ports, ref) };
+export function createRepositoryStore(ports: VmPorts, backup: ComputeNodeBackup, name: string): BackupStore {
+  const { repositories } = ports;
+  const ref = { namespace: backup.metadata.namespace, name };
+  const podRef = podRefOf(backup.metadata);
+  return {
+    observeCached: () => ({
+      repository: { object: repositories.get(ref), isKnown: repositories.isSynced, ...listTurns(ports, ref) },
+    }),
+    observe: async () => ({ repository: await readRepository(ports, backup, ref) }),
+    listReaders: () => [],
+    resolveCluster: (recorded) => recorded,
+    observeObjectsCached: (connection) => toUploadObjects(connection, backup, connection.restic.observeCached(podRef)),
+    observeObjects: async (connection) => toUploadObjects(connection, backup, await connection.restic.observe(podRef)),
+    async createPod(connection, input, observation) {
+      const repository = observation.repository?.object;
+      if (repository !== undefined) await createUploadPod(ports, connection, { ...input, repository });
+    },
+    toPodPatch: sourcePatch,
+  };
 }
 
 /** Before the pod is created, the result has every maintenance and backup that began before this backup's transfer. */
-export async function readRepository(
-  ports: VmPorts,
-  backup: ComputeNodeBackup,
-): Promise<ObservedRepository | undefined> {
-  if (backup.spec.repository === undefined) return undefined;
-  const ref = { namespace: backup.metadata.namespace, name: backup.spec.repository };
+async function readRepository(ports: VmPorts, backup: ComputeNodeBackup, ref: ObjectRef): Promise<ObservedRepository> {
   if (backup.status?.transfer?.stage === 'Creating') await whenCached(ports.backups, backup);
   const object = await findObject(ports.client, computeBackupRepositories, ref).catch((error: unknown) => {
     // An installation from an earlier release lacks the permission.
@@ -42,7 +54,7 @@ export async function readRepository(
   return { object, isKnown: true, ...listTurns(ports, ref) };
 }
 
-export function toUploadObjects(
+function toUploadObjects(
   { uid = '', cache }: ClusterConnection,
   { metadata: { namespace = '', name } }: ComputeNodeBackup,
   found: ResticPod | undefined,
@@ -52,7 +64,7 @@ export function toUploadObjects(
   return { kind: 'objects', clusterUid: uid, claims: [], markedClaims: [], ...restic, isStageBound };
 }
 
-export async function createUploadPod(
+async function createUploadPod(
   ports: VmPorts,
   connection: ClusterConnection,
   input: Omit<UploadInput, 'clusterUid' | 'claims' | 'userData'>,

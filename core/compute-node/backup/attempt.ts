@@ -1,17 +1,10 @@
-/** Follows one copy between a backup's pod and a VM's pod, in either direction. */
+/** The stages and waits of one copy between a backup's pod and a VM's pod, for both kinds of backup. */
 
 import type { BackupTransfer } from '../../../crds/compute/compute-node-backup.ts';
-import { conditionOf, isTerminating } from '../../pods/predicates.ts';
 import { isAlive } from '../migration/peer.ts';
 import type { Cause } from '../observation.ts';
-import { findContainerProblem } from '../pod-problems.ts';
-import type { TransferReport } from '../transfer.ts';
-import { findCopyObstacle } from './active-copy.ts';
-import { precedesDeletion } from './last-backup.ts';
 import { backupPodName } from './names.ts';
-import { type Backup, type BackupPlanOptions, isComplete, isPodOfTransfer, type ObservedVm } from './observation.ts';
-import { findDeletionFailure } from './obstacles.ts';
-import { reportOf } from './reports.ts';
+import type { Backup, BackupPlanOptions, ObservedVm } from './observation.ts';
 import type { Side } from './side.ts';
 
 export interface BackupAttempt {
@@ -24,7 +17,6 @@ export interface BackupAttempt {
 }
 
 export type Unfinished = { kind: 'failed'; cause: Cause } | { kind: 'open'; transfer: BackupTransfer };
-export type Outcome = { kind: 'succeeded' } | Unfinished;
 
 export const newTransfer = ({ vm: { metadata } }: ObservedVm, { newId, nowMs }: BackupPlanOptions): BackupTransfer => ({
   id: newId,
@@ -41,30 +33,6 @@ export const vmDeleted = ({ computeNode }: BackupTransfer): Unfinished =>
 
 export const podLost = ({ metadata }: Backup): Unfinished =>
   failed('PodLost', `Pod ${backupPodName(metadata.name)} was deleted or has failed`);
-
-export function advanceAttempt(attempt: BackupAttempt): Outcome {
-  const { backup, transfer, own, other } = attempt;
-  const reports = listReports(attempt);
-  if (reports.some(({ state }) => state === 'accepted')) return { kind: 'succeeded' };
-  if (other === undefined || (isTerminating(other.vm) && !precedesDeletion(backup, other.vm)))
-    return vmDeleted(transfer);
-  const pod = own.pod !== undefined && isPodOfTransfer(backup, own.pod) ? own.pod : undefined;
-  if (transfer.stage === 'Creating') return pod === undefined ? awaitPod(attempt) : enter(attempt, 'Starting');
-  if (!isAlive(pod)) return podLost(backup);
-  const ended =
-    reports.find(({ reason }) => reason !== undefined) ??
-    reports.find(({ state }) => state === 'refused' || state === 'rolledBack');
-  if (ended !== undefined) return failed(ended.reason ?? 'CopyFailed', ended.message ?? 'An agent gave up the copy');
-  if (transfer.stage === 'Starting') return awaitAgent(attempt);
-  if (transfer.stage === 'Offered') return awaitAdmission(attempt, other);
-  return findInterruption(transfer, other) ?? followCopy(attempt, other);
-}
-
-/** The receiver's is first, because it knows more about a failed write. */
-function listReports({ backup, transfer, own, other }: BackupAttempt): TransferReport[] {
-  const sides = isComplete(backup) ? [other?.instance, own] : [own, other?.instance];
-  return sides.flatMap((side) => reportOf(side, transfer.id) ?? []);
-}
 
 export function enter(
   { transfer, options }: BackupAttempt,
@@ -90,26 +58,6 @@ export function awaitPod(attempt: BackupAttempt): Unfinished {
   return wait(attempt, { reason: 'PodTerminating', message }, transfer.since);
 }
 
-function awaitAgent(attempt: BackupAttempt): Outcome {
-  const { agent } = attempt.own;
-  if (agent?.state !== 'stopped') return wait(attempt, explainStart(attempt), attempt.transfer.since);
-  if (agent.canTransfer) return enter(attempt, 'Offered');
-  return failed('AgentOutdated', "The VM's node has the images of Holdfast 0.2, which cannot copy a disk");
-}
-
-function explainStart({ backup, own: { pod, agent } }: BackupAttempt): Cause {
-  const subject = `Pod ${backupPodName(backup.metadata.name)}`;
-  const scheduled = pod && conditionOf(pod, 'PodScheduled');
-  if (scheduled?.status === 'False' && scheduled.message?.includes('unbound immediate PersistentVolumeClaims'))
-    return explainUnboundVolumeClaim(backup, backup.status.claimName);
-  if (scheduled?.status === 'False')
-    return { reason: 'Unschedulable', message: `${subject} cannot be scheduled: ${scheduled.message}` };
-  if (agent?.state === 'failed')
-    return { reason: agent.reason ?? 'AgentError', message: `${subject}: ${agent.message}` };
-  const message = `${subject} has not reported. If this lasts, see its events, and check that NetworkPolicies let it reach the API server`;
-  return (pod && findContainerProblem(pod)) ?? { reason: 'WaitingForPod', message };
-}
-
 export function explainUnboundVolumeClaim(
   { spec: { storageClassName } }: Backup,
   claimName: string | undefined,
@@ -119,14 +67,6 @@ export function explainUnboundVolumeClaim(
       ? 'the cluster has a default StorageClass, or set spec.storageClassName'
       : `StorageClass ${storageClassName} (spec.storageClassName) exists and can provision it`;
   return { reason: 'ClaimNotBound', message: `PersistentVolumeClaim ${claimName} has no volume. Check that ${advice}` };
-}
-
-function awaitAdmission(attempt: BackupAttempt, { vm, instance }: ObservedVm): Outcome {
-  if (vm.status?.activeCopy?.id === attempt.transfer.id) return enter(attempt, 'Admitted', instance?.pod?.metadata.uid);
-  const { backup, other, options } = attempt;
-  const obstacle = findCopyObstacle(vm, instance, isComplete(backup) ? 'Target' : 'Source', backup);
-  const cause = findDeletionFailure(backup, other, obstacle, options);
-  return cause === undefined ? wait(attempt, obstacle) : { kind: 'failed', cause };
 }
 
 /** The failure of an admitted copy that has lost the VM's pod. */
@@ -141,20 +81,4 @@ export function findInterruption(transfer: BackupTransfer, { vm, instance }: Obs
     return failed('Interrupted', `The pod of ComputeNode ${vm.metadata.name} was deleted or has failed`);
   if (instance?.node !== 'Ready') return failed('NodeUnreachable', `Node ${pod.spec.nodeName} is not ready`);
   return undefined;
-}
-
-/** While data flows, it is the sending agent that gives up on a receiver that makes no progress. */
-function followCopy(attempt: BackupAttempt, { instance }: ObservedVm): Outcome {
-  const { backup, transfer, own } = attempt;
-  const pods = `${instance?.pod?.metadata.name} and ${backupPodName(backup.metadata.name)}`;
-  const sender = reportOf(isComplete(backup) ? own : instance, transfer.id)?.state;
-  if (transfer.stage === 'Sent') {
-    const message = `The receiving agent has not confirmed the disk. If this lasts, see the logs of the pods ${pods}`;
-    return wait(attempt, { reason: 'AwaitingConfirmation', message }, transfer.since);
-  }
-  if (sender === 'yielded') return enter(attempt, 'Sent', transfer.podUid);
-  if (transfer.stage === 'Copying') return { kind: 'open', transfer };
-  if (sender === 'copying') return enter(attempt, 'Copying', transfer.podUid);
-  const message = `The agents have not connected. If this lasts, check that NetworkPolicies allow traffic between the pods ${pods}`;
-  return wait(attempt, { reason: 'Connecting', message }, transfer.since);
 }

@@ -3,7 +3,7 @@ import type { BackupStatus, ComputeNodeBackup } from '../../../crds/compute/comp
 import { findCondition } from '../../util/conditions.ts';
 import { COMPLETE_ACTION, FAIL_ACTION } from '../event-actions.ts';
 import type { Cause } from '../observation.ts';
-import { SHARES_NODE } from './shared-node.ts';
+import { SHARES_NODE } from './claim/shared-node.ts';
 
 type BackupEvent = Cause & { type: 'Normal' | 'Warning'; action?: string };
 

@@ -98,3 +98,13 @@ export const findTransferVm = ({ status }: Backup, vms: readonly ObservedVm[]): 
 
 export const isPodOfTransfer = ({ status }: Backup, { metadata }: Pod): boolean =>
   status.transfer !== undefined && metadata.annotations?.[TRANSFER_ANNOTATION] === status.transfer.id;
+
+/** A backup that waits for its cluster says why. A complete one stays ready through a restart or a failed request. */
+export function unobserved(
+  backup: ComputeNodeBackup,
+  reason: string,
+  text: string,
+): { kind: 'stale' } | ({ kind: 'unreachable' } & Cause) {
+  if (isComplete(backup) && !isTerminating(backup)) return { kind: 'stale' };
+  return { kind: 'unreachable', reason, message: `Cluster ${backup.status?.cluster}: ${text}` };
+}

@@ -13,8 +13,10 @@ import { isWaitingForTurn } from './queue.ts';
 export const rootSizeOf = ({ spec, status }: ComputeNode): number | undefined =>
   status?.rootSizeGiB ?? spec.root.sizeGiB;
 
+const subjectOf = ({ spec }: Backup): string => `spec.computeNode: ComputeNode ${spec.computeNode}`;
+
 export function findVmObstacle(backup: Backup, source: ObservedVm | undefined): Cause | undefined {
-  const subject = `spec.computeNode: ComputeNode ${backup.spec.computeNode}`;
+  const subject = subjectOf(backup);
   if (source === undefined) return { reason: 'ComputeNodeNotFound', message: `${subject} does not exist` };
   const { vm, instance } = source;
   const obstacle = findCopyObstacle(vm, instance, 'Source', backup);
@@ -22,7 +24,15 @@ export function findVmObstacle(backup: Backup, source: ObservedVm | undefined): 
   if (instance?.claims === undefined) return { reason: 'ClaimsUnknown', message: `${subject}: ${CLAIMS_UNKNOWN}` };
   if (rootSizeOf(vm) === undefined)
     return { reason: 'DiskSizeUnknown', message: `${subject} has not reported the size of its disk. Start it once` };
-  if (backup.spec.repository === undefined) return undefined;
+  return undefined;
+}
+
+/** A backup to a repository also needs a VM that can export its disks. */
+export function findExportObstacle(backup: Backup, source: ObservedVm | undefined): Cause | undefined {
+  const obstacle = findVmObstacle(backup, source);
+  if (obstacle !== undefined || source?.instance === undefined) return obstacle;
+  const { vm, instance } = source;
+  const subject = subjectOf(backup);
   // The record takes the disks from the placement, which can be that of an older status.
   if (isPlaced(vm) && instance.pod !== undefined && !isPodOfPlacement(vm, instance.pod))
     return { reason: 'ComputeNodeNotReady', message: `${subject} has a pod that differs from its status. Restart it` };

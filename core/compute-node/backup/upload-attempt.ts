@@ -20,7 +20,7 @@ import {
 } from './attempt.ts';
 import { backupPodName, stageVolumeClaimName } from './names.ts';
 import { type BackupObjects, isPodOfTransfer, type ObservedRepository, type ObservedVm } from './observation.ts';
-import { findVmObstacle } from './obstacles.ts';
+import { findExportObstacle } from './obstacles.ts';
 import { findRepositoryObstacle } from './queue.ts';
 import { snapshotReportOf } from './reports.ts';
 import { hashDisks } from './upload-task.ts';
@@ -62,9 +62,9 @@ export function advanceUploadAttempt(attempt: UploadAttempt): UploadOutcome {
 function findWithdrawal({ backup, transfer, repository }: UploadAttempt, source: ObservedVm): Cause | undefined {
   if (hashDisks(source) !== transfer.disksHash) return DISKS_CHANGED;
   if (transfer.stage === 'Creating')
-    return findVmObstacle(backup, source) ?? findRepositoryObstacle(backup, repository);
+    return findExportObstacle(backup, source) ?? findRepositoryObstacle(backup, repository);
   const isAdmitted = source.vm.status?.activeCopy?.id === transfer.id;
-  return transfer.stage === 'Offered' && !isAdmitted ? findVmObstacle(backup, source) : undefined;
+  return transfer.stage === 'Offered' && !isAdmitted ? findExportObstacle(backup, source) : undefined;
 }
 
 function followStart(attempt: UploadAttempt, source: ObservedVm, task: TaskOutcome | undefined): Unfinished {

@@ -8,6 +8,7 @@ import { ABANDON_ANNOTATION } from '../names.ts';
 import type { Cause } from '../observation.ts';
 import { toCompletedStatus } from '../restic/listed.ts';
 import { newTransfer } from './attempt.ts';
+import { type BackupDecision, summarizeDeletion } from './decision.ts';
 import { BACKUP_FINALIZER, backupPodName } from './names.ts';
 import {
   type Backup,
@@ -19,14 +20,14 @@ import {
   isPodOfTransfer,
   type ObservedRepository,
 } from './observation.ts';
-import { findDeletionFailure, findVmObstacle } from './obstacles.ts';
+import { findDeletionFailure, findExportObstacle } from './obstacles.ts';
 import { findRepositoryObstacle, isWaitingForTurn, repositoryCause, repositoryNotFound } from './queue.ts';
 import { snapshotReportOf } from './reports.ts';
 import type { BackupStep } from './steps.ts';
 import { advanceUploadAttempt } from './upload-attempt.ts';
 import { hashDisks, sourcePatch } from './upload-task.ts';
 
-export type UploadObservation = BackupObservation & { repository: ObservedRepository };
+type UploadObservation = BackupObservation & { repository: ObservedRepository };
 
 /** Nobody watches a scheduled backup, and only a failure reaches the Notifiers. */
 const MAX_BLOCKED_MS = 3_600_000;
@@ -35,11 +36,19 @@ const NO_CAUSE = { reason: undefined, message: undefined };
 const ENDED = { transfer: undefined, progress: undefined, blockedSince: undefined };
 const UPLOADING: Cause = { reason: 'Uploading', message: 'All disks are staged, and the VM is no longer needed' };
 
-export function advanceUpload(
-  backup: Backup,
+export function planUpload(
+  initial: Backup,
   observation: UploadObservation,
   options: BackupPlanOptions,
-): BackupStatus {
+): BackupDecision {
+  const backup: Backup = { ...initial, status: advanceUpload(initial, observation, options) };
+  const summary = isTerminating(backup)
+    ? summarizeDeletion(backup, observation)
+    : summarizeUpload(backup, observation.repository);
+  return { backup, summary, step: nextUploadStep(backup, observation) };
+}
+
+function advanceUpload(backup: Backup, observation: UploadObservation, options: BackupPlanOptions): BackupStatus {
   const status = isOpen(backup)
     ? advanceOpen(noteDamage(backup, observation, options), observation, options)
     : { ...backup.status, ...ENDED };
@@ -87,7 +96,7 @@ function begin(backup: Backup, observation: UploadObservation, options: BackupPl
   const [source] = observation.vms;
   const status: BackupStatus = { ...backup.status, ...NO_CAUSE, phase: 'Pending', transfer: undefined };
   const obstacle =
-    findVmObstacle(backup, source) ??
+    findExportObstacle(backup, source) ??
     findRepositoryObstacle(backup, observation.repository) ??
     findEarlierPod(backup, observation);
   // In a new cluster, a listing may yet find the snapshot of this name.
@@ -116,7 +125,7 @@ function block(status: BackupStatus, cause: Cause, { nowMs }: BackupPlanOptions)
   return fail(status, { reason, message: `The backup was blocked for an hour. ${message}` });
 }
 
-export function nextUploadStep(backup: Backup, { cluster, vms }: UploadObservation): BackupStep | undefined {
+function nextUploadStep(backup: Backup, { cluster, vms }: UploadObservation): BackupStep | undefined {
   const { finalizers, annotations } = backup.metadata;
   const { transfer, clusterUid } = backup.status;
   const hasFinalizer = finalizers?.includes(BACKUP_FINALIZER);
@@ -133,7 +142,7 @@ export function nextUploadStep(backup: Backup, { cluster, vms }: UploadObservati
 }
 
 /** No message quotes the repository's, because each change of that would rewrite all its backups. */
-export function summarizeUpload(backup: Backup, { object, isKnown }: ObservedRepository): BackupSummary {
+function summarizeUpload(backup: Backup, { object, isKnown }: ObservedRepository): BackupSummary {
   const { phase = 'Pending', reason, message, snapshot } = backup.status;
   if (snapshot?.problem !== undefined) {
     const problem = snapshot.problem === 'Damaged' ? 'has damaged data in' : 'no longer has';

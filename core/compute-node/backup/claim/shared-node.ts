@@ -1,10 +1,10 @@
 /** A backup in a claim that is on the node of its VM's disk would be lost together with that disk. */
-import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
-import type { Condition, Node } from '../../../crds/kubernetes.ts';
-import { findCondition } from '../../util/conditions.ts';
-import type { VolumeClaim } from '../disks/disk.ts';
-import type { Backup, BackupObservation } from './observation.ts';
+import type { ComputeNode } from '../../../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../../../crds/compute/compute-node-backup.ts';
+import type { Condition, Node } from '../../../../crds/kubernetes.ts';
+import { findCondition } from '../../../util/conditions.ts';
+import type { VolumeClaim } from '../../disks/disk.ts';
+import type { Backup, BackupObservation } from '../observation.ts';
 
 export const SHARES_NODE = 'SharesNode';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
+import type { BackupStatus } from '../../../../crds/compute/compute-node-backup.ts';
 import {
   backupObjects,
   backupWith,
@@ -7,17 +7,17 @@ import {
   MARKED_CLAIM,
   reportIn,
   transferAt,
-} from '../../../test/support/fixtures/backups.ts';
-import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
-import { clusterInventory, nodeInventory, placementInput } from '../../../test/support/fixtures/placement.ts';
-import { type Changes, LONG_AGO, NOW, OPTIONS, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
-import { toDefinition } from '../definition.ts';
-import { place } from '../placement/place.ts';
-import type { NodeInventory } from '../placement/types.ts';
-import { planVm } from '../plan.ts';
-import type { Backup, ObservedVm } from './observation.ts';
-import { planBackup } from './plan.ts';
-import { findBackupProblem } from './restored-vm.ts';
+} from '../../../../test/support/fixtures/backups.ts';
+import { computeNode } from '../../../../test/support/fixtures/compute-nodes.ts';
+import { clusterInventory, nodeInventory, placementInput } from '../../../../test/support/fixtures/placement.ts';
+import { type Changes, LONG_AGO, NOW, OPTIONS, scenario } from '../../../../test/support/fixtures/vm-scenario.ts';
+import { toDefinition } from '../../definition.ts';
+import { place } from '../../placement/place.ts';
+import type { NodeInventory } from '../../placement/types.ts';
+import { planVm } from '../../plan.ts';
+import type { Backup, ObservedVm } from '../observation.ts';
+import { planBackup } from '../plan.ts';
+import { findBackupProblem } from '../restored-vm.ts';
 
 const image = { backup: 'monday' };
 const ACTIVE = { activeCopy: { id: 't', backup: 'monday', role: 'Target' } };

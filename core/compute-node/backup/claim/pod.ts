@@ -1,10 +1,10 @@
 /** The claim of a backup, and the pod that fills it or reads it. The pod has a VM's containers, and never runs a guest. */
-import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
-import type { LimitRange } from '../../../crds/limit-range.ts';
-import { isTerminating } from '../../pods/predicates.ts';
-import { canonicalJson } from '../../util/canonical-json.ts';
-import { volumeClaimGiBFor } from '../disks/volume-claim-size.ts';
+import type { ComputeNode } from '../../../../crds/compute/compute-node.ts';
+import type { KubernetesObject, Pod } from '../../../../crds/kubernetes.ts';
+import type { LimitRange } from '../../../../crds/limit-range.ts';
+import { isTerminating } from '../../../pods/predicates.ts';
+import { canonicalJson } from '../../../util/canonical-json.ts';
+import { volumeClaimGiBFor } from '../../disks/volume-claim-size.ts';
 import {
   AGENT_ACCOUNT,
   AGENT_CONTAINER,
@@ -12,18 +12,18 @@ import {
   DEFINITION_ANNOTATION,
   GUEST_CONFIG_KEY,
   POWER_REQUEST_ANNOTATION,
-} from '../names.ts';
-import type { StoredVm } from '../observation.ts';
-import { podMemoryMiB } from '../overhead.ts';
-import { type ContainerInput, initContainers, vmContainer } from '../pod/containers.ts';
-import { qemuResources } from '../pod/resources.ts';
-import { MESH_OPT_OUT, securityContext, userTolerations } from '../pod/vm-pod.ts';
-import { annotationFile, commonVolumes, MOUNTS, rootVolumes } from '../pod/volumes.ts';
-import type { PodPatch } from '../pod-updates.ts';
-import type { GuestConfig, NodeRuntime, PowerRequest, VmDefinition } from '../protocol.ts';
-import { BACKUP_LABEL, backupPodName, GUEST_CONFIG_ANNOTATION, TRANSFER_ANNOTATION } from './names.ts';
-import { type Backup, findTransferVm, isComplete, isPodOfTransfer, type ObservedVm } from './observation.ts';
-import { toPeer } from './reports.ts';
+} from '../../names.ts';
+import type { StoredVm } from '../../observation.ts';
+import { podMemoryMiB } from '../../overhead.ts';
+import { type ContainerInput, initContainers, vmContainer } from '../../pod/containers.ts';
+import { qemuResources } from '../../pod/resources.ts';
+import { MESH_OPT_OUT, securityContext, userTolerations } from '../../pod/vm-pod.ts';
+import { annotationFile, commonVolumes, MOUNTS, rootVolumes } from '../../pod/volumes.ts';
+import type { PodPatch } from '../../pod-updates.ts';
+import type { GuestConfig, NodeRuntime, PowerRequest, VmDefinition } from '../../protocol.ts';
+import { BACKUP_LABEL, backupPodName, GUEST_CONFIG_ANNOTATION, TRANSFER_ANNOTATION } from '../names.ts';
+import { type Backup, findTransferVm, isComplete, isPodOfTransfer, type ObservedVm } from '../observation.ts';
+import { toPeer } from '../reports.ts';
 
 const STOPPED: PowerRequest = { state: 'Stopped', sequence: 1, mode: 'Hard', gracePeriodSeconds: 0 };
 /** A definition must have a size, although no guest gets it. */

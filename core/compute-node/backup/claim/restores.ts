@@ -1,22 +1,23 @@
 /** Sends a completed backup to the VMs that wait for it. They take turns, because one pod at a time can mount the claim. */
 
-import type { BackupStatus, FailedRestore } from '../../../crds/compute/compute-node-backup.ts';
-import { isTerminating } from '../../pods/predicates.ts';
-import { backoffMs } from '../../util/backoff.ts';
-import { truncateText } from '../../util/truncate.ts';
-import type { Cause } from '../observation.ts';
-import { DISK_MISSING } from '../protocol.ts';
-import { findCopyObstacle } from './active-copy.ts';
-import { advanceAttempt, newTransfer } from './attempt.ts';
+import type { BackupStatus, FailedRestore } from '../../../../crds/compute/compute-node-backup.ts';
+import { isTerminating } from '../../../pods/predicates.ts';
+import { backoffMs } from '../../../util/backoff.ts';
+import { truncateText } from '../../../util/truncate.ts';
+import type { Cause } from '../../observation.ts';
+import { DISK_MISSING } from '../../protocol.ts';
+import { findCopyObstacle } from '../active-copy.ts';
+import { newTransfer } from '../attempt.ts';
 import {
   type Backup,
   type BackupObjects,
   type BackupPlanOptions,
   findTransferVm,
   type ObservedVm,
-} from './observation.ts';
-import { reportOf } from './reports.ts';
-import { backupToRestore, findBackupProblem, lacksDisk } from './restored-vm.ts';
+} from '../observation.ts';
+import { reportOf } from '../reports.ts';
+import { backupToRestore, findBackupProblem, lacksDisk } from '../restored-vm.ts';
+import { advanceAttempt } from './attempt.ts';
 
 const FIRST_RETRY_MS = 5_000;
 const MAX_RETRY_MS = 300_000;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
+import type { BackupStatus } from '../../../../crds/compute/compute-node-backup.ts';
 import {
   backupObjects,
   backupWith,
@@ -10,12 +10,12 @@ import {
   reportIn,
   STARTED,
   transferAt,
-} from '../../../test/support/fixtures/backups.ts';
-import { type Changes, LONG_AGO, NOW, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
-import { ABANDON_ANNOTATION, POWER_REQUEST_ANNOTATION } from '../names.ts';
-import { listBackupEvents } from './events.ts';
-import type { Backup, BackupObservation, ObservedVm } from './observation.ts';
-import { planBackup } from './plan.ts';
+} from '../../../../test/support/fixtures/backups.ts';
+import { type Changes, LONG_AGO, NOW, scenario } from '../../../../test/support/fixtures/vm-scenario.ts';
+import { ABANDON_ANNOTATION, POWER_REQUEST_ANNOTATION } from '../../names.ts';
+import { listBackupEvents } from '../events.ts';
+import type { Backup, BackupObservation, ObservedVm } from '../observation.ts';
+import { planBackup } from '../plan.ts';
 import { requestPatch } from './pod.ts';
 
 const ACTIVE = { activeCopy: { id: 't', backup: 'monday', role: 'Source' } };

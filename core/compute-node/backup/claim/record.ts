@@ -2,9 +2,9 @@
  * The record on the claim of a complete backup. Tools restore an object without its status, or with an older one. The
  * record keeps such a backup from being taken again, and its claim from being deleted as a partial one.
  */
-import type { BackupRecord, BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
-import { isTerminating } from '../../pods/predicates.ts';
-import { type Backup, isComplete, type MarkedVolumeClaim } from './observation.ts';
+import type { BackupRecord, BackupStatus } from '../../../../crds/compute/compute-node-backup.ts';
+import { isTerminating } from '../../../pods/predicates.ts';
+import { type Backup, isComplete, type MarkedVolumeClaim } from '../observation.ts';
 
 export function toRecord({ spec, status }: Backup): BackupRecord {
   const { startedAt, completedAt = '', sizeGiB, firmware, source } = status;

@@ -1,18 +1,19 @@
 /** Takes a backup into a claim. There is one attempt: a later one would not have the state that was asked for. */
-import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
-import type { BackupStatus } from '../../../crds/compute/compute-node-backup.ts';
-import { isTerminating } from '../../pods/predicates.ts';
-import { advanceAttempt, newTransfer } from './attempt.ts';
-import { newVolumeClaimName } from './names.ts';
+import type { ComputeNode } from '../../../../crds/compute/compute-node.ts';
+import type { BackupStatus } from '../../../../crds/compute/compute-node-backup.ts';
+import { isTerminating } from '../../../pods/predicates.ts';
+import { newTransfer } from '../attempt.ts';
+import { newVolumeClaimName } from '../names.ts';
 import {
   type Backup,
   type BackupObservation,
   type BackupPlanOptions,
   findTransferVm,
   type ObservedVm,
-} from './observation.ts';
-import { findDeletionFailure, findVmObstacle, rootSizeOf } from './obstacles.ts';
-import { reportOf } from './reports.ts';
+} from '../observation.ts';
+import { findDeletionFailure, findVmObstacle, rootSizeOf } from '../obstacles.ts';
+import { reportOf } from '../reports.ts';
+import { advanceAttempt } from './attempt.ts';
 
 const ENDED = { transfer: undefined, progress: undefined };
 
