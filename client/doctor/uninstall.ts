@@ -1,5 +1,6 @@
 /** What must be finished before Holdfast is uninstalled, and what stays afterwards. */
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
+import { DELETE_PROTECTION_LABEL } from '../../core/compute-node/names.ts';
 import { hasCanaryAnnotation, isPausedForm } from '../../core/deployment/forms.ts';
 import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
 import { isCompleted, readRecord } from '../../core/deployment/rollout-record.ts';
@@ -148,14 +149,18 @@ async function findVms({ client }: DoctorContext): Promise<Finding[]> {
         `Run \`kubectl delete ${target}\` before you delete those. The data stays in the bucket.`,
       ),
     );
-  const findings = [...(await listAll(client, computeNodes)), ...(await listAll(client, computeNodeBackups))]
-    .map(argsOf)
-    .map((target) =>
-      problem(
+  const findings = [...(await listAll(client, computeNodes)), ...(await listAll(client, computeNodeBackups))].map(
+    (object) => {
+      const target = argsOf(object);
+      const isProtected =
+        object.kind === computeNodes.kind && (object.metadata.labels?.[DELETE_PROTECTION_LABEL] ?? 'false') !== 'false';
+      const unprotect = isProtected ? `\`kubectl label ${target} ${DELETE_PROTECTION_LABEL}-\` and ` : '';
+      return problem(
         `${target} exists, and only the controller can complete its deletion`,
-        `Save its data, then run \`kubectl delete ${target}\`.`,
-      ),
-    );
+        `Save its data, then run ${unprotect}\`kubectl delete ${target}\`.`,
+      );
+    },
+  );
   return orOk([...sources, ...findings], 'There is no VM');
 }
 

@@ -123,6 +123,11 @@ describe('the chart', () => {
     expect(findings.services).not.toContain('web-internal');
     expect(findings.drains).not.toContain('not-a-drain');
     expect(findings.leftovers).not.toContain('ClusterRole');
+    const label = 'compute.holdfast.dev/delete-protection';
+    expect(findings.vms).not.toContain(label);
+    await cluster.kubectl('label', 'computenode/vm', `${label}=true`);
+    expect((await doctor('--before-uninstall')).vms).toContain(`\`kubectl label computenode/vm -n default ${label}-\``);
+    await cluster.kubectl('label', 'computenode/vm', `${label}-`);
     await cluster.helm(['uninstall', 'games', NAMESPACE]);
     await cluster.kubectl('delete', 'gd,deployments,computenodes,computebackuprepositories,hookruns', '--all');
     await cluster.kubectl('delete', 'services,poddisruptionbudgets', '--selector=holdfast.dev/deployment');
