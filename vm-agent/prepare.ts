@@ -17,16 +17,16 @@ export async function preparePod(): Promise<void> {
   const definition = readDefinition(POD_DIRECTORIES.podInfo);
   if (!definition) throw new Error("The pod's VM definition is absent or malformed");
   for (const tool of TOOLS) copyFileSync(tool, join(TOOLS_DIRECTORY, basename(tool)));
-  if (existsSync(STATE_PARENT_DIRECTORY)) prepareNodeDirectory();
+  if (existsSync(STATE_PARENT_DIRECTORY)) prepareNodeDirectory(STATE_PARENT_DIRECTORY, POD_DIRECTORIES.state);
   await setUpNetwork(definition.network);
 }
 
 /** The kubelet creates hostPath directories for root, and does not apply fsGroup to them. */
-function prepareNodeDirectory(): void {
+export function prepareNodeDirectory(parent: string, state: string): void {
   // Only root may enter the parent, because the node may have a login user with the same ID as qemu.
-  chmodSync(STATE_PARENT_DIRECTORY, 0o700);
-  chownSync(POD_DIRECTORIES.state, VM_USER, VM_USER);
-  chmodSync(POD_DIRECTORIES.state, 0o770);
+  chmodSync(parent, 0o700);
+  chownSync(state, VM_USER, VM_USER);
+  chmodSync(state, 0o770);
   // The disk of a deleted VM no longer expires once another VM has it.
-  rmSync(join(STATE_PARENT_DIRECTORY, EXPIRY_LINK), { force: true });
+  rmSync(join(parent, EXPIRY_LINK), { force: true });
 }

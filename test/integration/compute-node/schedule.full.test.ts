@@ -42,10 +42,17 @@ async function listCreated(schedule: string) {
 async function createRepository(schedules: string[]) {
   await applySecret('offsite', Object.fromEntries(REQUIRED_KEYS.map((key) => [key, 'unused'])));
   await plane.apply(offsite());
-  const { id: _, ...content } = snapshotOf();
+  const { id: _, vm, ...content } = snapshotOf();
   const added = schedules.map((schedule, index) => ({
     id: String(index).repeat(64),
-    record: { ...content, version: 1, backup: `old-${schedule}`, schedule, attempt: schedule },
+    record: {
+      ...content,
+      vm: schedule === 'foreign' ? { ...vm, clusterUid: 'west' } : vm,
+      version: 1,
+      backup: `old-${schedule}`,
+      schedule,
+      attempt: schedule,
+    },
   }));
   const nothing = { hasMore: false, unreadable: [], missing: [], forgotten: [] };
   const listing = { repositoryId: 'b'.repeat(64), total: added.length, added, ...nothing };
@@ -62,7 +69,7 @@ beforeAll(async () => {
   plane = await startControlPlane();
   await plane.createVm('db', SIZED);
   await plane.createVm('never-booted', { powerState: 'Stopped' });
-  await createRepository(['missed', 'refused']);
+  await createRepository(['missed', 'refused', 'foreign']);
   await plane.whenStatus('db', { phase: 'Running' });
 });
 afterAll(() => plane?.stop());
@@ -110,6 +117,14 @@ test.concurrent('missed runs are made up once, and a deleted Temporal Schedule r
   const run = await eventually('it runs', async () => (await handleOf('missed').describe()).info.recentActions[0]);
   expect(await plane.temporal.workflow.result(run.action.workflow.workflowId)).toEqual({ created: 0 });
   expect(await listCreated('missed')).toHaveLength(1);
+});
+
+test.concurrent("another cluster's backups give a Warning, whose command takes them over", async ({ expect }) => {
+  await apply('foreign', { cron: YEARLY });
+  const event: { metadata: object; message?: string } = await plane.whenEvent('foreign', 'ForeignBackups');
+  expect(event).toMatchObject({ type: 'Warning', message: expect.stringContaining('cluster west') });
+  await plane.kubectl(...event.message!.split('kubectl ')[1]!.split(' '));
+  await expect.poll(async () => (await statusOf('foreign'))?.conditions?.map(({ type }) => type)).toEqual(['Ready']);
 });
 
 test.concurrent('Temporal follows each edit, and agrees on the due times', async ({ expect }) => {
