@@ -77,6 +77,13 @@ export const persistentVolumeClaims: ResourceType<PersistentVolumeClaim> = core(
   true,
 );
 export const persistentVolumes: ResourceType<PersistentVolume> = core('persistentvolumes', 'PersistentVolume', false);
+export const storageClasses: ResourceType = {
+  group: 'storage.k8s.io',
+  version: 'v1',
+  plural: 'storageclasses',
+  kind: 'StorageClass',
+  namespaced: false,
+};
 export const namespaces: ResourceType = core('namespaces', 'Namespace', false);
 export const secrets: ResourceType<Secret> = core('secrets', 'Secret', true);
 export const limitRanges: ResourceType<LimitRange> = core('limitranges', 'LimitRange', true);

@@ -6,7 +6,7 @@ import { conditionOf, isTerminal, isTerminating } from '../pods/predicates.ts';
 import { findAttachmentProblem } from './attachment.ts';
 import { explainAwaitedBackup } from './backup/last-backup.ts';
 import { summarizeRestore } from './backup/restored-vm.ts';
-import { isCopy } from './disks/disk.ts';
+import { explainMissingClass, isCopy } from './disks/disk.ts';
 import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readiness.ts';
 import { explainEvictedVm } from './migration/cordon.ts';
 import { explainStuckPeer } from './migration/peer.ts';
@@ -96,13 +96,25 @@ function summarizeInstance(vm: Vm, instance: Instance, nowMs: number): Summary {
   if (isTerminal(pod)) return { phase: 'Provisioning', reason: 'PodFailed', message: pod.status?.message };
   const scheduled = conditionOf(pod, 'PodScheduled');
   if (scheduled?.status === 'False')
-    return { phase: 'Provisioning', reason: 'Unschedulable', message: scheduled.message };
+    return {
+      phase: 'Provisioning',
+      reason: 'Unschedulable',
+      message: findMissingClass(vm, instance) ?? scheduled.message,
+    };
   const noNetwork = findAttachmentProblem(vm, pod, nowMs);
   if (noNetwork !== undefined) return { phase: 'Provisioning', ...noNetwork };
   const problem = findContainerProblem(pod, vm.spec.image?.containerDisk);
   // A failing agent does not stop the guest.
   if (problem !== undefined && agent?.state !== 'running') return failed(problem);
   return agent === undefined ? summarizeUnreported(pod, nowMs) : summarizeAgent(vm, pod, agent, nowMs);
+}
+
+/** The scheduler names neither the claim nor its class. */
+function findMissingClass({ spec }: Vm, { claims }: Instance): string | undefined {
+  const { name, isManaged, missingClass } = claims?.find((claim) => claim.missingClass !== undefined) ?? {};
+  if (missingClass === undefined) return undefined;
+  const field = isManaged && missingClass === spec.root.storageClassName ? 'spec.root.storageClassName: ' : '';
+  return field + explainMissingClass(missingClass, name);
 }
 
 function summarizeUnreported({ metadata, status }: Pod, nowMs: number): Summary {

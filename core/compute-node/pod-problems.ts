@@ -1,4 +1,4 @@
-/** Finds the container that keeps a pod from running. */
+/** Finds the container or node that keeps a pod from running. */
 import type { ContainerStatus, Pod } from '../../crds/kubernetes.ts';
 import { IMAGE_FAILURE_REASONS } from '../pods/images.ts';
 import type { Cause } from './observation.ts';
@@ -10,6 +10,11 @@ const START_ERRORS = new Set([
   'CreateContainerError',
   'RunContainerError',
 ]);
+
+export const explainDeadNode = ({ metadata, spec }: Pod): Cause => ({
+  reason: 'NodeUnreachable',
+  message: `Pod ${metadata.name} is on node ${spec.nodeName}, which is not ready`,
+});
 
 export function findContainerProblem(pod: Pod, containerDisk?: string): Cause | undefined {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};

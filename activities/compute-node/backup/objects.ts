@@ -55,13 +55,25 @@ export class ClusterBackups {
 
   observeCached(backup: ComputeNodeBackup): Objects {
     const claims = claimRefsOf(backup).map((ref) => this.#cache.storage.claims.get(ref));
-    return toObjects(backup, this.#cache.pods.get(podRefOf(backup.metadata)), claims);
+    return this.#describe(backup, this.#cache.pods.get(podRefOf(backup.metadata)), claims);
   }
 
   async observe(backup: ComputeNodeBackup): Promise<Objects> {
     const claims = claimRefsOf(backup).map((ref) => findObject(this.#client, persistentVolumeClaims, ref));
     const pod = findObject(this.#client, pods, podRefOf(backup.metadata));
-    return toObjects(backup, ...(await Promise.all([pod, Promise.all(claims)])));
+    return this.#describe(backup, ...(await Promise.all([pod, Promise.all(claims)])));
+  }
+
+  #describe(...found: Parameters<typeof toObjects>): Objects {
+    const objects = toObjects(...found);
+    const [{ metadata, status }] = found;
+    const node = objects.pod?.spec.nodeName;
+    return {
+      ...objects,
+      isNodeDown: node !== undefined && this.#cache.describeNode(node).node !== 'Ready',
+      missingClass: this.#cache.storage.findVolumeClaim(metadata.namespace ?? '', status?.claimName ?? '')
+        ?.missingClass,
+    };
   }
 
   listMarkedCached(backup: ObjectRef): Marked[] {

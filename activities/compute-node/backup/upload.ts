@@ -60,8 +60,9 @@ function toUploadObjects(
   found: ResticPod | undefined,
 ): BackupObjects {
   const restic = found?.pod.metadata.labels?.[BACKUP_LABEL] === name ? found : undefined;
-  const isStageBound = cache.storage.findVolumeClaim(namespace, stageVolumeClaimName(name))?.capacityMiB !== undefined;
-  return { kind: 'objects', clusterUid: uid, claims: [], markedClaims: [], ...restic, isStageBound };
+  const { capacityMiB, missingClass } = cache.storage.findVolumeClaim(namespace, stageVolumeClaimName(name)) ?? {};
+  const isStageBound = capacityMiB !== undefined;
+  return { kind: 'objects', clusterUid: uid, claims: [], markedClaims: [], ...restic, isStageBound, missingClass };
 }
 
 async function createUploadPod(

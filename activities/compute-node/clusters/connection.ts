@@ -10,6 +10,7 @@ import {
   persistentVolumes,
   podDisruptionBudgets,
   pods,
+  storageClasses,
 } from '../../../kubernetes/resource-types.ts';
 import { StaleTimer, WatchGroup } from '../../../kubernetes/watch-group.ts';
 import { ClusterBackups } from '../backup/objects.ts';
@@ -67,6 +68,7 @@ export class ClusterConnection {
     // The cluster is usable without these.
     watches.add(persistentVolumeClaims, storage.claims);
     watches.add(persistentVolumes, storage.volumes);
+    watches.add(storageClasses, storage.classes);
     watches.add(podDisruptionBudgets, budgets, { labelSelector: INSTANCE_LABEL });
     while (!signal.aborted) {
       this.#staleTimer.recordCheck(this.isFresh());

@@ -14,7 +14,7 @@ import { toMiB } from '../../../core/compute-node/placement/requests.ts';
 import type { ClusterStorage } from '../../../core/compute-node/placement/types.ts';
 import type { DiskOwner } from '../../../core/compute-node/protocol.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
-import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
+import type { KubernetesObject, PersistentVolume, PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
 import { ObjectStore } from '../../../kubernetes/store.ts';
 import type { StoreReader } from '../../../kubernetes/store-reader.ts';
 import { readVolumeClaimOwner } from '../qemu/reports.ts';
@@ -44,6 +44,7 @@ export class StorageCache implements ClusterStorage {
     },
   });
   readonly volumes = new ObjectStore<PersistentVolume>({ trim: trimVolume });
+  readonly classes = new ObjectStore<KubernetesObject>();
   readonly #pods: StoreReader<CachedPod>;
 
   constructor(pods: StoreReader<CachedPod>) {
@@ -68,10 +69,17 @@ export class StorageCache implements ClusterStorage {
       requestMiB: toMiB(spec?.resources?.requests?.storage),
       capacityMiB: capacity === undefined ? undefined : toMiB(capacity),
       nodeTerms: volume?.spec?.nodeAffinity?.required?.nodeSelectorTerms,
+      missingClass: this.#findMissingClass(claim),
       usedBy: metadata.labels?.[USED_BY_LABEL],
       backup: metadata.labels?.[BACKUP_LABEL],
       owner: readVolumeClaimOwner(claim),
     };
+  }
+
+  /** A volume that was made by hand needs no StorageClass object. An installation of 0.4.0 may not list them. */
+  #findMissingClass({ spec }: PersistentVolumeClaim): string | undefined {
+    const name = spec?.storageClassName;
+    return name && !spec.volumeName && this.classes.isSynced && !this.classes.get({ name }) ? name : undefined;
   }
 
   /** The names of the claims that are marked as used by an instance. */
@@ -168,7 +176,12 @@ function trimClaim({ metadata, spec, status }: PersistentVolumeClaim): Persisten
   const annotations = kept.length === 0 ? undefined : Object.fromEntries(kept);
   return {
     metadata: { name, namespace, uid, resourceVersion, deletionTimestamp, labels, annotations },
-    spec: { volumeMode: spec?.volumeMode, volumeName: spec?.volumeName, resources: spec?.resources },
+    spec: {
+      volumeMode: spec?.volumeMode,
+      volumeName: spec?.volumeName,
+      storageClassName: spec?.storageClassName,
+      resources: spec?.resources,
+    },
     status: { capacity: status?.capacity },
   };
 }

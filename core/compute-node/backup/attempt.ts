@@ -1,17 +1,18 @@
 /** The stages and waits of one copy between a backup's pod and a VM's pod, for both kinds of backup. */
 
 import type { BackupTransfer } from '../../../crds/compute/compute-node-backup.ts';
+import { explainMissingClass } from '../disks/disk.ts';
 import { isAlive } from '../migration/peer.ts';
 import type { Cause } from '../observation.ts';
 import { backupPodName } from './names.ts';
 import type { Backup, BackupPlanOptions, ObservedVm } from './observation.ts';
-import type { Side } from './side.ts';
+import type { OwnSide } from './side.ts';
 
 export interface BackupAttempt {
   backup: Backup;
   transfer: BackupTransfer;
   /** The backup's pod. */
-  own: Side;
+  own: OwnSide;
   other: ObservedVm | undefined;
   options: BackupPlanOptions;
 }
@@ -59,18 +60,31 @@ export function awaitPod(attempt: BackupAttempt): Unfinished {
 }
 
 export function explainUnboundVolumeClaim(
-  { spec: { storageClassName } }: Backup,
+  { backup, own: { missingClass } }: BackupAttempt,
   claimName: string | undefined,
 ): Cause {
+  const { storageClassName } = backup.spec;
+  const reason = 'ClaimNotBound';
+  if (missingClass !== undefined)
+    return { reason, message: `spec.storageClassName: ${explainMissingClass(missingClass, claimName)}` };
   const advice =
     storageClassName === undefined
       ? 'the cluster has a default StorageClass, or set spec.storageClassName'
       : `StorageClass ${storageClassName} (spec.storageClassName) exists and can provision it`;
-  return { reason: 'ClaimNotBound', message: `PersistentVolumeClaim ${claimName} has no volume. Check that ${advice}` };
+  return { reason, message: `PersistentVolumeClaim ${claimName} has no volume. Check that ${advice}` };
 }
 
-/** The failure of an admitted copy that has lost the VM's pod. */
-export function findInterruption(transfer: BackupTransfer, { vm, instance }: ObservedVm): Unfinished | undefined {
+export function findDeadVmNode({ vm, instance }: ObservedVm): Unfinished | undefined {
+  if (instance === undefined || instance.node === 'Ready') return undefined;
+  const subject = `Node ${vm.status?.placement?.node}, which runs ComputeNode ${vm.metadata.name},`;
+  return failed('NodeUnreachable', `${subject} ${instance.node === 'Missing' ? 'was deleted' : 'is not ready'}`);
+}
+
+/** The failure of an admitted copy that has lost the VM's pod. A dead node comes first, because it takes its pods along. */
+export function findInterruption(transfer: BackupTransfer, source: ObservedVm): Unfinished | undefined {
+  const deadNode = findDeadVmNode(source);
+  if (deadNode !== undefined) return deadNode;
+  const { vm, instance } = source;
   const pod = instance?.pod;
   if (
     pod === undefined ||
@@ -79,6 +93,5 @@ export function findInterruption(transfer: BackupTransfer, { vm, instance }: Obs
     vm.status?.activeCopy?.id !== transfer.id
   )
     return failed('Interrupted', `The pod of ComputeNode ${vm.metadata.name} was deleted or has failed`);
-  if (instance?.node !== 'Ready') return failed('NodeUnreachable', `Node ${pod.spec.nodeName} is not ready`);
   return undefined;
 }

@@ -13,7 +13,7 @@ import { isTerminating } from '../../pods/predicates.ts';
 import type { Cause, Instance } from '../observation.ts';
 import type { ResticReport } from '../restic/protocol.ts';
 import { TRANSFER_ANNOTATION } from './names.ts';
-import type { Side } from './side.ts';
+import type { OwnSide } from './side.ts';
 
 export type Backup = ComputeNodeBackup & { status: BackupStatus };
 
@@ -26,7 +26,7 @@ export interface ObservedVm {
 }
 
 /** Only objects that have the backup's label, so that a status copied from another backup cannot reach that one's. */
-export interface BackupObjects extends Side {
+export interface BackupObjects extends OwnSide {
   kind: 'objects';
   clusterUid: string;
   /** The names of the claims that are not being deleted. */
@@ -36,9 +36,8 @@ export interface BackupObjects extends Side {
   /** The nodes that have the claim and the VM's root disk. Absent for network storage. */
   claimNode?: string;
   diskNode?: string;
-  /** These three describe the restic pod of a backup to a repository. */
+  /** These two describe the restic pod of a backup to a repository. */
   report?: ResticReport;
-  isNodeDown?: boolean;
   isStageBound?: boolean;
 }
 

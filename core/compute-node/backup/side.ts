@@ -8,6 +8,14 @@ export interface Side {
   agent?: PowerStatus;
 }
 
+/** The backup's end. */
+export interface OwnSide extends Side {
+  /** True if the pod is on a node that is not ready. */
+  isNodeDown?: boolean;
+  /** The `missingClass` of the pod's claim. */
+  missingClass?: string;
+}
+
 export interface VmBackups {
   /** The backups whose `status.transfer` names the VM. */
   offering: ComputeNodeBackup[];

@@ -34,6 +34,9 @@ type UploadOutcome = Unfinished | { kind: 'succeeded'; snapshot: ListedSnapshot 
 
 /** The reader notices a broken export first, but only the VM's agent can say why it broke. */
 const AGENT_REPORT_GRACE_MS = 5_000;
+/** A lost connection can mean a dead node, which Kubernetes by default reports after 50 s. */
+const NODE_REPORT_GRACE_MS = 60_000;
+const CONNECTION_REASONS = new Set(['SnapshotBroken', 'SourceUnreachable']);
 
 const DISKS_CHANGED: Cause = {
   reason: 'DisksChanged',
@@ -83,10 +86,14 @@ function followStart(attempt: UploadAttempt, source: ObservedVm, task: TaskOutco
 }
 
 /** A claim can also be waiting for a pod that fits nowhere, so the scheduler's message stays. */
-function explainStart({ backup, own }: UploadAttempt, cause: Cause): Cause {
+function explainStart(attempt: UploadAttempt, cause: Cause): Cause {
+  const { backup, own } = attempt;
   if (own.isStageBound || own.pod?.spec.nodeName !== undefined || cause.reason === 'PodLost') return cause;
-  const { reason, message } = explainUnboundVolumeClaim(backup, stageVolumeClaimName(backup.metadata.name));
-  return { reason, message: cause.reason === 'Unschedulable' ? `${message}. ${cause.message}` : message };
+  const { reason, message } = explainUnboundVolumeClaim(attempt, stageVolumeClaimName(backup.metadata.name));
+  return {
+    reason,
+    message: cause.reason === 'Unschedulable' && !own.missingClass ? `${message}. ${cause.message}` : message,
+  };
 }
 
 function awaitExport(attempt: UploadAttempt, source: ObservedVm): Unfinished {
@@ -109,7 +116,8 @@ function followStaging(attempt: UploadAttempt, task: TaskOutcome | undefined): U
   if (task === undefined) return podLost(backup);
   if ('cause' in task) {
     const since = transfer.reason === task.cause.reason ? transfer.since : new Date(options.nowMs).toISOString();
-    const brief = { ...options, timeoutMs: AGENT_REPORT_GRACE_MS };
+    const timeoutMs = CONNECTION_REASONS.has(task.cause.reason) ? NODE_REPORT_GRACE_MS : AGENT_REPORT_GRACE_MS;
+    const brief = { ...options, timeoutMs };
     return wait({ ...attempt, transfer: { ...transfer, since }, options: brief }, task.cause, since);
   }
   if (task.report.state === 'staging') return wait(attempt, undefined);

@@ -212,6 +212,35 @@ describe('an attempt', () => {
     expect(plan(late, broken, exporting())).toMatchObject({ phase: 'Failed', reason: 'SnapshotBroken' });
   });
 
+  test.each([
+    ['SnapshotBroken', 'Copying'],
+    ['SourceUnreachable', 'Copying'],
+    ['StageFull', 'Failed'],
+  ])('is, 55 s after %s, %s, because a lost connection can mean a dead node', (reason, phase) => {
+    const since = new Date(Date.parse(NOW) - 55_000).toISOString();
+    const failure = reporting({ state: 'failed', reason });
+    expect(plan(at('Copying', { reason, since }), failure, exporting())).toMatchObject({ phase, reason });
+  });
+
+  test("names the VM's dead node, even if the VM's pod is gone by then", () => {
+    const lost = source({}, { instance: { claims: [], node: 'NotReady', pod: undefined } });
+    expect(plan(at('Copying'), reporting({ state: 'staging' }), lost)).toMatchObject({
+      phase: 'Failed',
+      reason: 'NodeUnreachable',
+      message: expect.stringMatching(/runs ComputeNode db, is not ready$/),
+    });
+  });
+
+  test.each<[string, ResticReport, string?]>([
+    ['NodeUnreachable', { state: 'running' }, NOW],
+    ['NodeUnreachable', { state: 'failed', reason: 'Interrupted' }],
+    ['BucketFull', { state: 'failed', reason: 'BucketFull' }],
+  ])("has the reason %s if its pod's node dies after %o", (reason, report, deletionTimestamp) => {
+    const { cluster } = reporting(report);
+    Object.assign(cluster.pod.metadata, { deletionTimestamp });
+    expect(plan(at('Sent'), { cluster: { ...cluster, isNodeDown: true } })).toMatchObject({ phase: 'Failed', reason });
+  });
+
   test('needs no VM once the pod uploads, and neither a cluster nor a finalizer once that is gone', () => {
     const sent = plan(at('Copying'), reporting({ state: 'running' }), { vms: [] });
     expect(sent).toMatchObject({ reason: 'Uploading', transfer: { stage: 'Sent' } });

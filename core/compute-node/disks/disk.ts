@@ -34,11 +34,16 @@ export interface VolumeClaim {
   capacityMiB?: number;
   /** The nodes that can reach its volume. Absent if all can. */
   nodeTerms?: NodeSelectorTerm[];
+  /** The StorageClass that it names, if that does not exist and the claim has no volume. */
+  missingClass?: string;
   usedBy?: string;
   /** The ComputeNodeBackup that it belongs to. */
   backup?: string;
   owner?: DiskOwner;
 }
+
+export const explainMissingClass = (storageClass: string, claimName: string | undefined): string =>
+  `StorageClass ${storageClass} does not exist, so PersistentVolumeClaim ${claimName} has no volume. See kubectl get storageclasses`;
 
 export const DISK_REJECTIONS = [
   'DiskInUse',

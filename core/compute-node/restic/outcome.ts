@@ -2,7 +2,7 @@
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { conditionOf, isTerminal, isTerminating } from '../../pods/predicates.ts';
 import type { Cause, ResticPod } from '../observation.ts';
-import { findContainerProblem } from '../pod-problems.ts';
+import { explainDeadNode, findContainerProblem } from '../pod-problems.ts';
 import type { ResticReport } from './protocol.ts';
 
 export type { ResticPod };
@@ -20,10 +20,12 @@ export function outcomeOf(
 ): TaskOutcome {
   const subject = `Pod ${pod.metadata.name}`;
   if (report?.state === 'succeeded') return { kind: 'succeeded', report };
+  // A node that shuts down stops its pods, and those of a dead one are deleted.
+  const hasOwnCause = report?.state === 'failed' && report.reason !== 'Interrupted';
+  if (isNodeDown && !hasOwnCause) return { kind: 'failed', cause: explainDeadNode(pod) };
   if (isTerminating(pod)) return failed('PodLost', `${subject} was deleted`);
   if (report?.state === 'failed') return failed(report.reason ?? 'ResticFailed', report.message ?? `${subject} failed`);
   if (isTerminal(pod)) return failed('PodLost', `${subject} ended without a result: ${describeEnd(pod)}`);
-  if (isNodeDown) return failed('NodeUnreachable', `${subject} is on node ${pod.spec.nodeName}, which is not ready`);
   if (report !== undefined) return { kind: 'running', report };
   const isLate = nowMs - Date.parse(pod.metadata.creationTimestamp ?? '') > timeoutMs;
   return { kind: isLate ? 'failed' : 'starting', cause: explainStart(pod) };

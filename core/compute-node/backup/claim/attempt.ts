@@ -2,7 +2,7 @@
 import { conditionOf, isTerminating } from '../../../pods/predicates.ts';
 import { isAlive } from '../../migration/peer.ts';
 import type { Cause } from '../../observation.ts';
-import { findContainerProblem } from '../../pod-problems.ts';
+import { explainDeadNode, findContainerProblem } from '../../pod-problems.ts';
 import type { TransferReport } from '../../transfer.ts';
 import { findCopyObstacle } from '../active-copy.ts';
 import {
@@ -11,6 +11,7 @@ import {
   enter,
   explainUnboundVolumeClaim,
   failed,
+  findDeadVmNode,
   findInterruption,
   podLost,
   type Unfinished,
@@ -25,7 +26,16 @@ import { reportOf } from '../reports.ts';
 
 type Outcome = { kind: 'succeeded' } | Unfinished;
 
+/** An agent whose peer's node has died can report only a lost connection. */
 export function advanceAttempt(attempt: BackupAttempt): Outcome {
+  const outcome = followAttempt(attempt);
+  const { transfer, own, other } = attempt;
+  if (outcome.kind !== 'failed' || transfer.podUid === undefined || other === undefined) return outcome;
+  if (own.pod !== undefined && own.isNodeDown) return { kind: 'failed', cause: explainDeadNode(own.pod) };
+  return findDeadVmNode(other) ?? outcome;
+}
+
+function followAttempt(attempt: BackupAttempt): Outcome {
   const { backup, transfer, own, other } = attempt;
   const reports = listReports(attempt);
   if (reports.some(({ state }) => state === 'accepted')) return { kind: 'succeeded' };
@@ -56,11 +66,13 @@ function awaitAgent(attempt: BackupAttempt): Outcome {
   return failed('AgentOutdated', "The VM's node has the images of Holdfast 0.2, which cannot copy a disk");
 }
 
-function explainStart({ backup, own: { pod, agent } }: BackupAttempt): Cause {
+function explainStart(attempt: BackupAttempt): Cause {
+  const { backup } = attempt;
+  const { pod, agent } = attempt.own;
   const subject = `Pod ${backupPodName(backup.metadata.name)}`;
   const scheduled = pod && conditionOf(pod, 'PodScheduled');
   if (scheduled?.status === 'False' && scheduled.message?.includes('unbound immediate PersistentVolumeClaims'))
-    return explainUnboundVolumeClaim(backup, backup.status.claimName);
+    return explainUnboundVolumeClaim(attempt, backup.status.claimName);
   if (scheduled?.status === 'False')
     return { reason: 'Unschedulable', message: `${subject} cannot be scheduled: ${scheduled.message}` };
   if (agent?.state === 'failed')

@@ -175,6 +175,19 @@ describe('an attempt', () => {
     expect(status.conditions?.at(-1)).toMatchObject({ type: 'Stalled', reason });
   });
 
+  test('names a dead node instead of the stall that it causes, also after the failure', () => {
+    const copying = at('Copying', { podUid: 'pod' });
+    const stall = { transfer: reportIn('rolledBack', { reason: 'CopyStalled' }) };
+    const onDeadNode = { ...backupObjects(), isNodeDown: true };
+    expect(plan(copying, onDeadNode, source(ACTIVE, { agent: stall })).status.reason).toBe('NodeUnreachable');
+    const lostVm = source(ACTIVE, { instance: { node: 'Missing' } });
+    expect(plan(copying, backupObjects(stall), lostVm).status.message).toMatch(/runs ComputeNode db, was deleted$/);
+    const { status } = plan(copying, backupObjects(), source(ACTIVE, { agent: stall }));
+    expect(status).toMatchObject({ phase: 'Failed', reason: 'CopyStalled' });
+    expect(plan(backupWith(status), onDeadNode).status).toMatchObject({ phase: 'Failed', reason: 'NodeUnreachable' });
+    expect(plan(backupWith({ ...status, reason: 'TargetFull' }), onDeadNode).status.reason).toBe('TargetFull');
+  });
+
   test('ignores the report of another attempt, and a cluster that does not respond', () => {
     const other = backupObjects({ transfer: reportIn('accepted', { id: 'earlier' }) });
     for (const cluster of [other, { kind: 'stale' } as const])

@@ -2,6 +2,8 @@
 import type { ComputeNode } from '../../../../crds/compute/compute-node.ts';
 import type { BackupStatus } from '../../../../crds/compute/compute-node-backup.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
+import type { Cause } from '../../observation.ts';
+import { explainDeadNode } from '../../pod-problems.ts';
 import { newTransfer } from '../attempt.ts';
 import { newVolumeClaimName } from '../names.ts';
 import {
@@ -16,6 +18,8 @@ import { reportOf } from '../reports.ts';
 import { advanceAttempt } from './attempt.ts';
 
 const ENDED = { transfer: undefined, progress: undefined };
+/** All that the VM's agent can say if the node of the backup's pod dies. */
+const LOST_TARGET_REASONS = new Set(['CopyStalled', 'CopyFailed', 'GuestBlocked', 'TargetUnreachable']);
 
 export function advanceBackup(
   backup: Backup,
@@ -24,7 +28,8 @@ export function advanceBackup(
 ): BackupStatus {
   const { status } = backup;
   const { cluster, vms } = observation;
-  if (status.phase === 'Failed' || isTerminating(backup)) return { ...status, ...ENDED };
+  if (status.phase === 'Failed') return { ...status, ...ENDED, ...findLateCause(status, cluster) };
+  if (isTerminating(backup)) return { ...status, ...ENDED };
   if (status.transfer === undefined) return begin(backup, vms[0], options);
   if (cluster.kind === 'unreachable') return { ...status, reason: cluster.reason, message: cluster.message };
   if (cluster.kind !== 'objects') return status;
@@ -39,6 +44,12 @@ export function advanceBackup(
   const progress = sent && { diskBytes: sent.diskBytes, diskTotalBytes: sent.diskTotalBytes };
   const phase = transfer.stage === 'Copying' || transfer.stage === 'Sent' ? 'Copying' : 'Pending';
   return { ...current, transfer, progress, phase, reason: transfer.reason, message: transfer.message };
+}
+
+/** The agent gives up before Kubernetes reports a dead node. The deleted pod remains, because no kubelet ends it. */
+function findLateCause({ reason = '' }: BackupStatus, cluster: BackupObservation['cluster']): Cause | undefined {
+  if (cluster.kind !== 'objects' || !cluster.isNodeDown || !LOST_TARGET_REASONS.has(reason)) return undefined;
+  return cluster.pod && explainDeadNode(cluster.pod);
 }
 
 function begin(backup: Backup, source: ObservedVm | undefined, options: BackupPlanOptions): BackupStatus {
