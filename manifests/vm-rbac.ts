@@ -3,6 +3,7 @@ import {
   AGENT_ACCOUNT,
   NODE_REPORT_ANNOTATION,
   POWER_STATUS_ANNOTATION,
+  RESTIC_ACCOUNT,
   SYSTEM_NAMESPACE,
   USED_BY_LABEL,
   VM_PRIORITY_CLASS,
@@ -25,19 +26,24 @@ import { vmClaimWarningObjects, vmProtectionObjects } from './vm-deletion.ts';
 /** The controller's identity in a member cluster: one that runs VMs but no controller. */
 const MEMBER_ACCOUNT = { name: 'holdfast-member', namespace: SYSTEM_NAMESPACE };
 
+/** Each has a ClusterRole of its name, and all are limited by one admission policy. */
+const AGENT_ACCOUNTS = [AGENT_ACCOUNT, RESTIC_ACCOUNT];
+
 /** What the controller needs in every cluster that runs VMs. */
 const VM_CLUSTER_RULES: PolicyRule[] = [
   rule('', ['pods'], [...WATCH, 'create', 'patch', 'delete']),
   rule('', ['nodes', 'persistentvolumes'], WATCH),
+  // To say why a claim has no volume.
+  rule('storage.k8s.io', ['storageclasses'], WATCH),
   rule('', ['secrets'], ['get', 'create', 'delete']),
   rule('', ['persistentvolumeclaims'], [...WATCH, 'create', 'patch', 'delete']),
   rule('policy', ['poddisruptionbudgets'], [...WATCH, 'create', 'patch', 'delete']),
   // The resources of a VM's pod are fitted to them.
   rule('', ['limitranges'], ['list']),
-  // For the agent's ServiceAccount in the namespace of each VM.
+  // For the agents' ServiceAccounts in the namespace of each VM.
   rule('', ['serviceaccounts'], ['create']),
   rule(RBAC_GROUP, ['rolebindings'], ['create']),
-  { ...rule(RBAC_GROUP, ['clusterroles'], ['bind']), resourceNames: [AGENT_ACCOUNT] },
+  { ...rule(RBAC_GROUP, ['clusterroles'], ['bind']), resourceNames: AGENT_ACCOUNTS },
   // The UID of this namespace identifies the cluster.
   { ...rule('', ['namespaces'], ['get']), resourceNames: ['kube-system'] },
 ];
@@ -80,7 +86,7 @@ const READ_ONLY_FIELDS = [
   'metadata.?generateName',
 ];
 
-const IS_AGENT = `request.userInfo.username.matches("^system:serviceaccount:[^:]+:${AGENT_ACCOUNT}$")`;
+const IS_AGENT = `request.userInfo.username.matches("^system:serviceaccount:[^:]+:(${AGENT_ACCOUNTS.join('|')})$")`;
 const IS_OWN_POD =
   'oldObject.metadata.uid in request.userInfo.?extra[?"authentication.kubernetes.io/pod-uid"].orValue([])';
 const IS_KEY_ALLOWED = `key in ${JSON.stringify(WRITABLE_ANNOTATIONS)} || variables.after[?key] == variables.before[?key]`;
@@ -89,7 +95,7 @@ const IS_REST_UNCHANGED = [
   `[variables.before, variables.after].all(annotations, annotations.all(key, ${IS_KEY_ALLOWED}))`,
 ].join(' && ');
 
-/** What every cluster with VMs needs. The agents' policy comes first, so that their ClusterRole is never applied without it. */
+/** What every cluster with VMs needs. The agents' policy comes first, so that their ClusterRoles are never applied without it. */
 export function vmAgentAccessObjects(): KubernetesObject[] {
   // The node agents and the disk cleanup pods have hostPath volumes.
   const labels = Object.fromEntries(
@@ -99,7 +105,9 @@ export function vmAgentAccessObjects(): KubernetesObject[] {
     ...vmAgentPolicyObjects(),
     ...vmClaimPolicyObjects(),
     object('v1', 'Namespace', { name: SYSTEM_NAMESPACE, labels }),
-    object(`${RBAC_GROUP}/v1`, 'ClusterRole', { name: AGENT_ACCOUNT }, { rules: [rule('', ['pods'], ['patch'])] }),
+    ...AGENT_ACCOUNTS.map((name) =>
+      object(`${RBAC_GROUP}/v1`, 'ClusterRole', { name }, { rules: [rule('', ['pods'], ['patch'])] }),
+    ),
     object('scheduling.k8s.io/v1', 'PriorityClass', { name: VM_PRIORITY_CLASS }, VM_PRIORITY),
   ];
 }
@@ -126,7 +134,7 @@ export const vmAccessObjects = (): KubernetesObject[] => [...vmAgentAccessObject
 function vmAgentPolicyObjects(): KubernetesObject[] {
   const mayChangeOnly = (what: string, expression: string): object => ({
     expression,
-    message: `${AGENT_ACCOUNT} may change only ${what}.`,
+    message: `${AGENT_ACCOUNTS.join(' and ')} may change only ${what}.`,
     reason: 'Forbidden',
   });
   return policyObjects(AGENT_ACCOUNT, {

@@ -45,6 +45,11 @@ export const OUT_OF_SERVICE_TAINT = 'node.kubernetes.io/out-of-service';
 export const SYSTEM_NAMESPACE = 'holdfast-vm-system';
 /** The name of the agents' ClusterRole, and of their ServiceAccount and RoleBinding in each namespace. */
 export const AGENT_ACCOUNT = 'holdfast-vm-agent';
+/**
+ * The ServiceAccount of restic pods with a workload identity, and its ClusterRole. The name is fixed, so that the author of a
+ * repository cannot choose another account's permissions. It is not `AGENT_ACCOUNT`, whose identity the VMs' pods would get.
+ */
+export const RESTIC_ACCOUNT = 'holdfast-restic';
 export const VM_PRIORITY_CLASS = 'holdfast-vm';
 
 /** Containers with the agent image and the qemu image. VM pods and node agent pods have both. */

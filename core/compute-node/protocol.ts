@@ -177,6 +177,8 @@ export interface NodeReport {
   bridgeError?: string;
   /** Absent for the agent images before 0.4. */
   hasRestic?: boolean;
+  /** Absent for the agent images before 0.5, which know neither a workload identity nor a session token. */
+  knowsTemporaryKeys?: boolean;
   /** Whether expiring disks should give way. Absent for the agents before 0.5, which ignore `EXPIRY_LINK`. */
   isShortOfSpace?: boolean;
 }

@@ -23,8 +23,14 @@ const specSchema = z.object({
     'The URL must have the form s3:https://HOST/BUCKET or s3:https://HOST/BUCKET/PATH, without credentials.',
   ).describe('Location of the restic repository, such as `s3:https://s3.example.com/vms/team`.'),
   secretName: dnsName.describe(
-    'A Secret in this namespace with `RESTIC_PASSWORD`, `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. It may also have `AWS_DEFAULT_REGION` and `ca.crt`.',
+    'A Secret in this namespace with `RESTIC_PASSWORD`, `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. It may also have `AWS_SESSION_TOKEN`, `AWS_DEFAULT_REGION` and `ca.crt`.',
   ),
+  workloadIdentity: z
+    .boolean()
+    .optional()
+    .describe(
+      'If true, the bucket is reached with the AWS role of the ServiceAccount `holdfast-restic` in this namespace, and the Secret needs only `RESTIC_PASSWORD`.',
+    ),
   virtualHostedStyle: z
     .boolean()
     .optional()

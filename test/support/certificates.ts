@@ -9,6 +9,8 @@ export interface Certificate {
 
 interface CertificateOptions {
   name: string;
+  /** Defaults to localhost. */
+  host?: string;
   /** The certificate is self-signed if unset. */
   issuer?: Authority;
   /** Defaults to one day from now. */
@@ -22,9 +24,10 @@ export interface Authority extends Certificate {
 
 const DAY_MS = 86_400_000;
 
-/** Creates a certificate for localhost and 127.0.0.1. Without an issuer, it is a CA certificate. */
+/** Creates a certificate for `host` and 127.0.0.1. Without an issuer, it is a CA certificate. */
 export function makeCertificate({
   name,
+  host = 'localhost',
   issuer,
   notAfter = new Date(Date.now() + DAY_MS),
 }: CertificateOptions): Authority {
@@ -39,7 +42,10 @@ export function makeCertificate({
     sequence(time(new Date(notAfter.getTime() - 30 * DAY_MS)), time(notAfter)),
     distinguishedName(name),
     publicKey.export({ type: 'spki', format: 'der' }),
-    tagged(0xa3, issuer === undefined ? sequence(CA_CONSTRAINT, SUBJECT_ALT_NAMES) : sequence(SUBJECT_ALT_NAMES)),
+    tagged(
+      0xa3,
+      issuer === undefined ? sequence(CA_CONSTRAINT, subjectAltNames(host)) : sequence(subjectAltNames(host)),
+    ),
   );
   const signature = tagged(0x03, Buffer.from([0]), sign('sha256', content, signer));
   const cert = toPem('CERTIFICATE', sequence(content, ALGORITHM, signature));
@@ -64,10 +70,8 @@ const integer = (bytes: Buffer) => tagged(0x02, bytes);
 /** ecdsa-with-SHA256 */
 const ALGORITHM = sequence(oid('2a8648ce3d040302'));
 const CA_CONSTRAINT = sequence(oid('551d13'), octets(sequence(tagged(0x01, Buffer.from([0xff])))));
-const SUBJECT_ALT_NAMES = sequence(
-  oid('551d11'),
-  octets(sequence(tagged(0x82, Buffer.from('localhost')), tagged(0x87, Buffer.from([127, 0, 0, 1])))),
-);
+const subjectAltNames = (host: string) =>
+  sequence(oid('551d11'), octets(sequence(tagged(0x82, Buffer.from(host)), tagged(0x87, Buffer.from([127, 0, 0, 1])))));
 
 /** Contains only a common name. */
 const distinguishedName = (name: string) =>

@@ -32,6 +32,18 @@ export function requestObject(server: S3Server, key: string, ...args: string[]) 
   ]);
 }
 
+/** Keys that work only together with their session token. */
+export async function createTemporaryKeys(server: S3Server) {
+  const { AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY } = server.credentials;
+  const xml = await run('curl', [
+    ...['--fail', '--no-progress-meter', '--noproxy', '*', '--data', 'Action=AssumeRole&Version=2011-06-15'],
+    ...['--aws-sigv4', 'aws:amz:us-east-1:sts', '--user', `${AWS_ACCESS_KEY_ID}:${AWS_SECRET_ACCESS_KEY}`],
+    new URL('/', server.url('').replace('s3:', '')).href,
+  ]);
+  const read = (name: string) => new RegExp(`<${name}>(.*)</${name}>`).exec(xml)![1]!;
+  return { id: read('AccessKeyId'), secret: read('SecretAccessKey'), token: read('SessionToken') };
+}
+
 /** Changes go through the S3 API, because MinIO would notice one in its files. */
 export async function alterObject(server: S3Server, key: string, change: (content: Buffer) => Buffer) {
   const file = join(server.dir, randomUUID());

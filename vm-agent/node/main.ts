@@ -36,6 +36,7 @@ export async function runNodeAgent(args: string[]): Promise<void> {
       cpuSupport,
       bridgeError,
       hasRestic: true,
+      knowsTemporaryKeys: true,
       isShortOfSpace: isShortOfSpace(DISK_ROOT, PLUGIN_DIRECTORY),
     }),
     writeReport: (json) => annotateOwnPod(NODE_REPORT_ANNOTATION, json),

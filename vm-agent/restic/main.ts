@@ -10,6 +10,7 @@ export async function runResticPod(): Promise<void> {
   const { state } = await runTask({
     directories: RESTIC_DIRECTORIES,
     publish: (json) => annotateOwnPod(RESTIC_REPORT_ANNOTATION, json),
+    environment: process.env,
     signal: stopped.signal,
   });
   // After SIGTERM, retries of the report may still be pending.

@@ -5,6 +5,7 @@ import { listExpired } from '../../core/compute-node/restic/retention.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import { causeOf, messageOf, VmError } from '../failure.ts';
 import type { TaskContext } from './context.ts';
+import { prune } from './prune.ts';
 import { firstOfEachVm, lacksFiles, listIds, readInventory, type Snapshot, shortId } from './repository.ts';
 import { EXIT, errorOf, parseJson, type Restic } from './restic.ts';
 import { listDrafts } from './store.ts';
@@ -45,7 +46,7 @@ export async function maintain(
       removed.push(...(await forget(restic, dispensable)));
     }
     const blockers = damaged?.filter((id) => !removed.includes(id)) ?? [];
-    if (removed.length > 0 || maintenance.prune) await prune(restic, blockers);
+    if (removed.length > 0 || maintenance.prune) await pruneUnlessDamaged(restic, blockers);
   } catch (error) {
     const { reason } = causeOf(error, 'ResticFailed');
     // The listing would wait for the same bucket.
@@ -122,12 +123,11 @@ async function forget(restic: Restic, ids: string[]): Promise<string[]> {
   );
 }
 
-async function prune(restic: Restic, damaged: string[]): Promise<void> {
+async function pruneUnlessDamaged(restic: Restic, damaged: string[]): Promise<void> {
   if (damaged.length > 0)
     throw new VmError(
       'PruneFailed',
       `restic frees no space while snapshots are damaged: ${truncateList(damaged, 5, shortId)}. Remove their backups with holdfast vm forget`,
     );
-  const result = await restic.attempt(['prune'], { maxBytes: 0 });
-  if (result.code !== EXIT.ok) throw errorOf(result, 'PruneFailed');
+  await prune(restic);
 }

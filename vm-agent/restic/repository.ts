@@ -2,7 +2,8 @@
 import { DAMAGED, type ResticTask } from '../../core/compute-node/restic/protocol.ts';
 import { SNAPSHOT_TAG } from '../../core/compute-node/restic/record.ts';
 import { VmError } from '../failure.ts';
-import { EXIT, errorOf, type Restic, type ResticResult, unreachable } from './restic.ts';
+import { unreachable } from './bucket-errors.ts';
+import { EXIT, errorOf, type Restic, type ResticResult } from './restic.ts';
 
 /** From `restic snapshots`. */
 export interface Snapshot {

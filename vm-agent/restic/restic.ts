@@ -1,20 +1,21 @@
-/** Runs restic against one repository. Only this file sees the credentials. */
+/** Runs restic against one repository. Its errors are reported without the credentials. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import { REQUIRED_KEYS, type ResticDirectories } from '../../core/compute-node/restic/protocol.ts';
+import type { ResticDirectories } from '../../core/compute-node/restic/protocol.ts';
 import { truncateText } from '../../core/util/truncate.ts';
 import { VmError } from '../failure.ts';
 import { log } from '../log.ts';
+import { bucketFull, explainRefusal, isBucketFull, unreachable } from './bucket-errors.ts';
+import type { Credentials } from './credentials.ts';
 import { countTransferredBytes, type TimeLimits, watchProgress } from './stall.ts';
 
 export interface ResticOptions {
   program: string;
   url: string;
   virtualHostedStyle?: boolean;
+  credentials: Credentials;
   directories: ResticDirectories;
   limits: TimeLimits;
   signal: AbortSignal;
@@ -76,31 +77,16 @@ export function errorOf({ command, code, errors }: ResticResult, reason = 'Resti
   }
 }
 
-export const unreachable = (details: string): VmError =>
-  new VmError(
-    'RepositoryUnreachable',
-    `The bucket cannot be read. Check the repository's spec.url, the keys in the Secret of spec.secretName, and the network: ${details || 'the server does not answer'}`,
-  );
-
 export class Restic {
   readonly #options: ResticOptions;
   readonly #environment: NodeJS.ProcessEnv;
-  readonly #secrets: string[];
 
   constructor(options: ResticOptions) {
-    const { secret, temporary } = options.directories;
-    // A value from `kubectl create secret --from-file` often ends in a newline.
-    const read = (key: string): string | undefined =>
-      existsSync(join(secret, key)) ? readFileSync(join(secret, key), 'utf8').trim() || undefined : undefined;
-    const missing = REQUIRED_KEYS.filter((key) => !read(key));
-    if (missing.length > 0)
-      throw new VmError('SecretNotFound', `The Secret of spec.secretName has no value for ${missing.join(', ')}`);
+    const { temporary } = options.directories;
     this.#options = options;
-    this.#secrets = REQUIRED_KEYS.map((key) => read(key)!).toSorted((a, b) => b.length - a.length);
     this.#environment = {
-      ...Object.fromEntries([...REQUIRED_KEYS, 'AWS_DEFAULT_REGION'].map((key) => [key, read(key)])),
+      ...options.credentials.environment,
       RESTIC_REPOSITORY: options.url,
-      RESTIC_CACERT: read('ca.crt') && join(secret, 'ca.crt'),
       RESTIC_PROGRESS_FPS: '0.5',
       PATH: process.env.PATH,
       HOME: temporary,
@@ -118,7 +104,7 @@ export class Restic {
     return result.stdout;
   }
 
-  /** Returns any exit code. @throws VmError if restic stalls, is interrupted or is killed. */
+  /** Returns any exit code. @throws VmError if restic stalls, is interrupted or is killed, or if the bucket is full. */
   async attempt(args: string[], options: CallOptions = {}): Promise<ResticResult> {
     const { program, virtualHostedStyle, directories, limits, signal } = this.#options;
     const { cwd = directories.temporary, limit = 'stallMs' } = options;
@@ -131,12 +117,17 @@ export class Restic {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     const readOutput = collectOutput(child.stdout, options);
-    const readErrors = this.#collectErrors(child.stderr, command);
+    // restic would retry for 15 minutes. Once the bucket has accepted the keys, a refusal may be a passing fault.
+    const refused = new AbortController();
+    const readErrors = this.#collectErrors(child.stderr, command, (error) => {
+      if (isBucketFull(error)) refused.abort(bucketFull(error));
+      else if (limit === 'openMs' && explainRefusal(error)) refused.abort(unreachable(error));
+    });
     const progress = watchProgress(
       () => (limit === 'openMs' ? 0 : countTransferredBytes(child.pid)),
       () => limits[limit],
     );
-    const ended = AbortSignal.any([signal, progress.stalled]);
+    const ended = AbortSignal.any([signal, progress.stalled, refused.signal]);
     let errorsBeforeEnd = '';
     ended.onabort = () => {
       errorsBeforeEnd = readErrors().errors;
@@ -148,9 +139,11 @@ export class Restic {
       ended.onabort = null;
     });
     signal.throwIfAborted();
+    if (code !== EXIT.ok) refused.signal.throwIfAborted();
     if (progress.stalled.aborted) {
       if (limit === 'openMs') throw unreachable(errorsBeforeEnd);
-      const details = errorsBeforeEnd || 'the bucket or the volume does not answer';
+      const details =
+        explainRefusal(errorsBeforeEnd) ?? (errorsBeforeEnd || 'the bucket or the volume does not answer');
       throw new VmError('Stalled', `restic ${command} made no progress for ${limits.stallMs / 1000} s: ${details}`);
     }
     if (code === null)
@@ -158,19 +151,25 @@ export class Restic {
     return { command, code, stdout: readOutput(), ...readErrors() };
   }
 
-  #collectErrors(input: Readable, command: string): () => Pick<ResticResult, 'errors' | 'failingMs'> {
+  #collectErrors(
+    input: Readable,
+    command: string,
+    onError: (error: string) => void,
+  ): () => Pick<ResticResult, 'errors' | 'failingMs'> {
+    const { secrets } = this.#options.credentials;
     let lines: string[] = [];
     let firstAtMs: number | undefined;
     createInterface({ input }).on('line', (line) => {
       const parsed = parseJson<ResticMessage>(line);
       const text = String(parsed?.error?.message ?? parsed?.message ?? line);
       // A server's answer can quote the request.
-      const redacted = this.#secrets.reduce((rest, secret) => rest.replaceAll(secret, '[redacted]'), text);
+      const redacted = secrets.reduce((rest, secret) => rest.replaceAll(secret, '[redacted]'), text);
       const error = truncateText(redacted.replace(/\s+/g, ' ').trim(), 400);
       if (error === '' || lines.includes(error)) return;
       log(`restic ${command}`, { error });
       firstAtMs ??= performance.now();
       lines = [...lines.slice(0, 1), error];
+      onError(error);
     });
     return () => ({ errors: lines.join('; '), failingMs: firstAtMs === undefined ? 0 : performance.now() - firstAtMs });
   }

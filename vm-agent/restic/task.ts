@@ -15,6 +15,7 @@ import { causeOf, hasCode, VmError } from '../failure.ts';
 import { log } from '../log.ts';
 import { backUp, type StageDisks } from './backup.ts';
 import type { TaskContext } from './context.ts';
+import { readCredentials } from './credentials.ts';
 import { list } from './list.ts';
 import { jsonBytes, readRecord } from './record.ts';
 import { Reporter } from './reporter.ts';
@@ -30,6 +31,8 @@ export interface TaskOptions {
   signal?: AbortSignal;
   /** The path of restic, if it is not on PATH. */
   program?: string;
+  /** Where a workload identity is injected. */
+  environment?: NodeJS.ProcessEnv;
   limits?: TimeLimits;
   stageDisks?: StageDisks;
 }
@@ -43,8 +46,9 @@ export async function runTask(options: TaskOptions): Promise<ResticReport> {
     // The error of JSON.parse would quote the file, which can hold user data.
     const task = parseJson<ResticTask>(readFileSync(join(directories.secret, TASK_FILE), 'utf8'));
     if (task === undefined) throw new VmError('InvalidTask', `${TASK_FILE} is not JSON`);
-    const { url, virtualHostedStyle } = task;
-    const restic = new Restic({ program, url, virtualHostedStyle, directories, limits, signal });
+    const { url, virtualHostedStyle, workloadIdentity } = task;
+    const credentials = readCredentials(directories.secret, workloadIdentity, options.environment ?? {});
+    const restic = new Restic({ program, url, virtualHostedStyle, credentials, directories, limits, signal });
     const result = await perform(task, { restic, reporter, directories, limits, signal }, options.stageDisks);
     report = { ...result, state: 'succeeded' };
     if (jsonBytes(report) > MAX_REPORT_BYTES)

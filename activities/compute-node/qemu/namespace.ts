@@ -1,17 +1,29 @@
-/** What a namespace needs before a pod with the agent's ServiceAccount can run in it. */
+/** What a namespace needs before a pod with an agent's ServiceAccount can run in it. */
+import { AGENT_ACCOUNT } from '../../../core/compute-node/names.ts';
+import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { namespaces, roleBindings, serviceAccounts } from '../../../kubernetes/resource-types.ts';
-import { renderAgentAccount, renderAgentBinding } from './objects.ts';
 import { ensure } from './writes.ts';
 
-export async function prepareNamespace(client: KubernetesClient, name: string): Promise<void> {
+/** Binds the account to the ClusterRole of the same name. */
+export async function prepareNamespace(
+  client: KubernetesClient,
+  namespace: string,
+  account: string = AGENT_ACCOUNT,
+): Promise<void> {
+  const metadata = { namespace, name: account };
   try {
-    await ensure(client, serviceAccounts, renderAgentAccount(name));
+    await ensure(client, serviceAccounts, { metadata });
   } catch (error) {
     if (!isApiError(error, 'notFound')) throw error;
-    await ensure(client, namespaces, { metadata: { name } });
-    await ensure(client, serviceAccounts, renderAgentAccount(name));
+    await ensure(client, namespaces, { metadata: { name: namespace } });
+    await ensure(client, serviceAccounts, { metadata });
   }
-  await ensure(client, roleBindings, renderAgentBinding(name));
+  const binding: KubernetesObject & Record<'roleRef' | 'subjects', object> = {
+    metadata,
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: account },
+    subjects: [{ kind: 'ServiceAccount', ...metadata }],
+  };
+  await ensure(client, roleBindings, binding);
 }

@@ -3,7 +3,6 @@ import { toGuestConfig } from '../../../core/compute-node/definition.ts';
 import { rootVolumeClaimMarks } from '../../../core/compute-node/disks/protection.ts';
 import { volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
 import {
-  AGENT_ACCOUNT,
   GUEST_CONFIG_KEY,
   INSTANCE_LABEL,
   instanceName,
@@ -66,11 +65,3 @@ export function isBudgetIntact(vm: StoredVm, stored: { spec?: object } | undefin
   const spec = stored?.spec ?? {};
   return canonicalJson({ ...spec, ...(renderDisruptionBudget(vm).spec as object) }) === canonicalJson(spec);
 }
-
-export const renderAgentAccount = (namespace: string): Manifest => ({ metadata: { namespace, name: AGENT_ACCOUNT } });
-
-export const renderAgentBinding = (namespace: string): Manifest => ({
-  metadata: { namespace, name: AGENT_ACCOUNT },
-  roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: AGENT_ACCOUNT },
-  subjects: [{ kind: 'ServiceAccount', namespace, name: AGENT_ACCOUNT }],
-});

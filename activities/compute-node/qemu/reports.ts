@@ -99,6 +99,7 @@ const nodeReportSchema: z.ZodType<NodeReport> = z.object({
     .optional(),
   disks: z.array(localDiskSchema).optional(),
   hasRestic: z.boolean().optional(),
+  knowsTemporaryKeys: z.boolean().optional(),
   isShortOfSpace: z.boolean().optional(),
 });
 

@@ -1,4 +1,5 @@
 /** Reads and writes the restic pods of one cluster, and their Secrets. Every write is idempotent. */
+import { RESTIC_ACCOUNT } from '../../../core/compute-node/names.ts';
 import type { ResticPod } from '../../../core/compute-node/restic/outcome.ts';
 import {
   type ResticPodInput,
@@ -7,14 +8,15 @@ import {
   taskSecretName,
 } from '../../../core/compute-node/restic/pod.ts';
 import {
-  OPTIONAL_KEYS,
   REPOSITORY_LABEL,
-  REQUIRED_KEYS,
+  SESSION_TOKEN_KEY,
+  secretKeysOf,
   TASK_FILE,
 } from '../../../core/compute-node/restic/protocol.ts';
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
+import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
 import { type ObjectRef, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import type { ClusterCache } from '../clusters/cache.ts';
@@ -34,15 +36,33 @@ export async function readCredentials(
 ): Promise<Credentials> {
   const secret = await findObject(client, secrets, { namespace: metadata.namespace, name: spec.secretName });
   const data = secret?.data ?? {};
-  const missing = REQUIRED_KEYS.filter((key) => !data[key]);
+  const { required, optional } = secretKeysOf(spec);
+  const missing = required.filter((key) => !data[key]);
   if (missing.length > 0) {
     const problem = secret === undefined ? 'does not exist' : `has no value for ${missing.join(', ')}`;
     const message = `spec.secretName of ComputeBackupRepository ${metadata.name}: Secret ${spec.secretName} ${problem}`;
     throw new StepError({ reason: 'SecretNotFound', message });
   }
-  return Object.fromEntries(
-    [...REQUIRED_KEYS, ...OPTIONAL_KEYS].flatMap((key) => (data[key] ? [[key, data[key]]] : [])),
-  );
+  return Object.fromEntries([...required, ...optional].flatMap((key) => (data[key] ? [[key, data[key]]] : [])));
+}
+
+/** An older agent would blame the keys in the Secret. */
+function checkAgent({ repository: { metadata, spec }, runtime }: ResticPodInput, credentials: Credentials): void {
+  if (runtime.knowsTemporaryKeys || !(spec.workloadIdentity || SESSION_TOKEN_KEY in credentials)) return;
+  const feature = spec.workloadIdentity ? 'spec.workloadIdentity' : `${SESSION_TOKEN_KEY} in the Secret`;
+  const message = `${feature} of ComputeBackupRepository ${metadata.name} needs an agent image of 0.5.0 or later, but the node has ${runtime.agentImage}. Upgrade the node agent`;
+  throw new StepError({ reason: 'AgentOutdated', message });
+}
+
+/** An installation of 0.4.0 lacks the ClusterRole, and its admission policy would not limit the account. */
+async function prepareIdentity(client: KubernetesClient, namespace: string): Promise<void> {
+  try {
+    await prepareNamespace(client, namespace, RESTIC_ACCOUNT);
+  } catch (error) {
+    if (!isApiError(error, 'notFound')) throw error;
+    const message = `spec.workloadIdentity needs the ClusterRole ${RESTIC_ACCOUNT} in the cluster of the restic pod. Upgrade Holdfast's installation there`;
+    throw new StepError({ reason: 'AgentOutdated', message });
+  }
 }
 
 export class ResticPods {
@@ -86,7 +106,8 @@ export class ResticPods {
   async create(input: ResticPodInput, credentials: Credentials): Promise<void> {
     const { repository, task, name } = input;
     const { namespace = '' } = repository.metadata;
-    await prepareNamespace(this.#client, namespace);
+    checkAgent(input, credentials);
+    await (repository.spec.workloadIdentity ? prepareIdentity : prepareNamespace)(this.#client, namespace);
     await withLimitRanges(
       this.#client,
       namespace,

@@ -8,7 +8,7 @@ test.for<[string, object, string, string]>([
   ['Restore', { type: 'Pod', min: { cpu: '10m' } }, '100m', '0Mi'],
   ['Restore', { type: 'Container', maxLimitRequestRatio: { memory: '10' } }, '0m', '256Mi'],
 ])('a %s pod under the LimitRange %j requests %s and %s', ([kind, limit, cpu, memory]) => {
-  const input = { repository: { metadata: {} }, task: { kind, id: 't' }, runtime: { imagePullSecrets: [] } };
+  const input = { repository: { metadata: {}, spec: {} }, task: { kind, id: 't' }, runtime: { imagePullSecrets: [] } };
   const pod = renderResticPod(input as unknown as ResticPodInput, [{ spec: { limits: [limit] } } as LimitRange]);
   expect(pod.spec.containers[0]?.resources).toEqual({
     requests: { cpu, memory },

@@ -5,7 +5,7 @@ import type { Container, Pod } from '../../../crds/kubernetes.ts';
 import type { LimitRange, ResourceName } from '../../../crds/limit-range.ts';
 import { TRANSFER_ANNOTATION } from '../backup/names.ts';
 import type { DiskRef } from '../disks/disk.ts';
-import { AGENT_ACCOUNT } from '../names.ts';
+import { AGENT_ACCOUNT, RESTIC_ACCOUNT } from '../names.ts';
 import { CONTAINER_DEFAULTS, restrictedContext } from '../pod/container-defaults.ts';
 import { OWN_POD_VARIABLES } from '../pod/containers.ts';
 import { type Bounds, boundsOf, fitLimit } from '../pod/limit-ranges.ts';
@@ -35,7 +35,7 @@ export interface ResticPodInput {
   name: string;
   labels?: Record<string, string>;
   task: ResticTask;
-  runtime: Pick<NodeRuntime, 'agentImage' | 'imagePullSecrets'>;
+  runtime: Pick<NodeRuntime, 'agentImage' | 'imagePullSecrets' | 'knowsTemporaryKeys'>;
   affinity?: object;
   /** Bypasses the scheduler, and with it the taint of an autoscaler. */
   nodeName?: string;
@@ -64,9 +64,10 @@ export const hostNameOf = (repository: ComputeBackupRepository, taskId: string):
 export const locationOf = ({
   spec,
   status,
-}: ComputeBackupRepository): Pick<ResticTask, 'url' | 'virtualHostedStyle' | 'repositoryId'> => ({
+}: ComputeBackupRepository): Pick<ResticTask, 'url' | 'virtualHostedStyle' | 'workloadIdentity' | 'repositoryId'> => ({
   url: spec.url,
   virtualHostedStyle: spec.virtualHostedStyle,
+  workloadIdentity: spec.workloadIdentity,
   repositoryId: status?.repositoryId,
 });
 
@@ -100,7 +101,7 @@ export function renderResticPod(input: ResticPodInput, limitRanges: readonly Lim
       restartPolicy: 'Never',
       // Time for restic to remove its lock.
       terminationGracePeriodSeconds: 10,
-      serviceAccountName: AGENT_ACCOUNT,
+      serviceAccountName: repository.spec.workloadIdentity ? RESTIC_ACCOUNT : AGENT_ACCOUNT,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       imagePullSecrets: runtime.imagePullSecrets.map((secret) => ({ name: secret })),

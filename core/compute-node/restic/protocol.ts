@@ -17,9 +17,19 @@ export const SNAPSHOT_SOURCE_ANNOTATION = `${KEY_PREFIX}snapshot-source`;
 /** All annotations of a pod may have 256 KiB. */
 export const MAX_REPORT_BYTES = 200_000;
 
-/** Without the AWS keys, restic would ask the node's metadata service. */
+/** Unless the repository has `workloadIdentity`. */
 export const REQUIRED_KEYS = ['RESTIC_PASSWORD', 'AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'] as const;
-export const OPTIONAL_KEYS = ['AWS_DEFAULT_REGION', 'ca.crt'] as const;
+export const SESSION_TOKEN_KEY = 'AWS_SESSION_TOKEN';
+const OPTIONAL_KEYS = ['AWS_DEFAULT_REGION', 'ca.crt'];
+
+/** What a pod gets of the repository's Secret. restic would prefer keys to an identity, so it never gets both. */
+export const secretKeysOf = ({
+  workloadIdentity,
+}: Pick<TaskBase, 'workloadIdentity'>): Record<'required' | 'optional', readonly string[]> =>
+  workloadIdentity
+    ? { required: ['RESTIC_PASSWORD'], optional: OPTIONAL_KEYS }
+    : { required: REQUIRED_KEYS, optional: [SESSION_TOKEN_KEY, ...OPTIONAL_KEYS] };
+
 export const TASK_FILE = 'task.json';
 export const SOURCE_FILE = 'snapshot-source.json';
 
@@ -51,6 +61,7 @@ interface TaskBase {
   id: string;
   url: string;
   virtualHostedStyle?: boolean;
+  workloadIdentity?: boolean;
   /** restic's ID of the repository. The task fails with `RepositoryChanged` if the URL leads to another one. */
   repositoryId?: string;
 }

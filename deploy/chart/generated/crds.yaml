@@ -8248,7 +8248,10 @@ spec:
                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
                       message: The name must contain only lower case letters, digits, - and dots.
                       reason: FieldValueInvalid
-                  description: A Secret in this namespace with `RESTIC_PASSWORD`, `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. It may also have `AWS_DEFAULT_REGION` and `ca.crt`.
+                  description: A Secret in this namespace with `RESTIC_PASSWORD`, `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. It may also have `AWS_SESSION_TOKEN`, `AWS_DEFAULT_REGION` and `ca.crt`.
+                workloadIdentity:
+                  description: If true, the bucket is reached with the AWS role of the ServiceAccount `holdfast-restic` in this namespace, and the Secret needs only `RESTIC_PASSWORD`.
+                  type: boolean
                 virtualHostedStyle:
                   description: If true, requests go to `BUCKET.HOST` instead of `HOST/BUCKET`, as some providers require. `url` keeps its form.
                   type: boolean

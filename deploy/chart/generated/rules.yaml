@@ -583,6 +583,14 @@ vms:
       - list
       - watch
   - apiGroups:
+      - storage.k8s.io
+    resources:
+      - storageclasses
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
       - ""
     resources:
       - secrets
@@ -638,6 +646,7 @@ vms:
       - bind
     resourceNames:
       - holdfast-vm-agent
+      - holdfast-restic
   - apiGroups:
       - ""
     resources:

@@ -31,6 +31,14 @@ rules:
       - list
       - watch
   - apiGroups:
+      - storage.k8s.io
+    resources:
+      - storageclasses
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
       - ""
     resources:
       - secrets
@@ -86,6 +94,7 @@ rules:
       - bind
     resourceNames:
       - holdfast-vm-agent
+      - holdfast-restic
   - apiGroups:
       - ""
     resources:

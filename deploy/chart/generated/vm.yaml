@@ -20,7 +20,7 @@ spec:
           - UPDATE
   matchConditions:
     - name: agents
-      expression: request.userInfo.username.matches("^system:serviceaccount:[^:]+:holdfast-vm-agent$")
+      expression: request.userInfo.username.matches("^system:serviceaccount:[^:]+:(holdfast-vm-agent|holdfast-restic)$")
   variables:
     - name: before
       expression: oldObject.metadata.?annotations.orValue({})
@@ -28,10 +28,10 @@ spec:
       expression: object.metadata.?annotations.orValue({})
   validations:
     - expression: oldObject.metadata.uid in request.userInfo.?extra[?"authentication.kubernetes.io/pod-uid"].orValue([])
-      message: holdfast-vm-agent may change only the pod that its token is bound to.
+      message: holdfast-vm-agent and holdfast-restic may change only the pod that its token is bound to.
       reason: Forbidden
     - expression: object.spec == oldObject.spec && object.metadata.?labels == oldObject.metadata.?labels && object.metadata.?finalizers == oldObject.metadata.?finalizers && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences && object.metadata.?generateName == oldObject.metadata.?generateName && [variables.before, variables.after].all(annotations, annotations.all(key, key in ["compute.holdfast.dev/power-status","compute.holdfast.dev/node-report","compute.holdfast.dev/restic-report"] || variables.after[?key] == variables.before[?key]))
-      message: holdfast-vm-agent may change only the annotations compute.holdfast.dev/power-status, compute.holdfast.dev/node-report, compute.holdfast.dev/restic-report.
+      message: holdfast-vm-agent and holdfast-restic may change only the annotations compute.holdfast.dev/power-status, compute.holdfast.dev/node-report, compute.holdfast.dev/restic-report.
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -102,6 +102,21 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: holdfast-vm-agent
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+rules:
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+    verbs:
+      - patch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: holdfast-restic
   annotations:
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false

@@ -70,6 +70,7 @@ describeWith(VM_PREREQUISITES, 'the node agent', () => {
       numaNodes: readSharedTopology(),
       disks: [],
       hasRestic: true,
+      knowsTemporaryKeys: true,
       isShortOfSpace: expect.any(Boolean),
       cpuSupport: expect.objectContaining({ models: expect.objectContaining({ qemu64: '0' }) }),
     });

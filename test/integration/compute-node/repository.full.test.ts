@@ -1,6 +1,7 @@
 /** A repository whose only VM node is tainted and in a member cluster. The tests write the pods' reports, and depend on their order. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { FAIL_ACTION } from '../../../core/compute-node/event-actions.ts';
+import { RESTIC_ACCOUNT } from '../../../core/compute-node/names.ts';
 import { taskPodName, VERIFY_ANNOTATION } from '../../../core/compute-node/repository/names.ts';
 import { FORGET_ANNOTATION, SCHEDULE_LABEL } from '../../../core/compute-node/restic/listed.ts';
 import { taskSecretName } from '../../../core/compute-node/restic/pod.ts';
@@ -14,6 +15,7 @@ import {
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeBackupRepositories, computeNodeBackups, pods, secrets } from '../../../kubernetes/resource-types.ts';
+import { vmAccessObjects } from '../../../manifests/vm-rbac.ts';
 import { listedSnapshot, listingOf, snapshotId } from '../../support/fixtures/repository-listings.ts';
 import { whenBackup } from './backup-fixture.ts';
 import { type ControlPlane, startControlPlane, startVmCluster, type VmCluster } from './fixture.ts';
@@ -142,4 +144,23 @@ test('a repository that is deleted while no controller runs leaves its backups, 
   await east.startController();
   await expect.poll(async () => (await west.get('pods,secrets', `--selector=${REPOSITORY_LABEL}`)).items).toEqual([]);
   expect(await listBackups()).toEqual(['db-2', 'db-3']);
+});
+
+test('a workload identity is that of the member cluster, once its installation limits the account', async () => {
+  // The permissions of 0.4.0.
+  const member = await west.get('clusterrole', 'holdfast-member');
+  const rules = member.rules.map((rule: { resourceNames?: string[] }) => ({
+    ...rule,
+    resourceNames: rule.resourceNames?.filter((name) => name !== RESTIC_ACCOUNT),
+  }));
+  await west.kubectl('patch', 'clusterrole/holdfast-member', '--type=merge', '-p', JSON.stringify({ rules }));
+  await west.kubectl('delete', 'clusterrole', RESTIC_ACCOUNT);
+  await east.kubectl('create', 'secret', 'generic', 'password', '--from-literal=RESTIC_PASSWORD=password');
+  const spec = { url: 's3:https://s3.example.com/vms', secretName: 'password', workloadIdentity: true };
+  await apply('ComputeBackupRepository', 'offsite', spec);
+  const message = expect.stringContaining(`needs the ClusterRole ${RESTIC_ACCOUNT}`);
+  await expect.poll(readStatus).toMatchObject({ reason: 'AgentOutdated', message });
+  await west.apply({ apiVersion: 'v1', kind: 'List', items: vmAccessObjects() });
+  const pod = await west.client.get(pods, podOf(await whenTask('List')));
+  expect(pod.spec).toMatchObject({ serviceAccountName: RESTIC_ACCOUNT });
 });

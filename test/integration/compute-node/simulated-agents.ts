@@ -20,6 +20,7 @@ const REPORT: NodeReport = {
   accelerator: 'tcg',
   disks: [],
   hasRestic: true,
+  knowsTemporaryKeys: true,
   isShortOfSpace: false,
   numaNodes: [
     { id: 0, cpus: [0, 1, 2, 3], memoryMiB: 8192 },

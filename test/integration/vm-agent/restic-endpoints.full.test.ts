@@ -1,13 +1,11 @@
 /** How restic reaches a bucket: by host name, and over HTTPS. A server on loopback forwards to the S3 server. */
-import { once } from 'node:events';
-import { createServer, type RequestListener, request, type Server } from 'node:http';
+import { createServer } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { S3_DOMAIN } from '../../../devstack/s3.ts';
-import { TIME_LIMITS } from '../../../vm-agent/restic/stall.ts';
 import { makeCertificate } from '../../support/certificates.ts';
 import { describeWith } from '../../support/prerequisites.ts';
+import { forwardTo, listen } from './bucket-proxy.ts';
 import {
   createDirectories,
   createDisk,
@@ -17,23 +15,6 @@ import {
   useRestic,
   wrapRestic,
 } from './restic-repository.ts';
-
-const forwardTo =
-  ({ url }: TestRepository): RequestListener =>
-  (incoming, response) => {
-    const { hostname, port } = new URL(url.replace('s3:', ''));
-    const { method, headers, url: path } = incoming;
-    const outgoing = request({ hostname, port, method, headers, path }, (answer) =>
-      answer.pipe(response.writeHead(answer.statusCode!, answer.headers)),
-    );
-    incoming.pipe(outgoing.on('error', () => response.destroy()));
-  };
-
-async function listen(server: Server) {
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => server.close().closeAllConnections());
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
 
 describeWith(RESTIC_PREREQUISITES, 'the endpoint of a bucket', () => {
   useRestic();
@@ -67,12 +48,10 @@ describeWith(RESTIC_PREREQUISITES, 'the endpoint of a bucket', () => {
     await repository.list({ mayInitialize: true }, { secret });
     const snapshot = await repository.backUp({ 'root.qcow2': await createDisk() }, { secret });
     succeeded(await repository.restore(snapshot, createDirectories(), {}, { secret }));
-    const limits = { ...TIME_LIMITS };
-    // restic would repeat the handshake until this limit.
-    server.once('tlsClientError', () => Object.assign(limits, { openMs: 0 }));
-    const untrusted = { secret: { 'ca.crt': makeCertificate({ name: 'other' }).cert }, limits };
+    const untrusted = { secret: { 'ca.crt': makeCertificate({ name: 'other' }).cert } };
     expect(await repository.restore(snapshot, createDirectories(), {}, untrusted)).toMatchObject({
       reason: 'RepositoryUnreachable',
+      message: expect.stringMatching(/^The server's certificate is not trusted/),
     });
   });
 });

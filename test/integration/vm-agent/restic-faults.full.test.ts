@@ -1,8 +1,10 @@
 /** restic tasks with wrong credentials, a hung or emptied bucket, and killed processes. */
 import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { beforeAll, expect, test } from 'vitest';
 import { TIME_LIMITS } from '../../../vm-agent/restic/stall.ts';
 import { describeWith } from '../../support/prerequisites.ts';
+import { listen } from './bucket-proxy.ts';
 import {
   createDirectories,
   createDisk,
@@ -28,15 +30,32 @@ describeWith(RESTIC_PREREQUISITES, 'faults of restic tasks', () => {
     snapshot = await repository.backUp(await newFiles());
   });
 
-  test('wrong credentials have a reason, and are not quoted', async () => {
-    const listWith = (secret: Record<string, string>, openMs = TIME_LIMITS.stallMs) =>
-      repository.run(LIST, { secret, limits: { ...TIME_LIMITS, openMs } });
-    expect(await listWith({ RESTIC_PASSWORD: 'mistyped' })).toMatchObject({ reason: 'WrongPassword' });
-    const report = await listWith({ AWS_SECRET_ACCESS_KEY: 'mistyped' }, 3000);
-    expect(report).toMatchObject({
+  test.each<[string, Record<string, string>]>([
+    ['The server does not know AWS_ACCESS_KEY_ID', { AWS_ACCESS_KEY_ID: 'mistyped' }],
+    ['AWS_SECRET_ACCESS_KEY in the Secret of spec.secretName is not', { AWS_SECRET_ACCESS_KEY: 'mistyped' }],
+    ['AWS_SESSION_TOKEN in the Secret of spec.secretName is missing, wrong', { AWS_SESSION_TOKEN: 'mistyped' }],
+  ])('a refusal ends the retries of restic: %s', async (explanation, secret) => {
+    expect(await repository.run(LIST, { secret })).toMatchObject({
       reason: 'RepositoryUnreachable',
-      message: expect.stringContaining('spec.secretName'),
+      message: expect.stringMatching(`^${explanation}`),
     });
+  });
+
+  test('a missing bucket and a server that is down are not blamed on the keys', async () => {
+    const url = repository.url.replace('/backups/', '/absent/');
+    expect((await repository.run({ ...LIST, url })).message).toMatch(/^The server has no bucket of the name/);
+    const limits = { ...TIME_LIMITS };
+    const broken = createServer().on('connection', (socket) => {
+      socket.resetAndDestroy();
+      limits.openMs = 0;
+    });
+    const report = await repository.run({ ...LIST, url: `s3:http://${await listen(broken)}/backups` }, { limits });
+    expect(report.message).toMatch(/^The bucket's server cannot be reached/);
+  });
+
+  test('wrong credentials have a reason, and are not quoted', async () => {
+    const secret = { RESTIC_PASSWORD: 'mistyped' };
+    expect(await repository.run(LIST, { secret })).toMatchObject({ reason: 'WrongPassword' });
     const program = wrapRestic('echo "refused $AWS_ACCESS_KEY_ID $AWS_SECRET_ACCESS_KEY $RESTIC_PASSWORD" >&2; exit 1');
     expect((await repository.run(LIST, { program })).message).toMatch(/refused( \[redacted\]){3}$/);
     expect(await repository.run(LIST, { program, secret: { AWS_ACCESS_KEY_ID: ' ' } })).toMatchObject({

@@ -40,6 +40,7 @@ export function useRestic() {
     program = (await buildBinaries(['restic'], () => {})).restic;
     server = s3();
   });
+  return s3;
 }
 
 export function freezeS3() {
@@ -90,7 +91,7 @@ export class TestRepository {
   readonly #environment = { ...this.#credentials, PATH: process.env.PATH, RESTIC_REPOSITORY: server.url(this.path) };
   readonly url = server.url(this.path);
   /** What the tasks are told. */
-  location: { url: string; virtualHostedStyle?: boolean } = { url: this.url };
+  location: { url: string; virtualHostedStyle?: boolean; workloadIdentity?: boolean } = { url: this.url };
   id?: string;
 
   static async create() {

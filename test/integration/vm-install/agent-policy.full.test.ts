@@ -8,7 +8,9 @@ import {
   NODE_REPORT_ANNOTATION,
   POWER_REQUEST_ANNOTATION,
   POWER_STATUS_ANNOTATION,
+  RESTIC_ACCOUNT,
 } from '../../../core/compute-node/names.ts';
+import { RESTIC_REPORT_ANNOTATION } from '../../../core/compute-node/restic/protocol.ts';
 import { connectApi } from '../../../devstack/api.ts';
 import { defaultKubernetesVersion, NEWEST_KUBERNETES } from '../../../devstack/binaries.ts';
 import type { Credentials } from '../../../devstack/credentials.ts';
@@ -116,7 +118,22 @@ for (const kubernetes of variants([defaultKubernetesVersion(), '1.30'] as const)
       expect(await patch(ownToken, 'own/status', STATUS)).toContain('cannot patch resource "pods/status"');
     });
 
-    test('is the only ServiceAccount that the policy limits', async () => {
+    test('has the same limits with the ServiceAccount of a workload identity', async () => {
+      await cluster.kubectl('create', 'serviceaccount', RESTIC_ACCOUNT);
+      const binding = [`--clusterrole=${RESTIC_ACCOUNT}`, `--serviceaccount=default:${RESTIC_ACCOUNT}`];
+      await cluster.kubectl('create', 'rolebinding', RESTIC_ACCOUNT, ...binding);
+      const restic = pod({ name: 'restic' });
+      await cluster.apply({ ...restic, spec: { ...restic.spec, serviceAccountName: RESTIC_ACCOUNT } });
+      const token = await createToken(RESTIC_ACCOUNT, '--bound-object-kind=Pod', '--bound-object-name=restic');
+      const report = annotate(RESTIC_REPORT_ANNOTATION);
+      await expect.poll(() => patch(token, 'restic', report)).toBe('allowed');
+      expect(await patch(token, 'own', report)).toContain(NOT_OWN_POD);
+      expect(await patch(token, 'restic', annotate(DEFINITION_ANNOTATION))).toContain(
+        'may change only the annotations',
+      );
+    });
+
+    test('is limited by a policy that leaves other ServiceAccounts alone', async () => {
       const token = await createToken('holdfast-member', '--namespace=holdfast-vm-system');
       expect(await patch(token, 'own', annotate(POWER_REQUEST_ANNOTATION))).toBe('allowed');
     });

@@ -2,7 +2,12 @@ apiVersion: compute.holdfast.dev/v1alpha1
 kind: ComputeBackupRepository
 metadata:
   name: offsite
-spec: { url: "s3:https://s3.example.com/vms/team", secretName: offsite, virtualHostedStyle: true, readOnly: false }
+spec:
+  url: "s3:https://s3.example.com/vms/team"
+  secretName: offsite
+  workloadIdentity: true
+  virtualHostedStyle: true
+  readOnly: false
 status:
   observedGeneration: 1
   phase: Failed

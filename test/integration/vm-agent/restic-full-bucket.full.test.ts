@@ -1,0 +1,118 @@
+/** A bucket with a quota. A server on loopback refuses the uploads that exceed it, with the answer of MinIO. */
+import { randomBytes } from 'node:crypto';
+import { createServer } from 'node:http';
+import { expect, test } from 'vitest';
+import { describeWith } from '../../support/prerequisites.ts';
+import { forwardTo, listen } from './bucket-proxy.ts';
+import {
+  createDirectories,
+  createDisk,
+  createFile,
+  RESTIC_PREREQUISITES,
+  succeeded,
+  TestRepository,
+  UUID,
+  useRestic,
+} from './restic-repository.ts';
+
+const MIB = 2 ** 20;
+const QUOTA_EXCEEDED =
+  '<Error><Code>XMinioAdminBucketQuotaExceeded</Code><Message>Bucket quota exceeded</Message></Error>';
+
+/** With `isLate`, the bucket accepts the upload that crosses the quota, and none after it. */
+async function createLimitedRepository({ isLate = false } = {}) {
+  const repository = new TestRepository();
+  const sizes = new Map<string | undefined, number>();
+  const bucket = { quotaBytes: Number.POSITIVE_INFINITY, refusals: 0 };
+  const usedBytes = () => [...sizes.values()].reduce((sum, bytes) => sum + bytes, 0);
+  const proxy = createServer((request, response) => {
+    const { method, url, headers } = request;
+    const bytes = Number(headers['x-amz-decoded-content-length'] ?? headers['content-length']);
+    if (method === 'PUT' && usedBytes() + (isLate ? 0 : bytes) > bucket.quotaBytes) {
+      bucket.refusals += 1;
+      request.resume().on('end', () => response.writeHead(400).end(QUOTA_EXCEEDED));
+      return;
+    }
+    if (method === 'PUT') sizes.set(url, bytes);
+    if (method === 'DELETE') sizes.delete(url);
+    forwardTo(repository)(request, response);
+  });
+  repository.location = { url: `s3:http://${await listen(proxy)}/backups/${repository.path}` };
+  await repository.list({ mayInitialize: true });
+  const leaveRoom = (bytes: number) => Object.assign(bucket, { quotaBytes: usedBytes() + bytes });
+  const remove = (key: string) => sizes.delete(`/backups/${repository.path}/${key}`) && repository.delete(key);
+  return { repository, bucket, usedBytes, leaveRoom, remove };
+}
+
+const newFiles = async () => ({ 'root.qcow2': await createDisk() });
+
+describeWith(RESTIC_PREREQUISITES, 'a full bucket', () => {
+  useRestic();
+
+  test("fails a backup with that cause, still restores, and gets room from a schedule's keep", async () => {
+    const { repository, leaveRoom } = await createLimitedRepository();
+    const nightly = { record: { schedule: 'nightly' } };
+    const known = [
+      await repository.backUp(await newFiles(), nightly),
+      await repository.backUp(await newFiles(), nightly),
+    ];
+    leaveRoom(MIB);
+    const files = await newFiles();
+    expect(await repository.tryBackup(files)).toMatchObject({
+      reason: 'BucketFull',
+      message: expect.stringMatching(/^The bucket is full.*holdfast vm forget.*Bucket quota exceeded/),
+    });
+    expect(repository.objects('locks')).toEqual([]);
+    succeeded(await repository.restore(known[0]!, createDirectories()));
+    const rules = [{ namespace: 'team', schedule: 'nightly', uuids: [UUID], keep: { last: 1 } }];
+    expect(await repository.maintain(known, { ownRetention: { rules, clusterUids: [], foreign: [] } })).toMatchObject({
+      forgotten: [known[0]],
+      maintenanceError: undefined,
+    });
+    await repository.backUp(files);
+  });
+
+  test('is pruned in steps if the data that remains in shared packs does not fit twice', async () => {
+    const { repository, bucket, usedBytes, leaveRoom } = await createLimitedRepository();
+    const parts = Array.from({ length: 16 }, () => randomBytes(8 * MIB));
+    const old = await repository.backUp({ 'root.qcow2': createFile(Buffer.concat(parts)) });
+    const everyOther = parts.filter((_, index) => index % 2 === 0);
+    const kept = await repository.backUp({ 'root.qcow2': createFile(Buffer.concat(everyOther)) });
+    const prune = () => repository.maintain([old, kept], { forget: [old], prune: true });
+    const before = usedBytes();
+    leaveRoom(MIB);
+    expect(await prune()).toMatchObject({ forgotten: [old], maintenanceError: { reason: 'BucketFull' } });
+    expect(usedBytes()).toBeLessThanOrEqual(before);
+    leaveRoom(32 * MIB);
+    bucket.refusals = 0;
+    expect(await prune()).toMatchObject({ maintenanceError: undefined });
+    expect(bucket.refusals).toBeGreaterThan(0);
+    expect(usedBytes()).toBeLessThan(72 * MIB);
+    expect(await repository.maintain([kept], { verify: true })).toMatchObject({ total: 1, damaged: [] });
+  });
+
+  test.each(['a higher quota', 'the deletion of unreferenced packs'])(
+    'that refuses a lock needs %s',
+    async (remedy) => {
+      const { repository, leaveRoom, remove } = await createLimitedRepository({ isLate: true });
+      const known = [await repository.backUp(await newFiles()), await repository.backUp(await newFiles())];
+      leaveRoom(MIB);
+      const files = await newFiles();
+      expect(await repository.tryBackup(files)).toMatchObject({ reason: 'BucketFull' });
+      const forget = () => repository.maintain(known, { forget: [known[0]!], prune: true });
+      expect(await forget()).toMatchObject({
+        total: 2,
+        maintenanceError: { reason: 'BucketFull', message: expect.stringContaining('too full even for the lock') },
+      });
+      if (remedy === 'a higher quota') leaveRoom(MIB / 16);
+      else {
+        const output = await repository.restic(['check', '--no-lock', '--verbose']);
+        for (const [, id = ''] of output.matchAll(/^pack (\w+): not referenced in any index/gm))
+          await remove(`data/${id.slice(0, 2)}/${id}`);
+      }
+      expect(await forget()).toMatchObject({ forgotten: [known[0]], maintenanceError: undefined });
+      await repository.backUp(files);
+      succeeded(await repository.restore(known[1]!, createDirectories()));
+    },
+  );
+});
