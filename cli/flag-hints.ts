@@ -17,6 +17,8 @@ export function withFlagHint(error: unknown): unknown {
       return reword(`${message}: revert the commit, or suspend the sync and add --gitops-suspended`);
     case 'RollbackRefused':
       return reword(`${message}\nTo go on without a member or a cluster, name it in --exclude.`);
+    case 'VmExists':
+      return reword(`${message}: add --in-place to return it to the backup, or restore a copy with another --name`);
     case 'RestoreConflict':
       return reword(`${message}: delete it first, or restore a copy with another --name`);
     case 'NoVmWorkflow':

@@ -8,6 +8,7 @@ export type OperationErrorReason =
   | 'MembersInOtherCluster'
   | 'ManagedByGitOps'
   | 'RestoreConflict'
+  | 'VmExists'
   | 'RollbackRefused';
 
 /** A failure whose remedy depends on the user interface. The message states the problem, and the caller adds the remedy. */

@@ -6,7 +6,7 @@ import { count, objectName, timestamp } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 
 const POWER_VERBS = ['start', 'stop', 'restart'] as const;
-const VM_VERBS = [...POWER_VERBS, 'migrate', 'abortMigration', 'recover'] as const;
+const VM_VERBS = [...POWER_VERBS, 'migrate', 'abortMigration', 'recover', 'restore', 'undoRestore'] as const;
 
 /** A Release sends these to the rollouts of its members. */
 export const MEMBER_VERBS = ['admit', 'confirm', 'abandon'] as const;
@@ -58,7 +58,11 @@ const specShape = z.object({
   node: objectName
     .optional()
     .describe('For `migrate`: the node to move to. Defaults to the best one. For `recover`: the dead node.'),
-  backup: objectName.optional().describe('For `recover`: the ComputeNodeBackup for the disks that were on the node.'),
+  backup: objectName
+    .optional()
+    .describe(
+      'For `recover`: the ComputeNodeBackup for the disks that were on the node. For `restore`: the one that the VM returns to.',
+    ),
   restart: z
     .boolean()
     .optional()
@@ -112,7 +116,7 @@ const specSchema = withRules(specShape, [
   {
     cel: `(${IS_VM}) == (self.verb in ${JSON.stringify(VM_VERBS)})`,
     message:
-      'A ComputeNode takes start, stop, restart, migrate, abortMigration or recover, and a workload takes the other verbs.',
+      'A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore or undoRestore, and a workload takes the other verbs.',
     reason: 'FieldValueInvalid',
     fieldPath: '.verb',
     isValid: (spec) => isVm(spec) === VM_VERBS.some((verb) => verb === spec.verb),
@@ -144,7 +148,7 @@ const specSchema = withRules(specShape, [
   ...(['mode', 'gracePeriodSeconds'] as const).map((field) => onlyForVerbs(field, POWER_VERBS)),
   onlyForVerbs('node', ['migrate', 'recover']),
   onlyForVerbs('restart', ['migrate']),
-  onlyForVerbs('backup', ['recover']),
+  onlyForVerbs('backup', ['recover', 'restore']),
   onlyForVerbs('force', ['abortMigration', 'recover']),
 ]);
 

@@ -1,14 +1,21 @@
 /** Stores a command in the status of its ComputeNode. The steps that follow carry it out. */
 
-import { isMigrationCommand, type PowerCommandResult, type VmCommand } from '../../core/compute-node/commands.ts';
+import {
+  isMigrationCommand,
+  isRestoreCommand,
+  type PowerCommandResult,
+  type VmCommand,
+} from '../../core/compute-node/commands.ts';
 import { applyMigrationCommand } from '../../core/compute-node/migration/commands.ts';
 import { applyCommand } from '../../core/compute-node/power.ts';
+import { applyRestoreCommand } from '../../core/compute-node/restore/in-place.ts';
 import { applyRecoverCommand } from '../../core/compute-node/restore/recover.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import type { VmPorts } from './ports.ts';
+import { readInPlaceInput } from './restore/in-place.ts';
 import { findBackup } from './restore/recover.ts';
 import { recordVmEvent, writeStatus } from './status.ts';
 import { observeCached } from './sync.ts';
@@ -37,6 +44,7 @@ export async function recordCommand(
 
 function eventReasonOf(command: VmCommand): string {
   if (command.name === 'recover') return 'RecoveryCommand';
+  if (isRestoreCommand(command)) return 'RestoreCommand';
   return isMigrationCommand(command) ? 'MigrationCommand' : 'PowerCommand';
 }
 
@@ -45,14 +53,16 @@ function apply(
   vm: ComputeNode,
   command: VmCommand,
 ): { change: ComputeNodeStatus; sequence: number } | string {
-  if (command.name !== 'recover' && !isMigrationCommand(command)) {
+  if (command.name !== 'recover' && !isMigrationCommand(command) && !isRestoreCommand(command)) {
     const power = applyCommand(vm, command, ports.nowMs());
     return typeof power === 'string' ? power : { change: { power }, sequence: power.sequence };
   }
   const observation = observeCached(ports, vm);
   const instance = observation.kind === 'instance' ? observation : undefined;
-  if (command.name === 'recover') {
-    const change = applyRecoverCommand(vm, command, instance, findBackup(ports, vm, command.backup));
+  if (!isMigrationCommand(command)) {
+    const change = isRestoreCommand(command)
+      ? applyRestoreCommand(vm, command, instance && readInPlaceInput(ports, vm, instance, command.backup))
+      : applyRecoverCommand(vm, command, instance, findBackup(ports, vm, command.backup));
     return typeof change === 'string' ? change : { change, sequence: change.recovery.sequence };
   }
   const migration = applyMigrationCommand(vm, command, instance, ports.nowMs());

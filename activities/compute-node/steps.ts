@@ -22,6 +22,7 @@ import type { VmPorts } from './ports.ts';
 import { StepError, type VmProvider } from './provider.ts';
 import { stopErasure } from './qemu/erasure.ts';
 import { reserve, reserveChange } from './reserve.ts';
+import { exchangeDisks, releaseEarlierDisks } from './restore/in-place.ts';
 import { recover, replaceObjects } from './restore/recover.ts';
 import { completeRestore, deleteRestorePod, restoreDisks, restoreUserData, type StepContext } from './restore/steps.ts';
 import { recordVmEvent, writeStatus } from './status.ts';
@@ -74,8 +75,11 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     restoreVmDisks: withRestore(restoreDisks),
     deleteVmRestorePod: withRestore(deleteRestorePod),
     completeVmRestore: withRestore(completeRestore),
-    recoverVm: withContext((context) => oneAtATime(() => recover(context))),
+    recoverVm: withContext((context) =>
+      context.vm.status.recovery?.cause ? exchangeDisks(context) : oneAtATime(() => recover(context)),
+    ),
     replaceVmObjects: withContext(replaceObjects),
+    releaseVmEarlierDisks: withContext(releaseEarlierDisks),
     async removeVmFinalizer({ vm }) {
       await setFinalizers(
         ports,

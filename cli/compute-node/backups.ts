@@ -1,8 +1,14 @@
 /** `holdfast vm restore` and `holdfast vm forget`. */
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { waitForOutcome } from '../../client/compute-node/commands.ts';
 import { requestForget, waitUntilForgotten } from '../../client/compute-node/forget.ts';
-import { applyRestore, createRestoreJudge, planRestore, type RestorePlan } from '../../client/compute-node/restore.ts';
+import {
+  applyRestore,
+  createRestoreJudge,
+  planRestore,
+  planRestoreInPlace,
+  type RestorePlan,
+} from '../../client/compute-node/restore.ts';
 import { describePhase, printable } from '../../client/compute-node/status-text.ts';
 import { toYaml } from '../../client/yaml.ts';
 import { UserFacingError } from '../../core/errors.ts';
@@ -16,25 +22,31 @@ import { printWarnings } from '../output.ts';
 import { formatTimeSince } from '../table.ts';
 import { parseBackupName } from '../targets.ts';
 import { formatInstant } from './backup-columns.ts';
-import { readTimeoutSeconds } from './request.ts';
+import { addRequestOptions, type RequestFlags, readTimeoutSeconds } from './request.ts';
+import { restoreInPlace } from './restore-in-place.ts';
 
 interface WaitFlags extends NamespaceFlags {
   timeout?: string;
   wait: boolean;
 }
 
-interface RestoreFlags extends WaitFlags {
+interface RestoreFlags extends RequestFlags {
+  inPlace?: boolean;
   name?: string;
   storageClass?: string;
   dryRun?: boolean;
 }
 
 const TIMEOUT_SECONDS = 3600;
+const BACKUP_ARGUMENT = 'name of the ComputeNodeBackup';
 
 const RESTORE_HELP = `
+With --in-place, the guest shuts down, and boots from new disks. vm undo-restore returns it to the old ones.
+Only --in-place sends a command, so only it uses --reason, --by, --via and the Temporal flags.
 Ctrl-C and --timeout end only the waiting: the restore continues.
 
 Examples:
+  holdfast vm restore db-monday --in-place
   holdfast vm restore db-monday
   holdfast vm restore db-monday --name db-copy --storage-class fast
   holdfast vm restore db-monday --dry-run > db.yaml`;
@@ -42,27 +54,30 @@ Examples:
 export function addBackupCommands(parent: Command): void {
   const restore = parent
     .command('restore')
-    .description('Creates a VM and its claims from a backup in a repository. It overwrites no VM and no disk.')
+    .description(
+      'Creates a VM and its claims from a backup in a repository, or returns the VM to it. It overwrites no disk.',
+    )
+    .argument('<backup>', BACKUP_ARGUMENT)
+    .addOption(
+      new Option('--in-place', 'return the existing VM to the backup').conflicts(['name', 'storageClass', 'dryRun']),
+    )
     .option('--name <name>', 'create a copy with this name, and a new UUID and MAC address')
     .option('--storage-class <name>', 'StorageClass of all claims (default: the one that each had)')
     .option('--dry-run', 'check the objects and print them as YAML, without creating them');
-  addSharedOptions(restore)
+  addRequestOptions(restore, `${TIMEOUT_SECONDS}`)
     .addHelpText('after', RESTORE_HELP)
-    .action((backup: string, flags: RestoreFlags) => runRestore(parseBackupName(backup), flags));
+    .action((backup: string, flags: RestoreFlags) =>
+      (flags.inPlace ? runRestoreInPlace : runRestore)(parseBackupName(backup), flags),
+    );
   const forget = parent
     .command('forget')
-    .description('Removes a backup and its data from its repository. This cannot be undone.');
-  addSharedOptions(forget)
-    .addHelpText('after', '\nExamples:\n  holdfast vm forget db-monday')
-    .action((backup: string, flags: WaitFlags) => runForget(parseBackupName(backup), flags));
-}
-
-function addSharedOptions(command: Command): Command {
-  command
-    .argument('<backup>', 'name of the ComputeNodeBackup')
+    .description('Removes a backup and its data from its repository. This cannot be undone.')
+    .argument('<backup>', BACKUP_ARGUMENT)
     .option('--timeout <seconds>', `how long to wait for the outcome (default: ${TIMEOUT_SECONDS})`)
     .option('--no-wait', 'exit as soon as the request is stored');
-  return addClusterOptions(addNamespaceOption(command));
+  addClusterOptions(addNamespaceOption(forget))
+    .addHelpText('after', '\nExamples:\n  holdfast vm forget db-monday')
+    .action((backup: string, flags: WaitFlags) => runForget(parseBackupName(backup), flags));
 }
 
 function print(line: string): void {
@@ -92,6 +107,15 @@ async function runRestore(backup: string, flags: RestoreFlags): Promise<void> {
     });
     print(`computenode/${vm.metadata.name} created`);
     if (flags.wait) await followRestore(client, vm, timeoutSeconds);
+  });
+}
+
+async function runRestoreInPlace(backup: string, flags: RestoreFlags): Promise<void> {
+  const timeoutSeconds = readTimeoutSeconds(flags) ?? TIMEOUT_SECONDS;
+  await withCluster(flags, async (client, namespace) => {
+    const { vm, snapshot } = await planRestoreInPlace(client, { namespace, backup });
+    print(describeBackup(backup, snapshot));
+    await restoreInPlace(client, vm, backup, { flags, timeoutSeconds });
   });
 }
 

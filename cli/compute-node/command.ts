@@ -7,6 +7,7 @@ import { addConsoleCommand } from './console.ts';
 import { addMigrateCommand } from './migrate.ts';
 import { addPowerCommand } from './power.ts';
 import { addRecoverCommand } from './recover.ts';
+import { addUndoRestoreCommand } from './restore-in-place.ts';
 import { addVncCommand } from './vnc.ts';
 
 export function addVmCommand(program: Command): void {
@@ -18,6 +19,7 @@ export function addVmCommand(program: Command): void {
   for (const name of POWER_COMMANDS) addPowerCommand(vm, name);
   addMigrateCommand(vm);
   addBackupCommands(vm);
+  addUndoRestoreCommand(vm);
   addRecoverCommand(vm);
   addConsoleCommand(vm);
   addVncCommand(vm);

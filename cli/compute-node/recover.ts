@@ -196,11 +196,15 @@ async function follow(
     },
     describe: (current) => `It is ${describePhase(current.status)}`,
   });
-  const { recovery, placement, phase, conditions = [] } = status;
+  const { recovery, placement, phase } = status;
   const data = recovery?.phase === 'Placed' && recovery.backup ? `from ${recovery.backup}` : 'with its own disks';
   process.stdout.write(`${name} recovered ${data}, and is ${phase} on node ${placement?.node}\n`);
   if (backup !== undefined && recovery?.phase === 'Placed' && recovery.backup === undefined)
     process.stderr.write(`Warning: ${name}: ${explainUnusedBackup(backup.metadata.name).message}\n`);
-  for (const { type, message } of conditions)
-    if (WARNING_CONDITIONS.includes(type)) process.stderr.write(`Warning: ${name}: ${printable(message)}\n`);
+  for (const warning of listRestoreWarnings({ status })) process.stderr.write(`Warning: ${name}: ${warning}\n`);
 }
+
+export const listRestoreWarnings = ({ status }: Pick<ComputeNode, 'status'>): string[] =>
+  (status?.conditions ?? [])
+    .filter(({ type }) => WARNING_CONDITIONS.includes(type))
+    .map(({ message }) => printable(message));

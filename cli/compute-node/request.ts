@@ -5,6 +5,7 @@ import type {
   MigrationCommandInput,
   PowerCommandInput,
   RecoverCommandInput,
+  RestoreCommandInput,
 } from '../../core/compute-node/commands.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
@@ -34,7 +35,11 @@ export function sendRequest<Name extends VmCommandName>(
   flags: RequestFlags,
   vm: ComputeNode,
   name: Name,
-  input: Omit<PowerCommandInput, 'by'> | Omit<MigrationCommandInput, 'by'> | Omit<RecoverCommandInput, 'by'>,
+  input:
+    | Omit<PowerCommandInput, 'by'>
+    | Omit<MigrationCommandInput, 'by'>
+    | Omit<RecoverCommandInput, 'by'>
+    | Omit<RestoreCommandInput, 'by'>,
 ): Promise<AcceptedCommand<Name>> {
   const { namespace = '', name: vmName } = vm.metadata;
   const request = { namespace, target: { kind: vm.kind, name: vmName }, verb: name, ...input };

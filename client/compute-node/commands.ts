@@ -1,12 +1,6 @@
 /** Sends a command to the workflow of a VM, and follows the ComputeNode's status until it has an outcome. */
 
-import type {
-  MigrationCommandInput,
-  PowerCommandInput,
-  PowerCommandResult,
-  RecoverCommandInput,
-  VmCommand,
-} from '../../core/compute-node/commands.ts';
+import type { PowerCommandResult, VmCommand, VmCommandInput } from '../../core/compute-node/commands.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import type { RolloutOutcome } from '../../core/outcome/outcome.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
@@ -44,7 +38,7 @@ export function sendVmCommand<Name extends VmCommandName>(
   withTemporal: WithTemporal,
   { metadata }: ComputeNode,
   name: Name,
-  input: PowerCommandInput | MigrationCommandInput | RecoverCommandInput,
+  input: VmCommandInput,
 ): Promise<AcceptedCommand<Name>> {
   return withTemporal(async (connection) => {
     const temporal = requireTemporal(connection);

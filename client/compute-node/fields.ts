@@ -9,7 +9,7 @@ export function describeVm(vm: ComputeNode): Record<string, string | undefined> 
   const { image, root, network, firmware } = vm.spec;
   const { placement, power, ...status } = vm.status ?? {};
   return {
-    Image: root.disk === undefined ? (image?.containerDisk ?? image?.url) : undefined,
+    Image: (root.disk ?? image?.backup) === undefined ? (image?.containerDisk ?? image?.url) : undefined,
     Size: describeSize(vm),
     Firmware: status.firmware ?? firmware,
     Disk: describeRoot(vm),

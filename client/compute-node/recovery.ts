@@ -11,7 +11,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { AcceptedCommand, CommandOutcome } from './commands.ts';
 import { listVms } from './read.ts';
-import { describePhase } from './status-text.ts';
+import { describePhase, printable } from './status-text.ts';
 
 export interface Candidate {
   vm: ComputeNode;
@@ -26,7 +26,8 @@ export interface Candidate {
 
 /** Includes the VMs that have left the node, so that the command can be run again. */
 export const isOfNode = ({ status }: ComputeNode, node: string): boolean =>
-  status?.placement?.node === node || (status?.recovery?.node === node && status.recovery.phase !== 'Cancelled');
+  status?.placement?.node === node ||
+  (status?.recovery?.node === node && status.recovery.phase !== 'Cancelled' && status.recovery.cause === undefined);
 
 const isRecovered = (vm: ComputeNode, node: string): boolean =>
   vm.status?.placement?.node !== node && activeRestore(vm) === undefined;
@@ -91,6 +92,7 @@ export function toCandidate(
   return { vm, unrelated, action: isPlaced(vm) && isNodeLocal(vm, vm.status.placement) ? 'noBackup' : 'reattach' };
 }
 
+/** Also that of `restore` and `undoRestore`. */
 export function recoveryOutcome(
   vm: ComputeNode,
   { uid, sequence }: Omit<AcceptedCommand<'recover'>, 'name'>,
@@ -100,10 +102,13 @@ export function recoveryOutcome(
   if (metadata.uid !== uid || metadata.deletionTimestamp !== undefined) return { failure: 'it was deleted' };
   if (recovery === undefined) return { failure: 'its status has no field recovery. Upgrade the ComputeNode CRD' };
   if (recovery.sequence > sequence) return { failure: 'a later request replaced this one' };
-  if (recovery.phase === 'Cancelled' && placement?.node === recovery.node)
+  if (recovery.phase === 'Cancelled' && recovery.message !== undefined) return { failure: printable(recovery.message) };
+  if (recovery.phase === 'Cancelled' && recovery.cause === undefined && placement?.node === recovery.node)
     return { failure: `node ${recovery.node} is no longer out of service, so the VM stays there` };
   const hasLostNewNode = status.reason === 'NodeUnreachable' && placement?.node !== recovery.node;
   if (phase === 'Failed' || phase === 'Lost' || hasLostNewNode) return { failure: `it is ${describePhase(status)}` };
+  // A restore in place waits for a backup that is being taken, and the guest runs meanwhile.
+  if (recovery.phase === 'Pending') return 'pending';
   const isSettled = power?.observedSequence === power?.sequence && (phase === 'Running' || phase === 'Stopped');
   return isSettled ? 'done' : 'pending';
 }

@@ -131,14 +131,15 @@ function buildClaim(context: Context, recorded: RecordedVolumeClaim, diskMiB: nu
   const { volumeMode, dataDisk } = recorded;
   const newName = dataDisk === undefined ? `${name}-root` : `${name}-data-${dataDisk}`;
   const neededMiB = volumeMode === 'Block' ? diskMiB : volumeClaimMiBFor(diskMiB);
-  const sizeMiB = Math.max(Math.ceil(recorded.sizeBytes / MIB), neededMiB);
+  // The API server refuses the claim's old manifest if that has another size, even by a byte.
+  const sizeBytes = Math.max(recorded.sizeBytes, neededMiB * MIB);
   // The restic pod mounts the claim beside the VM's pod.
   const modes = recorded.accessModes.map((mode) => (mode === 'ReadWriteOncePod' ? 'ReadWriteOnce' : mode));
   const spec = {
     accessModes: unlessEmpty(modes) ?? ['ReadWriteOnce'],
     volumeMode,
     storageClassName: storageClass ?? recorded.storageClassName,
-    resources: { requests: { storage: sizeMiB % 1024 === 0 ? `${sizeMiB / 1024}Gi` : `${sizeMiB}Mi` } },
+    resources: { requests: { storage: formatSize(sizeBytes) } },
   };
   const metadata = {
     namespace,
@@ -146,6 +147,11 @@ function buildClaim(context: Context, recorded: RecordedVolumeClaim, diskMiB: nu
     annotations: { [RESTORE_OF_ANNOTATION]: snapshot.id },
   };
   return { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec };
+}
+
+function formatSize(bytes: number): string {
+  if (bytes % MIB !== 0) return `${bytes}`;
+  return bytes % (1024 * MIB) === 0 ? `${bytes / 1024 / MIB}Gi` : `${bytes / MIB}Mi`;
 }
 
 function listWarnings(

@@ -48,6 +48,21 @@ export async function planRestore(client: KubernetesClient, request: RestoreRequ
   return { ...objects, snapshot, newClaims };
 }
 
+/** Returns the VM that the backup is of. Its controller checks the rest. */
+export async function planRestoreInPlace(
+  client: KubernetesClient,
+  { namespace, backup: name }: RestoreRequest,
+): Promise<{ vm: ComputeNode; snapshot: BackupSnapshotStatus }> {
+  const snapshot = requireReady(await readExisting(client, computeNodeBackups, { namespace, name }));
+  const vm = await findObject(client, computeNodes, { namespace, name: snapshot.vm.name });
+  if (vm !== undefined) return { vm, snapshot };
+  throw new UserFacingError(
+    printable(
+      `computenode/${snapshot.vm.name} does not exist in namespace ${namespace}. To create it, leave out --in-place`,
+    ),
+  );
+}
+
 /** The VM comes last, so that a restore which is interrupted can be run again. */
 export async function applyRestore(
   client: KubernetesClient,
@@ -87,8 +102,11 @@ function requireReady(backup: ComputeNodeBackup): BackupSnapshotStatus {
 const conflict = (message: string): Error => new OperationError('RestoreConflict', printable(message));
 
 function checkIdentity({ metadata: { name, namespace }, spec: { uuid } }: ComputeNode, vms: ComputeNode[]): void {
-  if (vms.some(({ metadata }) => metadata.name === name))
-    throw conflict(`computenode/${name} already exists in namespace ${namespace}, and a restore overwrites no disk`);
+  const existing = vms.find(({ metadata }) => metadata.name === name);
+  const exists = `computenode/${name} already exists in namespace ${namespace}`;
+  if (existing !== undefined && uuid !== undefined && existing.status?.uuid === uuid && !isTerminating(existing))
+    throw new OperationError('VmExists', printable(exists));
+  if (existing !== undefined) throw conflict(`${exists}, and a restore overwrites no disk`);
   const twin = uuid && vms.find(({ spec, status }) => (status?.uuid ?? spec.uuid) === uuid);
   if (twin) throw conflict(`computenode/${twin.metadata.name} already has the UUID ${uuid} of this backup`);
 }

@@ -52,12 +52,35 @@ export interface RecoverCommand extends RecoverCommandInput {
   atMs: number;
 }
 
-export type VmCommand = PowerCommand | MigrationCommand | RecoverCommand;
+export const RESTORE_COMMANDS = ['restore', 'undoRestore'] as const;
+export type RestoreCommandName = (typeof RESTORE_COMMANDS)[number];
 
-export const VM_COMMANDS: readonly VmCommand['name'][] = [...POWER_COMMANDS, ...MIGRATION_COMMANDS, 'recover'];
+/** The result's `sequence` is that of `status.recovery`. */
+export interface RestoreCommandInput extends Pick<PowerCommandInput, 'by' | 'reason'> {
+  /** Required for `restore`, and only for that. */
+  backup?: string;
+}
+
+export interface RestoreCommand extends RestoreCommandInput {
+  name: RestoreCommandName;
+  atMs: number;
+}
+
+export type VmCommand = PowerCommand | MigrationCommand | RecoverCommand | RestoreCommand;
+export type VmCommandInput = PowerCommandInput | MigrationCommandInput | RecoverCommandInput | RestoreCommandInput;
+
+export const VM_COMMANDS: readonly VmCommand['name'][] = [
+  ...POWER_COMMANDS,
+  ...MIGRATION_COMMANDS,
+  'recover',
+  ...RESTORE_COMMANDS,
+];
 
 export const isMigrationCommand = (command: VmCommand): command is MigrationCommand =>
   MIGRATION_COMMANDS.some((name) => name === command.name);
+
+export const isRestoreCommand = (command: VmCommand): command is RestoreCommand =>
+  RESTORE_COMMANDS.some((name) => name === command.name);
 
 /** An accepted command is carried out once `status.power.observedSequence` reaches `sequence` and the phase settles. */
 export type PowerCommandResult = { accepted: true; sequence: number } | { accepted: false; message: string };
@@ -104,6 +127,21 @@ export function parseRecoverCommandInput(value: unknown): RecoverCommandInput | 
   if (backup !== undefined && !isObjectName(backup)) return 'backup must be the name of a ComputeNodeBackup';
   if (force !== undefined && typeof force !== 'boolean') return 'force must be true or false';
   return { node, backup, force, by: toText(by), reason: toText(reason) };
+}
+
+/** Like `parsePowerCommandInput`. */
+export function parseRestoreCommandInput(name: RestoreCommandName, value: unknown): RestoreCommandInput | string {
+  const input = value ?? {};
+  const isUndo = name === 'undoRestore';
+  if (typeof input !== 'object' || Array.isArray(input))
+    return `The input must be an object such as ${isUndo ? '{"reason":"wrong day"}' : '{"backup":"db-monday"}'}`;
+  const fields = [...(isUndo ? [] : ['backup']), 'by', 'reason'];
+  const unknown = Object.entries(input).find(([key, field]) => field !== undefined && !fields.includes(key));
+  if (unknown !== undefined) return `Unknown field "${toText(unknown[0])}": use ${fields.join(', ')}`;
+  const { backup, by, reason } = input as Record<string, unknown>;
+  const common = { by: toText(by), reason: toText(reason) };
+  if (isUndo) return common;
+  return isObjectName(backup) ? { ...common, backup } : 'backup must be the name of a ComputeNodeBackup';
 }
 
 const isObjectName = (value: unknown): value is string =>

@@ -13,8 +13,10 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
   const { numaNode, pinnedCPUs, instanceId } = placement;
   const { vcpus, memoryMiB, cpuModel, dataDisks, readinessProbe }: Machine = placement.machine ?? spec.resources;
   const mode = placement.machine?.networkMode ?? spec.network.mode;
-  const image = status.restore === undefined ? spec.image : undefined;
-  const isImported = image !== undefined && image.backup === undefined;
+  const backup = spec.image?.backup;
+  const source = backup === undefined ? spec.image : { backup };
+  const image = status.restore === undefined ? source : undefined;
+  const isImported = image !== undefined && backup === undefined;
   const requireDisk = status.bootCount > 0 || !isImported || spec.root.disk !== undefined;
   return {
     name: metadata.name,

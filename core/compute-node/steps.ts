@@ -27,7 +27,7 @@ import { cutsPower } from './power.ts';
 import { isTooYoungToReplace } from './recovery.ts';
 import { hasSpareRestorePod, nextRestoreStep, RESTORE_STEPS } from './restore/advance.ts';
 import { activeRestore, awaitsUserData } from './restore/record.ts';
-import { isLeavingDeadNode, nextRecoveryStep, RECOVERY_STEPS } from './restore/recover.ts';
+import { isLeavingPlacement, nextEarlierDisksStep, nextRecoveryStep, RECOVERY_STEPS } from './restore/recover.ts';
 
 /** Each step is an activity type, so the names must not change. */
 export const STEPS = [
@@ -57,7 +57,7 @@ export function nextStep(vm: Vm, observation: VmObservation, nowMs: number): Ste
   if (observation.kind !== 'instance') return restoreTarget(vm, observation) === undefined ? undefined : 'placeVm';
   if (hasSpareRestorePod(vm, observation)) return 'deleteVmRestorePod';
   if (vm.status.recovery?.previous !== undefined) return 'replaceVmObjects';
-  return isLeavingDeadNode(vm) ? nextRecoveryStep(observation) : nextInstanceStep(vm, observation, nowMs);
+  return isLeavingPlacement(vm) ? nextRecoveryStep(observation) : nextInstanceStep(vm, observation, nowMs);
 }
 
 function nextInstanceStep(vm: PlacedVm, instance: Instance, nowMs: number): Step | undefined {
@@ -172,6 +172,8 @@ export const keepsStepError = (failed: string | undefined, next: Step | undefine
 function nextUpkeepStep(vm: PlacedVm, instance: Instance, nowMs: number): Step | undefined {
   const lacksBudget = instance.pod !== undefined && instance.lacksBudget === true;
   if (lacksBudget || listVolumeClaimPatches(vm, instance).length > 0) return 'protectVm';
+  const release = nextEarlierDisksStep(vm, instance);
+  if (release !== undefined) return release;
   if (needsTarget(vm, instance)) return 'placeVmTarget';
   // The claims have the mark of this instance by now, so the release of the standby leaves them protected.
   return (

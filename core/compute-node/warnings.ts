@@ -3,7 +3,7 @@
 import type { Condition } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
 import { truncateText } from '../util/truncate.ts';
-import { isNodeLocal } from './disks/disk.ts';
+import { diskName, isNodeLocal, rootDiskOf } from './disks/disk.ts';
 import { explainSize } from './disks/growth.ts';
 import { findTerminatingVolumeClaim } from './disks/protection.ts';
 import { listChangedFields } from './machine-change.ts';
@@ -18,6 +18,7 @@ import {
   type Vm,
   type VmObservation,
 } from './observation.ts';
+import { formatUndoCommand, undoableDisks } from './restore/earlier-disks.ts';
 import { explainReplacedVolumeClaims } from './restore/recover.ts';
 import { explainPartialRestore } from './restore/summary.ts';
 
@@ -38,8 +39,8 @@ const OF_LEFTOVERS: Record<string, (leftovers: Leftovers, vm: Vm) => Cause | und
   DuplicatePod: explainDuplicatePods,
 };
 
-/** These reasons are steps of a normal resize or drain. */
-const HARMLESS_REASONS = new Set(['WaitingForGuest', 'WaitingForClaim', 'TooManyMigrations']);
+/** These reasons are steps of a normal resize, drain or restore. */
+const HARMLESS_REASONS = new Set(['WaitingForGuest', 'WaitingForClaim', 'TooManyMigrations', 'DiskReplaced']);
 
 export const deservesWarningEvent = ({ type, reason = '' }: Condition): boolean =>
   (type in OF_INSTANCE || type in OF_LEFTOVERS) && !HARMLESS_REASONS.has(reason);
@@ -97,9 +98,15 @@ function explainNodeRemoval(vm: PlacedVm, instance: Instance): Cause | undefined
 const listNames = (names: string[]): string =>
   names.slice(0, MAX_NAMES).join(', ') + (names.length > MAX_NAMES ? ' and more' : '');
 
-function explainRetainedDisks({ disks }: Leftovers, { spec }: Vm): Cause | undefined {
+function explainRetainedDisks({ disks }: Leftovers, vm: Vm): Cause | undefined {
   if (disks.length === 0) return undefined;
-  if (spec.root.disk !== undefined)
+  const earlier = undoableDisks(vm);
+  if (earlier !== undefined && disks.length === 1 && disks[0] === diskName(rootDiskOf(vm, earlier.placement)))
+    return {
+      reason: 'DiskReplaced',
+      message: `A restore has replaced ${disks[0]}. Return to it with ${formatUndoCommand(vm)}, or delete it once it is not needed`,
+    };
+  if (vm.spec.root.disk !== undefined)
     return {
       reason: 'DiskAmbiguous',
       message: `The name in spec.root.disk also finds ${listNames(disks)}, which this VM does not use. Check which disk has the right data, and delete the other`,

@@ -118,7 +118,7 @@ export const computeNodeStatusSchema = z
       .optional()
       .describe('The backup or restore that is under way. Others, and moves, wait for it.'),
     restore: restoreSchema.optional().describe('The latest restore from a repository.'),
-    recovery: recoverySchema.optional().describe('The latest recovery from a dead node.'),
+    recovery: recoverySchema.optional().describe('The latest recovery from a dead node, or restore in place.'),
     candidates: z
       .array(candidateSchema)
       .max(32)

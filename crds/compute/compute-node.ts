@@ -12,6 +12,7 @@ import { imageSchema } from './image.ts';
 import { networkSchema, numaSchema, resourcesSchema } from './machine.ts';
 import { migrationPolicySchema } from './migration.ts';
 import { readinessProbeSchema } from './readiness-probe.ts';
+import { hasRestoredSpecRule, restoredSpecRules } from './restored-spec.ts';
 import { dnsName, immutable, matching, secretKey } from './rules.ts';
 
 const graceSeconds = z.int32().min(0).max(3600);
@@ -76,7 +77,9 @@ const metadataSchema = withRules(z.record(z.string(), z.string().max(255)).meta(
 const immutableFields = {
   image: imageSchema
     .optional()
-    .describe('Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable.'),
+    .describe(
+      'Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable, except beside or after `backup`.',
+    ),
   firmware: z
     .enum(['BIOS', 'UEFI'])
     .optional()
@@ -174,7 +177,9 @@ export const computeNodeSpecSchema = withRules(
       .describe('How long the guest has to shut down before its power is cut.'),
   }),
   [
-    ...Object.keys(immutableFields).map(immutable),
+    ...Object.keys(immutableFields)
+      .filter((field) => !hasRestoredSpecRule(field))
+      .map(immutable),
     {
       cel: 'has(self.image) || has(self.root) && (has(self.root.disk) || has(self.root.claimName))',
       message: 'An image is required, unless root.disk or root.claimName is set.',
@@ -210,6 +215,7 @@ export const computeNodeDefinition: KindDefinition = {
   spec: computeNodeSpecSchema,
   status: computeNodeStatusSchema,
   rules: [
+    ...restoredSpecRules,
     {
       // A size that the disk never reached can be taken back.
       cel: [

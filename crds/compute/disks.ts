@@ -58,7 +58,8 @@ export const rootSchema = withRules(
       fieldPath: '.claimName',
       isValid: ({ disk, claimName }) => disk === undefined || claimName === undefined,
     },
-    ...['storage', 'storageClassName', 'disk', 'claimName'].map(immutable),
+    // restored-spec.ts has the rules for storageClassName and disk.
+    ...['storage', 'claimName'].map(immutable),
   ],
 );
 

@@ -50,16 +50,16 @@ export const imageSchema = withRules(
     backup: dnsName
       .optional()
       .describe(
-        'A ComputeNodeBackup in this namespace. The VM waits until it is complete. With a backup in a claim, it runs in the cluster of that claim.',
+        'A ComputeNodeBackup in this namespace. It takes precedence over `containerDisk` and `url`. The VM waits until it is complete. With a backup in a claim, it runs in the cluster of that claim.',
       ),
   }),
   [
     {
-      cel: '[has(self.containerDisk), has(self.url), has(self.backup)].exists_one(isSet, isSet)',
-      message: 'Exactly one of containerDisk, url and backup must be set.',
+      cel: 'has(self.containerDisk) ? !has(self.url) : has(self.url) || has(self.backup)',
+      message: 'Exactly one of containerDisk and url must be set, unless backup is set instead.',
       reason: 'FieldValueInvalid',
       isValid: ({ containerDisk, url, backup }) =>
-        [containerDisk, url, backup].filter((each) => each !== undefined).length === 1,
+        containerDisk === undefined ? (url ?? backup) !== undefined : url === undefined,
     },
     {
       cel: '!has(self.url) || has(self.sha256)',

@@ -1,6 +1,7 @@
 /** The parts of the ComputeNode spec that describe the virtual hardware. */
 import { z } from 'zod';
 import { type Rule, withRules } from '../rule.ts';
+import { hasRestoredSpecRule } from './restored-spec.ts';
 import { dnsName, immutable, matching } from './rules.ts';
 
 export const resourcesSchema = z.object({
@@ -92,7 +93,7 @@ export const networkSchema = withRules(networkFields, [
     fieldPath: '.mode',
   },
   ...Object.keys(networkFields.shape)
-    .filter((field) => field !== 'mode')
+    .filter((field) => field !== 'mode' && !hasRestoredSpecRule(`network.${field}`))
     .map(immutable),
 ]);
 

@@ -1,7 +1,8 @@
-/** What the status of a ComputeNode records about its recovery from a dead node. */
+/** What the status of a ComputeNode records about its recovery from a dead node, or its restore in place. */
 import { z } from 'zod';
 import { count, timestamp } from '../primitives.ts';
 import { placementSchema } from './allocation.ts';
+import { restoreSchema } from './restore.ts';
 
 const name = z.string().max(253);
 
@@ -10,23 +11,49 @@ const replacedClaimSchema = z.object({
   replacement: name.describe('The claim that the VM uses instead.'),
 });
 
+const earlierDisksSchema = z.object({
+  placement: placementSchema.describe('The placement that had them, with only the data disks that were replaced.'),
+  replacedAt: timestamp.describe('When the VM left them.'),
+  replacedBy: name.optional().describe('The `restore.id` that can be undone. Absent for the disks of an undone one.'),
+  isReleased: z.boolean().optional().describe('True once the VM no longer holds them.'),
+  restore: restoreSchema.optional().describe('The restore that they came from.'),
+  rootSizeGiB: count.optional().describe('Size of that root disk, rounded up.'),
+  boots: count.describe('The boots that the agent has recorded on it.'),
+});
+
 export const recoverySchema = z.object({
   sequence: count.describe('Increases with each recovery.'),
-  node: name.describe('The dead node.'),
-  backup: name.optional().describe('The ComputeNodeBackup for the disks that were lost.'),
+  cause: z
+    .enum(['Restore', 'Undo'])
+    .optional()
+    .describe('`Restore` for a restore in place, and `Undo` for its undoing. Absent for a dead node.'),
+  node: name.describe('The node that the VM was on.'),
+  backup: name.optional().describe('The ComputeNodeBackup for the disks that are replaced.'),
   phase: z
     .enum(['Pending', 'Placed', 'Cancelled'])
-    .describe('`Pending` until the VM has a new placement. `Cancelled` if the node returned first, or the VM left it.'),
+    .describe(
+      '`Pending` until the VM has a new placement. `Cancelled` if it stays as it is, as when its node has returned.',
+    ),
+  message: z.string().max(4096).optional().describe('Why a restore in place was cancelled.'),
   lastCommandAt: timestamp.describe('Time of the latest command. Earlier commands are not applied again.'),
   previous: placementSchema.optional().describe('The placement before, until its Secret and budget are gone.'),
   isPreviousUnused: z
     .boolean()
     .optional()
     .describe('True if that placement was an earlier attempt, which never booted.'),
+  powerSequence: count
+    .optional()
+    .describe('The `power.sequence` that gives the VM a pod again after a restore in place.'),
   earlierBoots: count.optional().describe('The boots that the agent has no record of.'),
   ignoredNodeName: name.optional().describe('`spec.placement.nodeName` has no effect while it has this value.'),
-  replacedClaims: z.array(replacedClaimSchema).max(32).optional().describe('The claims that were lost with a node.'),
+  replacedClaims: z
+    .array(replacedClaimSchema)
+    .max(32)
+    .optional()
+    .describe('The claims that a restored one stands in for.'),
+  earlier: earlierDisksSchema.optional().describe('The disks that the VM had before its latest restore in place.'),
 });
 
 export type Recovery = z.infer<typeof recoverySchema>;
+export type EarlierDisks = z.infer<typeof earlierDisksSchema>;
 export type ReplacedVolumeClaim = z.infer<typeof replacedClaimSchema>;

@@ -66,8 +66,8 @@ spec:
                 - rule: self == oldSelf
                   message: The spec of a Command is immutable.
                   reason: FieldValueInvalid
-                - rule: (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart","migrate","abortMigration","recover"])
-                  message: A ComputeNode takes start, stop, restart, migrate, abortMigration or recover, and a workload takes the other verbs.
+                - rule: (self.target.kind == 'ComputeNode') == (self.verb in ["start","stop","restart","migrate","abortMigration","recover","restore","undoRestore"])
+                  message: A ComputeNode takes start, stop, restart, migrate, abortMigration, recover, restore or undoRestore, and a workload takes the other verbs.
                   reason: FieldValueInvalid
                   fieldPath: .verb
                 - rule: "!has(self.step) || !(self.target.kind == 'ComputeNode')"
@@ -126,8 +126,8 @@ spec:
                   message: The field restart applies only to a ComputeNode, with the verb migrate.
                   reason: FieldValueInvalid
                   fieldPath: .restart
-                - rule: '!has(self.backup) || self.verb in ["recover"]'
-                  message: The field backup applies only to a ComputeNode, with the verb recover.
+                - rule: '!has(self.backup) || self.verb in ["recover","restore"]'
+                  message: The field backup applies only to a ComputeNode, with the verb recover or restore.
                   reason: FieldValueInvalid
                   fieldPath: .backup
                 - rule: '!has(self.force) || self.verb in ["abortMigration","recover"]'
@@ -174,6 +174,8 @@ spec:
                     - migrate
                     - abortMigration
                     - recover
+                    - restore
+                    - undoRestore
                   description: The command. The sender needs it as an RBAC verb on the target. A Release sends `admit`, `confirm` and `abandon` to its members. Those from `start` on are for VMs.
                 user:
                   type: string
@@ -236,7 +238,7 @@ spec:
                   minLength: 1
                   maxLength: 253
                 backup:
-                  description: "For `recover`: the ComputeNodeBackup for the disks that were on the node."
+                  description: "For `recover`: the ComputeNodeBackup for the disks that were on the node. For `restore`: the one that the VM returns to."
                   type: string
                   minLength: 1
                   maxLength: 253

@@ -49,6 +49,26 @@ spec:
           required:
             - spec
           x-kubernetes-validations:
+            - rule: "(has(self.spec.image) ? has(oldSelf.spec.image) && self.spec.image == oldSelf.spec.image : !has(oldSelf.spec.image)) || (has(self.spec.image) && has(self.spec.image.backup) ? has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && self.spec.image.backup == oldSelf.spec.image.backup : has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && has(oldSelf.status) && (has(oldSelf.status.bootCount) && oldSelf.status.bootCount > 0 || has(oldSelf.status.restore) && has(oldSelf.status.restore.completedAt)))"
+              message: The field image is immutable.
+              reason: FieldValueInvalid
+              fieldPath: .spec.image
+            - rule: "(has(self.spec.uuid) ? has(oldSelf.spec.uuid) && self.spec.uuid == oldSelf.spec.uuid : !has(oldSelf.spec.uuid)) || (!has(self.spec.uuid) && has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && has(oldSelf.status) && (has(oldSelf.status.bootCount) && oldSelf.status.bootCount > 0 || has(oldSelf.status.restore) && has(oldSelf.status.restore.completedAt)))"
+              message: The field uuid is immutable.
+              reason: FieldValueInvalid
+              fieldPath: .spec.uuid
+            - rule: "(has(self.spec.network.mac) ? has(oldSelf.spec.network.mac) && self.spec.network.mac == oldSelf.spec.network.mac : !has(oldSelf.spec.network.mac)) || (!has(self.spec.network.mac) && has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && has(oldSelf.status) && (has(oldSelf.status.bootCount) && oldSelf.status.bootCount > 0 || has(oldSelf.status.restore) && has(oldSelf.status.restore.completedAt)))"
+              message: The field mac is immutable.
+              reason: FieldValueInvalid
+              fieldPath: .spec.network.mac
+            - rule: "(has(self.spec.root.disk) ? has(oldSelf.spec.root.disk) && self.spec.root.disk == oldSelf.spec.root.disk : !has(oldSelf.spec.root.disk)) || (!has(oldSelf.spec.root.disk) && has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && has(oldSelf.status) && (has(oldSelf.status.bootCount) && oldSelf.status.bootCount > 0 || has(oldSelf.status.restore) && has(oldSelf.status.restore.completedAt)))"
+              message: The field disk is immutable.
+              reason: FieldValueInvalid
+              fieldPath: .spec.root.disk
+            - rule: "(has(self.spec.root.storageClassName) ? has(oldSelf.spec.root.storageClassName) && self.spec.root.storageClassName == oldSelf.spec.root.storageClassName : !has(oldSelf.spec.root.storageClassName)) || (has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && has(oldSelf.status) && (has(oldSelf.status.bootCount) && oldSelf.status.bootCount > 0 || has(oldSelf.status.restore) && has(oldSelf.status.restore.completedAt)))"
+              message: The field storageClassName is immutable.
+              reason: FieldValueInvalid
+              fieldPath: .spec.root.storageClassName
             - rule: "!has(oldSelf.spec.root.sizeGiB) || has(self.spec.root.sizeGiB) && self.spec.root.sizeGiB >= oldSelf.spec.root.sizeGiB || has(self.spec.root.sizeGiB) && has(oldSelf.status) && has(oldSelf.status.rootSizeGiB) && self.spec.root.sizeGiB >= oldSelf.status.rootSizeGiB"
               message: A disk cannot shrink, so sizeGiB cannot be lowered or removed.
               reason: FieldValueInvalid
@@ -70,10 +90,6 @@ spec:
               required:
                 - resources
               x-kubernetes-validations:
-                - rule: "has(self.image) ? has(oldSelf.image) && self.image == oldSelf.image : !has(oldSelf.image)"
-                  message: The field image is immutable.
-                  reason: FieldValueInvalid
-                  fieldPath: .image
                 - rule: "has(self.firmware) ? has(oldSelf.firmware) && self.firmware == oldSelf.firmware : !has(oldSelf.firmware)"
                   message: The field firmware is immutable.
                   reason: FieldValueInvalid
@@ -86,10 +102,6 @@ spec:
                   message: The field numa is immutable.
                   reason: FieldValueInvalid
                   fieldPath: .numa
-                - rule: "has(self.uuid) ? has(oldSelf.uuid) && self.uuid == oldSelf.uuid : !has(oldSelf.uuid)"
-                  message: The field uuid is immutable.
-                  reason: FieldValueInvalid
-                  fieldPath: .uuid
                 - rule: "has(self.hostname) ? has(oldSelf.hostname) && self.hostname == oldSelf.hostname : !has(oldSelf.hostname)"
                   message: The field hostname is immutable.
                   reason: FieldValueInvalid
@@ -156,14 +168,6 @@ spec:
                       message: The field storage is immutable.
                       reason: FieldValueInvalid
                       fieldPath: .storage
-                    - rule: "has(self.storageClassName) ? has(oldSelf.storageClassName) && self.storageClassName == oldSelf.storageClassName : !has(oldSelf.storageClassName)"
-                      message: The field storageClassName is immutable.
-                      reason: FieldValueInvalid
-                      fieldPath: .storageClassName
-                    - rule: "has(self.disk) ? has(oldSelf.disk) && self.disk == oldSelf.disk : !has(oldSelf.disk)"
-                      message: The field disk is immutable.
-                      reason: FieldValueInvalid
-                      fieldPath: .disk
                     - rule: "has(self.claimName) ? has(oldSelf.claimName) && self.claimName == oldSelf.claimName : !has(oldSelf.claimName)"
                       message: The field claimName is immutable.
                       reason: FieldValueInvalid
@@ -359,10 +363,6 @@ spec:
                       message: The field addressing is immutable.
                       reason: FieldValueInvalid
                       fieldPath: .addressing
-                    - rule: "has(self.mac) ? has(oldSelf.mac) && self.mac == oldSelf.mac : !has(oldSelf.mac)"
-                      message: The field mac is immutable.
-                      reason: FieldValueInvalid
-                      fieldPath: .mac
                     - rule: "has(self.ports) ? has(oldSelf.ports) && self.ports == oldSelf.ports : !has(oldSelf.ports)"
                       message: The field ports is immutable.
                       reason: FieldValueInvalid
@@ -438,11 +438,11 @@ spec:
                         type: string
                         maxLength: 1024
                 image:
-                  description: Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable.
+                  description: Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable, except beside or after `backup`.
                   type: object
                   x-kubernetes-validations:
-                    - rule: "[has(self.containerDisk), has(self.url), has(self.backup)].exists_one(isSet, isSet)"
-                      message: Exactly one of containerDisk, url and backup must be set.
+                    - rule: "has(self.containerDisk) ? !has(self.url) : has(self.url) || has(self.backup)"
+                      message: Exactly one of containerDisk and url must be set, unless backup is set instead.
                       reason: FieldValueInvalid
                     - rule: "!has(self.url) || has(self.sha256)"
                       message: An image from a URL must have a sha256.
@@ -506,7 +506,7 @@ spec:
                           message: The proxy must be an http:// or https:// URL without a path or spaces.
                           reason: FieldValueInvalid
                     backup:
-                      description: A ComputeNodeBackup in this namespace. The VM waits until it is complete. With a backup in a claim, it runs in the cluster of that claim.
+                      description: A ComputeNodeBackup in this namespace. It takes precedence over `containerDisk` and `url`. The VM waits until it is complete. With a backup in a claim, it runs in the cluster of that claim.
                       type: string
                       maxLength: 253
                       x-kubernetes-validations:
@@ -2491,7 +2491,7 @@ spec:
                       maxLength: 64
                       format: date-time
                 recovery:
-                  description: The latest recovery from a dead node.
+                  description: The latest recovery from a dead node, or restore in place.
                   type: object
                   required:
                     - sequence
@@ -2505,12 +2505,18 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                       format: int32
+                    cause:
+                      description: "`Restore` for a restore in place, and `Undo` for its undoing. Absent for a dead node."
+                      type: string
+                      enum:
+                        - Restore
+                        - Undo
                     node:
                       type: string
                       maxLength: 253
-                      description: The dead node.
+                      description: The node that the VM was on.
                     backup:
-                      description: The ComputeNodeBackup for the disks that were lost.
+                      description: The ComputeNodeBackup for the disks that are replaced.
                       type: string
                       maxLength: 253
                     phase:
@@ -2519,7 +2525,11 @@ spec:
                         - Pending
                         - Placed
                         - Cancelled
-                      description: "`Pending` until the VM has a new placement. `Cancelled` if the node returned first, or the VM left it."
+                      description: "`Pending` until the VM has a new placement. `Cancelled` if it stays as it is, as when its node has returned."
+                    message:
+                      description: Why a restore in place was cancelled.
+                      type: string
+                      maxLength: 4096
                     lastCommandAt:
                       type: string
                       maxLength: 64
@@ -2747,6 +2757,12 @@ spec:
                     isPreviousUnused:
                       description: True if that placement was an earlier attempt, which never booted.
                       type: boolean
+                    powerSequence:
+                      description: The `power.sequence` that gives the VM a pod again after a restore in place.
+                      type: integer
+                      minimum: 0
+                      maximum: 2147483647
+                      format: int32
                     earlierBoots:
                       description: The boots that the agent has no record of.
                       type: integer
@@ -2758,7 +2774,7 @@ spec:
                       type: string
                       maxLength: 253
                     replacedClaims:
-                      description: The claims that were lost with a node.
+                      description: The claims that a restored one stands in for.
                       maxItems: 32
                       type: array
                       items:
@@ -2775,6 +2791,445 @@ spec:
                             type: string
                             maxLength: 253
                             description: The claim that the VM uses instead.
+                    earlier:
+                      description: The disks that the VM had before its latest restore in place.
+                      type: object
+                      required:
+                        - placement
+                        - replacedAt
+                        - boots
+                      properties:
+                        placement:
+                          type: object
+                          required:
+                            - cluster
+                            - clusterUid
+                            - node
+                            - cpuMillis
+                            - memoryMiB
+                            - instanceId
+                            - state
+                            - placedAt
+                          description: The placement that had them, with only the data disks that were replaced.
+                          properties:
+                            cluster:
+                              type: string
+                              maxLength: 253
+                              description: Name of the ComputeCluster, or `local`.
+                            clusterUid:
+                              type: string
+                              maxLength: 253
+                              description: UID of that cluster's `kube-system` namespace.
+                            node:
+                              type: string
+                              maxLength: 253
+                              description: Name of the node.
+                            numaNode:
+                              description: ID of the NUMA node, with policy SingleNode.
+                              type: integer
+                              minimum: 0
+                              maximum: 2147483647
+                              format: int32
+                            pinnedCPUs:
+                              description: The host CPU of each vCPU, with `pinCPUs`.
+                              maxItems: 255
+                              type: array
+                              items:
+                                type: integer
+                                minimum: 0
+                                maximum: 2147483647
+                                format: int32
+                            cpuMillis:
+                              type: integer
+                              description: Reserved host CPU in millicores, after overcommit.
+                              minimum: 0
+                              maximum: 2147483647
+                              format: int32
+                            memoryMiB:
+                              type: integer
+                              description: Reserved memory in MiB, including the overhead.
+                              minimum: 0
+                              maximum: 2147483647
+                              format: int32
+                            machine:
+                              description: The parts of the spec that need a new pod, as they were accepted.
+                              type: object
+                              required:
+                                - vcpus
+                                - memoryMiB
+                              properties:
+                                vcpus:
+                                  type: integer
+                                  description: Number of virtual CPUs.
+                                  minimum: 1
+                                  maximum: 255
+                                  format: int32
+                                memoryMiB:
+                                  type: integer
+                                  description: Guest memory in MiB. The pod requests more, for qemu and the agent.
+                                  minimum: 64
+                                  maximum: 4194304
+                                  format: int32
+                                networkMode:
+                                  description: The network mode.
+                                  type: string
+                                  enum:
+                                    - Bridge
+                                    - User
+                                    - Nat
+                                    - Attached
+                                cpuModel:
+                                  description: The CPU model.
+                                  type: string
+                                  maxLength: 253
+                                dataDisks:
+                                  description: The data disks.
+                                  maxItems: 8
+                                  type: array
+                                  items:
+                                    type: object
+                                    required:
+                                      - name
+                                      - claimName
+                                      - volumeMode
+                                    properties:
+                                      name:
+                                        type: string
+                                        maxLength: 253
+                                        description: The serial number of the disk.
+                                      claimName:
+                                        type: string
+                                        maxLength: 253
+                                        description: Name of its PersistentVolumeClaim.
+                                      volumeMode:
+                                        type: string
+                                        enum:
+                                          - Filesystem
+                                          - Block
+                                        description: The volume mode of the claim.
+                                      sizeMiB:
+                                        description: The size of the disk file, if the claim has none yet.
+                                        type: integer
+                                        minimum: 0
+                                        maximum: 2147483647
+                                        format: int32
+                                readinessProbe:
+                                  description: The readiness probe of the guest.
+                                  type: object
+                                  properties:
+                                    tcpSocket:
+                                      description: Succeeds if the guest accepts a connection.
+                                      type: object
+                                      required:
+                                        - port
+                                      properties:
+                                        port:
+                                          type: integer
+                                          x-kubernetes-validations:
+                                            - rule: self < 29700 || self > 29800
+                                              message: Ports 29700 to 29800 are reserved for the VM agent.
+                                              reason: FieldValueInvalid
+                                          description: Port in the guest. It need not be in `network.ports`.
+                                          minimum: 1
+                                          maximum: 65535
+                                          format: int32
+                                    httpGet:
+                                      description: Succeeds if the guest answers with a status from 200 to 399.
+                                      type: object
+                                      required:
+                                        - port
+                                      properties:
+                                        port:
+                                          type: integer
+                                          x-kubernetes-validations:
+                                            - rule: self < 29700 || self > 29800
+                                              message: Ports 29700 to 29800 are reserved for the VM agent.
+                                              reason: FieldValueInvalid
+                                          description: Port in the guest. It need not be in `network.ports`.
+                                          minimum: 1
+                                          maximum: 65535
+                                          format: int32
+                                        path:
+                                          default: /
+                                          description: Path of the request.
+                                          type: string
+                                          maxLength: 512
+                                          x-kubernetes-validations:
+                                            - rule: self.matches(r'^/[!-~]*$')
+                                              message: The path must start with / and contain no spaces.
+                                              reason: FieldValueInvalid
+                                        scheme:
+                                          default: HTTP
+                                          description: With `HTTPS`, the certificate is not verified.
+                                          type: string
+                                          enum:
+                                            - HTTP
+                                            - HTTPS
+                                    periodSeconds:
+                                      default: 5
+                                      description: Time between two probes.
+                                      type: integer
+                                      minimum: 1
+                                      maximum: 3600
+                                      format: int32
+                                    timeoutSeconds:
+                                      default: 3
+                                      description: How long a probe may take.
+                                      type: integer
+                                      minimum: 1
+                                      maximum: 60
+                                      format: int32
+                                    failureThreshold:
+                                      default: 3
+                                      description: Consecutive failures that make the VM not ready.
+                                      type: integer
+                                      minimum: 1
+                                      maximum: 100
+                                      format: int32
+                            diskId:
+                              description: The directory of the root disk, if that is an existing node-local disk.
+                              type: string
+                              maxLength: 253
+                            claimName:
+                              description: The claim of the root disk, if that is an existing claim.
+                              type: string
+                              maxLength: 253
+                            instanceId:
+                              type: string
+                              maxLength: 253
+                              description: Identifies the disk and the objects that belong to this placement.
+                            adoptedBy:
+                              description: "After a migration without a copy: the instance ID under which the VM first used its claim."
+                              type: string
+                              maxLength: 253
+                            owner:
+                              description: "`namespace/name` of the ComputeNode. A copy under another name may not use its node-local disk."
+                              type: string
+                              maxLength: 253
+                            state:
+                              type: string
+                              enum:
+                                - Reserved
+                                - Bound
+                                - Releasing
+                              description: "`Reserved` until a pod is scheduled, then `Bound` for good. `Releasing` if no pod could be scheduled."
+                            placedAt:
+                              type: string
+                              maxLength: 64
+                              format: date-time
+                              description: Time of the decision.
+                        replacedAt:
+                          type: string
+                          maxLength: 64
+                          format: date-time
+                          description: When the VM left them.
+                        replacedBy:
+                          description: The `restore.id` that can be undone. Absent for the disks of an undone one.
+                          type: string
+                          maxLength: 253
+                        isReleased:
+                          description: True once the VM no longer holds them.
+                          type: boolean
+                        restore:
+                          description: The restore that they came from.
+                          type: object
+                          required:
+                            - id
+                            - backup
+                            - repository
+                            - snapshot
+                            - takenAt
+                            - source
+                            - files
+                          properties:
+                            id:
+                              type: string
+                              maxLength: 253
+                              description: Identifies the restore across its attempts.
+                            backup:
+                              type: string
+                              maxLength: 253
+                              description: Name of the ComputeNodeBackup.
+                            repository:
+                              type: string
+                              maxLength: 253
+                              description: Name of its ComputeBackupRepository.
+                            snapshot:
+                              type: string
+                              maxLength: 253
+                              description: restic's ID of its snapshot.
+                            takenAt:
+                              type: string
+                              maxLength: 64
+                              format: date-time
+                              description: The instant that all disks show.
+                            source:
+                              type: object
+                              required:
+                                - namespace
+                                - name
+                                - uuid
+                                - hasUserData
+                              description: The VM that was backed up.
+                              properties:
+                                namespace:
+                                  type: string
+                                  maxLength: 253
+                                  description: Namespace of the ComputeNode.
+                                name:
+                                  type: string
+                                  maxLength: 253
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                      message: The name must contain only lower case letters, digits, - and dots.
+                                      reason: FieldValueInvalid
+                                  description: Its name.
+                                uuid:
+                                  type: string
+                                  maxLength: 253
+                                  description: Its UUID.
+                                hasUserData:
+                                  type: boolean
+                                  description: True if the snapshot has its user data.
+                            files:
+                              maxItems: 10
+                              type: array
+                              description: The disks and the UEFI variables.
+                              items:
+                                type: object
+                                required:
+                                  - name
+                                  - virtualBytes
+                                properties:
+                                  name:
+                                    type: string
+                                    maxLength: 253
+                                    description: Name of the file in the snapshot.
+                                  virtualBytes:
+                                    type: integer
+                                    description: The size that the guest sees.
+                                    minimum: 0
+                                    format: int64
+                            lineage:
+                              description: The history of the disks up to that backup, newest first.
+                              maxItems: 16
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  id:
+                                    description: The VM's UID, or the ID of its restore. Absent if release 0.4.0 did not record it.
+                                    type: string
+                                    maxLength: 253
+                                  since:
+                                    description: When the period began. Absent if no earlier VM had this UUID.
+                                    type: string
+                                    maxLength: 64
+                                    format: date-time
+                                  until:
+                                    description: The instant of the backup from which the next period was restored.
+                                    type: string
+                                    maxLength: 64
+                                    format: date-time
+                            userDataFor:
+                              description: The instance ID whose Secret has the user data.
+                              type: string
+                              maxLength: 253
+                            task:
+                              description: What the restic pod is doing.
+                              type: object
+                              required:
+                                - id
+                              properties:
+                                id:
+                                  type: string
+                                  maxLength: 253
+                                  description: Identifies this attempt.
+                                disks:
+                                  description: The disks that it restores. Absent if it fetches the user data.
+                                  maxItems: 9
+                                  type: array
+                                  items:
+                                    type: object
+                                    required:
+                                      - volume
+                                    properties:
+                                      dataDisk:
+                                        description: Name of the data disk. Absent for the root disk.
+                                        type: string
+                                        maxLength: 253
+                                      volume:
+                                        type: string
+                                        maxLength: 253
+                                        description: Its claim, or its directory on the node.
+                                      isKept:
+                                        description: True if the volume keeps the data that it had.
+                                        type: boolean
+                            failure:
+                              description: Why the restore is retried.
+                              type: object
+                              required:
+                                - attempts
+                                - at
+                                - reason
+                                - message
+                              properties:
+                                attempts:
+                                  type: integer
+                                  description: The number of consecutive failures.
+                                  minimum: 0
+                                  maximum: 2147483647
+                                  format: int32
+                                at:
+                                  type: string
+                                  maxLength: 64
+                                  format: date-time
+                                  description: Time of the latest one.
+                                reason:
+                                  type: string
+                                  maxLength: 253
+                                  description: Its cause, in CamelCase.
+                                message:
+                                  type: string
+                                  maxLength: 4096
+                                  description: Human-readable form of `reason`.
+                            disks:
+                              description: The disks that are in place.
+                              maxItems: 9
+                              type: array
+                              items:
+                                type: object
+                                required:
+                                  - volume
+                                properties:
+                                  dataDisk:
+                                    description: Name of the data disk. Absent for the root disk.
+                                    type: string
+                                    maxLength: 253
+                                  volume:
+                                    type: string
+                                    maxLength: 253
+                                    description: Its claim, or its directory on the node.
+                                  isKept:
+                                    description: True if the volume keeps the data that it had.
+                                    type: boolean
+                            completedAt:
+                              description: When all disks were in place. The guest does not boot before that.
+                              type: string
+                              maxLength: 64
+                              format: date-time
+                        rootSizeGiB:
+                          description: Size of that root disk, rounded up.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        boots:
+                          type: integer
+                          description: The boots that the agent has recorded on it.
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
                 candidates:
                   description: The clusters considered in the latest placement, best first.
                   maxItems: 32

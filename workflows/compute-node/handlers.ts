@@ -5,6 +5,7 @@ import {
   parseMigrationCommandInput,
   parsePowerCommandInput,
   parseRecoverCommandInput,
+  parseRestoreCommandInput,
   VM_COMMANDS,
   type VmCommand,
 } from '../../core/compute-node/commands.ts';
@@ -44,6 +45,7 @@ export function receiveCommands(): QueuedCommand[] {
 
 function parseInput(name: Name, payload: unknown): object | string {
   if (name === 'recover') return parseRecoverCommandInput(payload);
+  if (name === 'restore' || name === 'undoRestore') return parseRestoreCommandInput(name, payload);
   return name === 'migrate' || name === 'abortMigration'
     ? parseMigrationCommandInput(name, payload)
     : parsePowerCommandInput(payload);

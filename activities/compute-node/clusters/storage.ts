@@ -65,6 +65,7 @@ export class StorageCache implements ClusterStorage {
       name,
       volumeMode: spec?.volumeMode ?? 'Filesystem',
       isTerminating: isTerminating(claim),
+      createdAt: metadata.creationTimestamp,
       isManaged: isManaged(claim),
       requestMiB: toMiB(spec?.resources?.requests?.storage),
       capacityMiB: capacity === undefined ? undefined : toMiB(capacity),
@@ -166,7 +167,7 @@ function disksOf(claim: PersistentVolumeClaim): Disk[] {
 }
 
 function trimClaim({ metadata, spec, status }: PersistentVolumeClaim): PersistentVolumeClaim {
-  const { name, namespace, uid, resourceVersion, deletionTimestamp } = metadata;
+  const { name, namespace, uid, resourceVersion, creationTimestamp, deletionTimestamp } = metadata;
   const labels = Object.fromEntries(
     Object.entries(metadata.labels ?? {}).filter(([key]) => key.startsWith(KEY_PREFIX)),
   );
@@ -175,7 +176,7 @@ function trimClaim({ metadata, spec, status }: PersistentVolumeClaim): Persisten
   );
   const annotations = kept.length === 0 ? undefined : Object.fromEntries(kept);
   return {
-    metadata: { name, namespace, uid, resourceVersion, deletionTimestamp, labels, annotations },
+    metadata: { name, namespace, uid, resourceVersion, creationTimestamp, deletionTimestamp, labels, annotations },
     spec: {
       volumeMode: spec?.volumeMode,
       volumeName: spec?.volumeName,

@@ -10,6 +10,7 @@ import { place } from '../../../core/compute-node/placement/place.ts';
 import { toMiB } from '../../../core/compute-node/placement/requests.ts';
 import type { PlacementInput } from '../../../core/compute-node/placement/types.ts';
 import { RESTORE_OF_ANNOTATION } from '../../../core/compute-node/restic/listed.ts';
+import { isInPlacePending } from '../../../core/compute-node/restore/earlier-disks.ts';
 import { findLostDisks } from '../../../core/compute-node/restore/lost-disks.ts';
 import { toRecoveredStatus, withoutLostDisks } from '../../../core/compute-node/restore/new-placement.ts';
 import {
@@ -106,7 +107,11 @@ export async function replaceObjects(context: StepContext): Promise<void> {
     ...vm.status,
     recovery: { ...recovery, previous: undefined, isPreviousUnused: undefined },
   });
-  if (!isDiscarded && listPlacedDisks(previous)[0]?.volume !== listPlacedDisks(vm)[0]?.volume)
+  if (
+    !isDiscarded &&
+    recovery.cause === undefined &&
+    listPlacedDisks(previous)[0]?.volume !== listPlacedDisks(vm)[0]?.volume
+  )
     reportKeptDisk(ports, previous, 'DiskLeftBehind');
 }
 
@@ -117,7 +122,8 @@ async function createObjects(context: StepContext, previous: PlacedVm): Promise<
   if (userData !== undefined)
     await ensure(connection.client, secrets, renderSecret(vm, Buffer.from(userData, 'base64')));
   const restore = activeRestore(vm);
-  if (restore === undefined) return;
+  // A claim that is refused must not hold up the command that gives this attempt up.
+  if (restore === undefined || isInPlacePending(vm)) return;
   for (const disk of listPendingDisks(vm, restore))
     if (listVolumeClaimNames(vm).includes(disk.volume)) await createVolumeClaim(context, previous, restore, disk);
 }

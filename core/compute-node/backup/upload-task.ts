@@ -7,7 +7,7 @@ import { shortHash } from '../../util/hash.ts';
 import { rootDiskOf } from '../disks/disk.ts';
 import { volumeClaimGiBFor } from '../disks/volume-claim-size.ts';
 import { addressOf, type StoredVm } from '../observation.ts';
-import { toMiB } from '../placement/requests.ts';
+import { toBytes } from '../placement/requests.ts';
 import { userTolerations } from '../pod/vm-pod.ts';
 import type { PodPatch } from '../pod-updates.ts';
 import type { NodeRuntime } from '../protocol.ts';
@@ -54,7 +54,7 @@ export function listAttachedVolumeClaims(vm: StoredVm): ClaimUse[] {
 export function toRecordedVolumeClaim(use: ClaimUse, { spec, status }: PersistentVolumeClaim): RecordedVolumeClaim {
   const { volumeMode = 'Filesystem', accessModes = [], storageClassName, resources } = spec ?? {};
   const size = (volumeMode === 'Block' && status?.capacity?.storage) || resources?.requests?.storage;
-  return { ...use, sizeBytes: toMiB(size) * 2 ** 20, storageClassName, volumeMode, accessModes };
+  return { ...use, sizeBytes: toBytes(size), storageClassName, volumeMode, accessModes };
 }
 
 /** An edit of `spec.dataDisks` applies only at the next start. A claim that a recovery has replaced keeps its name in the spec. */

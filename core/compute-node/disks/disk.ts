@@ -27,6 +27,7 @@ export interface VolumeClaim {
   name: string;
   volumeMode: 'Filesystem' | 'Block';
   isTerminating: boolean;
+  createdAt?: string;
   /** Holdfast created it for a root disk. */
   isManaged: boolean;
   requestMiB: number;
@@ -88,12 +89,14 @@ export function isCopy(vm: ComputeNode): boolean {
   return isNodeLocal(vm, placement) || (namesClaims && placement.owner.startsWith(`${vm.metadata.namespace}/`));
 }
 
-/** The disks of a placed VM, and those that it has reserved for its next start. */
+/** The disks of a placed VM, those that it has reserved for its next start, and those that a restore is replacing. */
 export function listDisksOf(vm: ComputeNode): DiskRef[] {
-  const { placement, nextPlacement } = vm.status ?? {};
+  const { placement, nextPlacement, recovery } = vm.status ?? {};
   if (placement === undefined) return [];
   const dataDisks = [placement, nextPlacement].flatMap((allocation) => listDataDisks(vm, allocation));
-  return [rootDiskOf(vm, placement), ...dataDisks];
+  const earlier = recovery?.earlier?.isReleased ? undefined : recovery?.earlier?.placement;
+  const replaced = earlier === undefined ? [] : [rootDiskOf(vm, earlier), ...listDataDisks(vm, earlier)];
+  return [rootDiskOf(vm, placement), ...dataDisks, ...replaced];
 }
 
 const listDataDisks = ({ metadata: { namespace = '' } }: ComputeNode, allocation?: Allocation): DiskRef[] =>

@@ -186,9 +186,12 @@ function findUser({ vm, cluster, findHolder }: Context, subject: string, disk: D
 
 const namespaceOf = ({ vm }: Context): string => vm.metadata.namespace ?? '';
 
-const foundClaim = (field: string, { nodeTerms }: VolumeClaim): Found => ({
+export const reachesVolumeClaim = ({ nodeTerms }: VolumeClaim, node: NodeInventory): boolean =>
+  nodeTerms?.some((term) => matchesTerm(term, node)) ?? true;
+
+const foundClaim = (field: string, claim: VolumeClaim): Found => ({
   field,
-  reaches: (node) => nodeTerms?.some((term) => matchesTerm(term, node)) ?? true,
+  reaches: (node) => reachesVolumeClaim(claim, node),
 });
 
 /** `Gt` and `Lt` are left to kube-scheduler. */

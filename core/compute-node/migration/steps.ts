@@ -79,6 +79,12 @@ export const isHeldByCordon = (vm: PlacedVm, instance: Instance): boolean =>
 /**
  * A migration needs a pod on the node that is being removed. That pod must not tolerate the taint, because Karpenter
  * deletes a node without waiting for such pods. The kubelet ignores NoSchedule taints.
+ * A restore in place has deleted a pod that was running, so a cordon must not keep its successor from holding up the drain.
  */
-export const bypassesScheduler = (vm: PlacedVm, { isBeingRemoved }: Instance): boolean =>
-  isBeingRemoved === true && vm.status.placement.state === 'Bound' && activeMigration(vm) !== undefined;
+export const bypassesScheduler = (vm: PlacedVm, { isBeingRemoved, isCordoned }: Instance): boolean =>
+  vm.status.placement.state === 'Bound' &&
+  ((isBeingRemoved === true && activeMigration(vm) !== undefined) ||
+    (isCordoned === true && awaitsPodAfterRestore(vm)));
+
+const awaitsPodAfterRestore = ({ status: { recovery, power } }: PlacedVm): boolean =>
+  (power.observedSequence ?? 0) < (recovery?.powerSequence ?? 0);

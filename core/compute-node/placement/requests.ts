@@ -42,6 +42,9 @@ export function allocatableOf(node: Node): Resources {
 /** Rounded down. A missing or invalid quantity is 0. */
 export const toMiB = (quantity: string | undefined): number => Number(toNanos(quantity) / MIB);
 
+/** Like `toMiB`. */
+export const toBytes = (quantity: string | undefined): number => Number(toNanos(quantity) / ONE);
+
 function podRequest(pod: Pod, name: ResourceName): bigint {
   const { resources, overhead } = pod.spec as ResourceFields;
   const podLevel = resources?.requests?.[name];

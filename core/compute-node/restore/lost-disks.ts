@@ -1,4 +1,5 @@
 /** Which disks of a VM went with its node, and whether a backup can replace them. */
+import type { BackupSnapshotStatus } from '../../../crds/compute/backup-snapshot.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { RestoredDisk } from '../../../crds/compute/restore.ts';
 import type { NodeSelectorTerm } from '../../../crds/kubernetes.ts';
@@ -38,13 +39,19 @@ function listWantedDisks(vm: StoredVm): RestoredDisk[] {
   });
 }
 
-/** Returns the disks to restore, or why the VM cannot be recovered. `name` is that of the backup, if one was given. */
+interface NamedBackup {
+  /** Absent if none was given. */
+  name?: string;
+  backup?: ComputeNodeBackup;
+}
+
+/** Returns the disks to restore, or why the VM cannot be recovered. */
 export function findLostDisks(
   vm: StoredVm,
   { claims }: Pick<Instance, 'claims'>,
-  { name, backup }: { name?: string; backup?: ComputeNodeBackup },
+  { name, backup }: NamedBackup,
 ): RestoredDisk[] | Cause {
-  const { placement, uuid } = vm.status;
+  const { placement } = vm.status;
   const isLocal = ({ dataDisk }: RestoredDisk): boolean => dataDisk === undefined && isNodeLocal(vm, placement);
   const disks = listWantedDisks(vm);
   if (claims === undefined && !disks.every(isLocal))
@@ -59,23 +66,32 @@ export function findLostDisks(
       ),
   );
   if (lost.length === 0) return lost;
-  const subject = `backup: ComputeNodeBackup ${name}`;
-  const unusable = (message: string): Cause => ({ reason: 'BackupUnusable', message });
   if (name === undefined)
     return unusable(`backup: the VM needs one, because it has lost ${lost.map(fieldOf).join(', ')}`);
+  const snapshot = checkBackup(vm, { name, backup });
+  if ('reason' in snapshot) return snapshot;
+  const missing = lost.filter((disk) => bytesOf(snapshot, disk) === undefined).map(fieldOf);
+  return missing.length === 0
+    ? lost
+    : unusable(
+        `backup: ComputeNodeBackup ${name} lacks ${missing.join(', ')}. To recover the VM without that data, remove it from the spec`,
+      );
+}
+
+const unusable = (message: string): Cause => ({ reason: 'BackupUnusable', message });
+
+/** Returns the snapshot, if it is a good one of this VM. */
+export function checkBackup(vm: StoredVm, { name, backup }: NamedBackup): BackupSnapshotStatus | Cause {
+  const subject = `backup: ComputeNodeBackup ${name}`;
   if (backup === undefined) return { reason: 'BackupNotFound', message: `${subject} does not exist` };
   const snapshot = backup.status?.snapshot;
   if (snapshot === undefined) return unusable(`${subject} is not a complete backup in a repository`);
   if (!isGoodBackup(backup))
     return unusable(`${subject} ${snapshot.problem ? `has the problem ${snapshot.problem}` : 'is being forgotten'}`);
-  if (findNewestGoodBackup([backup], { name: vm.metadata.name, uuid }) === undefined)
-    return unusable(
-      `${subject} is of another VM, ${snapshot.vm.namespace}/${snapshot.vm.name} with UUID ${snapshot.vm.uuid}`,
-    );
-  const missing = lost.filter((disk) => bytesOf(snapshot, disk) === undefined).map(fieldOf);
-  return missing.length === 0
-    ? lost
-    : unusable(`${subject} lacks ${missing.join(', ')}. To recover the VM without that data, remove it from the spec`);
+  if (findNewestGoodBackup([backup], { name: vm.metadata.name, uuid: vm.status.uuid }) !== undefined) return snapshot;
+  return unusable(
+    `${subject} is of another VM, ${snapshot.vm.namespace}/${snapshot.vm.name} with UUID ${snapshot.vm.uuid}`,
+  );
 }
 
 /** A volume of an earlier attempt may be empty, or have a disk of another backup. */

@@ -47,7 +47,7 @@ export function withoutLostDisks(vm: PlacedVm, plan: RecoveryPlan): ComputeNode 
   };
 }
 
-type Identity = Pick<Placement, 'instanceId' | 'placedAt'>;
+export type Identity = Pick<Placement, 'instanceId' | 'placedAt'>;
 
 function toPlacement(vm: PlacedVm, plan: RecoveryPlan, allocation: Allocation, identity: Identity): Placement {
   const before = vm.status.placement;
@@ -68,14 +68,26 @@ function toPlacement(vm: PlacedVm, plan: RecoveryPlan, allocation: Allocation, i
   };
 }
 
-function replaceClaims(vm: PlacedVm, plan: RecoveryPlan, disks: readonly RestoredDisk[]): ReplacedVolumeClaim[] {
+/** `given` are the disks that the VM gives up, and `disks` all that it has afterwards. */
+export function replaceClaims(
+  vm: PlacedVm,
+  given: readonly RestoredDisk[],
+  disks: readonly RestoredDisk[],
+): ReplacedVolumeClaim[] {
   const added = disks.flatMap(({ dataDisk, volume }) => {
-    const lost = findLost(plan, dataDisk);
-    const name = lost && (dataDisk === undefined ? vm.spec.root.claimName : volumeClaimInSpec(vm, lost.volume));
+    const old = given.find((disk) => disk.dataDisk === dataDisk);
+    const name = old && (dataDisk === undefined ? vm.spec.root.claimName : volumeClaimInSpec(vm, old.volume));
     return name === undefined ? [] : { name, replacement: volume };
   });
   return [...listReplacedVolumeClaims(vm).filter(({ name }) => !added.some((each) => each.name === name)), ...added];
 }
+
+/** A new request gets a pod under recoveryPolicy Manual too, and shows when the new agent has answered. */
+export const nextPower = (vm: PlacedVm): PlacedVm['status']['power'] => ({
+  ...vm.status.power,
+  sequence: vm.status.power.sequence + 1,
+  ...(isHalted(vm) && { state: 'Stopped', source: 'Command' }),
+});
 
 /** `allocation` is that of `withoutLostDisks`. */
 export function toRecoveredStatus(
@@ -105,12 +117,7 @@ export function toRecoveredStatus(
     migration: migration
       ? fail(withCause(migration, nodeNotReady(recovery.node)), {}, Date.parse(identity.placedAt))
       : status.migration,
-    // A new request gets a pod under recoveryPolicy Manual too, and shows when the new agent has answered.
-    power: {
-      ...status.power,
-      sequence: status.power.sequence + 1,
-      ...(isHalted(vm) && { state: 'Stopped', source: 'Command' }),
-    },
+    power: nextPower(vm),
     restore: restore ? { ...restore, disks: kept } : activeRestore(vm) ? undefined : status.restore,
     recovery: {
       ...recovery,
@@ -121,7 +128,7 @@ export function toRecoveredStatus(
       // The agent's state is stored with the root disk.
       earlierBoots: isRootLost ? status.bootCount : recovery.earlierBoots,
       ignoredNodeName: ignoredNodeName(plan),
-      replacedClaims: replaceClaims(vm, plan, disks),
+      replacedClaims: replaceClaims(vm, lost, disks),
     },
   };
 }

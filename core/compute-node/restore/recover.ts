@@ -23,13 +23,14 @@ import {
   type Vm,
   type VmObservation,
 } from '../observation.ts';
+import { heldEarlierDisks, isInPlacePending, isRestoringInPlace } from './earlier-disks.ts';
 import { findLostDisks } from './lost-disks.ts';
 import { listReplacedVolumeClaims } from './overrides.ts';
 import { activeRestore } from './record.ts';
 
-export const RECOVERY_STEPS = ['recoverVm', 'replaceVmObjects'] as const;
+export const RECOVERY_STEPS = ['recoverVm', 'replaceVmObjects', 'releaseVmEarlierDisks'] as const;
 
-const RECOVERING = { phase: 'Provisioning', reason: 'Recovering' } as const;
+export const RECOVERING = { phase: 'Provisioning', reason: 'Recovering' } as const;
 
 export const isRecoveryPending = ({ status }: ComputeNode): boolean => status?.recovery?.phase === 'Pending';
 
@@ -48,7 +49,7 @@ export function applyRecoverCommand(
   if (instance === undefined) return `Cluster ${vm.status.placement.cluster} does not respond`;
   const { node, backup: name } = command;
   const lastCommandAt = new Date(command.atMs).toISOString();
-  const isRepeated = last?.node === node && activeRestore(vm) !== undefined;
+  const isRepeated = last?.node === node && last.cause === undefined && activeRestore(vm) !== undefined;
   if (isRepeated && last.phase === 'Placed' && last.backup === name && !isStuck(vm, instance))
     return { recovery: { ...last, lastCommandAt } };
   const refusal = isRepeated ? undefined : findRefusal(vm, instance, command);
@@ -58,6 +59,9 @@ export function applyRecoverCommand(
   const recovery: Recovery = {
     ...last,
     sequence: (last?.sequence ?? 0) + 1,
+    cause: undefined,
+    powerSequence: undefined,
+    message: undefined,
     node,
     backup: name,
     phase: 'Pending',
@@ -95,20 +99,37 @@ export function advanceRecovery(vm: Vm, observation: VmObservation): Recovery | 
   const { recovery, placement } = vm.status;
   if (recovery === undefined) return undefined;
   const { ignoredNodeName: ignored } = recovery;
-  const isStillFenced = placement?.node === recovery.node && (observation.kind !== 'instance' || observation.isFenced);
-  const isCancelled = isRecoveryPending(vm) && (isTerminating(vm) || !(isStillFenced || activeRestore(vm)));
   const replacedClaims = listReplacedVolumeClaims(vm);
   return {
     ...recovery,
-    phase: isCancelled ? 'Cancelled' : recovery.phase,
+    ...advanceRequest(vm, recovery, observation),
     ignoredNodeName: ignored === vm.spec.placement?.nodeName && ignored !== placement?.node ? ignored : undefined,
     replacedClaims: replacedClaims.length === 0 ? undefined : replacedClaims,
   };
 }
 
+function advanceRequest(vm: Vm, recovery: Recovery, observation: VmObservation): Partial<Recovery> | undefined {
+  // The deletion policy is meant for the disks with the VM's data, and not for a restore's unused volumes.
+  if (isTerminating(vm) && isRestoringInPlace(vm)) return { cause: 'Undo', backup: undefined, phase: 'Pending' };
+  if (!isRecoveryPending(vm)) return undefined;
+  const isStillFenced =
+    vm.status.placement?.node === recovery.node && (observation.kind !== 'instance' || observation.isFenced);
+  const isWanted = recovery.cause !== undefined || isStillFenced || activeRestore(vm) !== undefined;
+  return isWanted && !isTerminating(vm) ? undefined : { phase: 'Cancelled' };
+}
+
 /** The target of a migration may have the newest data, so the migration's own steps go first until its other side is gone. */
-export const isLeavingDeadNode = (vm: PlacedVm): boolean =>
-  isRecoveryPending(vm) && (vm.status.migration?.peer ?? vm.status.migration?.standby) === undefined;
+export const isLeavingPlacement = (vm: PlacedVm): boolean =>
+  isRecoveryPending(vm) &&
+  (vm.status.migration?.peer ?? vm.status.migration?.standby) === undefined &&
+  !(isInPlacePending(vm) && isBusy(vm));
+
+/** On a node that works, a backup or a migration can end properly. */
+const isBusy = (vm: Vm): boolean =>
+  vm.status.activeCopy !== undefined || (activeMigration(vm)?.phase ?? 'Pending') !== 'Pending';
+
+export const nextEarlierDisksStep = (vm: PlacedVm, { node, runtime }: Instance): 'releaseVmEarlierDisks' | undefined =>
+  heldEarlierDisks(vm) && !activeRestore(vm) && node === 'Ready' && runtime ? 'releaseVmEarlierDisks' : undefined;
 
 /** Kubernetes removes a terminating pod from a fenced node. A kubelet that returns then has no pod to run. */
 export function nextRecoveryStep({ pod, restorePod }: Instance): 'deleteVmPod' | 'recoverVm' | undefined {
@@ -121,8 +142,10 @@ export function summarizeRecovery(
   observation: VmObservation,
 ): (Cause & { phase: 'Provisioning' | 'Failed' }) | undefined {
   if (!isRecoveryPending(vm) || observation.kind !== 'instance') return undefined;
-  const { stepError, migration, placement } = vm.status;
+  const { stepError, migration, placement, recovery } = vm.status;
+  if (recovery?.cause !== undefined && (observation.node !== 'Ready' || isBusy(vm))) return undefined;
   if (stepError !== undefined) return { phase: 'Failed', reason: stepError.reason, message: stepError.message };
+  if (recovery?.cause !== undefined) return { ...RECOVERING, message: describeShutdown(recovery) };
   if (migration?.peer !== undefined) {
     const message = `Waiting for node ${migration.peer.node} to end a migration. If it is dead too, give it the taint ${OUT_OF_SERVICE_TAINT}, and run holdfast vm migrate --abort --force`;
     return { ...RECOVERING, message };
@@ -138,6 +161,9 @@ export function summarizeRecovery(
     message: `Leaving node ${placement?.node}${pod ? `, once Kubernetes has removed pod ${pod.metadata.name}` : ''}`,
   };
 }
+
+export const describeShutdown = ({ cause, backup }: Recovery): string =>
+  `Shutting down, to return to ${cause === 'Undo' ? 'the disks from before the restore' : `ComputeNodeBackup ${backup}`}`;
 
 /** Names the namespace, so that it works whichever one the reader's kubeconfig has. */
 export const formatRecoverCommand = ({ metadata }: ComputeNode, node: string): string =>
@@ -172,7 +198,7 @@ export function explainReplacedVolumeClaims(vm: Vm): Cause | undefined {
   const pairs = listReplacedVolumeClaims(vm).map(({ name, replacement }) => `${replacement} instead of ${name}`);
   if (pairs.length === 0) return undefined;
   return {
-    reason: 'NodeLost',
-    message: `Since a node was lost, the VM uses PersistentVolumeClaim ${pairs.join(', ')}. This VM needs no edit, and spec.root.claimName is immutable. Use the new name when you next create the VM`,
+    reason: vm.status.recovery?.cause === undefined ? 'NodeLost' : 'Restored',
+    message: `Since a backup was restored, the VM uses PersistentVolumeClaim ${pairs.join(', ')}. This VM needs no edit, and spec.root.claimName is immutable. Use the new name when you next create the VM`,
   };
 }

@@ -5,6 +5,7 @@ import { outcomeOf } from '../restic/outcome.ts';
 import { DAMAGED } from '../restic/protocol.ts';
 import { UEFI_FILE } from '../restic/record.ts';
 import { findRestoreObstacle, hasPreparedVolumes } from './advance.ts';
+import { formatUndoCommand, isRestoringInPlace } from './earlier-disks.ts';
 import { activeRestore, awaitsUserData, fieldOf, fileOf } from './record.ts';
 import { formatRecoverCommand } from './recover.ts';
 
@@ -17,14 +18,18 @@ export function summarizeRepositoryRestore(vm: Vm, observation: VmObservation, n
     return undefined;
   if (!awaitsUserData(vm) && !hasPreparedVolumes(vm, observation)) return undefined;
   const { phase, reason, message } = summarizeAttempt(vm, restore, observation, nowMs);
-  const advice = reason === DAMAGED || reason === 'SnapshotMissing' ? `. ${adviseOtherBackup(vm)}` : '';
-  return { phase, reason, message: `ComputeNodeBackup ${restore.backup}: ${message}${advice}` };
+  const advice = phase === 'Failed' ? adviseAfterFailure(vm, reason) : undefined;
+  return { phase, reason, message: `ComputeNodeBackup ${restore.backup}: ${message}${advice ? `. ${advice}` : ''}` };
 }
 
-const adviseOtherBackup = (vm: Vm): string =>
-  vm.status.recovery === undefined
+function adviseAfterFailure(vm: Vm, reason: string): string | undefined {
+  if (isRestoringInPlace(vm))
+    return `The earlier disks are untouched. Restore another backup in place, or return to them with ${formatUndoCommand(vm)}`;
+  if (reason !== DAMAGED && reason !== 'SnapshotMissing') return undefined;
+  return vm.status.recovery === undefined
     ? 'Create the VM again with another spec.image.backup'
     : `To use an older backup, run ${formatRecoverCommand(vm, vm.status.recovery.node)} again`;
+}
 
 const restoring = (message: string): Summary => ({ phase: 'Provisioning', reason: 'RestoringBackup', message });
 

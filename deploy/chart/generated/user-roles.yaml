@@ -140,6 +140,8 @@ rules:
       - migrate
       - abortMigration
       - recover
+      - restore
+      - undoRestore
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

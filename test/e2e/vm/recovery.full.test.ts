@@ -29,6 +29,7 @@ import {
   backUpWhileCounting,
   bootWithDataDisk,
   createRepository,
+  FIND_DATA_DISK,
   startCounting,
   waitForCounting,
 } from './repository.ts';
@@ -68,6 +69,7 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'backups in a bucket', 
     );
   let expectInstant: Awaited<ReturnType<typeof backUpWhileCounting>>;
   let identity: string;
+  let manifest: object;
   let user: ChartFixture;
   let vm: GuestVm;
 
@@ -82,6 +84,8 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'backups in a bucket', 
         createRepository(user, s3()),
       ]);
       identity = await vm.run(IDENTITY);
+      const { apiVersion, kind, spec } = await user.get('computenode', 'db');
+      manifest = { apiVersion, kind, metadata: { name: 'db' }, spec };
       await startCounting(vm);
     });
 
@@ -146,6 +150,23 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'backups in a bucket', 
       await expectInstant({ run: (script) => runInGuest(endpoint, script) });
     });
 
+    test('the VM returns to the backup in place, and then to the disks that it had', async () => {
+      const readNote = `${FIND_DATA_DISK}; cat /data/note 2>/dev/null; dd if=$disk bs=4096 skip=1 count=1 2>/dev/null | tr -d '\\0'`;
+      await vm.run(`${FIND_DATA_DISK}; echo root >/data/note; echo data | dd of=$disk bs=4096 seek=1 conv=fsync; sync`);
+      const rebootWith = async (...args: string[]) => {
+        const bootId = await vm.bootId();
+        await user.holdfast('vm', ...args);
+        await vm.waitForBoot(bootId);
+        expect(await vm.run(IDENTITY)).toBe(identity);
+      };
+      await rebootWith('restore', 'monday', '--in-place');
+      await expectInstant(vm);
+      expect(await vm.run(readNote)).toBe('');
+      await rebootWith('undo-restore', 'db');
+      expect(await vm.run(readNote)).toBe('root\ndata');
+      await vm.run('rm /data/note; sync');
+    });
+
     test("one command recovers a dead node's VMs, and the node's return starts no second guest", async () => {
       const { node, instanceId } = (await vm.status()).placement!;
       const unsaved = await bootVm(user, 'unsaved', { placement: { nodeName: node } });
@@ -203,6 +224,21 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'backups in a bucket', 
       await expectInstant(vm);
       expect(await vm.run(IDENTITY)).toBe(identity);
       expect(identity).toContain(USER_DATA);
+    });
+
+    test('the manifest from before the loss applies in every way, and the VM keeps its data', async () => {
+      const path = join(user.stack.dir, 'db.json');
+      writeFileSync(path, JSON.stringify(manifest));
+      await user.kubectl('apply', '--server-side', `--filename=${path}`);
+      await user.kubectl('apply', `--filename=${path}`);
+      const { metadata } = await user.get('computenode', 'db');
+      writeFileSync(path, JSON.stringify({ ...manifest, metadata: { ...metadata, resourceVersion: undefined } }));
+      await user.kubectl('replace', `--filename=${path}`);
+      const bootId = await vm.bootId();
+      await user.kubectl('delete', 'pod', (await vm.status()).podName!);
+      await vm.waitForBoot(bootId);
+      await expectInstant(vm);
+      expect(await vm.run(IDENTITY)).toBe(identity);
     });
 
     test('damaged data never boots, and the next backup does not share the damage', async () => {

@@ -1,5 +1,3 @@
-/** `holdfast vm recover`, as a user who cannot read nodes, with simulated agents. The tests depend on their order. */
-import { copyFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { INSTANCE_LABEL, OUT_OF_SERVICE_TAINT } from '../../../core/compute-node/names.ts';
 import { snapshotId } from '../../support/fixtures/repository-listings.ts';
@@ -9,6 +7,7 @@ import {
   addBackup,
   createClaim,
   createRepository,
+  createUser,
   createVolume,
   having,
   readUserData,
@@ -17,11 +16,10 @@ import {
 import { BEHAVIOR_LABEL } from './simulated-transfer.ts';
 
 let plane: ControlPlane;
+let userFlags: string[];
 let before: Awaited<ReturnType<ControlPlane['whenStatus']>>;
 const RUNNING = { phase: 'Running' };
-const userConfig = () => `${plane.stack.kubeconfig}.ana`;
-const recover = (line: string) =>
-  plane.tryHoldfast('vm', 'recover', ...line.split(' '), `--kubeconfig=${userConfig()}`, '--via=kubernetes');
+const recover = (line: string) => plane.tryHoldfast('vm', 'recover', ...line.split(' '), ...userFlags);
 const setReady = (node: string, isReady: boolean) =>
   plane.kubectl('annotate', '--overwrite', 'node', node, `holdfast.dev/kwok-node-ready=${isReady}`);
 // With this effect, only the controller deletes the pods.
@@ -31,12 +29,7 @@ const dataClaimOf = async () => (await plane.whenStatus('db', {})).placement!.ma
 
 beforeAll(async () => {
   plane = await startControlPlane({ nodes: 3 });
-  await plane.kubectl('create', 'serviceaccount', 'ana');
-  for (const role of ['holdfast-view', 'holdfast-edit'])
-    await plane.kubectl('create', 'rolebinding', role, `--clusterrole=${role}`, '--serviceaccount=default:ana');
-  copyFileSync(plane.stack.kubeconfig, userConfig());
-  const token = (await plane.kubectl('create', 'token', 'ana')).trim();
-  await plane.kubectl('--kubeconfig', userConfig(), 'config', 'set-credentials', 'devstack', `--token=${token}`);
+  userFlags = await createUser(plane);
   await plane.kubectl('create', 'secret', 'generic', 'setup', '--from-literal=userdata=hello');
   await Promise.all([
     createRepository(plane),

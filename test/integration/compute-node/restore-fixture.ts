@@ -1,6 +1,7 @@
 /** Restores on simulated nodes. The repository is never listed: the tests add its backups, and write the pods' reports. */
 
 import { randomUUID } from 'node:crypto';
+import { copyFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import { USER_DATA_KEY } from '../../../core/compute-node/names.ts';
 import { taskSecretName } from '../../../core/compute-node/restic/pod.ts';
@@ -20,6 +21,18 @@ import type { ControlPlane } from './fixture.ts';
 export const having = (type: string, text: string) => ({
   conditions: expect.arrayContaining([expect.objectContaining({ type, message: expect.stringMatching(text) })]),
 });
+
+/** Returns the flags with which `holdfast` sends commands as a user of the namespace, who cannot read nodes. */
+export async function createUser(plane: ControlPlane) {
+  const path = `${plane.stack.kubeconfig}.user`;
+  await plane.kubectl('create', 'serviceaccount', 'team');
+  for (const role of ['holdfast-view', 'holdfast-edit'])
+    await plane.kubectl('create', 'rolebinding', role, `--clusterrole=${role}`, '--serviceaccount=default:team');
+  copyFileSync(plane.stack.kubeconfig, path);
+  const token = (await plane.kubectl('create', 'token', 'team')).trim();
+  await plane.kubectl('--kubeconfig', path, 'config', 'set-credentials', 'devstack', `--token=${token}`);
+  return [`--kubeconfig=${path}`, '--via=kubernetes'];
+}
 
 export async function createRepository(plane: ControlPlane) {
   const metadata = { name: 'offsite' };

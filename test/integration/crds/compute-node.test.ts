@@ -18,7 +18,7 @@ beforeAll(async () => {
 afterAll(() => server?.stop());
 
 /** Creates a minimal ComputeNode with the fields of `spec`, and applies a merge patch to its spec. */
-async function edit(spec: object, patch: object): Promise<ApiResponse> {
+async function edit(spec: object, patch: object, status?: object): Promise<ApiResponse> {
   const vm = makeComputeNode();
   const created = await server.api('POST', COLLECTION, {
     ...vm,
@@ -26,7 +26,9 @@ async function edit(spec: object, patch: object): Promise<ApiResponse> {
     spec: { ...vm.spec, ...spec },
   });
   expect(created).toMatchObject({ status: 201 });
-  return server.api('PATCH', `${COLLECTION}/${(created.body as Manifest).metadata.name}`, { spec: patch });
+  const path = `${COLLECTION}/${(created.body as Manifest).metadata.name}`;
+  if (status !== undefined) await server.api('PATCH', `${path}/status`, { status });
+  return server.api('PATCH', path, { spec: patch });
 }
 
 function expectRejection(response: ApiResponse, field: string, message: string): void {
@@ -112,6 +114,38 @@ test('a size that the disk has not reached can be taken back', async () => {
   await server.api('PATCH', `${path}/status`, { status: { rootSizeGiB: 20 } });
   expectRejection(await server.api('PATCH', path, { spec: { root: { sizeGiB: 19 } } }), 'spec.root.sizeGiB', 'shrink');
   expect(await server.api('PATCH', path, { spec: { root: { sizeGiB: 20 } } })).toMatchObject({ status: 200 });
+});
+
+const RESTORED = {
+  image: { backup: 'monday' },
+  uuid: '00000000-0000-4000-8000-000000000001',
+  network: { mac: '02:00:00:00:00:01' },
+  root: { storage: 'PersistentVolumeClaim', sizeGiB: 1, storageClassName: 'fast' },
+};
+
+test.each([
+  ['image', { image: { backup: null, containerDisk: 'guest:1' } }],
+  ['uuid', { uuid: null }],
+  ['network.mac', { network: { mac: null } }],
+  ['root.disk', { root: { disk: 'old' } }],
+  ['root.storageClassName', { root: { storageClassName: 'slow' } }],
+])('the old manifest can change %s of a restored VM, but only once that has its data', async (field, patch) => {
+  expect(await edit(RESTORED, patch, { bootCount: 1 })).toMatchObject({ status: 200 });
+  expectRejection(await edit(RESTORED, patch, { bootCount: 0 }), `spec.${field}`, 'is immutable');
+  const imported = { ...RESTORED, image: { containerDisk: 'guest:0' } };
+  expectRejection(await edit(imported, patch, { bootCount: 1 }), `spec.${field}`, 'is immutable');
+});
+
+test('a restored VM takes an image beside its backup at any time, but no other backup or identity', async () => {
+  expect(await edit(RESTORED, { image: { containerDisk: 'guest:1' } })).toMatchObject({ status: 200 });
+  const refused = {
+    image: { image: { backup: 'tuesday' } },
+    uuid: { uuid: '00000000-0000-4000-8000-000000000002' },
+    'network.mac': { network: { mac: '02:00:00:00:00:02' } },
+  };
+  for (const [field, patch] of Object.entries(refused))
+    expectRejection(await edit(RESTORED, patch, { bootCount: 1 }), `spec.${field}`, 'is immutable');
+  expectRejection(await edit({}, { image: { backup: 'monday' } }), 'spec.image', 'is immutable');
 });
 
 test('the other fields can be changed, with or without the optional immutable ones', async () => {

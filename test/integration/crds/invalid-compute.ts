@@ -20,7 +20,6 @@ const MACHINE: Row[] = [
   ['no image', 'image', undefined, 'An image is required'],
   ['no image source', 'image', {}, 'Exactly one of'],
   ['two image sources', 'image', { containerDisk: 'guest', url, sha256 }, 'Exactly one of'],
-  ['a backup and an image', 'image', { containerDisk: 'guest', backup: 'monday' }, 'Exactly one of'],
   ['an invalid backup', 'image', { backup: 'Monday' }, NAME, '.backup'],
   ['a URL without a checksum', 'image', { url }, 'must have a sha256', '.sha256'],
   ['a file URL', 'image', { url: 'file:///disk', sha256 }, 'must start with http', '.url'],

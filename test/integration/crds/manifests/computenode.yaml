@@ -137,7 +137,7 @@ status:
     failures: 1
     lastCommandAt: "2026-01-01T00:00:00.123Z"
   diskAliases: [vm-db-0b9d6f0e]
-  restore:
+  restore: &restore
     id: c4f1a2b3
     backup: db-monday
     repository: offsite
@@ -153,6 +153,9 @@ status:
     completedAt: "2026-01-01T00:00:00Z"
   recovery:
     sequence: 1
+    cause: Restore
+    message: The backup is damaged
+    powerSequence: 2
     node: node-3
     backup: db-monday
     phase: Placed
@@ -162,6 +165,14 @@ status:
     earlierBoots: 1
     ignoredNodeName: node-3
     replacedClaims: [{ name: db-data, replacement: vm-db-c4f1a2b3-data }]
+    earlier:
+      placement: *placement
+      replacedAt: "2026-01-01T00:00:00Z"
+      replacedBy: c4f1a2b3
+      isReleased: true
+      restore: *restore
+      rootSizeGiB: 20
+      boots: 3
   candidates: [{ cluster: east, score: 80, reason: Selected, message: The highest score }]
   failedNodes: [east/node-3]
   stepError: { step: createPod, reason: Forbidden, message: exceeded quota, since: "2026-01-01T00:00:00Z" }

@@ -1,0 +1,128 @@
+/** Carries out the steps of a restore in place, and of its undoing. */
+import { randomUUID } from 'node:crypto';
+import { indexHolders, listDisksOf, rootDiskOf, usesExistingDisk } from '../../../core/compute-node/disks/disk.ts';
+import { GRACE_PERIOD_MS } from '../../../core/compute-node/disks/expiry.ts';
+import { DISK_OWNER_ANNOTATION } from '../../../core/compute-node/names.ts';
+import { type Instance, isPlaced, type PlacedVm } from '../../../core/compute-node/observation.ts';
+import {
+  formatUndoCommand,
+  heldEarlierDisks,
+  onEarlierDisks,
+  undoableDisks,
+} from '../../../core/compute-node/restore/earlier-disks.ts';
+import {
+  cancel,
+  findProblem,
+  type InPlaceInput,
+  toRestoredStatus,
+  toUndoneStatus,
+} from '../../../core/compute-node/restore/in-place.ts';
+import { findUndoProblem } from '../../../core/compute-node/restore/undo-check.ts';
+import { canonicalJson } from '../../../core/util/canonical-json.ts';
+import { parseObject } from '../../../core/util/plain-json.ts';
+import { formatRfc3339 } from '../../../core/util/timestamps.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import { mergePatch } from '../../../kubernetes/patches.ts';
+import { persistentVolumeClaims } from '../../../kubernetes/resource-types.ts';
+import { listOtherVms, readPlacementInput } from '../inventory.ts';
+import type { VmPorts } from '../ports.ts';
+import { DELETING_DISK, StepError } from '../provider.ts';
+import { stopErasure } from '../qemu/erasure.ts';
+import { recordVmEvent, writeStatus } from '../status.ts';
+import { findBackup } from './recover.ts';
+import { findVolumeClaim, type StepContext } from './steps.ts';
+
+export function readInPlaceInput(ports: VmPorts, vm: ComputeNode, instance: Instance, name?: string): InPlaceInput {
+  const backup = findBackup(ports, vm, name);
+  const { namespace } = vm.metadata;
+  const repository = backup?.spec.repository;
+  return {
+    instance,
+    source: { backup, repository: repository ? ports.repositories.get({ namespace, name: repository }) : undefined },
+    findUndoProblem(earlier) {
+      if (!isPlaced(vm)) return undefined;
+      const { node, clusterUid } = vm.status.placement;
+      const cluster = readPlacementInput(ports, vm, node).clusters.find(({ uid }) => uid === clusterUid);
+      if (cluster === undefined) return `Cluster ${vm.status.placement.cluster} does not respond`;
+      return findUndoProblem({ vm, earlier, cluster, findHolder: indexHolders(listOtherVms(ports, vm)) });
+    },
+  };
+}
+
+/** The VM has no pod. If the request can no longer be met, it gets one again, on the disks that it has. */
+export async function exchangeDisks(context: StepContext): Promise<void> {
+  const { ports, vm, instance } = context;
+  const { recovery } = vm.status;
+  if (recovery === undefined) return;
+  const input = readInPlaceInput(ports, vm, instance, recovery.backup);
+  const isUndo = recovery.cause === 'Undo';
+  const problem = findProblem(vm, recovery, input) ?? (isUndo ? await keepEarlierRoot(context) : undefined);
+  if (problem !== undefined) {
+    await writeStatus(ports, vm, { ...vm.status, ...cancel(vm, recovery, problem) });
+    recordVmEvent(ports, vm, 'Warning', { reason: 'RestoreCancelled', message: `The VM keeps its disks. ${problem}` });
+    return;
+  }
+  const identity = { instanceId: randomUUID(), placedAt: new Date(ports.nowMs()).toISOString() };
+  const { backup } = input.source;
+  await writeStatus(ports, vm, backup ? toRestoredStatus(vm, backup, identity) : toUndoneStatus(vm, identity.placedAt));
+  if (isUndo)
+    recordVmEvent(ports, vm, 'Normal', { reason: 'RestoreUndone', message: 'The VM has its earlier disks again' });
+}
+
+/** Returns why that is too late. */
+async function keepEarlierRoot({ connection, vm, instance }: StepContext): Promise<string | undefined> {
+  const earlier = undoableDisks(vm)!;
+  const { diskId } = rootDiskOf(vm, earlier.placement);
+  if (diskId === undefined) return undefined;
+  try {
+    await stopErasure(connection.client, diskId);
+    // This also deletes a pod that is about to set the disk's expiry.
+    await connection.provider.destroy(onEarlierDisks(vm, earlier), instance, { keepDisk: true });
+    return undefined;
+  } catch (error) {
+    if (error instanceof StepError) return `The restore cannot be undone: root disk ${diskId} has expired`;
+    throw error;
+  }
+}
+
+/** A root disk that the VM's deletion would erase gets the same day of grace. All other disks are retained. */
+export async function releaseEarlierDisks(context: StepContext): Promise<void> {
+  const { ports, connection, vm, instance } = context;
+  const { recovery, placement } = vm.status;
+  const earlier = heldEarlierDisks(vm);
+  if (recovery === undefined || earlier === undefined) return;
+  const before: PlacedVm = onEarlierDisks(vm, earlier);
+  const { diskId } = rootDiskOf(vm, earlier.placement);
+  const isOwn = vm.spec.deletionPolicy === 'Delete' && !usesExistingDisk(vm);
+  const isExpiring = isOwn && diskId !== undefined && earlier.placement.node === placement.node;
+  const expiresAt = isExpiring ? formatRfc3339(ports.nowMs() + GRACE_PERIOD_MS) : undefined;
+  try {
+    if (isExpiring) await connection.provider.destroy(before, instance, { keepDisk: false, expiresAt });
+  } catch (error) {
+    if (error instanceof StepError && error.reason === DELETING_DISK) return;
+    throw error;
+  }
+  const isUndone = undoableDisks(vm) === undefined;
+  const claimNames = listDisksOf(before).flatMap(({ claimName }) => claimName ?? []);
+  if (isUndone) for (const name of claimNames) await dropAliases(context, name);
+  const released = isUndone ? undefined : { ...earlier, isReleased: true };
+  await writeStatus(ports, vm, { ...vm.status, recovery: { ...recovery, earlier: released } });
+  const kept = [
+    diskId && `root disk ${diskId} on node ${earlier.placement.node}${isExpiring ? ', for a day' : ''}`,
+    ...claimNames.map((name) => `PersistentVolumeClaim ${name}`),
+  ].filter(Boolean);
+  const advice = isUndone ? '' : `. To return to them, run ${formatUndoCommand(vm)}`;
+  recordVmEvent(ports, vm, 'Normal', {
+    reason: 'EarlierDisksKept',
+    message: `Kept the disks that the VM had before: ${kept.join('; ')}${advice}`,
+  });
+}
+
+/** Such a claim no longer stands in for the one that the spec names, which a later VM must be free to use. */
+async function dropAliases(context: StepContext, name: string): Promise<void> {
+  const claim = await findVolumeClaim(context, name);
+  const { aliases, ...owner } = parseObject(claim?.metadata.annotations?.[DISK_OWNER_ANNOTATION]) ?? {};
+  if (claim === undefined || aliases === undefined) return;
+  const patch = mergePatch({}, { metadata: { annotations: { [DISK_OWNER_ANNOTATION]: canonicalJson(owner) } } });
+  await context.connection.client.patch(persistentVolumeClaims, claim.metadata, patch);
+}

@@ -1,0 +1,91 @@
+/** `holdfast vm restore --in-place` and `holdfast vm undo-restore`. */
+import type { Command } from 'commander';
+import { type AcceptedCommand, waitForOutcome } from '../../client/compute-node/commands.ts';
+import { readVm } from '../../client/compute-node/read.ts';
+import { recoveryOutcome } from '../../client/compute-node/recovery.ts';
+import { describePhase, printable } from '../../client/compute-node/status-text.ts';
+import type { RestoreCommandName } from '../../core/compute-node/commands.ts';
+import { formatUndoCommand } from '../../core/compute-node/restore/earlier-disks.ts';
+import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { withCluster } from '../cluster.ts';
+import { printWarnings } from '../output.ts';
+import { parseVmName } from '../targets.ts';
+import { listRestoreWarnings } from './recover.ts';
+import {
+  addRequestOptions,
+  DEFAULT_TIMEOUT_SECONDS,
+  type RequestFlags,
+  readTimeoutSeconds,
+  sendRequest,
+} from './request.ts';
+
+interface Waiting {
+  flags: RequestFlags;
+  timeoutSeconds: number;
+}
+
+const UNDO_HELP = `
+It also gives up a restore that is under way or has failed. The restored disks are kept if the guest has had them.
+
+Examples:
+  holdfast vm undo-restore db`;
+
+export function addUndoRestoreCommand(parent: Command): void {
+  const command = parent
+    .command('undo-restore')
+    .description('Returns a VM to the disks that it had before its latest restore in place.')
+    .argument('<name>', 'name of the ComputeNode');
+  addRequestOptions(command, `${DEFAULT_TIMEOUT_SECONDS}`)
+    .addHelpText('after', UNDO_HELP)
+    .action((name: string, flags: RequestFlags) => runUndo(parseVmName(name), flags));
+}
+
+async function runUndo(name: string, flags: RequestFlags): Promise<void> {
+  const timeoutSeconds = readTimeoutSeconds(flags) ?? DEFAULT_TIMEOUT_SECONDS;
+  await withCluster(flags, async (client, namespace) => {
+    const vm = await readVm(client, { namespace, name });
+    const command = await sendRequest(flags, vm, 'undoRestore', { reason: flags.reason });
+    process.stdout.write(`computenode/${name} undo requested\n`);
+    if (!flags.wait) return;
+    const { status } = await follow(client, vm, command, timeoutSeconds);
+    process.stdout.write(`computenode/${name} has the disks from before the restore, and is ${status?.phase}\n`);
+  });
+}
+
+export async function restoreInPlace(
+  client: KubernetesClient,
+  vm: ComputeNode,
+  backup: string,
+  { flags, timeoutSeconds }: Waiting,
+): Promise<void> {
+  const name = `computenode/${vm.metadata.name}`;
+  const command = await sendRequest(flags, vm, 'restore', { backup, reason: flags.reason });
+  process.stdout.write(`${name} restore requested\n`);
+  if (!flags.wait) return;
+  const restored = await follow(client, vm, command, timeoutSeconds);
+  process.stdout.write(`${name} restored from ${backup}, and is ${restored.status?.phase}\n`);
+  process.stdout.write(`To return to its earlier disks, run: ${formatUndoCommand(vm)}\n`);
+  printWarnings(listRestoreWarnings(restored));
+}
+
+function follow(
+  client: KubernetesClient,
+  vm: ComputeNode,
+  command: AcceptedCommand<RestoreCommandName>,
+  timeoutSeconds: number,
+): Promise<ComputeNode> {
+  let shown: string | undefined;
+  return waitForOutcome(client, vm, {
+    failure: `computenode/${vm.metadata.name} did not return to ${command.name === 'restore' ? 'the backup' : 'its earlier disks'}`,
+    timeoutSeconds,
+    judge(current) {
+      const outcome = recoveryOutcome(current, command);
+      const message = printable(current.status?.message);
+      if (outcome === 'pending' && message && message !== shown) process.stdout.write(`  ${message}\n`);
+      shown = message;
+      return outcome;
+    },
+    describe: (current) => `It is ${describePhase(current.status)}`,
+  });
+}

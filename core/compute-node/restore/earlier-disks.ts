@@ -1,0 +1,30 @@
+/** The disks that a restore in place has taken from a VM, as `status.recovery.earlier` records them. */
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { EarlierDisks } from '../../../crds/compute/recovery.ts';
+import { isPlaced, type StoredVm } from '../observation.ts';
+
+/** True from the restore's new placement until it is complete. No guest has run on the new disks. */
+export function isRestoringInPlace({ status }: ComputeNode): boolean {
+  const { restore, recovery } = status ?? {};
+  return restore !== undefined && restore.completedAt === undefined && restore.id === recovery?.earlier?.replacedBy;
+}
+
+/** While the VM holds them, no other VM can take them, and their claims cannot be deleted. */
+export const heldEarlierDisks = ({ status }: ComputeNode): EarlierDisks | undefined =>
+  status?.recovery?.earlier?.isReleased ? undefined : status?.recovery?.earlier;
+
+/** Undefined if there is no restore to undo. */
+export const undoableDisks = ({ status }: ComputeNode): EarlierDisks | undefined =>
+  status?.recovery?.earlier?.replacedBy === undefined ? undefined : status.recovery.earlier;
+
+/** The VM with only those disks, in the form that the code for a VM's own disks takes. */
+export const onEarlierDisks = <T extends ComputeNode>(vm: T, { placement }: EarlierDisks): T & StoredVm => ({
+  ...vm,
+  status: { ...vm.status, placement, nextPlacement: undefined, recovery: undefined },
+});
+
+export const formatUndoCommand = ({ metadata }: ComputeNode): string =>
+  `holdfast vm undo-restore ${metadata.name} -n ${metadata.namespace}`;
+
+export const isInPlacePending = (vm: ComputeNode): boolean =>
+  isPlaced(vm) && vm.status.recovery?.phase === 'Pending' && vm.status.recovery.cause !== undefined;

@@ -1,0 +1,119 @@
+import { expect, test } from 'vitest';
+import { migrationRecord } from '../../../test/support/fixtures/migration-record.ts';
+import { repositoryBackup } from '../../../test/support/fixtures/repository-backup.ts';
+import {
+  type Changes as Basics,
+  scenario as basicScenario,
+  NOW,
+  OPTIONS,
+} from '../../../test/support/fixtures/vm-scenario.ts';
+import { parseRestoreCommandInput } from '../commands.ts';
+import { diskName, listDisksOf } from '../disks/disk.ts';
+import type { PlacedVm } from '../observation.ts';
+import { planVm } from '../plan.ts';
+import { applyRestoreCommand, toRestoredStatus, toUndoneStatus } from './in-place.ts';
+import { lineageOf } from './lineage.ts';
+import { volumeClaimInUse } from './overrides.ts';
+import { listPlacedDisks } from './record.ts';
+import { applyRecoverCommand } from './recover.ts';
+
+const BACKUP = repositoryBackup(1, ['data'], { uuid: 'u' });
+const RESTORE = { name: 'restore', backup: 'db-1', atMs: OPTIONS.nowMs + 1 } as const;
+const UNDO = { name: 'undoRestore', atMs: OPTIONS.nowMs + 2 } as const;
+const PENDING = {
+  sequence: 1,
+  cause: 'Restore',
+  node: 'n',
+  backup: 'db-1',
+  phase: 'Pending',
+  lastCommandAt: NOW,
+} as const;
+const dataDisks = ['data', 'logs'].map((name) => ({ name, claimName: name, volumeMode: 'Filesystem' }));
+const WITH_DATA = { spec: { dataDisks }, placement: { machine: { vcpus: 1, memoryMiB: 128, dataDisks } } };
+
+type Changes = Basics & { status?: object };
+
+function scenario({ status, ...changes }: Changes = {}) {
+  const { vm, instance } = basicScenario(changes);
+  return { instance, vm: { ...vm, status: { ...vm.status, ...status } } };
+}
+
+function apply(changes: Changes, command: typeof RESTORE | typeof UNDO = RESTORE, backup = BACKUP) {
+  const { vm, instance } = scenario(changes);
+  const runtime = { ...instance.runtime!, hasRestic: true };
+  const source = { backup, repository: { status: {} } as never };
+  return applyRestoreCommand(vm, command, {
+    instance: { ...instance, runtime },
+    source,
+    findUndoProblem: () => undefined,
+  });
+}
+
+const restored = (vm: PlacedVm, instanceId: string, backup = BACKUP): PlacedVm => ({
+  ...vm,
+  status: toRestoredStatus(
+    { ...vm, status: { ...vm.status, recovery: { ...vm.status.recovery, ...PENDING } } },
+    backup,
+    {
+      instanceId,
+      placedAt: NOW,
+    },
+  ),
+});
+const completed = (vm: PlacedVm): PlacedVm => ({
+  ...vm,
+  status: { ...vm.status, restore: { ...vm.status.restore!, completedAt: NOW } },
+});
+const undone = (vm: PlacedVm): PlacedVm => ({ ...vm, status: toUndoneStatus(vm, NOW) });
+const volumesOf = (vm: PlacedVm) => listPlacedDisks(vm).map(({ volume }) => volume);
+
+test.for<['restore' | 'undoRestore', unknown, string]>([
+  ['restore', undefined, 'backup must be'],
+  ['restore', [], 'must be an object'],
+  ['restore', { backup: 'b', node: 'n' }, 'Unknown field "node"'],
+  ['undoRestore', { backup: 'b' }, 'Unknown field "backup"'],
+])('%s refuses the input %j', ([name, input, message]) => {
+  expect(parseRestoreCommandInput(name, input)).toContain(message);
+});
+
+test.for<[string, Changes]>([
+  ['holdfast vm recover', { instance: { node: 'NotReady' } }],
+  ['is cordoned', { instance: { isCordoned: true } }],
+  ['being moved', { status: { migration: migrationRecord({ phase: 'Copying' }) } }],
+  ['being recovered', { status: { recovery: { ...PENDING, cause: undefined } } }],
+])('a restore is refused with "%s"', ([message, changes]) => {
+  expect(apply(changes)).toContain(message);
+});
+
+test('the command shuts the guest down, and an undo before the exchange cancels it', () => {
+  const change = apply({});
+  expect(change).toMatchObject({ recovery: { phase: 'Pending', cause: 'Restore' } });
+  const { vm, instance } = scenario({ status: change as object });
+  expect(planVm(vm, instance, OPTIONS).step).toBe('deleteVmPod');
+  expect(apply({ status: change as object }, UNDO)).toMatchObject({ recovery: { phase: 'Cancelled' } });
+});
+
+test('a second attempt replaces the same disks as the first, and never takes its volumes for them', () => {
+  const { vm } = scenario(WITH_DATA);
+  const first = restored(vm, 'first');
+  expect(listDisksOf(first).map(diskName)).toEqual(expect.arrayContaining(volumesOf(vm)));
+  const second = restored(first, 'second', repositoryBackup(2, ['logs'], { uuid: 'u' }));
+  expect(volumesOf(second)).toEqual(['second', 'data', expect.stringContaining('second-logs')]);
+  expect(second.status.recovery).toMatchObject({ previous: { instanceId: 'first' }, isPreviousUnused: true });
+  expect(volumesOf(undone(second))).toEqual(volumesOf(vm));
+});
+
+test('an undo brings back the claims and the history that the earlier restore gave', () => {
+  const first = completed(restored(scenario(WITH_DATA).vm, 'first'));
+  const back = undone(completed(restored(first, 'second')));
+  expect(volumesOf(back)).toEqual(volumesOf(first));
+  expect(volumeClaimInUse(back, 'data')).toBe(volumeClaimInUse(first, 'data'));
+  expect(lineageOf(back)).toEqual(lineageOf(first));
+  expect(back.status.recovery?.earlier).toMatchObject({ placement: { instanceId: 'second' } });
+});
+
+test('a restore in place does not spare a recovery its fence', () => {
+  const { vm, instance } = scenario();
+  const command = { name: 'recover', node: 'n', backup: 'db-1', atMs: OPTIONS.nowMs + 1 } as const;
+  expect(applyRecoverCommand(restored(vm, 'first'), command, instance, BACKUP)).toContain('may still be running');
+});

@@ -1,0 +1,183 @@
+/**
+ * The commands `restore` and `undoRestore`. Each is a recovery that stays on its node: the guest shuts down, and one status
+ * write gives the VM other disks. Nothing is ever written to the disks that it had, so a restore can always be undone.
+ */
+import type { Placement } from '../../../crds/compute/allocation.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import type { ComputeNodeStatus } from '../../../crds/compute/compute-node-status.ts';
+import type { EarlierDisks, Recovery } from '../../../crds/compute/recovery.ts';
+import type { RestoredDisk } from '../../../crds/compute/restore.ts';
+import { isTerminating } from '../../pods/predicates.ts';
+import type { RestoreCommand } from '../commands.ts';
+import { isCopy } from '../disks/disk.ts';
+import { activeMigration } from '../migration/record.ts';
+import { type Instance, isPlaced, type PlacedVm, type RestoreSource } from '../observation.ts';
+import { findRestoreObstacle } from './advance.ts';
+import { isInPlacePending, isRestoringInPlace, undoableDisks } from './earlier-disks.ts';
+import { checkBackup } from './lost-disks.ts';
+import { type Identity, nextPower, replaceClaims, toRecoveredStatus } from './new-placement.ts';
+import { activeRestore, beginRestore, bytesOf, listPlacedDisks } from './record.ts';
+import { describeShutdown, formatRecoverCommand, isRecoveryPending, RECOVERING } from './recover.ts';
+
+/** What a command needs besides the VM. */
+export interface InPlaceInput {
+  instance: Instance;
+  /** For `restore`. */
+  source: RestoreSource;
+  /** For `undoRestore`: why the VM cannot have its earlier disks again. */
+  findUndoProblem(earlier: EarlierDisks): string | undefined;
+}
+
+type Change = ComputeNodeStatus & { recovery: Recovery };
+type Status = PlacedVm['status'];
+
+/** Returns the change of the status, or why the command is refused. Applying a command again changes nothing. */
+export function applyRestoreCommand(
+  stored: ComputeNode,
+  command: RestoreCommand,
+  input: InPlaceInput | undefined,
+): Change | string {
+  const last = stored.status?.recovery;
+  if (last !== undefined && command.atMs <= Date.parse(last.lastCommandAt)) return { recovery: last };
+  if (isTerminating(stored)) return 'The ComputeNode is being deleted';
+  if (!isPlaced(stored) || stored.status.placement.state !== 'Bound' || isCopy(stored))
+    return 'The VM has no disk of its own on any node';
+  // The write that places a VM also has its identity and its power request.
+  const vm = stored as PlacedVm;
+  if (input === undefined) return `Cluster ${vm.status.placement.cluster} does not respond`;
+  const { backup } = command;
+  const lastCommandAt = new Date(command.atMs).toISOString();
+  const cause = command.name === 'restore' ? 'Restore' : 'Undo';
+  const sequence = (last?.sequence ?? 0) + 1;
+  if (last !== undefined && isUnderWay(vm, cause, backup)) return { recovery: { ...last, lastCommandAt } };
+  if (last !== undefined && cause === 'Undo' && isInPlacePending(vm) && !isRestoringInPlace(vm))
+    return cancel(vm, { ...last, sequence, cause, lastCommandAt });
+  const { node } = vm.status.placement;
+  const request = { sequence, cause, node, backup, phase: 'Pending', lastCommandAt, message: undefined } as const;
+  const recovery = { ...last, ...request };
+  const refusal = findRefusal(vm, input.instance) ?? findProblem(vm, recovery, input);
+  // The sender must not take the failure of an earlier attempt for the outcome.
+  return refusal ?? { recovery, ...RECOVERING, message: describeShutdown(recovery), stepError: undefined };
+}
+
+/** A failing restore is not under way, so that the same command starts it over. */
+function isUnderWay(vm: PlacedVm, cause: Recovery['cause'], backup: string | undefined): boolean {
+  const { recovery, restore } = vm.status;
+  if (recovery === undefined || recovery.cause !== cause || recovery.backup !== backup) return false;
+  return isRecoveryPending(vm) || (isRestoringInPlace(vm) && recovery.phase === 'Placed' && !restore?.failure);
+}
+
+function findRefusal(vm: PlacedVm, { node, isCordoned }: Instance): string | undefined {
+  const { placement, recovery } = vm.status;
+  if (node !== 'Ready')
+    return `Node ${placement.node} is not ready. If it is lost, see ${formatRecoverCommand(vm, placement.node)}`;
+  if ((activeMigration(vm)?.phase ?? 'Pending') !== 'Pending')
+    return 'The VM is being moved. Wait until that has ended';
+  if (isRestoringInPlace(vm)) return undefined;
+  // A drain that waits for the VM's pod would pass when that is replaced.
+  if (isCordoned) return `Node ${placement.node} is cordoned, or marked for removal. Move the VM first`;
+  if (activeRestore(vm) === undefined && (isInPlacePending(vm) || !isRecoveryPending(vm))) return undefined;
+  return recovery === undefined
+    ? 'The VM is still getting its first disks. To use another backup, delete it, and restore that'
+    : `The VM is being recovered. To use another backup, see ${formatRecoverCommand(vm, recovery.node)}`;
+}
+
+/** Checked before the guest is shut down, and again before the disks are exchanged. */
+export function findProblem(vm: PlacedVm, { cause, backup }: Recovery, input: InPlaceInput): string | undefined {
+  if (cause === 'Undo') {
+    const earlier = undoableDisks(vm);
+    if (earlier === undefined) return 'The VM has no restore in place to undo';
+    return isRestoringInPlace(vm) ? undefined : input.findUndoProblem(earlier);
+  }
+  const { instance, source } = input;
+  const snapshot = checkBackup(vm, { name: backup, backup: source.backup });
+  if ('reason' in snapshot) return snapshot.message;
+  if (source.backup?.status?.phase !== 'Completed')
+    return `backup: ComputeNodeBackup ${backup} is not Ready: ${source.backup?.status?.message}`;
+  const restore = beginRestore('', source.backup);
+  const obstacle = restore && findRestoreObstacle(restore, { ...instance, source });
+  return obstacle?.isLasting ? obstacle.message : undefined;
+}
+
+/** The pod may be gone by now, so the VM needs a new power request. */
+export const cancel = (vm: PlacedVm, recovery: Recovery, message?: string): Change => ({
+  recovery: { ...recovery, phase: 'Cancelled', message, powerSequence: nextPower(vm).sequence },
+  power: nextPower(vm),
+});
+
+/** Gives the VM new volumes for all disks that the backup has. */
+export function toRestoredStatus(vm: PlacedVm, backup: ComputeNodeBackup, identity: Identity): Status {
+  // A second attempt replaces the same disks as the first, whose volumes are discarded.
+  const base = isRestoringInPlace(vm) ? { ...vm, status: toUndoneStatus(vm, identity.placedAt) } : vm;
+  const { placement, migration, recovery } = base.status;
+  const files = backup.status?.snapshot?.files ?? [];
+  const lost = listPlacedDisks(base).filter((disk) => bytesOf({ files }, disk) !== undefined);
+  const spec = { ...vm.spec, dataDisks: placement.machine?.dataDisks };
+  const plan = { spec, recovery: recovery!, lost, backup };
+  const status = toRecoveredStatus(base, plan, { ...placement, ...NO_DISK_IDS }, identity);
+  return {
+    ...status,
+    migration,
+    recovery: {
+      ...status.recovery!,
+      ...toPrevious(vm),
+      powerSequence: status.power.sequence,
+      ignoredNodeName: recovery?.ignoredNodeName,
+      earlier: { ...recordDisks(base, lost, identity.placedAt), replacedBy: status.restore?.id },
+    },
+  };
+}
+
+const NO_DISK_IDS = { adoptedBy: undefined, diskId: undefined, claimName: undefined };
+
+/** Gives the VM the disks that the latest restore has replaced. Those of the restore are kept if a guest may have used them. */
+export function toUndoneStatus(vm: PlacedVm, at: string): Status {
+  const { status } = vm;
+  const { placement, boots, restore, rootSizeGiB } = undoableDisks(vm)!;
+  const { instanceId, adoptedBy, diskId, claimName, machine } = placement;
+  const current = status.placement.machine;
+  const dataDisks = current?.dataDisks?.map(
+    (disk) => machine?.dataDisks?.find(({ name }) => name === disk.name) ?? disk,
+  );
+  const ids = { instanceId, adoptedBy, diskId, claimName, placedAt: at };
+  const undone: Placement = { ...status.placement, ...ids, machine: current && { ...current, dataDisks } };
+  const disks = listPlacedDisks({ ...vm, status: { placement: undone } });
+  const given = listPlacedDisks(vm).filter(({ volume }) => !disks.some((disk) => disk.volume === volume));
+  return {
+    ...status,
+    placement: undone,
+    nextPlacement: undefined,
+    refusedChange: undefined,
+    power: nextPower(vm),
+    restore,
+    rootSizeGiB,
+    recovery: {
+      ...status.recovery!,
+      ...toPrevious(vm),
+      phase: 'Placed',
+      powerSequence: nextPower(vm).sequence,
+      earlierBoots: status.bootCount - boots,
+      replacedClaims: replaceClaims(vm, given, disks),
+      earlier: isRestoringInPlace(vm) ? undefined : recordDisks(vm, given, at),
+    },
+  };
+}
+
+const toPrevious = (vm: PlacedVm): Pick<Recovery, 'previous' | 'isPreviousUnused'> => ({
+  previous: vm.status.placement,
+  isPreviousUnused: isRestoringInPlace(vm) || undefined,
+});
+
+function recordDisks({ status }: PlacedVm, disks: readonly RestoredDisk[], replacedAt: string): EarlierDisks {
+  const { placement, restore, rootSizeGiB, bootCount, recovery } = status;
+  const { machine } = placement;
+  const dataDisks = machine?.dataDisks?.filter(({ name }) => disks.some(({ dataDisk }) => dataDisk === name));
+  return {
+    placement: { ...placement, machine: machine && { ...machine, dataDisks } },
+    replacedAt,
+    restore,
+    rootSizeGiB,
+    boots: bootCount - (recovery?.earlierBoots ?? 0),
+  };
+}
