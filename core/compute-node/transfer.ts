@@ -25,6 +25,11 @@ export interface TransferRequest {
    * that the target will never run. An agent answers both even if it has never heard of `id`.
    */
   order?: 'Abort' | 'TakeBack';
+  /**
+   * Only for the pod of a backup in a claim. As the target, it reads the disk back and reports its checksum. As the source,
+   * it checks the disk before it offers it. Agents before 0.5 ignore this.
+   */
+  check?: { checksum?: string };
   /** The latest report of the other agent, without its progress. */
   peer?: TransferReport & { address: string };
 }
@@ -58,4 +63,11 @@ export interface TransferReport {
   details?: string;
   /** Only the source. Each change costs a status write and events in a workflow history. */
   progress?: TransferProgress;
+  /** True while the agent reads the disk for `check`. */
+  isChecking?: boolean;
+  /** Only the target, once it has read the disk back. If that has failed, it reports a `reason` instead. */
+  checksum?: string;
 }
+
+/** The reason of a source whose disk has failed `check`. */
+export const DISK_DAMAGED = 'Damaged';

@@ -116,6 +116,15 @@ const statusSchema = z
     claimName: name.optional().describe('The claim that has the backup, in the same namespace of that cluster.'),
     node: name.optional().describe("The node that has the claim's volume. Absent for network storage."),
     isDiskMissing: z.boolean().optional().describe('True if a restore has found no disk in the claim.'),
+    checksum: name
+      .optional()
+      .describe(
+        'Of the data in the claim, which is checked before each restore. Absent if an agent before 0.5 took the backup.',
+      ),
+    isDamaged: z
+      .boolean()
+      .optional()
+      .describe('True if the check before a restore has found damaged data in the claim.'),
     transfer: transferSchema
       .optional()
       .describe('The copy that is under way: to the repository, or to or from the claim.'),
@@ -138,7 +147,7 @@ const statusSchema = z
 /** What the claim of a completed backup carries, so that an object without its status can find the backup again. */
 export const backupRecordSchema = statusSchema
   .unwrap()
-  .pick({ startedAt: true, sizeGiB: true, firmware: true, source: true })
+  .pick({ startedAt: true, sizeGiB: true, firmware: true, source: true, checksum: true })
   .extend({ computeNode: name, completedAt: z.iso.datetime() });
 
 export type BackupRecord = z.infer<typeof backupRecordSchema>;

@@ -414,6 +414,13 @@ spec:
                 isDiskMissing:
                   description: True if a restore has found no disk in the claim.
                   type: boolean
+                checksum:
+                  description: Of the data in the claim, which is checked before each restore. Absent if an agent before 0.5 took the backup.
+                  type: string
+                  maxLength: 253
+                isDamaged:
+                  description: True if the check before a restore has found damaged data in the claim.
+                  type: boolean
                 transfer:
                   description: "The copy that is under way: to the repository, or to or from the claim."
                   type: object

@@ -10,6 +10,7 @@ import { log } from '../log.ts';
 import { MAX_LIST_LENGTH } from '../network/connections.ts';
 import type { Machine } from '../qemu/machine.ts';
 import { QmpSilence } from '../qemu/qmp.ts';
+import { DiskCheck } from './disk-check.ts';
 import { DiskRecord, type TargetRecord } from './disk-record.ts';
 import { cutConnections } from './helper.ts';
 import { createKey, isSigned, PSK_FILE, sign } from './keys.ts';
@@ -44,6 +45,7 @@ export class Transfers {
   readonly #store: AttemptStore;
   #source: Source;
   #target: Target;
+  #check: DiskCheck;
   /** The source's call, while it waits for the answer. */
   #call?: ServerResponse;
   #lastError?: string;
@@ -55,6 +57,7 @@ export class Transfers {
     this.#store = new AttemptStore(setup.directories.run);
     this.#source = new Source(this.#record);
     this.#target = new Target(this.#record);
+    this.#check = new DiskCheck(setup);
     machine.qmp.onEvent = (name): void => this.#onEvent(name);
   }
 
@@ -66,8 +69,8 @@ export class Transfers {
     const isWanted = attempt?.id === wanted?.id;
     const context = this.#contextOf(input, isWanted ? wanted : undefined);
     let result: TransferResult = {};
-    if (attempt?.role === 'Source') result = await this.#advance(this.#source, attempt, context);
-    if (attempt?.role === 'Target') result = await this.#advance(this.#target, attempt, context);
+    if (attempt?.role === 'Source') result = await this.#advanceSource(attempt, context);
+    if (attempt?.role === 'Target') result = await this.#advanceTarget(attempt, context);
     this.#answerWaitingCall(result);
     const isSwitching = attempt?.mode === 'Live' && result.report?.state === 'switching';
     const activePollMs = isSwitching ? SWITCHING_POLL_MS : ACTIVE_POLL_MS;
@@ -127,6 +130,8 @@ export class Transfers {
       this.#store.clear();
       this.#source = new Source(this.#record);
       this.#target = new Target(this.#record);
+      this.#check.cancel();
+      this.#check = new DiskCheck(this.#setup);
       this.#call?.destroy();
       this.#call = undefined;
     }
@@ -151,6 +156,26 @@ export class Transfers {
       },
     };
     return context;
+  }
+
+  /** A disk that has not passed its check is never offered, so the target gets nothing of it. */
+  async #advanceSource(attempt: SourceAttempt, context: Context): Promise<TransferResult> {
+    const request = context.request?.transfer;
+    const isDue = attempt.stage === 'new' && this.#record.sourceState(attempt.id) === 'present';
+    const result = isDue && request?.check && !request.order ? this.#check.poll(request) : {};
+    if (result === undefined) return { report: { id: attempt.id, state: 'preparing', isChecking: true } };
+    const checked = result.failure ? this.#source.fail(attempt, result.failure) : attempt;
+    return await this.#advance(this.#source, checked, context);
+  }
+
+  /** The disk is read back after the answer, for which the source would not wait that long. */
+  async #advanceTarget(attempt: TargetAttempt, context: Context): Promise<TransferResult> {
+    const request = context.request?.transfer;
+    const result = await this.#advance(this.#target, attempt, context);
+    if (!request?.check || result.report?.state !== 'accepted') return result;
+    const check = this.#store.attempt?.isReleased ? this.#check.poll(request) : undefined;
+    const outcome = check === undefined ? { isChecking: true } : { checksum: check.checksum, ...check.failure };
+    return { ...result, report: { ...result.report, ...outcome } };
   }
 
   async #advance<State extends AnyAttempt, Action extends string>(

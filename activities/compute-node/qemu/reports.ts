@@ -40,10 +40,12 @@ const transferSchema = z.object({
   message: shortText.optional(),
   details: z.string().max(MAX_DETAILS_LENGTH).optional(),
   progress: transferProgressSchema.optional().catch(undefined),
+  isChecking: z.boolean().optional(),
+  checksum: z.hash('sha256').optional(),
 });
 
 const snapshotSchema = transferSchema
-  .omit({ progress: true })
+  .omit({ progress: true, isChecking: true, checksum: true })
   .extend({ state: z.enum(['preparing', 'exported', 'failed']), pauseMs: count.optional() });
 
 const powerStatusSchema: z.ZodType<PowerStatus> = z.object({

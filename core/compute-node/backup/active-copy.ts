@@ -15,6 +15,9 @@ import { isComplete } from './observation.ts';
 import { toPeer } from './reports.ts';
 import { lacksDisk } from './restored-vm.ts';
 
+/** The reason of a backup whose claim has the whole disk. It frees the VM. */
+export const READING_BACK = 'ReadingBack';
+
 /** Returns the new `status.activeCopy`. */
 export function recordActiveCopy(vm: Vm, observation: VmObservation): ActiveCopy | undefined {
   const { activeCopy, placement } = vm.status;
@@ -38,7 +41,7 @@ function listOffers(vm: Vm, backups: readonly ComputeNodeBackup[]): Offer[] {
     .flatMap((backup): Offer[] => {
       const transfer = backup.status?.transfer;
       if (transfer === undefined || transfer.computeNodeUid !== vm.metadata.uid) return [];
-      if (transfer.stage === 'Creating' || transfer.stage === 'Starting') return [];
+      if (transfer.stage === 'Creating' || transfer.stage === 'Starting' || transfer.reason === READING_BACK) return [];
       if (backup.spec.repository !== undefined && (transfer.stage === 'Sent' || isComplete(backup))) return [];
       const role = isComplete(backup) ? 'Target' : 'Source';
       return [{ backup, copy: { id: transfer.id, backup: backup.metadata.name, role } }];

@@ -61,6 +61,8 @@ export function summarizeRestore(vm: Vm, observation: VmObservation): Summary | 
   if (observation.kind !== 'instance' || observation.node !== 'Ready' || power.state !== 'Running') return undefined;
   const { pod, agent, backups } = observation;
   if (pod === undefined || isTerminating(pod)) return undefined;
+  if (activeCopy !== undefined && reportOf(backups?.peer, activeCopy.id)?.isChecking)
+    return restoring("Checking the backup's data");
   if (activeCopy !== undefined) return restoring(`Copying the disk${describeProgress(activeCopy.id, observation)}`);
   if (agent === undefined || !lacksDisk(agent)) return undefined;
   const problem = findBackupProblem(vm, backups?.image);

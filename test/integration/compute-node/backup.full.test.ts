@@ -1,10 +1,11 @@
 /** Backups in a member cluster, with two controller replicas and simulated agents. The tests depend on their order. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { backupPodName } from '../../../core/compute-node/backup/names.ts';
 import { ABANDON_ANNOTATION } from '../../../core/compute-node/names.ts';
 import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import { createBackup, createVolume, SIZED, whenBackup, whenBackupHas } from './backup-fixture.ts';
 import { type ControlPlane, startControlPlane, startVmCluster, type VmCluster } from './fixture.ts';
-import { BEHAVIOR_LABEL } from './simulated-transfer.ts';
+import { BEHAVIOR_LABEL, CHECKSUM } from './simulated-transfer.ts';
 
 let east: ControlPlane;
 let west: VmCluster;
@@ -48,7 +49,7 @@ test('a backup waits for its VM, and survives the end of its workflow and of a c
   await east.exec('temporal', ['workflow', 'terminate', '--workflow-id', 'computenodebackup/default/monday']);
   await east.controllers[1]?.kill();
   await east.patchVm('db', { podLabels: null });
-  await whenBackup(east, 'monday', { phase: 'Completed', sizeGiB: 2 });
+  await whenBackup(east, 'monday', { phase: 'Completed', sizeGiB: 2, checksum: CHECKSUM });
   await whenBackupHas(west, 'monday', ['PersistentVolumeClaim']);
   expect(await east.holdfast('get', 'backups')).toMatch(/monday +db +Completed +2Gi +west/);
   await expect(
@@ -80,7 +81,13 @@ test('no VM can open the claim, or have a smaller disk', async () => {
 
 test('an object that is restored without its status, or with an older one, keeps its claim and is not taken again', async () => {
   const { completedAt, ...before } = await whenBackup(east, 'monday', { phase: 'Completed' });
-  const expected = { phase: 'Completed', completedAt, claimName: before.claimName, source: before.source };
+  const expected = {
+    phase: 'Completed',
+    completedAt,
+    claimName: before.claimName,
+    source: before.source,
+    checksum: CHECKSUM,
+  };
   await east.kubectl('annotate', 'computenodebackup/monday', `${ABANDON_ANNOTATION}=true`);
   await east.kubectl('delete', 'computenodebackup/monday');
   await createBackup(east, 'monday', 'db');
@@ -105,4 +112,19 @@ test("a VM is restored in the backup's cluster, also after a failure, and the de
   await east.whenStatus('next', { ...RUNNING, bootCount: 1 });
   await east.kubectl('delete', 'computenodebackups', '--all');
   await whenBackupHas(west, 'monday', []);
+});
+
+test('a backup whose data has changed becomes Lost with a Warning, and its VM does not boot', async () => {
+  await createVolume(west, 'tuesday');
+  await east.patchVm('next', SIZED);
+  await createBackup(east, 'tuesday', 'next');
+  await whenBackup(east, 'tuesday', { phase: 'Completed' });
+  await whenBackupHas(west, 'tuesday', ['PersistentVolumeClaim']);
+  await east.createVm('third', { image: { backup: 'tuesday' }, podLabels: { [BEHAVIOR_LABEL]: 'silent' } });
+  await whenBackup(east, 'tuesday', { transfer: { stage: 'Sent' } });
+  await west.kubectl('label', 'pod', backupPodName('tuesday'), `${BEHAVIOR_LABEL}=damaged`);
+  await whenBackup(east, 'tuesday', { phase: 'Lost', reason: 'Damaged' });
+  expect(await east.whenEvent('tuesday', 'Damaged')).toMatchObject({ type: 'Warning' });
+  await east.whenStatus('third', { ...failed('BackupUnusable', 'has damaged data'), bootCount: 0 });
+  await whenBackupHas(west, 'tuesday', ['PersistentVolumeClaim']);
 });

@@ -2,19 +2,22 @@
 import type { SnapshotReport, SnapshotRequest } from '../../../core/compute-node/snapshot.ts';
 import type { TransferReport, TransferRequest, TransferState } from '../../../core/compute-node/transfer.ts';
 
-/** A label for `spec.podLabels`: `slow` copies forever, `fail-live` fails live moves, and `silent` never accepts. */
+/** A label for `spec.podLabels`: `slow` copies forever, `fail-live` fails live moves, and `silent` never accepts. On a backup's pod, `damaged` changes its disk. */
 export const BEHAVIOR_LABEL = 'test.holdfast.dev/transfer';
 
+export const CHECKSUM = 'c4'.repeat(32);
+
 export function simulateTransfer(request: TransferRequest, before?: TransferReport, behavior?: string): TransferReport {
-  const { id, role, mode, order, peer } = request;
+  const { id, role, mode, order, check, peer } = request;
   const state = before?.id === id ? before.state : 'preparing';
   if (before?.id === id && ['accepted', 'refused', 'rolledBack'].includes(state)) return before;
   const report = (next: TransferState): TransferReport => ({ id, state: next });
   if (role === 'Target') {
     if (behavior === 'silent') return report(state);
     if (order !== undefined) return report('refused');
-    return report(peer?.state === 'yielded' ? 'accepted' : state);
+    return peer?.state === 'yielded' ? { id, state: 'accepted', checksum: check && CHECKSUM } : report(state);
   }
+  if (behavior === 'damaged' && check?.checksum === CHECKSUM) return { id, state: 'rolledBack', reason: 'Damaged' };
   if (order === 'TakeBack' || (order === 'Abort' && state !== 'yielded')) return report('rolledBack');
   if (peer === undefined || state === 'yielded') return report(state);
   if (behavior === 'fail-live' && mode === 'Live')

@@ -1,6 +1,6 @@
 /** Moves and copies of a disk without a guest, between two host pods. */
 import { randomBytes } from 'node:crypto';
-import { readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, readSync, statSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { run } from '../../../devstack/run.ts';
@@ -131,6 +131,65 @@ describeWith(HOST_POD_PREREQUISITES, 'a transfer of a stopped VM', () => {
     // The controller would remove the target, which has the only disk.
     abort(source, 'Source', id);
     await source.expectStatus({ transfer: { id, state: 'preparing' } });
+  });
+});
+
+const COPY = { mode: 'Copy', state: 'Stopped' } as const;
+
+async function takeBackup(name: string): Promise<{ vm: HostPod; backup: HostPod; checksum: string | undefined }> {
+  const [vm, backup] = await startPods(name);
+  writeFileSync(pathIn(vm, VARIABLES_FILE), randomBytes(540_672));
+  const relay = new Relay(vm, backup, { ...COPY, checks: { Target: {} } });
+  const { checksum } = await relay.expectReport('Target', { checksum: expect.stringMatching(/^[0-9a-f]{64}$/) });
+  await relay.complete();
+  const accepted = backup.statuses.flatMap(({ transfer }) => (transfer?.state === 'accepted' ? transfer : []));
+  expect(accepted.filter((report) => !report.isChecking && report.checksum !== checksum)).toEqual([]);
+  return { vm, backup, checksum };
+}
+
+async function expectDamaged(backup: HostPod, restored: HostPod, checksum?: string): Promise<void> {
+  const relay = new Relay(backup, restored, { ...COPY, checks: { Source: { checksum } } });
+  await relay.expectReport('Source', { state: 'rolledBack', reason: 'Damaged' });
+  await relay.expectReport('Target', { state: 'refused' });
+  relay.stop();
+  expect(diskFiles(restored).filter((name) => name !== 'root.ID.refused')).toEqual([]);
+}
+
+function flipByte(path: string, position: number): void {
+  const [file, byte] = [openSync(path, 'r+'), Buffer.alloc(1)];
+  readSync(file, byte, 0, 1, position);
+  writeSync(file, Buffer.of(byte.readUInt8() ^ 1), 0, 1, position);
+  closeSync(file);
+}
+
+describeWith(HOST_POD_PREREQUISITES, 'a backup in a claim', () => {
+  test.for([
+    ['root.raw', 700 * MIB + 1],
+    ['root.qcow2', 3 * MIB],
+  ] as const)('with %s is sent only while it has its checksum', async ([name, otherPosition]) => {
+    const [{ vm, backup, checksum }, restored] = await Promise.all([takeBackup(name), startTarget()]);
+    for (const [file, position] of [
+      [name, MIB],
+      [name, otherPosition],
+      [VARIABLES_FILE, 540_671],
+    ] as const) {
+      flipByte(pathIn(backup, file), position);
+      await expectDamaged(backup, restored, checksum);
+      flipByte(pathIn(backup, file), position);
+    }
+    // In the raw disk, the flipped byte has left zeros where there was a hole.
+    await new Relay(backup, restored, { ...COPY, checks: { Source: { checksum } } }).complete();
+    await expectCopy(vm, restored, name);
+  });
+
+  test('without a checksum is sent unless qemu-img finds damage', async () => {
+    const [{ vm, backup }, first, second] = await Promise.all([takeBackup('root.qcow2'), startTarget(), startTarget()]);
+    await new Relay(backup, first, { ...COPY, checks: { Source: {} } }).complete();
+    await expectCopy(vm, first, 'root.qcow2');
+    truncateSync(pathIn(backup, 'root.qcow2'), 2 * MIB);
+    await expectDamaged(backup, second);
+    flipByte(pathIn(backup, 'root.qcow2'), 0);
+    await expectDamaged(backup, second);
   });
 });
 

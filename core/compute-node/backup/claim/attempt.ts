@@ -1,10 +1,11 @@
 /** Follows one copy between a backup's claim and a VM's pod, in either direction. */
+import type { BackupTransfer } from '../../../../crds/compute/compute-node-backup.ts';
 import { conditionOf, isTerminating } from '../../../pods/predicates.ts';
 import { isAlive } from '../../migration/peer.ts';
 import type { Cause } from '../../observation.ts';
 import { explainDeadNode, findContainerProblem } from '../../pod-problems.ts';
 import type { TransferReport } from '../../transfer.ts';
-import { findCopyObstacle } from '../active-copy.ts';
+import { findCopyObstacle, READING_BACK } from '../active-copy.ts';
 import {
   awaitPod,
   type BackupAttempt,
@@ -24,7 +25,10 @@ import { isComplete, isPodOfTransfer, type ObservedVm } from '../observation.ts'
 import { findDeletionFailure } from '../obstacles.ts';
 import { reportOf } from '../reports.ts';
 
-type Outcome = { kind: 'succeeded' } | Unfinished;
+type Outcome = { kind: 'succeeded'; checksum?: string } | Unfinished;
+
+/** This takes as long as reading the disk does, so the time limit for connecting begins after it. */
+const CHECKING: Cause = { reason: 'Checking', message: "Checking the backup's data" };
 
 /** An agent whose peer's node has died can report only a lost connection. */
 export function advanceAttempt(attempt: BackupAttempt): Outcome {
@@ -38,7 +42,8 @@ export function advanceAttempt(attempt: BackupAttempt): Outcome {
 function followAttempt(attempt: BackupAttempt): Outcome {
   const { backup, transfer, own, other } = attempt;
   const reports = listReports(attempt);
-  if (reports.some(({ state }) => state === 'accepted')) return { kind: 'succeeded' };
+  if (reports.some(({ state }) => state === 'accepted') || transfer.reason === READING_BACK)
+    return isComplete(backup) ? { kind: 'succeeded' } : awaitChecksum(attempt);
   if (other === undefined || (isTerminating(other.vm) && !precedesDeletion(backup, other.vm)))
     return vmDeleted(transfer);
   const pod = own.pod !== undefined && isPodOfTransfer(backup, own.pod) ? own.pod : undefined;
@@ -58,6 +63,24 @@ function listReports({ backup, transfer, own, other }: BackupAttempt): TransferR
   const sides = isComplete(backup) ? [other?.instance, own] : [own, other?.instance];
   return sides.flatMap((side) => reportOf(side, transfer.id) ?? []);
 }
+
+/** The claim has the disk, so the VM no longer matters. An agent before 0.5 reports no checksum. */
+function awaitChecksum(attempt: BackupAttempt): Outcome {
+  const { backup, transfer, own } = attempt;
+  const report = reportOf(own, transfer.id);
+  if (report?.reason !== undefined) return failed(report.reason, report.message ?? 'The disk could not be read back');
+  if (report?.state === 'accepted' && !report.isChecking) return { kind: 'succeeded', checksum: report.checksum };
+  if (!isAlive(own.pod) || own.isNodeDown) return podLost(backup);
+  if (transfer.stage !== 'Sent')
+    return awaitChecksum({ ...attempt, transfer: { ...restartWait(attempt), stage: 'Sent' } });
+  const message = `Pod ${backupPodName(backup.metadata.name)} is reading the disk back. The VM is no longer needed`;
+  return wait(attempt, { reason: READING_BACK, message }, report?.isChecking ? undefined : transfer.since);
+}
+
+const restartWait = ({ transfer, options }: BackupAttempt): BackupTransfer => ({
+  ...transfer,
+  since: new Date(options.nowMs).toISOString(),
+});
 
 function awaitAgent(attempt: BackupAttempt): Outcome {
   const { agent } = attempt.own;
@@ -101,6 +124,8 @@ function followCopy(attempt: BackupAttempt, { instance }: ObservedVm): Outcome {
   if (sender === 'yielded') return enter(attempt, 'Sent', transfer.podUid);
   if (transfer.stage === 'Copying') return { kind: 'open', transfer };
   if (sender === 'copying') return enter(attempt, 'Copying', transfer.podUid);
+  if (reportOf(own, transfer.id)?.isChecking) return wait(attempt, CHECKING);
+  if (transfer.reason === CHECKING.reason) return enter(attempt, 'Admitted', transfer.podUid);
   const message = `The agents have not connected. If this lasts, check that NetworkPolicies allow traffic between the pods ${pods}`;
   return wait(attempt, { reason: 'Connecting', message }, transfer.since);
 }

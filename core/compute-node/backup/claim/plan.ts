@@ -2,6 +2,7 @@
 import type { BackupStatus } from '../../../../crds/compute/compute-node-backup.ts';
 import { isTerminating } from '../../../pods/predicates.ts';
 import { DISK_MISSING } from '../../protocol.ts';
+import { DISK_DAMAGED } from '../../transfer.ts';
 import { type BackupDecision, summarizeDeletion } from '../decision.ts';
 import { BACKUP_FINALIZER } from '../names.ts';
 import {
@@ -46,8 +47,15 @@ function advance(backup: Backup, observation: BackupObservation, options: Backup
   if (cluster.kind !== 'objects') return status;
   // A claim that returns may have the disk.
   if (lacksVolumeClaim(backup, observation))
-    return { ...status, transfer: undefined, failedRestores: undefined, isDiskMissing: undefined, node: undefined };
-  if (status.isDiskMissing) return status;
+    return {
+      ...status,
+      transfer: undefined,
+      failedRestores: undefined,
+      isDiskMissing: undefined,
+      isDamaged: undefined,
+      node: undefined,
+    };
+  if (status.isDiskMissing || status.isDamaged) return status;
   const found = { ...status, clusterUid: cluster.clusterUid, node: cluster.claimNode };
   return { ...found, ...advanceRestores({ ...backup, status: found }, cluster, vms, options) };
 }
@@ -73,6 +81,12 @@ function summarize(backup: Backup, observation: BackupObservation): BackupSummar
       phase: 'Lost',
       reason: DISK_MISSING,
       message: `PersistentVolumeClaim ${claimName} in cluster ${cluster} has no disk`,
+    };
+  if (backup.status.isDamaged)
+    return {
+      phase: 'Lost',
+      reason: DISK_DAMAGED,
+      message: `PersistentVolumeClaim ${claimName} in cluster ${cluster} has damaged data. Restore another backup`,
     };
   if (lacksVolumeClaim(backup, observation))
     return {

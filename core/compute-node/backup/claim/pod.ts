@@ -137,7 +137,11 @@ export function requestPatch(backup: Backup, pod: Pod, vms: readonly ObservedVm[
   const { id } = transfer;
   const peer = toPeer(findTransferVm(backup, vms)?.instance, id);
   const role = isComplete(backup) ? 'Source' : 'Target';
-  const request = canonicalJson({ ...STOPPED, transfer: { id, role, mode: 'Copy', peer } } satisfies PowerRequest);
+  const check = { checksum: backup.status.checksum };
+  const request = canonicalJson({
+    ...STOPPED,
+    transfer: { id, role, mode: 'Copy', check, peer },
+  } satisfies PowerRequest);
   if (pod.metadata.annotations?.[POWER_REQUEST_ANNOTATION] === request) return undefined;
   return { metadata: { annotations: { [POWER_REQUEST_ANNOTATION]: request } } };
 }

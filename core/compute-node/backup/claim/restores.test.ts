@@ -99,6 +99,26 @@ describe('a completed backup', () => {
     expect(plan(backupWith(status, { deletionTimestamp: NOW }), [target()]).step).toBe('deleteBackupClaim');
   });
 
+  test('is checked without a time limit, after which the agents have their time to connect', () => {
+    const checking = backupObjects({ transfer: reportIn('preparing', { isChecking: true }) });
+    const vms = [target('db', ACTIVE)];
+    const { status } = plan(completed({ transfer: transferAt('Admitted', { since: LONG_AGO }) }), vms, checking);
+    expect(status.transfer).toMatchObject({ reason: 'Checking' });
+    const checked = backupObjects({ transfer: reportIn('preparing') });
+    expect(plan(backupWith(status), vms, checked).status.transfer).toMatchObject({
+      stage: 'Admitted',
+      since: new Date(NOW).toISOString(),
+    });
+  });
+
+  test('is Lost if its data is damaged, and is offered to no other VM', () => {
+    const damaged = backupObjects({ transfer: reportIn('rolledBack', { reason: 'Damaged' }) });
+    const { status } = plan(completed({ transfer: transferAt('Admitted') }), [target('db', ACTIVE)], damaged);
+    const later = plan(backupWith(status), [target('web')]).status;
+    expect(later).toMatchObject({ phase: 'Lost', reason: 'Damaged', transfer: undefined });
+    expect(plan(backupWith(status, { deletionTimestamp: NOW }), [target()]).step).toBe('deleteBackupClaim');
+  });
+
   test('is not deleted while a placed VM waits for it', () => {
     expect(plan(completed({}, { deletionTimestamp: NOW }), [target()])).toMatchObject({
       status: { phase: 'Terminating', reason: 'InUse' },

@@ -6,6 +6,7 @@ import { backoffMs } from '../../../util/backoff.ts';
 import { truncateText } from '../../../util/truncate.ts';
 import type { Cause } from '../../observation.ts';
 import { DISK_MISSING } from '../../protocol.ts';
+import { DISK_DAMAGED } from '../../transfer.ts';
 import { findCopyObstacle } from '../active-copy.ts';
 import { newTransfer } from '../attempt.ts';
 import {
@@ -29,7 +30,7 @@ const MAX_MESSAGE_LENGTH = 1024;
 export function listDependents({ status }: Backup, vms: readonly ObservedVm[]): ObservedVm[] {
   const isDependent = ({ vm }: ObservedVm): boolean =>
     backupToRestore(vm) !== undefined && !isTerminating(vm) && vm.status?.placement?.clusterUid === status.clusterUid;
-  return status.isDiskMissing ? [] : vms.filter(isDependent);
+  return status.isDiskMissing || status.isDamaged ? [] : vms.filter(isDependent);
 }
 
 /** The placed VMs that are being restored, or may ask for it without another request of a user. */
@@ -52,7 +53,7 @@ export function advanceRestores(
   objects: BackupObjects,
   vms: readonly ObservedVm[],
   options: BackupPlanOptions,
-): Pick<BackupStatus, 'transfer' | 'failedRestores' | 'isDiskMissing'> {
+): Pick<BackupStatus, 'transfer' | 'failedRestores' | 'isDiskMissing' | 'isDamaged'> {
   const { transfer, failedRestores = [] } = backup.status;
   const readers = listReaders(backup, vms);
   const failures = failedRestores.filter((each) => readers.some(({ vm }) => vm.metadata.uid === each.computeNodeUid));
@@ -64,10 +65,12 @@ export function advanceRestores(
     const next = chooseNext(readers, failures, options.nowMs);
     return result(next && newTransfer(next, options));
   }
+  const ownReason = reportOf(objects, transfer.id)?.reason;
+  if (ownReason === DISK_MISSING) return { ...result(undefined, []), isDiskMissing: true };
+  if (ownReason === DISK_DAMAGED) return { ...result(undefined, []), isDamaged: true };
   const other = findTransferVm(backup, readers);
   if (other === undefined) return result(undefined);
   const outcome = advanceAttempt({ backup, transfer, own: objects, other, options });
-  if (reportOf(objects, transfer.id)?.reason === DISK_MISSING) return { ...result(undefined, []), isDiskMissing: true };
   const ofOthers = failures.filter(({ computeNodeUid }) => computeNodeUid !== transfer.computeNodeUid);
   if (outcome.kind === 'succeeded') return result(undefined, ofOthers);
   if (outcome.kind === 'failed')

@@ -13,10 +13,13 @@ import {
 } from '../../../../test/support/fixtures/backups.ts';
 import { type Changes, LONG_AGO, NOW, scenario } from '../../../../test/support/fixtures/vm-scenario.ts';
 import { ABANDON_ANNOTATION, POWER_REQUEST_ANNOTATION } from '../../names.ts';
+import type { Vm } from '../../observation.ts';
+import { recordActiveCopy } from '../active-copy.ts';
 import { listBackupEvents } from '../events.ts';
 import type { Backup, BackupObservation, ObservedVm } from '../observation.ts';
 import { planBackup } from '../plan.ts';
 import { requestPatch } from './pod.ts';
+import { toRecord } from './record.ts';
 
 const ACTIVE = { activeCopy: { id: 't', backup: 'monday', role: 'Source' } };
 const DELETED = { deletionTimestamp: NOW };
@@ -94,6 +97,7 @@ describe('an attempt', () => {
       id: 't',
       role: 'Target',
       mode: 'Copy',
+      check: {},
       peer: { id: 't', state: 'copying', details: 'key', address: '192.0.2.1' },
     });
   });
@@ -103,6 +107,37 @@ describe('an attempt', () => {
     expect([status.phase, status.transfer, step]).toEqual(['Completed', undefined, 'markBackupClaim']);
     expect(plan(backupWith(status), { ...backupObjects(), markedClaims: [CLAIM] }).step).toBe('deleteBackupPod');
     expect(status.conditions).toMatchObject([{ type: 'Ready', status: 'True' }]);
+  });
+
+  test('frees the VM while it reads the disk back without a time limit, and then records the checksum', () => {
+    const reading = backupObjects({ transfer: reportIn('accepted', { isChecking: true }) });
+    const { status } = plan(at('Copying', { since: LONG_AGO }), reading, source(ACTIVE));
+    expect(status).toMatchObject({ phase: 'Copying', reason: 'ReadingBack' });
+    const [{ vm, instance }] = source(ACTIVE, { instance: { backups: { offering: [backupWith(status)] } } }) as [
+      ObservedVm,
+    ];
+    expect(recordActiveCopy(vm as Vm, instance!)).toBeUndefined();
+    const late = backupWith({ ...status, transfer: { ...status.transfer!, since: LONG_AGO } });
+    expect(plan(late, reading, []).status.reason).toBe('ReadingBack');
+    const read = backupObjects({ transfer: reportIn('accepted', { checksum: 'sum' }) });
+    const done = plan(late, read, source({ rootSizeGiB: 20 })).status;
+    expect(done).toMatchObject({ phase: 'Completed', checksum: 'sum', sizeGiB: 10 });
+    expect(toRecord(backupWith(done)).checksum).toBe('sum');
+  });
+
+  test("is not complete on the VM's report alone, which has no checksum", () => {
+    const vms = source(ACTIVE, { agent: { transfer: reportIn('accepted') } });
+    const { status } = plan(at('Copying', { since: LONG_AGO }), backupObjects(), vms);
+    expect(status).toMatchObject({ phase: 'Copying', reason: 'ReadingBack' });
+  });
+
+  test.each([
+    ['ReadFailed', backupObjects({ transfer: reportIn('accepted', { reason: 'ReadFailed' }) })],
+    ['PodLost', ONLY_CLAIM],
+    ['NodeUnreachable', { ...backupObjects(), isNodeDown: true }],
+  ])('fails with %s if the disk cannot be read back', (reason, objects) => {
+    const reading = at('Sent', { reason: 'ReadingBack', podUid: 'pod' });
+    expect(plan(reading, objects).status).toMatchObject({ phase: 'Failed', reason });
   });
 
   test('warns of the data disks that it left out', () => {

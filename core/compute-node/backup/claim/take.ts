@@ -4,6 +4,7 @@ import type { BackupStatus } from '../../../../crds/compute/compute-node-backup.
 import { isTerminating } from '../../../pods/predicates.ts';
 import type { Cause } from '../../observation.ts';
 import { explainDeadNode } from '../../pod-problems.ts';
+import { READING_BACK } from '../active-copy.ts';
 import { newTransfer } from '../attempt.ts';
 import { newVolumeClaimName } from '../names.ts';
 import {
@@ -36,9 +37,10 @@ export function advanceBackup(
   const other = findTransferVm(backup, vms);
   const outcome = advanceAttempt({ backup, transfer: status.transfer, own: cluster, other, options });
   if (outcome.kind === 'failed') return { ...status, ...ENDED, phase: 'Failed', ...outcome.cause };
-  // The disk can still grow while the copy waits.
-  const current = { ...status, ...(other && describeVm(other.vm)) };
-  if (outcome.kind === 'succeeded') return { ...current, ...ENDED, completedAt: new Date(options.nowMs).toISOString() };
+  // The disk can still grow while the copy waits. What the VM does after the copy is not in the backup.
+  const current = other && status.transfer.reason !== READING_BACK ? { ...status, ...describeVm(other.vm) } : status;
+  if (outcome.kind === 'succeeded')
+    return { ...current, ...ENDED, checksum: outcome.checksum, completedAt: new Date(options.nowMs).toISOString() };
   const { transfer } = outcome;
   const sent = reportOf(other?.instance, transfer.id)?.progress;
   const progress = sent && { diskBytes: sent.diskBytes, diskTotalBytes: sent.diskTotalBytes };

@@ -19,6 +19,8 @@ status:
   claimName: backup-monday-5c1d9a42
   node: node-2
   isDiskMissing: false
+  checksum: c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4c4
+  isDamaged: false
   transfer:
     id: 0b9d6f0e-3a57-4c1e-9f2d-6e8a4b7c5d13
     computeNode: restored
