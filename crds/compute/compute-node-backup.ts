@@ -101,6 +101,11 @@ const statusSchema = z
       .describe(
         'Since when a backup to a repository has waited for something other than its turn. It fails an hour later.',
       ),
+    computeNodeUid: name
+      .optional()
+      .describe(
+        'UID of the first ComputeNode that the backup has found. It fails rather than copy a later VM of that name.',
+      ),
     startedAt: timestamp.optional().describe('When the controller began to take the backup.'),
     completedAt: timestamp.optional().describe('When it was complete. A backup with this field is never taken again.'),
     sizeGiB: count.optional().describe('Size of the root disk, rounded up. A restored VM has at least this size.'),

@@ -1,6 +1,7 @@
 import {
   type BackupObservation,
   isComplete,
+  isOpen,
   type ObservedVm,
   unobserved,
 } from '../../../core/compute-node/backup/observation.ts';
@@ -62,7 +63,8 @@ function listCachedVms(ports: VmPorts, backup: ComputeNodeBackup): readonly Comp
 
 async function listCurrentVms(ports: VmPorts, backup: ComputeNodeBackup): Promise<readonly ComputeNode[]> {
   const cached = listCachedVms(ports, backup);
-  const name = backup.status?.transfer?.computeNode;
+  // A lagging cache would tie the backup to an earlier VM of the name, or take its VM for deleted.
+  const name = isOpen(backup) ? backup.spec.computeNode : backup.status?.transfer?.computeNode;
   if (name === undefined) return cached;
   const current = await findObject(ports.client, computeNodes, { namespace: backup.metadata.namespace, name });
   return [...cached.filter(({ metadata }) => metadata.name !== name), ...(current === undefined ? [] : [current])];

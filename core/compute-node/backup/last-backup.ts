@@ -8,6 +8,7 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { findCondition } from '../../util/conditions.ts';
 import type { Cause, Instance } from '../observation.ts';
 import { compareAge, isComplete, isOpen } from './observation.ts';
+import { hasLostVm } from './source-vm.ts';
 
 type Backups = Pick<Instance, 'backups'>;
 
@@ -22,11 +23,10 @@ const deletedAtMs = ({ metadata }: ComputeNode): number => Date.parse(metadata.d
 export const precedesDeletion = (backup: ComputeNodeBackup, vm: ComputeNode): boolean =>
   !isComplete(backup) && !isTerminating(backup) && createdAtMs(backup) <= deletedAtMs(vm);
 
-/** Oldest first. An upload can belong to an earlier VM of the name. */
+/** Oldest first. A backup can belong to an earlier VM of the name. */
 function listRequested(vm: ComputeNode, { backups }: Backups): ComputeNodeBackup[] {
-  const { uid } = vm.metadata;
   return (backups?.atDeletion ?? [])
-    .filter((backup) => precedesDeletion(backup, vm) && (backup.status?.transfer?.computeNodeUid ?? uid) === uid)
+    .filter((backup) => precedesDeletion(backup, vm) && !hasLostVm(backup, vm))
     .sort(compareAge);
 }
 

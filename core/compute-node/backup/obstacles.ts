@@ -8,6 +8,7 @@ import { findCopyObstacle } from './active-copy.ts';
 import { precedesDeletion } from './last-backup.ts';
 import type { Backup, BackupPlanOptions, ObservedVm } from './observation.ts';
 import { isWaitingForTurn } from './queue.ts';
+import { hasLostVm } from './source-vm.ts';
 
 /** A VM that only an agent of 0.2 has run may not have reported a size. */
 export const rootSizeOf = ({ spec, status }: ComputeNode): number | undefined =>
@@ -54,13 +55,18 @@ function findOldAgent(subject: string, { runtime, agent }: Instance): Cause | un
   };
 }
 
-/** The failure of a backup that the deletion of its VM must not wait for any longer. Such a VM gets no new pod. */
+/** The failure of a backup whose VM is gone, or whose VM's deletion must not wait any longer. Such a VM gets no new pod. */
 export function findDeletionFailure(
   backup: Backup,
   source: ObservedVm | undefined,
   obstacle: Cause | undefined,
   { nowMs, timeoutMs }: BackupPlanOptions,
 ): Cause | undefined {
+  if (hasLostVm(backup, source?.vm))
+    return {
+      reason: 'ComputeNodeDeleted',
+      message: `ComputeNode ${backup.spec.computeNode} was deleted before the backup was taken. A later VM of that name needs a new backup`,
+    };
   if (obstacle === undefined || source?.instance === undefined) return undefined;
   const { vm, instance } = source;
   if (!precedesDeletion(backup, vm) || isWaitingForTurn(obstacle)) return undefined;

@@ -7,7 +7,8 @@ import { truncateText } from '../../util/truncate.ts';
 import { MAX_MESSAGE_LENGTH } from '../plan.ts';
 import { planClaimBackup } from './claim/plan.ts';
 import type { BackupDecision } from './decision.ts';
-import type { Backup, BackupObservation, BackupPlanOptions, BackupSummary } from './observation.ts';
+import type { BackupObservation, BackupPlanOptions, BackupSummary } from './observation.ts';
+import { recordSourceVm } from './source-vm.ts';
 import type { BackupStep } from './steps.ts';
 import { planUpload } from './upload.ts';
 
@@ -21,7 +22,8 @@ export function planBackup(
   observation: BackupObservation,
   options: BackupPlanOptions,
 ): BackupPlan {
-  const backup: Backup = { ...stored, status: { ...stored.status, observedGeneration: stored.metadata.generation } };
+  const status = { ...stored.status, observedGeneration: stored.metadata.generation };
+  const backup = recordSourceVm({ ...stored, status }, observation);
   const { repository } = observation;
   const decision =
     repository === undefined

@@ -99,10 +99,10 @@ function begin(backup: Backup, observation: UploadObservation, options: BackupPl
     findExportObstacle(backup, source) ??
     findRepositoryObstacle(backup, observation.repository) ??
     findEarlierPod(backup, observation);
-  // In a new cluster, a listing may yet find the snapshot of this name.
-  if (source === undefined) return { ...status, ...obstacle, blockedSince: undefined };
   const failure = findDeletionFailure(backup, source, obstacle, options);
   if (failure !== undefined) return fail(status, failure);
+  // In a new cluster, a listing may yet find the snapshot of this name.
+  if (source === undefined) return { ...status, ...obstacle, blockedSince: undefined };
   if (obstacle !== undefined) return block(status, obstacle, options);
   const { placement, firmware } = source.vm.status ?? {};
   const { cluster, clusterUid } = placement ?? {};

@@ -8233,6 +8233,10 @@ spec:
                   type: string
                   maxLength: 64
                   format: date-time
+                computeNodeUid:
+                  description: UID of the first ComputeNode that the backup has found. It fails rather than copy a later VM of that name.
+                  type: string
+                  maxLength: 253
                 startedAt:
                   description: When the controller began to take the backup.
                   type: string

@@ -128,3 +128,14 @@ test('a backup whose data has changed becomes Lost with a Warning, and its VM do
   await east.whenStatus('third', { ...failed('BackupUnusable', 'has damaged data'), bootCount: 0 });
   await whenBackupHas(west, 'tuesday', ['PersistentVolumeClaim']);
 });
+
+test('a backup that waits for a VM fails with its deletion, and leaves a later VM of the name alone', async () => {
+  const { metadata } = await east.createVm('reborn', { ...SIZED, powerState: 'Stopped' });
+  await createBackup(east, 'wednesday', 'reborn');
+  await whenBackup(east, 'wednesday', { reason: 'NeverBooted', computeNodeUid: metadata.uid });
+  await east.deleteVms('reborn');
+  await east.createVm('reborn', SIZED);
+  await east.whenStatus('reborn', RUNNING);
+  const { claimName } = await whenBackup(east, 'wednesday', failed('ComputeNodeDeleted', 'A later VM'));
+  expect(claimName).toBeUndefined();
+});

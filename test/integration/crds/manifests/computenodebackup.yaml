@@ -9,6 +9,7 @@ status:
   reason: DataDisksSkipped
   message: The backup has only the root disk
   progress: { diskBytes: 21474836480, diskTotalBytes: 21474836480 }
+  computeNodeUid: database-uid
   startedAt: "2026-01-01T00:00:00Z"
   completedAt: "2026-01-01T00:01:00Z"
   sizeGiB: 20
