@@ -2,7 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { listBackupNodes } from '../../core/compute-node/backup/claim/shared-node.ts';
 import { diskName, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
-import { fail, keepsDisk, withCause } from '../../core/compute-node/migration/advance.ts';
+import { GRACE_PERIOD_MS, getsGracePeriod } from '../../core/compute-node/disks/expiry.ts';
+import { fail, keepsDisk, retainsDisk, withCause } from '../../core/compute-node/migration/advance.ts';
 import { asPeer, swapSides, toTargetPlacement } from '../../core/compute-node/migration/peer.ts';
 import { asStandby, swapWithStandby } from '../../core/compute-node/migration/reattach.ts';
 import { enterPhase, isUndecided, keepsVolumeClaim } from '../../core/compute-node/migration/record.ts';
@@ -10,12 +11,13 @@ import { listRelays } from '../../core/compute-node/migration/steps.ts';
 import { type MigrationAttempt, placeTarget, TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import type { Instance, PlacedVm } from '../../core/compute-node/observation.ts';
 import type { PlacementInput } from '../../core/compute-node/placement/types.ts';
+import { formatRfc3339 } from '../../core/util/timestamps.ts';
 import type { Allocation } from '../../crds/compute/allocation.ts';
 import type { Migration } from '../../crds/compute/migration.ts';
 import { listBackupsOf } from './backup/indexes.ts';
 import { readUserData } from './inputs.ts';
 import { readPlacementInput } from './inventory.ts';
-import { reportKeptDisk, UNDECIDED_COPY } from './kept-disk.ts';
+import { EXPIRES_IN_A_DAY, reportKeptDisk, UNDECIDED_COPY } from './kept-disk.ts';
 import type { VmPorts } from './ports.ts';
 import { DELETING_DISK, StepError, type VmProvider } from './provider.ts';
 import { confirm } from './reserve.ts';
@@ -126,8 +128,12 @@ export async function releasePeer(
     (isUndecided(migration) && keepsDisk(vm, { backups, keepsDeletedDisks }));
   const isOutOfReach = peer.node !== 'Ready' && rootDiskOf(side, placement).diskId !== undefined;
   const keepDisk = placement.state === 'Bound' && (mayBeNewer || isOutOfReach);
+  // This copy stays no longer than the VM's own. Only a pod on its node can set that.
+  const isExpiring =
+    keepDisk && !isOutOfReach && !retainsDisk(vm, { backups }) && getsGracePeriod(vm, { keepsDeletedDisks });
+  const expiresAt = isExpiring ? formatRfc3339(ports.nowMs() + GRACE_PERIOD_MS) : undefined;
   try {
-    await provider.destroy(side, peer, { keepDisk });
+    await provider.destroy(side, peer, { keepDisk: keepDisk && !isExpiring, expiresAt });
   } catch (error) {
     // The workflow repeats the step, and a wait that is part of every migration deserves no warning.
     if (error instanceof StepError && error.reason === DELETING_DISK) return;
@@ -141,6 +147,9 @@ export async function releasePeer(
       ports,
       side,
       'DiskLeftBehind',
-      mayBeNewer ? UNDECIDED_COPY : 'This copy is not needed, and can be deleted',
+      [
+        mayBeNewer ? UNDECIDED_COPY : 'This copy is not needed, and can be deleted',
+        ...(isExpiring ? [EXPIRES_IN_A_DAY] : []),
+      ].join('. '),
     );
 }

@@ -151,7 +151,13 @@ export interface LocalDisk {
   owner?: DiskOwner;
   /** From `EXPIRY_LINK`, for the disk of a deleted VM. */
   expiresAt?: string;
+  /** Set if the directory has data, but no disk that a VM can boot. */
+  remnant?: Remnant;
 }
+
+/** `HandedOver` is the whole disk of a migration's source. `Incomplete` is what a copy or a restore had received. */
+export const REMNANTS = ['HandedOver', 'Incomplete'] as const;
+export type Remnant = (typeof REMNANTS)[number];
 
 /** What a node's qemu can give to guests. Lists are separated by spaces, because the controller caches every report. */
 export interface CpuSupport {

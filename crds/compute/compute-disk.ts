@@ -13,7 +13,9 @@ const specSchema = z.object({
     ),
   reason: name
     .optional()
-    .describe('Why the disk is orphaned: `UsedByPod`, `NoOwner` or `NamespaceGone`. Why it is lost: `NodeDeleted`.'),
+    .describe(
+      'Why the disk is orphaned: `UsedByPod`, `HandedOver`, `Incomplete`, `NoOwner` or `NamespaceGone`. Why it is lost: `NodeDeleted`.',
+    ),
   message: z
     .string()
     .max(4096)

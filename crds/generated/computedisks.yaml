@@ -78,7 +78,7 @@ spec:
                     - Lost
                   description: A `Retained` disk is ready for `spec.root.disk` of a ComputeNode in this namespace. An `Orphaned` one is not. A `Lost` one was on a node that has been deleted.
                 reason:
-                  description: "Why the disk is orphaned: `UsedByPod`, `NoOwner` or `NamespaceGone`. Why it is lost: `NodeDeleted`."
+                  description: "Why the disk is orphaned: `UsedByPod`, `HandedOver`, `Incomplete`, `NoOwner` or `NamespaceGone`. Why it is lost: `NodeDeleted`."
                   type: string
                   maxLength: 253
                 message:

@@ -37,6 +37,18 @@ test('lists the directories with a root disk in order, with their owners', () =>
   expect(logged).toEqual([]);
 });
 
+test.for([
+  [[`root.qcow2.${idOf(7)}.yielded`], 'HandedOver'],
+  [[`root.${idOf(7)}.incoming`, `transfer.${idOf(7)}.target`], 'Incomplete'],
+  [[`root.${idOf(7)}.refused`], 'Incomplete'],
+  [['.holdfast-restore-1'], 'Incomplete'],
+  [[`root.${idOf(7)}.refused`, 'root.raw'], undefined],
+] as const)('lists a directory with %j as the remnant %s', ([names, remnant]) => {
+  const { add, list } = createNode();
+  add(idOf(1), Object.fromEntries(names.map((name) => [name, ''])));
+  expect(list()).toEqual([{ id: idOf(1), remnant }]);
+});
+
 test('lists nothing if the directory is empty, missing or unreadable', () => {
   const { root, list, logged } = createNode();
   expect(list()).toEqual([]);

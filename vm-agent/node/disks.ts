@@ -17,8 +17,9 @@ export function createDiskLister(root: string, log: (line: string) => void): () 
   let previous = new Set<string>();
   return () => {
     const problems = new Set<string>();
-    // If the report is full, the disks that expire last are left out.
-    const byExpiry = listDisks(root, problems).toSorted((a, b) => expiryOf(a) - expiryOf(b));
+    // If the report is full, remnants and the disks that expire last are left out.
+    const rank = ({ remnant }: LocalDisk): number => Number(remnant !== undefined);
+    const byExpiry = listDisks(root, problems).toSorted((a, b) => rank(a) - rank(b) || expiryOf(a) - expiryOf(b));
     const disks = limitSize(byExpiry, problems);
     for (const problem of problems) if (!previous.has(problem)) log(problem);
     previous = problems;
@@ -37,10 +38,11 @@ function listDisks(root: string, problems: Set<string>): LocalDisk[] {
   };
   return (attempt(root, listIds) ?? []).flatMap((id) => {
     const data = join(root, id, 'data');
-    if (!attempt(data, hasRootDisk)) return [];
+    const content = attempt(data, describeContent);
+    if (content === undefined) return [];
     const owner = attempt(join(data, OWNER_FILE), readOwner);
     const expiresAt = attempt(join(root, id, EXPIRY_LINK), readExpiry);
-    return [{ id, ...(owner && { owner }), ...(expiresAt && { expiresAt }) }];
+    return [{ id, ...content, ...(owner && { owner }), ...(expiresAt && { expiresAt }) }];
   });
 }
 
@@ -50,11 +52,15 @@ const listIds = (root: string): string[] =>
     .map(({ name }) => name)
     .toSorted();
 
-function hasRootDisk(data: string): boolean {
+/** Undefined if the directory has none of a guest's data. The names are those of transfer/disk-record.ts and restic/restore.ts. */
+function describeContent(data: string): Pick<LocalDisk, 'remnant'> | undefined {
+  if (!lstatSync(data).isDirectory()) return undefined;
   const candidates = [rootDisk(data, 'qcow2'), rootDisk(data, 'raw')];
-  return (
-    lstatSync(data).isDirectory() && candidates.some(({ path }) => lstatSync(path, { throwIfNoEntry: false })?.isFile())
-  );
+  if (candidates.some(({ path }) => lstatSync(path, { throwIfNoEntry: false })?.isFile())) return {};
+  const names = readdirSync(data);
+  if (names.some((name) => /^root\..*\.yielded$/.test(name))) return { remnant: 'HandedOver' };
+  const isPart = (name: string): boolean => /^root\..*\.(incoming|refused)$|^\.holdfast-restore-/.test(name);
+  return names.some(isPart) ? { remnant: 'Incomplete' } : undefined;
 }
 
 const expiryOf = ({ expiresAt }: LocalDisk): number => (expiresAt === undefined ? 0 : Date.parse(expiresAt));

@@ -8,6 +8,7 @@ import type { LocalDisk } from '../../core/compute-node/protocol.ts';
 import type { ComputeDisk } from '../../crds/compute/compute-disk.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
+import { mergePatch } from '../../kubernetes/patches.ts';
 import { ObjectStore } from '../../kubernetes/store.ts';
 import { computeNode } from '../../test/support/fixtures/compute-nodes.ts';
 import { apiError, FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
@@ -59,7 +60,7 @@ function createFixture() {
   fill(freshStore(cache.storage.claims), CLAIM);
   const connection = { uid: 'uid', cache, isFresh: () => true };
   const clusters = [{ name: 'east', connection }];
-  const [client, warn] = [new FakeCluster(), vi.fn()];
+  const [client, warn, record] = [new FakeCluster(), vi.fn(), vi.fn()];
   const stores = { computeNodes: freshStore(), computeClusters: freshStore(), computeDisks: freshStore() };
   const namespaces = freshStore();
   fill(namespaces, { metadata: { name: 'team' } });
@@ -68,7 +69,8 @@ function createFixture() {
     ...stores,
     namespaces,
     client,
-    log: { warn },
+    log: { warn, info() {} },
+    recorder: { record },
     nowMs: Date.now,
     clusters: registry,
   } as unknown as DiskSyncPorts;
@@ -82,7 +84,7 @@ function createFixture() {
     }
     return listed().map(keyOf).toSorted();
   };
-  return { ...stores, cache, connection, clusters, client, warn, listed, run };
+  return { ...stores, cache, connection, clusters, client, warn, record, listed, run };
 }
 
 type Fixture = ReturnType<typeof createFixture>;
@@ -125,6 +127,30 @@ test.each<[string, (fixture: Fixture) => unknown, string[]]>([
   await fixture.run();
   change(fixture);
   expect(await fixture.run()).toEqual(remaining);
+});
+
+test.for([
+  ['HandedOver', [{ state: 'Lost' }], ['DiskAtRisk', 'DiskLost']],
+  ['Incomplete', [], []],
+] as const)('the remnant %s is listed, but no VM finds it', async ([remnant, afterLoss, reasons]) => {
+  const { run, cache, client, listed, record } = createFixture();
+  // The fake has no JSON patches.
+  const patch = client.patch.bind(client);
+  vi.spyOn(client, 'patch').mockImplementation((type, ref, body) => {
+    const [{ value: spec }] = (body as unknown as { operations: [{ value: object }] }).operations;
+    return patch(type, ref, mergePatch({}, { spec }));
+  });
+  fill(cache.storage.claims);
+  fill(cache.nodes, { metadata: { name: 'node-1' }, spec: { unschedulable: true } });
+  fill(cache.pods, nodeAgent([{ ...DISK, remnant }]));
+  await run();
+  expect(listed().map(({ spec }) => spec)).toMatchObject([{ state: 'Orphaned', reason: remnant }]);
+  expect([cache.storage.findDisks(ID), cache.storage.listDisksOwnedBy(DISK.owner!)]).toEqual([[], []]);
+  fill(cache.nodes);
+  fill(cache.pods);
+  await run();
+  expect(listed().map(({ spec }) => spec)).toMatchObject(afterLoss);
+  expect(record.mock.calls.map(([{ reason }]) => reason)).toEqual(reasons);
 });
 
 test('writes nothing while the ComputeNodes are not known', async () => {

@@ -157,11 +157,15 @@ function observeDisks(
       visited.add(uid);
       const { cache } = connection;
       const { storage } = cache;
+      const known = storage.listDisks();
+      const ids = new Set(known.map(({ diskId }) => diskId));
       const recalled = existing
-        .filter((object) => object.spec.cluster === name && !findHolder(uid, diskOf(object)))
+        .filter(
+          (object) =>
+            object.spec.cluster === name && !ids.has(object.metadata.name) && !findHolder(uid, diskOf(object)),
+        )
         .flatMap((object) => recallUnreported(cache, object) ?? []);
-      const reported = storage
-        .listDisks()
+      const reported = known
         .filter((disk) => (disk.claimName === undefined || storage.claims.isFresh()) && !findHolder(uid, disk))
         .map((disk) => ({
           disk,
@@ -184,7 +188,7 @@ const diskOf = ({ metadata, spec: { claimName, lastUsedBy } }: ComputeDisk): Dis
 
 function recallUnreported(cache: ClusterCache, object: ComputeDisk): UnheldDisk | undefined {
   const { node } = object.spec;
-  if (node === undefined || cache.storage.findLocalDisks(object.metadata.name).length > 0) return undefined;
+  if (node === undefined) return undefined;
   return recallDisk(object, toNodeState(cache.describeNode(node)), cache.runtimeOf(node)?.disks !== undefined);
 }
 

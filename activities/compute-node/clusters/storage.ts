@@ -114,13 +114,13 @@ export class StorageCache implements ClusterStorage {
     return this.#pods.indexKeys('expiringDisk').flatMap((id) => this.#pods.byIndex('expiringDisk', id));
   }
 
-  /** The root disks that Holdfast created, in use or not. Those of a node without a ready node agent are missing. */
+  /** The root disks that Holdfast created, in use or not, and remnants. Those of a node without a ready node agent are missing. */
   listDisks(): Disk[] {
     const nodeAgents = this.#pods.indexKeys('runtime').flatMap((node) => this.#pods.byIndex('runtime', node)[0] ?? []);
-    return [...nodeAgents.flatMap(localDisksOf), ...this.claims.list().flatMap(managedDisksOf)];
+    return [...nodeAgents.flatMap(directoriesOf), ...this.claims.list().flatMap(managedDisksOf)];
   }
 
-  /** Those of `listDisks` that a VM of this namespace and name used last. */
+  /** The usable ones of `listDisks` that a VM of this namespace and name used last. */
   listDisksOwnedBy(vm: Partial<DiskOwner>): Disk[] {
     const key = ownerKey(vm);
     const local = this.#pods.byIndex('diskOwner', key).flatMap(localDisksOf);
@@ -135,15 +135,18 @@ const ownerKeys = (disks: Disk[]): string[] =>
   disks.flatMap(({ owner }) => (owner === undefined ? [] : ownerKey(owner)));
 
 /** The name is the ID, which stays the same when another VM takes the disk. */
-const reportedDisksOf = ({ spec, runtime, offlineDisks }: CachedPod): LocalDisk[] =>
-  (runtime?.disks ?? offlineDisks ?? []).map(({ id, owner, expiresAt }) => ({
+const directoriesOf = ({ spec, runtime, offlineDisks }: CachedPod): LocalDisk[] =>
+  (runtime?.disks ?? offlineDisks ?? []).map(({ id, owner, expiresAt, remnant }) => ({
     name: id,
     diskId: id,
     node: spec.nodeName ?? '',
     owner,
     expiresAt,
+    remnant,
     isOffline: runtime === undefined,
   }));
+
+const reportedDisksOf = (pod: CachedPod): LocalDisk[] => directoriesOf(pod).filter(({ remnant }) => !remnant);
 
 const localDisksOf = (pod: CachedPod): LocalDisk[] => (pod.runtime === undefined ? [] : reportedDisksOf(pod));
 

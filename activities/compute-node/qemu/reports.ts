@@ -17,6 +17,7 @@ import {
   type NodeReport,
   type NodeRuntime,
   type PowerStatus,
+  REMNANTS,
 } from '../../../core/compute-node/protocol.ts';
 import { MAX_DETAILS_LENGTH, TRANSFER_STATES } from '../../../core/compute-node/transfer.ts';
 import { isReady, isTerminating } from '../../../core/pods/predicates.ts';
@@ -82,6 +83,7 @@ const localDiskSchema = z.object({
   id: z.string().refine(isUuid),
   owner: ownerSchema.optional(),
   expiresAt: z.iso.datetime().optional().catch(undefined),
+  remnant: z.enum(REMNANTS).optional().catch('Incomplete'),
 });
 
 const cpuSupportSchema = z.object({

@@ -72,7 +72,7 @@ const locate = ({ disk, cluster }: UnheldDisk): Location =>
     : { storage: 'NodeLocal', cluster, node: disk.node, path: nodeDirectory(disk.diskId) };
 
 function findProblem(
-  { disk: { owner }, pod }: UnheldDisk,
+  { disk: { owner, remnant }, pod }: UnheldDisk,
   { path }: Location,
   hasNamespace: boolean,
 ): Problem | undefined {
@@ -82,6 +82,16 @@ function findProblem(
       message: `Pod ${pod} still uses the disk, but no ComputeNode holds it. Restore the ComputeNode with its status, or delete the pod to free the disk.`,
     };
   }
+  if (remnant === 'Incomplete')
+    return {
+      reason: remnant,
+      message: `An unfinished move or restore left a part of a disk, which no VM can use. To erase it, remove ${path} on its node.`,
+    };
+  if (remnant === 'HandedOver')
+    return {
+      reason: remnant,
+      message: `A move handed this disk to another node, whose copy is newer if it is complete. To use this one, remove the ending .<ID>.yielded from the file in ${path}/data on its node. To erase it, remove ${path}.`,
+    };
   if (owner === undefined) {
     return {
       reason: 'NoOwner',

@@ -4,7 +4,7 @@ import type { Allocation, Placement } from '../../../crds/compute/allocation.ts'
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { NodeSelectorTerm, Pod } from '../../../crds/kubernetes.ts';
 import { DISK_ROOT, instanceName } from '../names.ts';
-import { DISK_MISSING, type DiskOwner } from '../protocol.ts';
+import { DISK_MISSING, type DiskOwner, type Remnant } from '../protocol.ts';
 
 export type DiskRef =
   | { diskId: string; claimName?: undefined }
@@ -18,6 +18,8 @@ export type Disk = {
   isOffline?: boolean;
   /** Set on the node-local disk of a deleted VM that did not retain it. */
   expiresAt?: string;
+  /** Set on a node's directory that no VM can boot. It is only listed and erased. */
+  remnant?: Remnant;
 } & (
   | { diskId: string; node: string; claimName?: undefined }
   | { namespace: string; claimName: string; diskId?: undefined }

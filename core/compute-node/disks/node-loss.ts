@@ -2,6 +2,7 @@
 import type { ComputeDisk } from '../../../crds/compute/compute-disk.ts';
 import { formatRfc3339, parseTimestampMs } from '../../util/timestamps.ts';
 import type { Cause, Instance } from '../observation.ts';
+import { REMNANTS } from '../protocol.ts';
 import type { NodeState, UnheldDisk } from './compute-disks.ts';
 import { GRACE_PERIOD_MS } from './expiry.ts';
 
@@ -23,11 +24,14 @@ export function toNodeState({
  */
 export function recallDisk(object: ComputeDisk, current: NodeState, isNodeReporting: boolean): UnheldDisk | undefined {
   const { name, namespace } = object.metadata;
-  const { state, cluster, node, lastUsedBy: owner, expiresAt } = object.spec;
+  const { state, reason, cluster, node, lastUsedBy: owner, expiresAt } = object.spec;
   const nodeState = state === 'Lost' ? 'Deleted' : current;
   const isNews = nodeState === 'Deleted' || (!isNodeReporting && nodeState !== object.spec.nodeState);
   if (node === undefined || !isNews) return undefined;
-  return { disk: { name, diskId: name, node, owner, expiresAt }, cluster, nodeState, listedIn: namespace };
+  const remnant = REMNANTS.find((each) => each === reason);
+  // No disk is lost with a part of one.
+  if (remnant === 'Incomplete' && nodeState === 'Deleted') return undefined;
+  return { disk: { name, diskId: name, node, owner, expiresAt, remnant }, cluster, nodeState, listedIn: namespace };
 }
 
 /** Adds the time of each loss, and drops the disks that have been listed as lost for long enough. */
@@ -50,7 +54,7 @@ export function findNodeEvent(
   { metadata, spec }: ComputeDisk,
 ): (Cause & { type: 'Normal' | 'Warning' }) | undefined {
   const { nodeState, expiresAt, lastUsedBy } = spec;
-  if (nodeState === undefined || nodeState === before?.spec.nodeState) return undefined;
+  if (nodeState === undefined || spec.reason === 'Incomplete' || nodeState === before?.spec.nodeState) return undefined;
   const owner = lastUsedBy ? ` of VM ${lastUsedBy.namespace}/${lastUsedBy.name}` : '';
   const message = `Disk ${metadata.name}${owner}: ${spec.message}`;
   if (nodeState === 'Deleted') return { type: expiresAt ? 'Normal' : 'Warning', reason: 'DiskLost', message };

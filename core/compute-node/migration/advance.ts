@@ -82,11 +82,12 @@ export function awaitsRollBack(vm: PlacedVm, instance: Instance): boolean {
   return !isTerminating(vm) || (keepsDisk(vm, instance) && isAlive(instance.pod));
 }
 
+/** True if the root disk outlasts the VM's deletion for good. */
+export const retainsDisk = (vm: PlacedVm, instance: Pick<Instance, 'backups'>): boolean =>
+  vm.spec.deletionPolicy === 'Retain' || usesExistingDisk(vm) || findUnsavedBackup(vm, instance) !== undefined;
+
 export const keepsDisk = (vm: PlacedVm, instance: Pick<Instance, 'backups' | 'keepsDeletedDisks'>): boolean =>
-  vm.spec.deletionPolicy === 'Retain' ||
-  usesExistingDisk(vm) ||
-  findUnsavedBackup(vm, instance) !== undefined ||
-  getsGracePeriod(vm, instance);
+  retainsDisk(vm, instance) || getsGracePeriod(vm, instance);
 
 export function fail(migration: Migration, { isCordoned }: Pick<Instance, 'isCordoned'>, nowMs: number): Migration {
   const failures = isCordoned && countsAsFailure(migration) ? (migration.failures ?? 0) + 1 : migration.failures;

@@ -13,6 +13,7 @@ import { computeDisks, nodes, pods } from '../../../kubernetes/resource-types.ts
 import { NodeDisks } from '../../support/node-disks.ts';
 import { type ControlPlane, startControlPlane } from './fixture.ts';
 import { createNodeAgent } from './simulated-agents.ts';
+import { BEHAVIOR_LABEL } from './simulated-transfer.ts';
 
 const AGENT = { namespace: SYSTEM_NAMESPACE, name: 'agent-node-1' };
 const PAST = '2020-01-01T00:00:00Z';
@@ -75,7 +76,9 @@ const whenNoCleanup = () =>
   expect.poll(() => plane.kubectl('get', 'pods', '-n', SYSTEM_NAMESPACE, '--output=name')).not.toContain('disk-');
 
 beforeAll(async () => {
-  plane = await startControlPlane({ agents: { runCleanup } });
+  plane = await startControlPlane({ nodes: 2, agents: { runCleanup } });
+  // Only a migration uses the second node.
+  await plane.kubectl('cordon', 'node-2');
   reporting = keepReporting();
 });
 afterAll(async () => {
@@ -139,6 +142,27 @@ test('a node agent of 0.4.0 keeps the disk, and a VM that takes it cancels its e
   await plane.createVm('old', from(id));
   await expect.poll(() => disks.find(id)).toEqual({ id, owner: { namespace: 'default', name: 'old' } });
   node.hasOldAgent = false;
+});
+
+test('both copies of a move that is undecided when its namespace is deleted are listed, and expire', async () => {
+  await plane.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'moving' } });
+  await plane.kubectl('uncordon', 'node-2');
+  const owner = { namespace: 'moving', name: 'db' };
+  await plane.createVm('moving/db', { podLabels: { [BEHAVIOR_LABEL]: 'silent' } });
+  await plane.whenStatus('moving/db', RUNNING);
+  await plane.holdfast('vm', 'migrate', 'db', '-n', 'moving', '--restart', '--no-wait');
+  const { placement, migration } = await plane.whenStatus('moving/db', { migration: { phase: 'Yielded' } });
+  const [source = '', target = ''] = [placement?.instanceId, migration?.targetInstanceId];
+  // One directory stands for the disks of both nodes.
+  disks.add(source, owner, [`root.qcow2.${target}.yielded`]);
+  disks.add(target, owner, [`root.${target}.incoming`]);
+  await plane.kubectl('delete', 'namespace', 'moving');
+  await plane.kubectl('cordon', 'node-2');
+  await whenListed(source, { state: 'Orphaned', reason: 'HandedOver', expiresAt: expect.any(String) });
+  await whenListed(target, { state: 'Orphaned', reason: 'Incomplete', expiresAt: expect.any(String) });
+  for (const id of [source, target]) disks.setExpiry(id, PAST);
+  await expect.poll(() => disks.listDirectories().filter((id) => id === source || id === target)).toEqual([]);
+  await whenNoCleanup();
 });
 
 test('a stopped VM saves a disk that expired while no controller ran, and the grace period can be turned off', async () => {
