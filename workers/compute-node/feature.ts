@@ -33,6 +33,7 @@ import { VmChanges } from './changes.ts';
 import { setUpComputeDisks } from './compute-disks.ts';
 import { createVmController } from './controller.ts';
 import { exposeVmMetrics } from './metrics.ts';
+import { deleteOrphanedResticPods } from './orphaned-restic-pods.ts';
 import { createRepositoryController } from './repository/controller.ts';
 import { reconcileSchedules } from './schedule/reconciler.ts';
 
@@ -86,7 +87,12 @@ export async function setUpComputeNodes(context: FeatureContext): Promise<Featur
   const warnings = [warnAboutBareSelectors(recorder, vms), warnAboutBareSelectors(recorder, schedules)];
   return {
     loops: [...loops, ...watches],
-    leaderTasks: [...leaderTasks, ...warnings, reconcileSchedules(ports, temporal.promise)],
+    leaderTasks: [
+      ...leaderTasks,
+      ...warnings,
+      reconcileSchedules(ports, temporal.promise),
+      () => deleteOrphanedResticPods(ports),
+    ],
     workers(connected) {
       temporal.resolve(connected.client);
       return [{ taskQueue: VM_QUEUE, activities: createActivities(ports), shutdownGraceTime: '10 seconds' }];
