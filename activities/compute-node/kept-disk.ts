@@ -1,36 +1,63 @@
 /** Tells where a disk is that no VM holds any more. */
-import { ownerOf, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
+import { hasNoDiskYet, ownerOf, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
 import { asPeer } from '../../core/compute-node/migration/peer.ts';
 import { isUndecided } from '../../core/compute-node/migration/record.ts';
-import { DISK_ROOT } from '../../core/compute-node/names.ts';
+import { DISK_ROOT, instanceName } from '../../core/compute-node/names.ts';
 import type { PlacedVm } from '../../core/compute-node/observation.ts';
 import type { VmPorts } from './ports.ts';
 import { recordVmEvent } from './status.ts';
 
-export const UNDECIDED_COPY = 'This copy is from an unfinished move: it may be incomplete, or have the newest data';
+export const UNDECIDED_COPY =
+  'This copy is from an unfinished move: it may be missing or incomplete, or have the newest data';
 export const EXPIRES_IN_A_DAY = 'It is erased in a day, or sooner if the node needs the space. See holdfast get disks';
 
 /** A VM that is abandoned during a migration leaves a disk on both sides. */
 export function reportAbandonedDisks(ports: VmPorts, vm: PlacedVm): void {
-  reportKeptDisk(ports, vm, 'Abandoned');
+  const name = instanceName(vm.metadata.name, vm.status.placement.instanceId);
+  reportKeptDisk(ports, vm, 'Abandoned', `Any pod and Secret named ${name} stay too`);
   const peer = asPeer(vm);
   if (peer?.status.placement.state === 'Bound')
     reportKeptDisk(ports, peer, 'DiskLeftBehind', isUndecided(vm.status.migration) ? UNDECIDED_COPY : undefined);
 }
 
-/** Also logs the location, because events expire and a terminating namespace refuses them. */
+/**
+ * Also logs the location, because events expire and a terminating namespace refuses them.
+ * Returns false if the disk is known to be gone, which the event then says instead.
+ */
 export function reportKeptDisk(
   ports: VmPorts,
   vm: PlacedVm,
   reason: 'DiskRetained' | 'DiskExpiring' | 'Abandoned' | 'DiskLeftBehind',
   note?: string,
-): void {
+): boolean {
   const disk = describeDisk(vm);
-  ports.log.info({ computeNode: ownerOf(vm), reason, disk }, 'kept a disk that no VM holds');
-  recordVmEvent(ports, vm, reason === 'DiskRetained' || reason === 'DiskExpiring' ? 'Normal' : 'Warning', {
+  const absence = explainAbsence(ports, vm);
+  const isRoutine = absence === undefined && (reason === 'DiskRetained' || reason === 'DiskExpiring');
+  const summary = absence === undefined ? 'kept a disk that no VM holds' : 'could not keep a disk';
+  ports.log.info({ computeNode: ownerOf(vm), reason, disk, absence }, summary);
+  recordVmEvent(ports, vm, isRoutine ? 'Normal' : 'Warning', {
     reason,
-    message: `Kept ${disk}${note ? `. ${note}` : ''}`,
+    message: absence === undefined ? `Kept ${disk}${note ? `. ${note}` : ''}` : `Could not keep ${disk}: ${absence}`,
   });
+  return absence === undefined;
+}
+
+/** Undefined if the disk exists, or its cluster cannot tell. */
+function explainAbsence({ clusters }: VmPorts, vm: PlacedVm): string | undefined {
+  const { placement } = vm.status;
+  const disk = rootDiskOf(vm, placement);
+  if (disk.diskId !== undefined && placement.state === 'Reserved' && hasNoDiskYet(vm)) return 'it was never created';
+  const access = clusters.find(placement);
+  if (access.kind !== 'connected') return undefined;
+  const { cache } = access.connection;
+  if (disk.diskId !== undefined)
+    return cache.describeNode(placement.node).node === 'Missing'
+      ? 'the node has been deleted. The disk is back only if the node returns with its files'
+      : undefined;
+  if (!cache.storage.isKnown) return undefined;
+  const claim = cache.storage.findVolumeClaim(disk.namespace, disk.claimName);
+  if (claim === undefined) return 'the claim does not exist';
+  return claim.isTerminating ? 'the claim is being deleted' : undefined;
 }
 
 export function reportErasedDisk(ports: VmPorts, vm: PlacedVm): void {

@@ -126,12 +126,15 @@ async function release(ports: VmPorts, provider: VmProvider, vm: PlacedVm, insta
   const expiresAt = isExpiring ? formatRfc3339(ports.nowMs() + GRACE_PERIOD_MS) : undefined;
   await provider.destroy(vm, instance, { keepDisk, expiresAt });
   await writeStatus(ports, vm, status);
-  if (keepDisk && placement.state === 'Bound') reportKeptDisk(ports, vm, 'DiskRetained');
+  let isKept = false;
+  if (keepDisk && placement.state === 'Bound') isKept = reportKeptDisk(ports, vm, 'DiskRetained');
   else if (isExpiring) reportKeptDisk(ports, vm, 'DiskExpiring', EXPIRES_IN_A_DAY);
   else if (deletesData(vm)) reportErasedDisk(ports, vm);
   if (unsaved !== undefined)
     recordVmEvent(ports, vm, 'Warning', {
       reason: 'LastBackupFailed',
-      message: `The root disk is kept, because ComputeNodeBackup ${unsaved.metadata.name} has failed. See holdfast get disks`,
+      message: isKept
+        ? `The root disk is kept, because ComputeNodeBackup ${unsaved.metadata.name} has failed. See holdfast get disks`
+        : `ComputeNodeBackup ${unsaved.metadata.name} has failed, and the root disk could not be kept`,
     });
 }
