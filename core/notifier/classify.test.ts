@@ -19,6 +19,10 @@ test.each([
   ['Release', 'MemberReverted', 'Warning', 'Failed'],
   ['ComputeNode', 'Migrated', 'Normal', 'Completed'],
   ['ComputeNode', 'CommandRefused', 'Warning', undefined],
+  ['ComputeDisk', 'DiskAtRisk', 'Warning', 'Failed'],
+  ['ComputeDisk', 'DiskLost', 'Warning', 'Failed'],
+  ['ComputeDisk', 'DiskLost', 'Normal', undefined],
+  ['ComputeDisk', 'DiskExpired', 'Normal', undefined],
   ['HookRun', 'Failed', 'Warning', undefined],
 ])('%s with %s (%s) is %s', (kind, reason, type, want) => {
   expect(classify(recordedEvent(reason, { type }, kind))?.event).toBe(want);

@@ -85,6 +85,8 @@ const VM_RULES: Rules = {
   DuplicatePod: FAILED,
 };
 
+const DISK_RULES: Rules = { DiskAtRisk: FAILED, DiskLost: FAILED };
+
 const lookUp = <T>(table: Readonly<Record<string, T>>, key = ''): T | undefined =>
   Object.hasOwn(table, key) ? table[key] : undefined;
 
@@ -107,6 +109,7 @@ const RULE_FINDERS: Readonly<Record<SubjectKind, (event: RecordedEvent) => Rule 
   Deployment: (event) => findByReason(ROLLOUT_RULES, event),
   Release: (event) => findByReason(RELEASE_RULES, event),
   ComputeNode: findVmRule,
+  ComputeDisk: (event) => findByReason(DISK_RULES, event),
   ComputeNodeBackup: ({ action }) => lookUp({ [FAIL_ACTION]: FAILED, [COMPLETE_ACTION]: COMPLETED }, action),
   ComputeBackupRepository: ({ action }) => (action === FAIL_ACTION ? RECURRING : undefined),
   ComputeBackupSchedule: ({ action }) => (action === FAIL_ACTION ? RECURRING : undefined),

@@ -8,6 +8,7 @@ const TOPICS: Readonly<Record<SubjectKind, string>> = {
   Deployment: 'rollout',
   Release: 'release',
   ComputeNode: 'vm',
+  ComputeDisk: 'disk',
   ComputeNodeBackup: 'backup',
   ComputeBackupRepository: 'repository',
   ComputeBackupSchedule: 'schedule',

@@ -87,6 +87,7 @@ const OUTCOMES: Readonly<Record<Notification['event'], string>> = {
 
 /** `GameDeployment games/lobby is paused`. Contains no text that a user is free to choose. */
 export function formatHeadline({ event, reason, rollback, object: { kind, namespace, name } }: Notification): string {
+  if (kind === 'ComputeDisk') return `${kind} ${namespace}/${name} is ${reason === 'DiskLost' ? 'lost' : 'at risk'}`;
   const isMigration = kind === 'ComputeNode' && (reason === 'Migrated' || reason === 'MigrationFailed');
   const prefix = isMigration ? 'The migration of ' : rollback ? 'The rollback of ' : '';
   return `${prefix}${kind} ${namespace}/${name} ${OUTCOMES[event]}`;

@@ -19,6 +19,7 @@ export type SubjectKind =
   | 'Deployment'
   | 'Release'
   | 'ComputeNode'
+  | 'ComputeDisk'
   | 'ComputeNodeBackup'
   | 'ComputeBackupRepository'
   | 'ComputeBackupSchedule';

@@ -22,6 +22,7 @@ import {
   COMMAND_TARGETS,
   computeBackupRepositories,
   computeBackupSchedules,
+  computeDisks,
   computeNodeBackups,
   type ObjectRef,
   type ResourceType,
@@ -43,6 +44,7 @@ interface Pending {
 
 const SUBJECT_TYPES: Readonly<Record<SubjectKind, ResourceType>> = {
   ...COMMAND_TARGETS,
+  ComputeDisk: computeDisks,
   ComputeNodeBackup: computeNodeBackups,
   ComputeBackupRepository: computeBackupRepositories,
   ComputeBackupSchedule: computeBackupSchedules,
