@@ -105,8 +105,6 @@ export async function releaseEarlierDisks(context: StepContext): Promise<void> {
   const isUndone = undoableDisks(vm) === undefined;
   const claimNames = listDisksOf(before).flatMap(({ claimName }) => claimName ?? []);
   if (isUndone) for (const name of claimNames) await dropAliases(context, name);
-  const released = isUndone ? undefined : { ...earlier, isReleased: true };
-  await writeStatus(ports, vm, { ...vm.status, recovery: { ...recovery, earlier: released } });
   const kept = [
     diskId && `root disk ${diskId} on node ${earlier.placement.node}${isExpiring ? ', for a day' : ''}`,
     ...claimNames.map((name) => `PersistentVolumeClaim ${name}`),
@@ -116,6 +114,8 @@ export async function releaseEarlierDisks(context: StepContext): Promise<void> {
     reason: 'EarlierDisksKept',
     message: `Kept the disks that the VM had before: ${kept.join('; ')}${advice}`,
   });
+  const released = isUndone ? undefined : { ...earlier, isReleased: true };
+  await writeStatus(ports, vm, { ...vm.status, recovery: { ...recovery, earlier: released } });
 }
 
 /** Such a claim no longer stands in for the one that the spec names, which a later VM must be free to use. */
