@@ -55,7 +55,7 @@ export function addBackupCommands(parent: Command): void {
   const restore = parent
     .command('restore')
     .description(
-      'Creates a VM and its claims from a backup in a repository, or returns the VM to it. It overwrites no disk.',
+      'Creates a VM and its claims from a backup in a repository, or returns a VM to any of its backups. It overwrites no disk.',
     )
     .argument('<backup>', BACKUP_ARGUMENT)
     .addOption(
@@ -113,8 +113,11 @@ async function runRestore(backup: string, flags: RestoreFlags): Promise<void> {
 async function runRestoreInPlace(backup: string, flags: RestoreFlags): Promise<void> {
   const timeoutSeconds = readTimeoutSeconds(flags) ?? TIMEOUT_SECONDS;
   await withCluster(flags, async (client, namespace) => {
-    const { vm, snapshot } = await planRestoreInPlace(client, { namespace, backup });
-    print(describeBackup(backup, snapshot));
+    const { vm, backup: found } = await planRestoreInPlace(client, { namespace, backup });
+    const snapshot = found.status?.snapshot;
+    if (snapshot !== undefined) print(describeBackup(backup, snapshot));
+    if (found.spec.repository === undefined)
+      print(`computenodebackup/${backup} is in a claim, and has only the root disk.`);
     await restoreInPlace(client, vm, backup, { flags, timeoutSeconds });
   });
 }

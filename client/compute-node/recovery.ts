@@ -2,6 +2,7 @@
 import { isNodeLocal } from '../../core/compute-node/disks/disk.ts';
 import { isPlaced } from '../../core/compute-node/observation.ts';
 import { findNewestGoodBackup } from '../../core/compute-node/restic/listed.ts';
+import { isRestoringInPlace } from '../../core/compute-node/restore/earlier-disks.ts';
 import { listAncestors } from '../../core/compute-node/restore/lineage.ts';
 import { activeRestore } from '../../core/compute-node/restore/record.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
@@ -108,7 +109,7 @@ export function recoveryOutcome(
   const hasLostNewNode = status.reason === 'NodeUnreachable' && placement?.node !== recovery.node;
   if (phase === 'Failed' || phase === 'Lost' || hasLostNewNode) return { failure: `it is ${describePhase(status)}` };
   // A restore in place waits for a backup that is being taken, and the guest runs meanwhile.
-  if (recovery.phase === 'Pending') return 'pending';
+  if (recovery.phase === 'Pending' || isRestoringInPlace(vm)) return 'pending';
   const isSettled = power?.observedSequence === power?.sequence && (phase === 'Running' || phase === 'Stopped');
   return isSettled ? 'done' : 'pending';
 }

@@ -52,14 +52,13 @@ export async function planRestore(client: KubernetesClient, request: RestoreRequ
 export async function planRestoreInPlace(
   client: KubernetesClient,
   { namespace, backup: name }: RestoreRequest,
-): Promise<{ vm: ComputeNode; snapshot: BackupSnapshotStatus }> {
-  const snapshot = requireReady(await readExisting(client, computeNodeBackups, { namespace, name }));
-  const vm = await findObject(client, computeNodes, { namespace, name: snapshot.vm.name });
-  if (vm !== undefined) return { vm, snapshot };
+): Promise<{ vm: ComputeNode; backup: ComputeNodeBackup }> {
+  const backup = await readExisting(client, computeNodeBackups, { namespace, name });
+  const { computeNode } = backup.spec;
+  const vm = await findObject(client, computeNodes, { namespace, name: computeNode });
+  if (vm !== undefined) return { vm, backup };
   throw new UserFacingError(
-    printable(
-      `computenode/${snapshot.vm.name} does not exist in namespace ${namespace}. To create it, leave out --in-place`,
-    ),
+    `computenode/${computeNode} does not exist in namespace ${namespace}. To create it, leave out --in-place`,
   );
 }
 
@@ -90,7 +89,7 @@ function requireReady(backup: ComputeNodeBackup): BackupSnapshotStatus {
   const refuse = (text: string): Error => new UserFacingError(`computenodebackup/${metadata.name} ${text}`);
   if (spec.repository === undefined)
     throw refuse(
-      `is in a claim, which has only the root disk and no manifest. To restore it, create a ComputeNode with spec.image.backup: ${metadata.name}`,
+      `is in a claim, which has only the root disk and no manifest. To restore it, add --in-place, or create a ComputeNode with spec.image.backup: ${metadata.name}`,
     );
   if (isTerminating(backup) || isBeingForgotten(backup)) throw refuse('is being deleted');
   if (status?.phase !== 'Completed' || status.snapshot === undefined)

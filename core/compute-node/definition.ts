@@ -5,6 +5,7 @@ import { usesExistingDisk } from './disks/disk.ts';
 import { allowedSizeGiB, importSizeGiB } from './disks/growth.ts';
 import type { Instance, PlacedVm, Vm } from './observation.ts';
 import type { GuestConfig, VmDefinition } from './protocol.ts';
+import { pendingRootCopy } from './restore/earlier-disks.ts';
 
 /** `placement` is the one that the pod is created for. */
 export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<Instance, 'claims'>): VmDefinition {
@@ -13,7 +14,7 @@ export function toDefinition(vm: PlacedVm, placement: Placement, instance: Pick<
   const { numaNode, pinnedCPUs, instanceId } = placement;
   const { vcpus, memoryMiB, cpuModel, dataDisks, readinessProbe }: Machine = placement.machine ?? spec.resources;
   const mode = placement.machine?.networkMode ?? spec.network.mode;
-  const backup = spec.image?.backup;
+  const backup = pendingRootCopy(vm) ?? spec.image?.backup;
   const source = backup === undefined ? spec.image : { backup };
   const image = status.restore === undefined ? source : undefined;
   const isImported = image !== undefined && backup === undefined;

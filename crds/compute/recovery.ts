@@ -11,12 +11,21 @@ const replacedClaimSchema = z.object({
   replacement: name.describe('The claim that the VM uses instead.'),
 });
 
+const rootCopySchema = z.object({
+  id: name.describe('Identifies the restore.'),
+  backup: name.describe('Name of the ComputeNodeBackup.'),
+  at: timestamp.describe('When the restore began.'),
+});
+
 const earlierDisksSchema = z.object({
   placement: placementSchema.describe('The placement that had them, with only the data disks that were replaced.'),
   replacedAt: timestamp.describe('When the VM left them.'),
-  replacedBy: name.optional().describe('The `restore.id` that can be undone. Absent for the disks of an undone one.'),
+  replacedBy: name
+    .optional()
+    .describe('The ID of the restore that can be undone. Absent for the disks of an undone one.'),
   isReleased: z.boolean().optional().describe('True once the VM no longer holds them.'),
   restore: restoreSchema.optional().describe('The restore that they came from.'),
+  rootCopy: rootCopySchema.optional().describe('The same, for a backup in a claim.'),
   rootSizeGiB: count.optional().describe('Size of that root disk, rounded up.'),
   boots: count.describe('The boots that the agent has recorded on it.'),
 });
@@ -51,6 +60,7 @@ export const recoverySchema = z.object({
     .max(32)
     .optional()
     .describe('The claims that a restored one stands in for.'),
+  rootCopy: rootCopySchema.optional().describe('Set if the root disk was restored in place from a backup in a claim.'),
   earlier: earlierDisksSchema.optional().describe('The disks that the VM had before its latest restore in place.'),
 });
 

@@ -2791,6 +2791,27 @@ spec:
                             type: string
                             maxLength: 253
                             description: The claim that the VM uses instead.
+                    rootCopy:
+                      description: Set if the root disk was restored in place from a backup in a claim.
+                      type: object
+                      required:
+                        - id
+                        - backup
+                        - at
+                      properties:
+                        id:
+                          type: string
+                          maxLength: 253
+                          description: Identifies the restore.
+                        backup:
+                          type: string
+                          maxLength: 253
+                          description: Name of the ComputeNodeBackup.
+                        at:
+                          type: string
+                          maxLength: 64
+                          format: date-time
+                          description: When the restore began.
                     earlier:
                       description: The disks that the VM had before its latest restore in place.
                       type: object
@@ -3024,7 +3045,7 @@ spec:
                           format: date-time
                           description: When the VM left them.
                         replacedBy:
-                          description: The `restore.id` that can be undone. Absent for the disks of an undone one.
+                          description: The ID of the restore that can be undone. Absent for the disks of an undone one.
                           type: string
                           maxLength: 253
                         isReleased:
@@ -3218,6 +3239,27 @@ spec:
                               type: string
                               maxLength: 64
                               format: date-time
+                        rootCopy:
+                          description: The same, for a backup in a claim.
+                          type: object
+                          required:
+                            - id
+                            - backup
+                            - at
+                          properties:
+                            id:
+                              type: string
+                              maxLength: 253
+                              description: Identifies the restore.
+                            backup:
+                              type: string
+                              maxLength: 253
+                              description: Name of the ComputeNodeBackup.
+                            at:
+                              type: string
+                              maxLength: 64
+                              format: date-time
+                              description: When the restore began.
                         rootSizeGiB:
                           description: Size of that root disk, rounded up.
                           type: integer

@@ -7,6 +7,7 @@ import { SYSTEM_NAMESPACE, USED_BY_LABEL } from '../../../core/compute-node/name
 import type { Instance, PlacedVm, StoredVm } from '../../../core/compute-node/observation.ts';
 import { cleanupPodName, renderCleanupPod, renderRetainPod } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import { DISK_MISSING } from '../../../core/compute-node/protocol.ts';
+import { heldEarlierDisks, onEarlierDisks, pendingRootCopy } from '../../../core/compute-node/restore/earlier-disks.ts';
 import { isTerminal, isTerminating } from '../../../core/pods/predicates.ts';
 import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
@@ -50,8 +51,10 @@ export class VmDisks {
       await this.#cancelExpiry(vm, instance, diskId);
     }
     if (claimName !== undefined && !(await this.#hasClaim(vm, claimName))) {
-      if (vm.status.bootCount > 0 || usesExistingDisk(vm)) throw goneError('spec.root', claimName);
-      await ensure(this.#client, persistentVolumeClaims, renderVolumeClaim(vm));
+      const replaced = pendingRootCopy(vm) && heldEarlierDisks(vm);
+      if (replaced) await this.prepareTarget(onEarlierDisks(vm, replaced), vm);
+      else if (vm.status.bootCount > 0 || usesExistingDisk(vm)) throw goneError('spec.root', claimName);
+      else await ensure(this.#client, persistentVolumeClaims, renderVolumeClaim(vm));
     }
     for (const disk of placement.machine?.dataDisks ?? [])
       if (!(await this.#hasClaim(vm, disk.claimName))) throw goneError('spec.dataDisks', disk.claimName);

@@ -96,23 +96,22 @@ export async function replaceObjects(context: StepContext): Promise<void> {
   const instance = connection.provider.observeCached(previous);
   const isLocal = isNodeLocal(vm, recovery.previous);
   const isDiscarded = recovery.isPreviousUnused && instance.node === 'Ready' && instance.runtime !== undefined;
+  const root = listPlacedDisks(previous)[0]!.volume;
+  // A restore in place always creates a root disk, whereas a recovery may have kept the user's claim.
+  const isOwnRoot = isLocal || (recovery.cause !== undefined && !listVolumeClaimNames(vm).includes(root));
   try {
-    await connection.provider.destroy(previous, instance, { keepDisk: !(isDiscarded && isLocal) });
+    await connection.provider.destroy(previous, instance, { keepDisk: !(isDiscarded && isOwnRoot) });
   } catch (error) {
     if (error instanceof StepError && error.reason === DELETING_DISK) return;
     throw error;
   }
   if (isDiscarded) await deleteUnusedClaims(context, previous);
+  if (!isDiscarded && recovery.cause === undefined && root !== listPlacedDisks(vm)[0]?.volume)
+    reportKeptDisk(ports, previous, 'DiskLeftBehind');
   await writeStatus(ports, vm, {
     ...vm.status,
     recovery: { ...recovery, previous: undefined, isPreviousUnused: undefined },
   });
-  if (
-    !isDiscarded &&
-    recovery.cause === undefined &&
-    listPlacedDisks(previous)[0]?.volume !== listPlacedDisks(vm)[0]?.volume
-  )
-    reportKeptDisk(ports, previous, 'DiskLeftBehind');
 }
 
 async function createObjects(context: StepContext, previous: PlacedVm): Promise<void> {

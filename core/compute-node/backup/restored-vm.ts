@@ -1,6 +1,7 @@
 /**
- * A VM with `spec.image.backup`. Its definition has `requireDisk`, so its agent reports a missing disk until a copy has
- * brought one. That report is the only record of whether the restore is still to be done.
+ * A VM with `spec.image.backup`, or one that is restored in place from a backup in a claim. Its definition has `requireDisk`,
+ * so its agent reports a missing disk until a copy has brought one.
+ * That report is the only record of whether the restore is still to be done.
  */
 
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
@@ -9,27 +10,32 @@ import { isTerminating } from '../../pods/predicates.ts';
 import type { Cause, Instance, Vm, VmObservation } from '../observation.ts';
 import { DISK_MISSING, type PowerStatus } from '../protocol.ts';
 import { isGoodBackup } from '../restic/listed.ts';
+import { adviseUndo, pendingRootCopy } from '../restore/earlier-disks.ts';
 import { isComplete } from './observation.ts';
 import { reportOf } from './reports.ts';
 
 type Summary = Cause & { phase: 'Pending' | 'Provisioning' | 'Failed' };
 
-const FIELD = 'spec.image.backup';
 const BACKUP_NOT_READY = 'BackupNotReady';
 const BACKUP_NOT_FOUND = 'BackupNotFound';
 /** The reasons of `findBackupProblem` that a change of the backup can end. */
 export const BACKUP_REASONS = [BACKUP_NOT_READY, BACKUP_NOT_FOUND, 'BackupUnusable'] as const;
 
 /** The name of the backup, until the VM has booted or `status.restore` has taken over. An existing root disk is used as it is. */
-export const backupToRestore = ({ spec, status }: ComputeNode): string | undefined =>
-  status?.bootCount || status?.restore || spec.root.disk !== undefined ? undefined : spec.image?.backup;
+export function backupToRestore(vm: ComputeNode): string | undefined {
+  const { spec, status } = vm;
+  if (status?.bootCount) return pendingRootCopy(vm);
+  return status?.restore || spec.root.disk !== undefined ? undefined : spec.image?.backup;
+}
+
+const fieldOf = (vm: ComputeNode): string => (pendingRootCopy(vm) === undefined ? 'spec.image.backup' : 'backup');
 
 export const lacksDisk = ({ state, reason, transfer }: PowerStatus): boolean =>
   state === 'failed' && reason === DISK_MISSING && transfer?.state !== 'accepted';
 
 /** Why the VM cannot be restored from the backup that it names. One that is being deleted still serves placed VMs. */
 export function findBackupProblem(vm: ComputeNode, backup: ComputeNodeBackup | undefined): Cause | undefined {
-  const subject = `${FIELD}: ComputeNodeBackup ${vm.spec.image?.backup}`;
+  const subject = `${fieldOf(vm)}: ComputeNodeBackup ${backupToRestore(vm) ?? vm.spec.image?.backup}`;
   const placement = vm.status?.placement;
   if (backup === undefined) return { reason: BACKUP_NOT_FOUND, message: `${subject} does not exist` };
   if (isTerminating(backup) && placement === undefined)
@@ -49,13 +55,20 @@ export function findBackupProblem(vm: ComputeNode, backup: ComputeNodeBackup | u
   if (wantedGiB >= sizeGiB) return undefined;
   return {
     reason: 'DiskTooSmall',
-    message: `spec.root.sizeGiB is ${wantedGiB}, but the disk in ${FIELD} has ${sizeGiB} GiB`,
+    message: `spec.root.sizeGiB is ${wantedGiB}, but the disk in ${fieldOf(vm)} has ${sizeGiB} GiB`,
   };
 }
 
 /** Undefined unless the VM waits for its disk. */
 export function summarizeRestore(vm: Vm, observation: VmObservation): Summary | undefined {
-  if (backupToRestore(vm) === undefined) return undefined;
+  const summary = backupToRestore(vm) === undefined ? undefined : summarizeCopy(vm, observation);
+  if (summary === undefined) return undefined;
+  const isOfCopy = summary.reason === 'RestoringBackup' || summary.reason === 'RestoreFailed';
+  const advice = summary.phase === 'Failed' && pendingRootCopy(vm) !== undefined ? `. ${adviseUndo(vm)}` : '';
+  return { ...summary, message: `${isOfCopy ? `${fieldOf(vm)}: ` : ''}${summary.message}${advice}` };
+}
+
+function summarizeCopy(vm: Vm, observation: VmObservation): Summary | undefined {
   const { stepError, activeCopy, power } = vm.status;
   if (observation.kind === 'unplaced') return stepError && toSummary(stepError, 'Pending');
   if (observation.kind !== 'instance' || observation.node !== 'Ready' || power.state !== 'Running') return undefined;
@@ -79,7 +92,7 @@ const toSummary = ({ reason, message }: Cause, waiting: Summary['phase']): Summa
 const restoring = (text: string): Summary => ({
   phase: 'Provisioning',
   reason: 'RestoringBackup',
-  message: `${FIELD}: ${text}`,
+  message: text,
 });
 
 function describeProgress(id: string, { backups }: Instance): string {
@@ -91,7 +104,7 @@ function summarizeWait({ metadata: { uid } }: Vm, backup: ComputeNodeBackup | un
   const { transfer, failedRestores } = backup?.status ?? {};
   const failure = failedRestores?.find(({ computeNodeUid }) => computeNodeUid === uid);
   if (failure !== undefined) {
-    const message = `${FIELD}: the restore is retried after ${failure.reason}: ${failure.message}`;
+    const message = `the restore is retried after ${failure.reason}: ${failure.message}`;
     return { phase: 'Failed', reason: 'RestoreFailed', message };
   }
   if (transfer !== undefined && transfer.computeNodeUid !== uid)

@@ -3,10 +3,15 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { EarlierDisks } from '../../../crds/compute/recovery.ts';
 import { isPlaced, type StoredVm } from '../observation.ts';
 
+/** The backup in a claim that a restore in place has yet to copy. As for a new VM, only a boot shows that it has arrived. */
+export const pendingRootCopy = ({ status }: ComputeNode): string | undefined =>
+  status?.bootCount === status?.recovery?.earlierBoots ? status?.recovery?.rootCopy?.backup : undefined;
+
 /** True from the restore's new placement until it is complete. No guest has run on the new disks. */
-export function isRestoringInPlace({ status }: ComputeNode): boolean {
-  const { restore, recovery } = status ?? {};
-  return restore !== undefined && restore.completedAt === undefined && restore.id === recovery?.earlier?.replacedBy;
+export function isRestoringInPlace(vm: ComputeNode): boolean {
+  const { restore, recovery } = vm.status ?? {};
+  if (restore === undefined) return pendingRootCopy(vm) !== undefined;
+  return restore.completedAt === undefined && restore.id === recovery?.earlier?.replacedBy;
 }
 
 /** While the VM holds them, no other VM can take them, and their claims cannot be deleted. */
@@ -25,6 +30,9 @@ export const onEarlierDisks = <T extends ComputeNode>(vm: T, { placement }: Earl
 
 export const formatUndoCommand = ({ metadata }: ComputeNode): string =>
   `holdfast vm undo-restore ${metadata.name} -n ${metadata.namespace}`;
+
+export const adviseUndo = (vm: ComputeNode): string =>
+  `The earlier disks are untouched. Restore another backup in place, or return to them with ${formatUndoCommand(vm)}`;
 
 export const isInPlacePending = (vm: ComputeNode): boolean =>
   isPlaced(vm) && vm.status.recovery?.phase === 'Pending' && vm.status.recovery.cause !== undefined;

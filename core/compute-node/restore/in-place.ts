@@ -9,10 +9,12 @@ import type { ComputeNodeStatus } from '../../../crds/compute/compute-node-statu
 import type { EarlierDisks, Recovery } from '../../../crds/compute/recovery.ts';
 import type { RestoredDisk } from '../../../crds/compute/restore.ts';
 import { isTerminating } from '../../pods/predicates.ts';
+import { backupToRestore } from '../backup/restored-vm.ts';
 import type { RestoreCommand } from '../commands.ts';
 import { isCopy } from '../disks/disk.ts';
 import { activeMigration } from '../migration/record.ts';
 import { type Instance, isPlaced, type PlacedVm, type RestoreSource } from '../observation.ts';
+import { ROOT_FILE } from '../restic/record.ts';
 import { findRestoreObstacle } from './advance.ts';
 import { isInPlacePending, isRestoringInPlace, undoableDisks } from './earlier-disks.ts';
 import { checkBackup } from './lost-disks.ts';
@@ -77,7 +79,8 @@ function findRefusal(vm: PlacedVm, { node, isCordoned }: Instance): string | und
   if (isRestoringInPlace(vm)) return undefined;
   // A drain that waits for the VM's pod would pass when that is replaced.
   if (isCordoned) return `Node ${placement.node} is cordoned, or marked for removal. Move the VM first`;
-  if (activeRestore(vm) === undefined && (isInPlacePending(vm) || !isRecoveryPending(vm))) return undefined;
+  const hasDisks = activeRestore(vm) === undefined && backupToRestore(vm) === undefined;
+  if (hasDisks && (isInPlacePending(vm) || !isRecoveryPending(vm))) return undefined;
   return recovery === undefined
     ? 'The VM is still getting its first disks. To use another backup, delete it, and restore that'
     : `The VM is being recovered. To use another backup, see ${formatRecoverCommand(vm, recovery.node)}`;
@@ -91,6 +94,8 @@ export function findProblem(vm: PlacedVm, { cause, backup }: Recovery, input: In
     return isRestoringInPlace(vm) ? undefined : input.findUndoProblem(earlier);
   }
   const { instance, source } = input;
+  if (source.backup !== undefined && source.backup.spec.repository === undefined)
+    return findCopyProblem(vm, source.backup);
   const snapshot = checkBackup(vm, { name: backup, backup: source.backup });
   if ('reason' in snapshot) return snapshot.message;
   if (source.backup?.status?.phase !== 'Completed')
@@ -98,6 +103,19 @@ export function findProblem(vm: PlacedVm, { cause, backup }: Recovery, input: In
   const restore = beginRestore('', source.backup);
   const obstacle = restore && findRestoreObstacle(restore, { ...instance, source });
   return obstacle?.isLasting ? obstacle.message : undefined;
+}
+
+function findCopyProblem(vm: PlacedVm, backup: ComputeNodeBackup): string | undefined {
+  const { metadata, spec, status = {} } = backup;
+  const subject = `backup: ComputeNodeBackup ${metadata.name}`;
+  if (status.phase !== 'Completed' || isTerminating(backup)) return `${subject} is not Ready: it is ${status.phase}`;
+  if (spec.computeNode !== vm.metadata.name || status.source?.uuid !== vm.status.uuid)
+    return `${subject} is of another VM, ${spec.computeNode} with UUID ${status.source?.uuid}`;
+  if (status.clusterUid !== vm.status.placement.clusterUid)
+    return `${subject} is in another cluster, ${status.cluster}`;
+  return nextPower(vm).state === 'Running'
+    ? undefined
+    : `${subject} is in a claim, which only a VM that is to run can receive. Start the VM first`;
 }
 
 /** The pod may be gone by now, so the VM needs a new power request. */
@@ -111,7 +129,8 @@ export function toRestoredStatus(vm: PlacedVm, backup: ComputeNodeBackup, identi
   // A second attempt replaces the same disks as the first, whose volumes are discarded.
   const base = isRestoringInPlace(vm) ? { ...vm, status: toUndoneStatus(vm, identity.placedAt) } : vm;
   const { placement, migration, recovery } = base.status;
-  const files = backup.status?.snapshot?.files ?? [];
+  const isInClaim = backup.spec.repository === undefined;
+  const files = backup.status?.snapshot?.files ?? [{ name: ROOT_FILE, virtualBytes: 0 }];
   const lost = listPlacedDisks(base).filter((disk) => bytesOf({ files }, disk) !== undefined);
   const spec = { ...vm.spec, dataDisks: placement.machine?.dataDisks };
   const plan = { spec, recovery: recovery!, lost, backup };
@@ -119,12 +138,17 @@ export function toRestoredStatus(vm: PlacedVm, backup: ComputeNodeBackup, identi
   return {
     ...status,
     migration,
+    restore: isInClaim ? undefined : status.restore,
     recovery: {
       ...status.recovery!,
       ...toPrevious(vm),
       powerSequence: status.power.sequence,
+      backup: backup.metadata.name,
+      rootCopy: isInClaim
+        ? { id: identity.instanceId, backup: backup.metadata.name, at: identity.placedAt }
+        : undefined,
       ignoredNodeName: recovery?.ignoredNodeName,
-      earlier: { ...recordDisks(base, lost, identity.placedAt), replacedBy: status.restore?.id },
+      earlier: { ...recordDisks(base, lost, identity.placedAt), replacedBy: identity.instanceId },
     },
   };
 }
@@ -134,7 +158,7 @@ const NO_DISK_IDS = { adoptedBy: undefined, diskId: undefined, claimName: undefi
 /** Gives the VM the disks that the latest restore has replaced. Those of the restore are kept if a guest may have used them. */
 export function toUndoneStatus(vm: PlacedVm, at: string): Status {
   const { status } = vm;
-  const { placement, boots, restore, rootSizeGiB } = undoableDisks(vm)!;
+  const { placement, boots, restore, rootCopy, rootSizeGiB } = undoableDisks(vm)!;
   const { instanceId, adoptedBy, diskId, claimName, machine } = placement;
   const current = status.placement.machine;
   const dataDisks = current?.dataDisks?.map(
@@ -149,6 +173,7 @@ export function toUndoneStatus(vm: PlacedVm, at: string): Status {
     placement: undone,
     nextPlacement: undefined,
     refusedChange: undefined,
+    activeCopy: undefined,
     power: nextPower(vm),
     restore,
     rootSizeGiB,
@@ -157,6 +182,7 @@ export function toUndoneStatus(vm: PlacedVm, at: string): Status {
       ...toPrevious(vm),
       phase: 'Placed',
       powerSequence: nextPower(vm).sequence,
+      rootCopy,
       earlierBoots: status.bootCount - boots,
       replacedClaims: replaceClaims(vm, given, disks),
       earlier: isRestoringInPlace(vm) ? undefined : recordDisks(vm, given, at),
@@ -177,6 +203,7 @@ function recordDisks({ status }: PlacedVm, disks: readonly RestoredDisk[], repla
     placement: { ...placement, machine: machine && { ...machine, dataDisks } },
     replacedAt,
     restore,
+    rootCopy: recovery?.rootCopy,
     rootSizeGiB,
     boots: bootCount - (recovery?.earlierBoots ?? 0),
   };

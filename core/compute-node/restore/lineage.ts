@@ -10,7 +10,9 @@ import { fieldsOf, parseObject } from '../../util/plain-json.ts';
 
 /** Newest first. A migration changes neither the VM's UID nor `status.restore`, so it begins no period. */
 export function lineageOf({ metadata, status }: ComputeNode): DiskPeriod[] {
-  const { restore, uuid } = status ?? {};
+  const { restore, uuid, recovery } = status ?? {};
+  // A backup in a claim records no history.
+  if (recovery?.rootCopy !== undefined) return [{ id: recovery.rootCopy.id, since: recovery.rootCopy.at }];
   if (restore === undefined)
     return [{ id: metadata.uid, since: uuid === metadata.uid ? undefined : metadata.creationTimestamp }];
   const { id, takenAt, completedAt, lineage = [{ since: takenAt, until: takenAt }] } = restore;

@@ -127,6 +127,7 @@ export function toRecoveredStatus(
       isPreviousUnused: activeRestore(vm) && true,
       // The agent's state is stored with the root disk.
       earlierBoots: isRootLost ? status.bootCount : recovery.earlierBoots,
+      rootCopy: isRootLost ? undefined : recovery.rootCopy,
       ignoredNodeName: ignoredNodeName(plan),
       replacedClaims: replaceClaims(vm, lost, disks),
     },

@@ -126,10 +126,12 @@ export const isLeavingPlacement = (vm: PlacedVm): boolean =>
 
 /** On a node that works, a backup or a migration can end properly. */
 const isBusy = (vm: Vm): boolean =>
-  vm.status.activeCopy !== undefined || (activeMigration(vm)?.phase ?? 'Pending') !== 'Pending';
+  vm.status.activeCopy?.role === 'Source' || (activeMigration(vm)?.phase ?? 'Pending') !== 'Pending';
 
 export const nextEarlierDisksStep = (vm: PlacedVm, { node, runtime }: Instance): 'releaseVmEarlierDisks' | undefined =>
-  heldEarlierDisks(vm) && !activeRestore(vm) && node === 'Ready' && runtime ? 'releaseVmEarlierDisks' : undefined;
+  heldEarlierDisks(vm) && !activeRestore(vm) && !isRestoringInPlace(vm) && node === 'Ready' && runtime
+    ? 'releaseVmEarlierDisks'
+    : undefined;
 
 /** Kubernetes removes a terminating pod from a fenced node. A kubelet that returns then has no pod to run. */
 export function nextRecoveryStep({ pod, restorePod }: Instance): 'deleteVmPod' | 'recoverVm' | undefined {

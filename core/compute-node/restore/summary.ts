@@ -5,7 +5,7 @@ import { outcomeOf } from '../restic/outcome.ts';
 import { DAMAGED } from '../restic/protocol.ts';
 import { UEFI_FILE } from '../restic/record.ts';
 import { findRestoreObstacle, hasPreparedVolumes } from './advance.ts';
-import { formatUndoCommand, isRestoringInPlace } from './earlier-disks.ts';
+import { adviseUndo, isRestoringInPlace } from './earlier-disks.ts';
 import { activeRestore, awaitsUserData, fieldOf, fileOf } from './record.ts';
 import { formatRecoverCommand } from './recover.ts';
 
@@ -23,8 +23,7 @@ export function summarizeRepositoryRestore(vm: Vm, observation: VmObservation, n
 }
 
 function adviseAfterFailure(vm: Vm, reason: string): string | undefined {
-  if (isRestoringInPlace(vm))
-    return `The earlier disks are untouched. Restore another backup in place, or return to them with ${formatUndoCommand(vm)}`;
+  if (isRestoringInPlace(vm)) return adviseUndo(vm);
   if (reason !== DAMAGED && reason !== 'SnapshotMissing') return undefined;
   return vm.status.recovery === undefined
     ? 'Create the VM again with another spec.image.backup'

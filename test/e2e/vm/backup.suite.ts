@@ -54,6 +54,18 @@ export function testBackups(fixture: VmFixture): void {
     await restored.delete();
   });
 
+  test('the VM returns to that backup in place, and then to the disk that it had', async () => {
+    const rebootWith = async (...args: string[]) => {
+      const bootId = await vm.bootId();
+      await fixture.holdfast('vm', ...args);
+      await vm.waitForBoot(bootId);
+      return vm.run(`cat /data/later 2>/dev/null; ${CHECKSUM}`);
+    };
+    await vm.run('echo later >/data/later && sync');
+    expect(await rebootWith('restore', 'running', '--in-place')).toBe(checksum);
+    expect(await rebootWith('undo-restore', 'db')).toBe(`later\n${checksum}`);
+  });
+
   test('a receiver that hangs does not stall the guest', async () => {
     await using writer = await GuestWriter.start(() => vm.endpoint());
     await createBackup(fixture.stack, vm, 'hung');

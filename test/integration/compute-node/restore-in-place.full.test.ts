@@ -5,6 +5,7 @@ import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeNodes, pods } from '../../../kubernetes/resource-types.ts';
 import { snapshotId } from '../../support/fixtures/repository-listings.ts';
 import { NodeDisks } from '../../support/node-disks.ts';
+import { createBackup, createVolume as createBackupVolume, whenBackup } from './backup-fixture.ts';
 import { type ControlPlane, startControlPlane } from './fixture.ts';
 import {
   addBackup,
@@ -160,6 +161,25 @@ test('a claim that Git has created again does not pass for the earlier disk', as
   await createClaim(plane, 'data');
   await expect.poll(async () => (await vm('undo-restore db --no-wait')).stderr).toContain('deleted and created again');
   await plane.whenStatus('db', { ...RUNNING, recovery: { cause: 'Restore' } });
+});
+
+test('a backup in a claim replaces a root claim, and the first one comes back', async () => {
+  await Promise.all([
+    createBackupVolume(plane, 'monday'),
+    createBackupVolume(plane, 'roots'),
+    createVolume(plane, 'roots'),
+  ]);
+  await plane.createVm('files', { root: { storage: 'PersistentVolumeClaim', sizeGiB: 1, storageClassName: 'roots' } });
+  const { placement } = await plane.whenStatus('files', RUNNING);
+  await createBackup(plane, 'monday', 'files');
+  await whenBackup(plane, 'monday', { phase: 'Completed' });
+  const { code, stdout, stderr } = await vm('restore monday --in-place');
+  expect(stdout, stderr).toContain('computenode/files restored from monday, and is Running');
+  expect(code).toBe(0);
+  const restored = await plane.whenStatus('files', { bootCount: 2, recovery: { earlier: { isReleased: true } } });
+  expect(await plane.get('pvc', restored.podName!)).toMatchObject({ spec: { storageClassName: 'roots' } });
+  expect(await vm('undo-restore files')).toMatchObject({ code: 0 });
+  await plane.whenStatus('files', { ...RUNNING, bootCount: 3, placement: { instanceId: placement!.instanceId } });
 });
 
 test('a deletion during a restore applies its policy to the disk that has the data, and a stopped VM stays stopped', async () => {

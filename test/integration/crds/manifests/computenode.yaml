@@ -165,7 +165,9 @@ status:
     earlierBoots: 1
     ignoredNodeName: node-3
     replacedClaims: [{ name: db-data, replacement: vm-db-c4f1a2b3-data }]
+    rootCopy: &copy { id: c4f1a2b3, backup: monday, at: "2026-01-01T00:00:00Z" }
     earlier:
+      rootCopy: *copy
       placement: *placement
       replacedAt: "2026-01-01T00:00:00Z"
       replacedBy: c4f1a2b3
