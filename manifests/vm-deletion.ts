@@ -29,9 +29,16 @@ const HAS_OWN_DISK = [
   `!has(${VM}.spec.root.disk) && !has(${VM}.spec.root.claimName) && ${VM}.?status.?placement.hasValue()`,
   `(${VM}.status.?bootCount.orValue(0) > 0 || ${VM}.status.?restore.?completedAt.hasValue())`,
 ].join(' && ');
+const NAMESPACE = `string(${VM}.metadata.namespace)`;
+const OWN_KEY = `(${NAMESPACE} + "/" + ${NAME})`;
+const OWNER = `string(${VM}.?status.?placement.?owner.orValue(${OWN_KEY}))`;
+const NAMES_CLAIMS = `${VM}.?status.?placement.?claimName.hasValue() || ${VM}.?status.?placement.?machine.?dataDisks.hasValue()`;
+/** As `isCopy`. The deletion of such a VM leaves the disk to the original. */
+const IS_COPY = `${OWNER} != ${OWN_KEY} && (!(${IS_ON_CLAIM}) || ((${NAMES_CLAIMS}) && ${OWNER}.startsWith(${NAMESPACE} + "/")))`;
 const DELETES_ROOT_DISK = [
   IS_UNMARKED,
   HAS_OWN_DISK,
+  `!(${IS_COPY})`,
   `${VM}.spec.deletionPolicy != "Retain"`,
   `${VM}.metadata.?annotations[?"${ABANDON_ANNOTATION}"].orValue("") != "true"`,
 ].join(' && ');
@@ -54,7 +61,7 @@ const ERASES_ROOT_CLAIM: Check = {
 
 const ERASES_CLAIMS: Check = {
   appliesIf: `${IS_UNMARKED} && (${HAS_DATA_IN_CLAIMS})`,
-  message: `"ComputeNode " + ${NAME} + " has disks in PersistentVolumeClaims. Deleting a namespace deletes its claims at once, even with deletionPolicy: Retain."`,
+  message: `"ComputeNode " + ${NAME} + " has disks in PersistentVolumeClaims. Deleting a namespace deletes its claims in this cluster at once, even with deletionPolicy: Retain."`,
 };
 
 const ERASES_LOCAL_DISK: Check = {

@@ -118,7 +118,7 @@ spec:
     - name: vm
       expression: dyn(oldObject)
   validations:
-    - expression: has(dyn(oldObject).metadata.deletionTimestamp) || has(variables.vm.metadata.deletionTimestamp) || !(variables.vm.spec.root.storage == "PersistentVolumeClaim" && variables.vm.metadata.?labels[?"compute.holdfast.dev/delete-protection"].orValue("false") == "false" && !has(variables.vm.spec.root.disk) && !has(variables.vm.spec.root.claimName) && variables.vm.?status.?placement.hasValue() && (variables.vm.status.?bootCount.orValue(0) > 0 || variables.vm.status.?restore.?completedAt.hasValue()) && variables.vm.spec.deletionPolicy != "Retain" && variables.vm.metadata.?annotations[?"compute.holdfast.dev/abandon"].orValue("") != "true")
+    - expression: has(dyn(oldObject).metadata.deletionTimestamp) || has(variables.vm.metadata.deletionTimestamp) || !(variables.vm.spec.root.storage == "PersistentVolumeClaim" && variables.vm.metadata.?labels[?"compute.holdfast.dev/delete-protection"].orValue("false") == "false" && !has(variables.vm.spec.root.disk) && !has(variables.vm.spec.root.claimName) && variables.vm.?status.?placement.hasValue() && (variables.vm.status.?bootCount.orValue(0) > 0 || variables.vm.status.?restore.?completedAt.hasValue()) && !(string(variables.vm.?status.?placement.?owner.orValue((string(variables.vm.metadata.namespace) + "/" + string(variables.vm.metadata.name)))) != (string(variables.vm.metadata.namespace) + "/" + string(variables.vm.metadata.name)) && (!(variables.vm.spec.root.storage == "PersistentVolumeClaim") || ((variables.vm.?status.?placement.?claimName.hasValue() || variables.vm.?status.?placement.?machine.?dataDisks.hasValue()) && string(variables.vm.?status.?placement.?owner.orValue((string(variables.vm.metadata.namespace) + "/" + string(variables.vm.metadata.name)))).startsWith(string(variables.vm.metadata.namespace) + "/")))) && variables.vm.spec.deletionPolicy != "Retain" && variables.vm.metadata.?annotations[?"compute.holdfast.dev/abandon"].orValue("") != "true")
       messageExpression: '"Deleting ComputeNode " + string(variables.vm.metadata.name) + " deletes the PersistentVolumeClaim of its root disk at once, because spec.deletionPolicy is not Retain."'
       reason: Forbidden
 ---
@@ -155,7 +155,7 @@ spec:
       expression: dyn(params)
   validations:
     - expression: has(dyn(oldObject).metadata.deletionTimestamp) || has(variables.vm.metadata.deletionTimestamp) || !(variables.vm.metadata.?labels[?"compute.holdfast.dev/delete-protection"].orValue("false") == "false" && ((variables.vm.spec.root.storage == "PersistentVolumeClaim" && !has(variables.vm.spec.root.disk) && !has(variables.vm.spec.root.claimName) && variables.vm.?status.?placement.hasValue() && (variables.vm.status.?bootCount.orValue(0) > 0 || variables.vm.status.?restore.?completedAt.hasValue())) || has(variables.vm.spec.root.claimName) || variables.vm.?status.?placement.?claimName.hasValue() || size(variables.vm.spec.?dataDisks.orValue([])) > 0))
-      messageExpression: '"ComputeNode " + string(variables.vm.metadata.name) + " has disks in PersistentVolumeClaims. Deleting a namespace deletes its claims at once, even with deletionPolicy: Retain."'
+      messageExpression: '"ComputeNode " + string(variables.vm.metadata.name) + " has disks in PersistentVolumeClaims. Deleting a namespace deletes its claims in this cluster at once, even with deletionPolicy: Retain."'
       reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

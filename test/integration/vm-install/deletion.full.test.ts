@@ -36,11 +36,17 @@ const dryRun = (args: string) => tryDelete(`${args} --dry-run=server`);
 const mark = (namespace: string, name: string, suffix: string) =>
   cluster.kubectl('label', '--overwrite', 'computenode', name, '-n', namespace, DELETE_PROTECTION_LABEL + suffix);
 
-async function createVm(namespace: string, name: string, spec: object = {}, bootCount = 1): Promise<void> {
+async function createVm(
+  namespace: string,
+  name: string,
+  spec: object = {},
+  bootCount = 1,
+  owner = `${namespace}/${name}`,
+): Promise<void> {
   await stack.api('POST', '/api/v1/namespaces', { metadata: { name: namespace } });
   const vm = { ...computeNode(name, spec), metadata: { namespace, name } };
   expect((await stack.api('POST', vmsOf(namespace), vm)).status).toBe(201);
-  const status = { placement: PLACEMENT, bootCount };
+  const status = { placement: { ...PLACEMENT, owner }, bootCount };
   const path = `${vmsOf(namespace)}/${name}/status`;
   expect((await stack.api('PATCH', path, { status }, 'application/merge-patch+json')).status).toBe(200);
 }
@@ -98,6 +104,7 @@ test('a deletion warns of exactly the disks that it erases at once', async () =>
   await createVm('disks', 'claim-retained', { ...ON_CLAIM, ...RETAIN });
   await createVm('disks', 'claim-unbooted', ON_CLAIM, 0);
   await createVm('disks', 'local', {});
+  await createVm('disks', 'copy-of-local', {}, 1, 'disks/local');
   await createVm('disks', 'local-retained', RETAIN);
   await createVm('disks', 'local-unbooted', {}, 0);
   await createVm('disks', 'reused', { root: { disk: '1906ddae-537c-489d-b68a-126968f4787b' } });
