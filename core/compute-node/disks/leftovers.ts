@@ -4,7 +4,7 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { isPlaced } from '../observation.ts';
 import type { ClusterStorage } from '../placement/types.ts';
 import { listNamedDisks } from './aliases.ts';
-import { type Disk, usesExistingDisk } from './disk.ts';
+import { type Disk, diskName, rootDiskOf, usesExistingDisk } from './disk.ts';
 
 type Storage = ClusterStorage & { listDisksOwnedBy(vm: ComputeNode['metadata']): Disk[] };
 
@@ -17,5 +17,7 @@ export function listRelatedDisks(vm: ComputeNode, storage: Storage): Disk[] {
     ? listNamedDisks(vm, storage)
     : storage.listDisksOwnedBy(vm.metadata).filter(({ expiresAt }) => expiresAt === undefined);
   // A node agent goes on reporting a deleted disk until its next scan.
-  return disks.filter(({ name, isOffline }) => !isOffline && name !== vm.status?.migration?.removedDisk);
+  const { migration, recovery } = vm.status ?? {};
+  const leaving = recovery?.previous && diskName(rootDiskOf(vm, recovery.previous));
+  return disks.filter(({ name, isOffline }) => !isOffline && name !== migration?.removedDisk && name !== leaving);
 }

@@ -9,6 +9,7 @@ import {
 } from '../../../test/support/fixtures/vm-scenario.ts';
 import { parseRestoreCommandInput } from '../commands.ts';
 import { diskName, listDisksOf } from '../disks/disk.ts';
+import { bypassesScheduler } from '../migration/steps.ts';
 import type { PlacedVm } from '../observation.ts';
 import { planVm } from '../plan.ts';
 import { applyRestoreCommand, toRestoredStatus, toUndoneStatus } from './in-place.ts';
@@ -110,6 +111,12 @@ test('an undo brings back the claims and the history that the earlier restore ga
   expect(volumeClaimInUse(back, 'data')).toBe(volumeClaimInUse(first, 'data'));
   expect(lineageOf(back)).toEqual(lineageOf(first));
   expect(back.status.recovery?.earlier).toMatchObject({ placement: { instanceId: 'second' } });
+});
+
+test('a cordon that comes while the VM has no pod does not keep the next one from its disks', () => {
+  const { vm, instance } = scenario({ instance: { isCordoned: true } });
+  expect(bypassesScheduler(vm, instance)).toBe(false);
+  expect(bypassesScheduler(restored(vm, 'first'), instance)).toBe(true);
 });
 
 test('a restore in place does not spare a recovery its fence', () => {

@@ -70,14 +70,18 @@ function isUnderWay(vm: PlacedVm, cause: Recovery['cause'], backup: string | und
   return isRecoveryPending(vm) || (isRestoringInPlace(vm) && recovery.phase === 'Placed' && !restore?.failure);
 }
 
-function findRefusal(vm: PlacedVm, { node, isCordoned }: Instance): string | undefined {
+function findRefusal(vm: PlacedVm, { node, isCordoned, isBeingRemoved }: Instance): string | undefined {
   const { placement, recovery } = vm.status;
   if (node !== 'Ready')
     return `Node ${placement.node} is not ready. If it is lost, see ${formatRecoverCommand(vm, placement.node)}`;
   if ((activeMigration(vm)?.phase ?? 'Pending') !== 'Pending')
     return 'The VM is being moved. Wait until that has ended';
-  if (isRestoringInPlace(vm)) return undefined;
-  // A drain that waits for the VM's pod would pass when that is replaced.
+  // `kubectl drain` waits only for the pod that it has seen, and would pass when that is replaced. An autoscaler does not
+  // give a node back, and the VM can leave it only with its disks.
+  if (isRestoringInPlace(vm))
+    return isCordoned && !isBeingRemoved
+      ? `Node ${placement.node} is cordoned, and a drain would pass over the VM's disks. Have it uncordoned first`
+      : undefined;
   if (isCordoned) return `Node ${placement.node} is cordoned, or marked for removal. Move the VM first`;
   const hasDisks = activeRestore(vm) === undefined && backupToRestore(vm) === undefined;
   if (hasDisks && (isInPlacePending(vm) || !isRecoveryPending(vm))) return undefined;

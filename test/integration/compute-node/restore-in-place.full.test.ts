@@ -96,7 +96,7 @@ test('what cannot work is refused while the guest runs on', async () => {
   expect(await plane.vmPods('db')).toMatchObject([{ metadata: { uid: pod!.metadata.uid } }]);
 });
 
-test('the disks last through damaged backups, and the VM returns to them even on a cordoned node', async () => {
+test('the disks last through damaged backups, and the VM returns to them once no drain waits for it', async () => {
   const first = await beginRestore('db-3');
   expect(first.task).toMatchObject({ snapshot: snapshotId(3), root: true, dataDisks: [{ name: 'data' }] });
   expect(JSON.stringify(first.pod.spec.volumes)).not.toMatch(`${before.placement!.instanceId}|"claimName":"data"`);
@@ -107,9 +107,10 @@ test('the disks last through damaged backups, and the VM returns to them even on
   const second = await beginRestore('db-2');
   await expect.poll(listClaims).not.toContain(claimsOf(first.status)[0]);
   await plane.kubectl('cordon', 'node-1');
-  expect(await vm('undo-restore db')).toMatchObject({ code: 0 });
-  expect((await vm('restore db-1 --in-place')).stderr).toContain('is cordoned');
+  await expect.poll(() => plane.get('node', 'node-1')).toMatchObject({ spec: { taints: [{ effect: 'NoSchedule' }] } });
+  expect((await vm('undo-restore db')).stderr).toContain('is cordoned');
   await plane.kubectl('uncordon', 'node-1');
+  await expect.poll(() => vm('undo-restore db')).toMatchObject({ code: 0 });
   expect((await second.result).stderr).toContain('a later request replaced this one');
   const { recovery, restore } = await whenOnFirstDisks({ bootCount: 2 });
   expect([recovery?.earlier, restore]).toEqual([undefined, undefined]);
