@@ -153,6 +153,17 @@ test.for([
   expect(record.mock.calls.map(([{ reason }]) => reason)).toEqual(reasons);
 });
 
+test.each([
+  ['lists it, if the node is not ready', 'Unknown', BOTH],
+  ['waits for the agent, if the node is ready', 'True', ['team/vm-web-1']],
+] as const)('a disk is only in the last report of a node agent: %s', async (_, status, expected) => {
+  const { run, cache, client } = createFixture();
+  fill(cache.nodes, { metadata: { name: 'node-1' }, status: { conditions: [{ type: 'Ready', status }] } });
+  fill(cache.pods, nodeAgent([DISK], 'False'));
+  expect(await run(60_000)).toEqual(expected);
+  expect(client.requests).toHaveLength(expected.length);
+});
+
 test('writes nothing while the ComputeNodes are not known', async () => {
   const { run, computeNodes } = createFixture();
   computeNodes.isFresh = () => false;

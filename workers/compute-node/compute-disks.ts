@@ -10,7 +10,7 @@ import {
   type Wanted,
 } from '../../core/compute-node/disks/compute-disk-writes.ts';
 import { describeDisks, keyOf, type UnheldDisk } from '../../core/compute-node/disks/compute-disks.ts';
-import { type DiskRef, indexHolders } from '../../core/compute-node/disks/disk.ts';
+import { type Disk, type DiskRef, indexHolders } from '../../core/compute-node/disks/disk.ts';
 import { dateLosses, findNodeEvent, recallDisk, toNodeState } from '../../core/compute-node/disks/node-loss.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
@@ -165,7 +165,7 @@ function observeDisks(
             object.spec.cluster === name && !ids.has(object.metadata.name) && !findHolder(uid, diskOf(object)),
         )
         .flatMap((object) => recallUnreported(cache, object) ?? []);
-      const reported = known
+      const reported = [...known, ...listUnlistedOfDeadNodes(cache, existing)]
         .filter((disk) => (disk.claimName === undefined || storage.claims.isFresh()) && !findHolder(uid, disk))
         .map((disk) => ({
           disk,
@@ -185,6 +185,14 @@ function observeDisks(
 
 const diskOf = ({ metadata, spec: { claimName, lastUsedBy } }: ComputeDisk): DiskRef =>
   claimName === undefined ? { diskId: metadata.name } : { namespace: lastUsedBy?.namespace ?? '', claimName };
+
+/** Only a disk with a ComputeDisk is reported as lost. It has none if its node died first, or its namespace went later. */
+function listUnlistedOfDeadNodes(cache: ClusterCache, existing: readonly ComputeDisk[]): Disk[] {
+  const listed = new Set(existing.map(({ metadata }) => metadata.name));
+  return cache.storage
+    .listOfflineDisks()
+    .filter(({ name, node }) => !listed.has(name) && cache.describeNode(node).node !== 'Ready');
+}
 
 function recallUnreported(cache: ClusterCache, object: ComputeDisk): UnheldDisk | undefined {
   const { node } = object.spec;

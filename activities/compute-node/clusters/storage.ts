@@ -28,6 +28,7 @@ export const POD_DISK_INDEXES = {
   expiringDisk: ({ metadata }: CachedPod): string[] =>
     [metadata.namespace === SYSTEM_NAMESPACE ? (metadata.labels?.[EXPIRING_DISK_LABEL] ?? []) : []].flat(),
   localDisk: (pod: CachedPod): string[] => localDisksOf(pod).map(({ name }) => name),
+  offline: ({ offlineDisks }: CachedPod): string[] => (offlineDisks === undefined ? [] : ['true']),
   diskName: (pod: CachedPod): string[] => [...new Set(reportedDisksOf(pod).flatMap(namesOf))],
   diskOwner: (pod: CachedPod): string[] => [...new Set(ownerKeys(localDisksOf(pod)))],
 };
@@ -118,6 +119,11 @@ export class StorageCache implements ClusterStorage {
   listDisks(): Disk[] {
     const nodeAgents = this.#pods.indexKeys('runtime').flatMap((node) => this.#pods.byIndex('runtime', node)[0] ?? []);
     return [...nodeAgents.flatMap(directoriesOf), ...this.claims.list().flatMap(managedDisksOf)];
+  }
+
+  /** The disks in the last reports of the node agents that are not ready. */
+  listOfflineDisks(): LocalDisk[] {
+    return this.#pods.byIndex('offline', 'true').flatMap(directoriesOf);
   }
 
   /** The usable ones of `listDisks` that a VM of this namespace and name used last. */

@@ -72,3 +72,14 @@ test.each([
   expect(findNodeEvent(undefined, lost[0]!)).toMatchObject({ type, reason: 'DiskLost' });
   expect(findNodeEvent(lost[0], lost[0]!)).toBeUndefined();
 });
+
+test('a disk that is taken back on a cordoned node gets the Warning that its expiry had held back', () => {
+  const describe = (expiresAt?: string) =>
+    describeDisks(
+      [{ disk: { ...DISK, name: DISK.diskId, expiresAt }, cluster: 'east', nodeState: 'Cordoned' }],
+      () => true,
+    )[0]!;
+  expect(findNodeEvent(undefined, describe(NOW))).toBeUndefined();
+  expect(findNodeEvent(describe(NOW), describe())).toMatchObject({ type: 'Warning', reason: 'DiskAtRisk' });
+  expect(findNodeEvent(describe(), describe())).toBeUndefined();
+});

@@ -48,13 +48,15 @@ export function dateLosses(
   });
 }
 
-/** The event for a change of a ComputeDisk. A disk that expires anyway gets no Warning. */
+/** The event for a change of a ComputeDisk. A disk gets no Warning for as long as it expires anyway. */
 export function findNodeEvent(
   before: ComputeDisk | undefined,
   { metadata, spec }: ComputeDisk,
 ): (Cause & { type: 'Normal' | 'Warning' }) | undefined {
   const { nodeState, expiresAt, lastUsedBy } = spec;
-  if (nodeState === undefined || spec.reason === 'Incomplete' || nodeState === before?.spec.nodeState) return undefined;
+  const isTakenBack = before?.spec.expiresAt !== undefined && expiresAt === undefined;
+  const isNews = nodeState !== before?.spec.nodeState || isTakenBack;
+  if (nodeState === undefined || spec.reason === 'Incomplete' || !isNews) return undefined;
   const owner = lastUsedBy ? ` of VM ${lastUsedBy.namespace}/${lastUsedBy.name}` : '';
   const message = `Disk ${metadata.name}${owner}: ${spec.message}`;
   if (nodeState === 'Deleted') return { type: expiresAt ? 'Normal' : 'Warning', reason: 'DiskLost', message };
