@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { migratingVm } from '../../../test/support/fixtures/migrating-vm.ts';
 import { type Changes, OPTIONS, scenario } from '../../../test/support/fixtures/vm-scenario.ts';
 import { PROTECTED_LABEL } from '../names.ts';
 import type { PlacedVm } from '../observation.ts';
@@ -126,4 +127,19 @@ test('a start ends the wait for a target, and does not count as a failure', () =
     step: 'updateVmPod',
     status: { migration: { phase: 'Failed', failures: undefined } },
   });
+});
+
+test('a drain that passes a VM whose deletion waits for the dead target of its migration names the disk', () => {
+  const { vm, instance } = migratingVm({ instance: { isCordoned: true }, peer: { node: 'NotReady' } });
+  vm.metadata.deletionTimestamp = '2026-01-01T00:00:00Z';
+  const { conditions } = planVm(vm, { ...instance, pod: undefined, agent: undefined }, OPTIONS).status;
+  expect(conditions?.find(({ type }) => type === 'DiskAtRisk')?.message).toContain('has the only copy of root disk');
+});
+
+test('a drain that a restore in place lets pass names the disk', () => {
+  const { vm, instance } = scenario({ instance: { isCordoned: true } });
+  const lastCommandAt = '2026-01-01T00:00:00Z';
+  vm.status.recovery = { sequence: 1, cause: 'Restore', node: 'n', backup: 'monday', phase: 'Pending', lastCommandAt };
+  const { conditions } = planVm(vm, instance, OPTIONS).status;
+  expect(conditions?.find(({ type }) => type === 'DiskAtRisk')?.message).toContain('has the only copy of root disk');
 });

@@ -4,6 +4,7 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { truncateText } from '../../util/truncate.ts';
 import { isCopy } from '../disks/disk.ts';
 import type { Cause, Instance, PlacedVm, Vm } from '../observation.ts';
+import { heldEarlierDisks, isInPlacePending, isRestoringInPlace, onEarlierDisks } from '../restore/earlier-disks.ts';
 import { cordonPolicyOf, findLiveBlocker, findMigrationBlocker } from './eligibility.ts';
 import { describeNodeDisks, isMeantToBeOff } from './node-disks.ts';
 import { explainStuckPeer } from './peer.ts';
@@ -77,14 +78,39 @@ const staysOnCordonedNode = (vm: Vm, { isCordoned }: Instance): boolean =>
 
 /** Names the disks that a drain passes over, because their VM is off or has no pod on the node. */
 export function explainDisksLeftOnNode(vm: PlacedVm, instance: Instance): Cause | undefined {
-  if (!staysOnCordonedNode(vm, instance) || mustLeave(vm, instance) || isTerminating(vm) || isCopy(vm))
-    return undefined;
+  if (isTerminating(vm)) return explainDisksOfBlockedDeletion(vm, instance);
+  if (isBetweenPods(vm, instance)) return explainDisksOfRestore(vm, instance);
+  if (!staysOnCordonedNode(vm, instance) || mustLeave(vm, instance) || isCopy(vm)) return undefined;
   const holdsDrain = !isMeantToBeOff(vm, instance) && instance.pod?.spec.nodeName !== undefined;
   const disks = holdsDrain ? undefined : describeNodeDisks(vm, instance);
   if (disks === undefined) return undefined;
   return {
     reason: NODE_CORDONED,
     message: `${disks}. The node is cordoned, and a drain does not wait for this VM. If the node will not return, move or back up the VM first`,
+  };
+}
+
+const isBetweenPods = (vm: PlacedVm, { pod }: Instance): boolean =>
+  isInPlacePending(vm) || isRestoringInPlace(vm) || (vm.status.recovery?.cause !== undefined && pod === undefined);
+
+/** A drain waits only for the pods that it found, and a restore in place or its undoing replaces the VM's pod. */
+function explainDisksOfRestore(vm: PlacedVm, instance: Instance): Cause | undefined {
+  const earlier = isRestoringInPlace(vm) ? heldEarlierDisks(vm) : undefined;
+  const disks = instance.isCordoned && describeNodeDisks(earlier ? onEarlierDisks(vm, earlier) : vm, instance);
+  if (!disks) return undefined;
+  return {
+    reason: NODE_CORDONED,
+    message: `${disks}. The node is cordoned, and a drain may not wait for this VM, because its pod is replaced. Keep the node until the VM has left it`,
+  };
+}
+
+/** Such a VM has no pod that holds up the drain, and its disks get no ComputeDisk for as long as it exists. */
+function explainDisksOfBlockedDeletion(vm: PlacedVm, instance: Instance): Cause | undefined {
+  const disks = instance.isCordoned && explainStuckPeer(vm, instance) && describeNodeDisks(vm, instance);
+  if (!disks) return undefined;
+  return {
+    reason: NODE_CORDONED,
+    message: `${disks}. The node is cordoned, and a drain does not wait for a VM that is being deleted`,
   };
 }
 
