@@ -9,6 +9,8 @@ import { recordVmEvent } from './status.ts';
 
 export const UNDECIDED_COPY =
   'This copy is from an unfinished move: it may be missing or incomplete, or have the newest data';
+export const COPY_BEFORE_MOVE =
+  'This copy is from before the move, and may be the only one, because the new node is not ready. Delete it if that node returns';
 export const EXPIRES_IN_A_DAY = 'It is erased in a day, or sooner if the node needs the space. See holdfast get disks';
 
 /** A VM that is abandoned during a migration leaves a disk on both sides. */

@@ -4,6 +4,7 @@ import { listBackupNodes } from '../../core/compute-node/backup/claim/shared-nod
 import { diskName, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
 import { GRACE_PERIOD_MS, getsGracePeriod } from '../../core/compute-node/disks/expiry.ts';
 import { fail, keepsDisk, retainsDisk, withCause } from '../../core/compute-node/migration/advance.ts';
+import { hasNodeDiskToCopy } from '../../core/compute-node/migration/node-disks.ts';
 import { asPeer, swapSides, toTargetPlacement } from '../../core/compute-node/migration/peer.ts';
 import { asStandby, swapWithStandby } from '../../core/compute-node/migration/reattach.ts';
 import { enterPhase, isUndecided, keepsVolumeClaim } from '../../core/compute-node/migration/record.ts';
@@ -17,7 +18,7 @@ import type { Migration } from '../../crds/compute/migration.ts';
 import { listBackupsOf } from './backup/indexes.ts';
 import { readUserData } from './inputs.ts';
 import { readPlacementInput } from './inventory.ts';
-import { EXPIRES_IN_A_DAY, reportKeptDisk, UNDECIDED_COPY } from './kept-disk.ts';
+import { COPY_BEFORE_MOVE, EXPIRES_IN_A_DAY, reportKeptDisk, UNDECIDED_COPY } from './kept-disk.ts';
 import type { VmPorts } from './ports.ts';
 import { DELETING_DISK, StepError, type VmProvider } from './provider.ts';
 import { confirm } from './reserve.ts';
@@ -115,8 +116,9 @@ export async function releasePeer(
   ports: VmPorts,
   provider: VmProvider,
   vm: PlacedVm,
-  { peer, backups, keepsDeletedDisks }: Instance,
+  instance: Instance,
 ): Promise<void> {
+  const { peer } = instance;
   const { migration } = vm.status;
   const side = asPeer(vm);
   if (migration === undefined || side === undefined || peer === undefined) return;
@@ -124,13 +126,18 @@ export async function releasePeer(
   const { placement } = side.status;
   // After a forced abort the target may have newer data. So may either side of a migration that was never decided.
   const mayBeNewer =
-    (migration.phase === 'Refused' && migration.isForced) ||
-    (isUndecided(migration) && keepsDisk(vm, { backups, keepsDeletedDisks }));
+    (migration.phase === 'Refused' && migration.isForced) || (isUndecided(migration) && keepsDisk(vm, instance));
   const isOutOfReach = peer.node !== 'Ready' && rootDiskOf(side, placement).diskId !== undefined;
-  const keepDisk = placement.state === 'Bound' && (mayBeNewer || isOutOfReach);
+  const mayBeOnlyCopy =
+    migration.phase === 'Accepted' &&
+    instance.node !== 'Ready' &&
+    peer.node !== 'Missing' &&
+    hasNodeDiskToCopy(vm, instance) &&
+    (await provider.isRootDiskIntact(side));
+  const keepDisk = placement.state === 'Bound' && (mayBeNewer || isOutOfReach || mayBeOnlyCopy);
   // This copy stays no longer than the VM's own. Only a pod on its node can set that.
   const isExpiring =
-    keepDisk && !isOutOfReach && !retainsDisk(vm, { backups }) && getsGracePeriod(vm, { keepsDeletedDisks });
+    keepDisk && !isOutOfReach && !mayBeOnlyCopy && !retainsDisk(vm, instance) && getsGracePeriod(vm, instance);
   const expiresAt = isExpiring ? formatRfc3339(ports.nowMs() + GRACE_PERIOD_MS) : undefined;
   try {
     await provider.destroy(side, peer, { keepDisk: keepDisk && !isExpiring, expiresAt });
@@ -139,17 +146,15 @@ export async function releasePeer(
     if (error instanceof StepError && error.reason === DELETING_DISK) return;
     throw error;
   }
-  const removedDisk = keepDisk ? migration.removedDisk : diskName(rootDiskOf(side, placement));
-  await writeStatus(ports, vm, { ...vm.status, migration: { ...migration, peer: undefined, removedDisk } });
+  const note = mayBeOnlyCopy ? COPY_BEFORE_MOVE : 'This copy is not needed, and can be deleted';
   // An autoscaler deletes the node as soon as the pod is gone, and then nothing is left behind.
   if (keepDisk && (mayBeNewer || peer.node !== 'Missing'))
     reportKeptDisk(
       ports,
       side,
       'DiskLeftBehind',
-      [
-        mayBeNewer ? UNDECIDED_COPY : 'This copy is not needed, and can be deleted',
-        ...(isExpiring ? [EXPIRES_IN_A_DAY] : []),
-      ].join('. '),
+      [mayBeNewer ? UNDECIDED_COPY : note, ...(isExpiring ? [EXPIRES_IN_A_DAY] : [])].join('. '),
     );
+  const removedDisk = keepDisk ? migration.removedDisk : diskName(rootDiskOf(side, placement));
+  await writeStatus(ports, vm, { ...vm.status, migration: { ...migration, peer: undefined, removedDisk } });
 }

@@ -24,6 +24,8 @@ export interface VmProvider {
   expandClaim(vm: PlacedVm, instance: Instance): Promise<void>;
   /** Shuts the guest down and deletes the pod. The disk stays. */
   deletePod(vm: PlacedVm, instance: Instance, gracePeriodSeconds?: number): Promise<void>;
+  /** False once `destroy` has begun to delete the root disk. */
+  isRootDiskIntact(vm: PlacedVm): Promise<boolean>;
   /** Deletes everything else. The pod must be gone. @throws StepError until it has finished. */
   destroy(vm: PlacedVm, instance: Instance, options: DiskRelease): Promise<void>;
 }

@@ -3,6 +3,7 @@ import { hasOwnEvent } from '../../core/compute-node/attention.ts';
 import { FAIL_ACTION, isNewFailure, isWarningPhase } from '../../core/compute-node/event-actions.ts';
 import { TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import type { Cause } from '../../core/compute-node/observation.ts';
+import { DELETION_BLOCKED } from '../../core/compute-node/phase.ts';
 import { deservesWarningEvent } from '../../core/compute-node/warnings.ts';
 import { readAttention } from '../../core/outcome/attention.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
@@ -30,7 +31,9 @@ export async function writeStatus<S extends ComputeNodeStatus>(
 function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatus): void {
   const before = vm.status ?? {};
   const { phase = 'Pending', reason, message, power, stepError } = status;
-  if (phase !== before.phase || reason !== before.reason)
+  // A deletion that waits for one node can lose another.
+  const hasNewBlocker = reason === DELETION_BLOCKED && message !== before.message;
+  if (phase !== before.phase || reason !== before.reason || hasNewBlocker)
     recordVmEvent(ports, vm, isWarningPhase(phase) ? 'Warning' : 'Normal', {
       reason: reason ?? phase,
       message: message ?? `The VM is ${phase}`,

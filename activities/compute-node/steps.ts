@@ -81,12 +81,12 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     replaceVmObjects: withContext(replaceObjects),
     releaseVmEarlierDisks: withContext(releaseEarlierDisks),
     async removeVmFinalizer({ vm }) {
+      if (isPlaced(vm)) reportAbandonedDisks(ports, vm);
       await setFinalizers(
         ports,
         vm,
         (vm.metadata.finalizers ?? []).filter((name) => name !== FINALIZER),
       );
-      if (isPlaced(vm)) reportAbandonedDisks(ports, vm);
     },
   };
 }
@@ -125,7 +125,7 @@ async function release(ports: VmPorts, provider: VmProvider, vm: PlacedVm, insta
   const isExpiring = !keepDisk && getsGracePeriod(vm, instance);
   const expiresAt = isExpiring ? formatRfc3339(ports.nowMs() + GRACE_PERIOD_MS) : undefined;
   await provider.destroy(vm, instance, { keepDisk, expiresAt });
-  await writeStatus(ports, vm, status);
+  // The events come first: once the status is written, a restarted controller no longer knows of the disk.
   let isKept = false;
   if (keepDisk && placement.state === 'Bound') isKept = reportKeptDisk(ports, vm, 'DiskRetained');
   else if (isExpiring) reportKeptDisk(ports, vm, 'DiskExpiring', EXPIRES_IN_A_DAY);
@@ -137,4 +137,5 @@ async function release(ports: VmPorts, provider: VmProvider, vm: PlacedVm, insta
         ? `The root disk is kept, because ComputeNodeBackup ${unsaved.metadata.name} has failed. See holdfast get disks`
         : `ComputeNodeBackup ${unsaved.metadata.name} has failed, and the root disk could not be kept`,
     });
+  await writeStatus(ports, vm, status);
 }

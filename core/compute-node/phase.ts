@@ -24,6 +24,8 @@ export interface Summary extends Partial<Cause> {
   phase: VmPhase;
 }
 
+export const DELETION_BLOCKED = 'DeletionBlocked';
+
 /** How long a pod may be unready while its agent last reported a running guest. This covers a restart of the agent. */
 const AGENT_GRACE_MS = 60_000;
 
@@ -66,7 +68,7 @@ function summarizeDeletion(unreachable: Cause | undefined, stepError: Cause | un
   if (unreachable === undefined)
     return { phase: 'Terminating', reason: stepError?.reason, message: stepError?.message };
   const advice = `To leave the pod and the disk behind, annotate the ComputeNode with ${ABANDON_ANNOTATION}=true`;
-  return { phase: 'Terminating', reason: 'DeletionBlocked', message: `${unreachable.message}. ${advice}` };
+  return { phase: 'Terminating', reason: DELETION_BLOCKED, message: `${unreachable.message}. ${advice}` };
 }
 
 const failed = ({ reason, message }: Partial<Cause>): Summary => ({

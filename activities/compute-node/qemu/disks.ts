@@ -104,6 +104,13 @@ export class VmDisks {
     await whenCached(this.#storage.claims, written);
   }
 
+  async isIntact(vm: PlacedVm): Promise<boolean> {
+    const { placement } = vm.status;
+    const { claimName } = rootDiskOf(vm, placement);
+    if (claimName !== undefined) return this.#hasClaim(vm, claimName);
+    return (await findObject(this.#client, pods, cleanupPodRef(placement))) === undefined;
+  }
+
   /** Lets users delete the VM's claims again, and deletes its root disk unless that is kept. */
   async release(vm: PlacedVm, instance: Instance, { keepDisk, expiresAt }: DiskRelease): Promise<void> {
     const { namespace } = vm.metadata;
@@ -114,7 +121,7 @@ export class VmDisks {
       if (!keepDisk) await remove(this.#client, persistentVolumeClaims, { namespace, name: claimName });
       return;
     }
-    const cleanupPod = { namespace: SYSTEM_NAMESPACE, name: cleanupPodName(placement.instanceId) };
+    const cleanupPod = cleanupPodRef(placement);
     if (keepDisk) await this.#cancelExpiry(vm, instance, diskId);
     else if (placement.state === 'Bound') await this.#deleteLocalDisk(placement, instance, cleanupPod, expiresAt);
     await remove(this.#client, pods, cleanupPod);
@@ -158,6 +165,11 @@ export class VmDisks {
     throw new StepError({ reason: DELETING_DISK, message: `Waiting for pod ${ref.namespace}/${ref.name} to succeed` });
   }
 }
+
+const cleanupPodRef = ({ instanceId }: Placement): ObjectRef => ({
+  namespace: SYSTEM_NAMESPACE,
+  name: cleanupPodName(instanceId),
+});
 
 const goneError = (field: string, claimName: string): StepError =>
   new StepError({

@@ -172,6 +172,10 @@ export class QemuProvider implements VmProvider {
     });
   }
 
+  isRootDiskIntact(vm: PlacedVm): Promise<boolean> {
+    return this.#disks.isIntact(vm);
+  }
+
   async destroy(vm: PlacedVm, instance: Instance, options: DiskRelease): Promise<void> {
     const ref = instanceMetadata(vm);
     await remove(this.#client, podDisruptionBudgets, ref);
