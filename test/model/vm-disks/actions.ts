@@ -1,0 +1,332 @@
+/** What people and accidents do to a cluster. An action returns what it acted on, or nothing if it does not apply. */
+import { vi } from 'vitest';
+import { isOfNode, toCandidate } from '../../../client/compute-node/recovery.ts';
+import { applyRestore, planRestore } from '../../../client/compute-node/restore.ts';
+import * as names from '../../../core/compute-node/names.ts';
+import { erasePodRef, isGated } from '../../../core/compute-node/pod/cleanup-pod.ts';
+import { TAKE_OVER_ANNOTATION } from '../../../core/compute-node/restic/owner.ts';
+import { isRestoringInPlace } from '../../../core/compute-node/restore/earlier-disks.ts';
+import { UserFacingError } from '../../../core/errors.ts';
+import { isTerminating } from '../../../core/pods/predicates.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
+import * as types from '../../../kubernetes/resource-types.ts';
+import { BEHAVIOR_LABEL } from '../../integration/compute-node/simulated-transfer.ts';
+import { computeNode } from '../../support/fixtures/compute-nodes.ts';
+import { type Cluster, type Machine, NAMESPACE, POD_GC_MS } from './cluster.ts';
+import { checkDrained, checkRecovery, checkRefusedUndo } from './invariants.ts';
+
+type Outcome = string | false | undefined;
+type Action = (cluster: Cluster) => Outcome | Promise<Outcome>;
+
+const VM_NAMES = ['db', 'web', 'mail'];
+/** A ComputeDisk follows its node after 5 s, and the leader looks every 2 s. */
+const TICKS_TO_REPORT = 8;
+
+const listVms = ({ api }: Cluster) => api.list(types.computeNodes);
+const hasDisks = ({ world, name }: Cluster, machine: Machine) => world.listVolumes(name, machine.name).length > 0;
+const isProtected = ({ metadata }: ComputeNode) => metadata.labels?.[names.DELETE_PROTECTION_LABEL] === 'true';
+const snapshotOf = ({ world }: Cluster, backup?: ComputeNodeBackup) =>
+  world.bucket.get(backup?.status?.snapshot?.id ?? '');
+
+/** An action on a random one of `list`. */
+const onOne =
+  <T>(list: (cluster: Cluster) => T[], act: (cluster: Cluster, item: T) => Outcome | Promise<Outcome>): Action =>
+  (cluster) => {
+    const item = cluster.world.random.pick(list(cluster));
+    return item && act(cluster, item);
+  };
+
+const onVm = (applies: (vm: ComputeNode) => unknown, act: (cluster: Cluster, vm: ComputeNode) => unknown) =>
+  onOne(
+    (cluster) => listVms(cluster).filter(applies),
+    async (cluster, vm) => (await act(cluster, vm)) !== false && vm.metadata.name,
+  );
+
+const onMachine = (applies: (machine: Machine) => unknown, act: (cluster: Cluster, machine: Machine) => unknown) =>
+  onOne(
+    ({ api, machines }) =>
+      api
+        .list(types.nodes)
+        .map(({ metadata }) => machines.get(metadata.name)!)
+        .filter(applies),
+    async (cluster, machine) => (await act(cluster, machine)) !== false && machine.name,
+  );
+
+const send = (name: string, applies: (vm: ComputeNode) => unknown) =>
+  onVm(applies, ({ controller }, vm) => controller.send(vm, { name }));
+
+function createVm(cluster: Cluster, spec: object) {
+  const { api, world } = cluster;
+  const { random } = world;
+  const name = random.pick(
+    VM_NAMES.filter((each) => !api.find(types.computeNodes, { namespace: NAMESPACE, name: each })),
+  );
+  if (name === undefined || cluster.isNamespaceTerminating) return undefined;
+  const vm = computeNode(name, {
+    deletionPolicy: random.chance(0.3) ? 'Retain' : 'Delete',
+    network: { mode: 'Nat' },
+    migration: random.pick([undefined, undefined, { onCordon: 'Stay' }, { onCordon: 'LiveOrRestart' }]),
+    podLabels: random.chance(0.15) ? { [BEHAVIOR_LABEL]: 'fail-live' } : undefined,
+    ...spec,
+  });
+  vm.metadata.labels = { [names.DELETE_PROTECTION_LABEL]: String(random.chance(0.1)) };
+  return api.create(types.computeNodes, vm);
+}
+
+const describeVm = ({ metadata, spec: { root, deletionPolicy, migration } }: ComputeNode) =>
+  `${metadata.name} ${JSON.stringify({ root, deletionPolicy, migration })}`;
+
+/** A VM that is deleted before it has a node has not taken the disk that it names. */
+function discard({ world }: Cluster, vm: ComputeNode) {
+  const guest = world.guestOf(vm);
+  guest.deletedAtMs ??= Date.now();
+  for (const volume of world.volumes) if (volume.takenBy === guest && !vm.status?.placement) volume.takenBy = undefined;
+}
+
+const takeBack = onOne(
+  ({ api }) => api.list(types.computeDisks).filter(({ spec }) => spec.state === 'Retained'),
+  (cluster, { metadata: { name } }) => {
+    const { api, world } = cluster;
+    const powerState = world.random.chance(0.7) ? 'Running' : 'Stopped';
+    const vm = createVm(cluster, { image: undefined, root: { disk: name }, powerState });
+    const erasure = api.find(types.pods, erasePodRef(name));
+    const volume = world.listVolumes(cluster.name).find((each) => each.name === name);
+    if (vm && volume && (erasure === undefined || isGated(erasure))) volume.takenBy ??= world.guestOf(vm);
+    for (const machine of cluster.machines.values()) machine.quietTicks = 0;
+    return vm && describeVm(vm);
+  },
+);
+
+const restore = onOne(
+  (cluster) => (cluster.isNamespaceTerminating ? [] : cluster.api.list(types.computeNodeBackups)),
+  async (cluster, backup) => {
+    const client = cluster.api.connect();
+    const plan = await planRestore(client, { namespace: NAMESPACE, backup: backup.metadata.name }).catch((error) => {
+      if (!(error instanceof UserFacingError)) throw error;
+    });
+    if (plan === undefined) return undefined;
+    const vm = await applyRestore(client, plan, () => {});
+    cluster.world.guestOf(vm).data = snapshotOf(cluster, backup)?.data;
+    return backup.metadata.name;
+  },
+);
+
+async function restoreInPlace(cluster: Cluster, vm: ComputeNode) {
+  const { api, world, controller } = cluster;
+  const backups = api.list(types.computeNodeBackups).filter(({ spec }) => spec.computeNode === vm.metadata.name);
+  const backup = world.random.pick(backups);
+  const [guest, snapshot] = [world.guestOf(vm), snapshotOf(cluster, backup)];
+  if (!snapshot || !(await controller.send(vm, { name: 'restore', backup: backup?.metadata.name }))) return false;
+  if (world.random.chance(0.25)) snapshot.isDamaged = true;
+  guest.returnsTo.add(snapshot.data);
+  if (!isRestoringInPlace(vm)) guest.replaced = cluster.volumeOf(vm);
+  guest.promised = undefined;
+  return true;
+}
+
+async function undoRestore(cluster: Cluster, vm: ComputeNode) {
+  const guest = cluster.world.guestOf(vm);
+  const [replaced, current] = [guest.replaced, cluster.volumeOf(vm)];
+  if (replaced === undefined || !cluster.controller.isUp || vm.status?.recovery?.phase === 'Cancelled') return false;
+  if (!(await cluster.controller.send(vm, { name: 'undoRestore' }))) {
+    checkRefusedUndo(cluster, vm, replaced);
+    return false;
+  }
+  if (current && current !== replaced) current.replacedAtMs = Date.now();
+  return Object.assign(guest, { replaced: undefined, promised: replaced });
+}
+
+/** Like `holdfast vm recover --node`, after the taint that it asks for. */
+async function recover(cluster: Cluster, machine: Machine) {
+  const { api, world, controller } = cluster;
+  const node = machine.name;
+  machine.isFenced = true;
+  api.update(types.nodes, machine, { spec: { taints: [{ key: names.OUT_OF_SERVICE_TAINT, effect: 'NoExecute' }] } });
+  let isAccepted = false;
+  for (const vm of listVms(cluster).filter((each) => isOfNode(each, node))) {
+    const { action, backup, unrelated } = toCandidate(vm, node, api.list(types.computeNodeBackups));
+    if (action === 'recovered' || action === 'noBackup') continue;
+    const [guest, snapshot] = [world.guestOf(vm), snapshotOf(cluster, backup)];
+    if (snapshot) checkRecovery(world, guest, snapshot);
+    if (unrelated) world.seen.push('recover passed over a newer backup');
+    if (snapshot) guest.returnsTo.add(snapshot.data);
+    Object.assign(guest, { replaced: undefined, promised: snapshot ? undefined : guest.promised });
+    if (await controller.send(vm, { name: 'recover', node, backup: backup?.metadata.name })) isAccepted = true;
+  }
+  return isAccepted;
+}
+
+/** No controller runs in the time that is skipped, so they first get the moment that they need to see a node go. */
+function passTime({ world }: Cluster, minutes: number) {
+  if (Date.now() - world.nodeDeletedAtMs < POD_GC_MS) return undefined;
+  vi.setSystemTime(Date.now() + minutes * 60_000);
+  return `${minutes} min`;
+}
+
+async function runSchedule(cluster: Cluster) {
+  passTime(cluster, 1);
+  const { created = 0 } = (await cluster.controller.runSchedule({ namespace: NAMESPACE, name: 'nightly' })) ?? {};
+  return created > 0 && `${created} backups`;
+}
+
+/** Each has its weight. */
+export const ACTIONS: Record<string, [number, Action]> = {
+  create: [
+    5,
+    (cluster) => {
+      const root = cluster.world.random.chance(0.25) ? { storage: 'PersistentVolumeClaim', sizeGiB: 1 } : undefined;
+      const vm = createVm(cluster, { root });
+      return vm && describeVm(vm);
+    },
+  ],
+  write: [
+    4,
+    onOne(
+      ({ world, name }) => world.listVolumes(name),
+      ({ world, api }, volume) => {
+        const vm = listVms({ api } as Cluster).find(({ metadata }) => metadata.uid === volume.guest?.uid);
+        const { phase, placement, power } = vm?.status ?? {};
+        const isCurrent = volume.data === volume.guest?.data && !volume.transfer?.hasYielded && volume.bootCount > 0;
+        if (phase !== 'Running' || power?.state !== 'Running' || !isCurrent || !placement) return undefined;
+        world.write(volume);
+        return `${vm?.metadata.name} ${volume.data}`;
+      },
+    ),
+  ],
+  stop: [2, send('stop', ({ status }) => status?.power?.state === 'Running')],
+  start: [2, send('start', ({ status }) => status?.power?.state === 'Stopped')],
+  migrate: [3, send('migrate', ({ status }) => status?.bootCount)],
+  'abort a migration': [2, send('abortMigration', ({ status }) => status?.migration?.peer)],
+  'lift a protection': [
+    1,
+    onVm(isProtected, ({ api }, { metadata }) =>
+      api.update(types.computeNodes, metadata, { metadata: { labels: null } }),
+    ),
+  ],
+  'delete a VM': [
+    3,
+    onVm(
+      (vm) => !isTerminating(vm) && !isProtected(vm),
+      (cluster, vm) => discard(cluster, cluster.api.delete(types.computeNodes, vm.metadata) && vm),
+    ),
+  ],
+  'abandon a VM': [
+    4,
+    onVm(
+      ({ status }) => status?.reason === 'DeletionBlocked',
+      ({ api }, { metadata }) =>
+        api.update(types.computeNodes, metadata, { metadata: { annotations: { [names.ABANDON_ANNOTATION]: 'true' } } }),
+    ),
+  ],
+  'delete the namespace': [
+    0.4,
+    (cluster) => {
+      if (cluster.isNamespaceTerminating || listVms(cluster).some(isProtected)) return undefined;
+      for (const vm of listVms(cluster)) discard(cluster, vm);
+      return cluster.api.delete(types.namespaces, { name: NAMESPACE }).metadata.name;
+    },
+  ],
+  'take a disk back': [3, takeBack],
+  drain: [
+    6,
+    onMachine(
+      ({ isDead, drain }) => !isDead && !drain,
+      (cluster, machine) => {
+        if (!hasDisks(cluster, machine) || [...cluster.machines.values()].some(({ drain }) => drain)) return false;
+        const pods = cluster.listPodsOn(machine.name).filter(({ metadata }) => metadata.name !== machine.name);
+        machine.drain = { pods, eventCount: cluster.world.events.length };
+        return cluster.api.update(types.nodes, machine, { spec: { unschedulable: true } });
+      },
+    ),
+  ],
+  uncordon: [
+    0.5,
+    onMachine(
+      ({ drain }) => drain,
+      ({ api }, machine) =>
+        api.update(types.nodes, Object.assign(machine, { drain: undefined }), { spec: { unschedulable: null } }),
+    ),
+  ],
+  'remove a drained node': [
+    6,
+    onMachine(
+      ({ drain, quietTicks }) => drain && quietTicks >= TICKS_TO_REPORT,
+      (cluster, machine) => {
+        checkDrained(cluster, machine.name, machine.drain!.eventCount);
+        cluster.powerOff(machine, 'its drained node was removed');
+        cluster.deleteNode(machine);
+      },
+    ),
+  ],
+  'kill a node': [
+    3,
+    onMachine(
+      ({ isDead }) => !isDead,
+      (cluster, machine) => hasDisks(cluster, machine) && cluster.powerOff(machine, 'its node died'),
+    ),
+  ],
+  recover: [8, onMachine(({ isDead }) => isDead, recover)],
+  'delete a dead node': [
+    1,
+    onMachine(
+      ({ isDead }) => isDead,
+      (cluster, machine) => cluster.deleteNode(machine),
+    ),
+  ],
+  'change the free space': [
+    3,
+    onMachine(
+      ({ isDead }) => !isDead,
+      (cluster, machine) =>
+        hasDisks(cluster, machine) && Object.assign(machine, { isShortOfSpace: !machine.isShortOfSpace }),
+    ),
+  ],
+  'back up': [
+    2,
+    onVm(
+      (vm) => vm.status?.bootCount && !isTerminating(vm),
+      ({ api, isNamespaceTerminating }, { metadata: { namespace, name } }) =>
+        !isNamespaceTerminating &&
+        api.create(types.computeNodeBackups, {
+          metadata: { namespace, name: `${name}-${api.version}` },
+          spec: { computeNode: name, repository: 'offsite' },
+        } as ComputeNodeBackup),
+    ),
+  ],
+  'damage a backup': [
+    0.5,
+    onOne(
+      ({ world }) => [...world.bucket.values()],
+      (_, each) => Object.assign(each, { isDamaged: true }).record.backup,
+    ),
+  ],
+  restore: [6, restore],
+  'restore in place': [6, onVm(({ status }) => status?.placement, restoreInPlace)],
+  'undo a restore': [6, onVm(({ status }) => status?.recovery, undoRestore)],
+  'take over': [
+    1,
+    (cluster) => {
+      if (cluster.hasTakenOver || cluster.isNamespaceTerminating) return undefined;
+      cluster.hasTakenOver = true;
+      const annotations = { [TAKE_OVER_ANNOTATION]: cluster.name === 'east' ? 'west' : 'east' };
+      cluster.api.update(
+        types.computeBackupRepositories,
+        { namespace: NAMESPACE, name: 'offsite' },
+        { metadata: { annotations } },
+      );
+      return annotations[TAKE_OVER_ANNOTATION];
+    },
+  ],
+  'run the schedule': [4, runSchedule],
+  'wait for the next listing': [1.5, (cluster) => passTime(cluster, 60)],
+  'wait for long': [1, (cluster) => passTime(cluster, 60 * (22 + cluster.world.random.below(8)))],
+  'crash the controller': [
+    2.5,
+    ({ controller, world }) => {
+      if (!controller.isUp) return undefined;
+      controller.writesLeft = 1 + world.random.below(12);
+      return `after ${controller.writesLeft} writes`;
+    },
+  ],
+};

@@ -1,0 +1,135 @@
+/** What runs on a node: the node agent, the agents of VMs, and the pods that erase a disk or set its expiry. */
+import { listMountedDisks } from '../../../core/compute-node/disks/disk.ts';
+import * as names from '../../../core/compute-node/names.ts';
+import {
+  DISK_MISSING,
+  type LocalDisk,
+  type NodeReport,
+  type PowerRequest,
+  type PowerStatus,
+  type VmDefinition,
+} from '../../../core/compute-node/protocol.ts';
+import type { TransferRequest } from '../../../core/compute-node/transfer.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { computeNodes, pods } from '../../../kubernetes/resource-types.ts';
+import {
+  BEHAVIOR_LABEL,
+  simulateSnapshot,
+  simulateTransfer,
+} from '../../integration/compute-node/simulated-transfer.ts';
+import type { Cluster, Machine } from './cluster.ts';
+import { checkBoot, destroy } from './invariants.ts';
+import type { Volume, World } from './world.ts';
+
+export const readAnnotation = <T>({ metadata }: Pod, key: string): T | undefined =>
+  JSON.parse(metadata.annotations?.[key] ?? 'null') ?? undefined;
+
+export function annotate({ api }: Cluster, { metadata }: Pod, key: string, value: object) {
+  const text = JSON.stringify(value);
+  if (metadata.annotations?.[key] !== text) api.update(pods, metadata, { metadata: { annotations: { [key]: text } } });
+}
+
+export function reportNode(cluster: Cluster, machine: Machine) {
+  const { name, isShortOfSpace = false } = machine;
+  if (isShortOfSpace) machine.shortOfSpaceAtMs = Date.now();
+  const disks = cluster.world
+    .listVolumes(cluster.name, name)
+    .filter(({ data }) => data !== undefined)
+    .map(
+      ({ name: id, owner, expiresAt, transfer }): LocalDisk => ({
+        id,
+        owner,
+        expiresAt,
+        remnant: transfer?.hasYielded ? 'HandedOver' : undefined,
+      }),
+    );
+  const numaNodes = [{ id: 0, cpus: [0, 1, 2, 3], memoryMiB: 32_768 }];
+  const report: NodeReport = { accelerator: 'tcg', numaNodes, hasRestic: true, isShortOfSpace, disks };
+  const pod = cluster.api.get(pods, { namespace: names.SYSTEM_NAMESPACE, name });
+  annotate(cluster, pod, names.NODE_REPORT_ANNOTATION, report);
+}
+
+/** The root volume of a pod. Like the kubelet, this creates a directory that is missing. */
+export function mount({ world, name: cluster }: Cluster, pod: Pod) {
+  const [first = '', claim] = listMountedDisks(pod)[0]!.split('/');
+  const [name, node] = claim === undefined ? [first, pod.spec.nodeName] : [claim, undefined];
+  const found = world.listVolumes(cluster, node).find((each) => each.name === name);
+  const volume: Volume = found ?? { cluster, name, node, bootCount: 0 };
+  world.volumes.add(volume);
+  return volume;
+}
+
+/** Follows the commands of core/compute-node/pod/cleanup-pod.ts, whose own test runs them in a shell. */
+export function runCleanup(cluster: Cluster, { metadata, spec }: Pod) {
+  const command = spec.containers[0]!.command as string[];
+  const volumes = cluster.world.listVolumes(cluster.name, spec.nodeName);
+  const volume = volumes.find(({ name }) => command.some((word) => word.includes(name)));
+  cluster.api.update(pods, metadata, { status: { phase: 'Succeeded' } });
+  if (volume === undefined) return;
+  if (metadata.name.startsWith('disk-retain-')) volume.expiresAt = undefined;
+  else if (metadata.name.startsWith('disk-erase-')) {
+    if (volume.expiresAt === command.at(-1)) destroy(cluster, volume);
+  } else if (command[0] === 'rm' || volume.data === undefined) destroy(cluster, volume);
+  else volume.expiresAt = command.at(-1);
+}
+
+export function runVmAgent(cluster: Cluster, pod: Pod) {
+  const { world, api } = cluster;
+  const { namespace = '', labels } = pod.metadata;
+  const {
+    name,
+    uuid,
+    network,
+    diskAliases: aliases,
+    requireDisk,
+  } = readAnnotation<VmDefinition>(pod, names.DEFINITION_ANNOTATION)!;
+  const request = readAnnotation<PowerRequest>(pod, names.POWER_REQUEST_ANNOTATION);
+  const before = readAnnotation<PowerStatus>(pod, names.POWER_STATUS_ANNOTATION);
+  const volume = mount(cluster, pod);
+  const vm = api.get(computeNodes, { namespace, name });
+  const guest = world.guestOf(vm);
+  Object.assign(volume, { guest, takenBy: undefined, owner: { namespace, name, uuid, mac: network.mac, aliases } });
+  if (request === undefined) return;
+  if (request.transfer) transfer(world, volume, request.transfer, labels?.[BEHAVIOR_LABEL]);
+  const hasDisk = volume.data === undefined ? !requireDisk && !request.transfer : !volume.transfer?.hasYielded;
+  const isRunning = hasDisk && request.state === 'Running';
+  if (isRunning && before?.state !== 'running') {
+    if (vm.status?.recovery?.phase === 'Cancelled' && vm.status.recovery.message) guest.promised = undefined;
+    checkBoot(world, guest, volume);
+    volume.bootCount++;
+    world.write(volume);
+  }
+  const { data, bootCount } = volume;
+  if (request.snapshot && data && !world.sent.has(request.snapshot.id))
+    world.sent.set(request.snapshot.id, { data, bootCount, at: new Date().toISOString() });
+  const isMissing = !hasDisk && !request.transfer && requireDisk;
+  const state = isMissing ? 'failed' : isRunning ? 'running' : 'stopped';
+  annotate(cluster, pod, names.POWER_STATUS_ANNOTATION, {
+    state,
+    reason: isMissing ? DISK_MISSING : undefined,
+    since: state === before?.state ? before.since : new Date().toISOString(),
+    sequence: request.sequence,
+    bootCount,
+    crashCount: 0,
+    rootSizeGiB: 1,
+    canTransfer: true,
+    canSnapshot: true,
+    transfer: request.transfer && volume.transfer,
+    snapshot: request.snapshot && simulateSnapshot(request.snapshot),
+  } satisfies PowerStatus);
+  const conditions = [{ type: 'Ready', status: isRunning ? 'True' : 'False' }];
+  if (state !== before?.state) api.update(pods, pod.metadata, { status: { conditions } });
+}
+
+function transfer(world: World, volume: Volume, request: TransferRequest, behavior?: string) {
+  const before = volume.transfer?.id === request.id ? volume.transfer.state : undefined;
+  const report = simulateTransfer(request, volume.transfer, behavior);
+  volume.transfer = { ...report, hasYielded: report.state === 'yielded' };
+  if (report.state === before) return;
+  if (report.state === 'yielded')
+    world.sent.set(request.id, { data: volume.data!, bootCount: volume.bootCount, at: '' });
+  if (report.state !== 'accepted') return;
+  const { data, bootCount } = world.sent.get(request.id)!;
+  Object.assign(volume, { data, bootCount });
+  world.seen.push('a disk moved');
+}

@@ -1,0 +1,203 @@
+/** Kubernetes around one controller: nodes, the scheduler, kubelets, claims, evictions and the namespace's deletion. */
+import { diskName, listMountedDisks, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
+import * as names from '../../../core/compute-node/names.ts';
+import { isGated } from '../../../core/compute-node/pod/cleanup-pod.ts';
+import { targetNodeOf } from '../../../core/compute-node/pod/node-affinity.ts';
+import { REPOSITORY_LABEL } from '../../../core/compute-node/restic/protocol.ts';
+import { isTerminal, isTerminating } from '../../../core/pods/predicates.ts';
+import { CORDON_TAINT } from '../../../core/well-known-keys.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { ConditionStatus, KubernetesObject, PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
+import * as types from '../../../kubernetes/resource-types.ts';
+import { nightly, offsite } from '../../support/fixtures/backup-schedules.ts';
+import { mount, reportNode, runCleanup, runVmAgent } from './agents.ts';
+import { ApiServer } from './api-server.ts';
+import { Controller } from './controller.ts';
+import { destroy, type Loss } from './invariants.ts';
+import { runResticPod } from './restic.ts';
+import type { World } from './world.ts';
+
+export const NAMESPACE = 'default';
+const CREDENTIALS = { RESTIC_PASSWORD: 'eA==', AWS_ACCESS_KEY_ID: 'eA==', AWS_SECRET_ACCESS_KEY: 'eA==' };
+const ALLOCATABLE = { cpu: '16', memory: '32Gi', pods: '100', [names.DEVICES_RESOURCE]: '100' };
+/** How long Kubernetes keeps the pods of a deleted node. */
+export const POD_GC_MS = 40_000;
+const readiness = (status: ConditionStatus) => ({ conditions: [{ type: 'Ready', status }] });
+
+export interface Machine {
+  name: string;
+  isDead?: boolean;
+  isFenced?: boolean;
+  deletedAtMs?: number;
+  isShortOfSpace?: boolean;
+  shortOfSpaceAtMs: number;
+  /** Like `kubectl drain`, it waits only for the pods that the node had at the cordon. */
+  drain?: { pods: Pod[]; eventCount: number };
+  /** For how long the controller has been up since the drain finished, and since a disk was last taken back. */
+  quietTicks: number;
+}
+
+export class Cluster {
+  readonly world: World;
+  readonly name: string;
+  readonly api = new ApiServer();
+  readonly controller: Controller;
+  readonly machines = new Map<string, Machine>();
+  readonly keepsDeletedDisks: boolean;
+  hasTakenOver = false;
+
+  constructor(world: World, name: string) {
+    this.world = world;
+    this.name = name;
+    this.keepsDeletedDisks = world.random.chance(0.85);
+    this.controller = new Controller(this.api, {
+      clusterUid: name,
+      keepsDeletedDisks: this.keepsDeletedDisks,
+      log: (line) => world.log(`    ${name}: ${line}`),
+      onEvent(event, isDropped) {
+        world.events.push({ ...event, cluster: name, isDropped });
+        world.log(
+          `    ${name}: ${isDropped ? 'dropped ' : ''}${event.type} ${event.reason} ${event.regarding.name}: ${event.note}`,
+        );
+      },
+    });
+    this.api.create(types.namespaces, { metadata: { name: names.SYSTEM_NAMESPACE } });
+    this.#applyManifests();
+    for (let count = 0; count < 3; count++) this.addNode();
+  }
+
+  get isNamespaceTerminating() {
+    return isTerminating(this.api.get(types.namespaces, { name: NAMESPACE }));
+  }
+
+  #applyManifests() {
+    const { api } = this;
+    api.create(types.namespaces, { metadata: { name: NAMESPACE, finalizers: ['kubernetes'] } });
+    api.create(types.secrets, { metadata: { namespace: NAMESPACE, name: 'offsite' }, data: CREDENTIALS });
+    api.create(types.computeBackupRepositories, { ...offsite(), status: undefined });
+    api.create(types.computeBackupSchedules, nightly({ cron: '* * * * *', keep: { last: 1 } }));
+  }
+
+  addNode() {
+    const name = `${this.name}-${String(this.machines.size + 1).padStart(2, '0')}`;
+    this.machines.set(name, { name, shortOfSpaceAtMs: 0, quietTicks: 0 });
+    const status = { ...readiness('True'), allocatable: ALLOCATABLE };
+    this.api.create(types.nodes, { metadata: { name }, spec: {}, status });
+    const containerOf = (container: string) => [{ name: container, image: container }];
+    this.api.create(types.pods, {
+      metadata: { namespace: names.SYSTEM_NAMESPACE, name, labels: { [names.NODE_AGENT_LABEL]: 'true' } },
+      spec: { nodeName: name, initContainers: containerOf('vm'), containers: containerOf('agent') },
+      status: { phase: 'Running', ...readiness('True') },
+    } as Pod);
+  }
+
+  volumeOf(vm: ComputeNode) {
+    const name = vm.status?.placement && diskName(rootDiskOf(vm, vm.status.placement));
+    return this.world.listVolumes(this.name).find((each) => each.name === name);
+  }
+
+  listPodsOn(node: string) {
+    return this.api.list(types.pods).filter(({ spec }) => spec.nodeName === node);
+  }
+
+  /** The machine never returns, and another takes its place. */
+  powerOff(machine: Machine, loss: Loss) {
+    const { name } = machine;
+    // An erasure that was ordered while this node had a copy counts as done.
+    for (const pod of this.api.list(types.pods))
+      if (pod.metadata.name.startsWith('disk-cleanup-')) void this.#advancePod(pod);
+    Object.assign(machine, { isDead: true, drain: undefined });
+    for (const volume of this.world.listVolumes(this.name, name)) destroy(this, volume, loss);
+    this.api.update(types.nodes, { name }, { status: readiness('Unknown') });
+    for (const pod of this.listPodsOn(name)) this.api.update(types.pods, pod.metadata, { status: readiness('False') });
+    this.addNode();
+  }
+
+  deleteNode(machine: Machine) {
+    this.api.delete(types.nodes, machine);
+    machine.deletedAtMs = Date.now();
+    this.world.nodeDeletedAtMs = Date.now();
+  }
+
+  async tick() {
+    for (const pod of this.api.list(types.pods)) if (this.world.random.chance(0.8)) await this.#advancePod(pod);
+    for (const claim of this.api.list(types.persistentVolumeClaims)) this.#advanceClaim(claim);
+    for (const machine of this.machines.values()) {
+      if (!machine.isDead) reportNode(this, machine);
+      if (machine.drain) this.#evict(machine.drain);
+      const isQuiet = machine.drain?.pods.length === 0 && this.controller.isUp;
+      machine.quietTicks = isQuiet ? machine.quietTicks + 1 : 0;
+    }
+    if (this.isNamespaceTerminating) this.#emptyNamespace();
+  }
+
+  async #advancePod(pod: Pod) {
+    const { nodeName } = pod.spec;
+    if (nodeName === undefined) return this.#schedule(pod);
+    const { isDead, isFenced, deletedAtMs = Date.now() } = this.machines.get(nodeName)!;
+    if (Date.now() - deletedAtMs >= POD_GC_MS || (isTerminating(pod) && (!isDead || isFenced)))
+      this.api.delete(types.pods, pod.metadata, { gracePeriodSeconds: 0 });
+    else if (!isDead && !isTerminal(pod) && !pod.metadata.labels?.[names.NODE_AGENT_LABEL]) await this.#run(pod);
+  }
+
+  #run(pod: Pod) {
+    const { namespace, labels } = pod.metadata;
+    if (namespace === names.SYSTEM_NAMESPACE) return runCleanup(this, pod);
+    const isVm = labels?.[REPOSITORY_LABEL] === undefined;
+    if (pod.status?.phase === 'Running') return (isVm ? runVmAgent : runResticPod)(this, pod);
+    // The first init container of a VM's pod cancels the expiry.
+    if (isVm) Object.assign(mount(this, pod), { expiresAt: undefined, replacedAtMs: undefined });
+    this.api.update(types.pods, pod.metadata, { status: { phase: 'Running', podIP: '192.0.2.1' } });
+  }
+
+  #schedule(pod: Pod) {
+    if (isGated(pod)) return;
+    const tolerations = (pod.spec.tolerations ?? []) as { key?: string }[];
+    const toleratesCordon = tolerations.some(({ key = CORDON_TAINT }) => key === CORDON_TAINT);
+    const fitting = [...this.machines.values()].filter(
+      ({ name, isDead, drain }) => !isDead && (!drain || toleratesCordon) && (targetNodeOf(pod) ?? name) === name,
+    );
+    const nodeName = this.world.random.pick(fitting)?.name;
+    const conditions = [{ type: 'PodScheduled', status: nodeName ? 'True' : 'False', message: 'No node fits' }];
+    this.api.update(types.pods, pod.metadata, { spec: { nodeName }, status: { phase: 'Pending', conditions } });
+  }
+
+  /** Every node can reach every volume. */
+  #advanceClaim({ metadata, spec }: PersistentVolumeClaim) {
+    const { api, world } = this;
+    const { name, uid: volumeName = '', deletionTimestamp } = metadata;
+    if (spec?.volumeName === undefined) {
+      api.create(types.persistentVolumes, { metadata: { name: volumeName }, spec: {} });
+      const status = { phase: 'Bound', capacity: spec?.resources?.requests };
+      const finalizers = ['kubernetes.io/pvc-protection'];
+      api.update(types.persistentVolumeClaims, metadata, { metadata: { finalizers }, spec: { volumeName }, status });
+    }
+    const isMounted = () => api.list(types.pods).some((pod) => listMountedDisks(pod).includes(`${NAMESPACE}/${name}`));
+    if (deletionTimestamp === undefined || isMounted()) return;
+    api.update(types.persistentVolumeClaims, metadata, { metadata: { finalizers: null } });
+    const volume = world.listVolumes(this.name).find((each) => each.name === name);
+    if (volume) destroy(this, volume, this.isNamespaceTerminating ? 'deleted with its namespace' : undefined);
+  }
+
+  #evict(drain: NonNullable<Machine['drain']>) {
+    drain.pods = drain.pods.flatMap(({ metadata }) => this.api.find(types.pods, metadata) ?? []);
+    for (const { metadata } of drain.pods) {
+      const hasBudget = this.api.find(types.podDisruptionBudgets, metadata) !== undefined;
+      if (!(hasBudget && metadata.labels?.[names.PROTECTED_LABEL])) this.api.delete(types.pods, metadata);
+    }
+  }
+
+  /** Once the namespace is gone, GitOps creates it again, without the VMs. */
+  #emptyNamespace() {
+    const contents = Object.values(types)
+      .filter((type): type is types.ResourceType => typeof type === 'object' && 'plural' in type)
+      .flatMap((type) =>
+        this.api.list(type, { namespace: NAMESPACE }).map((each: KubernetesObject) => ({ type, each })),
+      );
+    for (const { type, each } of contents) this.api.delete(type, each.metadata);
+    if (contents.length > 0) return;
+    this.api.update(types.namespaces, { name: NAMESPACE }, { metadata: { finalizers: null } });
+    this.hasTakenOver = false;
+    this.#applyManifests();
+  }
+}

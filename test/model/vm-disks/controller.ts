@@ -1,0 +1,188 @@
+/** The product's activities and leader tasks for one cluster. Only the workflows' loop and the watches are replaced. */
+import { setImmediate } from 'node:timers/promises';
+import { asyncLocalStorage, type Context } from '@temporalio/activity';
+import { vi } from 'vitest';
+import { createVmActivities } from '../../../activities/compute-node/activities.ts';
+import { createBackupActivities } from '../../../activities/compute-node/backup/activities.ts';
+import { BACKUP_INDEXES, VM_INDEXES } from '../../../activities/compute-node/backup/indexes.ts';
+import { ClusterBackups } from '../../../activities/compute-node/backup/objects.ts';
+import { backupNeedsSync } from '../../../activities/compute-node/backup/sync.ts';
+import { ClusterCache } from '../../../activities/compute-node/clusters/cache.ts';
+import type { VmPorts } from '../../../activities/compute-node/ports.ts';
+import { QemuProvider } from '../../../activities/compute-node/qemu/provider.ts';
+import { createRepositoryActivities } from '../../../activities/compute-node/repository/activities.ts';
+import { repositoryNeedsSync } from '../../../activities/compute-node/repository/sync.ts';
+import { ResticPods } from '../../../activities/compute-node/restic/pods.ts';
+import { createScheduleActivities } from '../../../activities/compute-node/schedule/activities.ts';
+import { needsSync } from '../../../activities/compute-node/sync.ts';
+import type { VmKey } from '../../../activities/compute-node/types.ts';
+import type { VmCommand } from '../../../core/compute-node/commands.ts';
+import type { KubernetesObject } from '../../../crds/kubernetes.ts';
+import { isApiError } from '../../../kubernetes/errors.ts';
+import type { EventNote } from '../../../kubernetes/event-format.ts';
+import * as types from '../../../kubernetes/resource-types.ts';
+import { ObjectStore } from '../../../kubernetes/store.ts';
+import { type DiskSyncPorts, syncComputeDisks } from '../../../workers/compute-node/compute-disks.ts';
+import { expireDisks } from '../../../workers/compute-node/disk-expiry.ts';
+import type { Random } from '../random.ts';
+import type { ApiServer } from './api-server.ts';
+
+type Activities = Record<string, (key: VmKey) => Promise<{ next?: string }>>;
+
+const CONTEXT = { info: { attempt: 1 }, heartbeat() {} } as unknown as Context;
+const RESYNC_CHANCE = 0.1;
+const CONFIG = {
+  policy: { cpuOvercommit: 4, numaThresholdPercent: 100, tieBreak: 'pack' },
+  schedulingTimeoutMs: 300_000,
+  podAnnotations: [],
+};
+
+export interface ControllerOptions {
+  clusterUid: string;
+  keepsDeletedDisks: boolean;
+  /** `isDropped` is true if the process ended between a write and this event. */
+  onEvent(event: EventNote, isDropped: boolean): void;
+  log(line: string): void;
+}
+
+export class Controller {
+  /** The process ends right after this many more writes, and so before any event that would follow the last. */
+  writesLeft = Number.POSITIVE_INFINITY;
+  readonly #ports: VmPorts & DiskSyncPorts;
+  readonly #activities;
+  /** The step that each workflow runs next. Temporal keeps it through a restart. */
+  readonly #next = new Map<string, string | undefined>();
+  /** The version at which each object was last checked. Checking all of them in every tick would take most of the time. */
+  readonly #checked = new Map<string, unknown>();
+  readonly #api: ApiServer;
+  readonly #log: (line: string) => void;
+  #leaderTasks: (() => void)[] = [];
+
+  constructor(api: ApiServer, options: ControllerOptions) {
+    const isUp = () => this.isUp;
+    const ports = createPorts(
+      api,
+      api.connect(isUp, () => this.writesLeft--),
+      options,
+    );
+    const record = (event: EventNote) => options.onEvent(event, !isUp());
+    this.#ports = { ...ports, recorder: { record } } as unknown as VmPorts & DiskSyncPorts;
+    this.#api = api;
+    this.#log = options.log;
+    this.#activities = {
+      ...createVmActivities(this.#ports),
+      ...createBackupActivities(this.#ports),
+      ...createRepositoryActivities(this.#ports),
+      ...createScheduleActivities(this.#ports),
+    };
+    this.restart();
+  }
+
+  get isUp() {
+    return this.writesLeft > 0;
+  }
+
+  restart() {
+    for (const stop of this.#leaderTasks) stop();
+    this.writesLeft = Number.POSITIVE_INFINITY;
+    this.#leaderTasks = [syncComputeDisks(this.#ports), expireDisks(this.#ports)];
+  }
+
+  /** Lets each workflow that has work run a few activities. */
+  async run(random: Random) {
+    const ports = this.#ports;
+    const advance = async (
+      { metadata: { namespace = '', name } }: KubernetesObject,
+      sync: string,
+      version: unknown,
+      isDue: () => boolean,
+    ) => {
+      const id = `${sync} ${name}`;
+      if (!this.#next.get(id) && this.#checked.get(id) === version && !random.chance(RESYNC_CHANCE)) return;
+      this.#checked.set(id, version);
+      for (let left = 1 + random.below(4); left > 0 && this.isUp && (this.#next.get(id) || isDue()); left--) {
+        const step = this.#next.get(id) ?? sync;
+        if (step !== sync) this.#log(`${step} ${name}`);
+        const progress = await this.#call(() =>
+          (this.#activities as unknown as Activities)[step]!({ namespace, name }),
+        );
+        if (progress !== undefined) this.#next.set(id, progress.next);
+        if (progress?.next === step || progress?.next === undefined) break;
+      }
+    };
+    for (const vm of ports.computeNodes.list())
+      await advance(vm, 'syncVm', this.#api.version, () => needsSync(ports, vm));
+    for (const each of ports.backups.list()) {
+      const version =
+        each.status?.transfer || !each.status?.completedAt ? this.#api.version : each.metadata.resourceVersion;
+      await advance(each, 'syncBackup', version, () => backupNeedsSync(ports, each));
+    }
+    for (const each of ports.repositories.list())
+      await advance(each, 'syncRepository', this.#api.version, () => repositoryNeedsSync(ports, each.metadata));
+  }
+
+  /** Resolves to whether the command was accepted. */
+  async send({ metadata: { namespace = '', name } }: KubernetesObject, command: object) {
+    const stamped = { ...command, atMs: Date.now() } as VmCommand;
+    return (await this.#call(() => this.#activities.recordVmCommand({ namespace, name }, stamped)))?.accepted === true;
+  }
+
+  runSchedule(key: VmKey) {
+    return this.#call(() => this.#activities.createScheduledBackups(key));
+  }
+
+  /** Resolves to undefined if Temporal would retry the activity. */
+  async #call<T>(activity: () => Promise<T>) {
+    const result = asyncLocalStorage.run(CONTEXT, activity).catch((error: unknown) => {
+      if (this.isUp && !isApiError(error)) throw error;
+    });
+    const waiting = Symbol('waits for a timer');
+    while ((await Promise.race([result, setImmediate(waiting)])) === waiting) vi.advanceTimersByTime(100);
+    return result;
+  }
+}
+
+function createPorts(
+  api: ApiServer,
+  client: VmPorts['client'],
+  { clusterUid: uid, keepsDeletedDisks }: ControllerOptions,
+) {
+  const cache = new ClusterCache();
+  api.fill(types.nodes, cache.nodes);
+  api.fill(types.pods, cache.pods);
+  api.fill(types.podDisruptionBudgets, cache.budgets);
+  api.fill(types.persistentVolumeClaims, cache.storage.claims);
+  api.fill(types.persistentVolumes, cache.storage.volumes);
+  const connection = {
+    uid,
+    cache,
+    client,
+    provider: new QemuProvider(client, cache),
+    backups: new ClusterBackups(client, cache),
+    restic: new ResticPods(client, cache),
+    isFresh: () => true,
+  };
+  const access = { kind: 'connected', connection };
+  return {
+    client,
+    config: { ...CONFIG, keepsDeletedDisks },
+    log: { info() {}, warn() {} },
+    nowMs: () => Date.now(),
+    onPlacement() {},
+    onStatusWritten() {},
+    computeNodes: api.fill(types.computeNodes, new ObjectStore({ indexes: VM_INDEXES })),
+    backups: api.fill(types.computeNodeBackups, new ObjectStore({ indexes: BACKUP_INDEXES })),
+    repositories: api.fill(types.computeBackupRepositories, new ObjectStore()),
+    schedules: api.fill(types.computeBackupSchedules, new ObjectStore()),
+    computeClusters: api.fill(types.computeClusters, new ObjectStore()),
+    computeDisks: api.fill(types.computeDisks, new ObjectStore()),
+    namespaces: api.fill(types.namespaces, new ObjectStore()),
+    clusters: {
+      localUid: uid,
+      readLocalUid: () => Promise.resolve(uid),
+      list: () => [{ name: 'local', labels: {}, cordoned: false, weight: 0, connection }],
+      listAccess: () => [access],
+      find: () => access,
+    },
+  };
+}

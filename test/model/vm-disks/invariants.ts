@@ -1,0 +1,125 @@
+/** Judges each copy that goes, and each disk that a guest boots from. Nothing here asks the product what is allowed. */
+import { activeMigration } from '../../../core/compute-node/migration/record.ts';
+import { erasePodRef } from '../../../core/compute-node/pod/cleanup-pod.ts';
+import { isTerminating } from '../../../core/pods/predicates.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import { computeNodes, pods } from '../../../kubernetes/resource-types.ts';
+import type { Cluster } from './cluster.ts';
+import type { Guest, Snapshot, Volume, World } from './world.ts';
+
+const DAY_MS = 24 * 3_600_000;
+
+/** Each way in which the last copy of a disk may go, and the reasons of the events that tell of it. */
+export const LOSSES = {
+  'deleted with its VM': ['DiskDeleted'],
+  // A terminating namespace accepts no event. An admission policy warns the person instead.
+  'deleted with its namespace': [],
+  'its grace period ended': ['DiskExpired'],
+  'its node needed the space': ['DiskErasedEarly'],
+  'its node died': ['NodeUnreachable', 'DeletionBlocked', 'DiskLost'],
+  'its drained node was removed': ['NodeUnreachable', 'DeletionBlocked', 'DiskLost'],
+} as const satisfies Record<string, string[]>;
+export type Loss = keyof typeof LOSSES;
+
+/** These events repeat what the write before them has stored in a status or a ComputeDisk, so a crash may drop them. */
+const STORED_REASONS = ['NodeUnreachable', 'DeletionBlocked', 'DiskAtRisk', 'DiskLost'];
+
+const describe = ({ cluster, name, node, data }: Volume) =>
+  `disk ${name} (${data}) on ${node ?? `a claim of ${cluster}`}`;
+
+/** A backup stands in for a disk only until a guest has used that disk. */
+export function isLastCopy(world: World, volume: Volume) {
+  const { cluster, data, bootCount } = volume;
+  const backups = bootCount === 0 ? [...world.bucket.values()] : [];
+  const others = [...world.listVolumes(cluster), ...backups].filter((each) => each !== volume);
+  return data !== undefined && !others.some((each) => each.data?.startsWith(data));
+}
+
+/** `loss` is the cause if that is not the controller. */
+export function destroy(cluster: Cluster, volume: Volume, loss?: Loss) {
+  const { world } = cluster;
+  const cause = loss ?? findPermission(cluster, volume);
+  world.volumes.delete(volume);
+  if (!isLastCopy(world, volume)) return;
+  if (cause === undefined) return world.violate(`the last copy of ${describe(volume)} was erased`);
+  world.log(`lost ${describe(volume)}: ${cause}`);
+  world.seen.push(cause);
+  const reasons: readonly string[] = LOSSES[cause];
+  world.finalChecks.push(() => {
+    // The target of a migration may have had all the data.
+    if (reasons.length === 0 || !isLastCopy(world, volume) || hasEvent(world, volume, reasons)) return undefined;
+    return `no event tells of ${describe(volume)}: ${cause}`;
+  });
+}
+
+/** When a person gave the disk up. Undefined if nobody has, or a VM has taken it back. */
+function discardedAtMs({ guest, takenBy, replacedAtMs }: Volume) {
+  return takenBy === undefined && guest?.mayErase ? (replacedAtMs ?? guest.deletedAtMs) : undefined;
+}
+
+function findPermission(cluster: Cluster, volume: Volume): Loss | undefined {
+  const { node, guest } = volume;
+  const sinceMs = discardedAtMs(volume);
+  const isInUse = cluster.api.list(computeNodes).some((vm) => !isTerminating(vm) && cluster.volumeOf(vm) === volume);
+  if (sinceMs === undefined || isInUse) return undefined;
+  const wasShort = node !== undefined && cluster.machines.get(node)!.shortOfSpaceAtMs >= sinceMs;
+  if (wasShort && hasEvent(cluster.world, volume, ['DiskErasedEarly'])) return 'its node needed the space';
+  const hasGracePeriod = node !== undefined && (cluster.keepsDeletedDisks || volume.expiresAt !== undefined);
+  if (hasGracePeriod) return Date.now() >= sinceMs + DAY_MS ? 'its grace period ended' : undefined;
+  return guest?.deletedAtMs === undefined ? undefined : 'deleted with its VM';
+}
+
+/** The event must name the disk, or else be about its VM and name its node. */
+function hasEvent(world: World, volume: Volume, reasons: readonly string[], from = 0) {
+  const { cluster, name, node, guest, takenBy } = volume;
+  return world.events.slice(from).some(({ reason, regarding, note, ...event }) => {
+    const isOfVm = regarding.uid === (takenBy ?? guest)?.uid && node !== undefined && note.includes(node);
+    const namesDisk = regarding.name === name || note.includes(name);
+    const isTold = !event.isDropped || STORED_REASONS.includes(reason);
+    return event.cluster === cluster && isTold && reasons.includes(reason) && (namesDisk || isOfVm);
+  });
+}
+
+/** `from` is the number of events before the cordon. A disk that its owner has discarded needs no warning. */
+export function checkDrained({ world, name }: Cluster, node: string, from: number) {
+  for (const volume of world.listVolumes(name, node)) {
+    if (!isLastCopy(world, volume) || discardedAtMs(volume) !== undefined) continue;
+    if (hasEvent(world, volume, ['DiskAtRisk'], from)) world.seen.push('a drain reported an only copy');
+    else world.violate(`the drain has finished, and nothing reports ${describe(volume)}`);
+  }
+}
+
+export function checkBoot(world: World, guest: Guest, volume: Volume) {
+  const { data = '' } = volume;
+  const { promised, returnsTo } = guest;
+  const isAskedFor = returnsTo.has(data);
+  if (promised ? !data.startsWith(promised.data!) : !isAskedFor && !data.startsWith(guest.data ?? ''))
+    world.violate(`a guest that should have ${(promised ?? guest).data} boots ${describe(volume)}`);
+  if (promised) world.seen.push('a guest got its replaced disk back');
+  if (isAskedFor) returnsTo.clear();
+  guest.promised = undefined;
+}
+
+export function checkRecovery(world: World, { data, returnsTo, promised }: Guest, snapshot: Snapshot) {
+  if (![data, promised?.data, ...returnsTo].some((each) => each?.startsWith(snapshot.data)))
+    world.violate(`recover replaces ${data} with ${snapshot.data}`);
+}
+
+/** For a refused undo. These are all the excuses that the documentation gives. */
+export function checkRefusedUndo({ world, api, machines }: Cluster, vm: ComputeNode, volume: Volume) {
+  const machine = machines.get(vm.status!.placement!.node)!;
+  const isGone = !world.volumes.has(volume) || api.find(pods, erasePodRef(volume.name)) !== undefined;
+  const isTaken = volume.takenBy !== undefined || volume.guest?.uid !== vm.metadata.uid;
+  const isOutOfReach = machine.isDead || machine.drain || (volume.node ?? machine.name) !== machine.name;
+  if (!(isGone || isTaken || isOutOfReach || isTerminating(vm) || activeMigration(vm)))
+    world.violate(`${vm.metadata.name} cannot have ${describe(volume)} back`);
+}
+
+/** For a snapshot that retention removes. */
+export function checkExpiry({ world, name, hasTakenOver }: Cluster, { record, cluster, data }: Snapshot) {
+  const subject = `${name} removed backup ${record.backup} (${data})`;
+  if (cluster !== name && !hasTakenOver) world.violate(`${subject}, which ${cluster} took`);
+  if (![...world.bucket.values()].some((each) => each.record.vm.uuid === record.vm.uuid))
+    world.violate(`${subject}, the last of its VM`);
+  world.seen.push(cluster === name ? 'a backup expired' : 'a backup expired after a takeover');
+}

@@ -1,0 +1,94 @@
+/** One seeded run: random actions on two clusters that share a bucket, and then time for everything to be reported. */
+import crypto from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
+import { setImmediate } from 'node:timers/promises';
+import { vi } from 'vitest';
+import { Random } from '../random.ts';
+import { ACTIONS } from './actions.ts';
+import { Cluster } from './cluster.ts';
+import { World } from './world.ts';
+
+const ACTION_COUNT = 60;
+const TICK_MS = 2_000;
+const FINAL_TICKS = 15;
+/** Each seed favors the actions of one theme, because an even mix seldom builds a long chain of related ones. */
+const THEMES = [
+  ['create', 'delete a VM', 'take a disk back', 'wait for long', 'change the free space', 'delete the namespace'],
+  ['drain', 'remove a drained node', 'uncordon', 'migrate', 'abort a migration', 'stop', 'kill a node'],
+  ['back up', 'write', 'restore in place', 'undo a restore', 'kill a node', 'recover'],
+  ['run the schedule', 'wait for the next listing', 'restore', 'take over', 'create'],
+];
+
+const listWeighted = (theme: string[]) =>
+  Object.entries(ACTIONS).flatMap(([name, [weight]]) =>
+    Array<string>(weight * (theme.includes(name) ? 40 : 10)).fill(name),
+  );
+
+/** Needs a manual test clock. */
+export async function simulate(seed: number) {
+  vi.setSystemTime(Date.UTC(2026, 0, 1));
+  const restoreCrypto = seedCrypto(new Random(-seed));
+  const world = new World(seed);
+  try {
+    await run(world, listWeighted(THEMES[seed % THEMES.length]!));
+  } catch (error) {
+    world.violate((error as Error).stack!);
+  } finally {
+    vi.clearAllTimers();
+    restoreCrypto();
+  }
+  return world;
+}
+
+async function run(world: World, weighted: string[]) {
+  const { random, violations } = world;
+  const clusters = [new Cluster(world, 'east'), new Cluster(world, 'west')];
+  for (let count = 0; count < ACTION_COUNT && violations.length === 0; ) {
+    const [name, cluster] = [random.pick(weighted)!, clusters[random.chance(0.65) ? 0 : 1]!];
+    const subject = await ACTIONS[name]![1](cluster);
+    if (!subject) continue;
+    count++;
+    world.log(`${cluster.name}: ${name}: ${subject}`);
+    world.seen.push(name);
+    // Most actions meet work in progress.
+    await runTicks(world, clusters, 1 + random.below(random.chance(0.3) ? 14 : 3));
+  }
+  if (violations.length > 0) return;
+  world.log('the dead nodes are deleted, and the controllers stay up');
+  for (const { controller } of clusters) controller.restart();
+  for (const cluster of clusters)
+    for (const machine of cluster.machines.values())
+      if (machine.isDead && !machine.deletedAtMs) cluster.deleteNode(machine);
+  await runTicks(world, clusters, FINAL_TICKS);
+  for (const violation of world.finalChecks.flatMap((check) => check() ?? [])) world.violate(violation);
+}
+
+async function runTicks(world: World, clusters: Cluster[], count: number) {
+  for (let left = count; left > 0; left--) await tick(world, clusters);
+}
+
+async function tick(world: World, clusters: Cluster[]) {
+  for (const cluster of clusters) {
+    const { controller, name } = cluster;
+    if (!controller.isUp && world.random.chance(0.4)) {
+      world.log(`    ${name}: the controller restarts`);
+      controller.restart();
+    }
+    await controller.run(world.random);
+    await cluster.tick();
+  }
+  vi.advanceTimersByTime(TICK_MS);
+  await setImmediate();
+}
+
+/** The product's IDs decide the order of some of its work. Returns the function that undoes this. */
+function seedCrypto(random: Random) {
+  const { randomUUID, randomInt } = crypto;
+  const fill = (pattern: string) => pattern.replace(/x/g, () => random.below(16).toString(16));
+  Object.assign(crypto, { randomUUID: () => fill('xxxxxxxx-xxxx-4xxx-8xxx-xxxxxxxxxxxx'), randomInt: () => 0 });
+  syncBuiltinESMExports();
+  return () => {
+    Object.assign(crypto, { randomUUID, randomInt });
+    syncBuiltinESMExports();
+  };
+}

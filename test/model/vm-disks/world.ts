@@ -1,0 +1,99 @@
+/** What is true, whatever any status says: which copies of which data exist, and what people have asked for. */
+import type { DiskOwner } from '../../../core/compute-node/protocol.ts';
+import type { SnapshotRecord } from '../../../core/compute-node/restic/record.ts';
+import type { TransferReport } from '../../../core/compute-node/transfer.ts';
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import type { EventNote } from '../../../kubernetes/event-format.ts';
+import { Random } from '../random.ts';
+
+/** The writes that a disk has had, such as `1.4.9.`. No write occurs twice, so an ancestor is a prefix. */
+export type Data = string;
+
+/** One ComputeNode, from its creation on. */
+export interface Guest {
+  uid: string;
+  /** What its disk had when it last ran. */
+  data?: Data;
+  /** The earlier data that a person has asked for. */
+  returnsTo: Set<Data>;
+  /** The disk that its latest restore in place replaces, until a person undoes that. */
+  replaced?: Volume;
+  /** The disk that an accepted undo has promised for the next boot. */
+  promised?: Volume;
+  /** False if the VM retains its disk, or did not create it. */
+  mayErase: boolean;
+  deletedAtMs?: number;
+}
+
+/** A directory of a node, or the volume of a claim. */
+export interface Volume {
+  cluster: string;
+  /** The disk's ID or the claim's name. */
+  name: string;
+  node?: string;
+  data?: Data;
+  guest?: Guest;
+  /** The VM that named the disk before its erasure began. */
+  takenBy?: Guest;
+  /** When a restore in place or its undoing made the disk dispensable. */
+  replacedAtMs?: number;
+  bootCount: number;
+  /** These four are what the agents and the cleanup pods store beside the disk. */
+  owner?: DiskOwner;
+  expiresAt?: string;
+  transfer?: TransferReport & { hasYielded?: boolean };
+  restoredBy?: string;
+}
+
+export interface Snapshot {
+  id: string;
+  record: SnapshotRecord;
+  data: Data;
+  cluster: string;
+  isDamaged?: boolean;
+}
+
+export class World {
+  readonly random: Random;
+  readonly volumes = new Set<Volume>();
+  readonly bucket = new Map<string, Snapshot>();
+  /** What a VM's agent has sent to a migration's target or a backup's pod, by the ID of the transfer. */
+  readonly sent = new Map<string, { data: Data; bootCount: number; at: string }>();
+  readonly events: (EventNote & { cluster: string; isDropped: boolean })[] = [];
+  /** Each returns a violation. They run at the end, when every event has had time to appear. */
+  readonly finalChecks: (() => string | undefined)[] = [];
+  readonly violations: string[] = [];
+  readonly trace: string[] = [];
+  readonly seen: string[] = [];
+  nodeDeletedAtMs = 0;
+  readonly #guests = new Map<string, Guest>();
+  #writes = 0;
+
+  constructor(seed: number) {
+    this.random = new Random(seed);
+  }
+
+  log(line: string) {
+    this.trace.push(`${new Date().toISOString().slice(8, 19)} ${line}`);
+  }
+
+  violate(text: string) {
+    this.log(`VIOLATION: ${text}`);
+    this.violations.push(text);
+  }
+
+  guestOf({ metadata: { uid = '' }, spec }: ComputeNode) {
+    const mayErase = spec.deletionPolicy === 'Delete' && spec.root.disk === undefined;
+    if (!this.#guests.has(uid)) this.#guests.set(uid, { uid, mayErase, returnsTo: new Set() });
+    return this.#guests.get(uid)!;
+  }
+
+  listVolumes(cluster: string, node?: string) {
+    return [...this.volumes].filter((each) => each.cluster === cluster && (node ?? each.node) === each.node);
+  }
+
+  write(volume: Volume) {
+    volume.data = `${volume.data ?? ''}${++this.#writes}.`;
+    volume.guest!.data = volume.data;
+  }
+}
