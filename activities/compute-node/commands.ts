@@ -15,7 +15,7 @@ import type { ComputeNodeStatus } from '../../crds/compute/compute-node-status.t
 import { findObject } from '../../kubernetes/find-object.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import type { VmPorts } from './ports.ts';
-import { readInPlaceInput } from './restore/in-place.ts';
+import { findRefusedClaim, readInPlaceInput } from './restore/in-place.ts';
 import { findBackup } from './restore/recover.ts';
 import { recordVmEvent, writeStatus } from './status.ts';
 import { observeCached } from './sync.ts';
@@ -35,6 +35,9 @@ export async function recordCommand(
   if (typeof command === 'string') return refuse(command);
   const result = apply(ports, vm, command);
   if (typeof result === 'string') return refuse(result);
+  const isNewRestore = command.name === 'restore' && result.sequence !== vm.status?.recovery?.sequence;
+  const refusedClaim = isNewRestore ? await findRefusedClaim(ports, vm, command.backup) : undefined;
+  if (refusedClaim !== undefined) return refuse(refusedClaim);
   await writeStatus(ports, vm, { ...vm.status, ...result.change });
   const { name, by, reason } = command;
   const message = `Received ${name}${by ? ` from ${by}` : ''}${reason ? `: ${reason}` : ''}`;

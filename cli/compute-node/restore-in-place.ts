@@ -5,7 +5,7 @@ import { readVm } from '../../client/compute-node/read.ts';
 import { recoveryOutcome } from '../../client/compute-node/recovery.ts';
 import { describePhase, printable } from '../../client/compute-node/status-text.ts';
 import type { RestoreCommandName } from '../../core/compute-node/commands.ts';
-import { formatUndoCommand } from '../../core/compute-node/restore/earlier-disks.ts';
+import { explainSecondRestore, formatUndoCommand } from '../../core/compute-node/restore/earlier-disks.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { withCluster } from '../cluster.ts';
@@ -62,6 +62,8 @@ export async function restoreInPlace(
   const name = `computenode/${vm.metadata.name}`;
   const command = await sendRequest(flags, vm, 'restore', { backup, reason: flags.reason });
   process.stdout.write(`${name} restore requested\n`);
+  const overtaken = explainSecondRestore(vm);
+  if (overtaken !== undefined) printWarnings([printable(overtaken)]);
   if (!flags.wait) return;
   const restored = await follow(client, vm, command, timeoutSeconds);
   process.stdout.write(`${name} restored from ${backup}, and is ${restored.status?.phase}\n`);

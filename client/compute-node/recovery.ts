@@ -106,7 +106,9 @@ export function recoveryOutcome(
   if (recovery.phase === 'Cancelled' && recovery.message !== undefined) return { failure: printable(recovery.message) };
   if (recovery.phase === 'Cancelled' && recovery.cause === undefined && placement?.node === recovery.node)
     return { failure: `node ${recovery.node} is no longer out of service, so the VM stays there` };
-  const hasLostNewNode = status.reason === 'NodeUnreachable' && placement?.node !== recovery.node;
+  const hasNewPlacement =
+    recovery.cause === undefined ? placement?.node !== recovery.node : recovery.phase === 'Placed';
+  const hasLostNewNode = status.reason === 'NodeUnreachable' && hasNewPlacement;
   if (phase === 'Failed' || phase === 'Lost' || hasLostNewNode) return { failure: `it is ${describePhase(status)}` };
   // A restore in place waits for a backup that is being taken, and the guest runs meanwhile.
   if (recovery.phase === 'Pending' || isRestoringInPlace(vm)) return 'pending';

@@ -7,6 +7,7 @@ import { findAttachmentProblem } from './attachment.ts';
 import { explainAwaitedBackup } from './backup/last-backup.ts';
 import { summarizeRestore } from './backup/restored-vm.ts';
 import { explainMissingClass, isCopy } from './disks/disk.ts';
+import { isWarningPhase } from './event-actions.ts';
 import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readiness.ts';
 import { explainEvictedVm } from './migration/cordon.ts';
 import { explainStuckPeer } from './migration/peer.ts';
@@ -16,6 +17,7 @@ import { type Cause, type Instance, isPlaced, type Vm, type VmObservation } from
 import { findContainerProblem } from './pod-problems.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
 import { awaitsRecovery } from './recovery.ts';
+import { adviseUndo, isRestoringInPlace } from './restore/earlier-disks.ts';
 import { activeRestore } from './restore/record.ts';
 import { summarizeRecovery, withRecoveryAdvice } from './restore/recover.ts';
 import { summarizeRepositoryRestore } from './restore/summary.ts';
@@ -30,6 +32,13 @@ export const DELETION_BLOCKED = 'DeletionBlocked';
 const AGENT_GRACE_MS = 60_000;
 
 export function summarize(vm: Vm, observation: VmObservation, nowMs: number): Summary {
+  const summary = summarizeState(vm, observation, nowMs);
+  const isStuck = isWarningPhase(summary.phase) || summary.reason === 'Unschedulable';
+  if (!isStuck || observation.kind === 'stale' || !isRestoringInPlace(vm)) return summary;
+  return { ...summary, message: [summary.message?.replace(/\.$/, ''), adviseUndo(vm)].filter(Boolean).join('. ') };
+}
+
+function summarizeState(vm: Vm, observation: VmObservation, nowMs: number): Summary {
   const { phase = 'Pending', reason, message, stepError, power } = vm.status;
   const unreachable = findUnreachable(vm, observation);
   const stuckPeer = observation.kind === 'instance' ? explainStuckPeer(vm, observation) : undefined;

@@ -13,7 +13,7 @@ const NAMES_BACKUP = 'has(self.spec.image) && has(self.spec.image.backup)';
 /** The changes that each field allows. `self` is the whole ComputeNode. */
 const EXCEPTIONS: Record<string, string> = {
   // `kubectl apply` keeps the backup beside the manifest's image. Without it, a VM that has no data yet would get a fresh disk.
-  image: `${NAMES_BACKUP} ? ${FROM_BACKUP} && self.spec.image.backup == oldSelf.spec.image.backup : ${IS_RESTORED}`,
+  image: `${IS_RESTORED} || ${NAMES_BACKUP} && ${FROM_BACKUP} && self.spec.image.backup == oldSelf.spec.image.backup`,
   uuid: `!has(self.spec.uuid) && ${IS_RESTORED}`,
   'network.mac': `!has(self.spec.network.mac) && ${IS_RESTORED}`,
   'root.disk': `!has(oldSelf.spec.root.disk) && ${IS_RESTORED}`,

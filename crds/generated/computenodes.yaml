@@ -49,7 +49,7 @@ spec:
           required:
             - spec
           x-kubernetes-validations:
-            - rule: "(has(self.spec.image) ? has(oldSelf.spec.image) && self.spec.image == oldSelf.spec.image : !has(oldSelf.spec.image)) || (has(self.spec.image) && has(self.spec.image.backup) ? has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && self.spec.image.backup == oldSelf.spec.image.backup : has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && has(oldSelf.status) && (has(oldSelf.status.bootCount) && oldSelf.status.bootCount > 0 || has(oldSelf.status.restore) && has(oldSelf.status.restore.completedAt)))"
+            - rule: "(has(self.spec.image) ? has(oldSelf.spec.image) && self.spec.image == oldSelf.spec.image : !has(oldSelf.spec.image)) || (has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && has(oldSelf.status) && (has(oldSelf.status.bootCount) && oldSelf.status.bootCount > 0 || has(oldSelf.status.restore) && has(oldSelf.status.restore.completedAt)) || has(self.spec.image) && has(self.spec.image.backup) && has(oldSelf.spec.image) && has(oldSelf.spec.image.backup) && self.spec.image.backup == oldSelf.spec.image.backup)"
               message: The field image is immutable.
               reason: FieldValueInvalid
               fieldPath: .spec.image

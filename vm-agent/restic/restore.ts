@@ -13,10 +13,11 @@ import { claimDisk, findRootDisk, rootDisk } from '../disk/root-disk.ts';
 import { messageOf, VmError } from '../failure.ts';
 import { fsync, readShared, renameDurably } from '../files.ts';
 import { VARIABLES_FILE } from '../qemu/firmware.ts';
+import { findShortage, measureSpace } from '../transfer/target/space.ts';
 import type { TaskContext } from './context.ts';
 import { readRecord } from './record.ts';
 import { readAgain, shortId } from './repository.ts';
-import { EXIT, errorOf } from './restic.ts';
+import { EXIT, errorOf, parseJson } from './restic.ts';
 
 interface Target {
   field: string;
@@ -52,6 +53,7 @@ export async function restore(task: RestoreTask, context: TaskContext): Promise<
     if (!record.files.some(({ name }) => name === target.file)) throw mismatch(`has no disk for ${target.field}`);
     await checkDeviceSize(target, target.virtualBytes, context.signal);
   }
+  if (task.isRootShared && pending.some(({ file }) => file === ROOT_FILE)) await checkRootSpace(task, context);
   const totalBytes = pending.reduce((sum, { virtualBytes }) => sum + virtualBytes, 0);
   let doneBytes = 0;
   try {
@@ -118,6 +120,15 @@ async function hasDisk(directory: string): Promise<boolean> {
   const path = findRootDisk(directory)?.path;
   // `prepareDataDisk` also takes an empty disk.img for no disk.
   return path !== undefined && (path !== claimDisk(directory).path || (await stat(path)).size > 0);
+}
+
+async function checkRootSpace({ snapshot }: RestoreTask, { restic, directories }: TaskContext): Promise<void> {
+  const entries = (await restic.run(['ls', '--no-lock', snapshot])).split('\n');
+  const root = entries
+    .map((line) => parseJson<{ name?: string; size?: number }>(line))
+    .find((entry) => entry?.name === ROOT_FILE);
+  const shortage = findShortage(measureSpace(directories.state), root?.size ?? 0);
+  if (shortage !== undefined) throw new VmError('NoSpace', `${diskField(undefined)}: ${shortage.message}`);
 }
 
 async function download(

@@ -11,6 +11,7 @@ import {
 } from '../../core/compute-node/disks/compute-disk-writes.ts';
 import { describeDisks, keyOf, type UnheldDisk } from '../../core/compute-node/disks/compute-disks.ts';
 import { type Disk, type DiskRef, indexHolders } from '../../core/compute-node/disks/disk.ts';
+import { indexReplaced } from '../../core/compute-node/disks/expiry.ts';
 import { dateLosses, findNodeEvent, recallDisk, toNodeState } from '../../core/compute-node/disks/node-loss.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import type { ComputeCluster } from '../../crds/compute/compute-cluster.ts';
@@ -103,11 +104,11 @@ export function syncComputeDisks(ports: DiskSyncPorts): () => void {
 
 /** Also logs, because events expire. */
 function reportNodeChange(
-  { log, recorder }: DiskSyncPorts,
+  { log, recorder, computeNodes }: DiskSyncPorts,
   before: ComputeDisk | undefined,
   stored: ComputeDisk,
 ): void {
-  const event = findNodeEvent(before, stored);
+  const event = findNodeEvent(before, stored, indexReplaced(computeNodes.list())(stored.spec.lastUsedBy));
   if (event === undefined) return;
   const { cluster, node, nodeState, lastUsedBy } = stored.spec;
   log.info({ computeDisk: keyOf(stored), lastUsedBy, cluster, node, nodeState }, "a disk's node is leaving or gone");

@@ -9,6 +9,7 @@ import {
   type EraseCause,
   type ExpiringDisk,
   type ExpiryTask,
+  indexReplaced,
   indexUses,
   planExpiry,
 } from '../../core/compute-node/disks/expiry.ts';
@@ -72,10 +73,12 @@ function listWork(ports: DiskExpiryPorts): Work[] {
     const disks = cache.storage
       .listDisks()
       .flatMap((disk) => ('node' in disk && disk.expiresAt ? { ...disk, expiresAt: disk.expiresAt } : []));
+    const vms = disks.length === 0 ? [] : ports.computeNodes.list();
     const tasks = planExpiry({
       disks,
       pods: cache.storage.listExpiryPods(),
-      findUse: indexUses(disks.length === 0 ? [] : ports.computeNodes.list(), uid),
+      findUse: indexUses(vms, uid),
+      isReplaced: indexReplaced(vms),
       isMounted: ({ diskId }) => cache.storage.podsUsing({ diskId }).length > 0,
       describeNode: (node) => ({ ...cache.describeNode(node), isShortOfSpace: cache.runtimeOf(node)?.isShortOfSpace }),
       nowMs: ports.nowMs(),
@@ -120,7 +123,7 @@ function reportErasure(ports: DiskExpiryPorts, cluster: string, disk: ExpiringDi
   ports.log.info({ cluster, node, disk: diskId, computeNode, cause, expiresAt }, 'erasing the disk of a deleted VM');
   const listed = ports.computeDisks.list().find(({ metadata }) => metadata.name === diskId);
   const metadata = listed?.metadata ?? { namespace: SYSTEM_NAMESPACE, name: diskId };
-  const what = `Erasing the disk of the deleted VM ${computeNode ?? '(unknown)'} on node ${node} of cluster ${cluster}`;
+  const what = `Erasing the disk that VM ${computeNode ?? '(unknown)'} has left on node ${node} of cluster ${cluster}`;
   recordEvent(
     ports.recorder,
     { apiVersion: COMPUTE_API_VERSION, kind: COMPUTE_DISK.kind, metadata },

@@ -2,11 +2,14 @@
 import { randomUUID } from 'node:crypto';
 import { indexHolders, listDisksOf, rootDiskOf, usesExistingDisk } from '../../../core/compute-node/disks/disk.ts';
 import { GRACE_PERIOD_MS } from '../../../core/compute-node/disks/expiry.ts';
-import { DISK_OWNER_ANNOTATION } from '../../../core/compute-node/names.ts';
+import { DISK_OWNER_ANNOTATION, instanceName } from '../../../core/compute-node/names.ts';
 import { type Instance, isPlaced, type PlacedVm } from '../../../core/compute-node/observation.ts';
 import {
+  describeEarlierDisks,
+  explainSecondRestore,
   formatUndoCommand,
   heldEarlierDisks,
+  isRestoringInPlace,
   onEarlierDisks,
   undoableDisks,
 } from '../../../core/compute-node/restore/earlier-disks.ts';
@@ -14,6 +17,7 @@ import {
   cancel,
   findProblem,
   type InPlaceInput,
+  listDisksIn,
   toRestoredStatus,
   toUndoneStatus,
 } from '../../../core/compute-node/restore/in-place.ts';
@@ -22,6 +26,8 @@ import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import { parseObject } from '../../../core/util/plain-json.ts';
 import { formatRfc3339 } from '../../../core/util/timestamps.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import { isApiError } from '../../../kubernetes/errors.ts';
+import { findObject } from '../../../kubernetes/find-object.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { persistentVolumeClaims } from '../../../kubernetes/resource-types.ts';
 import { listOtherVms, readPlacementInput } from '../inventory.ts';
@@ -49,6 +55,34 @@ export function readInPlaceInput(ports: VmPorts, vm: ComputeNode, instance: Inst
   };
 }
 
+/** Finds a full quota while the guest still runs. A dry run counts against none, so each claim is tried alone. */
+export async function findRefusedClaim(
+  ports: VmPorts,
+  vm: ComputeNode,
+  name: string | undefined,
+): Promise<string | undefined> {
+  const backup = findBackup(ports, vm, name);
+  if (backup === undefined || !isPlaced(vm) || isRestoringInPlace(vm)) return undefined;
+  const access = ports.clusters.find(vm.status.placement);
+  if (access.kind !== 'connected') return undefined;
+  const { client } = access.connection;
+  const { namespace } = vm.metadata;
+  for (const { volume } of listDisksIn(vm, backup)) {
+    const claim = await findObject(client, persistentVolumeClaims, { namespace, name: volume });
+    if (claim === undefined) continue;
+    const { storageClassName, volumeMode, resources } = claim.spec ?? {};
+    const spec = { accessModes: ['ReadWriteOnce'], storageClassName, volumeMode, resources };
+    try {
+      const metadata = { namespace, name: instanceName(vm.metadata.name, randomUUID()) };
+      await client.create(persistentVolumeClaims, { metadata, spec }, { dryRun: true });
+    } catch (error) {
+      if (!isApiError(error, 'forbidden')) throw error;
+      return `The restore needs a second claim beside ${volume}, which is refused: ${error.message}`;
+    }
+  }
+  return undefined;
+}
+
 /** The VM has no pod. If the request can no longer be met, it gets one again, on the disks that it has. */
 export async function exchangeDisks(context: StepContext): Promise<void> {
   const { ports, vm, instance } = context;
@@ -64,6 +98,8 @@ export async function exchangeDisks(context: StepContext): Promise<void> {
   }
   const identity = { instanceId: randomUUID(), placedAt: new Date(ports.nowMs()).toISOString() };
   const { backup } = input.source;
+  const overtaken = backup && explainSecondRestore(vm);
+  if (overtaken) recordVmEvent(ports, vm, 'Warning', { reason: 'DiskLeftBehind', message: overtaken });
   await writeStatus(ports, vm, backup ? toRestoredStatus(vm, backup, identity) : toUndoneStatus(vm, identity.placedAt));
   if (isUndo)
     recordVmEvent(ports, vm, 'Normal', { reason: 'RestoreUndone', message: 'The VM has its earlier disks again' });
@@ -105,14 +141,10 @@ export async function releaseEarlierDisks(context: StepContext): Promise<void> {
   const isUndone = undoableDisks(vm) === undefined;
   const claimNames = listDisksOf(before).flatMap(({ claimName }) => claimName ?? []);
   if (isUndone) for (const name of claimNames) await dropAliases(context, name);
-  const kept = [
-    diskId && `root disk ${diskId} on node ${earlier.placement.node}${isExpiring ? ', for a day' : ''}`,
-    ...claimNames.map((name) => `PersistentVolumeClaim ${name}`),
-  ].filter(Boolean);
   const advice = isUndone ? '' : `. To return to them, run ${formatUndoCommand(vm)}`;
   recordVmEvent(ports, vm, 'Normal', {
     reason: 'EarlierDisksKept',
-    message: `Kept the disks that the VM had before: ${kept.join('; ')}${advice}`,
+    message: `Kept the disks that the VM had before: ${describeEarlierDisks(vm, earlier)}${isExpiring ? '. The root disk expires in a day' : ''}${advice}`,
   });
   const released = isUndone ? undefined : { ...earlier, isReleased: true };
   await writeStatus(ports, vm, { ...vm.status, recovery: { ...recovery, earlier: released } });

@@ -1,6 +1,6 @@
 /** Carries out the steps of a restore from a repository. */
 import { createDecipheriv, randomBytes, randomUUID } from 'node:crypto';
-import { rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
+import { isNodeLocal, rootDiskOf } from '../../../core/compute-node/disks/disk.ts';
 import { listVolumeClaimNames } from '../../../core/compute-node/disks/protection.ts';
 import { volumeClaimGiBFor } from '../../../core/compute-node/disks/volume-claim-size.ts';
 import type { Instance, PlacedVm } from '../../../core/compute-node/observation.ts';
@@ -132,6 +132,7 @@ export async function restoreDisks(context: StepContext, restore: Restore): Prom
       snapshot: restore.snapshot,
       uuid: restore.source.uuid,
       root,
+      isRootShared: root && isNodeLocal(vm, placement),
       dataDisks: dataDisks.map(({ name, volumeMode }) => ({ name, volumeMode })),
     },
   });

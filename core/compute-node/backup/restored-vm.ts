@@ -10,7 +10,7 @@ import { isTerminating } from '../../pods/predicates.ts';
 import type { Cause, Instance, Vm, VmObservation } from '../observation.ts';
 import { DISK_MISSING, type PowerStatus } from '../protocol.ts';
 import { isGoodBackup } from '../restic/listed.ts';
-import { adviseUndo, pendingRootCopy } from '../restore/earlier-disks.ts';
+import { pendingRootCopy } from '../restore/earlier-disks.ts';
 import { isComplete } from './observation.ts';
 import { reportOf } from './reports.ts';
 
@@ -64,8 +64,7 @@ export function summarizeRestore(vm: Vm, observation: VmObservation): Summary | 
   const summary = backupToRestore(vm) === undefined ? undefined : summarizeCopy(vm, observation);
   if (summary === undefined) return undefined;
   const isOfCopy = summary.reason === 'RestoringBackup' || summary.reason === 'RestoreFailed';
-  const advice = summary.phase === 'Failed' && pendingRootCopy(vm) !== undefined ? `. ${adviseUndo(vm)}` : '';
-  return { ...summary, message: `${isOfCopy ? `${fieldOf(vm)}: ` : ''}${summary.message}${advice}` };
+  return { ...summary, message: `${isOfCopy ? `${fieldOf(vm)}: ` : ''}${summary.message}` };
 }
 
 function summarizeCopy(vm: Vm, observation: VmObservation): Summary | undefined {

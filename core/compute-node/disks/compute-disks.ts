@@ -38,7 +38,8 @@ function describeDisk(unheld: UnheldDisk, isActive: (namespace: string) => boole
   const isLost = nodeState === 'Deleted';
   const problem = findProblem(unheld, location, namespace !== undefined);
   const aliases = owner?.aliases && `Its earlier names also find it: ${owner.aliases.join(', ')}.`;
-  const expiry = expiresAt && `It is erased at ${expiresAt}, or sooner if its node needs the space.`;
+  const expiry =
+    expiresAt && `It is erased at ${expiresAt}, or sooner if its VM is deleted and its node needs the space.`;
   const notes = [explainNode(nodeState, location.node), ...(isLost ? [] : [problem?.message ?? aliases, expiry])];
   const message = notes.filter(Boolean).join(' ');
   return {

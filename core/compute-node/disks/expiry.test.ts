@@ -4,7 +4,7 @@ import { scenario } from '../../../test/support/fixtures/vm-scenario.ts';
 import { keepsDisk } from '../migration/advance.ts';
 import { renderErasePod, renderRetainPod } from '../pod/cleanup-pod.ts';
 import { describeDisks } from './compute-disks.ts';
-import { type ExpiryInput, GRACE_PERIOD_MS, getsGracePeriod, indexUses, planExpiry } from './expiry.ts';
+import { type ExpiryInput, GRACE_PERIOD_MS, getsGracePeriod, indexReplaced, indexUses, planExpiry } from './expiry.ts';
 import { dateLosses, findNodeEvent, LIST_LOST_MS } from './node-loss.ts';
 
 const NOW = '2026-01-02T00:00:00Z';
@@ -18,6 +18,7 @@ const plan = (input: Partial<ExpiryInput>) =>
     pods: [],
     findUse: () => 'Unused',
     isMounted: () => false,
+    isReplaced: () => false,
     describeNode: () => ({ node: 'Ready' }),
     nowMs: Date.parse(NOW),
     ...input,
@@ -82,4 +83,21 @@ test('a disk that is taken back on a cordoned node gets the Warning that its exp
   expect(findNodeEvent(undefined, describe(NOW))).toBeUndefined();
   expect(findNodeEvent(describe(NOW), describe())).toMatchObject({ type: 'Warning', reason: 'DiskAtRisk' });
   expect(findNodeEvent(describe(), describe())).toBeUndefined();
+});
+
+test('a disk that a restore has replaced stays for its whole day, and is reported when its node is cordoned', () => {
+  const { vm } = scenario({});
+  const recovery = { sequence: 1, cause: 'Restore', node: 'n1', phase: 'Placed', lastCommandAt: NOW } as const;
+  const owner = { namespace: 'default', name: 'db' };
+  const isReplaced = indexReplaced([{ ...vm, status: { ...vm.status, recovery } }]);
+  const short = { disks: [{ ...DISK, owner }], describeNode: () => ({ node: 'Ready', isShortOfSpace: true }) as const };
+  expect(plan({ ...short, isReplaced, nowMs: Date.parse(EARLIER) })).toEqual([]);
+  expect(plan({ ...short, isReplaced })).toEqual(['erase']);
+  expect(plan({ ...short, isReplaced: indexReplaced([vm]), nowMs: Date.parse(EARLIER) })).toEqual(['erase']);
+  const disk = { ...DISK, name: DISK.diskId, owner };
+  const [listed] = describeDisks([{ disk, cluster: 'local', nodeState: 'Cordoned' }], () => true);
+  expect([false, true].map((each) => findNodeEvent(undefined, listed!, each)?.reason)).toEqual([
+    undefined,
+    'DiskAtRisk',
+  ]);
 });

@@ -32,6 +32,16 @@ export interface ExpiringDisk {
 /** `Releasing` is the deleted VM itself, which holds the disk until its expiry is stored. */
 export type DiskUse = 'Unused' | 'Releasing' | 'Taken';
 
+/**
+ * Finds the disks whose VM still exists, because a restore has replaced them. Nobody has asked for their data to go, and
+ * it is the restore that fills the node, so they do not give way for space, and are reported like retained disks.
+ */
+export function indexReplaced(vms: readonly ComputeNode[]): (owner: Partial<DiskOwner> | undefined) => boolean {
+  const restored = vms.filter((vm) => vm.status?.recovery !== undefined && !isTerminating(vm));
+  const keys = new Set(restored.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
+  return (owner) => keys.has(`${owner?.namespace}/${owner?.name}`);
+}
+
 /** A VM takes a disk by naming it, even if it is stopped or finds no room. */
 export function indexUses(vms: readonly ComputeNode[], clusterUid: string): (disk: ExpiringDisk) => DiskUse {
   const discardsDisk = (vm: ComputeNode): boolean =>
@@ -62,6 +72,8 @@ export interface ExpiryInput {
   pods: readonly Pod[];
   findUse(disk: ExpiringDisk): DiskUse;
   isMounted(disk: ExpiringDisk): boolean;
+  /** From `indexReplaced`. */
+  isReplaced(owner: DiskOwner | undefined): boolean;
   describeNode(name: string): Pick<Instance, 'node'> & Pick<NodeRuntime, 'isShortOfSpace'>;
   nowMs: number;
 }
@@ -84,7 +96,11 @@ export function planExpiry(input: ExpiryInput): ExpiryTask[] {
 type EraseTask = Extract<ExpiryTask, { verb: 'erase' }>;
 
 /** For space, one disk goes at a time, because it may free enough. */
-function planNode({ pods, describeNode, nowMs }: ExpiryInput, name: string, unused: ExpiringDisk[]): EraseTask[] {
+function planNode(
+  { pods, describeNode, isReplaced, nowMs }: ExpiryInput,
+  name: string,
+  unused: ExpiringDisk[],
+): EraseTask[] {
   const { node, isShortOfSpace } = describeNode(name);
   if (node !== 'Ready') return [];
   const started = pods.filter((pod) => isErasePod(pod) && !isGated(pod));
@@ -94,7 +110,10 @@ function planNode({ pods, describeNode, nowMs }: ExpiryInput, name: string, unus
   const expired = waiting.filter(({ expiresAt }) => parseTimestampMs(expiresAt) <= nowMs);
   if (expired.length > 0) return expired.map((disk) => ({ verb: 'erase', disk, cause: 'Expired' }));
   if (!isShortOfSpace || started.some((pod) => nodeOf(pod) === name)) return [];
-  return waiting.slice(0, 1).map((disk) => ({ verb: 'erase', disk, cause: 'ShortOfSpace' }));
+  return waiting
+    .filter(({ owner }) => !isReplaced(owner))
+    .slice(0, 1)
+    .map((disk) => ({ verb: 'erase', disk, cause: 'ShortOfSpace' }));
 }
 
 function planPod({ disks, describeNode, nowMs }: ExpiryInput, pod: Pod, due: ReadonlySet<string>): ExpiryTask[] {

@@ -48,10 +48,11 @@ export function dateLosses(
   });
 }
 
-/** The event for a change of a ComputeDisk. A disk gets no Warning for as long as it expires anyway. */
+/** The event for a change of a ComputeDisk. That of a deleted VM gets no Warning for as long as it expires anyway. */
 export function findNodeEvent(
   before: ComputeDisk | undefined,
   { metadata, spec }: ComputeDisk,
+  isReplaced = false,
 ): (Cause & { type: 'Normal' | 'Warning' }) | undefined {
   const { nodeState, expiresAt, lastUsedBy } = spec;
   const isTakenBack = before?.spec.expiresAt !== undefined && expiresAt === undefined;
@@ -59,6 +60,7 @@ export function findNodeEvent(
   if (nodeState === undefined || spec.reason === 'Incomplete' || !isNews) return undefined;
   const owner = lastUsedBy ? ` of VM ${lastUsedBy.namespace}/${lastUsedBy.name}` : '';
   const message = `Disk ${metadata.name}${owner}: ${spec.message}`;
-  if (nodeState === 'Deleted') return { type: expiresAt ? 'Normal' : 'Warning', reason: 'DiskLost', message };
-  return expiresAt ? undefined : { type: 'Warning', reason: 'DiskAtRisk', message };
+  const isGivenUp = expiresAt !== undefined && !isReplaced;
+  if (nodeState === 'Deleted') return { type: isGivenUp ? 'Normal' : 'Warning', reason: 'DiskLost', message };
+  return isGivenUp ? undefined : { type: 'Warning', reason: 'DiskAtRisk', message };
 }

@@ -4,6 +4,7 @@ import { restartsSidecars } from '../../pods/kubelet-features.ts';
 import { hasNoDiskYet } from '../disks/disk.ts';
 import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { usesHostCpu } from '../placement/cpu.ts';
+import { adviseUndo, isRestoringInPlace } from '../restore/earlier-disks.ts';
 import { hasNodeDiskToCopy, isMeantToBeOff } from './node-disks.ts';
 import { isAlive } from './peer.ts';
 import { keepsVolumeClaim } from './record.ts';
@@ -53,7 +54,8 @@ export interface Obstacle extends Cause {
 }
 
 /** Undefined once the guest either runs or is off, and no request is under way. */
-export function findObstacle({ status }: PlacedVm, instance: Instance): Obstacle | undefined {
+export function findObstacle(vm: PlacedVm, instance: Instance): Obstacle | undefined {
+  const { status } = vm;
   const { node, runtime, pod, agent } = instance;
   const source = status.placement.node;
   if (node !== 'Ready')
@@ -71,6 +73,12 @@ export function findObstacle({ status }: PlacedVm, instance: Instance): Obstacle
     return {
       reason: 'WaitingForCopy',
       message: `The migration begins once the copy of ComputeNodeBackup ${activeCopy.backup} has ended`,
+    };
+  if (isRestoringInPlace(vm))
+    return {
+      reason: phase === 'Failed' ? 'GuestNotRunning' : 'WaitingForGuest',
+      message: `The migration begins once the restore has ended. ${adviseUndo(vm)}`,
+      isLasting: phase === 'Failed',
     };
   const isCurrent = isAlive(pod) && agent?.sequence === power.sequence && power.restart?.result !== 'Pending';
   if (isCurrent && (agent.state === 'running' ? power.state === 'Running' : isPoweredOff(instance))) return undefined;

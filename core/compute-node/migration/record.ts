@@ -19,6 +19,11 @@ export function activeMigration({ status }: ComputeNode): Migration | undefined 
   return status?.migration === undefined || hasEnded(status.migration) ? undefined : status.migration;
 }
 
+/** A migration off a cordoned node needs a pod there. So does a restore in place, which has deleted the one that was running. */
+export const needsPodDespiteCordon = (vm: ComputeNode): boolean =>
+  activeMigration(vm) !== undefined ||
+  (vm.status?.power?.observedSequence ?? 0) < (vm.status?.recovery?.powerSequence ?? 0);
+
 export const msInPhase = ({ transitions }: Migration, nowMs: number): number =>
   nowMs - Date.parse(transitions.at(-1)?.at ?? '');
 

@@ -5,10 +5,11 @@ import { CORDON_TAINT } from '../../well-known-keys.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { metadataPatch } from '../pod-updates.ts';
 import { awaitsRecovery, isTooYoungToReplace } from '../recovery.ts';
+import { isRestoringInPlace } from '../restore/earlier-disks.ts';
 import { isAccepted } from './advance.ts';
 import { findObstacle } from './eligibility.ts';
 import { asPeer, isAlive, peerInstance } from './peer.ts';
-import { activeMigration } from './record.ts';
+import { activeMigration, needsPodDespiteCordon } from './record.ts';
 
 export const MIGRATION_STEPS = [
   'placeVmTarget',
@@ -73,18 +74,15 @@ export const needsTarget = (vm: PlacedVm, instance: Instance): boolean =>
 export const isHeldByCordon = (vm: PlacedVm, instance: Instance): boolean =>
   bypassesScheduler(vm, instance) ||
   (instance.isCordoned === true &&
-    activeMigration(vm) !== undefined &&
+    needsPodDespiteCordon(vm) &&
     !(instance.pod?.spec.tolerations as { key?: string }[] | undefined)?.some(({ key }) => key === CORDON_TAINT));
 
 /**
- * A migration needs a pod on the node that is being removed. That pod must not tolerate the taint, because Karpenter
- * deletes a node without waiting for such pods. The kubelet ignores NoSchedule taints.
- * A restore in place has deleted a pod that was running, so a cordon must not keep its successor from holding up the drain.
+ * For a node that is being removed. The pod must not tolerate the taint, because Karpenter deletes a node without waiting
+ * for such pods. The kubelet ignores NoSchedule taints. Only the scheduler binds the new claims of a restore.
  */
-export const bypassesScheduler = (vm: PlacedVm, { isBeingRemoved, isCordoned }: Instance): boolean =>
+export const bypassesScheduler = (vm: PlacedVm, { isBeingRemoved }: Instance): boolean =>
+  isBeingRemoved === true &&
   vm.status.placement.state === 'Bound' &&
-  ((isBeingRemoved === true && activeMigration(vm) !== undefined) ||
-    (isCordoned === true && awaitsPodAfterRestore(vm)));
-
-const awaitsPodAfterRestore = ({ status: { recovery, power } }: PlacedVm): boolean =>
-  (power.observedSequence ?? 0) < (recovery?.powerSequence ?? 0);
+  needsPodDespiteCordon(vm) &&
+  !isRestoringInPlace(vm);

@@ -8,7 +8,7 @@ import { CORDON_TAINT, REMOVAL_TAINTS } from '../../well-known-keys.ts';
 import { attachmentAnnotations } from '../attachment.ts';
 import { rootDiskOf } from '../disks/disk.ts';
 import { allocationAnnotation } from '../machine-change.ts';
-import { activeMigration } from '../migration/record.ts';
+import { needsPodDespiteCordon } from '../migration/record.ts';
 import {
   AGENT_ACCOUNT,
   AGENT_CONTAINER,
@@ -106,8 +106,7 @@ function tolerations(vm: ComputeNode): object[] {
   const outages = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
   return [
     ...outages.map((key) => ({ key, operator: 'Exists', effect: 'NoExecute' })),
-    // A migration off a cordoned node needs a pod there.
-    ...(activeMigration(vm) ? [{ key: CORDON_TAINT, operator: 'Exists', effect: 'NoSchedule' }] : []),
+    ...(needsPodDespiteCordon(vm) ? [{ key: CORDON_TAINT, operator: 'Exists', effect: 'NoSchedule' }] : []),
     ...userTolerations(vm),
   ];
 }

@@ -80,6 +80,8 @@ export interface RestoreTask extends TaskBase {
   uuid: string;
   /** Includes the UEFI variables. */
   root: boolean;
+  /** The root disk shares its file system with other guests, which would pause if that filled up. */
+  isRootShared?: boolean;
   /** A block volume cannot tell whether it has a disk, so only one that was created for this restore may be listed. */
   dataDisks: { name: string; volumeMode: 'Filesystem' | 'Block' }[];
 }

@@ -1,6 +1,7 @@
 /** The disks that a restore in place has taken from a VM, as `status.recovery.earlier` records them. */
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { EarlierDisks } from '../../../crds/compute/recovery.ts';
+import { listDisksOf } from '../disks/disk.ts';
 import { isPlaced, type StoredVm } from '../observation.ts';
 
 /** The backup in a claim that a restore in place has yet to copy. As for a new VM, only a boot shows that it has arrived. */
@@ -28,11 +29,27 @@ export const onEarlierDisks = <T extends ComputeNode>(vm: T, { placement }: Earl
   status: { ...vm.status, placement, nextPlacement: undefined, recovery: undefined },
 });
 
+export const describeEarlierDisks = (vm: ComputeNode, earlier: EarlierDisks): string =>
+  listDisksOf(onEarlierDisks(vm, earlier))
+    .map(({ diskId, claimName }) =>
+      diskId === undefined
+        ? `PersistentVolumeClaim ${claimName}`
+        : `root disk ${diskId} on node ${earlier.placement.node}`,
+    )
+    .join(', ');
+
+/** For a VM that is about to be restored in place again. */
+export function explainSecondRestore(vm: ComputeNode): string | undefined {
+  const earlier = undoableDisks(vm);
+  if (earlier === undefined || isRestoringInPlace(vm)) return undefined;
+  return `An undo no longer leads to the disks from before the restore of ${earlier.replacedAt}: ${describeEarlierDisks(vm, earlier)}. If they are still there, another VM can use them. See holdfast get disks`;
+}
+
 export const formatUndoCommand = ({ metadata }: ComputeNode): string =>
   `holdfast vm undo-restore ${metadata.name} -n ${metadata.namespace}`;
 
 export const adviseUndo = (vm: ComputeNode): string =>
-  `The earlier disks are untouched. Restore another backup in place, or return to them with ${formatUndoCommand(vm)}`;
+  `To give up the restore, and return to the disks that the VM had, run ${formatUndoCommand(vm)}`;
 
 export const isInPlacePending = (vm: ComputeNode): boolean =>
   isPlaced(vm) && vm.status.recovery?.phase === 'Pending' && vm.status.recovery.cause !== undefined;

@@ -9,9 +9,12 @@ import {
 } from '../../../test/support/fixtures/vm-scenario.ts';
 import { parseRestoreCommandInput } from '../commands.ts';
 import { diskName, listDisksOf } from '../disks/disk.ts';
+import { findObstacle } from '../migration/eligibility.ts';
+import { needsPodDespiteCordon } from '../migration/record.ts';
 import { bypassesScheduler } from '../migration/steps.ts';
 import type { PlacedVm } from '../observation.ts';
 import { planVm } from '../plan.ts';
+import { explainSecondRestore } from './earlier-disks.ts';
 import { applyRestoreCommand, toRestoredStatus, toUndoneStatus } from './in-place.ts';
 import { lineageOf } from './lineage.ts';
 import { volumeClaimInUse } from './overrides.ts';
@@ -114,9 +117,31 @@ test('an undo brings back the claims and the history that the earlier restore ga
 });
 
 test('a cordon that comes while the VM has no pod does not keep the next one from its disks', () => {
-  const { vm, instance } = scenario({ instance: { isCordoned: true } });
-  expect(bypassesScheduler(vm, instance)).toBe(false);
-  expect(bypassesScheduler(restored(vm, 'first'), instance)).toBe(true);
+  const { vm, instance } = scenario({ instance: { isCordoned: true, isBeingRemoved: true } });
+  const restoring = restored(vm, 'first');
+  expect([vm, restoring].map(needsPodDespiteCordon)).toEqual([false, true]);
+  expect([restoring, undone(restoring)].map((each) => bypassesScheduler(each, instance))).toEqual([false, true]);
+});
+
+test('a restore that cannot go on names the way back, which is open on a dead node and on one that is being removed', () => {
+  const { vm, instance } = scenario({ instance: { node: 'NotReady' } });
+  const { status } = restored(vm, 'first');
+  expect(planVm({ ...vm, status }, instance, OPTIONS).status.message).toContain('vm undo-restore db');
+  expect(findObstacle({ ...vm, status }, scenario().instance)?.message).toContain('vm undo-restore db');
+  for (const node of [{ node: 'NotReady' }, { isCordoned: true, isBeingRemoved: true }])
+    expect(apply({ status, instance: node }, UNDO)).toMatchObject({ recovery: { cause: 'Undo', phase: 'Pending' } });
+  expect(apply({ status, instance: { isCordoned: true } }, UNDO)).toContain('Have it uncordoned');
+});
+
+test('a guest that had halted boots from the backup', () => {
+  const { vm } = scenario({ status: { conditions: [{ type: 'Halted', status: 'True' }] } });
+  expect(restored(vm, 'first').status.power).toMatchObject({ state: 'Running', sequence: 2 });
+});
+
+test('a second restore names the disks that an undo no longer leads to', () => {
+  const first = restored(scenario(WITH_DATA).vm, 'first');
+  expect(explainSecondRestore(first)).toBeUndefined();
+  expect(explainSecondRestore(completed(first))).toContain('root disk i on node n, PersistentVolumeClaim data.');
 });
 
 test('a restore in place does not spare a recovery its fence', () => {

@@ -13,7 +13,7 @@ import { backupToRestore } from '../backup/restored-vm.ts';
 import type { RestoreCommand } from '../commands.ts';
 import { isCopy } from '../disks/disk.ts';
 import { activeMigration } from '../migration/record.ts';
-import { type Instance, isPlaced, type PlacedVm, type RestoreSource } from '../observation.ts';
+import { type Instance, isPlaced, type PlacedVm, type RestoreSource, type StoredVm } from '../observation.ts';
 import { ROOT_FILE } from '../restic/record.ts';
 import { findRestoreObstacle } from './advance.ts';
 import { isInPlacePending, isRestoringInPlace, undoableDisks } from './earlier-disks.ts';
@@ -58,7 +58,7 @@ export function applyRestoreCommand(
   const { node } = vm.status.placement;
   const request = { sequence, cause, node, backup, phase: 'Pending', lastCommandAt, message: undefined } as const;
   const recovery = { ...last, ...request };
-  const refusal = findRefusal(vm, input.instance) ?? findProblem(vm, recovery, input);
+  const refusal = findRefusal(vm, input.instance, cause === 'Undo') ?? findProblem(vm, recovery, input);
   // The sender must not take the failure of an earlier attempt for the outcome.
   return refusal ?? { recovery, ...RECOVERING, message: describeShutdown(recovery), stepError: undefined };
 }
@@ -70,19 +70,29 @@ function isUnderWay(vm: PlacedVm, cause: Recovery['cause'], backup: string | und
   return isRecoveryPending(vm) || (isRestoringInPlace(vm) && recovery.phase === 'Placed' && !restore?.failure);
 }
 
-function findRefusal(vm: PlacedVm, { node, isCordoned, isBeingRemoved }: Instance): string | undefined {
+function findRefusal(
+  vm: PlacedVm,
+  { node, isCordoned, isBeingRemoved }: Instance,
+  isUndo: boolean,
+): string | undefined {
   const { placement, recovery } = vm.status;
+  const isUnfinished = isRestoringInPlace(vm);
+  // A recovery can then reattach the earlier claims, and chooses among their backups.
+  if (node !== 'Ready' && isUndo && isUnfinished) return undefined;
   if (node !== 'Ready')
     return `Node ${placement.node} is not ready. If it is lost, see ${formatRecoverCommand(vm, placement.node)}`;
   if ((activeMigration(vm)?.phase ?? 'Pending') !== 'Pending')
     return 'The VM is being moved. Wait until that has ended';
   // `kubectl drain` waits only for the pod that it has seen, and would pass when that is replaced. An autoscaler does not
-  // give a node back, and the VM can leave it only with its disks.
-  if (isRestoringInPlace(vm))
-    return isCordoned && !isBeingRemoved
-      ? `Node ${placement.node} is cordoned, and a drain would pass over the VM's disks. Have it uncordoned first`
-      : undefined;
-  if (isCordoned) return `Node ${placement.node} is cordoned, or marked for removal. Move the VM first`;
+  // give a node back, and the VM can leave it only with its data.
+  if (isCordoned && !(isBeingRemoved && (isUndo || isUnfinished))) {
+    const advice =
+      isUndo || isUnfinished
+        ? 'Have it uncordoned first, because a move leaves the earlier disks behind'
+        : 'Move the VM first';
+    return `Node ${placement.node} is cordoned or marked for removal, and a drain would pass over the VM's disks. ${advice}`;
+  }
+  if (isUnfinished) return undefined;
   const hasDisks = activeRestore(vm) === undefined && backupToRestore(vm) === undefined;
   if (hasDisks && (isInPlacePending(vm) || !isRecoveryPending(vm))) return undefined;
   return recovery === undefined
@@ -117,7 +127,7 @@ function findCopyProblem(vm: PlacedVm, backup: ComputeNodeBackup): string | unde
     return `${subject} is of another VM, ${spec.computeNode} with UUID ${status.source?.uuid}`;
   if (status.clusterUid !== vm.status.placement.clusterUid)
     return `${subject} is in another cluster, ${status.cluster}`;
-  return nextPower(vm).state === 'Running'
+  return vm.status.power.state === 'Running'
     ? undefined
     : `${subject} is in a claim, which only a VM that is to run can receive. Start the VM first`;
 }
@@ -128,20 +138,27 @@ export const cancel = (vm: PlacedVm, recovery: Recovery, message?: string): Chan
   power: nextPower(vm),
 });
 
+/** The VM's disks that the backup has. One in a claim has only the root disk. */
+export function listDisksIn(vm: StoredVm, { status }: ComputeNodeBackup): RestoredDisk[] {
+  const files = status?.snapshot?.files ?? [{ name: ROOT_FILE, virtualBytes: 0 }];
+  return listPlacedDisks(vm).filter((disk) => bytesOf({ files }, disk) !== undefined);
+}
+
 /** Gives the VM new volumes for all disks that the backup has. */
 export function toRestoredStatus(vm: PlacedVm, backup: ComputeNodeBackup, identity: Identity): Status {
   // A second attempt replaces the same disks as the first, whose volumes are discarded.
   const base = isRestoringInPlace(vm) ? { ...vm, status: toUndoneStatus(vm, identity.placedAt) } : vm;
   const { placement, migration, recovery } = base.status;
   const isInClaim = backup.spec.repository === undefined;
-  const files = backup.status?.snapshot?.files ?? [{ name: ROOT_FILE, virtualBytes: 0 }];
-  const lost = listPlacedDisks(base).filter((disk) => bytesOf({ files }, disk) !== undefined);
+  const lost = listDisksIn(base, backup);
   const spec = { ...vm.spec, dataDisks: placement.machine?.dataDisks };
   const plan = { spec, recovery: recovery!, lost, backup };
   const status = toRecoveredStatus(base, plan, { ...placement, ...NO_DISK_IDS }, identity);
   return {
     ...status,
     migration,
+    // That the guest has halted was a fact about the old disks.
+    power: { ...vm.status.power, sequence: status.power.sequence },
     restore: isInClaim ? undefined : status.restore,
     recovery: {
       ...status.recovery!,

@@ -5,7 +5,7 @@ import { outcomeOf } from '../restic/outcome.ts';
 import { DAMAGED } from '../restic/protocol.ts';
 import { UEFI_FILE } from '../restic/record.ts';
 import { findRestoreObstacle, hasPreparedVolumes } from './advance.ts';
-import { adviseUndo, isRestoringInPlace } from './earlier-disks.ts';
+import { isRestoringInPlace } from './earlier-disks.ts';
 import { activeRestore, awaitsUserData, fieldOf, fileOf } from './record.ts';
 import { formatRecoverCommand } from './recover.ts';
 
@@ -18,13 +18,13 @@ export function summarizeRepositoryRestore(vm: Vm, observation: VmObservation, n
     return undefined;
   if (!awaitsUserData(vm) && !hasPreparedVolumes(vm, observation)) return undefined;
   const { phase, reason, message } = summarizeAttempt(vm, restore, observation, nowMs);
-  const advice = phase === 'Failed' ? adviseAfterFailure(vm, reason) : undefined;
+  const advice = adviseOtherBackup(vm, reason);
   return { phase, reason, message: `ComputeNodeBackup ${restore.backup}: ${message}${advice ? `. ${advice}` : ''}` };
 }
 
-function adviseAfterFailure(vm: Vm, reason: string): string | undefined {
-  if (isRestoringInPlace(vm)) return adviseUndo(vm);
+function adviseOtherBackup(vm: Vm, reason: string): string | undefined {
   if (reason !== DAMAGED && reason !== 'SnapshotMissing') return undefined;
+  if (isRestoringInPlace(vm)) return 'You can restore another backup in place';
   return vm.status.recovery === undefined
     ? 'Create the VM again with another spec.image.backup'
     : `To use an older backup, run ${formatRecoverCommand(vm, vm.status.recovery.node)} again`;

@@ -93,6 +93,15 @@ test('what cannot work is refused while the guest runs on', async () => {
   await expect(plane.workflow('db').executeUpdate('restore', { args: [{}] })).rejects.toMatchObject({
     cause: { message: expect.stringContaining('backup must be') },
   });
+  await plane.kubectl('create', 'quota', 'claims', '--hard=persistentvolumeclaims=2');
+  await plane.kubectl(
+    'wait',
+    'quota/claims',
+    '--for=jsonpath={.status.used.persistentvolumeclaims}=2',
+    '--timeout=10m',
+  );
+  expect((await vm('restore db-1 --in-place')).stderr).toMatch(/second claim beside data.*exceeded quota/);
+  await plane.kubectl('delete', 'quota/claims');
   expect(await plane.vmPods('db')).toMatchObject([{ metadata: { uid: pod!.metadata.uid } }]);
 });
 
@@ -133,7 +142,7 @@ test('a restore keeps the name, identity and spec, and can be undone after the g
   expect(await readUserData(plane, 'db')).toBe('hello');
   expect(disks.find(before.placement!.instanceId)?.expiresAt).toBeDefined();
   expect(await plane.whenEvent('db', 'EarlierDisksKept')).toMatchObject({
-    message: expect.stringMatching(/for a day; PersistentVolumeClaim data\./),
+    message: expect.stringMatching(/PersistentVolumeClaim data\. The root disk expires/),
   });
   await reportDisks();
 

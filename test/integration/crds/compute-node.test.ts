@@ -125,6 +125,7 @@ const RESTORED = {
 
 test.each([
   ['image', { image: { backup: null, containerDisk: 'guest:1' } }],
+  ['image', { image: { backup: 'golden' } }],
   ['uuid', { uuid: null }],
   ['network.mac', { network: { mac: null } }],
   ['root.disk', { root: { disk: 'old' } }],
@@ -136,10 +137,9 @@ test.each([
   expectRejection(await edit(imported, patch, { bootCount: 1 }), `spec.${field}`, 'is immutable');
 });
 
-test('a restored VM takes an image beside its backup at any time, but no other backup or identity', async () => {
+test('a restored VM takes an image beside its backup at any time, but no other identity', async () => {
   expect(await edit(RESTORED, { image: { containerDisk: 'guest:1' } })).toMatchObject({ status: 200 });
   const refused = {
-    image: { image: { backup: 'tuesday' } },
     uuid: { uuid: '00000000-0000-4000-8000-000000000002' },
     'network.mac': { network: { mac: '02:00:00:00:00:02' } },
   };

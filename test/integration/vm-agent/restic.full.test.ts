@@ -134,6 +134,17 @@ describeWith(RESTIC_PREREQUISITES, 'restic tasks', () => {
     expect([...readdirSync(directories.state), ...readdirSync(join(directories.dataDisks, 'logs'))]).toEqual([]);
   });
 
+  test('a root disk that would fill the node of other guests is refused before it is downloaded', async () => {
+    const directories = { ...createDirectories(), state: await mountSmallStorage(1) };
+    expect(await repository.restore(snapshot, directories, { isRootShared: true })).toMatchObject({
+      reason: 'NoSpace',
+      message: expect.stringMatching(/the disk needs \d+ MiB/),
+    });
+    expect(await repository.restore(snapshot, createDirectories(), { isRootShared: true })).toMatchObject({
+      state: 'succeeded',
+    });
+  });
+
   test.each([
     ['another VM', { uuid: 'other' }, 'SnapshotMismatch'],
     ['a disk that the snapshot lacks', { dataDisks: [{ name: 'new', volumeMode: 'Filesystem' }] }, 'SnapshotMismatch'],

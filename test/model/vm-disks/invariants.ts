@@ -63,7 +63,8 @@ function findPermission(cluster: Cluster, volume: Volume): Loss | undefined {
   const isInUse = cluster.api.list(computeNodes).some((vm) => !isTerminating(vm) && cluster.volumeOf(vm) === volume);
   if (sinceMs === undefined || isInUse) return undefined;
   const wasShort = node !== undefined && cluster.machines.get(node)!.shortOfSpaceAtMs >= sinceMs;
-  if (wasShort && hasEvent(cluster.world, volume, ['DiskErasedEarly'])) return 'its node needed the space';
+  const mayGiveWay = wasShort && guest?.deletedAtMs !== undefined;
+  if (mayGiveWay && hasEvent(cluster.world, volume, ['DiskErasedEarly'])) return 'its node needed the space';
   const hasGracePeriod = node !== undefined && (cluster.keepsDeletedDisks || volume.expiresAt !== undefined);
   if (hasGracePeriod) return Date.now() >= sinceMs + DAY_MS ? 'its grace period ended' : undefined;
   return guest?.deletedAtMs === undefined ? undefined : 'deleted with its VM';
