@@ -24,7 +24,7 @@ const specSchema = z.object({
   expiresAt: name
     .optional()
     .describe(
-      'When the disk of a deleted VM is erased, unless a VM takes it. It goes sooner if its node needs the space. Absent if the disk stays.',
+      'When the disk is erased, unless a VM takes it. That of a deleted VM goes sooner if its node needs the space. Absent if the disk stays.',
     ),
   nodeState: z
     .enum(['Cordoned', 'BeingRemoved', 'Deleted'])

@@ -78,7 +78,7 @@ const immutableFields = {
   image: imageSchema
     .optional()
     .describe(
-      'Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable, except beside or after `backup`.',
+      'Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable, except in a VM that is restored from `backup`.',
     ),
   firmware: z
     .enum(['BIOS', 'UEFI'])

@@ -86,7 +86,7 @@ spec:
                   type: string
                   maxLength: 4096
                 expiresAt:
-                  description: When the disk of a deleted VM is erased, unless a VM takes it. It goes sooner if its node needs the space. Absent if the disk stays.
+                  description: When the disk is erased, unless a VM takes it. That of a deleted VM goes sooner if its node needs the space. Absent if the disk stays.
                   type: string
                   maxLength: 253
                 nodeState:

@@ -438,7 +438,7 @@ spec:
                         type: string
                         maxLength: 1024
                 image:
-                  description: Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable, except beside or after `backup`.
+                  description: Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable, except in a VM that is restored from `backup`.
                   type: object
                   x-kubernetes-validations:
                     - rule: "has(self.containerDisk) ? !has(self.url) : has(self.url) || has(self.backup)"

@@ -21,6 +21,10 @@ const PAGE_OPTIONS: Record<string, PageOptions> = {
       'status.nextPlacement': '`placement`',
       'status.proposedPlacement': '`placement`',
       'status.migration.peer': '`placement`',
+      'status.migration.standby': '`placement`',
+      'status.recovery.previous': '`placement`',
+      'status.recovery.earlier.placement': '`placement`',
+      'status.recovery.earlier.restore': '`restore`',
     },
   },
 };

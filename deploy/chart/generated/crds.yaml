@@ -4802,7 +4802,7 @@ spec:
                         type: string
                         maxLength: 1024
                 image:
-                  description: Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable, except beside or after `backup`.
+                  description: Initial content of the root disk. Required unless `root` names an existing disk or claim. Immutable, except in a VM that is restored from `backup`.
                   type: object
                   x-kubernetes-validations:
                     - rule: "has(self.containerDisk) ? !has(self.url) : has(self.url) || has(self.backup)"
@@ -8033,7 +8033,7 @@ spec:
                   type: string
                   maxLength: 4096
                 expiresAt:
-                  description: When the disk of a deleted VM is erased, unless a VM takes it. It goes sooner if its node needs the space. Absent if the disk stays.
+                  description: When the disk is erased, unless a VM takes it. That of a deleted VM goes sooner if its node needs the space. Absent if the disk stays.
                   type: string
                   maxLength: 253
                 nodeState:
