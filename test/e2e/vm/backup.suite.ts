@@ -88,6 +88,7 @@ export function testBackups(fixture: VmFixture): void {
   });
 
   test('a receiver that fills up does not stall the guest', async () => {
+    const { bootCount } = await vm.status();
     const path = join(fixture.stack.dir, 'nodes', NODE, 'volumes', 'small');
     mkdirSync(path);
     await fixture.exec(`on-${NODE}`, ['mount', '-t', 'tmpfs', '-o', 'size=16m', 'tmpfs', path]);
@@ -104,7 +105,7 @@ export function testBackups(fixture: VmFixture): void {
     await writer.waitForWrites();
     expect((await writer.verify()).lost).toEqual([]);
     await waitForObjects('full', []);
-    expect(await vm.status()).toMatchObject({ phase: 'Running', bootCount: 1 });
+    expect(await vm.status()).toMatchObject({ phase: 'Running', bootCount });
   });
 
   test('the backup of a stopped VM outlives it, and is deleted only after two VMs are restored from it', async () => {
