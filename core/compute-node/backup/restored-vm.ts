@@ -1,7 +1,7 @@
 /**
  * A VM with `spec.image.backup`, or one that is restored in place from a backup in a claim. Its definition has `requireDisk`,
- * so its agent reports a missing disk until a copy has brought one.
- * That report is the only record of whether the restore is still to be done.
+ * so its agent reports a missing disk until a copy has brought one. That report is the only record of whether the
+ * restore is still to be done.
  */
 
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
@@ -24,8 +24,8 @@ export const BACKUP_REASONS = [BACKUP_NOT_READY, BACKUP_NOT_FOUND, 'BackupUnusab
 /** The name of the backup, until the VM has booted or `status.restore` has taken over. An existing root disk is used as it is. */
 export function backupToRestore(vm: ComputeNode): string | undefined {
   const { spec, status } = vm;
-  if (status?.bootCount) return pendingRootCopy(vm);
-  return status?.restore || spec.root.disk !== undefined ? undefined : spec.image?.backup;
+  const hasDisk = status?.bootCount || status?.restore || spec.root.disk !== undefined;
+  return pendingRootCopy(vm) ?? (hasDisk ? undefined : spec.image?.backup);
 }
 
 const fieldOf = (vm: ComputeNode): string => (pendingRootCopy(vm) === undefined ? 'spec.image.backup' : 'backup');

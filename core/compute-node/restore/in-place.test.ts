@@ -133,9 +133,11 @@ test('a restore that cannot go on names the way back, which is open on a dead no
   expect(apply({ status, instance: { isCordoned: true } }, UNDO)).toContain('Have it uncordoned');
 });
 
-test('a guest that had halted boots from the backup', () => {
+test('a guest that had halted boots from the other disks', () => {
   const { vm } = scenario({ status: { conditions: [{ type: 'Halted', status: 'True' }] } });
-  expect(restored(vm, 'first').status.power).toMatchObject({ state: 'Running', sequence: 2 });
+  const first = restored(vm, 'first');
+  expect(first.status.power).toMatchObject({ state: 'Running', sequence: 2 });
+  expect(undone(completed(first)).status.power).toMatchObject({ state: 'Running', sequence: 3 });
 });
 
 test('a second restore names the disks that an undo no longer leads to', () => {

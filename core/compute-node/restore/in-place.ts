@@ -157,13 +157,12 @@ export function toRestoredStatus(vm: PlacedVm, backup: ComputeNodeBackup, identi
   return {
     ...status,
     migration,
-    // That the guest has halted was a fact about the old disks.
-    power: { ...vm.status.power, sequence: status.power.sequence },
+    power: onOtherDisks(vm),
     restore: isInClaim ? undefined : status.restore,
     recovery: {
       ...status.recovery!,
       ...toPrevious(vm),
-      powerSequence: status.power.sequence,
+      powerSequence: onOtherDisks(vm).sequence,
       backup: backup.metadata.name,
       rootCopy: isInClaim
         ? { id: identity.instanceId, backup: backup.metadata.name, at: identity.placedAt }
@@ -173,6 +172,9 @@ export function toRestoredStatus(vm: PlacedVm, backup: ComputeNodeBackup, identi
     },
   };
 }
+
+/** That a guest has halted was a fact about the disks that the VM leaves, so it boots. */
+const onOtherDisks = ({ status: { power } }: PlacedVm): Status['power'] => ({ ...power, sequence: power.sequence + 1 });
 
 const NO_DISK_IDS = { adoptedBy: undefined, diskId: undefined, claimName: undefined };
 
@@ -195,14 +197,14 @@ export function toUndoneStatus(vm: PlacedVm, at: string): Status {
     nextPlacement: undefined,
     refusedChange: undefined,
     activeCopy: undefined,
-    power: nextPower(vm),
+    power: onOtherDisks(vm),
     restore,
     rootSizeGiB,
     recovery: {
       ...status.recovery!,
       ...toPrevious(vm),
       phase: 'Placed',
-      powerSequence: nextPower(vm).sequence,
+      powerSequence: onOtherDisks(vm).sequence,
       rootCopy,
       earlierBoots: status.bootCount - boots,
       replacedClaims: replaceClaims(vm, given, disks),
