@@ -108,7 +108,8 @@ function awaitAdmission(attempt: BackupAttempt, { vm, instance }: ObservedVm): O
   if (vm.status?.activeCopy?.id === attempt.transfer.id) return enter(attempt, 'Admitted', instance?.pod?.metadata.uid);
   const { backup, other, options } = attempt;
   const obstacle = findCopyObstacle(vm, instance, isComplete(backup) ? 'Target' : 'Source', backup);
-  const cause = findDeletionFailure(backup, other, obstacle, options);
+  // In a restore, the other VM is not the one that the backup is tied to.
+  const cause = isComplete(backup) ? undefined : findDeletionFailure(backup, other, obstacle, options);
   return cause === undefined ? wait(attempt, obstacle) : { kind: 'failed', cause };
 }
 

@@ -68,6 +68,12 @@ describe('a completed backup', () => {
     expect(plan(later, [target()]).status.transfer?.computeNode).toBe('db');
   });
 
+  test('waits for another VM than its source to admit the copy', () => {
+    const backup = completed({ computeNodeUid: 'uid-of-the-source', transfer: transferAt('Offered') });
+    const { status } = plan(backup, [target()], { ...backupObjects(), markedClaims: MARKED_CLAIM.claims });
+    expect(status).toMatchObject({ transfer: { stage: 'Offered' }, failedRestores: undefined });
+  });
+
   test('removes its pod and forgets the failures once the VM has accepted', () => {
     const backup = completed({ transfer: transferAt('Copying'), failedRestores: [FAILURE] });
     const vm = target('db', ACTIVE, { agent: { transfer: reportIn('accepted') } });
