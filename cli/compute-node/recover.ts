@@ -1,16 +1,16 @@
 /** `holdfast vm recover`. */
 import type { Command } from 'commander';
 import pLimit from 'p-limit';
-import { type AcceptedCommand, waitForOutcome } from '../../client/compute-node/commands.ts';
+import type { AcceptedCommand } from '../../client/compute-node/commands.ts';
 import { listBackups, listVms } from '../../client/compute-node/read.ts';
 import {
   type Candidate,
   explainLeftOut,
   isOfNode,
-  recoveryOutcome,
   toCandidate,
+  waitForRecovery,
 } from '../../client/compute-node/recovery.ts';
-import { describePhase, printable } from '../../client/compute-node/status-text.ts';
+import { printable } from '../../client/compute-node/status-text.ts';
 import { parseRecoverCommandInput } from '../../core/compute-node/commands.ts';
 import { OUT_OF_SERVICE_TAINT } from '../../core/compute-node/names.ts';
 import { formatRecoverCommand } from '../../core/compute-node/restore/recover.ts';
@@ -183,18 +183,10 @@ async function follow(
   { flags, timeoutSeconds }: { flags: RecoverFlags; timeoutSeconds: number },
 ): Promise<void> {
   const name = nameOf(vm, flags);
-  let shown: string | undefined;
-  const { status = {} } = await waitForOutcome(client, vm, {
+  const { status = {} } = await waitForRecovery(client, vm, command, {
     failure: 'did not recover',
     timeoutSeconds,
-    judge(current) {
-      const outcome = recoveryOutcome(current, command);
-      const message = printable(current.status?.message);
-      if (outcome === 'pending' && message && message !== shown) process.stdout.write(`${name}: ${message}\n`);
-      shown = message;
-      return outcome;
-    },
-    describe: (current) => `It is ${describePhase(current.status)}`,
+    onProgress: (message) => process.stdout.write(`${name}: ${message}\n`),
   });
   const { recovery, placement, phase } = status;
   const data = recovery?.phase === 'Placed' && recovery.backup ? `from ${recovery.backup}` : 'with its own disks';

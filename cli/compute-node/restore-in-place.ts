@@ -1,9 +1,9 @@
 /** `holdfast vm restore --in-place` and `holdfast vm undo-restore`. */
 import type { Command } from 'commander';
-import { type AcceptedCommand, waitForOutcome } from '../../client/compute-node/commands.ts';
+import type { AcceptedCommand } from '../../client/compute-node/commands.ts';
 import { readVm } from '../../client/compute-node/read.ts';
-import { recoveryOutcome } from '../../client/compute-node/recovery.ts';
-import { describePhase, printable } from '../../client/compute-node/status-text.ts';
+import { waitForRecovery } from '../../client/compute-node/recovery.ts';
+import { printable } from '../../client/compute-node/status-text.ts';
 import type { RestoreCommandName } from '../../core/compute-node/commands.ts';
 import { explainSecondRestore, formatUndoCommand } from '../../core/compute-node/restore/earlier-disks.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
@@ -77,17 +77,9 @@ function follow(
   command: AcceptedCommand<RestoreCommandName>,
   timeoutSeconds: number,
 ): Promise<ComputeNode> {
-  let shown: string | undefined;
-  return waitForOutcome(client, vm, {
+  return waitForRecovery(client, vm, command, {
     failure: `computenode/${vm.metadata.name} did not return to ${command.name === 'restore' ? 'the backup' : 'its earlier disks'}`,
     timeoutSeconds,
-    judge(current) {
-      const outcome = recoveryOutcome(current, command);
-      const message = printable(current.status?.message);
-      if (outcome === 'pending' && message && message !== shown) process.stdout.write(`  ${message}\n`);
-      shown = message;
-      return outcome;
-    },
-    describe: (current) => `It is ${describePhase(current.status)}`,
+    onProgress: (message) => process.stdout.write(`  ${message}\n`),
   });
 }

@@ -10,7 +10,7 @@ import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import type { AcceptedCommand, CommandOutcome } from './commands.ts';
+import { type AcceptedCommand, type CommandOutcome, type OutcomeWait, waitForOutcome } from './commands.ts';
 import { listVms } from './read.ts';
 import { describePhase, printable } from './status-text.ts';
 
@@ -91,6 +91,27 @@ export function toCandidate(
   if (newest && ready && !isReady(newest)) return { vm, backup: ready, skipped: newest, unrelated, action: 'restore' };
   if (newest !== undefined) return { vm, backup: newest, unrelated, action: 'restore' };
   return { vm, unrelated, action: isPlaced(vm) && isNodeLocal(vm, vm.status.placement) ? 'noBackup' : 'reattach' };
+}
+
+/** Calls `onProgress` with each new message of the VM. @throws UserFacingError if the command fails or the time is up. */
+export function waitForRecovery(
+  client: KubernetesClient,
+  vm: ComputeNode,
+  command: Omit<AcceptedCommand<'recover'>, 'name'>,
+  { onProgress, ...wait }: Pick<OutcomeWait, 'failure' | 'timeoutSeconds'> & { onProgress(message: string): void },
+): Promise<ComputeNode> {
+  let shown: string | undefined;
+  return waitForOutcome(client, vm, {
+    ...wait,
+    judge(current) {
+      const outcome = recoveryOutcome(current, command);
+      const message = printable(current.status?.message);
+      if (outcome === 'pending' && message && message !== shown) onProgress(message);
+      shown = message;
+      return outcome;
+    },
+    describe: (current) => `It is ${describePhase(current.status)}`,
+  });
 }
 
 /** Also that of `restore` and `undoRestore`. */

@@ -7,7 +7,7 @@ import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backu
 import type { ActiveCopy } from '../../../crds/compute/compute-node-status.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { isCopy } from '../disks/disk.ts';
-import { activeMigration } from '../migration/record.ts';
+import { hasMigrationBegun } from '../migration/record.ts';
 import { type Cause, deliveredSequence, type Instance, type Vm, type VmObservation } from '../observation.ts';
 import type { PowerRequest } from '../protocol.ts';
 import { precedesDeletion } from './last-backup.ts';
@@ -61,8 +61,7 @@ export function findCopyObstacle(
     return { reason: 'NeverBooted', message: `${subject} has no disk to back up until it has booted` };
   if (restore !== undefined && restore.completedAt === undefined)
     return { reason: 'ComputeNodeNotReady', message: `${subject} is being restored` };
-  if ((activeMigration(vm)?.phase ?? 'Pending') !== 'Pending')
-    return { reason: 'WaitingForMigration', message: `${subject} is moving to another node` };
+  if (hasMigrationBegun(vm)) return { reason: 'WaitingForMigration', message: `${subject} is moving to another node` };
   if (activeCopy !== undefined)
     return { reason: 'WaitingForCopy', message: `${subject} is busy with ComputeNodeBackup ${activeCopy.backup}` };
   const isLeaving = isTerminating(vm) && !(backup !== undefined && precedesDeletion(backup, vm));

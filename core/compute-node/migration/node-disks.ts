@@ -4,14 +4,14 @@ import { PROTECTED_LABEL } from '../names.ts';
 import type { Instance, PlacedVm, Vm } from '../observation.ts';
 import { isOneNode } from '../restore/lost-disks.ts';
 import { isHalted } from '../restore/recover.ts';
-import { activeMigration, keepsVolumeClaim } from './record.ts';
+import { activeMigration, hasMigrationBegun, keepsVolumeClaim } from './record.ts';
 
 /** True if the VM is to be off, or its guest has stopped by itself. This holds without a pod too. */
 export function isMeantToBeOff(vm: Vm, { agent }: Pick<Instance, 'agent'>): boolean {
   const { state, sequence } = vm.status.power;
   if (state === 'Stopped') return true;
   // A migration also stops guests.
-  const isTransferring = (activeMigration(vm)?.phase ?? 'Pending') !== 'Pending';
+  const isTransferring = hasMigrationBegun(vm);
   return agent?.sequence === sequence && !isTransferring ? agent.state === 'stopped' : isHalted(vm);
 }
 

@@ -19,6 +19,9 @@ export function activeMigration({ status }: ComputeNode): Migration | undefined 
   return status?.migration === undefined || hasEnded(status.migration) ? undefined : status.migration;
 }
 
+/** True from the reservation of the target to the end. A migration that is still Pending has changed nothing. */
+export const hasMigrationBegun = (vm: ComputeNode): boolean => (activeMigration(vm)?.phase ?? 'Pending') !== 'Pending';
+
 /** A migration off a cordoned node needs a pod there. So does a restore in place, which has deleted the one that was running. */
 export const needsPodDespiteCordon = (vm: ComputeNode): boolean =>
   activeMigration(vm) !== undefined ||
@@ -44,5 +47,4 @@ export function enterPhase(migration: Migration, phase: MigrationPhase, nowMs: n
 export const keepsVolumeClaim = ({ spec }: ComputeNode): boolean => spec.root.claimName !== undefined;
 
 /** True from the reservation of the target to the end of a migration without a copy. */
-export const isReattaching = (vm: ComputeNode): boolean =>
-  keepsVolumeClaim(vm) && (activeMigration(vm)?.phase ?? 'Pending') !== 'Pending';
+export const isReattaching = (vm: ComputeNode): boolean => keepsVolumeClaim(vm) && hasMigrationBegun(vm);

@@ -1,6 +1,6 @@
 /**
  * The commands `restore` and `undoRestore`. Each is a recovery that stays on its node: the guest shuts down, and one status
- * write gives the VM other disks. Nothing is ever written to the disks that it had, so a restore can always be undone.
+ * write gives the VM other disks. Nothing is ever written to the disks that it had, so a restore can be undone while they exist.
  */
 import type { Placement } from '../../../crds/compute/allocation.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
@@ -12,7 +12,7 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { backupToRestore } from '../backup/restored-vm.ts';
 import type { RestoreCommand } from '../commands.ts';
 import { isCopy } from '../disks/disk.ts';
-import { activeMigration } from '../migration/record.ts';
+import { hasMigrationBegun } from '../migration/record.ts';
 import { type Instance, isPlaced, type PlacedVm, type RestoreSource, type StoredVm } from '../observation.ts';
 import { ROOT_FILE } from '../restic/record.ts';
 import { findRestoreObstacle } from './advance.ts';
@@ -81,8 +81,7 @@ function findRefusal(
   if (node !== 'Ready' && isUndo && isUnfinished) return undefined;
   if (node !== 'Ready')
     return `Node ${placement.node} is not ready. If it is lost, see ${formatRecoverCommand(vm, placement.node)}`;
-  if ((activeMigration(vm)?.phase ?? 'Pending') !== 'Pending')
-    return 'The VM is being moved. Wait until that has ended';
+  if (hasMigrationBegun(vm)) return 'The VM is being moved. Wait until that has ended';
   // `kubectl drain` waits only for the pod that it has seen, and would pass when that is replaced. An autoscaler does not
   // give a node back, and the VM can leave it only with its data.
   if (isCordoned && !(isBeingRemoved && (isUndo || isUnfinished))) {

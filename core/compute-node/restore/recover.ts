@@ -12,7 +12,7 @@ import { conditionOf, isTerminating } from '../../pods/predicates.ts';
 import { findCondition } from '../../util/conditions.ts';
 import type { RecoverCommand } from '../commands.ts';
 import { isCopy } from '../disks/disk.ts';
-import { activeMigration } from '../migration/record.ts';
+import { hasMigrationBegun } from '../migration/record.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import {
   type Cause,
@@ -125,8 +125,7 @@ export const isLeavingPlacement = (vm: PlacedVm): boolean =>
   !(isInPlacePending(vm) && isBusy(vm));
 
 /** On a node that works, a backup or a migration can end properly. */
-const isBusy = (vm: Vm): boolean =>
-  vm.status.activeCopy?.role === 'Source' || (activeMigration(vm)?.phase ?? 'Pending') !== 'Pending';
+const isBusy = (vm: Vm): boolean => vm.status.activeCopy?.role === 'Source' || hasMigrationBegun(vm);
 
 export const nextEarlierDisksStep = (vm: PlacedVm, { node, runtime }: Instance): 'releaseVmEarlierDisks' | undefined =>
   heldEarlierDisks(vm) && !activeRestore(vm) && !isRestoringInPlace(vm) && node === 'Ready' && runtime
@@ -189,7 +188,7 @@ export const isHalted = ({ status: { conditions, power } }: Vm): boolean =>
 export function halted(vm: Vm, observation: VmObservation): Condition | undefined {
   const { state, sequence } = vm.status.power;
   // A migration also stops guests.
-  const isMigrating = (activeMigration(vm)?.phase ?? 'Pending') !== 'Pending';
+  const isMigrating = hasMigrationBegun(vm);
   const agent = observation.kind === 'instance' && !isMigrating ? observation.agent : undefined;
   const isOff = agent?.sequence === sequence ? agent.state === 'stopped' && state === 'Running' : isHalted(vm);
   const message = 'The guest stopped by itself, and stays off until the VM is started';
