@@ -134,6 +134,7 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
     egress: objects,
   }),
   // Optional at every level, because `helm upgrade --reuse-values` ignores the defaults that a newer chart adds.
+  safeDefaults: flag.nullable().optional(),
   metricsMode: z.enum(METRICS_MODES).optional(),
   vm: vm.partial().optional(),
   admission: admission.partial().optional(),

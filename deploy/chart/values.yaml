@@ -9,6 +9,10 @@ image:
 # For example: [{name: registry-login}]
 imagePullSecrets: []
 
+# With true, the trial Temporal admits only client certificates, and drains wait for matches and pre-delete hooks.
+# If unset, a new installation gets true, and one from before 0.5 keeps false. The last choice is remembered.
+safeDefaults: null
+
 # The replicas share the work.
 replicas: 2
 logLevel: info
