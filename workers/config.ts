@@ -194,12 +194,17 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
 export interface AdmissionProcessConfig
   extends Pick<
     ControllerConfig,
-    'kubeconfigPath' | 'context' | 'temporalNamespace' | 'listen' | 'identity' | 'logLevel'
+    'kubeconfigPath' | 'context' | 'temporalNamespace' | 'listen' | 'identity' | 'logLevel' | 'leaderElectionNamespace'
   > {
   admission: AdmissionConfig;
 }
 
-export const ADMISSION_PROCESS_SETTINGS: readonly Setting[] = [LISTEN, LOG_LEVEL, ...ADMISSION_SETTINGS];
+export const ADMISSION_PROCESS_SETTINGS: readonly Setting[] = [
+  LISTEN,
+  LEADER_ELECTION_NAMESPACE,
+  LOG_LEVEL,
+  ...ADMISSION_SETTINGS,
+];
 
 /** @throws UserFacingError with exit code 2 that names the invalid or missing flag. */
 export function readAdmissionProcessConfig(flags: Flags, env: Environment): AdmissionProcessConfig {

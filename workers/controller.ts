@@ -80,7 +80,11 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
   exposeOutageMode(metrics.registry, () => manager.isInOutageMode());
   if (config.admission !== undefined) {
     // A separate client, so that reviews do not time out behind the writes of a large rollout.
-    const own = { client: openCluster(config, shutdown), temporalNamespace: readTemporalOptions(config).namespace };
+    const own = {
+      client: openCluster(config, shutdown),
+      temporalNamespace: readTemporalOptions(config).namespace,
+      ownNamespace: config.leaderElectionNamespace,
+    };
     const { startAdmission } = await import('./admission/start.ts');
     const admission = await startAdmission(config.admission, { ...ports, ...own }, metrics.registry);
     shutdown.add(() => admission.stop());

@@ -104,13 +104,15 @@ deployments:
 
 # Validating webhooks, served by two pods of their own. See docs/guides/admission.md.
 admission:
+  # If false, only drains wait for players. If true, so do all other evictions and pod deletions, and HookTemplates and
+  # canary annotations are checked. Anyone who can reach the server can then start a pod's hook.
   enabled: false
   # While neither of those pods answers, Ignore allows requests and Fail refuses them.
   failurePolicy: Ignore
   # A label selector. If empty, all namespaces except kube-system.
   namespaceSelector: {}
-  # Evictions and pod deletions wait for the pod's claim and pre-delete hook.
   podRemoval:
+    # If false, nothing waits for a pod's claim or pre-delete hook, not even a drain.
     enabled: true
     # How long a hook's result counts, from 10 to 3600. A later request runs the hook again.
     resultSeconds: 60
@@ -118,7 +120,7 @@ admission:
     exemptUsers: []
     # Users whose deletions never wait, but whose evictions and drains do.
     deletionExemptUsers: []
-  # HookTemplates are checked when they are applied.
+  # With admission.enabled, HookTemplates are checked when they are applied.
   hookTemplates:
     enabled: true
   tls:

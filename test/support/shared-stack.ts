@@ -20,6 +20,7 @@ export const CORDONED_NODES = {
   GameStatefulSet: 'node-5',
   logs: 'node-6',
   deletionCost: 'node-7',
+  drain: 'node-8',
 };
 
 export const locate = ({ dir, env, ports, auditLogPath }: Devstack): StackLocation => ({

@@ -1,12 +1,13 @@
 /** The controller's settings for the admission server. */
 import { z } from 'zod';
 import { REMOVAL_RUN_TTL_SECONDS } from '../../core/admission/removal-run.ts';
-import { integerBetween, listenAddress, listOf, type Setting, setting } from '../settings.ts';
+import { booleanValue, integerBetween, listenAddress, listOf, type Setting, setting } from '../settings.ts';
 
-const PLUGIN_NAMES = ['pod-removal', 'hook-templates', 'canary-annotation'] as const;
+const PLUGIN_NAMES = ['pod-removal', 'hook-templates', 'canary-annotation', 'last-replica'] as const;
 export type PluginName = (typeof PLUGIN_NAMES)[number];
 
 export const FAILURE_POLICIES = ['Ignore', 'Fail'] as const;
+const REMOVAL_SCOPES = ['all', 'drains'] as const;
 /** `kubectl drain` retries every 5 s, and must not miss a result. */
 export const MIN_RESULT_SECONDS = 10;
 
@@ -16,6 +17,9 @@ export interface AdmissionConfig {
   certDir: string;
   failurePolicy: (typeof FAILURE_POLICIES)[number];
   resultValidMs: number;
+  removalScope: (typeof REMOVAL_SCOPES)[number];
+  /** False in an installation that has not opted in. Only the cluster knows that if Argo CD renders the chart. */
+  isEnforcing: boolean;
 }
 
 const PLUGINS = setting(
@@ -47,8 +51,25 @@ const RESULT_SECONDS = setting(
   integerBetween(MIN_RESULT_SECONDS, REMOVAL_RUN_TTL_SECONDS),
   "how long a pre-delete hook's result decides evictions and deletions; a later request runs the hook again",
 );
+const REMOVAL_SCOPE = setting(
+  '--admission-removal-scope',
+  'scope',
+  'all',
+  z.enum(REMOVAL_SCOPES, { error: 'must be all or drains' }),
+  'which removals of a pod wait: all, or with drains only evictions from a node that is cordoned or marked for removal',
+);
+const ENFORCE = setting(
+  '--admission-enforce',
+  'boolean',
+  'true',
+  booleanValue,
+  'if false, no eviction or deletion waits; the chart sets it from the ConfigMap holdfast-defaults',
+);
 
-export const ADMISSION_SETTINGS: readonly Setting[] = [PLUGINS, LISTEN, CERT_DIR, FAILURE_POLICY, RESULT_SECONDS];
+export const ADMISSION_SETTINGS: readonly Setting[] = [
+  ...[PLUGINS, LISTEN, CERT_DIR, FAILURE_POLICY],
+  ...[RESULT_SECONDS, REMOVAL_SCOPE, ENFORCE],
+];
 
 /** Returns undefined if no plugin is enabled. The other settings are validated either way. */
 export function readAdmissionConfig(read: <T>(definition: Setting) => T): AdmissionConfig | undefined {
@@ -58,6 +79,8 @@ export function readAdmissionConfig(read: <T>(definition: Setting) => T): Admiss
     certDir: read(CERT_DIR),
     failurePolicy: read(FAILURE_POLICY),
     resultValidMs: read<number>(RESULT_SECONDS) * 1000,
+    removalScope: read(REMOVAL_SCOPE),
+    isEnforcing: read(ENFORCE),
   };
   return config.plugins.length > 0 ? config : undefined;
 }

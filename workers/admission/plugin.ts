@@ -1,5 +1,6 @@
 /** The interface between the admission server and its plugins. */
 import { z } from 'zod';
+import { DOCTOR_PROBE } from '../../core/admission/doctor-probe.ts';
 
 /** The fields of an admission.k8s.io/v1 AdmissionRequest that plugins use. */
 export const admissionRequestSchema = z.object({
@@ -14,8 +15,10 @@ export const admissionRequestSchema = z.object({
 
 export type AdmissionRequest = z.infer<typeof admissionRequestSchema>;
 
-/** `isError`: the request is refused because it could not be checked. */
-export type Verdict = { allowed: true; warning?: string } | { allowed: false; message: string; isError?: true };
+export type Verdict =
+  | { allowed: true; warning?: string }
+  /** `isError`: the request is refused because it could not be checked. */
+  | { allowed: false; message: string; isError?: true };
 
 /** If a plugin throws, or has not returned when `signal` aborts, the failure policy decides. */
 export type AdmissionPlugin = (request: AdmissionRequest, signal: AbortSignal) => Verdict | Promise<Verdict>;
@@ -23,3 +26,36 @@ export type AdmissionPlugin = (request: AdmissionRequest, signal: AbortSignal) =
 export const ALLOWED: Verdict = { allowed: true };
 
 export const isEviction = ({ subResource }: AdmissionRequest): boolean => subResource === 'eviction';
+
+/** An Eviction, or the pod of a deletion. The request itself has no name if it deletes a collection. */
+const targetSchema = z.object({
+  metadata: z.object({ name: z.string() }),
+  deleteOptions: z
+    .object({
+      dryRun: z.array(z.string()).optional(),
+      preconditions: z.object({ uid: z.string().optional() }).optional(),
+    })
+    .optional(),
+});
+
+/** The pod that a request would remove. */
+export interface Target {
+  namespace: string;
+  name: string;
+  uid?: string;
+  isDryRun: boolean;
+}
+
+/** @throws if the request names no pod. */
+export function readTarget(request: AdmissionRequest): Target {
+  const { metadata, deleteOptions } = targetSchema.parse(isEviction(request) ? request.object : request.oldObject);
+  // `kubectl drain --dry-run=server` sets only deleteOptions. It would retry a refusal forever.
+  const isDryRun = request.dryRun === true || (deleteOptions?.dryRun ?? []).length > 0;
+  return { namespace: request.namespace ?? '', name: metadata.name, uid: deleteOptions?.preconditions?.uid, isDryRun };
+}
+
+export function isDoctorProbe(request: AdmissionRequest): boolean {
+  if (!isEviction(request) || !targetSchema.safeParse(request.object).success) return false;
+  const { name, isDryRun } = readTarget(request);
+  return isDryRun && name === DOCTOR_PROBE.podName;
+}

@@ -13,8 +13,19 @@ const EVICTION = {
   object: { metadata: { name: 'a' } },
 } as const;
 
-function pluginWith(get: (type: { kind: string }) => Promise<unknown>, writes: object = {}) {
-  const ports = { client: { get, ...writes }, log: { warn: () => {} }, nowMs: () => Date.now() };
+function pluginWith(
+  get: (type: { kind: string }) => Promise<unknown>,
+  writes: object = {},
+  settings: Partial<PodRemovalPorts> = {},
+) {
+  const ports = {
+    client: { get, ...writes },
+    log: { warn: () => {} },
+    nowMs: () => Date.now(),
+    removalScope: 'all',
+    isEnforcing: true,
+    ...settings,
+  };
   const plugin = createPodRemovalPlugin(ports as unknown as PodRemovalPorts);
   return (fields = {}) => Promise.resolve(plugin({ ...EVICTION, ...fields }, new AbortController().signal));
 }

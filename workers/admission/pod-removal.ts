@@ -3,9 +3,9 @@
  * from Kubernetes components never arrive here: see the matchConditions in deploy/chart/templates/admission-webhooks.yaml.
  */
 
-import { z } from 'zod';
 import type { Ports } from '../../activities/ports.ts';
 import { ownerKeyOf, workloadTypeOf } from '../../activities/workload/kinds.ts';
+import { RECOVERY_MS } from '../../core/admission/drains.ts';
 import {
   decideRemoval,
   describeClaimRefusal,
@@ -19,17 +19,24 @@ import { buildRetirePatch } from '../../core/claims/claim.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
+import { parseTimestampMs } from '../../core/util/timestamps.ts';
+import { LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
+import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { isApiError, isApiServerOutage } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import type { PatchBody } from '../../kubernetes/patches.ts';
-import { hookRuns, hookTemplates, namespaces, nodes, pods } from '../../kubernetes/resource-types.ts';
-import { type AdmissionPlugin, type AdmissionRequest, ALLOWED, isEviction, type Verdict } from './plugin.ts';
+import { hookRuns, hookTemplates, leases, namespaces, nodes, pods } from '../../kubernetes/resource-types.ts';
+import type { AdmissionConfig } from './config.ts';
+import { findPodOnDrainingNode, findTargetPod, NodeUnknownError } from './draining-node.ts';
+import { type AdmissionPlugin, ALLOWED, isEviction, readTarget, type Target, type Verdict } from './plugin.ts';
 import { ReviewTimeoutError, runWithTimeout } from './timeout.ts';
 
-export interface PodRemovalPorts extends Pick<Ports, 'client' | 'log' | 'nowMs' | 'temporalNamespace'> {
-  resultValidMs: number;
+export interface PodRemovalPorts
+  extends Pick<Ports, 'client' | 'log' | 'nowMs' | 'temporalNamespace'>,
+    Pick<AdmissionConfig, 'resultValidMs' | 'removalScope' | 'isEnforcing'> {
+  /** The namespace of Holdfast's pods and of the leader's Lease. */
+  ownNamespace: string;
 }
 
 /** Below the time limit of a review, after which the failure policy would decide. */
@@ -38,27 +45,18 @@ const DECISION_MS = 6_000;
 const PATIENCE_MS = 120_000;
 const RETIRE_ATTEMPTS = 5;
 
-/** An Eviction, or the pod of a deletion. The request itself has no name if it deletes a collection. */
-const targetSchema = z.object({
-  metadata: z.object({ name: z.string() }),
-  deleteOptions: z
-    .object({
-      dryRun: z.array(z.string()).optional(),
-      preconditions: z.object({ uid: z.string().optional() }).optional(),
-    })
-    .optional(),
-});
-
 /** A drain loads the cluster, and repeats a refused request. So a slow API server must not let a game server go. */
 export function createPodRemovalPlugin(ports: PodRemovalPorts): AdmissionPlugin {
   let failing: { sinceMs: number; lastMs: number } | undefined;
   return async (request) => {
+    if (!ports.isEnforcing || (ports.removalScope === 'drains' && !isEviction(request))) return ALLOWED;
+    const target = readTarget(request);
     try {
-      const verdict = await runWithTimeout((signal) => decide(ports, request, signal), DECISION_MS);
+      const verdict = await runWithTimeout((signal) => decide(ports, target, signal), DECISION_MS);
       failing = undefined;
       return verdict;
     } catch (error) {
-      const isTransient = isApiServerOutage(error);
+      const isTransient = isApiServerOutage(error instanceof NodeUnknownError ? error.cause : error);
       const nowMs = ports.nowMs();
       failing = { sinceMs: failing && nowMs - failing.lastMs < PATIENCE_MS ? failing.sinceMs : nowMs, lastMs: nowMs };
       if (!(isTransient || error instanceof ReviewTimeoutError) || nowMs - failing.sinceMs >= PATIENCE_MS) throw error;
@@ -76,22 +74,11 @@ interface Review {
 }
 
 /** Starts over if the pod changes before it is retired, because that change may be a claim. */
-async function decide(
-  ports: PodRemovalPorts,
-  request: AdmissionRequest,
-  signal: AbortSignal,
-  attempt = 1,
-): Promise<Verdict> {
-  const { namespace = '' } = request;
-  const { metadata, deleteOptions } = targetSchema.parse(isEviction(request) ? request.object : request.oldObject);
-  const pod = await findObject(ports.client, pods, { namespace, name: metadata.name }, { signal });
-  // An eviction that is meant for an earlier pod of this name will fail, and must not drain this one.
-  const wantedUid = deleteOptions?.preconditions?.uid;
-  if (pod === undefined || (wantedUid !== undefined && wantedUid !== pod.metadata.uid)) return ALLOWED;
-  const protection = await findProtection(ports, pod, signal);
-  if (protection === undefined) return ALLOWED;
-  // `kubectl drain --dry-run=server` sets only deleteOptions. It would retry a refusal forever.
-  const review = { isDryRun: request.dryRun === true || (deleteOptions?.dryRun ?? []).length > 0, signal };
+async function decide(ports: PodRemovalPorts, target: Target, signal: AbortSignal, attempt = 1): Promise<Verdict> {
+  const { pod, node } = (await findPodInScope(ports, target, signal)) ?? {};
+  const protection = pod && (await findProtection(ports, pod, node, signal));
+  if (pod === undefined || protection === undefined) return ALLOWED;
+  const review = { isDryRun: target.isDryRun, signal };
   const { workload, hook } = protection;
   if (protection.isHeldByClaim) return await judgeClaim(ports, pod, review);
   if (protection.mustRetire && !review.isDryRun) {
@@ -100,7 +87,7 @@ async function decide(
       await ports.client.patch(pods, pod.metadata, { kind: 'merge', body }, { signal });
     } catch (error) {
       if (isApiError(error, 'conflict', 'notFound') && attempt < RETIRE_ATTEMPTS)
-        return await decide(ports, request, signal, attempt + 1);
+        return await decide(ports, target, signal, attempt + 1);
       return await refuseAfterFailure(ports, pod, 'retire', error, signal);
     }
   }
@@ -108,6 +95,15 @@ async function decide(
   return await judgeHook(ports, { pod, workload, hook }, review).catch((error: unknown) =>
     refuseAfterFailure(ports, pod, 'hook', error, signal),
   );
+}
+
+async function findPodInScope(
+  ports: PodRemovalPorts,
+  target: Target,
+  signal: AbortSignal,
+): Promise<{ pod?: Pod; node?: Node } | undefined> {
+  if (ports.removalScope === 'drains') return await findPodOnDrainingNode(ports, target, signal);
+  return { pod: await findTargetPod(ports, target, signal) };
 }
 
 /** The log message and the refusal for each step that can fail. */
@@ -149,6 +145,7 @@ async function refuseAfterFailure(
 async function findProtection(
   { client, nowMs }: PodRemovalPorts,
   pod: Pod,
+  knownNode: Node | undefined,
   signal: AbortSignal,
 ): Promise<(Protection & Pick<RemovalInput, 'workload'>) | undefined> {
   const owner = ownerKeyOf(pod);
@@ -156,7 +153,7 @@ async function findProtection(
   if (owner === undefined || !nodeName) return undefined;
   const [workload, node] = await Promise.all([
     findObject(client, workloadTypeOf(owner.kind), owner, { signal }),
-    findObject(client, nodes, { name: nodeName }, { signal }),
+    knownNode ?? findObject(client, nodes, { name: nodeName }, { signal }),
   ]);
   return workload && { workload, ...getProtection(pod, workload, node, nowMs()) };
 }
@@ -178,11 +175,16 @@ async function judgeHook(
   const { namespace = '' } = pod.metadata;
   const findRun = async (name?: string): Promise<HookRun | undefined> =>
     name ? await findObject(client, hookRuns, { namespace, name }, { signal }) : undefined;
-  const [workloadRun, removalRun, template] = await Promise.all([
+  const [markedRun, removalRun, template, outage] = await Promise.all([
     findRun(getMoveMark(pod)?.hookRun),
     findRun(removalRunName(pod, hook)),
     findObject(client, hookTemplates, { namespace, name: hook.templateName }, { signal }),
+    ports.removalScope === 'drains' ? findOutage(ports, signal) : undefined,
   ]);
+  if (outage === 'controllers')
+    return { allowed: true, warning: `No controller is left to run the pre-delete hook of pod ${pod.metadata.name}.` };
+  // The run of a scale-in or an update waits for Temporal, which may wait for this drain. A removal run does not.
+  const workloadRun = outage === 'temporal' && markedRun?.status?.phase !== 'Successful' ? undefined : markedRun;
   const settings = { resultValidMs, temporalNamespace, nowMs: nowMs() };
   const decision = decideRemoval({ ...protection, template, workloadRun, removalRun, ...settings });
   if (decision.action === 'allow' || (await isNamespaceTerminating(ports, namespace, signal))) return ALLOWED;
@@ -190,6 +192,17 @@ async function judgeHook(
     return { allowed: true, warning: `Pod ${pod.metadata.name} would have to pass its pre-delete hook first.` };
   if (decision.action === 'start') await replaceRun(ports, removalRun, decision.hookRun, signal);
   return { allowed: false, message: describeRefusal(pod, decision.reason) };
+}
+
+/** The protection that nobody has asked for must not let an outage of Holdfast stop the cluster's drains. */
+async function findOutage(
+  { client, ownNamespace, nowMs }: PodRemovalPorts,
+  signal: AbortSignal,
+): Promise<'controllers' | 'temporal' | undefined> {
+  const lease = await findObject(client, leases, { namespace: ownNamespace, name: LEASE_NAME }, { signal });
+  const renewTime = lease?.spec?.renewTime;
+  if (renewTime && nowMs() - parseTimestampMs(renewTime) >= RECOVERY_MS) return 'controllers';
+  return lease?.metadata.annotations?.[WITHOUT_TEMPORAL_ANNOTATION] === 'true' ? 'temporal' : undefined;
 }
 
 /** Covers a namespace controller with a nonstandard user name. That is rare, so a failed read must not fail open. */

@@ -24,7 +24,8 @@ export async function startAdmissionProcess(
   });
   shutdown.add(() => client.close());
   const registry = new Registry();
-  const server = await startAdmission(config.admission, { client, log, nowMs: Date.now, temporalNamespace }, registry);
+  const ports = { client, log, nowMs: Date.now, temporalNamespace, ownNamespace: config.leaderElectionNamespace };
+  const server = await startAdmission(config.admission, ports, registry);
   shutdown.add(() => server.stop());
   // Started last, so a probe passes only once the webhooks are served.
   const health = await startHealthServer(config.listen, {

@@ -11,12 +11,14 @@ import { createSecureContext, type Server } from 'node:tls';
 import { z } from 'zod';
 import { HOOK_REFUSAL, isHookRequest } from '../../activities/hooks/http/hook-header.ts';
 import type { Logger } from '../../activities/ports.ts';
+import { DOCTOR_PROBE } from '../../core/admission/doctor-probe.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { AdmissionConfig } from './config.ts';
 import {
   type AdmissionPlugin,
   type AdmissionRequest,
   admissionRequestSchema,
+  isDoctorProbe,
   isEviction,
   type Verdict,
 } from './plugin.ts';
@@ -116,6 +118,10 @@ async function review(
   request: AdmissionRequest,
   { timeoutMs, failurePolicy, log, onResult }: ReviewOptions,
 ): Promise<object> {
+  if (isDoctorProbe(request)) {
+    const { code, reason } = DOCTOR_PROBE;
+    return buildResponse(request, { allowed: false, message: 'The admission server has answered.' }, { code, reason });
+  }
   try {
     const verdict = await runWithTimeout((signal) => plugin(request, signal), timeoutMs);
     if (verdict.allowed) onResult(name, 'allowed');
@@ -131,9 +137,11 @@ async function review(
   }
 }
 
-function buildResponse(request: AdmissionRequest, verdict: Verdict): object {
-  // `kubectl drain` retries an eviction after 429, and gives up after any other error.
-  const refusal = isEviction(request) ? { code: 429, reason: 'TooManyRequests' } : { code: 403, reason: 'Forbidden' };
+/** `kubectl drain` retries an eviction after 429, and gives up after any other error. */
+const refusalOf = (request: AdmissionRequest): { code: number; reason: string } =>
+  isEviction(request) ? { code: 429, reason: 'TooManyRequests' } : { code: 403, reason: 'Forbidden' };
+
+function buildResponse(request: AdmissionRequest, verdict: Verdict, refusal = refusalOf(request)): object {
   const details = verdict.allowed
     ? { warnings: verdict.warning === undefined ? [] : [verdict.warning] }
     : { status: { ...refusal, message: verdict.message } };

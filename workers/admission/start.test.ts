@@ -30,7 +30,15 @@ async function evictAfterStart(onFirstRequest: () => Promise<unknown>) {
   const listen = { host: '127.0.0.1', port: 0 };
   const registry = new Registry();
   const server = await startAdmission(
-    { plugins: ['pod-removal'], listen, certDir, failurePolicy: 'Fail', resultValidMs: 60_000 },
+    {
+      plugins: ['pod-removal'],
+      listen,
+      certDir,
+      failurePolicy: 'Fail',
+      resultValidMs: 60_000,
+      removalScope: 'all',
+      isEnforcing: true,
+    },
     ports,
     registry,
   );

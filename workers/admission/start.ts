@@ -13,6 +13,7 @@ import type { Deployment } from '../../crds/deployment.ts';
 import type { HookTemplateSpec } from '../../crds/hook-template.ts';
 import { namespaces } from '../../kubernetes/resource-types.ts';
 import type { AdmissionConfig, PluginName } from './config.ts';
+import { createLastReplicaPlugin } from './last-replica.ts';
 import { type AdmissionPlugin, type AdmissionRequest, ALLOWED, type Verdict } from './plugin.ts';
 import { createPodRemovalPlugin, type PodRemovalPorts } from './pod-removal.ts';
 import { type AdmissionServer, startAdmissionServer } from './server.ts';
@@ -29,13 +30,22 @@ const SHUTDOWN_DELAY_MS = 5_000;
 
 export async function startAdmission(
   config: AdmissionConfig,
-  ports: Omit<PodRemovalPorts, 'resultValidMs'>,
+  ports: Omit<PodRemovalPorts, keyof AdmissionConfig>,
   registry: Registry,
 ): Promise<AdmissionServer> {
   if (config.plugins.includes('pod-removal')) await warmUpClient(ports);
-  const { resultValidMs } = config;
+  const { resultValidMs, removalScope, isEnforcing } = config;
+  const removalPorts = { ...ports, resultValidMs, removalScope, isEnforcing };
+  const reviewRemoval = createPodRemovalPlugin(removalPorts);
+  let refusedAtMs = Number.NEGATIVE_INFINITY;
   const plugins: Record<PluginName, AdmissionPlugin> = {
-    'pod-removal': createPodRemovalPlugin({ ...ports, resultValidMs }),
+    'pod-removal': async (request, signal) => {
+      const verdict = await reviewRemoval(request, signal);
+      if (!verdict.allowed) refusedAtMs = ports.nowMs();
+      return verdict;
+    },
+    // The last server sees every refusal, and a drain repeats its request before a hook's result expires.
+    'last-replica': createLastReplicaPlugin(removalPorts, () => ports.nowMs() - refusedAtMs < resultValidMs),
     'hook-templates': reviewHookTemplate,
     'canary-annotation': reviewCanaryAnnotation,
   };

@@ -1,8 +1,29 @@
 {{/* Defaults are repeated in the templates, because `helm upgrade --reuse-values` ignores those that a newer chart adds. */}}
 
+{{/*
+Which removals of a pod wait: "all", "drains", or "stored", which is "drains" if the ConfigMap holdfast-defaults says so.
+Empty if none does.
+*/}}
+{{- define "holdfast.removalScope" -}}
+{{- if and (include "holdfast.hasController" .) (dig "podRemoval" "enabled" true (.Values.admission | default dict)) }}
+  {{- if (.Values.admission).enabled -}}
+    all
+  {{- else }}
+    {{- get (dict "true" "drains" "stored" "stored") (include "holdfast.safeDefaults" . | trim) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* An installation that may not have opted in must not start to block evictions. */}}
+{{- define "holdfast.admissionFailurePolicy" -}}
+{{- if ne (include "holdfast.removalScope" .) "stored" }}{{ (.Values.admission).failurePolicy | default "" }}{{ end }}
+{{- end }}
+
 {{/* The enabled plugins, comma-separated. Empty if the admission server is off. */}}
 {{- define "holdfast.admissionPlugins" -}}
-{{- if and (include "holdfast.hasController" .) (.Values.admission).enabled }}
+{{- if has (include "holdfast.removalScope" .) (list "drains" "stored") -}}
+  pod-removal{{ if .Values.podDisruptionBudget.enabled }},last-replica{{ end }}
+{{- else if and (include "holdfast.hasController" .) (.Values.admission).enabled }}
   {{- $names := list }}
   {{- range list "podRemoval" "hookTemplates" }}
     {{- if dig . "enabled" true $.Values.admission }}
@@ -16,15 +37,15 @@
 {{- end }}
 {{- end }}
 
-{{/* Fields common to all webhooks. Takes root, plugin and caBundle. */}}
+{{/* Fields common to all webhooks. Takes root, plugin and caBundle, and optionally failurePolicy and namespaceSelector. */}}
 {{- define "holdfast.webhook" -}}
-{{- $admission := .root.Values.admission -}}
+{{- $admission := .root.Values.admission | default dict -}}
 admissionReviewVersions: [v1]
-failurePolicy: {{ $admission.failurePolicy | default "Ignore" }}
+failurePolicy: {{ .failurePolicy | default (include "holdfast.admissionFailurePolicy" .root) | default "Ignore" }}
 {{- /* With Ignore, a timeout on a busy node would end a match. */}}
 timeoutSeconds: {{ eq .plugin "pod-removal" | ternary 25 10 }}
 namespaceSelector:
-  {{- with $admission.namespaceSelector }}
+  {{- with .namespaceSelector | default $admission.namespaceSelector }}
   {{- toYaml . | nindent 2 }}
   {{- else }}
   matchExpressions:
@@ -46,7 +67,7 @@ autoscalers run there.
 {{- range list "namespace-controller" "generic-garbage-collector" "pod-garbage-collector" "node-controller" "device-taint-eviction-controller" }}
   {{- $users = append $users (printf "system:serviceaccount:kube-system:%s" .) }}
 {{- end }}
-{{- $users = concat $users ((.Values.admission.podRemoval).exemptUsers | default list) -}}
+{{- $users = concat $users (((.Values.admission).podRemoval).exemptUsers | default list) -}}
 - name: user-is-not-exempt
   expression: {{ printf "!(request.userInfo.username in %s) && !request.userInfo.username.startsWith('system:node:')" (toJson $users) | quote }}
 {{- end }}
@@ -61,7 +82,7 @@ autoscalers run there.
 
 {{/* The Secret that the Job of admission-certificate.yaml creates. Empty if there is no such Job. */}}
 {{- define "holdfast.keptCertificate" -}}
-{{- if and (include "holdfast.admissionPlugins" .) (not (.Values.admission.tls).secretName) (include "holdfast.isOffline" .) -}}
+{{- if and (include "holdfast.admissionPlugins" .) (not ((.Values.admission).tls).secretName) (include "holdfast.isOffline" .) -}}
 holdfast-admission-kept
 {{- end }}
 {{- end }}

@@ -1,7 +1,8 @@
 {{- /* The Secret and the webhooks share a file, because they must use the same generated CA. */}}
 {{- $plugins := include "holdfast.admissionPlugins" . }}
 {{- if $plugins }}
-{{- $tls := .Values.admission.tls | default dict }}
+{{- $tls := (.Values.admission).tls | default dict }}
+{{- $scope := include "holdfast.removalScope" . }}
 {{- $caBundle := $tls.caBundle | default "" | b64enc }}
 {{- $kept := include "holdfast.keptCertificate" . }}
 {{- if not (or $tls.secretName $kept) }}
@@ -28,6 +29,9 @@ metadata:
   annotations:
     # AKS would add to each namespaceSelector and then own it, which fails the next server-side apply.
     admissions.enforcer/disabled: "true"
+    {{- with $scope }}
+    holdfast.dev/removal-scope: {{ . }}
+    {{- end }}
     {{- if $kept }}
     # Before the Job that sets the caBundle.
     argocd.argoproj.io/sync-wave: "-2"
@@ -40,6 +44,7 @@ metadata:
 webhooks:
   {{- if contains "pod-removal" $plugins }}
   {{- $common := include "holdfast.webhook" (dict "root" . "plugin" "pod-removal" "caBundle" $caBundle) }}
+  {{- if eq $scope "all" }}
   - name: pod-deletion.holdfast.dev
     {{- $common | nindent 4 }}
     sideEffects: NoneOnDryRun
@@ -59,6 +64,7 @@ webhooks:
         expression: oldObject.status.phase == 'Running' && !has(oldObject.metadata.deletionTimestamp)
       - name: pod-has-no-override
         expression: oldObject.metadata.?annotations[?'holdfast.dev/allow-removal'].orValue('') != 'true'
+  {{- end }}
   # An Eviction has only the pod's name, so the API server cannot select game servers.
   - name: pod-eviction.holdfast.dev
     {{- $common | nindent 4 }}
@@ -69,6 +75,18 @@ webhooks:
       {{- include "holdfast.exemptUsersCondition" . | nindent 6 }}
       - name: pod-is-not-holdfast
         expression: request.namespace != '{{ .Release.Namespace }}' || !request.name.startsWith('holdfast-')
+  {{- end }}
+  {{- if contains "last-replica" $plugins }}
+  {{- $own := dict "matchLabels" (dict "kubernetes.io/metadata.name" .Release.Namespace) }}
+  - name: last-replica.holdfast.dev
+    {{- include "holdfast.webhook" (dict "root" . "plugin" "last-replica" "caBundle" $caBundle "failurePolicy" "Ignore" "namespaceSelector" $own) | nindent 4 }}
+    sideEffects: NoneOnDryRun
+    rules:
+      - { operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods/eviction] }
+    matchConditions:
+      {{- include "holdfast.exemptUsersCondition" . | nindent 6 }}
+      - name: pod-is-holdfast
+        expression: request.name.startsWith('holdfast-')
   {{- end }}
   {{- if contains "hook-templates" $plugins }}
   - name: hook-templates.holdfast.dev

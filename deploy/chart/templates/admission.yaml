@@ -1,7 +1,9 @@
 {{- /* Apart from the controllers, which all stop during an upgrade and are unready without Temporal. */}}
 {{- $plugins := include "holdfast.admissionPlugins" . }}
+{{- $scope := include "holdfast.removalScope" . }}
+{{- $isForDrains := has $scope (list "drains" "stored") }}
 {{- if $plugins }}
-{{- $admission := .Values.admission }}
+{{- $admission := .Values.admission | default dict }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -67,7 +69,11 @@ spec:
             - --log-level={{ .Values.logLevel }}
             - {{ printf "--temporal-namespace=%s" .Values.temporal.namespace | quote }}
             - --admission-plugins={{ $plugins }}
-            {{- with $admission.failurePolicy }}
+            {{- if $isForDrains }}
+            - --admission-removal-scope=drains
+            - --leader-election-namespace={{ .Release.Namespace }}
+            {{- end }}
+            {{- with include "holdfast.admissionFailurePolicy" . }}
             - --admission-failure-policy={{ . }}
             {{- end }}
             {{- with ($admission.podRemoval).resultSeconds }}
@@ -76,6 +82,10 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            {{- if eq $scope "stored" }}
+            - name: HOLDFAST_ADMISSION_ENFORCE
+              {{- include "holdfast.storedDefault" "safeDefaults" | nindent 14 }}
+            {{- end }}
           ports:
             - { name: metrics, containerPort: 10251 }
             - { name: admission, containerPort: 9443 }
@@ -138,6 +148,30 @@ metadata:
   labels:
     {{- include "holdfast.labels" . | nindent 4 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: holdfast-admission }
+subjects:
+  - { kind: ServiceAccount, name: holdfast-admission, namespace: {{ quote .Release.Namespace }} }
+{{- end }}
+{{- if $isForDrains }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: holdfast-admission
+  {{- include "holdfast.metadata" . | nindent 2 }}
+rules:
+  # The Lease shows whether a controller is left to run hooks.
+  - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [holdfast], verbs: [get] }
+  {{- if contains "last-replica" $plugins }}
+  # The last admission server deletes itself if its PodDisruptionBudget would block a drain forever.
+  - { apiGroups: [""], resources: [pods], verbs: [list, delete] }
+  {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: holdfast-admission
+  {{- include "holdfast.metadata" . | nindent 2 }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: holdfast-admission }
 subjects:
   - { kind: ServiceAccount, name: holdfast-admission, namespace: {{ quote .Release.Namespace }} }
 {{- end }}

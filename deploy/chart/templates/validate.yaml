@@ -49,7 +49,7 @@
 {{- end }}
 
 {{- if include "holdfast.admissionPlugins" . }}
-  {{- $tls := .Values.admission.tls | default dict }}
+  {{- $tls := (.Values.admission).tls | default dict }}
   {{- $caSources := len (compact (list $tls.caBundle $tls.certManagerCertificate)) }}
   {{- if and $tls.secretName (ne $caSources 1) }}
     {{- fail "admission.tls.secretName needs exactly one of admission.tls.caBundle and admission.tls.certManagerCertificate" }}

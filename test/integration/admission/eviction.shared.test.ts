@@ -1,11 +1,12 @@
 /** The main paths of the admission server. The full tier has the other plugins, the exemptions and the outages. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { STATE_LABEL } from '../../../crds/api.ts';
 import { eventually } from '../../support/eventually.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
+import { CORDONED_NODES } from '../../support/shared-stack.ts';
 import { HookTarget } from '../hooks/hook-target.ts';
 import { Installation } from '../workers/installation.ts';
-import { createGame, hookTemplate, installWebhooks, WITHOUT_HOOK } from './fixture.ts';
+import { createGame, hookTemplate, installWebhooks, probe, untilCalled, WITHOUT_HOOK } from './fixture.ts';
 
 const cluster = useSharedOperator('gamedeployments,pods,hookruns');
 const fleetNamespace = `${cluster.namespace}-fleet`;
@@ -13,6 +14,10 @@ const fleetNamespace = `${cluster.namespace}-fleet`;
 let installation: Installation;
 let target: HookTarget;
 let server: Awaited<ReturnType<Installation['admission']>>;
+
+const selectNamespaces = (...values: string[]) => ({
+  matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'In', values }],
+});
 
 function tryInvalidTemplate(): Promise<string> {
   const invalid = hookTemplate('invalid', cluster.namespace, { successCondition: 'result ==' });
@@ -22,8 +27,7 @@ function tryInvalidTemplate(): Promise<string> {
 beforeAll(async () => {
   installation = new Installation(cluster.stack);
   target = await HookTarget.open();
-  const values = [cluster.namespace, fleetNamespace];
-  const onlyHere = { matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'In', values }] };
+  const onlyHere = selectNamespaces(cluster.namespace, fleetNamespace);
   server = await installation.admission(await installWebhooks(installation, onlyHere));
   // The API server takes a moment to load the webhooks.
   await eventually('the webhooks are called', tryInvalidTemplate, { until: (text) => text.includes('denied') });
@@ -35,6 +39,12 @@ afterAll(async () => {
 
 test('an invalid HookTemplate is refused', async () => {
   expect(await tryInvalidTemplate()).toContain('successCondition');
+});
+
+test("the doctor's probe is answered only as a dry run", async () => {
+  const answer = { status: 409, body: { reason: 'HoldfastProbe' } };
+  expect(await probe(installation, cluster.namespace)).toMatchObject(answer);
+  expect(await probe(installation, cluster.namespace, '')).toMatchObject({ status: 404 });
 });
 
 test('an eviction waits for the pre-delete hook', async () => {
@@ -62,4 +72,36 @@ test('a claimed pod stays until it is released, and is retired before it is dele
   const metadata = { labels: { [STATE_LABEL]: 'retired' }, deletionTimestamp: expect.any(String) };
   expect(await game.delete()).toMatchObject({ status: 200, body: { metadata } });
   await game.patchMetadata({ finalizers: null });
+});
+
+describe("with the chart's defaults", () => {
+  const name = 'holdfast-drains';
+  const [drained, undrained] = [`${cluster.namespace}-drained`, `${cluster.namespace}-undrained`];
+  beforeAll(async () => {
+    const env = await installWebhooks(installation, selectNamespaces(drained, undrained), { enabled: false, name });
+    const drainServer = await installation.admission(env);
+    return async () => {
+      await cluster.kubectl('delete', `validatingwebhookconfiguration/${name}`);
+      await drainServer.kill();
+    };
+  });
+
+  test('a drain waits for a player', async () => {
+    const game = await createGame(installation, target, drained, { nodeName: CORDONED_NODES.drain });
+    await untilCalled(installation, drained);
+    const drain = game.kubectl('drain', CORDONED_NODES.drain, '--ignore-daemonsets');
+    await game.untilRun('Running');
+    expect(await game.evict()).toMatchObject({ status: 429 });
+    game.setPlayers(0);
+    expect(await drain).toContain(`pod/${game.name} evicted`);
+  });
+
+  test('an eviction from a node that is not cordoned starts no hook', async () => {
+    const game = await createGame(installation, target, undrained);
+    await untilCalled(installation, undrained);
+    await game.patchMetadata({ finalizers: ['example.com/keep'] });
+    expect(await game.evict()).toMatchObject({ status: 201 });
+    expect(await game.runs()).toEqual([]);
+    await game.patchMetadata({ finalizers: null });
+  });
 });

@@ -1,5 +1,5 @@
 /** An admission server on loopback, which a real API server calls through the chart's webhooks. */
-import { writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildClaimPatch, buildUnclaimPatch, isFree } from '../../../core/claims/claim.ts';
 import { API_VERSION } from '../../../crds/api.ts';
@@ -21,33 +21,50 @@ import { writeServiceAccountKubeconfig } from '../workers/kubeconfigs.ts';
 export async function installWebhooks(
   installation: Installation,
   namespaceSelector: object = {},
+  { enabled = true, name = 'holdfast' } = {},
 ): Promise<Record<string, string>> {
-  const { env, dir } = installation.stack;
+  const { env } = installation.stack;
+  const dir = mkdtempSync(join(installation.stack.dir, 'admission-'));
   const cluster = commandsFor(env);
   const { cert, key } = makeCertificate({ name: 'admission' });
   writeFileSync(join(dir, 'tls.crt'), cert);
   writeFileSync(join(dir, 'tls.key'), key);
   const tls = { secretName: 'unused', caBundle: cert };
   const podRemoval = { exemptUsers: ['match"maker'], deletionExemptUsers: ['janitor'] };
-  const admission = { enabled: true, failurePolicy: 'Fail', podRemoval, tls, namespaceSelector };
-  const objects = await renderChart(cluster, { admission, deployments: { mode: 'replace' } });
+  const admission = { enabled, failurePolicy: 'Fail', podRemoval, tls, namespaceSelector };
+  const objects = await renderChart(cluster, { admission, safeDefaults: true, deployments: { mode: 'replace' } });
   const listen = `127.0.0.1:${(await findPorts(['admission'])).admission}`;
   const configuration = objects['ValidatingWebhookConfiguration/holdfast'];
+  configuration.metadata.name = name;
   for (const { clientConfig } of configuration.webhooks) {
     clientConfig.url = `https://${listen}${clientConfig.service.path}`;
     delete clientConfig.service;
   }
-  const rbac = ['ServiceAccount', 'ClusterRole', 'ClusterRoleBinding'].map(
-    (kind) => objects[`${kind}/holdfast-admission`],
+  const rbac = ['ServiceAccount', 'ClusterRole', 'ClusterRoleBinding', 'Role', 'RoleBinding'].flatMap(
+    (kind) => objects[`${kind}/holdfast-admission`] ?? [],
   );
   await cluster.apply({ apiVersion: 'v1', kind: 'List', items: [configuration, ...rbac] });
+  const args: string[] = objects['Deployment/holdfast-admission'].spec.template.spec.containers[0].args;
+  const flags = Object.fromEntries(args.map((arg) => arg.split('=')));
   return {
     KUBECONFIG: await writeServiceAccountKubeconfig(installation, 'holdfast-admission'),
-    HOLDFAST_ADMISSION_PLUGINS: 'pod-removal,hook-templates,canary-annotation',
+    HOLDFAST_ADMISSION_PLUGINS: flags['--admission-plugins'],
+    HOLDFAST_ADMISSION_REMOVAL_SCOPE: flags['--admission-removal-scope'] ?? '',
     HOLDFAST_ADMISSION_LISTEN: listen,
     HOLDFAST_ADMISSION_CERT_DIR: dir,
   };
 }
+
+/** The request of `holdfast doctor`. */
+export function probe({ stack }: Installation, namespace: string, query = '?dryRun=All') {
+  const name = 'holdfast-doctor-probe';
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } };
+  return stack.api('POST', `/api/v1/namespaces/${namespace}/pods/${name}/eviction${query}`, eviction);
+}
+
+/** The API server takes a moment to load the webhooks. */
+export const untilCalled = (installation: Installation, namespace: string) =>
+  eventually('the webhook is called', () => probe(installation, namespace), { until: ({ status }) => status === 409 });
 
 export function annotatedDeployment(name: string, namespace: string, canary?: string): Deployment {
   const deployment = aDeployment(name, 'web:1', { replicas: 0 }, canary);

@@ -53,7 +53,7 @@ describe('rendering', () => {
       /ServiceMonitor|PrometheusRule|NetworkPolicy|delete-protection|paused|dashboard/,
     );
     expect(JSON.stringify(objects['ClusterRole/holdfast'])).not.toContain('pods/exec');
-    expect(Object.keys(objects).join()).not.toMatch(/exec|Webhook/);
+    expect(Object.keys(objects).join()).not.toMatch(/exec/);
   });
 
   test('an address turns the trial Temporal off, and crds.install the CRDs', async () => {

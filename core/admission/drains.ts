@@ -1,0 +1,52 @@
+/** Decisions of the admission server that protects only drains (docs/adr/0028). */
+import type { Node, Pod } from '../../crds/kubernetes.ts';
+import { findLeavingTaints } from '../pods/node-taints.ts';
+import { isReady, isTerminating } from '../pods/predicates.ts';
+import { parseTimestampMs } from '../util/timestamps.ts';
+
+/** How long a drain waits for a part of Holdfast that is missing. An autoscaler can add a node in that time. */
+export const RECOVERY_MS = 300_000;
+
+export const COMPONENT_LABEL = 'app.kubernetes.io/component';
+
+export const isDraining = (node: Node | undefined): boolean => node !== undefined && findLeavingTaints(node).length > 0;
+
+export interface ReplicaInput {
+  /** An admission server or a controller on a node that is being drained. */
+  pod: Pod;
+  /** All pods of its component. */
+  replicas: readonly Pod[];
+  /** Whether an eviction of a game server is being repeated. */
+  isDrainWaiting: boolean;
+  /** How long a replacement may take to start. */
+  recoveryMs: number;
+  nowMs: number;
+}
+
+/**
+ * - `budget`: the PodDisruptionBudget decides.
+ * - `hold`: game servers need this replica, or its replacement may still start.
+ * - `release`: the drain would otherwise never end.
+ */
+export function decideLastReplica(input: ReplicaInput): 'budget' | 'hold' | 'release' {
+  const { pod, replicas, isDrainWaiting, recoveryMs, nowMs } = input;
+  const others = replicas.filter(({ metadata }) => metadata.uid !== pod.metadata.uid);
+  // An only replica gets no replacement until it is evicted.
+  if (!isWorking(pod) || others.length === 0 || others.some(isWorking)) return 'budget';
+  const mayStart = (other: Pod) =>
+    nowMs - parseTimestampMs(other.metadata.deletionTimestamp ?? other.metadata.creationTimestamp) < recoveryMs;
+  return isDrainWaiting || others.some(mayStart) ? 'hold' : 'release';
+}
+
+export const isAdmissionServer = (pod: Pod): boolean => pod.metadata.labels?.[COMPONENT_LABEL] === 'admission';
+
+/** A controller is unready without Temporal, but still runs the hooks of evictions. */
+function isWorking(pod: Pod): boolean {
+  if (isTerminating(pod)) return false;
+  if (isAdmissionServer(pod)) return isReady(pod);
+  return (pod.status?.containerStatuses ?? []).some(({ state }) => state?.running !== undefined);
+}
+
+export const describeHeldReplica = (pod: Pod): string =>
+  `Pod ${pod.metadata.name} is the last of its kind, and drains need it to wait for players. It can go once another ` +
+  `replica runs. If none starts within ${RECOVERY_MS / 60_000} minutes, it goes after the last game server.`;

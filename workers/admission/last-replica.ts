@@ -1,0 +1,41 @@
+/**
+ * The plugin that orders a drain which leaves no node for Holdfast: the last admission server and the last controller go
+ * after the game servers. Their PodDisruptionBudgets alone would keep the first forever, and let the second go as soon
+ * as Temporal has gone.
+ */
+import {
+  COMPONENT_LABEL,
+  decideLastReplica,
+  describeHeldReplica,
+  isAdmissionServer,
+  RECOVERY_MS,
+} from '../../core/admission/drains.ts';
+import { pods } from '../../kubernetes/resource-types.ts';
+import { findPodOnDrainingNode } from './draining-node.ts';
+import { type AdmissionPlugin, ALLOWED, isEviction, readTarget } from './plugin.ts';
+import type { PodRemovalPorts } from './pod-removal.ts';
+
+const COMPONENTS = ['admission', 'controller'];
+
+export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: () => boolean): AdmissionPlugin {
+  const { client, ownNamespace, isEnforcing, nowMs } = ports;
+  return async (request, signal) => {
+    if (!isEviction(request) || request.namespace !== ownNamespace) return ALLOWED;
+    const target = readTarget(request);
+    if (target.isDryRun) return ALLOWED;
+    const { pod } = (await findPodOnDrainingNode(ports, target, signal)) ?? {};
+    const component = pod?.metadata.labels?.[COMPONENT_LABEL] ?? '';
+    if (pod === undefined || !COMPONENTS.includes(component)) return ALLOWED;
+    const labelSelector = `app.kubernetes.io/name=holdfast,${COMPONENT_LABEL}=${component}`;
+    const { items: replicas } = await client.list(pods, { namespace: ownNamespace, labelSelector, signal });
+    if (!replicas.some(({ metadata }) => metadata.uid === pod.metadata.uid)) return ALLOWED;
+    // A server that protects nothing must not keep a drain waiting either.
+    const recoveryMs = isEnforcing ? RECOVERY_MS : Number.NEGATIVE_INFINITY;
+    const decision = decideLastReplica({ pod, replicas, isDrainWaiting: isDrainWaiting(), recoveryMs, nowMs: nowMs() });
+    if (decision === 'hold') return { allowed: false, message: describeHeldReplica(pod) };
+    // The API server ignores the budget of a pod that is terminating.
+    if (decision === 'release' && isAdmissionServer(pod))
+      await client.delete(pods, pod.metadata, { uid: pod.metadata.uid, signal });
+    return ALLOWED;
+  };
+}
