@@ -27,7 +27,8 @@ const ALL_FEATURES: Features = {
 };
 
 const HELP = `
-Exits with code 1 if it finds a problem. A check that you may not run is skipped.
+Exits with code 1 if it finds a problem. What is only unsafe, such as a VM without a backup, is a warning.
+A check that you may not run is skipped.
 
 Examples:
   holdfast doctor
@@ -50,9 +51,9 @@ const objectsFor = async (features: Features): Promise<KubernetesObject[]> => [
 
 async function doctor(flags: DoctorFlags): Promise<void> {
   const format = readFormat(flags);
-  const findings = await withCluster(flags, async (client) => {
+  const findings = await withCluster(flags, async (client, userNamespace) => {
     const installation = await readInstallation(client);
-    const context = { client, installation, version: readVersion(), nowMs: Date.now() };
+    const context = { client, installation, userNamespace, version: readVersion(), nowMs: Date.now() };
     if (flags.beforeUninstall) return checkBeforeUninstall({ ...context, expected: await objectsFor(ALL_FEATURES) });
     const expected = installation.isMember ? vmAccessObjects() : await objectsFor(installation.features);
     return diagnose({ ...context, expected }, optionalTemporalConnector(flags));
@@ -65,7 +66,7 @@ async function doctor(flags: DoctorFlags): Promise<void> {
 }
 
 const STATUS_WIDTH = 9;
-const CHECK_WIDTH = 13;
+const CHECK_WIDTH = 15;
 
 function formatFindings(findings: CheckResult[], problems: number): string {
   const indent = ' '.repeat(STATUS_WIDTH + CHECK_WIDTH);
@@ -75,6 +76,7 @@ function formatFindings(findings: CheckResult[], problems: number): string {
     finding.status.padEnd(STATUS_WIDTH) + finding.check.padEnd(CHECK_WIDTH) + wrap(finding.message).trimStart(),
     ...('fix' in finding ? [wrap(`Fix: ${finding.fix}`)] : []),
   ]);
-  const skipped = findings.filter(({ status }) => status === 'skipped').length;
-  return [...lines, '', `Problems: ${problems}. Skipped checks: ${skipped}.`].join('\n');
+  const count = (wanted: string): number => findings.filter(({ status }) => status === wanted).length;
+  const summary = `Problems: ${problems}. Skipped checks: ${count('skipped')}. Warnings: ${count('warning')}.`;
+  return [...lines, '', summary].join('\n');
 }

@@ -6,6 +6,8 @@ import type { Installation } from './installation.ts';
 export interface DoctorContext {
   client: KubernetesClient;
   installation: Installation;
+  /** The namespace of the kubeconfig's context, for users who may not list all namespaces. */
+  userNamespace: string;
   /** The objects that this version installs for the installation's features. */
   expected: KubernetesObject[];
   /** The version of the CLI. */

@@ -1,9 +1,12 @@
 /** Runs the checks of an installation. None of them changes anything. */
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { WithTemporal } from '../connections.ts';
+import { checkArgoCd } from './argo-cd.ts';
+import { checkBackups } from './backups.ts';
 import type { DoctorContext } from './context.ts';
 import { checkController, checkVersions, findLeader } from './controller.ts';
 import { type CrdPair, checkCrds, readCrds } from './crds.ts';
+import { checkDrains } from './drains.ts';
 import { type CheckResult, type Finding, runChecks, skipped } from './findings.ts';
 import { checkFlux } from './flux.ts';
 import { checkNodeAgents } from './node-agents.ts';
@@ -11,7 +14,8 @@ import { checkNodes } from './nodes.ts';
 import { checkPermissions } from './permissions.ts';
 import { checkPolicies } from './policies.ts';
 import { checkTemporal } from './temporal.ts';
-import { checkCertificate, checkWebhook, readWebhooks } from './webhook.ts';
+import { checkTemporalAuth } from './temporal-auth.ts';
+import { checkCertificate, checkWebhook, readConfiguration } from './webhook.ts';
 
 export async function diagnose(context: DoctorContext, withTemporal: WithTemporal): Promise<CheckResult[]> {
   const { isMember, isFullyKnown, features } = context.installation;
@@ -24,7 +28,8 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
       ...vms,
     });
   }
-  const [crds, leader, webhooks] = [readCrds(context), findLeader(context), readWebhooks(context)];
+  const [crds, leader, configuration] = [readCrds(context), findLeader(context), readConfiguration(context)];
+  const webhooks = configuration.then((found) => found?.webhooks ?? []);
   // The controller's version can still be compared with the CLI's.
   const readableCrds = (): Promise<CrdPair[]> => crds.catch((error) => (isApiError(error, 'forbidden') ? [] : crds));
   const ifKnown = async (check: (context: DoctorContext) => Promise<Finding[]>): Promise<Finding[]> =>
@@ -43,5 +48,9 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
     nodes: () => checkNodes(context),
     flux: () => checkFlux(context),
     ...vms,
+    'temporal-auth': () => checkTemporalAuth(context),
+    drains: () => checkDrains(context, configuration),
+    backups: () => checkBackups(context),
+    'argo-cd': () => checkArgoCd(context),
   });
 }

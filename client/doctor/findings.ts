@@ -37,3 +37,10 @@ const MAX_LISTED = 5;
 
 /** `a, b, c, d, e and 3 more`. */
 export const listSome = (names: readonly string[]): string => truncateList(names, MAX_LISTED);
+
+/** Keeps the first warnings, and counts the others in one more. */
+export function limitWarnings(warnings: Finding[]): Finding[] {
+  if (warnings.length <= MAX_LISTED + 1) return warnings;
+  const message = `${warnings.length - MAX_LISTED} more warnings of this check are not shown`;
+  return [...warnings.slice(0, MAX_LISTED), warning(message, 'Fix those above, and run `holdfast doctor` again.')];
+}

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { ApiError } from '../../kubernetes/errors.ts';
 import type { ObjectRef, ResourceType } from '../../kubernetes/resource-types.ts';
+import { describeSetValues } from './chart-values.ts';
 import { describeReinstall, readInstallation } from './installation.ts';
 
 /** `objects` are keyed by `<plural>/<name>`. */
@@ -31,4 +32,15 @@ it("takes the features from the controller's flags, even if their roles are gone
 
 it('recognizes a member cluster for VMs', async () => {
   expect(await read({ 'clusterroles/holdfast-member': {} })).toMatchObject({ isMember: true });
+});
+
+it.each([
+  [{ 'helm.toolkit.fluxcd.io/name': 'games' }, {}, 'Flux HelmRelease games'],
+  [{ 'argocd.argoproj.io/instance': 'games' }, {}, 'Argo CD Application games'],
+  [{}, { 'argocd.argoproj.io/tracking-id': 'games:apps/Deployment:operators/holdfast' }, 'Argo CD Application games'],
+])('sends a change of values to Git, given %j and %j', async (labels, annotations, owner) => {
+  const chart = { 'app.kubernetes.io/managed-by': 'Helm', 'app.kubernetes.io/instance': 'games' };
+  const metadata = { name: 'holdfast', namespace: 'operators', labels: { ...chart, ...labels }, annotations };
+  const installation = await read({ 'deployments/holdfast': { kind: 'Deployment', metadata } });
+  expect(describeSetValues(installation, 'a=b')).toBe(`Set \`a=b\` in the chart's values in the ${owner}.`);
 });

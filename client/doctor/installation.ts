@@ -1,10 +1,12 @@
 /** Finds out how Holdfast was installed. The chart and `holdfast install` give their objects the same names. */
 import type { DeploymentMode } from '../../core/deployment/forms.ts';
-import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import type { DeploymentStatus } from '../../crds/deployment.ts';
+import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { admissionPolicies, type ObjectRef, type ResourceType } from '../../kubernetes/resource-types.ts';
+import { describeOwner, findOwner } from '../plan/owners.ts';
 import { builtIn, RBAC_GROUP } from './resources.ts';
 
 const NAME = 'holdfast';
@@ -19,8 +21,21 @@ export interface RoleBinding extends KubernetesObject {
   subjects?: { kind: string; name: string; namespace?: string }[];
 }
 
-interface ControllerWorkload extends KubernetesObject {
-  spec?: { template: { spec: { containers: { args?: string[] }[] } } };
+export interface ControllerContainer {
+  args?: string[];
+  env?: { name: string; value?: string; valueFrom?: object }[];
+  envFrom?: object[];
+}
+
+/** A Deployment or a StatefulSet. */
+export interface ControllerWorkload extends KubernetesObject {
+  spec?: {
+    template: {
+      metadata?: PodTemplateSpec['metadata'];
+      spec: { containers: ControllerContainer[]; initContainers?: { restartPolicy?: string }[] };
+    };
+  };
+  status?: DeploymentStatus;
 }
 
 /** Named like the options of `holdfast install`. */
@@ -38,6 +53,10 @@ export interface Installation {
   namespace: string;
   /** The Helm release, if the chart was used. */
   release?: string;
+  /** What holds the chart's values instead of Helm, such as `the Argo CD Application holdfast`. */
+  gitOpsOwner?: string;
+  /** Absent if the controller runs outside the cluster, or if the user may not read it. */
+  controller?: ControllerWorkload;
   /** The cluster only runs the VMs of another cluster's controller. */
   isMember: boolean;
   features: Features;
@@ -71,21 +90,36 @@ export async function readInstallation(client: KubernetesClient): Promise<Instal
     find(builtIn<ControllerWorkload>('apps', kind, true), { namespace, name: NAME });
   const controller = (await findController('Deployment')) ?? (await findController('StatefulSet'));
   const args = controller?.spec?.template.spec.containers[0]?.args ?? [];
-  const flagValue = (flag: string): string | undefined =>
-    args.find((arg) => arg.startsWith(`${flag}=`))?.slice(flag.length + 1);
-  const mode = flagValue('--deployments');
+  const mode = flagValue(args, '--deployments');
   const features = {
     deployments: mode === 'opt-in' || mode === 'replace' ? mode : modeOf(await findRole('deployments')),
     vms: args.includes('--vms') || (await findRole('vms')) !== undefined,
     execHooks: args.includes('--exec-hooks') || (await findRole('exec-hooks')) !== undefined,
     writePaused: (await findRole('write-paused')) !== undefined,
     deleteProtection: (await find(admissionPolicies, { name: `${NAME}-delete-protection-workloads` })) !== undefined,
-    hookKinds: flagValue('--hook-kinds'),
+    hookKinds: flagValue(args, '--hook-kinds'),
   };
   const labels = (marker ?? controller)?.metadata.labels ?? {};
   const release = labels['app.kubernetes.io/managed-by'] === 'Helm' ? labels['app.kubernetes.io/instance'] : undefined;
   const isMember = (marker ?? controller) === undefined && (await findRole('member')) !== undefined;
-  return { namespace, release, isMember, features, isFullyKnown };
+  const gitOpsOwner = findGitOpsOwner(controller ?? marker);
+  return { namespace, release, gitOpsOwner, controller, isMember, features, isFullyKnown };
+}
+
+/** Reads `--flag=value` and `--flag value`. The last one counts. */
+export function flagValue(args: readonly string[], flag: string): string | undefined {
+  const values = args.flatMap((arg, index) => {
+    if (args[index - 1] === flag) return arg;
+    return arg.startsWith(`${flag}=`) ? arg.slice(flag.length + 1) : [];
+  });
+  return values.at(-1);
+}
+
+function findGitOpsOwner(object: KubernetesObject | undefined): string | undefined {
+  const helmRelease = object?.metadata.labels?.['helm.toolkit.fluxcd.io/name'];
+  if (helmRelease !== undefined) return `the Flux HelmRelease ${helmRelease}`;
+  const owner = object && findOwner(object);
+  return owner === undefined || owner.tool === 'Helm' ? undefined : `the ${describeOwner(owner)}`;
 }
 
 /** Only opt-in mode reads admission policies. */

@@ -6,7 +6,7 @@ import type { Node } from '../../crds/kubernetes.ts';
 import { gameDeployments, gameStatefulSets, nodes } from '../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, listSome, orOk, warning } from './findings.ts';
-import { listAll } from './resources.ts';
+import { argsOf, listAll } from './resources.ts';
 
 const isInPlace = ({ spec }: GameWorkload): boolean =>
   spec.updateStrategy?.type === 'InplaceUpdate' || spec.updateStrategy?.type === 'HotPatchUpdate';
@@ -38,7 +38,7 @@ export function judgeNodes(allNodes: Node[], workloads: GameWorkload[]): Finding
     const users = workloads.filter(isInPlace).filter(IS_USED_BY[feature.name]);
     if (users.length === 0) return [];
     const oldNodes = allNodes.filter((node) => missingOn(node).includes(feature)).map(({ metadata }) => metadata.name);
-    const names = users.map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace}`);
+    const names = users.map(argsOf);
     return warning(
       `On nodes older than ${feature.since} (${listSome(oldNodes)}), ${feature.consequence}. This concerns ${listSome(names)}`,
       `Upgrade the nodes to Kubernetes ${feature.since}, or keep these workloads off them.`,

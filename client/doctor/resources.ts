@@ -15,13 +15,23 @@ export function builtIn<T extends KubernetesObject>(group: string, kind: string,
 export const typeOf = ({ apiVersion = '', kind = '', metadata }: KubernetesObject): ResourceType =>
   builtIn(apiVersion.split('/').at(-2) ?? '', kind, metadata.namespace !== undefined);
 
-/** Lists all namespaces. A kind whose CRD is missing has no objects. */
+/** As kubectl and holdfast take it. */
+export const argsOf = ({ kind = '', metadata: { name, namespace } }: KubernetesObject): string =>
+  `${kind.toLowerCase()}/${name}${namespace === undefined ? '' : ` -n ${namespace}`}`;
+
+/** For `catch`, where a check can do without what the user may not read. */
+export function ignoreForbidden(error: unknown): undefined {
+  if (!isApiError(error, 'forbidden')) throw error;
+}
+
+/** Lists all namespaces by default. A kind whose CRD is missing has no objects. */
 export async function listAll<T extends KubernetesObject>(
   client: KubernetesClient,
   type: ResourceType<T>,
+  namespace?: string,
 ): Promise<T[]> {
   try {
-    return (await client.list(type)).items;
+    return (await client.list(type, { namespace })).items;
   } catch (error) {
     if (isApiError(error, 'notFound')) return [];
     throw error;

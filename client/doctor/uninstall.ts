@@ -32,7 +32,7 @@ import {
 } from '../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
 import { type CheckResult, type Finding, orOk, problem, runChecks, warning } from './findings.ts';
-import { listAll, typeOf } from './resources.ts';
+import { argsOf, listAll, typeOf } from './resources.ts';
 
 const CAUTIONS: Readonly<Record<string, string>> = {
   CustomResourceDefinition: ' That deletes all workloads and their pods.',
@@ -53,10 +53,6 @@ export const checkBeforeUninstall = (context: DoctorContext): Promise<CheckResul
     drains: () => findWaitingDrains(context),
     leftovers: () => findLeftovers(context),
   });
-
-/** As kubectl and holdfast take it. */
-const argsOf = ({ kind = '', metadata: { name, namespace } }: KubernetesObject): string =>
-  `${kind.toLowerCase()}/${name}${namespace === undefined ? '' : ` -n ${namespace}`}`;
 
 const isRollingOut = ({ status }: GameWorkload): boolean =>
   hasOpenRollout(status) ||

@@ -1,5 +1,5 @@
 /** Checks the admission webhooks by their configuration and their Service, wherever the server runs. */
-import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import type { KubernetesObject, LabelSelector } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { pods, secrets } from '../../kubernetes/resource-types.ts';
 import { findCertificateFault } from './certificate.ts';
@@ -9,6 +9,7 @@ import { describeReinstall } from './installation.ts';
 import { builtIn } from './resources.ts';
 
 const CONFIGURATION = 'holdfast';
+const EVICTION_WEBHOOK = 'pod-eviction.holdfast.dev';
 const SERVICE = 'holdfast-admission';
 const KEPT_SECRET = 'holdfast-admission-kept';
 const RUN_JOB = 'sync the whole application in Argo CD, or apply the output of `helm template` again';
@@ -19,13 +20,16 @@ interface ServiceRef {
   name: string;
 }
 
-interface Webhook {
+export interface Webhook {
   name: string;
   failurePolicy?: string;
+  timeoutSeconds?: number;
+  namespaceSelector?: LabelSelector;
+  matchConditions?: { expression: string }[];
   clientConfig: { service?: ServiceRef; caBundle?: string };
 }
 
-interface Configuration extends KubernetesObject {
+export interface Configuration extends KubernetesObject {
   webhooks?: Webhook[];
 }
 
@@ -42,8 +46,15 @@ const configurations = builtIn<Configuration>('admissionregistration.k8s.io', 'V
 const endpointSlices = builtIn<EndpointSlice>('discovery.k8s.io', 'EndpointSlice', true);
 const services = builtIn('', 'Service', true);
 
-export const readWebhooks = async ({ client }: DoctorContext): Promise<Webhook[]> =>
-  (await findObject(client, configurations, { name: CONFIGURATION }))?.webhooks ?? [];
+export const readConfiguration = ({ client }: DoctorContext): Promise<Configuration | undefined> =>
+  findObject(client, configurations, { name: CONFIGURATION });
+
+export const evictionWebhookOf = (configuration: Configuration | undefined): Webhook | undefined =>
+  configuration?.webhooks?.find(({ name }) => name === EVICTION_WEBHOOK);
+
+/** `all`, `drains` or `stored`. The chart sets it from 0.5 on. */
+export const removalScopeOf = (configuration: Configuration | undefined): string | undefined =>
+  configuration?.metadata.annotations?.['holdfast.dev/removal-scope'];
 
 /** All webhooks share one Service and one CA. */
 export async function checkWebhook(context: DoctorContext, webhooks: Webhook[]): Promise<Finding[]> {

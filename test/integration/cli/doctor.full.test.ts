@@ -4,7 +4,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments, stringify } from 'yaml';
-import type { CheckResult } from '../../../client/doctor/findings.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { aDeployment } from '../../support/fixtures/deployments.ts';
@@ -12,6 +11,7 @@ import { IMAGE } from '../install/render-chart.ts';
 import { aService } from '../plan/traffic.ts';
 import { aBudget } from '../traffic/fixture.ts';
 import { gameDeployment, Installation } from '../workers/installation.ts';
+import { matching, runDoctor } from './doctor-fixture.ts';
 
 let installation: Installation;
 let cluster: Commands;
@@ -21,20 +21,7 @@ beforeAll(async () => {
 });
 afterAll(() => installation.close());
 
-/** Returns each check's findings as text, after checking the exit code. */
-async function doctor(...flags: string[]): Promise<Record<string, string>> {
-  const { stdout, stderr, code } = await installation.holdfast(['doctor', '-o', 'json', ...flags]);
-  expect(stderr).toBe('');
-  const { findings } = JSON.parse(stdout) as { findings: CheckResult[] };
-  expect(code).toBe(findings.some(({ status }) => status === 'problem') ? 1 : 0);
-  const toLine = (finding: CheckResult) =>
-    `${finding.status}: ${finding.message} ${'fix' in finding ? finding.fix : ''}`;
-  const byCheck = Map.groupBy(findings, ({ check }) => check);
-  return Object.fromEntries([...byCheck].map(([check, each]) => [check, each.map(toLine).join('\n')]));
-}
-
-const matching = (patterns: Record<string, RegExp>) =>
-  Object.fromEntries(Object.entries(patterns).map(([check, pattern]) => [check, expect.stringMatching(pattern)]));
+const doctor = (...flags: string[]) => runDoctor(installation, ...flags);
 const patch = (object: string, type: string, body: object, ...flags: string[]) =>
   cluster.kubectl('patch', object, `--type=${type}`, `--patch=${JSON.stringify(body)}`, ...flags);
 const NAMESPACE = '--namespace=operators';
@@ -140,7 +127,11 @@ describe('holdfast install', () => {
   test('has no problem while its controller runs, and one after it is killed', async () => {
     const controller = await installation.controller();
     try {
-      const isWell = (findings: object) => Object.values(findings).every((text) => text.startsWith('ok'));
+      const isWell = (findings: Record<string, string>) =>
+        // The credentials of a controller outside the cluster are unknown.
+        Object.entries(findings).every(([check, text]) =>
+          text.startsWith(check === 'temporal-auth' ? 'skipped' : 'ok'),
+        );
       await eventually('all checks pass', doctor, { until: isWell });
       await cluster.kubectl(
         'annotate',

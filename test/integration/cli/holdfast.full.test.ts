@@ -122,7 +122,8 @@ describe('a paused rollout', () => {
       installation.holdfast(['doctor']),
       installation.holdfast(['doctor', '--before-uninstall']),
     ]);
-    expect(checked).toMatchObject({ code: 0, stdout: expect.stringContaining('Problems: 0. Skipped checks: 0.') });
+    expect(checked).toMatchObject({ code: 0, stdout: expect.stringContaining('Problems: 0. Skipped checks: 1.') });
+    expect(checked.stdout).toMatch(/^skipped +temporal-auth +No controller is deployed/m);
     expect(open.code).toBe(1);
     expect(open.stdout).toMatch(/^problem +rollouts +gamedeployment\/lobby -n default has an open rollout\n +Fix: /);
   });
