@@ -95,8 +95,10 @@ export const VERSION_ANNOTATION = 'app.kubernetes.io/version';
 export const LEASE_NAME = 'holdfast';
 /** The holder sets it while it cannot reach Temporal, so that a replica that can takes over. */
 export const WITHOUT_TEMPORAL_ANNOTATION = 'holdfast.dev/without-temporal';
-/** `<version> <holder>`, for `holdfast doctor`. */
+/** `<version> <holder>`. A released Lease keeps the version, unless 0.4.0 has released it. */
 export const LEADER_VERSION_ANNOTATION = 'holdfast.dev/leader-version';
+/** The hash of the pod template of the last holder, if the chart runs it. */
+export const LEADER_POD_REVISION_ANNOTATION = 'holdfast.dev/leader-pod-revision';
 
 /** The most pods that Kubernetes supports in one cluster (docs/reference/workloads.md#size-limits). */
 export const MAX_REPLICAS = 150_000;

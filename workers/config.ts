@@ -27,6 +27,8 @@ export interface ControllerConfig {
   metricsMode: MetricsMode;
   /** Identifies this process in Temporal, events and logs. */
   identity: string;
+  /** The hash of this pod's template, which the chart passes. Empty without the chart. */
+  podRevision: string;
   /** The namespace of the leader's Lease. */
   leaderElectionNamespace: string;
   /** How long Temporal must be unavailable before the leader enters outage mode. */
@@ -176,6 +178,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     listen: read<ControllerConfig['listen']>(LISTEN),
     metricsMode: read<MetricsMode>(METRICS_MODE),
     identity: read<string>(IDENTITY) || env.POD_NAME || `${hostname()}-${process.pid}`,
+    podRevision: env.POD_REVISION ?? '',
     leaderElectionNamespace: read<string>(LEADER_ELECTION_NAMESPACE),
     outageAfterMs: read<number>(OUTAGE_AFTER) * 1_000,
     logLevel: read<LogLevel>(LOG_LEVEL),

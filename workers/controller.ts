@@ -168,7 +168,7 @@ function createHealthSource(state: HealthState, { registry }: Metrics): HealthSo
     Object.entries(state.stores ?? {})
       .filter(([, store]) => !store.isSynced || !store.isFresh())
       .map(([name]) => `the ${name} cache is not up to date`);
-  const isRunning = () => state.workers?.areRunning() === true;
+  const isRunning = () => state.workers?.areUsable() === true;
   const problems = () =>
     [state.clusterProblem, state.temporalHealth.problem].filter((problem) => problem !== undefined);
   return {

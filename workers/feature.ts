@@ -36,6 +36,8 @@ export interface FeatureContext {
   temporalHealth: Pick<TemporalHealthCheck, 'problem' | 'unavailableForMs' | 'wasReachableAfter'>;
   /** True while any feature is in outage mode. */
   isInOutageMode(): boolean;
+  /** True while replicas of another revision do the work (docs/adr/0049). Loops must not change workloads then. */
+  isStandby(): boolean;
   /** Aborts when the process starts to stop. */
   signal: AbortSignal;
   /** Registers a step that runs after the workers have drained, or after a failed start. */
@@ -48,7 +50,7 @@ export interface Feature {
   loops?: ((signal: AbortSignal) => Promise<void>)[];
   /** Run on the leader, with or without Temporal. */
   leaderTasks?: LeaderTask[];
-  /** Called once, when Temporal is reachable. */
+  /** Called when Temporal is reachable, and again each time an active replica becomes a standby. */
   workers(temporal: Temporal & { checkpointed: CheckpointedActivities }): TaskQueueOptions[];
   /** Called each time this process becomes the leader, once the workers run. A controller's state lasts one term. */
   controllers(temporal: Temporal): Controller[];

@@ -35,6 +35,7 @@ class ManagerFixture {
   workersCreated = Promise.resolve();
   queues: TaskQueueOptions[] = [];
   needsTemporal = (): boolean => false;
+  setStandby = (_isStandby: boolean): void => undefined;
   readonly election;
   readonly #tasks: LeaderTask[] = [];
   #stops: (() => void)[] | undefined = [];
@@ -48,6 +49,10 @@ class ManagerFixture {
     const ports = { log: { warn: ignore }, metrics: { recordReconcileRequest: ignore }, nowMs: Date.now };
     const election = {
       isLeaderWithoutTemporal: false,
+      isStandby: false,
+      onStandbyChange: (listener: (isStandby: boolean) => void): void => {
+        this.setStandby = listener;
+      },
       whileLeading: (task: LeaderTask): void => {
         this.#tasks.push(task);
         this.#stops?.push(task());
@@ -110,12 +115,14 @@ class ManagerFixture {
     const temporal = { client: this.temporal.client, namespace: 'default', address: '' };
     return {
       ...temporal,
-      startWorkers: async (listQueues) => {
+      createWorkers: async (listQueues) => {
         this.queues = listQueues({ ...temporal, checkpointed: undefined as never });
-        this.events.push('start workers');
+        this.events.push('create workers');
         await this.workersCreated;
         const stop = async (): Promise<void> => void this.events.push('stop workers');
-        return { stop, areRunning: () => true, failed: new Promise(() => undefined) };
+        const poll = (): void => void this.events.push('poll');
+        const standBy = (): void => void this.events.push('stand by');
+        return { stop, poll, standBy, areUsable: () => true, failed: new Promise(() => undefined) };
       },
     };
   }
@@ -133,7 +140,7 @@ test('starts caches and loops without Temporal, then the workers, then the dispa
   expect(fixture.take()).toEqual([...startsOf('a'), ...startsOf('b'), 'connect']);
   connection.resolve();
   await started;
-  expect(fixture.take()).toEqual(['start workers', 'start a dispatcher', 'start b dispatcher']);
+  expect(fixture.take()).toEqual(['create workers', 'poll', 'start a dispatcher', 'start b dispatcher']);
   expect(fixture.queues).toEqual([{ taskQueue: 'a' }, { taskQueue: 'b' }]);
 });
 
@@ -152,7 +159,7 @@ test('runs leader tasks and dispatchers only while leading, and again in each te
   const fixture = new ManagerFixture();
   fixture.stepDown();
   await fixture.manager.start([fixture.feature('a')]);
-  expect(fixture.take()).toEqual(['start a cache', 'start a loop', 'connect', 'start workers']);
+  expect(fixture.take()).toEqual(['start a cache', 'start a loop', 'connect', 'create workers', 'poll']);
   for (let term = 0; term < 2; term += 1) {
     fixture.lead();
     fixture.stepDown();
@@ -163,6 +170,17 @@ test('runs leader tasks and dispatchers only while leading, and again in each te
       'stop a dispatcher',
     ]);
   }
+});
+
+test('a standby creates its workers, which poll only while it is active', async () => {
+  const fixture = new ManagerFixture();
+  fixture.stepDown();
+  fixture.election.isStandby = true;
+  await fixture.manager.start([fixture.feature('a')]);
+  expect(fixture.take()).toEqual(['start a cache', 'start a loop', 'connect', 'create workers']);
+  fixture.setStandby(false);
+  fixture.setStandby(true);
+  expect(fixture.take()).toEqual(['poll', 'stand by']);
 });
 
 describe('when the start fails', () => {
@@ -209,7 +227,7 @@ describe('a stop during the start', () => {
 
   test.each([
     ['connected', 'connect', []],
-    ['workersCreated', 'start workers', ['stop workers']],
+    ['workersCreated', 'create workers', ['stop workers']],
   ] as const)('goes no further once %s', async (step, lastEvent, lateEvents) => {
     const fixture = new ManagerFixture();
     const { promise, resolve } = Promise.withResolvers<void>();

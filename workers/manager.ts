@@ -1,7 +1,7 @@
 /**
  * The controller manager. It starts the parts of all features in this order, and stops them in reverse:
  * 1. each feature's caches, loops and leader tasks, which need no Temporal;
- * 2. the Temporal workers, once Temporal is reachable and the shared caches have synced;
+ * 2. the Temporal workers, once Temporal is reachable and the shared caches have synced. They poll unless this process is a standby;
  * 3. a dispatcher for each controller, while this process leads.
  */
 import { Caches } from './caches.ts';
@@ -15,7 +15,7 @@ import type { TaskWorkers } from './temporal/task-workers.ts';
 export interface ManagerOptions extends Pick<FeatureContext, 'config' | 'ports' | 'temporalHealth'> {
   /** The caches behind `ports.stores`. */
   sharedCaches: Pick<Caches, 'whenSynced'>;
-  election: Pick<LeaderElection, 'whileLeading' | 'stop' | 'isLeaderWithoutTemporal'>;
+  election: Pick<LeaderElection, 'whileLeading' | 'stop' | 'isLeaderWithoutTemporal' | 'isStandby' | 'onStandbyChange'>;
   /** Stays pending while Temporal is unavailable. */
   connect(needsTemporal: () => boolean): Promise<TemporalSession>;
   /** Gets a step for everything that starts, so that it also undoes a start that fails or is interrupted. */
@@ -42,9 +42,11 @@ export class Manager {
     for (const setUp of setups) await this.#add(setUp);
     const [temporal] = await Promise.all([connect(() => this.#needsTemporal()), sharedCaches.whenSynced()]);
     shutdown.signal.throwIfAborted();
-    const workers = await temporal.startWorkers((context) => this.#features.flatMap((each) => each.workers(context)));
+    const workers = await temporal.createWorkers((context) => this.#features.flatMap((each) => each.workers(context)));
     shutdown.add(() => workers.stop());
     shutdown.signal.throwIfAborted();
+    if (!election.isStandby) workers.poll();
+    election.onStandbyChange((isStandby) => (isStandby ? workers.standBy() : workers.poll()));
     election.whileLeading(() => this.#startDispatchers(temporal));
     // Runs before the workers drain, so that another replica leads in the meantime.
     shutdown.add(() => election.stop());
@@ -67,8 +69,9 @@ export class Manager {
     shutdown.add(() => caches.stop());
     const onStop = (step: () => unknown): void => shutdown.add(step);
     const isInOutageMode = (): boolean => this.isInOutageMode();
+    const isStandby = (): boolean => election.isStandby;
     const shared = { config, ports, temporalHealth, workloadStores: this.#workloadStores };
-    const feature = await setUp({ ...shared, caches, signal, onStop, isInOutageMode });
+    const feature = await setUp({ ...shared, caches, signal, onStop, isInOutageMode, isStandby });
     signal.throwIfAborted();
     if (feature === undefined) return;
     this.#features.push(feature);

@@ -22,6 +22,8 @@ export interface GateOpenerOptions {
   claimedGates?: ReadonlySet<string>;
   /** Whether workflows are currently unable to finish updates. Defaults to false. */
   isTemporalUnavailable?: () => boolean;
+  /** No gate is opened while this returns true. */
+  isPaused?: () => boolean;
   nowMs: () => number;
   monotonicMs: () => number;
   log: Logger;
@@ -92,7 +94,7 @@ class StoreGateOpener implements GateOpener {
   }
 
   #poll(): void {
-    if (this.#isBusy) return;
+    if (this.#isBusy || this.#options.isPaused?.()) return;
     const now = this.#options.monotonicMs();
     const isUnclaimed = (uid: string) => this.#options.claimedGates?.has(uid) !== true;
     const dueEntries = [...this.#waiting].filter(([uid, { dueAt }]) => dueAt <= now && isUnclaimed(uid));

@@ -86,12 +86,13 @@ interface Checks {
 }
 
 function listLoops(
-  { config, temporalHealth, isInOutageMode }: FeatureContext,
+  { config, temporalHealth, isInOutageMode, isStandby }: FeatureContext,
   ports: DeploymentPorts,
   { native, policies, rescan }: Checks,
 ): NonNullable<Feature['loops']> {
   const namespaces = config.deployments?.bootstrapNamespaces ?? [];
-  const isTemporalDown = (): boolean => temporalHealth.problem !== undefined;
+  // A standby may lack Temporal while the workflows of the active replicas run.
+  const isTemporalDown = (): boolean => temporalHealth.problem !== undefined && !isStandby();
   if (ports.mode === 'opt-in')
     return [
       (signal) => policies.annotation.run(signal),

@@ -1,8 +1,8 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { LeaderElection } from './election.ts';
 import type { LeaseLock, LeaseRecord } from './lease.ts';
 
-let lease: LeaseRecord;
+let lease: Omit<LeaseRecord, 'revision'> & { heldBy?: string };
 
 beforeEach(() => {
   vi.useFakeTimers();
@@ -14,13 +14,24 @@ afterEach(() => {
 
 const pass = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1_000);
 
-async function startReplica(holder: string) {
-  const state = { isLeader: false, isCutOff: false, isFresh: true, hasTemporal: true, checkedAtMs: 0 };
+async function startReplica(holder: string, revision = 'old') {
+  const state = {
+    mayOthersRun: true,
+    isLeader: false,
+    isCutOff: false,
+    isFresh: true,
+    hasTemporal: true,
+    checkedAtMs: 0,
+  };
   const lock: LeaseLock = {
-    read: async () => (state.isCutOff ? Promise.reject(new Error('timeout')) : lease),
+    async read() {
+      if (state.isCutOff) throw new Error('timeout');
+      if (lease.heldBy === undefined) return { ...lease, revision: undefined };
+      return { ...lease, revision: lease.heldBy === revision ? 'own' : 'other' };
+    },
     async write({ resourceVersion }, claim) {
       if (resourceVersion !== lease.resourceVersion) throw new Error('conflict');
-      lease = { ...claim, resourceVersion: String(Number(resourceVersion) + 1) };
+      lease = { ...claim, heldBy: revision, resourceVersion: String(Number(resourceVersion) + 1) };
     },
   };
   const election = new LeaderElection({
@@ -30,9 +41,13 @@ async function startReplica(holder: string) {
       get problem() {
         return state.hasTemporal ? undefined : 'unavailable';
       },
+      get unavailableForMs() {
+        return state.hasTemporal ? 0 : 10_000;
+      },
       wasReachableAfter: (atMs) => state.checkedAtMs > atMs,
     },
     areStoresFresh: () => state.isFresh,
+    mayOtherRevisionRun: async () => state.mayOthersRun,
     onLeaderChange: (isLeader) => {
       state.isLeader = isLeader;
     },
@@ -108,4 +123,113 @@ test('a leader without Temporal is replaced only by a replica that has reached T
   expect([first.isLeader, second.isLeader]).toEqual([false, true]);
   await pass(60);
   expect(lease).toMatchObject({ holder: 'b', isWithoutTemporal: false });
+});
+
+describe('with two revisions', () => {
+  type Replica = Awaited<ReturnType<typeof startReplica>>;
+  const rolesOf = (...replicas: Replica[]): string =>
+    replicas
+      .map(({ isLeader, election }) => (isLeader ? 'leader' : election.isStandby ? 'standby' : 'follower'))
+      .join(' ');
+
+  /** The old follower reads the Lease at x.9 s, which is as late as possible after an event at a whole second. */
+  async function startUpgrade(): Promise<[Replica, Replica, Replica, Replica]> {
+    const leader = await startReplica('a');
+    await pass(0.9);
+    const others = [await startReplica('b'), await startReplica('c', 'new'), await startReplica('d', 'new')] as const;
+    await pass(59.1);
+    expect(rolesOf(leader, ...others)).toBe('leader follower standby standby');
+    return [leader, ...others];
+  }
+
+  test('the new replicas take over together, after the last old one has stopped', async () => {
+    const [a, b, c, d] = await startUpgrade();
+    const changes: boolean[] = [];
+    d.election.onStandbyChange((isStandby) => changes.push(isStandby));
+    await a.election.stop();
+    await pass(60);
+    expect(rolesOf(b, c, d)).toBe('leader standby standby');
+    await b.election.stop();
+    await pass(2);
+    expect(rolesOf(c, d)).toBe('leader follower');
+    expect(changes).toEqual([false]);
+  });
+
+  test('they take over at once if the pods show that no old replica is left, but not before the release', async () => {
+    const [a, b, c, d] = await startUpgrade();
+    c.mayOthersRun = false;
+    await b.election.stop();
+    await pass(60);
+    expect(rolesOf(a, c, d)).toBe('leader standby standby');
+    await a.election.stop();
+    await pass(0.4);
+    expect(rolesOf(c, d)).toBe('leader follower');
+  });
+
+  test('an old follower replaces a crashed leader, and the new replicas replace the last one', async () => {
+    const [a, b, c, d] = await startUpgrade();
+    a.isCutOff = true;
+    await pass(60);
+    expect(rolesOf(b, c, d)).toBe('leader standby standby');
+    b.isCutOff = true;
+    await pass(14);
+    expect(rolesOf(c, d)).toBe('leader follower');
+    a.isCutOff = b.isCutOff = false;
+    await pass(1);
+    expect(rolesOf(a, b, c, d)).toBe('standby standby leader follower');
+  });
+
+  test('a standby without Temporal takes over too, for outage mode', async () => {
+    const [a, c] = [await startReplica('a'), await startReplica('c', 'new')];
+    c.hasTemporal = false;
+    await a.election.stop();
+    await pass(2);
+    expect(rolesOf(c)).toBe('leader');
+  });
+
+  test('a replica that starts between two old leaders stands by', async () => {
+    const [a, b] = [await startReplica('a'), await startReplica('b')];
+    await a.election.stop();
+    const c = await startReplica('c', 'new');
+    await pass(60);
+    expect(rolesOf(b, c)).toBe('leader standby');
+  });
+
+  test('a restart with the same revision does not wait', async () => {
+    await (await startReplica('a')).election.stop();
+    expect(rolesOf(await startReplica('b'))).toBe('leader');
+  });
+
+  test('the old replicas go on after an outage of the API server', async () => {
+    const replicas = await startUpgrade();
+    for (const replica of replicas) replica.isCutOff = true;
+    await pass(60);
+    for (const replica of replicas.toReversed()) {
+      replica.isCutOff = false;
+      await pass(1);
+    }
+    expect(rolesOf(...replicas.slice(2))).toBe('standby standby');
+  });
+
+  test('the old replicas go on after the Lease was deleted', async () => {
+    const replicas = await startUpgrade();
+    lease = { resourceVersion: '1000', holder: '', isWithoutTemporal: false };
+    await pass(60);
+    expect(rolesOf(...replicas.slice(2))).toBe('standby standby');
+  });
+
+  test('a standby replaces a leader without Temporal, once that has had 10 s to reconnect too', async () => {
+    const [a, c] = [await startReplica('a'), await startReplica('c', 'new')];
+    a.hasTemporal = c.hasTemporal = false;
+    await pass(60);
+    c.hasTemporal = true;
+    await pass(1);
+    const roles: string[] = [];
+    for (let check = 0; check < 3; check += 1) {
+      c.checkedAtMs = performance.now();
+      await pass(5);
+      roles.push(rolesOf(a, c));
+    }
+    expect(roles).toEqual(['leader standby', 'leader standby', 'standby leader']);
+  });
 });

@@ -1,6 +1,9 @@
 /**
  * Leader election with a Lease, which works without Temporal. As in client-go, a Lease has expired once this process has
  * seen it unchanged for its duration, so clocks need not agree.
+ *
+ * The Lease also decides which revision of the controller works (docs/adr/0049). A replica is active while the Lease belongs
+ * to its own revision. Otherwise it is a standby, which lets the replicas of the active revision take the Lease first.
  */
 import type { Logger } from '../../activities/ports.ts';
 import { formatErrorLine } from '../../core/errors.ts';
@@ -15,13 +18,23 @@ const RENEW_INTERVAL_MS = 2_000;
 const RETRY_INTERVAL_MS = 1_000;
 /** A leader whose stores are stale for this long steps down, so that another process can take over. */
 const MAX_STALE_MS = 30_000;
+/** Nothing is reconciled from the release of the Lease until a standby has noticed it. */
+const STANDBY_INTERVAL_MS = 200;
+/** Time for an active follower, which reads the Lease every second, to notice that it is free. */
+const STANDBY_DELAY_MS = 1_500;
+/** Time for the active replicas to notice that Temporal is back: two health checks. */
+const RECONNECT_MS = 10_000;
+/** A health check that has not succeeded after this long has failed, or hangs. */
+const FAILED_CHECK_MS = 3_000;
 
 export interface LeaderElectionOptions {
   lock: LeaseLock;
   /** Unique to this process. */
   holder: string;
-  temporal: Pick<TemporalHealthCheck, 'problem' | 'wasReachableAfter'>;
+  temporal: Pick<TemporalHealthCheck, 'problem' | 'unavailableForMs' | 'wasReachableAfter'>;
   areStoresFresh: () => boolean;
+  /** Must not throw. */
+  mayOtherRevisionRun: () => Promise<boolean>;
   onLeaderChange: (isLeader: boolean) => void;
   log: Logger;
 }
@@ -34,6 +47,9 @@ export class LeaderElection {
   readonly #tasks: LeaderTask[] = [];
   /** Stops the running tasks. Undefined unless this process leads. */
   #stops: (() => void)[] | undefined;
+  readonly #standbyListeners: ((isStandby: boolean) => void)[] = [];
+  /** Undefined until the Lease has been read. */
+  #isStandby: boolean | undefined;
   /** The last version of the Lease, and when this process first saw it. */
   #observed = { resourceVersion: '', atMs: 0 };
   /** When this process first saw that the holder cannot reach Temporal. */
@@ -53,6 +69,15 @@ export class LeaderElection {
   /** What the Lease said when it was last read. */
   get isLeaderWithoutTemporal(): boolean {
     return this.#withoutTemporalSinceMs !== undefined;
+  }
+
+  /** True while the Lease belongs to another revision, and until it has been read. */
+  get isStandby(): boolean {
+    return this.#isStandby !== false;
+  }
+
+  onStandbyChange(listener: (isStandby: boolean) => void): void {
+    this.#standbyListeners.push(listener);
   }
 
   /** Runs `task` during every term, including the current one. */
@@ -81,8 +106,11 @@ export class LeaderElection {
       await this.#acquireOrRenew(await this.#options.lock.read());
       this.#problem = undefined;
       if (this.#stops !== undefined) delayMs = RENEW_INTERVAL_MS;
+      if (this.isStandby) delayMs = STANDBY_INTERVAL_MS;
     } catch (error) {
-      if (!isApiError(error, 'conflict', 'alreadyExists')) this.#report(formatErrorLine(error));
+      // Most likely another standby has won the Lease, and this one must join it.
+      if (isApiError(error, 'conflict', 'alreadyExists')) delayMs = this.isStandby ? STANDBY_INTERVAL_MS : delayMs;
+      else this.#onFailure(formatErrorLine(error));
     }
     if (this.#isStopped) return;
     this.#timer = setTimeout(() => {
@@ -96,7 +124,9 @@ export class LeaderElection {
     this.#observe(record, nowMs);
     if (record.holder !== holder) {
       this.#stepDown();
-      if (!this.#mayAcquire(record, nowMs)) return;
+      // A Lease that someone has deleted and recreated says nothing about the replicas that run.
+      if (record.revision !== undefined || this.#isStandby === undefined) this.#setStandby(record.revision === 'other');
+      if (!(await this.#mayAcquire(record, nowMs))) return;
     }
     if (record.holder !== holder || areStoresFresh()) this.#freshAtMs = nowMs;
     if (nowMs - this.#freshAtMs > MAX_STALE_MS) {
@@ -106,23 +136,40 @@ export class LeaderElection {
     }
     if (this.#isStopped) return;
     await lock.write(record, { holder, isWithoutTemporal: temporal.problem !== undefined });
+    this.#setStandby(false);
     this.#leadUntil(nowMs + RENEW_DEADLINE_MS);
   }
 
   #observe({ resourceVersion, isWithoutTemporal }: LeaseRecord, nowMs: number): void {
     if (resourceVersion !== this.#observed.resourceVersion) this.#observed = { resourceVersion, atMs: nowMs };
+    if (this.isStandby && this.#options.temporal.unavailableForMs > FAILED_CHECK_MS)
+      this.#withoutTemporalSinceMs = undefined;
     this.#withoutTemporalSinceMs = isWithoutTemporal ? (this.#withoutTemporalSinceMs ?? nowMs) : undefined;
   }
 
   /** A process with stale stores lets the others go first. It still leads if nobody else does. */
-  #mayAcquire({ holder }: LeaseRecord, nowMs: number): boolean {
-    const { areStoresFresh, temporal } = this.#options;
+  async #mayAcquire({ holder }: LeaseRecord, nowMs: number): Promise<boolean> {
+    const { areStoresFresh, temporal, mayOtherRevisionRun } = this.#options;
     const isFresh = areStoresFresh();
     const waitMs = (holder === '' ? 0 : LEASE_MS) + (isFresh ? 0 : LEASE_MS);
-    if (nowMs - this.#observed.atMs >= waitMs) return true;
+    const overdueMs = nowMs - this.#observed.atMs - waitMs;
+    // To see a Lease expire, a follower needs one read for the last renewal, and another at the end.
+    const delayMs = this.isStandby ? STANDBY_DELAY_MS * (holder === '' ? 1 : 2) : 0;
+    if (overdueMs >= delayMs || (overdueMs >= 0 && !(await mayOtherRevisionRun()))) return true;
     // Only a later health check shows that the outage is the holder's alone.
     const sinceMs = this.#withoutTemporalSinceMs;
-    return isFresh && sinceMs !== undefined && temporal.wasReachableAfter(sinceMs);
+    return (
+      isFresh && sinceMs !== undefined && temporal.wasReachableAfter(sinceMs + (this.isStandby ? RECONNECT_MS : 0))
+    );
+  }
+
+  #setStandby(isStandby: boolean): void {
+    if (this.#isStopped || isStandby === this.#isStandby) return;
+    if (isStandby) this.#options.log.info({}, 'standing by: the Lease belongs to another revision of the controller');
+    else if (this.#isStandby) this.#options.log.info({}, 'taking over from another revision of the controller');
+    const hasChanged = isStandby !== this.isStandby;
+    this.#isStandby = isStandby;
+    if (hasChanged) for (const listener of this.#standbyListeners) listener(isStandby);
   }
 
   #leadUntil(deadlineMs: number): void {
@@ -148,7 +195,9 @@ export class LeaderElection {
     if (record.holder === holder) await lock.write(record, { holder: '', isWithoutTemporal: false });
   }
 
-  #report(problem: string): void {
+  #onFailure(problem: string): void {
+    // The holder may have been unable to renew for the same reason. A standby would be the first to find the Lease expired.
+    if (this.isStandby) this.#observed.resourceVersion = '';
     if (problem !== this.#problem) this.#options.log.warn({ problem }, 'failed to update the leader Lease; retrying');
     this.#problem = problem;
   }

@@ -1,7 +1,12 @@
 /** Reads and writes the Lease that elects the leader. election.ts decides when. */
 
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
-import { LEADER_VERSION_ANNOTATION, LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../crds/api.ts';
+import {
+  LEADER_POD_REVISION_ANNOTATION,
+  LEADER_VERSION_ANNOTATION,
+  LEASE_NAME,
+  WITHOUT_TEMPORAL_ANNOTATION,
+} from '../../crds/api.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
@@ -19,9 +24,11 @@ export interface LeaseRecord {
   /** Empty if the Lease is free. */
   holder: string;
   isWithoutTemporal: boolean;
+  /** The revision of the holder, or else of the last one. Undefined if the Lease has never been held. */
+  revision: 'own' | 'other' | undefined;
 }
 
-export type LeaseClaim = Omit<LeaseRecord, 'resourceVersion'>;
+export type LeaseClaim = Omit<LeaseRecord, 'resourceVersion' | 'revision'>;
 
 export interface LeaseLock {
   read(): Promise<LeaseRecord>;
@@ -29,7 +36,7 @@ export interface LeaseLock {
   write(previous: LeaseRecord, claim: LeaseClaim): Promise<void>;
 }
 
-export function createLeaseLock(client: KubernetesClient, namespace: string): LeaseLock {
+export function createLeaseLock(client: KubernetesClient, namespace: string, podRevision = ''): LeaseLock {
   const ref = { namespace, name: LEASE_NAME };
   return {
     async read() {
@@ -41,6 +48,7 @@ export function createLeaseLock(client: KubernetesClient, namespace: string): Le
         resourceVersion: metadata.resourceVersion ?? '',
         holder: spec?.holderIdentity ?? '',
         isWithoutTemporal: metadata.annotations?.[WITHOUT_TEMPORAL_ANNOTATION] === 'true',
+        revision: compareRevision({ metadata, spec }, podRevision),
       };
     },
     async write({ resourceVersion, holder: previousHolder }, { holder, isWithoutTemporal }) {
@@ -49,7 +57,8 @@ export function createLeaseLock(client: KubernetesClient, namespace: string): Le
       const acquired = holder === previousHolder ? {} : { acquireTime: now };
       const annotations = {
         [WITHOUT_TEMPORAL_ANNOTATION]: isWithoutTemporal ? 'true' : null,
-        [LEADER_VERSION_ANNOTATION]: holder === '' ? null : `${readVersion()} ${holder}`,
+        [LEADER_VERSION_ANNOTATION]: describeHolder(holder),
+        [LEADER_POD_REVISION_ANNOTATION]: podRevision || null,
       };
       const body = {
         metadata: { annotations },
@@ -58,6 +67,18 @@ export function createLeaseLock(client: KubernetesClient, namespace: string): Le
       await client.patch(leases, ref, mergePatch({ resourceVersion }, body), REQUEST);
     },
   };
+}
+
+const describeHolder = (holder: string): string => `${readVersion()} ${holder}`.trimEnd();
+
+/** An older release leaves the annotations that it does not know, so they count only if they name the holder. */
+export function compareRevision(
+  { metadata: { annotations = {} }, spec }: Lease,
+  podRevision: string,
+): LeaseRecord['revision'] {
+  if (spec?.renewTime === undefined) return undefined;
+  const isOwnVersion = annotations[LEADER_VERSION_ANNOTATION] === describeHolder(spec.holderIdentity ?? '');
+  return isOwnVersion && (annotations[LEADER_POD_REVISION_ANNOTATION] ?? '') === podRevision ? 'own' : 'other';
 }
 
 const createLease = (client: KubernetesClient, namespace: string): Promise<Lease> =>

@@ -7,6 +7,7 @@ import type { Metrics } from '../metrics/registry.ts';
 import type { TemporalHealthCheck } from '../temporal/health-check.ts';
 import { LeaderElection } from './election.ts';
 import { createLeaseLock } from './lease.ts';
+import { mayOtherRevisionRun } from './revision.ts';
 
 interface Dependencies {
   stores: Stores;
@@ -21,15 +22,16 @@ const areWorkloadStoresFresh = ({ gameDeployments, gameStatefulSets, pods }: Sto
 /** `client` must not be shared, or renewals would queue behind the writes of a large rollout. */
 export function startLeaderElection(
   client: KubernetesClient,
-  { identity, leaderElectionNamespace }: ControllerConfig,
+  { identity, leaderElectionNamespace, podRevision }: ControllerConfig,
   { stores, metrics, log, temporalHealth }: Dependencies,
 ): LeaderElection {
   return new LeaderElection({
-    lock: createLeaseLock(client, leaderElectionNamespace),
+    lock: createLeaseLock(client, leaderElectionNamespace, podRevision),
     // Two processes may have been given the same identity.
     holder: `${identity}_${randomBytes(4).toString('hex')}`,
     temporal: temporalHealth,
     areStoresFresh: () => areWorkloadStoresFresh(stores),
+    mayOtherRevisionRun: () => mayOtherRevisionRun(client, leaderElectionNamespace, podRevision),
     onLeaderChange(isLeader) {
       metrics.setLeader(isLeader);
       log.info({}, isLeader ? 'became leader' : 'stopped leading');

@@ -10,7 +10,7 @@ import { connectTemporal, connectWorkers, type TemporalConnections } from './con
 import type { TemporalHealthCheck } from './health-check.ts';
 import { pingOverWorkerConnection, pingTemporal } from './ping.ts';
 import { checkSearchAttributes, registerSearchAttributesWithJitter } from './search-attributes.ts';
-import { startTaskWorkers, type TaskWorkers } from './task-workers.ts';
+import { createTaskWorkers, type TaskWorkers } from './task-workers.ts';
 import { prepareWorkflowBundle } from './workflow-bundle.ts';
 
 /** Generous, because this call waits behind the workflows of a busy server. */
@@ -18,7 +18,7 @@ const IDENTITY_CHECK_TIMEOUT_MS = 15_000;
 
 export interface TemporalSession extends Temporal {
   /** Also starts the periodic health check. @throws if a worker cannot be created. */
-  startWorkers(listQueues: Feature['workers']): Promise<TaskWorkers>;
+  createWorkers(listQueues: Feature['workers']): Promise<TaskWorkers>;
 }
 
 type Connections = TemporalConnections & { native: NativeConnection };
@@ -48,9 +48,9 @@ export async function openSession(options: SessionOptions): Promise<TemporalSess
   const temporal = { client, namespace, address };
   return {
     ...temporal,
-    startWorkers(listQueues) {
+    createWorkers(listQueues) {
       temporalHealth.monitor(() => checkTemporal(connections, clusterUid, ports.log), needsTemporal);
-      return startTaskWorkers({ temporal, connection, bundlePath, config, ports, listQueues });
+      return createTaskWorkers({ temporal, connection, bundlePath, config, ports, listQueues });
     },
   };
 }

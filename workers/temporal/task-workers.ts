@@ -22,29 +22,68 @@ export interface TaskWorkersOptions {
 export interface TaskWorkers {
   /** Resolves with the error if a worker stops unexpectedly. */
   failed: Promise<Error>;
-  areRunning(): boolean;
+  /** True if the workers poll, or are ready to. */
+  areUsable(): boolean;
+  poll(): void;
+  /** Drains the workers like `stop`, and creates others for the next `poll`, because a worker runs only once. */
+  standBy(): void;
   /** Cancels waiting activities immediately and lets in-flight writes finish. */
   stop(): Promise<void>;
 }
 
 const SHUTDOWN_FORCE_TIME = '15 seconds';
 
-/** @throws if a worker cannot be created. */
-export async function startTaskWorkers(options: TaskWorkersOptions): Promise<TaskWorkers> {
+/** The workers take no task until `poll`. @throws if a worker cannot be created. */
+export async function createTaskWorkers(options: TaskWorkersOptions): Promise<TaskWorkers> {
+  const failure = Promise.withResolvers<Error>();
+  const fail = (error: unknown): void => failure.resolve(error instanceof Error ? error : new Error(String(error)));
+  let group = await createGroup(options, fail);
+  let isStopped = false;
+  let steps = Promise.resolve();
+  const enqueue = (step: () => Promise<void> | void): void => {
+    steps = steps.then(() => (isStopped ? undefined : step())).catch(fail);
+  };
+  return {
+    failed: failure.promise,
+    areUsable: () => group.areUsable(),
+    poll: () => enqueue(() => group.poll()),
+    standBy: () =>
+      enqueue(async () => {
+        await group.stop();
+        group = await createGroup(options, fail);
+      }),
+    async stop() {
+      isStopped = true;
+      await steps;
+      await group.stop();
+    },
+  };
+}
+
+async function createGroup(
+  options: TaskWorkersOptions,
+  onFailure: (error: unknown) => void,
+): Promise<Pick<TaskWorkers, 'areUsable' | 'poll' | 'stop'>> {
   const { temporal, connection, config, ports } = options;
   const { namespace } = temporal;
   const completion = new AsyncCompletionClient({ connection, namespace, identity: config.identity });
   const checkpointed = new CheckpointedActivities(completion, ports.log);
   const workers = await Promise.all(buildWorkerOptions(options, checkpointed).map((each) => Worker.create(each)));
-  const runs = workers.map((worker) => worker.run());
-  const failed = new Promise<Error>((resolve) => {
-    for (const run of runs)
-      run.catch((error: unknown) => resolve(error instanceof Error ? error : new Error(String(error))));
-  });
+  let runs: Promise<void>[] | undefined;
+  const run = (worker: Worker): Promise<void> => worker.run().catch(onFailure);
+  /** Only the end of a run releases a worker's connection and threads. */
+  const release = (worker: Worker): Promise<void> => {
+    const ended = run(worker);
+    worker.shutdown();
+    return ended;
+  };
   return {
-    failed,
-    areRunning: () => workers.every((worker) => worker.getState() === 'RUNNING'),
+    areUsable: () => workers.every((worker) => ['INITIALIZED', 'RUNNING'].includes(worker.getState())),
+    poll() {
+      runs ??= workers.map(run);
+    },
     async stop() {
+      runs ??= workers.map(release);
       for (const worker of workers) if (worker.getState() === 'RUNNING') worker.shutdown();
       await Promise.allSettled([...runs, checkpointed.stop()]);
     },

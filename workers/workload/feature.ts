@@ -33,11 +33,15 @@ import { protectVolumeClaims } from './volume-claim-protection.ts';
 /** Time for a wave of writes to finish at shutdown. An unfinished wave is retried on another worker. */
 const WRITE_GRACE_TIME = '10 seconds';
 
-export function setUpWorkloads({ config, ports, temporalHealth }: FeatureContext): Feature {
+export function setUpWorkloads({ config, ports, temporalHealth, isStandby }: FeatureContext): Feature {
   const outageMode = new OutageMode(ports, temporalHealth, config.outageAfterMs);
   const claimPolicy = new PolicyCheck(ports, CLAIM_POLICY);
   const openGates = async (signal: AbortSignal): Promise<void> => {
-    const opener = startGateOpener({ ...ports, isTemporalUnavailable: () => temporalHealth.problem !== undefined });
+    const opener = startGateOpener({
+      ...ports,
+      isPaused: isStandby,
+      isTemporalUnavailable: () => temporalHealth.problem !== undefined,
+    });
     await once(signal, 'abort');
     await opener.stop();
   };

@@ -19,9 +19,11 @@ spec:
   # No controller is ready until Temporal is, and with OrderedReady an upgrade would not replace one that is not.
   podManagementPolicy: Parallel
   {{- else }}
-  # An old controller cannot run the workflows that a newer one starts, and would delay them.
+  # New replicas stand by, and take over when the last old one stops.
   strategy:
-    type: Recreate
+    type: RollingUpdate
+    # Set both. A default would have no field manager, and stay in the way of a rollback to the Recreate of 0.4.0.
+    rollingUpdate: { maxSurge: 100%, maxUnavailable: 0 }
   {{- end }}
   selector:
     matchLabels:
@@ -94,6 +96,10 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: POD_REVISION
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['{{ eq $mode "replace" | ternary "controller-revision-hash" "pod-template-hash" }}']
             - name: HOLDFAST_LEADER_ELECTION_NAMESPACE
               value: {{ quote .Release.Namespace }}
             - name: TEMPORAL_ADDRESS
