@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { LeaderElection } from './election.ts';
 import type { LeaseLock, LeaseRecord } from './lease.ts';
+import type { OtherReplicas } from './revision.ts';
 
 let lease: Omit<LeaseRecord, 'revision'> & { heldBy?: string };
 
@@ -16,7 +17,7 @@ const pass = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1_000);
 
 async function startReplica(holder: string, revision = 'old') {
   const state = {
-    mayOthersRun: true,
+    others: 'unknown' as OtherReplicas,
     isLeader: false,
     isCutOff: false,
     isFresh: true,
@@ -47,7 +48,7 @@ async function startReplica(holder: string, revision = 'old') {
       wasReachableAfter: (atMs) => state.checkedAtMs > atMs,
     },
     areStoresFresh: () => state.isFresh,
-    mayOtherRevisionRun: async () => state.mayOthersRun,
+    findOtherReplicas: async () => state.others,
     onLeaderChange: (isLeader) => {
       state.isLeader = isLeader;
     },
@@ -157,12 +158,23 @@ describe('with two revisions', () => {
 
   test('they take over at once if the pods show that no old replica is left, but not before the release', async () => {
     const [a, b, c, d] = await startUpgrade();
-    c.mayOthersRun = false;
+    c.others = 'none';
     await b.election.stop();
     await pass(60);
     expect(rolesOf(a, c, d)).toBe('leader standby standby');
     await a.election.stop();
     await pass(0.4);
+    expect(rolesOf(c, d)).toBe('leader follower');
+  });
+
+  test('they wait 5 s for an old replica that hangs while its pod is ready', async () => {
+    const [a, b, c, d] = await startUpgrade();
+    c.others = d.others = 'some';
+    b.isCutOff = true;
+    await a.election.stop();
+    await pass(4.9);
+    expect(rolesOf(c, d)).toBe('standby standby');
+    await pass(0.6);
     expect(rolesOf(c, d)).toBe('leader follower');
   });
 

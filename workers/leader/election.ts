@@ -10,6 +10,7 @@ import { formatErrorLine } from '../../core/errors.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { TemporalHealthCheck } from '../temporal/health-check.ts';
 import { LEASE_SECONDS, type LeaseLock, type LeaseRecord } from './lease.ts';
+import type { OtherReplicas } from './revision.ts';
 
 const LEASE_MS = LEASE_SECONDS * 1_000;
 /** A leader steps down this long after it sent its last successful renewal, well before the Lease expires. */
@@ -20,8 +21,15 @@ const RETRY_INTERVAL_MS = 1_000;
 const MAX_STALE_MS = 30_000;
 /** Nothing is reconciled from the release of the Lease until a standby has noticed it. */
 const STANDBY_INTERVAL_MS = 200;
-/** Time for an active follower, which reads the Lease every second, to notice that it is free. */
-const STANDBY_DELAY_MS = 1_500;
+/**
+ * How long a standby leaves the Lease to an active follower, which reads it every second. To see it expire, a follower needs
+ * one read for the last renewal, and another at the end. A pod may be ready although its node is dead.
+ */
+const STANDBY_DELAYS_MS: Record<OtherReplicas, { free: number; expired: number }> = {
+  none: { free: 0, expired: 0 },
+  unknown: { free: 1_500, expired: 3_000 },
+  some: { free: 5_000, expired: 5_000 },
+};
 /** Time for the active replicas to notice that Temporal is back: two health checks. */
 const RECONNECT_MS = 10_000;
 /** A health check that has not succeeded after this long has failed, or hangs. */
@@ -34,7 +42,7 @@ export interface LeaderElectionOptions {
   temporal: Pick<TemporalHealthCheck, 'problem' | 'unavailableForMs' | 'wasReachableAfter'>;
   areStoresFresh: () => boolean;
   /** Must not throw. */
-  mayOtherRevisionRun: () => Promise<boolean>;
+  findOtherReplicas: () => Promise<OtherReplicas>;
   onLeaderChange: (isLeader: boolean) => void;
   log: Logger;
 }
@@ -149,13 +157,12 @@ export class LeaderElection {
 
   /** A process with stale stores lets the others go first. It still leads if nobody else does. */
   async #mayAcquire({ holder }: LeaseRecord, nowMs: number): Promise<boolean> {
-    const { areStoresFresh, temporal, mayOtherRevisionRun } = this.#options;
+    const { areStoresFresh, temporal, findOtherReplicas } = this.#options;
     const isFresh = areStoresFresh();
     const waitMs = (holder === '' ? 0 : LEASE_MS) + (isFresh ? 0 : LEASE_MS);
     const overdueMs = nowMs - this.#observed.atMs - waitMs;
-    // To see a Lease expire, a follower needs one read for the last renewal, and another at the end.
-    const delayMs = this.isStandby ? STANDBY_DELAY_MS * (holder === '' ? 1 : 2) : 0;
-    if (overdueMs >= delayMs || (overdueMs >= 0 && !(await mayOtherRevisionRun()))) return true;
+    const others = this.isStandby && overdueMs >= 0 ? await findOtherReplicas() : 'none';
+    if (overdueMs >= STANDBY_DELAYS_MS[others][holder === '' ? 'free' : 'expired']) return true;
     // Only a later health check shows that the outage is the holder's alone.
     const sinceMs = this.#withoutTemporalSinceMs;
     return (

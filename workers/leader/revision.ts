@@ -6,20 +6,21 @@ import { pods } from '../../kubernetes/resource-types.ts';
 const CONTROLLER_PODS = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller';
 const REQUEST_TIMEOUT_MS = 500;
 
-/** False only if the chart's pods show that no replica of another revision could still take the Lease. */
-export async function mayOtherRevisionRun(
+/** Whether a replica of another revision could still take the Lease. Only the chart's pods show that. */
+export type OtherReplicas = 'some' | 'none' | 'unknown';
+
+export async function findOtherReplicas(
   client: Pick<KubernetesClient, 'list'>,
   namespace: string,
   podRevision: string,
-): Promise<boolean> {
-  if (podRevision === '') return true;
+): Promise<OtherReplicas> {
+  if (podRevision === '') return 'unknown';
   // A Deployment sets the first label, and a StatefulSet the second.
   const labelSelector = `${CONTROLLER_PODS},pod-template-hash!=${podRevision},controller-revision-hash!=${podRevision}`;
   try {
     const { items } = await client.list(pods, { namespace, labelSelector, timeoutMs: REQUEST_TIMEOUT_MS });
-    return items.some((pod) => isActive(pod) && isReady(pod));
+    return items.some((pod) => isActive(pod) && isReady(pod)) ? 'some' : 'none';
   } catch {
-    // The answer only shortens a wait.
-    return true;
+    return 'unknown';
   }
 }

@@ -7,7 +7,7 @@ import type { Metrics } from '../metrics/registry.ts';
 import type { TemporalHealthCheck } from '../temporal/health-check.ts';
 import { LeaderElection } from './election.ts';
 import { createLeaseLock } from './lease.ts';
-import { mayOtherRevisionRun } from './revision.ts';
+import { findOtherReplicas } from './revision.ts';
 
 interface Dependencies {
   stores: Stores;
@@ -31,7 +31,7 @@ export function startLeaderElection(
     holder: `${identity}_${randomBytes(4).toString('hex')}`,
     temporal: temporalHealth,
     areStoresFresh: () => areWorkloadStoresFresh(stores),
-    mayOtherRevisionRun: () => mayOtherRevisionRun(client, leaderElectionNamespace, podRevision),
+    findOtherReplicas: () => findOtherReplicas(client, leaderElectionNamespace, podRevision),
     onLeaderChange(isLeader) {
       metrics.setLeader(isLeader);
       log.info({}, isLeader ? 'became leader' : 'stopped leading');
