@@ -17,6 +17,10 @@ test('every image of a released chart is one that the release workflow pushes', 
   expect(parse(released).trialTemporal.image.tag).toBe('1.2.3');
 });
 
+test('the pods of a released chart go to the architecture of its images', () => {
+  expect(parse(released).nodeSelector).toEqual({ 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'amd64' });
+});
+
 test('released values match the schema and keep their comments', () => {
   const commentsOf = (text: string): string[] => text.match(/# .*/g) ?? [];
   expect(chartValuesSchema.safeParse(parse(released)).error).toBeUndefined();

@@ -21,6 +21,8 @@ export function withReleaseImages(values: string, registry: string, version: str
     document.setIn([...path, 'repository'], `${registry}/${name}`);
   // The other tags default to the chart's version.
   document.setIn(['trialTemporal', 'image', 'tag'], version);
+  // The release workflow builds no other architecture.
+  document.setIn(['nodeSelector', 'kubernetes.io/arch'], 'amd64');
   return document.toString({ lineWidth: 0 });
 }
 

@@ -162,6 +162,7 @@ nodeSelector:
   kubernetes.io/os: linux
 tolerations: []
 priorityClassName: ""
+# Any IDs work. Set the three to null to let the cluster assign them. On OpenShift the chart does that for you.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1000

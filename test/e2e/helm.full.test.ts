@@ -10,6 +10,9 @@ import { bootVm } from './vm/fixture.ts';
 
 const ROLLOUT = 'gamedeployment/default/arena/rollout';
 
+/** As OpenShift assigns them. The images have no such user in /etc/passwd. */
+const ASSIGNED_IDS = { runAsUser: 1_000_680_000, runAsGroup: 0, fsGroup: 1_000_680_000 };
+
 /** Runs in a pod: starts the dashboard there, and requests the script that its page names. */
 const FETCH_DASHBOARD_SCRIPT = `
   import { spawn } from 'node:child_process';
@@ -23,7 +26,7 @@ const FETCH_DASHBOARD_SCRIPT = `
   process.exit();`;
 
 describeWith(VM_PREREQUISITES, 'the chart on a real node', () => {
-  const cluster = useChart(1);
+  const cluster = useChart(1, { podSecurityContext: ASSIGNED_IDS });
   let original: Awaited<ReturnType<typeof readMatches>>;
   let runId: string;
 
@@ -45,8 +48,14 @@ describeWith(VM_PREREQUISITES, 'the chart on a real node', () => {
     expect(await pods(SYSTEM, '--selector=app.kubernetes.io/component=controller')).toMatchObject([running, running]);
   });
 
+  test('the image reaches the cluster and Temporal without a user name and a home', async () => {
+    const exec = (...command: string[]) => cluster.kubectl('exec', SYSTEM, 'deployment/holdfast', '--', ...command);
+    expect(await exec('id', '--user')).toBe(`${ASSIGNED_IDS.runAsUser}\n`);
+    expect(await exec('env', '--unset=HOME', 'holdfast', 'get', ARENA, '--namespace=default')).toContain('Paused');
+  });
+
   test('the image serves the prebuilt dashboard', async () => {
-    const node = ['node', '--input-type=module', '--eval', FETCH_DASHBOARD_SCRIPT];
+    const node = ['env', '--unset=HOME', 'node', '--input-type=module', '--eval', FETCH_DASHBOARD_SCRIPT];
     const response = await cluster.kubectl('exec', SYSTEM, 'deployment/holdfast', '--', ...node);
     expect(response).toBe('200 text/javascript; charset=utf-8\n');
   });
@@ -57,7 +66,7 @@ describeWith(VM_PREREQUISITES, 'the chart on a real node', () => {
     await cluster.exec('npm', ['run', 'image', '--', 'holdfast', `--push=${registry}`]);
     const changes = `--set=image.repository=${registry}/holdfast,image.tag=,trialTemporal.resources.requests.memory=300Mi`;
     await cluster.helm(['upgrade', ...RELEASE, '--reset-then-reuse-values', changes]);
-    expect((await uids(SYSTEM)).filter((uid) => !before.pods.includes(uid))).toHaveLength(3);
+    expect((await uids(SYSTEM)).filter((uid) => !before.pods.includes(uid))).toHaveLength(5);
     expect(await describeRollout()).toMatchObject({
       execution: { runId },
       status: 'WORKFLOW_EXECUTION_STATUS_RUNNING',

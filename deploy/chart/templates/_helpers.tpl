@@ -58,8 +58,14 @@ securityContext:
 
 {{/* Fields common to all pods. Service links are off because they would set HOLDFAST_* and TEMPORAL_* variables. */}}
 {{- define "holdfast.pod" -}}
+{{- $context := .Values.podSecurityContext | default dict }}
+{{- $ids := list $context.runAsUser $context.runAsGroup $context.fsGroup | toJson }}
+{{- /* OpenShift assigns IDs from the namespace's range, and refuses the chart's defaults. */}}
+{{- if and (.Capabilities.APIVersions.Has "security.openshift.io/v1") (eq $ids "[1000,1000,1000]") }}
+  {{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}
+{{- end -}}
 enableServiceLinks: false
-securityContext: {{ toJson (.Values.podSecurityContext | default dict) }}
+securityContext: {{ toJson $context }}
 {{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
 {{- if $value }}
 {{ $field }}: {{ toJson $value }}

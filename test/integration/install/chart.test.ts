@@ -140,6 +140,23 @@ describe('rendering', () => {
     await cluster.exec('kubectl', ['create', '--dry-run=server', '-f', '-'], { apiVersion: 'v1', kind: 'List', items });
   });
 
+  const IDS = { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 };
+  const OPENSHIFT = ['--api-versions=security.openshift.io/v1'];
+  test.each([
+    ['by default', {}, [], IDS],
+    ['on OpenShift', {}, OPENSHIFT, {}],
+    ['on OpenShift, if one is chosen', { runAsUser: 7 }, OPENSHIFT, { ...IDS, runAsUser: 7 }],
+    ['if they are null', { runAsUser: null, runAsGroup: null, fsGroup: null }, [], {}],
+  ])('the IDs of all pods %s', async (_, podSecurityContext, flags, ids) => {
+    const dashboard = { enabled: true, publicUrl: 'https://holdfast.example.com' };
+    const values = { podSecurityContext, dashboard, argoCd: { namespace: 'argocd' }, crds: { install: false } };
+    const objects = Object.values(await renderChart(cluster, values, ...flags));
+    const contexts = objects.flatMap(({ spec }) => (spec?.template ? [spec.template.spec.securityContext] : []));
+    expect(contexts.length).toBeGreaterThanOrEqual(6);
+    for (const context of contexts)
+      expect(context).toEqual({ runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' }, ...ids });
+  });
+
   test('escapes strings from values', async () => {
     const text = 'a: "b" #{{ c }}\n- d';
     const values = { extraArgs: [text], podAnnotations: { text }, temporal: { namespace: text } };
@@ -180,7 +197,7 @@ if (IS_FULL)
         '--server-side=false',
       );
       expect(notes).toContain('Production needs');
-      expect((await cluster.get('networkpolicies', NAMESPACE)).items).toHaveLength(2);
+      expect((await cluster.get('networkpolicies', NAMESPACE)).items).toHaveLength(3);
     });
 
     test('upgrades the CRDs', async () => {
