@@ -1,4 +1,4 @@
-/** The chart on two real nodes that a team shares: a developer's commands, and `kubectl drain` against the webhooks. */
+/** The chart's defaults on two real nodes that a team shares: a developer's commands, and `kubectl drain`. */
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFailed, test, vi } from 'vitest';
@@ -50,7 +50,6 @@ async function install(): Promise<void> {
   await cluster.helm(['install', ...RELEASE, '--create-namespace'], {
     ...CHART_IMAGE_VALUES,
     replicas: 1,
-    admission: { enabled: true },
   });
   await cluster.kubectl('cordon', 'real-1');
   await cluster.kubectl('uncordon', 'real-2');
@@ -102,7 +101,6 @@ describeWith(REAL_NODE_PREREQUISITES, 'a shared cluster', () => {
     const polls = async () => (await runs())[0]?.status?.metricResults?.[0]?.count ?? 0;
     const before = await polls();
     await eventually('the drain has had time for two more attempts', async () => (await polls()) > before + 10);
-    await expect(cluster.kubectl('delete', `pod/${pod?.metadata.name}`)).rejects.toThrow('its pre-delete hook');
 
     await cluster.helm(['upgrade', ...RELEASE, '--reuse-values', '--set=logLevel=debug']);
     expect(await player.send('version')).toBe('1');

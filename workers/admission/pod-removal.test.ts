@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import { formatErrorLine } from '../../core/errors.ts';
 import { ownerReference } from '../../core/pods/new-pod.ts';
 import { STATE_LABEL } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -138,5 +139,41 @@ describe('a pod of a fleet', () => {
     const { objects, review } = setUp('claimed');
     objects.Namespace = { metadata: { deletionTimestamp: iso(NOW) } };
     expect(await review()).toEqual({ allowed: true });
+  });
+});
+
+describe('with the scope drains', () => {
+  const pod = aPod('r1', 'a').build();
+  pod.spec.nodeName = 'secret-node';
+  pod.metadata.ownerReferences = [ownerReference(aWorkload())];
+
+  function setUp(readNode: () => Promise<object>) {
+    const get = vi.fn(({ kind }: { kind: string }) => (kind === 'Pod' ? Promise.resolve(pod) : readNode()));
+    const readKinds = () => get.mock.calls.map(([{ kind }]) => kind);
+    return { readKinds, review: pluginWith(get, {}, { removalScope: 'drains' }) };
+  }
+
+  test('a request cannot claim that the node is cordoned', async () => {
+    const { review, readKinds } = setUp(async () => ({ spec: {} }));
+    const object = { metadata: { name: 'a' }, spec: { nodeName: 'cordoned', unschedulable: true } };
+    expect(await review({ object })).toEqual({ allowed: true });
+    expect(readKinds()).toEqual(['Pod', 'Node']);
+  });
+
+  test('a deletion is allowed unread', async () => {
+    const { review, readKinds } = setUp(async () => ({ spec: { unschedulable: true } }));
+    expect(await review({ operation: 'DELETE', subResource: undefined, oldObject: pod })).toEqual({ allowed: true });
+    expect(readKinds()).toEqual([]);
+  });
+
+  test('an error does not name the node', async () => {
+    const problem = 'the pod or its node could not be read';
+    const message = `Holdfast could not check whether the pod may be removed (${problem}). Repeat the request.`;
+    const { review } = setUp(() => Promise.reject(apiError('unavailable')));
+    expect(await review()).toEqual({ allowed: false, isError: true, message });
+    const failure = await setUp(() => Promise.reject(new Error('secret-node')))
+      .review()
+      .catch(formatErrorLine);
+    expect(failure).toBe(problem);
   });
 });

@@ -33,6 +33,8 @@ test('can be enabled on a release that predates the values, and keeps its certif
   const upgrade = (set: string) =>
     cluster.helm(['upgrade', 'holdfast', 'deploy/chart', '--reuse-values', '--set', set]);
 
+  await upgrade('safeDefaults=true');
+  expect((await cluster.get(WEBHOOKS)).metadata.annotations).toMatchObject({ 'holdfast.dev/removal-scope': 'drains' });
   await upgrade('admission.enabled=true');
   const { data } = await cluster.get('secret/holdfast-admission');
   const read = (key: string) => new X509Certificate(Buffer.from(data[key], 'base64'));
@@ -43,6 +45,40 @@ test('can be enabled on a release that predates the values, and keeps its certif
   expect((await cluster.get('secret/holdfast-admission')).data).toEqual(data);
   const webhook = { failurePolicy: 'Ignore', clientConfig: { caBundle: data['ca.crt'] } };
   expect((await cluster.get(WEBHOOKS)).webhooks).toMatchObject([webhook, webhook, webhook]);
+});
+
+const FROM_CONFIG_MAP = { valueFrom: { configMapKeyRef: { name: 'holdfast-defaults', key: 'safeDefaults' } } };
+
+test.each([
+  ['drains', { safeDefaults: true }, 'Fail', undefined],
+  ['stored', {}, 'Ignore', { name: 'HOLDFAST_ADMISSION_ENFORCE', ...FROM_CONFIG_MAP }],
+])(
+  'without admission.enabled, the scope %s has webhooks only for evictions',
+  async (scope, values, policy, variable) => {
+    const objects = await render({ enabled: false, failurePolicy: 'Fail' }, values);
+    const rules = [{ resources: ['pods/eviction'] }];
+    expect(objects[WEBHOOKS]).toMatchObject({
+      metadata: { annotations: { 'holdfast.dev/removal-scope': scope } },
+      webhooks: [
+        { name: 'pod-eviction.holdfast.dev', failurePolicy: policy, rules },
+        { name: 'last-replica.holdfast.dev', failurePolicy: 'Ignore', rules },
+      ],
+    });
+    const { args, env } = objects['Deployment/holdfast-admission'].spec.template.spec.containers[0];
+    const flags = Object.fromEntries(args.map((arg: string) => arg.slice(2).split('=')));
+    const { admission } = readAdmissionProcessConfig(flags, {});
+    expect(admission).toMatchObject({ removalScope: 'drains', failurePolicy: policy });
+    expect(env[1]).toEqual(variable);
+  },
+);
+
+test.each([
+  [{}, { safeDefaults: false }],
+  [{ podRemoval: { enabled: false } }, { safeDefaults: true }],
+  [{ podRemoval: { enabled: false } }, {}],
+])('admission values %j with %j give no admission server', async (admission, values) => {
+  const objects = await render({ enabled: false, ...admission }, { ...values, networkPolicy: { enabled: true } });
+  expect(Object.keys(objects).join()).not.toMatch(/holdfast-admission|Webhook/);
 });
 
 test.each([
@@ -69,6 +105,7 @@ test('leaves the Secret and the CA to cert-manager, and opens the port in the Ne
   expect(JSON.stringify(objects)).not.toMatch(/caBundle|Secret\//);
   expect(objects[WEBHOOKS].metadata.annotations).toEqual({
     'admissions.enforcer/disabled': 'true',
+    'holdfast.dev/removal-scope': 'all',
     'cert-manager.io/inject-ca-from': 'holdfast-system/serving',
   });
   const { volumes } = objects['Deployment/holdfast-admission'].spec.template.spec;

@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import type { Node, Pod } from '../../crds/kubernetes.ts';
+import { iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { COMPONENT_LABEL, decideLastReplica, isDraining, RECOVERY_MS } from './drains.ts';
+
+const tainted = (key: string, effect = 'NoSchedule') => ({ taints: [{ key, effect }] });
+
+test.each([
+  [{ unschedulable: true }, true],
+  [tainted('ToBeDeletedByClusterAutoscaler'), true],
+  [tainted('karpenter.sh/disrupted'), true],
+  [tainted('DeletionCandidateOfClusterAutoscaler', 'PreferNoSchedule'), false],
+  [tainted('dedicated'), false],
+  [{}, false],
+])('a node with %j is being drained: %s', (spec, expected) => {
+  expect(isDraining({ metadata: { name: 'node' }, spec } as Node)).toBe(expected);
+});
+
+type State = 'ready' | 'unready' | 'terminating' | 'pending' | 'long pending';
+
+function aReplica(component: string, state: State, uid: string): Pod {
+  const creationTimestamp = iso(state === 'pending' ? NOW : NOW - RECOVERY_MS);
+  const deletionTimestamp = state === 'terminating' ? iso(NOW) : undefined;
+  const conditions = [{ type: 'Ready', status: state === 'unready' ? 'False' : 'True' }];
+  return {
+    metadata: { name: uid, uid, labels: { [COMPONENT_LABEL]: component }, creationTimestamp, deletionTimestamp },
+    spec: { containers: [] },
+    status: state.includes('pending') ? {} : { conditions, containerStatuses: [{ state: { running: {} } }] },
+  } as Pod;
+}
+
+test.each<[string, State[], boolean, string]>([
+  ['admission', ['ready', 'ready'], true, 'budget'],
+  ['admission', ['unready', 'pending'], true, 'budget'],
+  ['admission', ['ready', 'terminating'], false, 'hold'],
+  ['admission', ['ready', 'pending'], false, 'hold'],
+  ['admission', ['ready', 'long pending'], true, 'hold'],
+  ['admission', ['ready', 'long pending'], false, 'release'],
+  ['admission', ['ready', 'unready'], false, 'release'],
+  ['controller', ['ready'], true, 'budget'],
+  ['controller', ['unready', 'unready'], true, 'budget'],
+  ['controller', ['unready', 'long pending'], true, 'hold'],
+  ['controller', ['unready', 'long pending'], false, 'release'],
+])('the first %s pod of %j, while a drain waits: %s, gets %s', (component, states, isDrainWaiting, expected) => {
+  const replicas = states.map((state, index) => aReplica(component, state, String(index)));
+  const input = { pod: replicas[0]!, replicas, isDrainWaiting, recoveryMs: RECOVERY_MS, nowMs: NOW };
+  expect(decideLastReplica(input)).toBe(expected);
+});
