@@ -17,6 +17,7 @@ import { addPlanCommand } from './plan/command.ts';
 import { createProgram, reportingFailures } from './program.ts';
 import { addRollbackCommand } from './rollback.ts';
 import { addRolloutCommands } from './rollout-commands.ts';
+import { addSetupCommand } from './setup.ts';
 import { addStatusCommand } from './status.ts';
 import { addTemplateCommands } from './template-commands.ts';
 
@@ -26,6 +27,7 @@ export function buildProgram(): Command {
   addControllerCommand(program);
   addAdmissionCommand(program);
   addAdmissionCertificateCommand(program);
+  addSetupCommand(program);
   addInstallCommand(program);
   addDoctorCommand(program);
   addGetCommand(program);

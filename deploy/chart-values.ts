@@ -24,7 +24,11 @@ const image = z.strictObject({
   pullPolicy: z.enum(['Always', 'IfNotPresent', 'Never']),
 });
 
+const imageName = text.regex(/^\S*$/).optional();
+
 const temporal = z.strictObject({
+  postgres: z.strictObject({ secretName: text.optional(), resources: object }).optional(),
+  images: z.strictObject({ proxy: imageName, server: imageName, tools: imageName, ui: imageName }).optional(),
   address: text.regex(/^((\[[0-9a-fA-F:]+\]|[\w.-]+):\d{1,5})?$/),
   namespace: name,
   apiKey: z.strictObject({ secretName: text, key: name }),
@@ -151,5 +155,5 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   hooks: hooks.partial().optional(),
   execHooks: z.strictObject({ enabled: flag.optional() }).optional(),
   userRoles: flag.optional(),
-  busyboxImage: text.regex(/^\S*$/).optional(),
+  busyboxImage: imageName,
 });

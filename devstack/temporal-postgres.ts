@@ -1,12 +1,8 @@
-/**
- * Temporal's production server on PostgreSQL, as in docker-compose.yml. Unlike the development server, it limits the
- * length of IDs, and it keeps listening while its database is down.
- */
-import { existsSync, realpathSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { BinaryName } from './binaries.ts';
 import { childEnvironment } from './child-environment.ts';
 import { findPorts } from './ports.ts';
+import { describePostgres, POSTGRES_USER } from './postgres.ts';
 import { onPath } from './prerequisites.ts';
 import type { ProcessSpec } from './process.ts';
 import { run } from './run.ts';
@@ -15,7 +11,6 @@ import { type ServerContext, temporalConfigPath } from './servers.ts';
 export const POSTGRES_BINARIES: readonly BinaryName[] = ['postgres', 'temporal-server', 'temporal-sql-tool'];
 export const POSTGRES_PREREQUISITE = onPath('micromamba', 'PostgreSQL');
 
-const USER = 'temporal';
 /** Each database with the name of its schema, which is embedded in `temporal-sql-tool`. */
 const SCHEMAS = { temporal: 'postgresql/v12/temporal', temporal_visibility: 'postgresql/v12/visibility' };
 const DYNAMIC_CONFIG = join(import.meta.dirname, '..', 'deploy', 'compose', 'dynamic-config.yaml');
@@ -37,46 +32,10 @@ export async function describeTemporalOnPostgres(
   context: ServerContext,
 ): Promise<Record<'postgres' | 'temporal', Server>> {
   const { DB_PORT, ...others } = await findPorts(['DB_PORT', ...PORT_VARIABLES]);
-  return { postgres: describePostgres(context, DB_PORT), temporal: describeTemporal(context, DB_PORT, others) };
-}
-
-function describePostgres({ dir, binaries }: ServerContext, port: number): Server {
-  const bin = dirname(realpathSync(binaries.postgres));
-  const data = join(dir, 'postgres');
-  const settings = [
-    'listen_addresses=127.0.0.1',
-    `port=${port}`,
-    'unix_socket_directories=',
-    // A killed server would leave files in /dev/shm.
-    'dynamic_shared_memory_type=mmap',
-    // Commits still survive a crash of the server, because the host's page cache does.
-    'fsync=off',
-  ];
   return {
-    ...withoutRoot(join(bin, 'postgres'), ['-D', data, ...settings.flatMap((setting) => ['-c', setting])]),
-    async beforeStart() {
-      if (existsSync(data)) return;
-      const options = [`--username=${USER}`, '--auth=trust', '--encoding=UTF8', '--no-locale', '--no-sync'];
-      const { command, args } = withoutRoot(join(bin, 'initdb'), [...options, data]);
-      await run(command, args);
-    },
-    async isReady() {
-      await run(join(bin, 'pg_isready'), [
-        '--host=127.0.0.1',
-        `--port=${port}`,
-        `--username=${USER}`,
-        '-d',
-        'postgres',
-      ]);
-      return true;
-    },
+    postgres: describePostgres(context.dir, context.binaries.postgres, DB_PORT),
+    temporal: describeTemporal(context, DB_PORT, others),
   };
-}
-
-/** PostgreSQL does not run as root. In a user namespace it has another user ID, and can still read root's cache. */
-function withoutRoot(command: string, args: string[]): Pick<Server, 'command' | 'args'> {
-  if (process.getuid?.() !== 0) return { command, args };
-  return { command: 'unshare', args: ['--map-user=65534', '--map-group=65534', command, ...args] };
 }
 
 function describeTemporal(context: ServerContext, databasePort: number, otherPorts: Record<string, number>): Server {
@@ -89,7 +48,7 @@ function describeTemporal(context: ServerContext, databasePort: number, otherPor
       ...Object.fromEntries(Object.entries(ports).map(([name, port]) => [name, String(port)])),
       DB: 'postgres12',
       POSTGRES_SEEDS: '127.0.0.1',
-      POSTGRES_USER: USER,
+      POSTGRES_USER,
       BIND_ON_IP: '127.0.0.1',
       DYNAMIC_CONFIG_FILE_PATH: DYNAMIC_CONFIG,
       LOG_LEVEL: 'warn',
@@ -104,7 +63,7 @@ function describeTemporal(context: ServerContext, databasePort: number, otherPor
 
 /** Idempotent, so that `--dir` can name the folder of an earlier run. */
 async function createSchemas({ binaries }: ServerContext, port: number): Promise<void> {
-  const connection = ['--plugin=postgres12', '--endpoint=127.0.0.1', `--port=${port}`, `--user=${USER}`];
+  const connection = ['--plugin=postgres12', '--endpoint=127.0.0.1', `--port=${port}`, `--user=${POSTGRES_USER}`];
   for (const [database, schema] of Object.entries(SCHEMAS)) {
     const steps = [['create'], ['setup-schema', '--version=0.0'], ['update-schema', `--schema-name=${schema}`]];
     for (const step of steps)

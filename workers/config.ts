@@ -41,6 +41,8 @@ export interface ControllerConfig {
   busyboxImage: string;
   cachedWorkflows: number;
   registerSearchAttributes: boolean;
+  /** The chart runs Temporal, with its Secrets in the namespace of the Lease. */
+  hasBuiltInTemporal: boolean;
   /** Absent unless VMs are enabled. */
   vms?: VmConfig;
   /** Absent unless Deployments are managed. */
@@ -151,11 +153,18 @@ const REGISTER = setting(
   booleanValue,
   'register missing Temporal search attributes at startup, as `holdfast install` does',
 );
+const BUILT_IN_TEMPORAL = setting(
+  '--built-in-temporal',
+  undefined,
+  'false',
+  booleanValue,
+  "make and renew the certificates of the chart's Temporal, connect with one, and create the Temporal namespace; the chart sets this",
+);
 
 /** The settings that have a flag and a `HOLDFAST_*` variable, in `--help` order. */
 export const SETTINGS: readonly Setting[] = [
   ...[LISTEN, METRICS_MODE, IDENTITY, LEADER_ELECTION_NAMESPACE, OUTAGE_AFTER, LOG_LEVEL, WRITE_QPS, WRITE_BURST],
-  ...[OBSERVE_SLOTS, MOVE_SLOTS, HOOK_SLOTS, CACHED, REGISTER],
+  ...[OBSERVE_SLOTS, MOVE_SLOTS, HOOK_SLOTS, CACHED, REGISTER, BUILT_IN_TEMPORAL],
   ...HOOK_SETTINGS,
   BUSYBOX_IMAGE,
   ...DEPLOYMENT_SETTINGS,
@@ -188,6 +197,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     busyboxImage: read<string>(BUSYBOX_IMAGE),
     cachedWorkflows: read<number>(CACHED),
     registerSearchAttributes: read<boolean>(REGISTER),
+    hasBuiltInTemporal: read<boolean>(BUILT_IN_TEMPORAL),
     vms: readVmConfig(read),
     deployments: readDeploymentConfig(read),
     admission: readAdmissionConfig(read),

@@ -23,7 +23,15 @@ extraArgs: []
 extraEnv: []
 
 temporal:
-  # host:port of the Temporal frontend. If empty, the chart runs the trial Temporal below.
+  postgres:
+    # For production: the chart runs two Temporal servers on this database. The Secret has the keys host, dbname, user
+    # and password, and may have port, sslmode and ca.crt.
+    secretName: ""
+    # For each server. If empty, requests of 250m CPU and 512Mi.
+    resources: {}
+  # Mirrors of these images on Docker Hub: nginx, and for PostgreSQL temporalio/server, admin-tools and ui.
+  images: { proxy: "", server: "", tools: "", ui: "" }
+  # host:port of a Temporal that you run, or of Temporal Cloud. Without this or a database, the chart runs the trial Temporal.
   address: ""
   # One Temporal namespace for each cluster. With an address given, it must exist.
   namespace: default
@@ -44,7 +52,7 @@ temporal:
     clientCertificate:
       secretName: ""
 
-# Temporal's development server: one pod, SQLite on a volume, no authentication. Not for production.
+# Temporal's development server: one pod with SQLite on a volume. Not for production.
 trialTemporal:
   image:
     repository: docker.io/temporalio/temporal
@@ -157,7 +165,7 @@ podAnnotations: {}
 # If empty, the replicas prefer different nodes.
 affinity: {}
 
-# For the controller and the trial Temporal.
+# For the controller and Temporal.
 nodeSelector:
   kubernetes.io/os: linux
 tolerations: []
@@ -184,7 +192,7 @@ prometheusRule:
   labels: {}
 
 networkPolicy:
-  # Admits only metrics and admission traffic to the controller, and only the controller to the trial Temporal.
+  # Admits only metrics and admission traffic to the controller, and only the controller to the chart's Temporal.
   enabled: false
   # NetworkPolicy peers that may scrape metrics. If empty, all may.
   metricsFrom: []

@@ -6,7 +6,7 @@ import { buildBinaries } from '../build.ts';
 import { abortOnInterrupt } from '../interruption.ts';
 import { buildImage, IMAGE_PREREQUISITES, type ImageDefinition, log, pushImage } from './build.ts';
 import { holdfastImage } from './holdfast.ts';
-import { temporalImage } from './temporal.ts';
+import { temporalImage, temporalProxyImage } from './temporal.ts';
 import { vmAgentImage } from './vm-agent.ts';
 import { vmRuntimeImage } from './vm-runtime.ts';
 
@@ -16,10 +16,11 @@ const IMAGES: ReadonlyMap<string, ImageDefinition> = new Map([
   ['vm-runtime', vmRuntimeImage],
   ['vm-agent', vmAgentImage],
   ['temporal', temporalImage],
+  ['temporal-proxy', temporalProxyImage],
 ]);
 const NAMES = [...IMAGES.keys()];
 /** VMs run only on x86-64. */
-const DEFAULT_NAMES = process.arch === 'x64' ? NAMES.filter((name) => name !== 'temporal') : ['holdfast'];
+const DEFAULT_NAMES = process.arch === 'x64' ? NAMES.filter((name) => !name.startsWith('temporal')) : ['holdfast'];
 const OUTPUT = resolve(import.meta.dirname, '../../out/images');
 
 const HELP = `Usage: npm run image -- [options] [image...]

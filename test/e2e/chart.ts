@@ -60,20 +60,29 @@ export async function startPausedCanary(cluster: ChartFixture) {
   return matches;
 }
 
-/** Runs `temporal workflow <subcommand>` through the trial Temporal's Service. */
-export async function runWorkflowCommand(
-  { get, exec }: ChartFixture,
-  id: string,
-  subcommand: string,
-  ...args: string[]
-) {
-  const { clusterIP } = (await get('service/holdfast-temporal', SYSTEM)).spec;
-  return exec('in-cluster', [
+/** Runs `temporal workflow <subcommand>` as a pipeline would: through Temporal's Service, with the client certificate. */
+export async function runWorkflowCommand(cluster: ChartFixture, id: string, subcommand: string, ...args: string[]) {
+  const env = await readPipelineEnvironment(cluster);
+  return cluster.exec('in-cluster', [
+    'env',
+    ...env,
     'temporal',
     'workflow',
     subcommand,
-    `--address=${clusterIP}:7233`,
     `--workflow-id=${id}`,
     ...args,
   ]);
+}
+
+/** The TEMPORAL_* variables for a command in the cluster's network, as arguments of `env`. */
+export async function readPipelineEnvironment({ get }: Commands) {
+  const [service, { data }] = (await get('service/holdfast-temporal', 'secret/holdfast-temporal-client', SYSTEM)).items;
+  const read = (key: string) => Buffer.from(data[key], 'base64').toString();
+  return [
+    `TEMPORAL_ADDRESS=${service.spec.clusterIP}:7233`,
+    'TEMPORAL_TLS_SERVER_NAME=holdfast-temporal.holdfast-system.svc',
+    `TEMPORAL_TLS_SERVER_CA_CERT_DATA=${read('ca.crt')}`,
+    `TEMPORAL_TLS_CLIENT_CERT_DATA=${read('tls.crt')}`,
+    `TEMPORAL_TLS_CLIENT_KEY_DATA=${read('tls.key')}`,
+  ];
 }

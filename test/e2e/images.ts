@@ -2,9 +2,10 @@
 import { buildGameServer } from '../../devstack/arena/image.ts';
 import type { Log } from '../../devstack/build.ts';
 import { buildShop } from '../../devstack/gateway/shop.ts';
+import { pushImage } from '../../devstack/images/build.ts';
 import { buildCachedImage, type CachedImage, publishCachedImages } from '../../devstack/images/cached.ts';
 import { holdfastImage } from '../../devstack/images/holdfast.ts';
-import { temporalImage } from '../../devstack/images/temporal.ts';
+import { temporalImage, temporalProxyImage, temporalServerImage } from '../../devstack/images/temporal.ts';
 import { missingPrerequisites } from '../../devstack/prerequisites.ts';
 import { CACHED_BUSYBOX } from '../../devstack/real-nodes/busybox.ts';
 import type { Devstack } from '../../devstack/stack.ts';
@@ -24,6 +25,14 @@ const TEMPORAL: CachedImage = {
   definition: temporalImage,
   sources: ['devstack/{binaries.ts,go.mod}'],
 };
+/** These have the chart's default names, so that the same values also suit an earlier release. */
+const PROXY: CachedImage = { name: 'library/nginx:1.30-alpine', definition: temporalProxyImage, sources: [] };
+const TEMPORAL_SERVER: CachedImage = {
+  name: 'temporalio/server:1.31.0',
+  definition: temporalServerImage,
+  sources: ['devstack/binaries.ts'],
+};
+const TEMPORAL_SERVER_NAMES = [TEMPORAL_SERVER.name, 'temporalio/admin-tools:1.31.0', 'temporalio/ui:2.49.1'];
 
 function imageValues(name: string) {
   const [repository, tag] = name.split(':');
@@ -43,11 +52,16 @@ export const VM_VALUES = {
 };
 
 export const publishChartImages = ({ env }: Devstack): Promise<void> =>
-  publishCachedImages(env.DEVSTACK_REGISTRY, [HOLDFAST, TEMPORAL]);
+  publishCachedImages(env.DEVSTACK_REGISTRY, [HOLDFAST, TEMPORAL, PROXY]);
+
+export async function publishProductionTemporal({ env }: Devstack): Promise<void> {
+  const layout = await buildCachedImage(TEMPORAL_SERVER);
+  for (const name of TEMPORAL_SERVER_NAMES) await pushImage(layout, `${env.DEVSTACK_REGISTRY}/${name}`);
+}
 
 /** Builds the images and the guest into the cache, without a stack. Does nothing on a machine that cannot run them. */
 export async function buildTestImages(log: Log): Promise<void> {
   if (missingPrerequisites(VM_PREREQUISITES).length > 0) return;
-  const images = [HOLDFAST, TEMPORAL, CACHED_BUSYBOX, ...CACHED_VM_IMAGES];
+  const images = [HOLDFAST, TEMPORAL, PROXY, CACHED_BUSYBOX, ...CACHED_VM_IMAGES];
   await Promise.all([buildGameServer(), buildShop(), ...images.map((image) => buildCachedImage(image, { log }))]);
 }

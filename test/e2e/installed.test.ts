@@ -17,6 +17,7 @@ import { ARENA, readMatches, runWorkflowCommand, SYSTEM, startPausedCanary, useC
 import { podsOf } from './fixture.ts';
 import { arenaFleet, claimAndJoin, waitForOffers, waitForRemoval } from './fleet.ts';
 import { Shop } from './shop.ts';
+import { expectAccessByPortForward, tryTemporalPorts } from './temporal.ts';
 import { bootVm, expectDataToSurvive, expectNoForbiddenWrites } from './vm/fixture.ts';
 import { backUpWhileCounting, bootWithDataDisk, createRepository, startCounting } from './vm/repository.ts';
 import { createBackup, expectBackupToEnd, expectMigration, NAT } from './vm/transfers.ts';
@@ -35,6 +36,13 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
     expect(await exec('id', '-u')).toBe('1000\n');
     await expect(exec('touch', '/tmp/file')).rejects.toThrow('Read-only file system');
   });
+
+  test.concurrent('a pod in another namespace is refused on every port of Temporal', async () => {
+    expect(await tryTemporalPorts(cluster)).toEqual([{ 7233: 'needs a certificate' }]);
+  });
+
+  test.concurrent('an administrator reaches Temporal and its UI through a port-forward', () =>
+    expectAccessByPortForward(cluster, 'holdfast-temporal-0'));
 
   test.concurrent('a canary updates game servers in place, and /dev/shm survives', async () => {
     const before = await startPausedCanary(cluster);

@@ -8,7 +8,7 @@ import { type Commands, commandsFor, ROOT } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { aDeployment } from '../support/fixtures/deployments.ts';
 import { describeWith } from '../support/prerequisites.ts';
-import { RELEASE, SYSTEM } from './chart.ts';
+import { RELEASE, readPipelineEnvironment } from './chart.ts';
 import { CHART_IMAGE_VALUES, publishChartImages } from './images.ts';
 
 describeWith(REAL_NODE_PREREQUISITES, 'the chart in replace mode', () => {
@@ -43,14 +43,9 @@ describeWith(REAL_NODE_PREREQUISITES, 'the chart in replace mode', () => {
     expect((await cluster.get('replicasets')).items).toMatchObject([{ status: { availableReplicas: 2 } }]);
 
     await publishGameServer(stack, 2);
-    const { clusterIP } = (await cluster.get('service/holdfast-temporal', SYSTEM)).spec;
+    const env = await readPipelineEnvironment(cluster);
     const holdfast = (...args: string[]) =>
-      cluster.exec('in-cluster', [
-        process.execPath,
-        join(ROOT, 'cli/main.ts'),
-        ...args,
-        `--temporal-address=${clusterIP}:7233`,
-      ]);
+      cluster.exec('in-cluster', ['env', ...env, process.execPath, join(ROOT, 'cli/main.ts'), ...args]);
     expect(await holdfast('retry', 'deployment/arena')).toContain('pulled again on 1 node');
     await waitForPause('PausedByCanaryPauseStep');
     expect((await cluster.get('imageloaders')).items).toEqual([]);

@@ -1,4 +1,4 @@
-/** Keeps the first certificate that the chart offers. See deploy/chart/templates/admission-certificate.yaml. */
+/** Keeps the first certificate that the chart offers. See deploy/chart/templates/setup.yaml. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';

@@ -1,10 +1,16 @@
 /** Connects to Temporal. As in the Temporal CLI, flags take precedence over TEMPORAL_* and the configuration file. */
-import { Client, Connection, isGrpcServiceError } from '@temporalio/client';
+import { Client, Connection, isGrpcServiceError, type TLSConfig } from '@temporalio/client';
 import { type ClientConnectConfig, loadClientConnectConfig } from '@temporalio/envconfig';
 import type { NativeConnection } from '@temporalio/worker';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { diagnoseConnection, type TemporalEndpoint } from './diagnose-connection.ts';
 import { readNamespace, retryInterceptor } from './ping.ts';
+
+/** How the controller connects to the Temporal that the chart runs. */
+export interface BuiltInTemporal {
+  tls: TLSConfig;
+  ensureNamespace(connection: Connection, namespace: string): Promise<void>;
+}
 
 export interface TemporalTarget {
   temporalAddress?: string;
@@ -14,6 +20,7 @@ export interface TemporalTarget {
   ignoresEnvironment?: boolean;
   /** Defaults to 10 s. */
   connectTimeoutMs?: number;
+  builtIn?: BuiltInTemporal;
 }
 
 export interface TemporalConnections {
@@ -45,13 +52,13 @@ export const isTransientTemporalError = (error: unknown): boolean =>
 
 /** @throws UserFacingError if the configuration cannot be read. */
 export function readTemporalOptions(
-  target: Pick<TemporalTarget, 'temporalAddress' | 'temporalNamespace' | 'ignoresEnvironment'>,
+  target: Pick<TemporalTarget, 'temporalAddress' | 'temporalNamespace' | 'ignoresEnvironment' | 'builtIn'>,
 ) {
   try {
     const { connectionOptions, namespace } = target.ignoresEnvironment ? EMPTY_CONFIG : loadClientConnectConfig();
     const address = target.temporalAddress ?? connectionOptions.address ?? DEFAULT_ADDRESS;
     return {
-      options: { ...connectionOptions, address },
+      options: { ...connectionOptions, address, ...(target.builtIn && { tls: target.builtIn.tls }) },
       address,
       namespace: target.temporalNamespace ?? namespace ?? 'default',
     };
@@ -72,6 +79,9 @@ export async function connectTemporal(target: TemporalTarget): Promise<TemporalC
     Connection.connect({ ...plain, connectTimeout, channelArgs: RECONNECT_SOON, interceptors: [retryInterceptor] }),
   );
   try {
+    await connection.withDeadline(Date.now() + connectTimeout, async () =>
+      target.builtIn?.ensureNamespace(connection, namespace),
+    );
     await readNamespace(connection, namespace, connectTimeout);
   } catch (cause) {
     await connection.close();

@@ -1,12 +1,13 @@
 /** The process's connection to Temporal, from the start-up checks to the workers. */
 import type { NativeConnection } from '@temporalio/worker';
 import type { Logger } from 'pino';
+import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { ControllerConfig } from '../config.ts';
 import type { Feature, FeaturePorts, Temporal } from '../feature.ts';
 import { temporalLogger } from '../log.ts';
 import type { Shutdown } from '../shutdown.ts';
 import { claimCluster, ensureIdentityWorkflow } from './cluster-identity.ts';
-import { connectTemporal, connectWorkers, type TemporalConnections } from './connection.ts';
+import { connectTemporal, connectWorkers, type TemporalConnections, type TemporalTarget } from './connection.ts';
 import type { TemporalHealthCheck } from './health-check.ts';
 import { pingOverWorkerConnection, pingTemporal } from './ping.ts';
 import { checkSearchAttributes, registerSearchAttributesWithJitter } from './search-attributes.ts';
@@ -36,9 +37,10 @@ interface SessionOptions {
 /** Stays pending while Temporal is unavailable. @throws permanent errors, such as a missing namespace. */
 export async function openSession(options: SessionOptions): Promise<TemporalSession> {
   const { config, clusterUid, ports, temporalHealth, needsTemporal, shutdown } = options;
+  const open = config.hasBuiltInTemporal ? await prepareBuiltIn(options) : () => openConnections(config, clusterUid);
   const [connections, bundlePath] = await Promise.all([
     temporalHealth.connect(async () => {
-      const opened = await openConnections(config, clusterUid);
+      const opened = await open();
       shutdown.add(() => opened.close());
       return opened;
     }),
@@ -55,8 +57,29 @@ export async function openSession(options: SessionOptions): Promise<TemporalSess
   };
 }
 
+/**
+ * No error is final here. The same upgrade may still be turning on Temporal's TLS, and a new Temporal namespace takes
+ * seconds to reach every server.
+ */
+async function prepareBuiltIn({
+  config,
+  clusterUid,
+  ports,
+  shutdown,
+}: SessionOptions): Promise<() => Promise<Connections>> {
+  const { startBuiltInTemporal } = await import('./built-in/start.ts');
+  const prepare = startBuiltInTemporal(ports, config.leaderElectionNamespace, shutdown);
+  return async () => {
+    try {
+      return await openConnections({ ...config, builtIn: await prepare() }, clusterUid);
+    } catch (cause) {
+      throw new UserFacingError(formatErrorLine(cause), { cause, isTransient: true });
+    }
+  };
+}
+
 /** Connects to Temporal and runs its startup checks. Closes the connection if any step fails. */
-async function openConnections(config: ControllerConfig, clusterUid: string): Promise<Connections> {
+async function openConnections(config: ControllerConfig & TemporalTarget, clusterUid: string): Promise<Connections> {
   const temporal = await connectTemporal(config);
   try {
     if (config.registerSearchAttributes) await registerSearchAttributesWithJitter(temporal);

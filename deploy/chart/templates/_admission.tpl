@@ -80,14 +80,13 @@ autoscalers run there.
 {{- dict "ca.crt" (b64enc $ca.Cert) "tls.crt" (b64enc $serving.Cert) "tls.key" (b64enc $serving.Key) | toJson }}
 {{- end }}
 
-{{/* The Secret that the Job of admission-certificate.yaml creates. Empty if there is no such Job. */}}
+{{/* The Secret that the Job of setup.yaml creates. Empty if there is no such Job. */}}
 {{- define "holdfast.keptCertificate" -}}
 {{- if and (include "holdfast.admissionPlugins" .) (not ((.Values.admission).tls).secretName) (include "holdfast.isOffline" .) -}}
 holdfast-admission-kept
 {{- end }}
 {{- end }}
 
-{{/* The Job's name follows its inputs, because `kubectl apply` can neither change a Job nor run it again. */}}
 {{- define "holdfast.certificateJob" -}}
-holdfast-admission-certificate-{{ list .Values .Chart.Version .Chart.AppVersion | toJson | sha256sum | trunc 8 }}
+holdfast-setup-{{ include "holdfast.inputsHash" . }}
 {{- end }}

@@ -49,6 +49,10 @@ labels:
 {{- define "holdfast.container" -}}
 image: {{ include "holdfast.image" . | quote }}
 imagePullPolicy: {{ .pullPolicy }}
+{{ include "holdfast.restrictedContainer" . }}
+{{- end }}
+
+{{- define "holdfast.restrictedContainer" -}}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
   allowPrivilegeEscalation: false

@@ -1,5 +1,6 @@
 {{- if include "holdfast.hasController" . }}
 {{- $temporal := .Values.temporal }}
+{{- $temporalKind := include "holdfast.temporalKind" . }}
 {{- $tls := $temporal.tls }}
 {{- $mountsCertificates := or $tls.ca.secretName $tls.clientCertificate.secretName }}
 {{- $mode := include "holdfast.deploymentMode" . }}
@@ -8,9 +9,9 @@ kind: {{ include "holdfast.controllerKind" . }}
 metadata:
   name: holdfast
   {{- include "holdfast.metadata" . | nindent 2 }}
-  {{- with $temporal.address }}
+  {{- if ne $temporalKind "trial" }}
   annotations:
-    holdfast.dev/temporal-address: {{ quote . }}
+    holdfast.dev/temporal-address: {{ $temporal.address | default "holdfast-temporal:7233" | quote }}
   {{- end }}
 spec:
   replicas: {{ .Values.replicas }}
@@ -32,6 +33,10 @@ spec:
     metadata:
       labels:
         {{- merge (include "holdfast.selector" "controller" | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
+        # Tells the Job of setup.yaml that these pods are no sign of an earlier installation.
+        holdfast.dev/knows-safe-defaults: "true"
+        # The controllers prepare a Temporal when they start, so a change must replace them.
+        holdfast.dev/temporal: {{ $temporalKind }}
       {{- with .Values.podAnnotations }}
       annotations: {{ toJson . }}
       {{- end }}
@@ -106,6 +111,10 @@ spec:
               value: {{ $temporal.address | default "holdfast-temporal:7233" | quote }}
             - name: TEMPORAL_NAMESPACE
               value: {{ quote $temporal.namespace }}
+            {{- with include "holdfast.temporalTls" . }}
+            - name: HOLDFAST_BUILT_IN_TEMPORAL
+              {{- eq . "stored" | ternary (include "holdfast.storedDefault" "safeDefaults") `value: "true"` | nindent 14 }}
+            {{- end }}
             {{- if include "holdfast.usesTls" . }}
             - name: TEMPORAL_TLS
               value: "true"

@@ -67,9 +67,13 @@ metadata:
 spec:
   podSelector:
     matchLabels:
-      {{- include "holdfast.selector" "temporal" | nindent 6 }}
+      {{- include "holdfast.temporalSelector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "holdfast.temporalSelector" . | nindent 14 }}
     - ports: [{ port: 7233, protocol: TCP }]
       from:
         - podSelector:

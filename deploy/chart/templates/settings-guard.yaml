@@ -11,7 +11,7 @@ metadata:
     argocd.argoproj.io/sync-wave: "-3"
   {{- include "holdfast.metadata" . | nindent 2 }}
 data:
-  temporal: {{ empty .Values.temporal.address | ternary "trial" "external" }}
+  temporal: {{ include "holdfast.temporalKind" . }}
   deployments: {{ include "holdfast.deploymentMode" . }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -27,7 +27,11 @@ spec:
     resourceRules:
       - { operations: [UPDATE], apiGroups: [""], apiVersions: [v1], resources: [configmaps], resourceNames: [holdfast-settings] }
   validations:
-    - expression: oldObject.data.temporal != 'external' || object.data.temporal == 'external'
+    - expression: oldObject.data.temporal != 'postgres' || object.data.temporal != 'trial'
+      message: >-
+        temporal.postgres.secretName is empty, but this installation runs Temporal on PostgreSQL: restore the value, or
+        delete configmap/holdfast-settings to switch to the trial Temporal
+    - expression: oldObject.data.temporal != 'external' || object.data.temporal != 'trial'
       message: >-
         temporal.address is empty, but this installation uses an external Temporal: restore the value, or delete
         configmap/holdfast-settings to switch to the trial Temporal

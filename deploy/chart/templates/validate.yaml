@@ -15,13 +15,29 @@
   {{- end }}
 {{- end }}
 
-{{- if and (include "holdfast.hasController" .) (not .Values.temporal.address) }}
-  {{- if include "holdfast.usesTls" . }}
-    {{- fail "temporal.tls and temporal.apiKey need temporal.address: the trial Temporal supports neither" }}
+{{- $temporalKind := include "holdfast.temporalKind" . }}
+{{- $postgresSecret := (.Values.temporal.postgres).secretName }}
+{{- if and (eq $temporalKind "external") $postgresSecret }}
+  {{- fail "set either temporal.address or temporal.postgres.secretName, not both" }}
+{{- end }}
+{{- if and (has $temporalKind (list "trial" "postgres")) (include "holdfast.usesTls" .) }}
+  {{- fail "temporal.tls and temporal.apiKey need temporal.address: the chart makes the certificates of its own Temporal" }}
+{{- end }}
+
+{{- /* `helm upgrade --set ...` drops the earlier values, and would move open rollouts to an empty Temporal. */}}
+{{- if eq $temporalKind "trial" }}
+  {{- with include "holdfast.installedController" . | fromJson | dig "metadata" "annotations" "holdfast.dev/temporal-address" "" }}
+    {{- fail (printf "temporal.address is empty, as is temporal.postgres.secretName, but this release uses the Temporal at %s: pass your values again, or uninstall first to switch to the trial Temporal" .) }}
   {{- end }}
-  {{- /* `helm upgrade --set ...` drops the earlier values, and would move open rollouts to an empty Temporal. */}}
-  {{- with or (lookup "apps/v1" "Deployment" .Release.Namespace "holdfast") (lookup "apps/v1" "StatefulSet" .Release.Namespace "holdfast") | dig "metadata" "annotations" "holdfast.dev/temporal-address" "" }}
-    {{- fail (printf "temporal.address is empty, but this release uses the Temporal at %s: pass your values again, or uninstall first to switch to the trial Temporal" .) }}
+{{- end }}
+
+{{- /* Otherwise the Job that creates the tables would wait without a message. */}}
+{{- if and (eq $temporalKind "postgres") (not (include "holdfast.isOffline" .)) }}
+  {{- $data := (lookup "v1" "Secret" .Release.Namespace $postgresSecret).data | default dict }}
+  {{- range list "host" "dbname" "user" "password" }}
+    {{- if not (hasKey $data .) }}
+      {{- fail (printf "temporal.postgres.secretName: the Secret %s/%s is missing, or lacks the key %s. It needs host, dbname, user and password" $.Release.Namespace $postgresSecret .) }}
+    {{- end }}
   {{- end }}
 {{- end }}
 

@@ -5,21 +5,25 @@ import { commandsFor } from '../../support/commands.ts';
 
 interface JobPodSpec {
   serviceAccountName: string;
-  containers: [{ args: string[]; volumeMounts: [{ mountPath: string }] }];
-  volumes: [{ secret: { secretName: string } }];
+  containers: { args: string[]; volumeMounts?: [{ mountPath: string }] }[];
+  volumes?: [{ secret: { secretName: string } }];
 }
 
-/** Does what the certificate Job's pod would, with its arguments, its volume and its ServiceAccount. Returns the offered certificate. */
+/** Does what the setup Job's pod would, with its arguments, its volume and its ServiceAccount. Returns the offered certificate. */
 export async function runCertificateCommand(stack: Devstack, namespace: string, spec: JobPodSpec) {
   const { get, kubectl, holdfast } = commandsFor(stack.env);
-  const [{ args, volumeMounts }] = spec.containers;
   const dir = mkdtempSync(join(stack.dir, 'offered-'));
-  const { data } = await get(`secret/${spec.volumes[0].secret.secretName}`, `--namespace=${namespace}`);
+  const offer = spec.volumes?.[0].secret.secretName;
+  const data = offer ? (await get(`secret/${offer}`, `--namespace=${namespace}`)).data : {};
   for (const [key, value] of Object.entries<string>(data)) writeFileSync(join(dir, key), value, 'base64');
   const kubeconfig = join(dir, 'kubeconfig');
   writeFileSync(kubeconfig, readFileSync(stack.kubeconfig));
   const token = (await kubectl('create', 'token', spec.serviceAccountName, `--namespace=${namespace}`)).trim();
   await kubectl('config', 'set-credentials', 'devstack', `--token=${token}`, `--kubeconfig=${kubeconfig}`);
-  await holdfast(...args.map((arg) => (arg === volumeMounts[0].mountPath ? dir : arg)), `--kubeconfig=${kubeconfig}`);
+  for (const { args, volumeMounts } of spec.containers)
+    await holdfast(
+      ...args.map((arg) => (arg === volumeMounts?.[0].mountPath ? dir : arg)),
+      `--kubeconfig=${kubeconfig}`,
+    );
   return data;
 }

@@ -26,12 +26,12 @@ const REPLACE = { deployments: { mode: 'replace' } };
 const ADMISSION = { admission: { enabled: true } };
 
 const KEPT = 'holdfast-admission-kept';
-const JOB = 'holdfast-admission-certificate';
+const JOB = 'holdfast-setup';
 
 async function runCertificateJob(stack: Devstack, app: TestApplication) {
   const { metadata, spec } = await eventually(
     'the Job has a pod',
-    async () => (await app.get('pods', '--selector=app.kubernetes.io/component=admission-certificate')).items[0],
+    async () => (await app.get('pods', '--selector=app.kubernetes.io/component=setup')).items[0],
   );
   const data = await runCertificateCommand(stack, app.name, spec);
   await app.kubectl('patch', `pod/${metadata.name}`, '--subresource=status', '-p', '{"status":{"phase":"Succeeded"}}');

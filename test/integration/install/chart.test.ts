@@ -47,7 +47,7 @@ describe('rendering', () => {
       livenessProbe: { httpGet: { path: '/healthz' } },
       readinessProbe: { httpGet: { path: '/readyz' } },
     });
-    expect(objects['PodDisruptionBudget/holdfast'].spec.selector.matchLabels).toEqual(template.metadata.labels);
+    expect(template.metadata.labels).toMatchObject(objects['PodDisruptionBudget/holdfast'].spec.selector.matchLabels);
     expect(Object.keys(objects)).toContain('StatefulSet/holdfast-temporal');
     expect(Object.keys(objects).join()).not.toMatch(
       /ServiceMonitor|PrometheusRule|NetworkPolicy|delete-protection|paused|dashboard/,

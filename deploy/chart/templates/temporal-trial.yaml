@@ -1,16 +1,20 @@
-{{- if and (include "holdfast.hasController" .) (not .Values.temporal.address) }}
+{{- /* Without safe defaults, the pod is that of 0.4.0, so that an upgrade does not restart it. */}}
+{{- if eq (include "holdfast.temporalKind" .) "trial" }}
 {{- $trial := .Values.trialTemporal }}
+{{- $tls := include "holdfast.temporalTls" . }}
+{{- $isStored := eq $tls "stored" }}
+{{- $idle := include "holdfast.nginxProcess" . }}
+{{- $proxy := printf "%s\n%s" $idle (.Files.Get "temporal/trial-proxy.conf") }}
+{{- if $tls }}
 apiVersion: v1
-kind: Service
+kind: ConfigMap
 metadata:
   name: holdfast-temporal
   {{- include "holdfast.metadata" . | nindent 2 }}
-spec:
-  selector:
-    {{- include "holdfast.selector" "temporal" | nindent 4 }}
-  ports:
-    - { name: grpc, port: 7233, targetPort: grpc }
+data:
+  {{- dict "tls-true.conf" $proxy "tls-false.conf" $idle | toYaml | nindent 2 }}
 ---
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -28,6 +32,10 @@ spec:
     metadata:
       labels:
         {{- include "holdfast.selector" "temporal" | nindent 8 }}
+      {{- if $tls }}
+      annotations:
+        holdfast.dev/config: {{ sha256sum $proxy | trunc 16 | quote }}
+      {{- end }}
     spec:
       automountServiceAccountToken: false
       {{- include "holdfast.pod" . | nindent 6 }}
@@ -37,7 +45,7 @@ spec:
           args:
             - server
             - start-dev
-            - --ip=0.0.0.0
+            - --ip={{ if $isStored }}$(IP){{ else if $tls }}127.0.0.1{{ else }}0.0.0.0{{ end }}
             # A fixed port, so that hooks.denyEndpoints covers it.
             - --http-port=7243
             # The UI has no login. On loopback, only `kubectl port-forward` reaches it.
@@ -56,18 +64,48 @@ spec:
             - { name: HOME, value: /tmp }
             # For the `temporal` CLI in `kubectl exec`.
             - { name: TEMPORAL_NAMESPACE, value: {{ quote .Values.temporal.namespace }} }
+            {{- if $isStored }}
+            - name: IP
+              {{- include "holdfast.storedDefault" "trialTemporalIp" | nindent 14 }}
+            {{- end }}
+          {{- if $tls }}
+          # The kubelet cannot reach loopback.
+          startupProbe:
+            exec: { command: [temporal, operator, cluster, health, --address=127.0.0.1:7233] }
+            periodSeconds: 1
+            timeoutSeconds: 10
+            failureThreshold: 600
+          {{- else }}
           ports:
             - { name: grpc, containerPort: 7233 }
           readinessProbe:
             grpc: { port: 7233, service: temporal.api.workflowservice.v1.WorkflowService }
             periodSeconds: 3
             timeoutSeconds: 3
+          {{- end }}
           resources: {{ toJson ($trial.resources | default dict) }}
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
+        {{- if $tls }}
+        - {{ include "holdfast.temporalProxy" (list . (ternary "tls-$(TLS).conf" "tls-true.conf" $isStored)) | indent 10 | trim }}
+          {{- if $isStored }}
+          env:
+            - name: TLS
+              {{- include "holdfast.storedDefault" "safeDefaults" | nindent 14 }}
+          {{- end }}
+          ports:
+            - { name: grpc, containerPort: 7233 }
+          readinessProbe:
+            tcpSocket: { port: grpc }
+            periodSeconds: 1
+        {{- end }}
       volumes:
         - { name: tmp, emptyDir: {} }
+        {{- if $tls }}
+        - { name: config, configMap: { name: holdfast-temporal } }
+        - { name: tls, secret: { secretName: holdfast-temporal-server } }
+        {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

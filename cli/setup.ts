@@ -1,0 +1,26 @@
+import { type Command, Option } from 'commander';
+import { type NamespaceFlags, withCluster } from './cluster.ts';
+import { addClusterOptions, addNamespaceOption } from './options.ts';
+
+interface SetupFlags extends NamespaceFlags {
+  safeDefaults?: 'true' | 'false';
+  temporalCertificates?: boolean;
+}
+
+/** `holdfast setup`: the Job that the chart runs under Argo CD and `helm template`, in place of `lookup`. */
+export function addSetupCommand(program: Command): void {
+  const command = program
+    .command('setup', { hidden: true })
+    .description("Stores what the chart's pods need to start. The chart runs this.")
+    .addOption(new Option('--safe-defaults <choice>', "the chart's value, if it is set").choices(['true', 'false']))
+    .option('--temporal-certificates', "create the certificates of the chart's Temporal, unless they exist");
+  addNamespaceOption(addClusterOptions(command)).action((flags: SetupFlags) =>
+    withCluster(flags, async (client, namespace) => {
+      const { storeSafeDefaults } = await import('../workers/safe-defaults.ts');
+      const { keepCertificates } = await import('../workers/temporal/built-in/certificates.ts');
+      if (flags.temporalCertificates) await keepCertificates(client, namespace, Date.now());
+      const chosen = flags.safeDefaults === undefined ? undefined : flags.safeDefaults === 'true';
+      process.stdout.write(`safeDefaults is ${await storeSafeDefaults(client, namespace, chosen)}.\n`);
+    }),
+  );
+}

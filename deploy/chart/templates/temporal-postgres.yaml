@@ -1,0 +1,135 @@
+{{- /* Temporal's production server. Its configuration is in the folder `temporal`. */}}
+{{- if eq (include "holdfast.temporalKind" .) "postgres" }}
+{{- $ui := dict "host" "127.0.0.1" "port" 8233 "enableUi" true "temporalGrpcAddress" "127.0.0.1:7233" "defaultNamespace" .Values.temporal.namespace "cors" (dict "cookieInsecure" true "allowOrigins" (list "http://localhost:8233")) }}
+{{- $files := dict "ui.yaml" (toYaml $ui) "proxy.conf" (printf "%s\n%s" (include "holdfast.nginxProcess" .) (.Files.Get "temporal/loopback-proxy.conf")) }}
+{{- range list "server.yaml" "dynamic-config.yaml" }}
+  {{- $_ := set $files . ($.Files.Get (printf "temporal/%s" .)) }}
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: holdfast-temporal-server
+  {{- include "holdfast.metadata" . | nindent 2 }}
+data:
+  {{- toYaml $files | nindent 2 }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: holdfast-temporal
+  {{- include "holdfast.metadata" . | nindent 2 }}
+spec:
+  replicas: 2
+  # Time for a new pod to take over its shards before an old one stops.
+  minReadySeconds: 5
+  strategy:
+    rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
+  selector:
+    matchLabels:
+      {{- include "holdfast.temporalSelector" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "holdfast.temporalSelector" . | nindent 8 }}
+      annotations:
+        holdfast.dev/config: {{ toJson $files | sha256sum | trunc 16 | quote }}
+    spec:
+      automountServiceAccountToken: false
+      hostname: temporal
+      {{- include "holdfast.pod" . | nindent 6 }}
+      {{- with (.Values.affinity).nodeAffinity }}
+      affinity:
+        nodeAffinity: {{ toJson . }}
+      {{- end }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels:
+              {{- include "holdfast.temporalSelector" . | nindent 14 }}
+      containers:
+        - name: temporal
+          {{- include "holdfast.temporalContainer" (list . "server") | nindent 10 }}
+          # The client certificate is the authorization, so the server needs no authorizer.
+          command: [temporal-server, --config-file=/etc/holdfast/server.yaml, --allow-no-auth, start]
+          env:
+            - name: POD_IP
+              valueFrom: { fieldRef: { fieldPath: status.podIP } }
+            {{- include "holdfast.postgresEnv" . | nindent 12 }}
+          ports:
+            - { name: grpc, containerPort: 7233 }
+          # The kubelet has no client certificate. The server listens once it has joined the others.
+          readinessProbe:
+            tcpSocket: { port: grpc }
+            periodSeconds: 2
+          resources: {{ .Values.temporal.postgres.resources | default (dict "requests" (dict "cpu" "250m" "memory" "512Mi")) | toJson }}
+          volumeMounts: {{- include "holdfast.temporalMounts" . | indent 10 }}
+            - { name: postgres-ca, mountPath: /etc/postgres-ca, readOnly: true }
+        - {{ include "holdfast.temporalProxy" (list . "proxy.conf") | indent 10 | trim }}
+        # The UI has no login. On loopback, only `kubectl port-forward` reaches it.
+        - name: ui
+          {{- include "holdfast.temporalContainer" (list . "ui") | nindent 10 }}
+          command: [/home/ui-server/ui-server, --root=/etc, --config=holdfast, --env=ui, start]
+          resources:
+            requests: { cpu: 10m, memory: 64Mi }
+          volumeMounts:
+            - { name: config, mountPath: /etc/holdfast, readOnly: true }
+      volumes:
+        - { name: config, configMap: { name: holdfast-temporal-server } }
+        - { name: tls, secret: { secretName: holdfast-temporal-server } }
+        {{- include "holdfast.postgresCaVolume" . | nindent 8 }}
+{{- if .Values.podDisruptionBudget.enabled }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: holdfast-temporal
+  {{- include "holdfast.metadata" . | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      {{- include "holdfast.temporalSelector" . | nindent 6 }}
+{{- end }}
+---
+# Before everything else, so that an upgrade with a wrong password fails while the old Temporal still runs.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: holdfast-temporal-schema{{ if include "holdfast.isOffline" . }}-{{ include "holdfast.inputsHash" . }}{{ end }}
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+    {{- include "holdfast.syncHook" . | nindent 4 }}
+  {{- include "holdfast.metadata" . | nindent 2 }}
+spec:
+  backoffLimit: 2
+  # For `kubectl apply`, which deletes nothing. A failed Job's log stays this long.
+  ttlSecondsAfterFinished: 3600
+  template:
+    {{- include "holdfast.jobPodMetadata" (list . "temporal-schema") | nindent 4 }}
+    spec:
+      restartPolicy: Never
+      automountServiceAccountToken: false
+      {{- include "holdfast.pod" . | nindent 6 }}
+      {{- with (.Values.affinity).nodeAffinity }}
+      affinity:
+        nodeAffinity: {{ toJson . }}
+      {{- end }}
+      containers:
+        - name: schema
+          {{- include "holdfast.temporalContainer" (list . "tools") | nindent 10 }}
+          command: [sh, -c, {{ .Files.Get "temporal/schema.sh" | toJson }}]
+          env:
+            {{- include "holdfast.postgresEnv" . | nindent 12 }}
+          resources:
+            requests: { cpu: 50m, memory: 64Mi }
+          volumeMounts:
+            - { name: postgres-ca, mountPath: /etc/postgres-ca, readOnly: true }
+      volumes:
+        {{- include "holdfast.postgresCaVolume" . | nindent 8 }}
+{{- end }}

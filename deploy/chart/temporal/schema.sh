@@ -1,0 +1,13 @@
+# Creates or upgrades Temporal's tables. Its two stores share one database, so each gets a schema.
+set -eu
+export SQL_PLUGIN=postgres12_pgx SQL_PORT="${SQL_PORT:-5432}"
+
+migrate() { # schema, folder
+  export SQL_CONNECT_ATTRIBUTES="sslmode=${SQL_SSL_MODE:-prefer}&search_path=$1"
+  echo "CREATE SCHEMA IF NOT EXISTS $1;" | temporal-sql-tool setup-schema --disable-versioning --schema-file /dev/stdin
+  temporal-sql-tool setup-schema --version 0.0
+  temporal-sql-tool update-schema --schema-name "postgresql/v12/$2"
+}
+
+migrate temporal temporal
+migrate temporal_visibility visibility

@@ -1,0 +1,141 @@
+/** From a trial installation to Temporal on PostgreSQL, around a paused canary. The tests depend on their order. */
+import { X509Certificate } from 'node:crypto';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { findContainerProcess } from '../../devstack/real-nodes/processes.ts';
+import { POSTGRES_PREREQUISITE } from '../../devstack/temporal-postgres.ts';
+import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
+import { createKubernetesClient } from '../../kubernetes/client.ts';
+import { keepCertificates } from '../../workers/temporal/built-in/certificates.ts';
+import { issueCertificate } from '../../workers/temporal/built-in/x509.ts';
+import { eventually } from '../support/eventually.ts';
+import { describeWith } from '../support/prerequisites.ts';
+import {
+  ARENA,
+  RELEASE,
+  readMatches,
+  readPipelineEnvironment,
+  runWorkflowCommand,
+  SYSTEM,
+  startPausedCanary,
+  useChart,
+} from './chart.ts';
+import { publishProductionTemporal } from './images.ts';
+import { startDatabase } from './postgres.ts';
+import { expectAccessByPortForward, listTemporalPods, tryTemporalPorts } from './temporal.ts';
+
+const ROLLOUT = 'gamedeployment/default/arena/rollout';
+const PORTS = [7233, 7234, 7235, 7239].flatMap((port) => [port, port - 300]);
+
+describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way to production', () => {
+  const cluster = useChart(1, { vm: { enabled: false } });
+  let database: Awaited<ReturnType<typeof startDatabase>>;
+  let original: Awaited<ReturnType<typeof readMatches>>;
+
+  const upgrade = (values: object) => cluster.helm(['upgrade', ...RELEASE, '--reset-then-reuse-values'], values);
+  const moveTo = (secretName: string) => upgrade({ temporal: { postgres: { secretName } } });
+  const putSecret = (name: string, stringData: object) =>
+    cluster.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace: 'holdfast-system' }, stringData });
+  const inPipeline = async (...command: string[]) =>
+    cluster.exec('in-cluster', ['env', ...(await readPipelineEnvironment(cluster)), ...command]);
+  const identify = async () =>
+    (await listTemporalPods(cluster)).map(({ metadata, status }) => ({
+      uid: metadata.uid,
+      restarts: status?.containerStatuses?.map(({ restartCount }) => restartCount),
+    }));
+
+  /** Gives the server a certificate in its last days, and lets a starting controller find it. */
+  async function expectRenewalWithoutRestart() {
+    const before = await identify();
+    const client = createKubernetesClient({ kubeconfigPath: cluster.stack.kubeconfig, env: {}, userAgent: 'test' });
+    const authority = await keepCertificates(client, 'holdfast-system', Date.now()).finally(() => client.close());
+    const subject = {
+      name: 'holdfast-temporal-server',
+      hosts: ['holdfast-temporal', 'holdfast-temporal.holdfast-system.svc'],
+    };
+    const old = await issueCertificate(authority, subject, { fromMs: Date.now(), untilMs: Date.now() + 86_400_000 });
+    const patch = JSON.stringify({ stringData: { 'tls.crt': old.certificate, 'tls.key': old.key } });
+    await cluster.kubectl('patch', 'secret/holdfast-temporal-server', SYSTEM, '--patch', patch);
+    await cluster.kubectl('rollout', 'restart', 'deployment/holdfast', SYSTEM);
+    await cluster.kubectl('rollout', 'status', 'deployment/holdfast', SYSTEM, '--timeout=10m');
+    const { data } = await cluster.get('secret/holdfast-temporal-server', SYSTEM);
+    const renewed = new X509Certificate(Buffer.from(data['tls.crt'], 'base64'));
+    expect(Date.parse(renewed.validTo) - Date.now()).toBeGreaterThan(89 * 86_400_000);
+    for (const { metadata, status } of await listTemporalPods(cluster)) {
+      // A change of the pod makes its kubelet refresh the volume at once.
+      await cluster.kubectl('annotate', 'pod', metadata.name!, SYSTEM, `renewed=${renewed.serialNumber}`);
+      const handshake = `openssl s_client -alpn h2 -connect ${status!.podIP}:7233 </dev/null 2>/dev/null | openssl x509`;
+      const readServed = async () => new X509Certificate(await inPipeline('sh', '-c', handshake)).serialNumber;
+      await eventually('it serves the new one', readServed, { until: (serial) => serial === renewed.serialNumber });
+    }
+    expect(await inPipeline('temporal', 'workflow', 'list')).toContain(ROLLOUT);
+    expect(await identify()).toEqual(before);
+  }
+
+  beforeAll(async () => {
+    [database, original] = await Promise.all([
+      startDatabase(cluster.stack),
+      startPausedCanary(cluster),
+      publishProductionTemporal(cluster.stack),
+    ]);
+  });
+  afterAll(() => database?.stop());
+
+  test('the trial Temporal is closed to pods, and open to a port-forward', async () => {
+    expect(await tryTemporalPorts(cluster)).toEqual([{ 7233: 'needs a certificate' }]);
+    await expectAccessByPortForward(cluster, 'holdfast-temporal-0');
+  });
+
+  test("the trial Temporal's certificate is renewed while it runs", expectRenewalWithoutRestart);
+
+  test('a missing key or a wrong password fails the upgrade, and the trial goes on', async () => {
+    const before = await identify();
+    await putSecret('wrong', { host: database.login.host });
+    await expect(moveTo('wrong')).rejects.toThrow(/temporal.postgres.secretName: .* lacks the key dbname/);
+    await putSecret('wrong', { ...database.login, password: 'wrong' });
+    await expect(moveTo('wrong')).rejects.toThrow('password authentication failed');
+    expect(await identify()).toEqual(before);
+  });
+
+  test('one upgrade moves to PostgreSQL, with 30 days of history, and the canary stays paused', async () => {
+    const before = await readMatches(cluster);
+    await putSecret('temporal-db', database.login);
+    await moveTo('temporal-db');
+    expect(await identify()).toMatchObject(Array(2).fill({ restarts: [0, 0, 0] }));
+    expect((await cluster.get('statefulsets', SYSTEM)).items).toEqual([]);
+    const { config } = JSON.parse(
+      await inPipeline('temporal', 'operator', 'namespace', 'describe', '-n', 'default', '-o', 'json'),
+    );
+    expect(config.workflowExecutionRetentionTtl).toBe(`${30 * 86_400}s`);
+    const listPaused = () => inPipeline('temporal', 'workflow', 'list', '--query=HoldfastPaused=true');
+    await eventually('the rollout waits on the new server', listPaused, { until: (text) => text.includes(ROLLOUT) });
+    expect(await readMatches(cluster)).toEqual(before);
+  });
+
+  test('the production Temporal is closed to pods, and open to a port-forward', async () => {
+    const closed = Object.fromEntries(PORTS.map((port) => [port, 'needs a certificate']));
+    expect(await tryTemporalPorts(cluster)).toEqual([closed, closed]);
+    await expectAccessByPortForward(cluster, 'deployment/holdfast-temporal');
+  });
+
+  test("the production Temporal's certificate is renewed while it runs", expectRenewalWithoutRestart);
+
+  test('a later upgrade leaves Temporal running, and cannot drop its database', async () => {
+    const before = await identify();
+    await upgrade({ logLevel: 'debug' });
+    expect(await identify()).toEqual(before);
+    await expect(moveTo('')).rejects.toThrow('this release uses the Temporal at holdfast-temporal:7233');
+  });
+
+  test('a rollout completes although a replica is killed in its middle', async () => {
+    const [victim] = await listTemporalPods(cluster);
+    await runWorkflowCommand(cluster, ROLLOUT, 'signal', '--name=resume');
+    process.kill(findContainerProcess(victim!, 'temporal', /temporal/).pid, 'SIGKILL');
+    await cluster.kubectl('delete', 'pod', victim!.metadata.name!, SYSTEM, '--wait=false');
+    await cluster.waitFor(ARENA, 'Ready');
+    const readResult = () => runWorkflowCommand(cluster, ROLLOUT, 'result', '--output=json');
+    expect(JSON.parse(await eventually('the rollout has a result', readResult)).result.outcome).toBe('Completed');
+    expect(await readMatches(cluster)).toEqual(
+      original.map((match) => ({ ...match, version: 2, saves: 1, restarts: 1 })),
+    );
+  });
+});

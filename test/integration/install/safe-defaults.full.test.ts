@@ -1,0 +1,136 @@
+/** Which installations get the safe defaults, with Helm and without `lookup`. No pod runs here. */
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
+import { RELEASES } from '../../replay/releases.ts';
+import { type Commands, commandsFor } from '../../support/commands.ts';
+import { eventually } from '../../support/eventually.ts';
+import { runCertificateCommand } from '../admission/certificate-job.ts';
+import { listOf } from '../release/fixture.ts';
+import { checkOut } from '../upgrade/release.ts';
+import { IMAGE } from './render-chart.ts';
+
+const NAMESPACE = 'holdfast-system';
+const SYSTEM = `--namespace=${NAMESPACE}`;
+const CHART = 'deploy/chart';
+const VALUES = { image: IMAGE, crds: { install: false } };
+
+let stack: Devstack;
+let cluster: Commands;
+let earlierChart: string;
+beforeAll(async () => {
+  stack = await startDevstack({ components: ['kube-controller-manager'] });
+  cluster = commandsFor(stack.env);
+  earlierChart = join(await checkOut(RELEASES.find(({ version }) => version === '0.4.0')!), CHART);
+  await cluster.kubectl('create', 'namespace', NAMESPACE);
+});
+afterAll(() => stack?.stop());
+
+const readStored = async () => (await cluster.get('configmap/holdfast-defaults', SYSTEM)).data;
+const readTemporalPod = async () => (await cluster.get('statefulset/holdfast-temporal', SYSTEM)).spec.template;
+const listRevisions = async () => (await cluster.get('replicasets,controllerrevisions', SYSTEM)).items;
+
+describe('with Helm', () => {
+  const install = (chart: string, values: object = {}, ...flags: string[]) =>
+    cluster.helm(['upgrade', '--install', 'holdfast', chart, SYSTEM, ...flags], { ...VALUES, ...values });
+  const uninstall = () => cluster.helm(['uninstall', 'holdfast', SYSTEM, '--ignore-not-found']);
+  beforeEach(uninstall);
+  afterAll(uninstall);
+
+  async function expectSafe(isSafe: boolean) {
+    expect(await readStored()).toEqual({ safeDefaults: String(isSafe) });
+    expect((await readTemporalPod()).spec.containers[0].args).toContain(isSafe ? '--ip=127.0.0.1' : '--ip=0.0.0.0');
+    const { env } = (await cluster.get('deployment/holdfast', SYSTEM)).spec.template.spec.containers[0];
+    expect(env.some(({ name }: { name: string }) => name === 'HOLDFAST_BUILT_IN_TEMPORAL')).toBe(isSafe);
+    expect((await cluster.get('validatingwebhookconfigurations')).items).toHaveLength(isSafe ? 1 : 0);
+  }
+
+  test('a new installation has them, and an upgrade keeps them and the certificates', async () => {
+    await install(CHART);
+    await expectSafe(true);
+    const readSecrets = () => cluster.get('secrets', 'holdfast-temporal-ca', 'holdfast-temporal-server', SYSTEM);
+    const before = { secrets: await readSecrets(), pod: await readTemporalPod() };
+    await install(CHART, { image: { ...IMAGE, tag: 'next' } });
+    await expectSafe(true);
+    expect({ secrets: await readSecrets(), pod: await readTemporalPod() }).toEqual(before);
+  });
+
+  test.each(['--reset-values', '--reuse-values'])('one of 0.4.0 waits for its owner, with %s', async (flag) => {
+    await install(earlierChart);
+    const before = await readTemporalPod();
+    for (const logLevel of ['info', 'debug']) {
+      expect(await install(CHART, { logLevel }, flag)).toContain('Set safeDefaults=true');
+      await expectSafe(false);
+      expect(await readTemporalPod()).toEqual(before);
+    }
+    await install(CHART, { safeDefaults: true }, flag);
+    await expectSafe(true);
+    await install(CHART, {}, flag);
+    await expectSafe(true);
+
+    await cluster.helm(['rollback', 'holdfast', '1', SYSTEM]);
+    expect(await readTemporalPod()).toEqual(before);
+  });
+});
+
+describe('without lookup', () => {
+  let applied: object[] = [];
+
+  /** As `kubectl apply` does, this changes the workloads before the Job runs. */
+  async function sync(chart: string, values: object = {}) {
+    const text = await cluster.helm(['template', 'holdfast', chart, SYSTEM], { ...VALUES, ...values });
+    const objects = parseAllDocuments(text).flatMap((document) => document.toJS() ?? []);
+    applied = [...applied, ...objects];
+    await cluster.apply(listOf(objects));
+    await eventually('the controller has a revision', async () =>
+      JSON.stringify(await listRevisions()).includes('"app.kubernetes.io/component":"controller"'),
+    );
+    const job = objects.find(({ kind }) => kind === 'Job');
+    if (job) await runCertificateCommand(stack, NAMESPACE, job.spec.template.spec);
+  }
+
+  beforeEach(async () => {
+    if (applied.length > 0) await cluster.exec('kubectl', ['delete', '--ignore-not-found', '-f', '-'], listOf(applied));
+    applied = [];
+    await cluster.kubectl('delete', 'configmaps,secrets', '--selector=app.kubernetes.io/part-of=holdfast', SYSTEM);
+    await eventually('the revisions are gone', listRevisions, { until: (items) => items.length === 0 });
+  });
+
+  const SAFE = { safeDefaults: 'true', trialTemporalIp: '127.0.0.1' };
+  const EARLIER = { safeDefaults: 'false', trialTemporalIp: '0.0.0.0' };
+
+  test('a new installation has them, and the Secret that its Temporal mounts', async () => {
+    for (const logLevel of ['info', 'debug']) {
+      await sync(CHART, { logLevel });
+      expect(await readStored()).toEqual(SAFE);
+    }
+    const { data } = await cluster.get('secret/holdfast-temporal-server', SYSTEM);
+    expect(Object.keys(data)).toEqual(['ca.crt', 'tls.crt', 'tls.key']);
+  });
+
+  test.each(['none', 'replace'])('one of 0.4.0 waits for its owner, with deployments.mode=%s', async (mode) => {
+    const values = { deployments: { mode } };
+    await sync(earlierChart, values);
+    await sync(CHART, values);
+    expect(await readStored()).toEqual(EARLIER);
+    await cluster.kubectl(
+      'delete',
+      'replicasets,controllerrevisions',
+      '--selector=!holdfast.dev/knows-safe-defaults',
+      SYSTEM,
+    );
+    await sync(CHART, values);
+    expect(await readStored()).toEqual(EARLIER);
+    await sync(CHART, { ...values, safeDefaults: true });
+    await sync(CHART, values);
+    expect(await readStored()).toEqual(SAFE);
+  });
+
+  test('with safeDefaults: false, the upgrade leaves the pod of Temporal alone', async () => {
+    await sync(earlierChart);
+    const before = await readTemporalPod();
+    await sync(CHART, { safeDefaults: false });
+    expect(await readTemporalPod()).toEqual(before);
+  });
+});
