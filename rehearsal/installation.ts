@@ -17,8 +17,9 @@ export async function publishHoldfast({ stack }: Cluster, log: Log, signal: Abor
 }
 
 /** Installs this checkout, or upgrades to it. */
-export async function installCheckout({ admin }: Cluster): Promise<void> {
-  await admin.helm(['upgrade', '--install', 'holdfast', 'deploy/chart', SYSTEM, '--create-namespace', ...WAIT], VALUES);
+export async function installCheckout({ admin }: Cluster, values: object = {}): Promise<void> {
+  const args = ['upgrade', '--install', 'holdfast', 'deploy/chart', SYSTEM, '--create-namespace', ...WAIT];
+  await admin.helm(args, { ...VALUES, ...values });
 }
 
 export async function installLatestRelease({ stack, admin }: Cluster, log: Log, signal: AbortSignal): Promise<void> {

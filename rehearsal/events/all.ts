@@ -6,6 +6,7 @@ import {
   brokenUpgrade,
   bucketAway,
   leaderKilled,
+  optIn,
   temporalAway,
   temporalMoves,
   upgrade,
@@ -15,6 +16,7 @@ import { badVersion, goodVersion } from './versions.ts';
 /** The upgrade is first, so that all others meet this checkout with what the release has stored. */
 export const EVENTS: readonly RehearsalEvent[] = [
   upgrade,
+  optIn,
   goodVersion,
   badVersion,
   leaderKilled,

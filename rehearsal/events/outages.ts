@@ -14,7 +14,13 @@ const BUCKET_AWAY_MS = 60_000;
 export const upgrade: RehearsalEvent = {
   name: 'upgrade',
   summary: `Holdfast is upgraded from ${LATEST_RELEASE.version}`,
-  run: installCheckout,
+  run: (context) => installCheckout(context),
+};
+
+export const optIn: RehearsalEvent = {
+  name: 'opt-in',
+  summary: 'the owner of the upgraded installation opts in to the safe defaults',
+  run: (context) => installCheckout(context, { safeDefaults: true }),
 };
 
 export const brokenUpgrade: RehearsalEvent = {
