@@ -60,7 +60,7 @@ spec:
           url: http://{{ args.PodIP }}:8080/status
           jsonPath: "{$.players}"
 ---
-# Makes a drain wait for the matches on its node, even without Holdfast's admission server.
+# Optional. It keeps an autoscaler from choosing a node with matches, and protects them without Holdfast's admission server.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,4 +1,4 @@
-{{- /* Apart from the controllers, which all stop during an upgrade and are unready without Temporal. */}}
+{{- /* Apart from the controllers, which are unready without Temporal. */}}
 {{- $plugins := include "holdfast.admissionPlugins" . }}
 {{- $scope := include "holdfast.removalScope" . }}
 {{- $isForDrains := has $scope (list "drains" "stored") }}
