@@ -1,11 +1,8 @@
 /** Reads the chart's choice of defaults, and says how to change a value. */
-import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import type { DoctorContext } from './context.ts';
 import type { Installation } from './installation.ts';
-import { builtIn } from './resources.ts';
-
-const configMaps = builtIn<KubernetesObject & { data?: Record<string, string> }>('', 'ConfigMap', true);
+import { configMaps } from './resources.ts';
 
 /** Undefined before 0.5, and without the chart. */
 export async function readSafeDefaults({ client, installation }: DoctorContext): Promise<boolean | undefined> {

@@ -1,4 +1,5 @@
 /** Checks the controller through its Lease, which also works for a controller that runs outside the cluster. */
+import { findCondition } from '../../core/util/conditions.ts';
 import { LEADER_VERSION_ANNOTATION, LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../crds/api.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -7,7 +8,8 @@ import { pollUntilTrue } from '../poll.ts';
 import type { DoctorContext } from './context.ts';
 import { type CrdPair, crdVersionOf } from './crds.ts';
 import { type Finding, ok, orOk, problem, skipped, warning } from './findings.ts';
-import { describeReinstall } from './installation.ts';
+import { type ControllerWorkload, describeReinstall, isRollingOut } from './installation.ts';
+import { argsOf } from './resources.ts';
 
 /** The leader renews its Lease every two seconds. */
 const RENEWAL_WAIT_MS = 6_000;
@@ -17,12 +19,19 @@ const UNRECORDED_VERSION = '0.2.0 or older';
 /** Returns the Lease of the leader, or undefined if no controller is leading. */
 export async function findLeader(context: DoctorContext): Promise<Lease | undefined> {
   const lease = await findLease(context);
-  if (!lease?.spec?.holderIdentity) return undefined;
-  if (Math.abs(context.nowMs - Date.parse(lease.spec.renewTime ?? '')) < RENEWAL_WAIT_MS) return lease;
+  if (lease === undefined) return undefined;
+  const isRecent = Math.abs(context.nowMs - Date.parse(lease.spec?.renewTime ?? '')) < RENEWAL_WAIT_MS;
+  const isHeld = Boolean(lease.spec?.holderIdentity);
+  if (isHeld && isRecent) return lease;
+  // In an upgrade, the Lease is free between the last old replica and the first new one.
+  if (!isHeld && !isRecent && !isRollingOut(context.installation.controller)) return undefined;
   // The clocks may differ, so only the lack of a renewal proves that the holder is gone.
-  const isRenewed = async (): Promise<boolean> =>
-    (await context.client.get(leases, lease.metadata)).spec?.renewTime !== lease.spec?.renewTime;
-  return (await pollUntilTrue(isRenewed, RENEWAL_WAIT_MS)) ? lease : undefined;
+  let latest = lease;
+  const isRenewed = async (): Promise<boolean> => {
+    latest = await context.client.get(leases, lease.metadata);
+    return Boolean(latest.spec?.holderIdentity) && latest.spec?.renewTime !== lease.spec?.renewTime;
+  };
+  return (await pollUntilTrue(isRenewed, RENEWAL_WAIT_MS)) ? latest : undefined;
 }
 
 /** Searches all namespaces if it may, because `--leader-election-namespace` can name any. */
@@ -51,7 +60,7 @@ export function checkController({ installation }: DoctorContext, leader: Lease |
 }
 
 /** A controller that does not write the annotation leaves that of its predecessor, which names another holder. */
-function versionOf({ metadata, spec }: Lease): string {
+export function versionOf({ metadata, spec }: Lease): string {
   const [version, ...holder] = metadata.annotations?.[LEADER_VERSION_ANNOTATION]?.split(' ') ?? [];
   return version !== undefined && holder.join(' ') === spec?.holderIdentity ? version : UNRECORDED_VERSION;
 }
@@ -61,6 +70,9 @@ export function checkVersions(context: DoctorContext, leader: Lease | undefined,
   const running = versionOf(leader);
   const installed = crds.flatMap(({ installed }) => (installed ? [crdVersionOf(installed) ?? UNRECORDED_VERSION] : []));
   const others = [...new Set(installed)].filter((version) => version !== running);
+  const { controller } = context.installation;
+  if (controller && isRollingOut(controller) && (others.length > 0 || running !== context.version))
+    return [describeUpgrade(controller, running)];
   const findings: Finding[] = [];
   if (others.length > 0) {
     const fix = `Use one version for both. ${describeReinstall(context.installation)}`;
@@ -71,4 +83,16 @@ export function checkVersions(context: DoctorContext, leader: Lease | undefined,
     findings.push(warning(`The controller is ${running}, but this CLI is ${context.version}`, fix));
   }
   return orOk(findings, `The controller${crds.length > 0 ? ', the CRDs' : ''} and this CLI are ${running}`);
+}
+
+/** The chart upgrades the CRDs at once, and the old replicas work until the new ones are ready. */
+function describeUpgrade(controller: ControllerWorkload, running: string): Finding {
+  const target = argsOf(controller);
+  if (findCondition(controller.status?.conditions, 'Progressing')?.status !== 'False')
+    return warning(
+      `The controller is being replaced, and ${running} still leads`,
+      `Wait for \`kubectl rollout status ${target}\`, and run this command again.`,
+    );
+  const pods = `kubectl describe pods --namespace ${controller.metadata.namespace} --selector app.kubernetes.io/component=controller`;
+  return problem(`The new replicas of ${target} do not start, so ${running} still leads`, `See why: \`${pods}\`.`);
 }

@@ -4,7 +4,7 @@ import type { WithTemporal } from '../connections.ts';
 import { checkArgoCd } from './argo-cd.ts';
 import { checkBackups } from './backups.ts';
 import type { DoctorContext } from './context.ts';
-import { checkController, checkVersions, findLeader } from './controller.ts';
+import { checkController, checkVersions, findLeader, versionOf } from './controller.ts';
 import { type CrdPair, checkCrds, readCrds } from './crds.ts';
 import { checkDrains } from './drains.ts';
 import { type CheckResult, type Finding, runChecks, skipped } from './findings.ts';
@@ -13,9 +13,11 @@ import { checkNodeAgents } from './node-agents.ts';
 import { checkNodes } from './nodes.ts';
 import { checkPermissions } from './permissions.ts';
 import { checkPolicies } from './policies.ts';
+import { ignoreForbidden } from './resources.ts';
 import { checkTemporal } from './temporal.ts';
 import { checkTemporalAuth } from './temporal-auth.ts';
 import { checkCertificate, checkWebhook, readConfiguration } from './webhook.ts';
+import { checkOwnNamespace, checkWebhookCall } from './webhook-call.ts';
 
 export async function diagnose(context: DoctorContext, withTemporal: WithTemporal): Promise<CheckResult[]> {
   const { isMember, isFullyKnown, features } = context.installation;
@@ -36,11 +38,21 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
     isFullyKnown
       ? await check(context)
       : [skipped('You may not read the roles and policies that show the features in use')];
+  const endpoints = webhooks.then((found) => checkWebhook(context, found));
+  const callWebhook = async (): Promise<Finding[]> => {
+    // Without an endpoint, the call would only repeat that problem.
+    if ((await endpoints.catch(ignoreForbidden))?.some(({ status }) => status === 'problem')) return [];
+    const readable = await configuration.then((found) => ({ found })).catch(ignoreForbidden);
+    if (readable === undefined) return await checkOwnNamespace(context);
+    const lease = await leader.catch(ignoreForbidden);
+    return await checkWebhookCall(context, readable.found, lease && versionOf(lease));
+  };
   return await runChecks({
     crds: async () => checkCrds(context, await crds),
     permissions: () => ifKnown(checkPermissions),
     policies: () => ifKnown(checkPolicies),
-    webhook: async () => checkWebhook(context, await webhooks),
+    webhook: () => endpoints,
+    'webhook-call': callWebhook,
     certificate: async () => checkCertificate(context, await webhooks),
     controller: async () => checkController(context, await leader),
     versions: async () => checkVersions(context, await leader, await readableCrds()),

@@ -106,6 +106,13 @@ export async function readInstallation(client: KubernetesClient): Promise<Instal
   return { namespace, release, gitOpsOwner, controller, isMember, features, isFullyKnown };
 }
 
+/** Whether a Deployment or a StatefulSet may still have pods of an earlier template. */
+export function isRollingOut(workload: Pick<ControllerWorkload, 'metadata' | 'status'> | undefined): boolean {
+  if (workload?.status === undefined) return false;
+  const { observedGeneration = 0, replicas = 0, updatedReplicas = 0 } = workload.status;
+  return observedGeneration < (workload.metadata.generation ?? 0) || updatedReplicas < replicas;
+}
+
 /** Reads `--flag=value` and `--flag value`. The last one counts. */
 export function flagValue(args: readonly string[], flag: string): string | undefined {
   const values = args.flatMap((arg, index) => {

@@ -1,5 +1,8 @@
 /** What must be finished before Holdfast is uninstalled, and what stays afterwards. */
+
+import { isDraining } from '../../core/admission/drains.ts';
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
+import { isClaimed } from '../../core/claims/claim.ts';
 import { DELETE_PROTECTION_LABEL } from '../../core/compute-node/names.ts';
 import { hasCanaryAnnotation, isPausedForm } from '../../core/deployment/forms.ts';
 import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
@@ -11,6 +14,7 @@ import { boundCommand } from '../../core/rollout/command-text.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { isSelectorUnowned, managedFieldsOf } from '../../core/util/managed-fields.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
+import { STATE_LABEL } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { DEPLOYMENT_LABEL, type DisruptionBudget, type Service } from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -25,21 +29,34 @@ import {
   gameDeployments,
   gameStatefulSets,
   hookRuns,
+  nodes,
   persistentVolumeClaims,
   podDisruptionBudgets,
+  pods,
+  type ResourceType,
   releases,
+  secrets,
   services,
 } from '../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
-import { type CheckResult, type Finding, orOk, problem, runChecks, warning } from './findings.ts';
-import { argsOf, listAll, typeOf } from './resources.ts';
+import { type CheckResult, type Finding, listSome, orOk, problem, runChecks, warning } from './findings.ts';
+import { argsOf, configMaps, ignoreForbidden, listAll, typeOf } from './resources.ts';
+import { evictionWebhookOf, readConfiguration } from './webhook.ts';
 
 const CAUTIONS: Readonly<Record<string, string>> = {
   CustomResourceDefinition: ' That deletes all workloads and their pods.',
   Namespace: ' That also deletes everything else in it, such as Temporal.',
 };
 
-const TRIAL_TEMPORAL_CLAIM = 'data-holdfast-temporal-0';
+/** What the chart's pods, Jobs and hooks create in its namespace. Helm does not delete these. */
+const UNMANAGED: [ResourceType, string][] = [
+  [persistentVolumeClaims, 'data-holdfast-temporal-0'],
+  [secrets, 'holdfast-temporal-ca'],
+  [secrets, 'holdfast-temporal-server'],
+  [secrets, 'holdfast-temporal-client'],
+  [secrets, 'holdfast-admission-kept'],
+  [configMaps, 'holdfast-defaults'],
+];
 
 /** `context.expected` must cover all features, because the chart also keeps objects of those that were turned off. */
 export const checkBeforeUninstall = (context: DoctorContext): Promise<CheckResult[]> =>
@@ -160,8 +177,8 @@ async function findVms({ client }: DoctorContext): Promise<Finding[]> {
   return orOk([...sources, ...findings], 'There is no VM');
 }
 
-async function findWaitingDrains({ client }: DoctorContext): Promise<Finding[]> {
-  const findings = (await listAll(client, hookRuns))
+async function findWaitingDrains(context: DoctorContext): Promise<Finding[]> {
+  const findings = (await listAll(context.client, hookRuns))
     .filter((run) => isRemovalRun(run) && ['Pending', 'Running'].includes(run.status?.phase ?? 'Pending'))
     .map((run) =>
       problem(
@@ -169,7 +186,21 @@ async function findWaitingDrains({ client }: DoctorContext): Promise<Finding[]> 
         'Wait until the hook has passed, or stop the drain.',
       ),
     );
-  return orOk(findings, 'No drain waits for a hook');
+  const matches = (await findAwaitedMatches(context).catch(ignoreForbidden)) ?? [];
+  return orOk([...findings, ...matches], 'No drain waits for a hook');
+}
+
+/** A drain that waits for a match has no HookRun. Only a warning, because a cordon alone does not show a drain. */
+async function findAwaitedMatches(context: DoctorContext): Promise<Finding[]> {
+  const { client } = context;
+  if (evictionWebhookOf(await readConfiguration(context)) === undefined) return [];
+  const draining = new Set((await client.list(nodes)).items.filter(isDraining).map(({ metadata }) => metadata.name));
+  if (draining.size === 0) return [];
+  const { items } = await client.list(pods, { labelSelector: STATE_LABEL });
+  const held = items.filter((pod) => isClaimed(pod) && draining.has(pod.spec.nodeName ?? ''));
+  if (held.length === 0) return [];
+  const message = `Without Holdfast, a drain would end the matches on cordoned or marked nodes: ${listSome(held.map(argsOf))}`;
+  return [warning(message, 'Wait until they have ended, or stop the drain.')];
 }
 
 async function findLeftovers({
@@ -179,12 +210,13 @@ async function findLeftovers({
 }: DoctorContext): Promise<Finding[]> {
   const found = await Promise.all([
     ...expected.map((object) => findObject(client, typeOf(object), object.metadata)),
-    findObject(client, persistentVolumeClaims, { namespace, name: TRIAL_TEMPORAL_CLAIM }),
+    ...UNMANAGED.map(([type, name]) => findObject(client, type, { namespace, name }).catch(ignoreForbidden)),
   ]);
   const isKept = ({ kind, metadata }: KubernetesObject): boolean =>
     release === undefined ||
     kind === persistentVolumeClaims.kind ||
     metadata.annotations?.['helm.sh/resource-policy'] === 'keep' ||
+    metadata.annotations?.['helm.sh/hook'] !== undefined ||
     metadata.labels?.['app.kubernetes.io/managed-by'] !== 'Helm';
   const kept = found.filter((object) => object !== undefined).filter(isKept);
   const cause = release === undefined ? 'Stopping the controller' : 'helm uninstall';

@@ -10,7 +10,7 @@ import { builtIn } from './resources.ts';
 
 const CONFIGURATION = 'holdfast';
 const EVICTION_WEBHOOK = 'pod-eviction.holdfast.dev';
-const SERVICE = 'holdfast-admission';
+export const ADMISSION_SERVICE = 'holdfast-admission';
 const KEPT_SECRET = 'holdfast-admission-kept';
 const RUN_JOB = 'sync the whole application in Argo CD, or apply the output of `helm template` again';
 const TLS_VOLUME = 'admission-tls';
@@ -23,7 +23,6 @@ interface ServiceRef {
 export interface Webhook {
   name: string;
   failurePolicy?: string;
-  timeoutSeconds?: number;
   namespaceSelector?: LabelSelector;
   matchConditions?: { expression: string }[];
   clientConfig: { service?: ServiceRef; caBundle?: string };
@@ -60,9 +59,9 @@ export const removalScopeOf = (configuration: Configuration | undefined): string
 export async function checkWebhook(context: DoctorContext, webhooks: Webhook[]): Promise<Finding[]> {
   const { client, installation } = context;
   if (webhooks.length === 0) {
-    const service = await findObject(client, services, { namespace: installation.namespace, name: SERVICE });
+    const service = await findObject(client, services, { namespace: installation.namespace, name: ADMISSION_SERVICE });
     if (service === undefined) return [ok('The admission server is not installed')];
-    const message = `The Service ${SERVICE} exists, but the ValidatingWebhookConfiguration ${CONFIGURATION} is missing or empty`;
+    const message = `The Service ${ADMISSION_SERVICE} exists, but the ValidatingWebhookConfiguration ${CONFIGURATION} is missing or empty`;
     return [problem(message, describeReinstall(installation))];
   }
   const service = webhooks[0]?.clientConfig.service;
@@ -70,11 +69,15 @@ export async function checkWebhook(context: DoctorContext, webhooks: Webhook[]):
   const ready = (await listEndpoints(context, service)).filter(({ conditions }) => conditions?.ready !== false);
   const subject = `The Service ${service.namespace}/${service.name}`;
   if (ready.length > 0) return [ok(`${subject} has ${ready.length} ready endpoint${ready.length === 1 ? '' : 's'}`)];
-  const effect = webhooks.some(({ failurePolicy }) => failurePolicy !== 'Ignore')
-    ? 'the requests that it should review are refused'
-    : 'drains do not wait for hooks, and nothing is validated';
   const fix = `See why its pods are not ready: \`kubectl describe --namespace ${service.namespace} service/${service.name} deployment/${service.name}\`.`;
-  return [problem(`${subject} has no ready endpoint, so ${effect}`, fix)];
+  return [problem(`${subject} has no ready endpoint, so ${describeOutage(webhooks)}`, fix)];
+}
+
+function describeOutage(webhooks: Webhook[]): string {
+  if (webhooks.some(({ failurePolicy }) => failurePolicy !== 'Ignore'))
+    return 'the requests that it should review are refused';
+  const drains = webhooks.some(({ name }) => name === EVICTION_WEBHOOK) ? ', and drains do not wait' : '';
+  return `requests pass without its review${drains}`;
 }
 
 async function listEndpoints({ client }: DoctorContext, { namespace, name }: ServiceRef): Promise<Endpoint[]> {
@@ -104,8 +107,11 @@ export async function checkCertificate(context: DoctorContext, webhooks: Webhook
   const subject = `The certificate in the Secret ${namespace}/${name}`;
   if (fault === undefined) return [ok(`${subject} is valid`)];
   const fixes = new Map([
-    [SERVICE, `Delete the Secret, so that the chart generates another. ${describeReinstall(context.installation)}`],
-    [KEPT_SECRET, `Delete the Secret, and ${SERVICE} if it exists. Then ${RUN_JOB}.`],
+    [
+      ADMISSION_SERVICE,
+      `Delete the Secret, so that the chart generates another. ${describeReinstall(context.installation)}`,
+    ],
+    [KEPT_SECRET, `Delete the Secret, and ${ADMISSION_SERVICE} if it exists. Then ${RUN_JOB}.`],
   ]);
   const fix = fixes.get(name) ?? `Issue a certificate for ${host}, from the CA in the webhooks' caBundle.`;
   return [{ status: fault.status, message: `${subject} ${fault.message}`, fix }];
@@ -116,5 +122,5 @@ async function findSecretName(context: DoctorContext, service: ServiceRef): Prom
   const name = (await listEndpoints(context, service)).find(({ targetRef }) => targetRef)?.targetRef?.name;
   const pod = name && (await findObject(context.client, pods, { namespace: service.namespace, name }));
   const volumes = (pod ? (pod.spec.volumes ?? []) : []) as { name: string; secret?: { secretName?: string } }[];
-  return volumes.find((volume) => volume.name === TLS_VOLUME)?.secret?.secretName ?? SERVICE;
+  return volumes.find((volume) => volume.name === TLS_VOLUME)?.secret?.secretName ?? ADMISSION_SERVICE;
 }

@@ -40,7 +40,9 @@ test('an empty cluster needs holdfast install', async () => {
 
 describe('the chart', () => {
   beforeAll(async () => {
-    const values = { image: IMAGE, admission: { enabled: true }, deployments: { mode: 'opt-in' }, hookSecrets: false };
+    // The webhooks select no namespace, or the doctor would have the API server call the Service's address.
+    const admission = { enabled: true, namespaceSelector: { matchLabels: { selected: 'true' } } };
+    const values = { image: IMAGE, admission, deployments: { mode: 'opt-in' }, hookSecrets: false };
     await cluster.helm(['install', 'games', 'deploy/chart', NAMESPACE, '--create-namespace'], values);
   });
 
@@ -69,7 +71,11 @@ describe('the chart', () => {
     const wrongCa = [{ op: 'replace', path: '/webhooks/0/clientConfig/caBundle', value: btoa('text') }];
     await patch('validatingwebhookconfiguration/holdfast', 'json', wrongCa);
     expect(await doctor()).toMatchObject(
-      matching({ webhook: /^ok: .* 1 ready endpoint /, certificate: /^problem: .*not signed.*helm upgrade games/ }),
+      matching({
+        webhook: /^ok: .* 1 ready endpoint /,
+        'webhook-call': /^skipped: .* selects no namespace/,
+        certificate: /^problem: .*not signed.*helm upgrade games/,
+      }),
     );
     await cluster.kubectl('delete', 'validatingwebhookconfiguration/holdfast');
     expect((await doctor()).webhook).toMatch(/^problem: .* is missing/);

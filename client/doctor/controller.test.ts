@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { LEADER_VERSION_ANNOTATION, VERSION_ANNOTATION } from '../../crds/api.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { anObject, doctorContext, linesOf } from '../../test/support/fixtures/doctor.ts';
+import { checkVersions, findLeader } from './controller.ts';
+
+const leaseOf = (holderIdentity: string, renewedAtMs = 0) => {
+  const spec = { holderIdentity, renewTime: new Date(renewedAtMs).toISOString() };
+  const annotations = { [LEADER_VERSION_ANNOTATION]: `0.4.0 ${holderIdentity}` };
+  return anObject('Lease', 'operators/holdfast', { spec }, { annotations });
+};
+const CRD = anObject('CustomResourceDefinition', 'hookruns', {}, { annotations: { [VERSION_ANNOTATION]: '0.5.0' } });
+const SURGED = { replicas: 4, updatedReplicas: 2 };
+const STUCK = { ...SURGED, conditions: [{ type: 'Progressing', status: 'False' }] };
+
+test.each([
+  ['no upgrade', { replicas: 2, updatedReplicas: 2 }, [/^problem: .* CRDs are from 0.5.0/, /^warning: .* this CLI/]],
+  ['an upgrade', SURGED, [/^warning: .* 0.4.0 still leads .*rollout status deployment\/holdfast -n operators/]],
+  ['an upgrade that is stuck', STUCK, [/^problem: The new replicas .* do not start/]],
+])('an old leader with new CRDs and %s', (_, status, patterns) => {
+  const controller = anObject('Deployment', 'operators/holdfast', { status });
+  const context = doctorContext([], { installation: { controller } });
+  expect(linesOf(checkVersions(context, leaseOf('old'), [{ wanted: CRD, installed: CRD }]))).toEqual(
+    patterns.map((pattern) => expect.stringMatching(pattern)),
+  );
+});
+
+test.each([
+  ['has just been released', leaseOf(''), 'new'],
+  ['has expired', leaseOf('old', -60_000), 'new'],
+  ['was released long ago', leaseOf('', -60_000), undefined],
+])('a Lease that %s, and is then taken', async (_, first, expected) => {
+  const client = { list: async () => ({ items: [first] }), get: async () => leaseOf('new', 1_000) };
+  const leader = await findLeader({ ...doctorContext([]), client: client as unknown as KubernetesClient });
+  expect(leader?.spec?.holderIdentity).toBe(expected);
+});
