@@ -62,7 +62,7 @@ describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way
     expect(Date.parse(renewed.validTo) - Date.now()).toBeGreaterThan(89 * 86_400_000);
     for (const { metadata, status } of await listTemporalPods(cluster)) {
       // A change of the pod makes its kubelet refresh the volume at once.
-      await cluster.kubectl('annotate', 'pod', metadata.name!, SYSTEM, `renewed=${renewed.serialNumber}`);
+      await cluster.kubectl('annotate', '--overwrite', 'pod', metadata.name!, SYSTEM, `renewed=${renewed.serialNumber}`);
       const handshake = `openssl s_client -alpn h2 -connect ${status!.podIP}:7233 </dev/null 2>/dev/null | openssl x509`;
       const readServed = async () => new X509Certificate(await inPipeline('sh', '-c', handshake)).serialNumber;
       await eventually('it serves the new one', readServed, { until: (serial) => serial === renewed.serialNumber });

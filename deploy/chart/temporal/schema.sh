@@ -4,7 +4,9 @@ export SQL_PLUGIN=postgres12_pgx SQL_PORT="${SQL_PORT:-5432}"
 
 migrate() { # schema, folder
   export SQL_CONNECT_ATTRIBUTES="sslmode=${SQL_SSL_MODE:-prefer}&search_path=$1"
-  echo "CREATE SCHEMA IF NOT EXISTS $1;" | temporal-sql-tool setup-schema --disable-versioning --schema-file /dev/stdin
+  # The tool's parser takes this IF for the start of a block, unless it is quoted.
+  echo "DO 'BEGIN CREATE SCHEMA IF NOT EXISTS $1; END';" |
+    temporal-sql-tool setup-schema --disable-versioning --schema-file /dev/stdin
   temporal-sql-tool setup-schema --version 0.0
   temporal-sql-tool update-schema --schema-name "postgresql/v12/$2"
 }
