@@ -15,6 +15,12 @@ test.each([
   expect(linesOf(await checkTemporalAuth(doctorContext(objects)))).toEqual([expect.stringMatching(pattern)]);
 });
 
+test('ignores the stored choice after a downgrade', async () => {
+  const controller = anObject('Deployment', 'operators/holdfast', { spec: { template: { metadata: { labels: {} } } } });
+  const context = doctorContext([TRIAL, storedDefaults(true)], { installation: { controller } });
+  expect(linesOf(await checkTemporalAuth(context))).toEqual([expect.stringMatching(/^warning: .* chart of 0.5/)]);
+});
+
 const ADDRESS = { name: 'TEMPORAL_ADDRESS', value: 'temporal:7233' };
 const withEnv = (variable: object) => ({ env: [ADDRESS, variable] });
 const MESH = { 'istio-injection': 'enabled' };
