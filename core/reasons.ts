@@ -69,8 +69,8 @@ export const BLOCKER_REASONS = {
   MoveRefused: { ...RETRIED, hasOwnEvent: true, label: 'Update refused' },
   FailedScale: DEGRADED,
   HostPortUnavailable: WAIT,
-  /** Only a notice, because other nodes take the pods. */
-  NodeFailing: { ...WAIT, isRoutine: true, degrades: true },
+  /** Only a notice, because other nodes take the pods. Not `isRoutine`: 0.4.0 would replay such a history differently. */
+  NodeFailing: { ...WAIT, degrades: true },
   FleetFull: { ...WAIT, isRoutine: true, stopsClock: true },
   ClaimPolicyMissing: DEGRADED,
   Prewarming: { ...WAIT, stopsClock: true },

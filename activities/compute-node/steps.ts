@@ -78,8 +78,9 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     recoverVm: withContext((context) =>
       context.vm.status.recovery?.cause ? exchangeDisks(context) : oneAtATime(() => recover(context)),
     ),
-    replaceVmObjects: withContext(replaceObjects),
-    releaseVmEarlierDisks: withContext(releaseEarlierDisks),
+    replaceVmObjects: withContext((context) =>
+      context.vm.status.recovery?.previous ? replaceObjects(context) : releaseEarlierDisks(context),
+    ),
     async removeVmFinalizer({ vm }) {
       if (isPlaced(vm)) reportAbandonedDisks(ports, vm);
       await setFinalizers(

@@ -5,6 +5,7 @@
  */
 import { allHandlersFinished, condition, proxyActivities } from '@temporalio/workflow';
 import type { VmActivities, VmKey, VmProgress } from '../../activities/compute-node/types.ts';
+import { RESTORE_COMMANDS } from '../../core/compute-node/commands.ts';
 import { type QueuedCommand, receiveCommands } from './handlers.ts';
 import { displayPhase, runSteps, STEP_OPTIONS } from './step-loop.ts';
 
@@ -19,8 +20,16 @@ export function computeNode(key: VmKey): Promise<VmProgress> {
     isDone: ({ phase }) => phase === 'Deleted',
     maxRetryMs: MAX_RETRY_MS,
     openCommandQueue() {
-      const queue = receiveCommands();
-      return { hasPending: () => queue.length > 0, drain: () => recordCommands(key, queue) };
+      // 0.4.0 cannot replay an update that it has no handler for, so a downgrade would leave the workflow stuck.
+      let hasRestoreUpdate = false;
+      const queue = receiveCommands((name) => {
+        hasRestoreUpdate ||= RESTORE_COMMANDS.some((each) => each === name);
+      });
+      return {
+        hasPending: () => queue.length > 0,
+        drain: () => recordCommands(key, queue),
+        needsNewRun: () => hasRestoreUpdate,
+      };
     },
   });
 }

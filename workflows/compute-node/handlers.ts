@@ -21,7 +21,7 @@ export interface QueuedCommand {
 }
 
 /** Returns the queue, in order of arrival. Other signals must already have their handlers. */
-export function receiveCommands(): QueuedCommand[] {
+export function receiveCommands(onUpdate: (name: Name) => void): QueuedCommand[] {
   const queue: QueuedCommand[] = [];
   let atMs = 0;
   const parse = (name: Name, payload: unknown): VmCommand | string => {
@@ -36,8 +36,10 @@ export function receiveCommands(): QueuedCommand[] {
     queue.push({ command: name === undefined ? unknown : parse(name, payload), resolve: () => undefined });
   });
   for (const name of VM_COMMANDS) {
-    const enqueue = (payload?: unknown): Promise<PowerCommandResult> =>
-      new Promise((resolve) => queue.push({ command: parse(name, payload), resolve }));
+    const enqueue = (payload?: unknown): Promise<PowerCommandResult> => {
+      onUpdate(name);
+      return new Promise((resolve) => queue.push({ command: parse(name, payload), resolve }));
+    };
     setHandler(commandUpdate(name), enqueue, { validator: (payload?: unknown) => validate(name, payload) });
   }
   return queue;

@@ -28,6 +28,8 @@ interface CommandQueue {
   hasPending(): boolean;
   /** Returns once the queue is empty and every update has its result. */
   drain(): Promise<void>;
+  /** True if this run's history should not be kept. */
+  needsNewRun(): boolean;
 }
 
 interface StepLoop<Step, Progress> {
@@ -56,7 +58,7 @@ export async function runSteps<Progress extends { next?: string }>(
   for (;;) {
     if (commands !== undefined) await commands.drain();
     // No command is pending here, and the next run starts with a sync, so nothing needs to be carried over.
-    if (workflowInfo().historyLength > MAX_HISTORY_EVENTS) await continueAsNew(key);
+    if (workflowInfo().historyLength > MAX_HISTORY_EVENTS || commands?.needsNewRun()) await continueAsNew(key);
     needsReconcile = false;
     const progress = await loop.run(step);
     loop.display(progress);

@@ -28,7 +28,7 @@ import { findLostDisks } from './lost-disks.ts';
 import { listReplacedVolumeClaims } from './overrides.ts';
 import { activeRestore } from './record.ts';
 
-export const RECOVERY_STEPS = ['recoverVm', 'replaceVmObjects', 'releaseVmEarlierDisks'] as const;
+export const RECOVERY_STEPS = ['recoverVm', 'replaceVmObjects'] as const;
 
 export const RECOVERING = { phase: 'Provisioning', reason: 'Recovering' } as const;
 
@@ -127,9 +127,10 @@ export const isLeavingPlacement = (vm: PlacedVm): boolean =>
 /** On a node that works, a backup or a migration can end properly. */
 const isBusy = (vm: Vm): boolean => vm.status.activeCopy?.role === 'Source' || hasMigrationBegun(vm);
 
-export const nextEarlierDisksStep = (vm: PlacedVm, { node, runtime }: Instance): 'releaseVmEarlierDisks' | undefined =>
+/** This has no step of its own, because after a downgrade 0.4.0 would retry an unknown activity for ever. */
+export const nextEarlierDisksStep = (vm: PlacedVm, { node, runtime }: Instance): 'replaceVmObjects' | undefined =>
   heldEarlierDisks(vm) && !activeRestore(vm) && !isRestoringInPlace(vm) && node === 'Ready' && runtime
-    ? 'releaseVmEarlierDisks'
+    ? 'replaceVmObjects'
     : undefined;
 
 /** Kubernetes removes a terminating pod from a fenced node. A kubelet that returns then has no pod to run. */

@@ -58,7 +58,7 @@ export async function listPollers({ temporal }: Installation): Promise<string[]>
 
 /** Runs `consume`, and returns how many milliseconds later the app has a new pod. */
 export async function timeReplacement(
-  { cluster }: Installation,
+  { cluster }: Pick<Installation, 'cluster'>,
   app: string,
   consume: (name: string) => Promise<unknown>,
 ): Promise<number> {
@@ -74,7 +74,7 @@ export async function timeReplacement(
   return Math.round(performance.now() - consumedAtMs);
 }
 
-export const timeLostPod = (installation: Installation, app: string): Promise<number> =>
+export const timeLostPod = (installation: Pick<Installation, 'cluster'>, app: string): Promise<number> =>
   timeReplacement(installation, app, (name) =>
     installation.cluster.delete(pods, { namespace: 'default', name }, { gracePeriodSeconds: 0 }),
   );

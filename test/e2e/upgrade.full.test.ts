@@ -1,0 +1,130 @@
+/** `helm upgrade` from the latest release and `helm rollback` to it, on a real node. The tests depend on their order. */
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { publishGameServer } from '../../devstack/arena/image.ts';
+import { pushImage } from '../../devstack/images/build.ts';
+import { startDevstack } from '../../devstack/stack.ts';
+import type { GuestVm } from '../../devstack/vm/guest-vm.ts';
+import { publishVmImages } from '../../devstack/vm/images.ts';
+import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
+import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
+import { buildLatestRelease, RELEASE_IMAGES } from '../../rehearsal/release-build.ts';
+import { aManifest } from '../integration/plan/fixture.ts';
+import { timeLostPod } from '../integration/upgrade/replicas.ts';
+import { LATEST_RELEASE } from '../replay/releases.ts';
+import { commandsFor } from '../support/commands.ts';
+import { eventually } from '../support/eventually.ts';
+import { describeWith } from '../support/prerequisites.ts';
+import { ARENA, type ChartFixture, RELEASE, readMatches, SYSTEM, startPausedCanary } from './chart.ts';
+import { CHART_IMAGE_VALUES, publishChartImages, VM_VALUES } from './images.ts';
+import { bootVm, expectDataToSurvive } from './vm/fixture.ts';
+
+const WAIT = ['--wait', '--timeout=10m'];
+const VALUES = { ...CHART_IMAGE_VALUES, vm: { enabled: true, ...VM_VALUES } };
+const releasedImage = (name: string) => ({ repository: `release/${name}`, tag: LATEST_RELEASE.version });
+
+async function installRelease({ stack, helm }: ChartFixture): Promise<void> {
+  const { signal } = new AbortController();
+  const folder = await buildLatestRelease(() => {}, signal);
+  for (const name of RELEASE_IMAGES) {
+    const { repository, tag } = releasedImage(name);
+    await pushImage(`${folder}/images/${name}`, `${stack.env.DEVSTACK_REGISTRY}/${repository}:${tag}`, signal);
+  }
+  const vm = { ...VALUES.vm, agentImage: releasedImage('vm-agent'), runtimeImage: releasedImage('vm-runtime') };
+  const values = { ...VALUES, image: releasedImage('holdfast'), vm };
+  await helm(['install', 'holdfast', `${folder}/chart`, SYSTEM, '--create-namespace', ...WAIT], values);
+}
+
+describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real node`, () => {
+  const cluster = {} as ChartFixture;
+  let client: KubernetesClient;
+  let original: Awaited<ReturnType<typeof readMatches>>;
+  let vm: GuestVm;
+
+  const listControllers = async (): Promise<Pod[]> =>
+    (await cluster.get('pods', SYSTEM, '--selector=app.kubernetes.io/component=controller')).items;
+  const waitForControllers = (repository: string) =>
+    eventually(`only two controllers of ${repository} are left`, listControllers, {
+      until: (pods) => pods.length === 2 && pods.every(({ spec }) => spec.containers[0]?.image?.startsWith(repository)),
+    });
+  const readLeader = async (): Promise<string> =>
+    (await cluster.get('lease/holdfast', SYSTEM)).metadata.annotations['holdfast.dev/leader-version'];
+  const losePod = () => timeLostPod({ cluster: client }, 'lobby');
+
+  beforeAll(async () => {
+    const stack = await startDevstack({ realNodes: 1, components: [] });
+    Object.assign(cluster, { stack }, commandsFor(stack.env));
+    client = createKubernetesClient({ kubeconfigPath: stack.kubeconfig, userAgent: 'upgrade-test' });
+    await Promise.all([publishChartImages(stack), publishVmImages(stack)]);
+    await Promise.all([installRelease(cluster), publishGameServer(stack, 1), publishGameServer(stack, 2)]);
+    // No node takes these pods, so that losing them costs the kubelet nothing.
+    await cluster.apply(aManifest('lobby', { spec: { replicas: 1 }, podSpec: { nodeSelector: { pool: 'none' } } }));
+    original = await startPausedCanary(cluster);
+  });
+  afterAll(async () => {
+    await client?.close();
+    await cluster.stack?.stop();
+  });
+  beforeEach(({ onTestFailed }) =>
+    onTestFailed(async () => {
+      console.log(await cluster.kubectl('get', 'computenodes,pods,events', '--all-namespaces'));
+      console.log(await cluster.kubectl('logs', SYSTEM, '--selector=app.kubernetes.io/name=holdfast', '--tail=30'));
+    }),
+  );
+
+  test('the old controllers go on if the new ones never start, and through the rollback', async () => {
+    const uidsOf = (pods: Pod[]) => pods.map(({ metadata }) => metadata.uid);
+    const before = uidsOf(await listControllers());
+    await cluster.helm(['upgrade', 'holdfast', 'deploy/chart', SYSTEM], { ...VALUES, extraArgs: ['--no-such-flag'] });
+    await eventually('a new controller has failed', listControllers, {
+      until: (pods) => pods.some(({ status }) => status?.containerStatuses?.[0]?.restartCount),
+    });
+    await losePod();
+    await cluster.helm(['rollback', 'holdfast', '1', SYSTEM, ...WAIT]);
+    expect(uidsOf(await waitForControllers('release/'))).toEqual(before);
+  });
+
+  test('lost pods are replaced throughout an upgrade', async () => {
+    let isOver = false;
+    const upgraded = cluster
+      .helm(['upgrade', ...RELEASE], VALUES)
+      .then(() => waitForControllers(VALUES.image.repository ?? ''))
+      .finally(() => {
+        isOver = true;
+      });
+    const waitsMs: number[] = [];
+    const losePods = async (): Promise<void> => {
+      do waitsMs.push(await losePod());
+      while (!isOver);
+    };
+    await Promise.all([upgraded, losePods()]);
+    console.log(`${waitsMs.length} lost pods, longest waits in ms:`, waitsMs.sort((a, b) => b - a).slice(0, 5));
+    expect(await readLeader()).not.toContain(`${LATEST_RELEASE.version} `);
+  });
+
+  test('helm rollback keeps a guest running and a canary paused', async () => {
+    vm = await bootVm(cluster, 'db');
+    const before = { bootId: await vm.bootId(), matches: await readMatches(cluster) };
+    await cluster.helm(['rollback', 'holdfast', '1', SYSTEM, ...WAIT]);
+    await waitForControllers('release/');
+    await expect.poll(readLeader).toContain(`${LATEST_RELEASE.version} `);
+    await losePod();
+    await eventually('the VM runs the released agent', () => vm.pod(), {
+      until: ({ status }) =>
+        [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].some(
+          ({ image, state }) => state?.running && image?.includes('release/vm-agent'),
+        ),
+    });
+    await cluster.waitFor(ARENA, 'Paused');
+    expect({ bootId: await vm.waitForBoot(), matches: await readMatches(cluster) }).toEqual(before);
+  });
+
+  test('the release then finishes the canary, and restarts the VM', async () => {
+    await cluster.holdfast('resume', ARENA, '--via=kubernetes');
+    await cluster.waitFor(ARENA, 'Ready');
+    expect(await readMatches(cluster)).toEqual(
+      original.map((match) => ({ ...match, version: 2, saves: 1, restarts: 1 })),
+    );
+    await expectDataToSurvive(vm, () => cluster.holdfast('vm', 'restart', 'db', '--via=kubernetes'));
+  });
+});

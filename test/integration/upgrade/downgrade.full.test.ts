@@ -1,0 +1,148 @@
+/** The latest release continues this checkout's workflows after nothing but its installation, as after `helm rollback`. */
+import { expect, onTestFinished, test } from 'vitest';
+import { entryOf } from '../../../devstack/operator.ts';
+import { findPorts } from '../../../devstack/ports.ts';
+import { LATEST_RELEASE } from '../../replay/releases.ts';
+import { startController } from '../../support/faults/process.ts';
+import { aFleet, createMatchmaker } from '../cli/match-fleet.ts';
+import { createBackup, createVolume as createBackupVolume, whenBackup } from '../compute-node/backup-fixture.ts';
+import { type ControlPlane, startControlPlane } from '../compute-node/fixture.ts';
+import { createVolume } from '../compute-node/restore-fixture.ts';
+import { aManifest } from '../plan/fixture.ts';
+import { aMember, aRelease, listOf, readImages, ringStage, untilRelease } from '../release/fixture.ts';
+import { checkOut, OPT_IN_FLAGS } from './release.ts';
+import { runIdsOf } from './workflows.ts';
+
+type Holdfast = (...args: string[]) => Promise<string>;
+
+/** Runs under this checkout, and returns the part that runs after the downgrade, with the release's CLI. */
+type Scenario = (plane: ControlPlane) => Promise<(holdfast: Holdfast) => Promise<void>>;
+
+const STEPS = [{ partition: 1 }, { pause: {} }];
+
+const pausedCanary =
+  (kind: 'GameDeployment' | 'GameStatefulSet' | 'Deployment', name: string): Scenario =>
+  async (plane) => {
+    const target = `${kind.toLowerCase()}/${name}`;
+    const rolloutId = `${kind.toLowerCase()}/default/${name}/rollout`;
+    const shape =
+      kind === 'Deployment'
+        ? {
+            metadata: { annotations: { 'holdfast.dev/canary': JSON.stringify({ steps: STEPS }) } },
+            spec: { replicas: 2 },
+          }
+        : { spec: { replicas: 2, updateStrategy: { type: 'InplaceUpdate', canary: { steps: STEPS } } } };
+    await plane.apply(aManifest(name, { kind, ...shape }));
+    await plane.holdfast('status', target);
+    await plane.setImage(target, 'game:2');
+    const readPause = () => plane.holdfast('get', target);
+    await expect.poll(readPause).toContain('Paused');
+    const runIds = await runIdsOf(plane.temporal, [rolloutId]);
+    return async (holdfast) => {
+      expect(await holdfast('get', target)).toContain('Paused');
+      expect((await readImages(plane))[name]).toBe('game:1,game:2');
+      await holdfast('resume', target);
+      expect(await plane.temporal.workflow.result(rolloutId)).toMatchObject({
+        outcome: 'Completed',
+        steps: [{ outcome: 'done' }, { outcome: 'resumed' }, { outcome: 'done' }],
+      });
+      expect(await runIdsOf(plane.temporal, [rolloutId])).toEqual(runIds);
+    };
+  };
+
+const fleet: Scenario = async (plane) => {
+  const waitForCounts = (counts: object) =>
+    expect.poll(() => plane.get('gamedeployment/match')).toMatchObject({ status: { fleet: counts } });
+  await plane.apply(aFleet('match', 21_000));
+  await waitForCounts({ free: 2 });
+  const { pod } = await (await createMatchmaker(plane)).claim('match', 'first', '--data=harbor');
+  await waitForCounts({ free: 2, claimed: 1 });
+  const claimed = await plane.get('pod', pod);
+  return async (holdfast) => {
+    await holdfast('claim', 'gamedeployment/match', '--id=second');
+    await waitForCounts({ free: 2, claimed: 2 });
+    expect(await plane.get('pod', pod)).toEqual(claimed);
+  };
+};
+
+const pausedRelease: Scenario = async (plane) => {
+  const objects = (version: string) =>
+    listOf([
+      ...['test', 'live'].map((ring) => aMember(ring, { release: 'shards', ring, version })),
+      aRelease('shards', version, [ringStage('test', { pause: {} }), ringStage('live')]),
+    ]);
+  await plane.apply(objects('1'));
+  await untilRelease(plane, 'shards', 'ReleaseCompleted');
+  await plane.apply(objects('2'));
+  await untilRelease(plane, 'shards', 'PausedByStage');
+  return async (holdfast) => {
+    expect(await readImages(plane)).toMatchObject({ test: 'game:2', live: 'game:1' });
+    await holdfast('resume', 'release/shards');
+    await untilRelease(plane, 'shards', 'ReleaseCompleted');
+    expect(await readImages(plane)).toMatchObject({ live: 'game:2' });
+  };
+};
+
+/** 0.4.0 knows neither the command nor its fields in the status. */
+const vmRestoredInPlace: Scenario = async (plane) => {
+  await Promise.all([
+    createBackupVolume(plane, 'monday'),
+    createBackupVolume(plane, 'roots'),
+    createVolume(plane, 'roots'),
+  ]);
+  await plane.createVm('db', { root: { storage: 'PersistentVolumeClaim', sizeGiB: 1, storageClassName: 'roots' } });
+  await plane.whenStatus('db', { phase: 'Running' });
+  await createBackup(plane, 'monday', 'db');
+  await whenBackup(plane, 'monday', { phase: 'Completed' });
+  await plane.holdfast('vm', 'restore', 'monday', '--in-place');
+  const { placement } = await plane.whenStatus('db', { bootCount: 2, recovery: { earlier: { isReleased: true } } });
+  const listClaims = () => plane.kubectl('get', 'pvc', '--output=name');
+  const claims = await listClaims();
+  return async (holdfast) => {
+    await holdfast('vm', 'stop', 'db');
+    await holdfast('vm', 'start', 'db');
+    await plane.whenStatus('db', { phase: 'Running', bootCount: 3, placement: { instanceId: placement?.instanceId } });
+    expect(await listClaims()).toBe(claims);
+  };
+};
+
+async function downgrade(plane: ControlPlane): Promise<Holdfast> {
+  const entry = entryOf(await checkOut(LATEST_RELEASE));
+  const holdfast: Holdfast = (...args) => plane.exec(process.execPath, [entry, ...args]);
+  await holdfast('install', ...OPT_IN_FLAGS);
+  await Promise.all(plane.controllers.map((controller) => controller.stop()));
+  const listen = `127.0.0.1:${(await findPorts(['listen'])).listen}`;
+  const controller = await startController({
+    command: process.execPath,
+    args: [entry, 'controller', '--vms', ...OPT_IN_FLAGS, `--listen=${listen}`],
+    env: plane.stack.env,
+    readyUrl: `http://${listen}/readyz`,
+  });
+  onTestFinished(async ({ task }) => {
+    if (task.result?.state === 'fail') console.log(controller.tail());
+    await controller.kill();
+  });
+  return holdfast;
+}
+
+test(`${LATEST_RELEASE.version} replays every open workflow, and finishes the work`, async () => {
+  const plane = await startControlPlane({ nodes: 2, flags: OPT_IN_FLAGS });
+  onTestFinished(() => plane.stop());
+  await plane.holdfast('install', ...OPT_IN_FLAGS);
+  const scenarios = [
+    pausedCanary('GameDeployment', 'arena'),
+    pausedCanary('GameStatefulSet', 'world'),
+    pausedCanary('Deployment', 'web'),
+    ...[fleet, pausedRelease, vmRestoredInPlace],
+  ];
+  const checks = await Promise.all(scenarios.map((scenario) => scenario(plane)));
+
+  const holdfast = await downgrade(plane);
+
+  // A worker must replay a history to answer a query.
+  for await (const { workflowId } of plane.temporal.workflow.list({ query: "ExecutionStatus='Running'" })) {
+    const query = plane.temporal.workflow.getHandle(workflowId).query('__temporal_workflow_metadata');
+    await expect(query, workflowId).resolves.toBeDefined();
+  }
+  await Promise.all(checks.map((check) => check(holdfast)));
+});
