@@ -2,7 +2,9 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { entryOf } from '../../../devstack/operator.ts';
 import { findPorts } from '../../../devstack/ports.ts';
+import { pausedAttribute } from '../../../workflows/search-attributes.ts';
 import { LATEST_RELEASE } from '../../replay/releases.ts';
+import { eventually } from '../../support/eventually.ts';
 import { startController } from '../../support/faults/process.ts';
 import { aFleet, createMatchmaker } from '../cli/match-fleet.ts';
 import { createBackup, createVolume as createBackupVolume, whenBackup } from '../compute-node/backup-fixture.ts';
@@ -35,11 +37,12 @@ const pausedCanary =
     await plane.apply(aManifest(name, { kind, ...shape }));
     await plane.holdfast('status', target);
     await plane.setImage(target, 'game:2');
-    const readPause = () => plane.holdfast('get', target);
-    await expect.poll(readPause).toContain('Paused');
+    const isPaused = async () =>
+      (await plane.temporal.workflow.getHandle(rolloutId).describe()).typedSearchAttributes.get(pausedAttribute);
+    await eventually(`${target} is paused`, isPaused);
     const runIds = await runIdsOf(plane.temporal, [rolloutId]);
     return async (holdfast) => {
-      expect(await holdfast('get', target)).toContain('Paused');
+      expect(await isPaused()).toBe(true);
       expect((await readImages(plane))[name]).toBe('game:1,game:2');
       await holdfast('resume', target);
       expect(await plane.temporal.workflow.result(rolloutId)).toMatchObject({

@@ -1,13 +1,13 @@
 /** Further controller processes beside an installation's own, and a client that keeps losing pods. */
 import { onTestFinished } from 'vitest';
 import { isActive } from '../../../core/pods/predicates.ts';
-import { entryOf } from '../../../devstack/operator.ts';
+import { entryOf, type Operator } from '../../../devstack/operator.ts';
 import { findPorts } from '../../../devstack/ports.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
 import { WORKFLOW_QUEUE } from '../../../workflows/queues.ts';
+import type { Commands } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { ControllerProcess } from '../../support/faults/process.ts';
-import type { Installation } from './release.ts';
 
 export interface ReplicaOptions {
   checkout: string;
@@ -19,7 +19,7 @@ export interface ReplicaOptions {
 
 /** Starts a controller with the flags and permissions of the installation's own. Does not wait until it is ready. */
 export async function spawnReplica(
-  { controller, stack }: Installation,
+  { controller, stack }: Operator,
   identity: string,
   { checkout, podRevision = '', flags = [] }: ReplicaOptions,
 ): Promise<ControllerProcess> {
@@ -44,13 +44,13 @@ export async function startReplica(...args: Parameters<typeof spawnReplica>): Pr
   return replica;
 }
 
-export const waitForLeader = ({ get }: Installation, identity: string) =>
+export const waitForLeader = ({ get }: Commands, identity: string) =>
   eventually(`${identity} leads`, () => get('lease/holdfast', '--namespace=holdfast-system'), {
     until: ({ spec }) => spec.holderIdentity.startsWith(identity),
   });
 
 /** The identities that have polled for workflow tasks in the last five minutes, and have not shut down. */
-export async function listPollers({ temporal }: Installation): Promise<string[]> {
+export async function listPollers({ temporal }: Operator): Promise<string[]> {
   const request = { namespace: 'default', taskQueue: { name: WORKFLOW_QUEUE }, taskQueueType: 1 };
   const { pollers } = await temporal.workflowService.describeTaskQueue(request);
   return pollers.map(({ identity }) => identity ?? '');
@@ -58,7 +58,7 @@ export async function listPollers({ temporal }: Installation): Promise<string[]>
 
 /** Runs `consume`, and returns how many milliseconds later the app has a new pod. */
 export async function timeReplacement(
-  { cluster }: Pick<Installation, 'cluster'>,
+  { cluster }: Pick<Operator, 'cluster'>,
   app: string,
   consume: (name: string) => Promise<unknown>,
 ): Promise<number> {
@@ -74,7 +74,7 @@ export async function timeReplacement(
   return Math.round(performance.now() - consumedAtMs);
 }
 
-export const timeLostPod = (installation: Pick<Installation, 'cluster'>, app: string): Promise<number> =>
+export const timeLostPod = (installation: Pick<Operator, 'cluster'>, app: string): Promise<number> =>
   timeReplacement(installation, app, (name) =>
     installation.cluster.delete(pods, { namespace: 'default', name }, { gracePeriodSeconds: 0 }),
   );

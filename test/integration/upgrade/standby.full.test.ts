@@ -1,0 +1,53 @@
+/** A handover between two pod templates of this version, when the active replica does not stop in order. */
+import { expect, test } from 'vitest';
+import { withOperator } from '../../../devstack/operator.ts';
+import { findPorts } from '../../../devstack/ports.ts';
+import { commandsFor, ROOT } from '../../support/commands.ts';
+import { eventually } from '../../support/eventually.ts';
+import type { ControllerProcess } from '../../support/faults/process.ts';
+import { aManifest } from '../plan/fixture.ts';
+import { KWOK_STACK } from './release.ts';
+import { listPollers, spawnReplica, startReplica, timeLostPod, waitForLeader } from './replicas.ts';
+
+const waitForLine = (replica: ControllerProcess, text: string) =>
+  eventually(`the replica logs "${text}"`, () => replica.lines.some((line) => line.includes(text)));
+
+test('revisions take turns after a hang, and a standby without Temporal leads when nobody else is left', async () => {
+  const options = { ...KWOK_STACK, useServiceAccount: true, log: () => {}, userAgent: 'upgrade-test' };
+  await withOperator({ ...options, signal: new AbortController().signal }, async (operator) => {
+    const installation = { ...operator, ...commandsFor(operator.stack.env) };
+    const { controller } = operator;
+    const start = (name: string) => startReplica(installation, name, { checkout: ROOT, podRevision: name });
+    await installation.apply(aManifest('lobby', { spec: { replicas: 2 } }));
+    const [next, abandoned] = await Promise.all([start('next'), start('abandoned')]);
+    await installation.waitFor('gamedeployment/lobby', 'Ready');
+
+    // As in a rollback before the handover.
+    expect(await abandoned.stop()).toMatchObject({ code: 0 });
+    expect((await listPollers(installation)).join()).not.toMatch(/next|abandoned/);
+
+    controller.freeze();
+    await waitForLeader(installation, 'next');
+    await timeLostPod(installation, 'lobby');
+    controller.resume();
+    await eventually('the first replica stands by', () => controller.tail(200).includes('standing by'));
+
+    // Only the first replica's new workers are left to do this.
+    await next.stop();
+    await timeLostPod(installation, 'lobby');
+
+    const { unused } = await findPorts(['unused']);
+    const flags = [`--temporal-address=127.0.0.1:${unused}`, '--outage-after-seconds=5'];
+    const cutOff = await spawnReplica(installation, 'cut-off', { checkout: ROOT, podRevision: 'cut-off', flags });
+    await waitForLine(cutOff, 'standing by');
+    await installation.waitFor('gamedeployment/lobby', 'Ready');
+    await controller.stop(15_000);
+    await waitForLine(cutOff, 'entered outage mode');
+    await timeLostPod(installation, 'lobby');
+
+    await start('connected');
+    await waitForLeader(installation, 'connected');
+    await waitForLine(cutOff, 'stopped leading');
+    await timeLostPod(installation, 'lobby');
+  });
+});
