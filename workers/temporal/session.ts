@@ -1,5 +1,5 @@
 /** The process's connection to Temporal, from the start-up checks to the workers. */
-import type { NativeConnection } from '@temporalio/worker';
+import { IllegalStateError, type NativeConnection } from '@temporalio/worker';
 import type { Logger } from 'pino';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { ControllerConfig } from '../config.ts';
@@ -86,11 +86,20 @@ async function openConnections(config: ControllerConfig & TemporalTarget, cluste
     else await checkSearchAttributes(temporal);
     await claimCluster(temporal.client, clusterUid);
     const native = await connectWorkers(config);
-    const close = () => Promise.all([native.close(), temporal.close()]).then(() => undefined);
+    const close = () => Promise.all([closeUnlessHeld(native), temporal.close()]).then(() => undefined);
     return { ...temporal, native, close };
   } catch (error) {
     await temporal.close();
     throw error;
+  }
+}
+
+/** A standby's workers have never run, and hold the connection until the process exits. */
+async function closeUnlessHeld(native: NativeConnection): Promise<void> {
+  try {
+    await native.close();
+  } catch (error) {
+    if (!(error instanceof IllegalStateError)) throw error;
   }
 }
 

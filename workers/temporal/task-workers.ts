@@ -70,20 +70,14 @@ async function createGroup(
   const checkpointed = new CheckpointedActivities(completion, ports.log);
   const workers = await Promise.all(buildWorkerOptions(options, checkpointed).map((each) => Worker.create(each)));
   let runs: Promise<void>[] | undefined;
-  const run = (worker: Worker): Promise<void> => worker.run().catch(onFailure);
-  /** Only the end of a run releases a worker's connection and threads. */
-  const release = (worker: Worker): Promise<void> => {
-    const ended = run(worker);
-    worker.shutdown();
-    return ended;
-  };
   return {
     areUsable: () => workers.every((worker) => ['INITIALIZED', 'RUNNING'].includes(worker.getState())),
     poll() {
-      runs ??= workers.map(run);
+      runs ??= workers.map((worker) => worker.run().catch(onFailure));
     },
     async stop() {
-      runs ??= workers.map(release);
+      // Only the end of a run releases a worker, but even the shortest run could take a task. The process is about to exit.
+      if (runs === undefined) return;
       for (const worker of workers) if (worker.getState() === 'RUNNING') worker.shutdown();
       await Promise.allSettled([...runs, checkpointed.stop()]);
     },
