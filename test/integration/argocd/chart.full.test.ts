@@ -35,6 +35,10 @@ async function runCertificateJob(stack: Devstack, app: TestApplication) {
   );
   const data = await runCertificateCommand(stack, app.name, spec);
   await app.kubectl('patch', `pod/${metadata.name}`, '--subresource=status', '-p', '{"status":{"phase":"Succeeded"}}');
+  await eventually(
+    'the Job and its role are gone',
+    async () => !(await app.kubectl('get', 'pods,clusterroles')).includes(JOB),
+  );
   return data;
 }
 
@@ -51,12 +55,21 @@ describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
   let app: TestApplication;
   const commit = (values: object) =>
     app.commitFiles({ ...CHART_FILES, 'own.yaml': stringify({ image: IMAGE, ...values }) });
+  let firstCertificate: Record<string, string>;
   const listWorkloads = async () => (await app.kubectl('get', 'deployments,statefulsets', '--output=name')).trim();
   beforeAll(async () => {
     const source = { path: '.', helm: { valueFiles: ['own.yaml'] } };
     app = await createApplication(argo, 'holdfast-system', { source, syncPolicy: { retry: { limit: 0 } } });
     const revision = await commit({ ...TEMPORAL, ...REPLACE });
+    firstCertificate = await runCertificateJob(cluster.stack, app);
     await app.hasStatus({ sync: { status: 'Synced', revision }, operationState: { phase: 'Succeeded' } });
+  });
+
+  test('a new installation protects drains', async () => {
+    const { metadata, webhooks } = await app.get('validatingwebhookconfiguration/holdfast');
+    expect(metadata.annotations).toMatchObject({ 'holdfast.dev/removal-scope': 'stored' });
+    expect(webhooks).toMatchObject(Array(2).fill({ clientConfig: { caBundle: firstCertificate['ca.crt'] } }));
+    expect((await app.get('configmap/holdfast-defaults')).data).toMatchObject({ safeDefaults: 'true' });
   });
 
   test.each([
@@ -64,32 +77,27 @@ describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
     ['deployments.mode', TEMPORAL, 'runs with deployments.mode=replace'],
   ])('a commit that drops %s is refused before anything changes', async (_, values, message) => {
     await app.hasSync(await commit(values), 'Failed', { message: expect.stringContaining(message) });
-    expect(await listWorkloads()).toBe('statefulset.apps/holdfast');
+    expect(await listWorkloads()).toBe('deployment.apps/holdfast-admission\nstatefulset.apps/holdfast');
   });
 
   test('it is applied once the ConfigMap is deleted', async () => {
     await app.kubectl('delete', 'configmap/holdfast-settings');
-    await app.isHealthyAt(await commit({ ...TEMPORAL, argoCd: { namespace: 'argocd' } }));
-    expect(await listWorkloads()).toBe('deployment.apps/holdfast\ndeployment.apps/holdfast-argocd-watcher');
+    const revision = await commit({ ...TEMPORAL, argoCd: { namespace: 'argocd' } });
+    await runCertificateJob(cluster.stack, app);
+    await app.isHealthyAt(revision);
+    const names = ['holdfast', 'holdfast-admission', 'holdfast-argocd-watcher'];
+    expect((await listWorkloads()).split('\n')).toEqual(names.map((name) => `deployment.apps/${name}`));
   });
 
   test('the admission server keeps its first certificate, also for a new webhook, and shows no drift', async () => {
-    const first = await commit({ ...TEMPORAL, ...ADMISSION });
-    const offered = await runCertificateJob(cluster.stack, app);
-    await app.isHealthyAt(first);
-    await eventually(
-      'the Job and its role are gone',
-      async () => !(await app.kubectl('get', 'pods,clusterroles')).includes(JOB),
-    );
-
-    const second = await commit({ ...TEMPORAL, ...ADMISSION, deployments: { mode: 'opt-in' } });
-    expect(await runCertificateJob(cluster.stack, app)).not.toEqual(offered);
-    await app.isHealthyAt(second);
-    expect((await app.get(`secret/${KEPT}`)).data).toEqual(offered);
+    const revision = await commit({ ...TEMPORAL, ...ADMISSION, deployments: { mode: 'opt-in' } });
+    expect(await runCertificateJob(cluster.stack, app)).not.toEqual(firstCertificate);
+    await app.isHealthyAt(revision);
+    expect((await app.get(`secret/${KEPT}`)).data).toEqual(firstCertificate);
     const { volumes } = (await app.get('deployment/holdfast-admission')).spec.template.spec;
     expect(volumes).toMatchObject([{ secret: { secretName: KEPT } }]);
     const { webhooks } = await app.get('validatingwebhookconfiguration/holdfast');
-    expect(webhooks).toMatchObject(Array(4).fill({ clientConfig: { caBundle: offered['ca.crt'] } }));
+    expect(webhooks).toMatchObject(Array(4).fill({ clientConfig: { caBundle: firstCertificate['ca.crt'] } }));
   });
 
   test('no other part of the chart shows drift', async () => {
@@ -100,6 +108,7 @@ describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
     await app.hasSync(await commit(values), 'Failed');
     await app.kubectl('delete', 'configmap/holdfast-settings');
     const revision = await commit(values);
+    await runCertificateJob(cluster.stack, app);
     await app.hasSync(revision, 'Succeeded');
     await app.hasStatus({ sync: { status: 'Synced', revision } });
   });
