@@ -55,6 +55,9 @@ spec:
           # The client certificate is the authorization, so the server needs no authorizer.
           command: [temporal-server, --config-file=/etc/holdfast/server.yaml, --allow-no-auth, start]
           env:
+            # Temporal does not start without a user name and a home, and an assigned ID has neither.
+            - { name: USER, value: temporal }
+            - { name: HOME, value: /tmp }
             - name: POD_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
             {{- include "holdfast.postgresEnv" . | nindent 12 }}

@@ -62,6 +62,11 @@ spec:
             - --dynamic-config-value=matching.numTaskqueueWritePartitions=1
           env:
             - { name: HOME, value: /tmp }
+            {{- /* Only with TLS, because the pod of an earlier installation must not restart. */}}
+            {{- if $tls }}
+            # Temporal does not start without a user name, and an assigned ID has none.
+            - { name: USER, value: temporal }
+            {{- end }}
             # For the `temporal` CLI in `kubectl exec`.
             - { name: TEMPORAL_NAMESPACE, value: {{ quote .Values.temporal.namespace }} }
             {{- if $isStored }}
