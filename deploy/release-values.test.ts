@@ -7,14 +7,19 @@ import { VALUES_FILE, withReleaseImages } from './release-values.ts';
 
 const REGISTRY = 'registry.example.com/games';
 const original = readFileSync(VALUES_FILE, 'utf8');
-const released = withReleaseImages(original, REGISTRY, '1.2.3');
+const released = withReleaseImages(original, REGISTRY);
 
-test('every image of a released chart is one that the release workflow pushes', () => {
+test('every image of Holdfast in a released chart is one that the release workflow pushes', () => {
   const workflow = readFileSync(join(import.meta.dirname, '../.github/workflows/release.yml'), 'utf8');
   const pushed = /npm run image -- --push "\$REGISTRY" (.+)/.exec(workflow)?.[1]?.split(' ') ?? [];
-  const repositories = [...JSON.stringify(parse(released)).matchAll(/"repository":"([^"]*)"/g)].map(([, name]) => name);
+  const repositories = [
+    ...JSON.stringify({ ...parse(released), trialTemporal: null }).matchAll(/"repository":"([^"]*)"/g),
+  ].map(([, name]) => name);
   expect(repositories.sort()).toEqual(pushed.map((name) => `${REGISTRY}/${name}`).sort());
-  expect(parse(released).trialTemporal.image.tag).toBe('1.2.3');
+});
+
+test("a release keeps Temporal's image, because another would restart it in the upgrade", () => {
+  expect(parse(released).trialTemporal).toEqual(parse(original).trialTemporal);
 });
 
 test('the pods of a released chart go to the architecture of its images', () => {

@@ -2,25 +2,21 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
-import { readVersion } from '../workers/version.ts';
 
 export const VALUES_FILE: string = join(import.meta.dirname, 'chart', 'values.yaml');
 
-/** The chart value for each image of `npm run image`. */
+/** The chart value for each image that a release publishes. Their tags default to the chart's version. */
 const VALUE_PATHS: Record<string, string[]> = {
   holdfast: ['image'],
   'vm-agent': ['vm', 'agentImage'],
   'vm-runtime': ['vm', 'runtimeImage'],
-  temporal: ['trialTemporal', 'image'],
 };
 
 /** Keeps the comments, because `helm show values` prints them. */
-export function withReleaseImages(values: string, registry: string, version: string): string {
+export function withReleaseImages(values: string, registry: string): string {
   const document = parseDocument(values);
   for (const [name, path] of Object.entries(VALUE_PATHS))
     document.setIn([...path, 'repository'], `${registry}/${name}`);
-  // The other tags default to the chart's version.
-  document.setIn(['trialTemporal', 'image', 'tag'], version);
   // The release workflow builds no other architecture.
   document.setIn(['nodeSelector', 'kubernetes.io/arch'], 'amd64');
   return document.toString({ lineWidth: 0 });
@@ -29,5 +25,5 @@ export function withReleaseImages(values: string, registry: string, version: str
 if (import.meta.main) {
   const [registry] = process.argv.slice(2);
   if (!registry) throw new Error('Usage: node release-values.ts REGISTRY');
-  writeFileSync(VALUES_FILE, withReleaseImages(readFileSync(VALUES_FILE, 'utf8'), registry, readVersion()));
+  writeFileSync(VALUES_FILE, withReleaseImages(readFileSync(VALUES_FILE, 'utf8'), registry));
 }

@@ -86,6 +86,11 @@ export const storageClasses: ResourceType = {
 };
 export const namespaces: ResourceType = core('namespaces', 'Namespace', false);
 export const secrets: ResourceType<Secret> = core('secrets', 'Secret', true);
+export const configMaps: ResourceType<KubernetesObject & { data?: Record<string, string> }> = core(
+  'configmaps',
+  'ConfigMap',
+  true,
+);
 export const limitRanges: ResourceType<LimitRange> = core('limitranges', 'LimitRange', true);
 export const controllerRevisions: ResourceType<ControllerRevision> = {
   group: 'apps',

@@ -6,17 +6,16 @@ import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { findObject } from '../kubernetes/find-object.ts';
 import { mergePatch } from '../kubernetes/patches.ts';
-import { controllerRevisions, type ResourceType, replicaSets, secrets } from '../kubernetes/resource-types.ts';
-
-const configMaps: ResourceType<KubernetesObject & { data?: Record<string, string> }> = {
-  ...secrets,
-  plural: 'configmaps',
-  kind: 'ConfigMap',
-};
+import { configMaps, controllerRevisions, type ObjectRef, replicaSets } from '../kubernetes/resource-types.ts';
 
 const CONTROLLER = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller';
 /** The chart has put this label on the controller's pods since it has had safe defaults. */
 const KNOWS_DEFAULTS = 'holdfast.dev/knows-safe-defaults';
+
+const refIn = (namespace: string): ObjectRef => ({ namespace, name: 'holdfast-defaults' });
+
+export const hasSafeDefaults = async (client: KubernetesClient, namespace: string): Promise<boolean> =>
+  (await client.get(configMaps, refIn(namespace))).data?.safeDefaults === 'true';
 
 /** Stores the choice in the ConfigMap that the chart's pods read, and returns it. */
 export async function storeSafeDefaults(
@@ -24,7 +23,7 @@ export async function storeSafeDefaults(
   namespace: string,
   chosen: boolean | undefined,
 ): Promise<boolean> {
-  const ref = { namespace, name: 'holdfast-defaults' };
+  const ref = refIn(namespace);
   const stored = await findObject(client, configMaps, ref);
   const isSafe = chosen ?? (await decide(client, namespace, stored?.data?.safeDefaults));
   const data = { safeDefaults: String(isSafe), trialTemporalIp: isSafe ? '127.0.0.1' : '0.0.0.0' };

@@ -77,7 +77,7 @@ jobs:
           # `npm run image` reads Docker's credentials file, so one login serves both.
           export HELM_REGISTRY_CONFIG=$HOME/.docker/config.json
           helm registry login "${REGISTRY%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
-          npm run image -- --push "$REGISTRY" holdfast vm-agent vm-runtime temporal
+          npm run image -- --push "$REGISTRY" holdfast vm-agent vm-runtime
           helm push "out/chart/holdfast-$VERSION.tgz" "oci://$REGISTRY/charts"
       - uses: actions/upload-artifact@v7
         with:

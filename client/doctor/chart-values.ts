@@ -1,8 +1,8 @@
 /** Reads the chart's choice of defaults, and says how to change a value. */
 import { findObject } from '../../kubernetes/find-object.ts';
+import { configMaps } from '../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
 import type { Installation } from './installation.ts';
-import { configMaps } from './resources.ts';
 
 /** On the controller's pods, from the chart of 0.5 on. */
 const KNOWS_DEFAULTS_LABEL = 'holdfast.dev/knows-safe-defaults';

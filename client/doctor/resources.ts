@@ -12,8 +12,6 @@ export function builtIn<T extends KubernetesObject>(group: string, kind: string,
   return { group, version: 'v1', plural, kind, namespaced };
 }
 
-export const configMaps = builtIn<KubernetesObject & { data?: Record<string, string> }>('', 'ConfigMap', true);
-
 export const typeOf = ({ apiVersion = '', kind = '', metadata }: KubernetesObject): ResourceType =>
   builtIn(apiVersion.split('/').at(-2) ?? '', kind, metadata.namespace !== undefined);
 

@@ -21,6 +21,16 @@ test('ignores the stored choice after a downgrade', async () => {
   expect(linesOf(await checkTemporalAuth(context))).toEqual([expect.stringMatching(/^warning: .* chart of 0.5/)]);
 });
 
+test('judges the Temporal in use, and names a trial server that a move has left behind', async () => {
+  const template = { metadata: { labels: { 'holdfast.dev/temporal': 'external' } }, spec: { containers: [{}] } };
+  const controller = anObject('Deployment', 'operators/holdfast', { spec: { template } });
+  const context = doctorContext([TRIAL, storedDefaults(true)], { installation: { controller } });
+  expect(linesOf(await checkTemporalAuth(context))).toEqual([
+    expect.stringMatching(/^warning: .* with neither/),
+    expect.stringMatching(/^warning: .*kubectl delete statefulset holdfast-temporal/),
+  ]);
+});
+
 const ADDRESS = { name: 'TEMPORAL_ADDRESS', value: 'temporal:7233' };
 const withEnv = (variable: object) => ({ env: [ADDRESS, variable] });
 const MESH = { 'istio-injection': 'enabled' };

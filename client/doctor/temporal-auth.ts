@@ -1,7 +1,7 @@
 /** Checks that Temporal asks its callers for credentials. It judges by objects, and calls no address. */
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
-import { deployments, namespaces, statefulSets } from '../../kubernetes/resource-types.ts';
+import { deployments, namespaces, type ObjectRef, statefulSets } from '../../kubernetes/resource-types.ts';
 import { describeSafeDefaults, describeSetValues, readSafeDefaults } from './chart-values.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, ok, skipped, warning } from './findings.ts';
@@ -9,6 +9,9 @@ import { type ControllerContainer, type ControllerWorkload, flagValue, type Inst
 import { ignoreForbidden } from './resources.ts';
 
 const HARM = 'can skip every hook and stop every VM';
+
+/** On the controller's pods, from the chart of 0.5 on. */
+const KIND_LABEL = 'holdfast.dev/temporal';
 
 const CREDENTIALS: Readonly<Record<string, string>> = {
   TEMPORAL_TLS_CLIENT_CERT_PATH: 'a client certificate',
@@ -32,8 +35,23 @@ const MESH_OPT_OUTS = ['false', 'disabled', 'none'];
 export async function checkTemporalAuth(context: DoctorContext): Promise<Finding[]> {
   const { client, installation } = context;
   const server = { namespace: installation.namespace, name: 'holdfast-temporal' };
-  if (await findObject(client, statefulSets, server))
-    return [judgeTrial(installation, await readSafeDefaults(context))];
+  const trial = await findObject(client, statefulSets, server);
+  const kind = installation.controller?.spec?.template.metadata?.labels?.[KIND_LABEL] ?? 'trial';
+  if (trial && kind === 'trial') return [judgeTrial(installation, await readSafeDefaults(context))];
+  return [...(await checkServerInUse(context, server)), ...(trial ? [describeLeftover(server)] : [])];
+}
+
+/** `kubectl apply`, and Argo CD without pruning, leave it after a move to another Temporal. */
+const describeLeftover = ({ namespace, name }: ObjectRef): Finding =>
+  warning(
+    'The trial Temporal still runs, but is no longer used',
+    `Run \`kubectl delete statefulset ${name} --namespace ${namespace}\`.`,
+  );
+
+async function checkServerInUse(
+  { client, installation }: DoctorContext,
+  server: Required<ObjectRef>,
+): Promise<Finding[]> {
   if (await findObject(client, deployments, server))
     return [ok("The chart's Temporal admits only client certificates")];
   if (installation.controller === undefined)

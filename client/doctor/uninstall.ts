@@ -25,6 +25,7 @@ import {
   computeBackupSchedules,
   computeNodeBackups,
   computeNodes,
+  configMaps,
   deployments,
   gameDeployments,
   gameStatefulSets,
@@ -40,7 +41,7 @@ import {
 } from '../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
 import { type CheckResult, type Finding, listSome, orOk, problem, runChecks, warning } from './findings.ts';
-import { argsOf, configMaps, ignoreForbidden, listAll, typeOf } from './resources.ts';
+import { argsOf, ignoreForbidden, listAll, typeOf } from './resources.ts';
 import { evictionWebhookOf, readConfiguration } from './webhook.ts';
 
 const CAUTIONS: Readonly<Record<string, string>> = {

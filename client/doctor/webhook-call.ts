@@ -7,6 +7,7 @@ import { type ApiError, isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { deployments, namespaces, pods } from '../../kubernetes/resource-types.ts';
 import { reviewSelf } from '../../kubernetes/self-review.ts';
+import { readSafeDefaults } from './chart-values.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, ok, problem, skipped } from './findings.ts';
 import { isRollingOut } from './installation.ts';
@@ -28,6 +29,8 @@ export async function checkWebhookCall(
 ): Promise<Finding[]> {
   const webhook = evictionWebhookOf(configuration);
   if (webhook === undefined) return [];
+  if (removalScopeOf(configuration) === 'stored' && !(await readSafeDefaults(context)))
+    return [skipped('The eviction webhook is off until safeDefaults is true')];
   const namespace = await chooseNamespace(context, webhook);
   if (namespace === undefined) return [skipped('The eviction webhook selects no namespace in which to call it')];
   const refusal = await evictProbe(context, namespace);

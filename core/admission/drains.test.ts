@@ -16,12 +16,13 @@ test.each([
   expect(isDraining({ metadata: { name: 'node' }, spec } as Node)).toBe(expected);
 });
 
-type State = 'ready' | 'unready' | 'terminating' | 'pending' | 'long pending';
+type State = 'ready' | 'unready' | 'just unready' | 'terminating' | 'pending' | 'long pending';
 
 function aReplica(component: string, state: State, uid: string): Pod {
   const creationTimestamp = iso(state === 'pending' ? NOW : NOW - RECOVERY_MS);
   const deletionTimestamp = state === 'terminating' ? iso(NOW) : undefined;
-  const conditions = [{ type: 'Ready', status: state === 'unready' ? 'False' : 'True' }];
+  const lastTransitionTime = state === 'just unready' ? iso(NOW) : creationTimestamp;
+  const conditions = [{ type: 'Ready', status: state.includes('unready') ? 'False' : 'True', lastTransitionTime }];
   return {
     metadata: { name: uid, uid, labels: { [COMPONENT_LABEL]: component }, creationTimestamp, deletionTimestamp },
     spec: { containers: [] },
@@ -37,6 +38,7 @@ test.each<[string, State[], boolean, string]>([
   ['admission', ['ready', 'long pending'], true, 'hold'],
   ['admission', ['ready', 'long pending'], false, 'release'],
   ['admission', ['ready', 'unready'], false, 'release'],
+  ['admission', ['ready', 'just unready'], false, 'hold'],
   ['controller', ['ready'], true, 'budget'],
   ['controller', ['unready', 'unready'], true, 'budget'],
   ['controller', ['unready', 'long pending'], true, 'hold'],

@@ -16,7 +16,7 @@ export interface ReplicaInput {
   pod: Pod;
   /** All pods of its component. */
   replicas: readonly Pod[];
-  /** Whether an eviction of a game server is being repeated. */
+  /** Whether an eviction of a game server is being repeated, or may be under way. */
   isDrainWaiting: boolean;
   /** How long a replacement may take to start. */
   recoveryMs: number;
@@ -33,10 +33,14 @@ export function decideLastReplica(input: ReplicaInput): 'budget' | 'hold' | 'rel
   const others = replicas.filter(({ metadata }) => metadata.uid !== pod.metadata.uid);
   // An only replica gets no replacement until it is evicted.
   if (!isWorking(pod) || others.length === 0 || others.some(isWorking)) return 'budget';
-  const mayStart = (other: Pod) =>
-    nowMs - parseTimestampMs(other.metadata.deletionTimestamp ?? other.metadata.creationTimestamp) < recoveryMs;
+  const mayStart = (other: Pod) => nowMs - parseTimestampMs(missingSince(other)) < recoveryMs;
   return isDrainWaiting || others.some(mayStart) ? 'hold' : 'release';
 }
+
+const missingSince = ({ metadata, status }: Pod): string | undefined =>
+  metadata.deletionTimestamp ??
+  status?.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ??
+  metadata.creationTimestamp;
 
 export const isAdmissionServer = (pod: Pod): boolean => pod.metadata.labels?.[COMPONENT_LABEL] === 'admission';
 

@@ -1,5 +1,7 @@
 /** From a trial installation to Temporal on PostgreSQL, around a paused canary. The tests depend on their order. */
 import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findContainerProcess } from '../../devstack/real-nodes/processes.ts';
 import { POSTGRES_PREREQUISITE } from '../../devstack/temporal-postgres.ts';
@@ -7,6 +9,7 @@ import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
 import { createKubernetesClient } from '../../kubernetes/client.ts';
 import { keepCertificates } from '../../workers/temporal/built-in/certificates.ts';
 import { issueCertificate } from '../../workers/temporal/built-in/x509.ts';
+import { ROOT } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import {
@@ -62,7 +65,14 @@ describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way
     expect(Date.parse(renewed.validTo) - Date.now()).toBeGreaterThan(89 * 86_400_000);
     for (const { metadata, status } of await listTemporalPods(cluster)) {
       // A change of the pod makes its kubelet refresh the volume at once.
-      await cluster.kubectl('annotate', '--overwrite', 'pod', metadata.name!, SYSTEM, `renewed=${renewed.serialNumber}`);
+      await cluster.kubectl(
+        'annotate',
+        '--overwrite',
+        'pod',
+        metadata.name!,
+        SYSTEM,
+        `renewed=${renewed.serialNumber}`,
+      );
       const handshake = `openssl s_client -alpn h2 -connect ${status!.podIP}:7233 </dev/null 2>/dev/null | openssl x509`;
       const readServed = async () => new X509Certificate(await inPipeline('sh', '-c', handshake)).serialNumber;
       await eventually('it serves the new one', readServed, { until: (serial) => serial === renewed.serialNumber });
@@ -83,6 +93,18 @@ describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way
   test('the trial Temporal is closed to pods, and open to a port-forward', async () => {
     expect(await tryTemporalPorts(cluster)).toEqual([{ 7233: 'needs a certificate' }]);
     await expectAccessByPortForward(cluster, 'holdfast-temporal-0');
+  });
+
+  test("the guide's commands give a pipeline access", async () => {
+    const guide = readFileSync(join(ROOT, 'docs/installing.md'), 'utf8').split('## A certificate for a pipeline')[1]!;
+    const [grant, use] = [...guide.matchAll(/```sh\n(.*?)```/gs)].map(([, script]) => script!);
+    await cluster.exec('sh', ['-ec', grant!]);
+    const { clusterIP } = (await cluster.get('service/holdfast-temporal', SYSTEM)).spec;
+    // The host cannot resolve the Service's name.
+    const prelude = `
+      kubectl() { command kubectl --as=system:serviceaccount:ci:pipeline "$@"; }
+      temporal() { in-cluster temporal "$@" --address=${clusterIP}:7233 --tls-server-name="\${TEMPORAL_ADDRESS%:*}"; }`;
+    expect(await cluster.exec('sh', ['-ec', `${prelude}\n${use}`])).toContain(ROLLOUT);
   });
 
   test("the trial Temporal's certificate is renewed while it runs", expectRenewalWithoutRestart);

@@ -7,6 +7,7 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { strategicPatch } from '../../kubernetes/patches.ts';
 import { type ObjectRef, type ResourceType, secrets } from '../../kubernetes/resource-types.ts';
+import { hasSafeDefaults } from '../safe-defaults.ts';
 
 const webhookConfigurations: ResourceType<KubernetesObject & { webhooks?: { name: string }[] }> = {
   group: 'admissionregistration.k8s.io',
@@ -18,6 +19,10 @@ const webhookConfigurations: ResourceType<KubernetesObject & { webhooks?: { name
 
 const KEYS = ['ca.crt', 'tls.crt', 'tls.key'];
 const JOB_ANNOTATION = 'holdfast.dev/certificate-job';
+const SCOPE_ANNOTATION = 'holdfast.dev/removal-scope';
+const EVICTION_WEBHOOK = 'pod-eviction.holdfast.dev';
+/** Until its owner opts in, evictions must not even call the server: behind a firewall, each would wait for the timeout. */
+const NO_OBJECT = { matchLabels: { 'holdfast.dev/waits-for-safe-defaults': 'true' } };
 /** The Secret of a Helm release, or of any installation before 0.4.0. */
 const EARLIER_SECRET = 'holdfast-admission';
 
@@ -35,7 +40,12 @@ export async function keepCertificate(
   // `kubectl apply` creates the Job first, and could add a webhook after this patch. The Job's pod restarts.
   if (metadata.annotations?.[JOB_ANNOTATION] !== job)
     throw new UserFacingError(`The webhook configuration that belongs to job/${job} has not been applied`);
-  const body = { webhooks: webhooks.map(({ name }) => ({ name, clientConfig: { caBundle } })) };
+  const isOff =
+    metadata.annotations[SCOPE_ANNOTATION] === 'stored' && !(await hasSafeDefaults(client, ref.namespace ?? ''));
+  const selectorOf = (name: string) => (isOff && name === EVICTION_WEBHOOK ? NO_OBJECT : null);
+  const body = {
+    webhooks: webhooks.map(({ name }) => ({ name, clientConfig: { caBundle }, objectSelector: selectorOf(name) })),
+  };
   await client.patch(webhookConfigurations, metadata, strategicPatch(metadata, body));
 }
 

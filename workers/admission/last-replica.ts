@@ -18,7 +18,9 @@ import type { PodRemovalPorts } from './pod-removal.ts';
 const COMPONENTS = ['admission', 'controller'];
 
 export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: () => boolean): AdmissionPlugin {
-  const { client, ownNamespace, isEnforcing, nowMs } = ports;
+  const { client, ownNamespace, isEnforcing, nowMs, resultValidMs } = ports;
+  /** For each component, when the current series of requests began, and its latest. */
+  const asked = new Map<string, { sinceMs: number; lastMs: number }>();
   return async (request, signal) => {
     if (!isEviction(request) || request.namespace !== ownNamespace) return ALLOWED;
     const target = readTarget(request);
@@ -31,7 +33,12 @@ export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: 
     if (!replicas.some(({ metadata }) => metadata.uid === pod.metadata.uid)) return ALLOWED;
     // A server that protects nothing must not keep a drain waiting either.
     const recoveryMs = isEnforcing ? RECOVERY_MS : Number.NEGATIVE_INFINITY;
-    const decision = decideLastReplica({ pod, replicas, isDrainWaiting: isDrainWaiting(), recoveryMs, nowMs: nowMs() });
+    const earlier = asked.get(component);
+    const sinceMs = earlier && nowMs() - earlier.lastMs < resultValidMs ? earlier.sinceMs : nowMs();
+    asked.set(component, { sinceMs, lastMs: nowMs() });
+    // A drain sends all its evictions at once, so those of its game servers may not have been refused yet.
+    const mayWait = isDrainWaiting() || (isEnforcing && nowMs() - sinceMs < resultValidMs);
+    const decision = decideLastReplica({ pod, replicas, isDrainWaiting: mayWait, recoveryMs, nowMs: nowMs() });
     if (decision === 'hold') return { allowed: false, message: describeHeldReplica(pod) };
     // The API server ignores the budget of a pod that is terminating.
     if (decision === 'release' && isAdmissionServer(pod))

@@ -86,7 +86,8 @@ spec:
       affinity:
         nodeAffinity: {{ toJson . }}
       {{- end }}
-      containers:
+      # The other container reads this one's decision.
+      {{ if $kept }}initContainers{{ else }}containers{{ end }}:
         - name: setup
           {{- $container }}
           args:
@@ -99,6 +100,7 @@ spec:
             - --temporal-certificates
             {{- end }}
       {{- if $kept }}
+      containers:
         - name: certificate
           {{- $container }}
           args: [admission-certificate, {{ $kept }}, /etc/offered-tls, {{ $job }}, --namespace, {{ $namespace }}]

@@ -110,9 +110,12 @@ metadata:
     {{- include "holdfast.syncHook" . | nindent 4 }}
   {{- include "holdfast.metadata" . | nindent 2 }}
 spec:
-  backoffLimit: 2
-  # For `kubectl apply`, which deletes nothing. A failed Job's log stays this long.
-  ttlSecondsAfterFinished: 3600
+  # `kubectl apply` does not wait for the Job, so there it must go on trying while someone corrects the Secret.
+  backoffLimit: {{ if include "holdfast.isOffline" . }}6{{ else }}2{{ end }}
+  # A missing Secret or image would otherwise hold a sync of Argo CD forever.
+  activeDeadlineSeconds: 600
+  # For `kubectl apply`, which deletes nothing.
+  ttlSecondsAfterFinished: 300
   template:
     {{- include "holdfast.jobPodMetadata" (list . "temporal-schema") | nindent 4 }}
     spec:

@@ -12,5 +12,11 @@ spec:
   publishNotReadyAddresses: true
   {{- end }}
   ports:
-    - { name: grpc, port: 7233, targetPort: grpc }
+    - name: grpc
+      port: 7233
+      targetPort: grpc
+      {{- if include "holdfast.temporalTls" . }}
+      # By the port's name, a service mesh would expect gRPC without TLS.
+      appProtocol: tcp
+      {{- end }}
 {{- end }}

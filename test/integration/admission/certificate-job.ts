@@ -5,6 +5,7 @@ import { commandsFor } from '../../support/commands.ts';
 
 interface JobPodSpec {
   serviceAccountName: string;
+  initContainers?: JobPodSpec['containers'];
   containers: { args: string[]; volumeMounts?: [{ mountPath: string }] }[];
   volumes?: [{ secret: { secretName: string } }];
 }
@@ -20,7 +21,7 @@ export async function runCertificateCommand(stack: Devstack, namespace: string, 
   writeFileSync(kubeconfig, readFileSync(stack.kubeconfig));
   const token = (await kubectl('create', 'token', spec.serviceAccountName, `--namespace=${namespace}`)).trim();
   await kubectl('config', 'set-credentials', 'devstack', `--token=${token}`, `--kubeconfig=${kubeconfig}`);
-  for (const { args, volumeMounts } of spec.containers)
+  for (const { args, volumeMounts } of [...(spec.initContainers ?? []), ...spec.containers])
     await holdfast(
       ...args.map((arg) => (arg === volumeMounts?.[0].mountPath ? dir : arg)),
       `--kubeconfig=${kubeconfig}`,

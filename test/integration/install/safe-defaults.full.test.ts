@@ -97,6 +97,11 @@ describe('without lookup', () => {
     await eventually('the revisions are gone', listRevisions, { until: (items) => items.length === 0 });
   });
 
+  async function readEvictionSelector() {
+    const { webhooks } = await cluster.get('validatingwebhookconfiguration/holdfast');
+    return webhooks.find(({ name }: { name: string }) => name === 'pod-eviction.holdfast.dev').objectSelector;
+  }
+
   const SAFE = { safeDefaults: 'true', trialTemporalIp: '127.0.0.1' };
   const EARLIER = { safeDefaults: 'false', trialTemporalIp: '0.0.0.0' };
 
@@ -114,6 +119,7 @@ describe('without lookup', () => {
     await sync(earlierChart, values);
     await sync(CHART, values);
     expect(await readStored()).toEqual(EARLIER);
+    expect(await readEvictionSelector()).toHaveProperty('matchLabels');
     await cluster.kubectl(
       'delete',
       'replicasets,controllerrevisions',
@@ -123,8 +129,10 @@ describe('without lookup', () => {
     await sync(CHART, values);
     expect(await readStored()).toEqual(EARLIER);
     await sync(CHART, { ...values, safeDefaults: true });
+    expect(await readEvictionSelector()).toEqual({});
     await sync(CHART, values);
     expect(await readStored()).toEqual(SAFE);
+    expect(await readEvictionSelector()).toEqual({});
   });
 
   test('with safeDefaults: false, the upgrade leaves the pod of Temporal alone', async () => {
