@@ -137,7 +137,7 @@ admission:
     # With secretName, set one of these: the CA in PEM, or the cert-manager Certificate that writes the Secret.
     caBundle: ""
     certManagerCertificate: ""
-  # If empty, requests of 250m CPU and 128Mi, and a limit of 512Mi.
+  # If empty, requests of 100m CPU (250m if enabled) and 128Mi, and a limit of 512Mi.
   resources: {}
 
 # The dashboard for a team, behind your login proxy. It has no permissions of its own. See docs/guides/dashboard.md.

@@ -104,7 +104,8 @@ spec:
             timeoutSeconds: 3
             # A slow pod still protects. One without traffic does not.
             failureThreshold: 10
-          resources: {{ $admission.resources | default (dict "requests" (dict "cpu" "250m" "memory" "128Mi") "limits" (dict "memory" "512Mi")) | toJson }}
+          # Drains are rare, and the default installation must fit on a small cluster with room for an upgrade.
+          resources: {{ $admission.resources | default (dict "requests" (dict "cpu" (ternary "100m" "250m" $isForDrains) "memory" "128Mi") "limits" (dict "memory" "512Mi")) | toJson }}
           volumeMounts:
             - { name: admission-tls, mountPath: /etc/admission-tls, readOnly: true }
       volumes:
