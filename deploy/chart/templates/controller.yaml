@@ -24,7 +24,10 @@ spec:
   strategy:
     type: RollingUpdate
     # Set both. A default would have no field manager, and stay in the way of a rollback to the Recreate of 0.4.0.
-    rollingUpdate: { maxSurge: 100%, maxUnavailable: 0 }
+    rollingUpdate:
+      maxSurge: 100%
+      {{- /* If the replicas may not share a node, the new ones might never get one. */}}
+      maxUnavailable: {{ if ((.Values.affinity).podAntiAffinity).requiredDuringSchedulingIgnoredDuringExecution }}1{{ else }}0{{ end }}
   {{- end }}
   selector:
     matchLabels:

@@ -56,6 +56,14 @@ describe('rendering', () => {
     expect(Object.keys(objects).join()).not.toMatch(/exec/);
   });
 
+  test('replicas that may not share a node make room for their successors', async () => {
+    const podAntiAffinity = {
+      requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: 'kubernetes.io/hostname' }],
+    };
+    const { strategy } = (await renderChart(cluster, { affinity: { podAntiAffinity } }))['Deployment/holdfast'].spec;
+    expect(strategy.rollingUpdate.maxUnavailable).toBe(1);
+  });
+
   test('an address turns the trial Temporal off, and crds.install the CRDs', async () => {
     const values = {
       temporal: { address: 'temporal:7233' },
@@ -171,6 +179,7 @@ describe('rendering', () => {
     [{ replicas: -1 }, '/replicas'],
     [{ temporal: { address: 'https://temporal' } }, '/temporal/address'],
     [{ temporal: { apiKey: { secretName: 'key' } } }, 'need temporal.address'],
+    [{ temporal: { address: 'temporal:7233', postgres: { secretName: 'db' } } }, 'not both'],
     [{ hooks: { providers: ['exec'] } }, '/hooks/providers/0'],
     [{ hookKinds: ['deployments'] }, '/hookKinds/0'],
     [{ hookKinds: ['secrets.v1=Secret'] }, 'hookKinds may not include Secrets'],
