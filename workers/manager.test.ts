@@ -55,7 +55,7 @@ class ManagerFixture {
       },
       whileLeading: (task: LeaderTask): void => {
         this.#tasks.push(task);
-        this.#stops?.push(task());
+        this.#stops?.push(task({ followsRelease: true }));
       },
       stop: async () => this.stepDown(),
     };
@@ -77,7 +77,7 @@ class ManagerFixture {
   }
 
   lead(): void {
-    this.#stops = this.#tasks.map((task) => task());
+    this.#stops = this.#tasks.map((task) => task({ followsRelease: true }));
   }
 
   stepDown(): void {

@@ -30,7 +30,11 @@ const ROLLOUT = 'gamedeployment/default/arena/rollout';
 const PORTS = [7233, 7234, 7235, 7239].flatMap((port) => [port, port - 300]);
 
 describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way to production', () => {
-  const cluster = useChart(1, { vm: { enabled: false } });
+  // IDs as OpenShift assigns them, which no image has a name for.
+  const cluster = useChart(1, {
+    vm: { enabled: false },
+    podSecurityContext: { runAsUser: 1000680000, runAsGroup: 0, fsGroup: 1000680000 },
+  });
   let database: Awaited<ReturnType<typeof startDatabase>>;
   let original: Awaited<ReturnType<typeof readMatches>>;
 

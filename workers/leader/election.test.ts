@@ -64,6 +64,16 @@ test('the first replica leads for as long as it renews', async () => {
   expect([first.isLeader, second.isLeader, lease.holder]).toEqual([true, false, 'a']);
 });
 
+test.each([true, false])('a term knows whether it follows a release: %s', async (followsRelease) => {
+  const [first, second] = [await startReplica('a'), await startReplica('b')];
+  const task = vi.fn(() => () => {});
+  second.election.whileLeading(task);
+  if (followsRelease) await first.election.stop();
+  else first.isCutOff = true;
+  await pass(15);
+  expect(task).toHaveBeenCalledExactlyOnceWith({ followsRelease });
+});
+
 test('a leader that cannot renew steps down before another takes over', async () => {
   const [first, second] = [await startReplica('a'), await startReplica('b')];
   first.isCutOff = true;

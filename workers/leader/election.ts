@@ -47,14 +47,20 @@ export interface LeaderElectionOptions {
   log: Logger;
 }
 
+export interface Term {
+  /** The Lease was free, so the previous leader has already stopped. Otherwise it may work until its renew deadline. */
+  followsRelease: boolean;
+}
+
 /** Starts work that only the leader does. Returns the function that stops it, which must not throw. */
-export type LeaderTask = () => () => void;
+export type LeaderTask = (term: Term) => () => void;
 
 export class LeaderElection {
   readonly #options: LeaderElectionOptions;
   readonly #tasks: LeaderTask[] = [];
   /** Stops the running tasks. Undefined unless this process leads. */
   #stops: (() => void)[] | undefined;
+  #term: Term = { followsRelease: false };
   readonly #standbyListeners: ((isStandby: boolean) => void)[] = [];
   /** Undefined until the Lease has been read. */
   #isStandby: boolean | undefined;
@@ -91,7 +97,7 @@ export class LeaderElection {
   /** Runs `task` during every term, including the current one. */
   whileLeading(task: LeaderTask): void {
     this.#tasks.push(task);
-    this.#stops?.push(task());
+    this.#stops?.push(task(this.#term));
   }
 
   /** Stops the tasks and releases the Lease, so that another replica need not wait for it to expire. */
@@ -144,6 +150,7 @@ export class LeaderElection {
     }
     if (this.#isStopped) return;
     await lock.write(record, { holder, isWithoutTemporal: temporal.problem !== undefined });
+    if (record.holder !== holder) this.#term = { followsRelease: record.holder === '' };
     this.#setStandby(false);
     this.#leadUntil(nowMs + RENEW_DEADLINE_MS);
   }
@@ -186,7 +193,7 @@ export class LeaderElection {
     this.#deadline = setTimeout(() => this.#stepDown(), remainingMs);
     if (this.#stops !== undefined) return;
     this.#options.onLeaderChange(true);
-    this.#stops = this.#tasks.map((task) => task());
+    this.#stops = this.#tasks.map((task) => task(this.#term));
   }
 
   #stepDown(): void {

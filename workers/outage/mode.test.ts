@@ -44,7 +44,7 @@ beforeEach(() => {
     },
     30_000,
   );
-  endTerm = mode.lead();
+  endTerm = mode.lead({ followsRelease: false });
 });
 afterEach(() => {
   endTerm();
@@ -109,10 +109,21 @@ test("removes another leader's condition only with Temporal, and after that lead
   expect(hasOutageCondition(workload())).toBe(true);
   endTerm();
   downSinceMs = undefined;
-  endTerm = mode.lead();
+  endTerm = mode.lead({ followsRelease: false });
   await pass(12);
   expect(hasOutageCondition(workload())).toBe(true);
   await pass(6);
+  expect(hasOutageCondition(workload())).toBe(false);
+});
+
+test('waits only for the last creates of a leader that has released the Lease, as in an upgrade', async () => {
+  edit({ status: withOutageCondition(workload(), NOW) });
+  endTerm();
+  downSinceMs = undefined;
+  endTerm = mode.lead({ followsRelease: true });
+  await pass(5);
+  expect(hasOutageCondition(workload())).toBe(true);
+  await pass(2);
   expect(hasOutageCondition(workload())).toBe(false);
 });
 

@@ -7,7 +7,7 @@ import { formatErrorLine } from '../../core/errors.ts';
 import { hasOutageCondition } from '../../core/workload/outage/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import { RENEW_DEADLINE_MS } from '../leader/election.ts';
+import { RENEW_DEADLINE_MS, type Term } from '../leader/election.ts';
 import type { TemporalHealthCheck } from '../temporal/health-check.ts';
 import { HAND_OVER_MS, OutageReconciler } from './reconciler.ts';
 
@@ -54,11 +54,11 @@ export class OutageMode {
   }
 
   /** Called each time this process becomes the leader. Returns the function that ends the term. */
-  lead(): () => void {
+  lead({ followsRelease }: Term): () => void {
     const { stores, monotonicMs } = this.#ports;
     const term = new AbortController();
     // A leader that lost the Lease for lack of Temporal may still be creating pods until its renew deadline.
-    const releasesFromMs = monotonicMs() + RENEW_DEADLINE_MS + HAND_OVER_MS;
+    const releasesFromMs = monotonicMs() + (followsRelease ? 0 : RENEW_DEADLINE_MS + HAND_OVER_MS);
     const timer = setInterval(() => this.#tick(releasesFromMs, term.signal), TICK_MS);
     const stopListening = stores.pods.onChange(({ object }) => {
       const entry = this.#outage ? this.#entries.get(getCachedOwner(stores, object)?.metadata.uid) : undefined;

@@ -63,7 +63,7 @@ export function setUpWorkloads({ config, ports, temporalHealth, isStandby }: Fea
       () => reportClaimEnds(ports, ports.metrics.claims),
       () => reportUnansweredClaims(ports),
       () => timeEmptyBuffers(ports, ports.metrics.claims),
-      () => outageMode.lead(),
+      (term) => outageMode.lead(term),
     ],
     workers: (temporal) => listQueues(portsFor(temporal), temporal.checkpointed, config),
     controllers: (temporal) => [createWorkloadController(portsFor(temporal), temporal.client, claimPolicy)],
