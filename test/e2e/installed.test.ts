@@ -44,6 +44,12 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
   test.concurrent('an administrator reaches Temporal and its UI through a port-forward', () =>
     expectAccessByPortForward(cluster, 'holdfast-temporal-0'));
 
+  test.concurrent('the doctor reaches the webhook, and finds Temporal and drains safe', async () => {
+    const { findings } = JSON.parse(await cluster.holdfast('doctor', '--output=json'));
+    for (const check of ['webhook-call', 'temporal-auth', 'drains'])
+      expect(findings).toContainEqual(expect.objectContaining({ check, status: 'ok' }));
+  });
+
   test.concurrent('a canary updates game servers in place, and /dev/shm survives', async () => {
     const before = await startPausedCanary(cluster);
     expect(before).toMatchObject(Array(3).fill({ version: 1, saves: 0, score: 10 }));

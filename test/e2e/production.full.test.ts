@@ -29,6 +29,11 @@ import { expectAccessByPortForward, listTemporalPods, tryTemporalPorts } from '.
 const ROLLOUT = 'gamedeployment/default/arena/rollout';
 const PORTS = [7233, 7234, 7235, 7239].flatMap((port) => [port, port - 300]);
 
+function readScripts(page: string, heading: string) {
+  const text = readFileSync(join(ROOT, page), 'utf8').split(heading)[1]!;
+  return [...text.matchAll(/```sh\n(.*?)```/gs)].map(([, script]) => script!);
+}
+
 describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way to production', () => {
   // IDs as OpenShift assigns them, which no image has a name for.
   const cluster = useChart(1, {
@@ -100,18 +105,26 @@ describeWith([...VM_PREREQUISITES, POSTGRES_PREREQUISITE], 'the chart on its way
   });
 
   test("the guide's commands give a pipeline access", async () => {
-    const guide = readFileSync(join(ROOT, 'docs/installing.md'), 'utf8').split('## A certificate for a pipeline')[1]!;
-    const [grant, use] = [...guide.matchAll(/```sh\n(.*?)```/gs)].map(([, script]) => script!);
+    const [grant, use] = readScripts('docs/installing.md', '## A certificate for a pipeline');
     await cluster.exec('sh', ['-ec', grant!]);
     const { clusterIP } = (await cluster.get('service/holdfast-temporal', SYSTEM)).spec;
     // The host cannot resolve the Service's name.
     const prelude = `
       kubectl() { command kubectl --as=system:serviceaccount:ci:pipeline "$@"; }
-      temporal() { in-cluster temporal "$@" --address=${clusterIP}:7233 --tls-server-name="\${TEMPORAL_ADDRESS%:*}"; }`;
+      temporal() { TEMPORAL_TLS_SERVER_NAME="\${TEMPORAL_ADDRESS%:*}" in-cluster temporal "$@" --address=${clusterIP}:7233; }`;
     expect(await cluster.exec('sh', ['-ec', `${prelude}\n${use}`])).toContain(ROLLOUT);
   });
 
   test("the trial Temporal's certificate is renewed while it runs", expectRenewalWithoutRestart);
+
+  test("the reference's commands replace the authority, which locks out the earlier certificate", async () => {
+    const earlier = await readPipelineEnvironment(cluster);
+    await cluster.exec('sh', ['-ec', readScripts('docs/reference/temporal.md', '## Certificates')[0]!]);
+    await cluster.kubectl('rollout', 'status', 'deployments,statefulsets', SYSTEM, '--timeout=10m');
+    expect(await inPipeline('temporal', 'workflow', 'list')).toContain(ROLLOUT);
+    const leaked = earlier.filter((variable) => variable.startsWith('TEMPORAL_TLS_CLIENT_'));
+    await expect(inPipeline(...leaked, 'temporal', 'workflow', 'list')).rejects.toThrow('failed reaching server');
+  });
 
   test('a missing key or a wrong password fails the upgrade, and the trial goes on', async () => {
     const before = await identify();
