@@ -95,10 +95,15 @@ test('serves a rotated certificate once its key matches', async () => {
   expect(await eventually('it is served', () => post('allow', EVICTION, next.cert))).toMatchObject({ code: 200 });
 });
 
-test('keeps serving while it stops, and tells clients to reconnect', async () => {
+test('leaves no idle connection, which could break before the next review', async () => {
+  const { post } = await serve();
+  expect(await post('allow')).toMatchObject({ code: 200, headers: { connection: 'close' } });
+});
+
+test('keeps serving while it stops', async () => {
   const { server, post } = await serve({ shutdownDelayMs: 5_000 });
   const stopped = server.stop();
-  expect(await post('allow')).toMatchObject({ code: 200, headers: { connection: 'close' } });
+  expect(await post('allow')).toMatchObject({ code: 200 });
   vi.setTimerTickMode('nextTimerAsync');
   await stopped;
 });

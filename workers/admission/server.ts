@@ -43,8 +43,6 @@ const TIMEOUTS = {
   handshakeTimeout: 10_000,
   requestTimeout: 10_000,
   connectionsCheckingInterval: 5_000,
-  // Longer than the API server's 90 s. Closing first would race with its next request, which it does not retry.
-  keepAliveTimeout: 120_000,
 };
 
 const reviewSchema = z.object({ apiVersion: z.literal('admission.k8s.io/v1'), request: admissionRequestSchema });
@@ -52,11 +50,11 @@ const reviewSchema = z.object({ apiVersion: z.literal('admission.k8s.io/v1'), re
 /** @throws UserFacingError if the certificate cannot be loaded or the address cannot be bound. */
 export async function startAdmissionServer(options: AdmissionServerOptions): Promise<AdmissionServer> {
   const { listen, certDir, log } = options;
-  let isStopping = false;
   const server = createServer({ ...TIMEOUTS, ...(await readKeyPair(certDir)) }, async (request, response) => {
     const { status, body } = await handle(request, options).catch((error) => reject(400, formatErrorLine(error)));
-    if (isStopping || status !== 200) response.setHeader('connection', 'close');
-    response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+    // An idle connection breaks unnoticed if it leads through a node that a drain has removed. The API server does not
+    // repeat the call that finds this out, so a game server would be evicted without its hook.
+    response.writeHead(status, { 'content-type': 'application/json', connection: 'close' }).end(JSON.stringify(body));
   });
   try {
     await once(server.listen(listen.port, listen.host || undefined), 'listening');
@@ -68,7 +66,6 @@ export async function startAdmissionServer(options: AdmissionServerOptions): Pro
   return {
     port: (server.address() as AddressInfo).port,
     async stop() {
-      isStopping = true;
       await delay(options.shutdownDelayMs);
       const timer = setTimeout(() => server.closeAllConnections(), options.timeoutMs);
       await once(server.close(), 'close');
