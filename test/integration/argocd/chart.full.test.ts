@@ -1,46 +1,21 @@
-/** Holdfast's chart as an application of Argo CD, which renders it without access to the cluster. kwok runs no container. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
 import { aroundAll, beforeAll, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { ARGO_CD_PREREQUISITES } from '../../../devstack/gitops/argo-cd.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
-import { ROOT } from '../../support/commands.ts';
-import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
-import { runCertificateCommand } from '../admission/certificate-job.ts';
+import { readChartFiles } from '../install/chart-files.ts';
 import { IMAGE } from '../install/render-chart.ts';
 import { createApplication, type TestApplication } from './application.ts';
 import { useArgoCd } from './fixture.ts';
+import { runSetupJob } from './setup-job.ts';
 
-const CHART = join(ROOT, 'deploy', 'chart');
-const CHART_FILES = Object.fromEntries(
-  readdirSync(CHART, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map(({ parentPath, name }) => join(parentPath, name))
-    .map((path) => [relative(CHART, path), readFileSync(path, 'utf8')]),
-);
+const CHART_FILES = readChartFiles();
 
 const TEMPORAL = { temporal: { address: 'temporal.example:7233' } };
 const REPLACE = { deployments: { mode: 'replace' } };
 const ADMISSION = { admission: { enabled: true } };
 
 const KEPT = 'holdfast-admission-kept';
-const JOB = 'holdfast-setup';
-
-async function runCertificateJob(stack: Devstack, app: TestApplication) {
-  const { metadata, spec } = await eventually(
-    'the Job has a pod',
-    async () => (await app.get('pods', '--selector=app.kubernetes.io/component=setup')).items[0],
-  );
-  const data = await runCertificateCommand(stack, app.name, spec);
-  await app.kubectl('patch', `pod/${metadata.name}`, '--subresource=status', '-p', '{"status":{"phase":"Succeeded"}}');
-  await eventually(
-    'the Job and its role are gone',
-    async () => !(await app.kubectl('get', 'pods,clusterroles')).includes(JOB),
-  );
-  return data;
-}
 
 describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
   const cluster = {} as { stack: Devstack };
@@ -61,7 +36,7 @@ describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
     const source = { path: '.', helm: { valueFiles: ['own.yaml'] } };
     app = await createApplication(argo, 'holdfast-system', { source, syncPolicy: { retry: { limit: 0 } } });
     const revision = await commit({ ...TEMPORAL, ...REPLACE });
-    firstCertificate = await runCertificateJob(cluster.stack, app);
+    firstCertificate = await runSetupJob(cluster.stack, app);
     await app.hasStatus({ sync: { status: 'Synced', revision }, operationState: { phase: 'Succeeded' } });
   });
 
@@ -83,7 +58,7 @@ describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
   test('it is applied once the ConfigMap is deleted', async () => {
     await app.kubectl('delete', 'configmap/holdfast-settings');
     const revision = await commit({ ...TEMPORAL, argoCd: { namespace: 'argocd' } });
-    await runCertificateJob(cluster.stack, app);
+    await runSetupJob(cluster.stack, app);
     await app.isHealthyAt(revision);
     const names = ['holdfast', 'holdfast-admission', 'holdfast-argocd-watcher'];
     expect((await listWorkloads()).split('\n')).toEqual(names.map((name) => `deployment.apps/${name}`));
@@ -91,7 +66,7 @@ describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
 
   test('the admission server keeps its first certificate, also for a new webhook, and shows no drift', async () => {
     const revision = await commit({ ...TEMPORAL, ...ADMISSION, deployments: { mode: 'opt-in' } });
-    expect(await runCertificateJob(cluster.stack, app)).not.toEqual(firstCertificate);
+    expect(await runSetupJob(cluster.stack, app)).not.toEqual(firstCertificate);
     await app.isHealthyAt(revision);
     expect((await app.get(`secret/${KEPT}`)).data).toEqual(firstCertificate);
     const { volumes } = (await app.get('deployment/holdfast-admission')).spec.template.spec;
@@ -108,7 +83,7 @@ describeWith(ARGO_CD_PREREQUISITES, 'the chart under Argo CD', () => {
     await app.hasSync(await commit(values), 'Failed');
     await app.kubectl('delete', 'configmap/holdfast-settings');
     const revision = await commit(values);
-    await runCertificateJob(cluster.stack, app);
+    await runSetupJob(cluster.stack, app);
     await app.hasSync(revision, 'Succeeded');
     await app.hasStatus({ sync: { status: 'Synced', revision } });
   });

@@ -138,6 +138,9 @@ export async function createApp({ stack, cluster, git }: Flux, namespace = newNa
         const ready = status.conditions.find(({ type }: { type: string }) => type === 'Ready');
         expect(status.lastAttemptedRevision, ready.message).toContain(commit.slice(0, 12));
         expect(ready, ready.message).toMatchObject({ status: expected, observedGeneration: metadata.generation });
+        // An attempt that ends just after an edit stamps its result with the new generation.
+        if (kind === 'helmrelease' && expected === 'True')
+          expect(status.conditions).not.toContainEqual(expect.objectContaining({ type: 'Reconciling' }));
         return ready.message as string;
       });
     },

@@ -1,10 +1,8 @@
-/** Holdfast's own chart as a HelmRelease. Its pods do not run, so the HelmRelease does not wait for them. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
 import { ROOT } from '../../support/commands.ts';
+import { readChartFiles } from '../install/chart-files.ts';
 import { IMAGE } from '../install/render-chart.ts';
 import { type App, aHelmRelease, createApp, type Flux, startFlux } from './app.ts';
 import { buildDeployment } from './guide.ts';
@@ -20,13 +18,6 @@ let flux: Flux;
 let app: App;
 let commit: string;
 
-function readChart(): Record<string, string> {
-  const deploy = join(ROOT, 'deploy');
-  const entries = readdirSync(join(deploy, 'chart'), { recursive: true, withFileTypes: true });
-  const paths = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
-  return Object.fromEntries(paths.map((path) => [relative(deploy, path), readFileSync(path, 'utf8')]));
-}
-
 async function upgrade(changes: object, expected: string): Promise<string> {
   const values = { ...VALUES, temporal: { address: stack.env.TEMPORAL_ADDRESS }, ...changes };
   const noWait = { disableWait: true };
@@ -39,7 +30,7 @@ beforeAll(async () => {
   const cluster = createKubernetesClient({ kubeconfigPath: stack.kubeconfig, userAgent: 'test' });
   flux = await startFlux({ stack, cluster }, [undefined]);
   app = await createApp(flux, 'holdfast-system');
-  commit = await app.commit(readChart());
+  commit = await app.commit(readChartFiles(ROOT, 'chart'));
   await upgrade({}, 'True');
 });
 

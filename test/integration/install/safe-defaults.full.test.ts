@@ -3,12 +3,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
-import { RELEASES } from '../../replay/releases.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import { runCertificateCommand } from '../admission/certificate-job.ts';
 import { listOf } from '../release/fixture.ts';
-import { checkOut } from '../upgrade/release.ts';
+import { checkOutBeforeSafeDefaults } from './chart-files.ts';
 import { IMAGE } from './render-chart.ts';
 
 const NAMESPACE = 'holdfast-system';
@@ -22,7 +21,7 @@ let earlierChart: string;
 beforeAll(async () => {
   stack = await startDevstack({ components: ['kube-controller-manager'] });
   cluster = commandsFor(stack.env);
-  earlierChart = join(await checkOut(RELEASES.find(({ version }) => version === '0.4.0')!), CHART);
+  earlierChart = join(await checkOutBeforeSafeDefaults(), 'deploy/chart');
   await cluster.kubectl('create', 'namespace', NAMESPACE);
 });
 afterAll(() => stack?.stop());

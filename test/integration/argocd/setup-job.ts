@@ -1,0 +1,21 @@
+import type { Devstack } from '../../../devstack/stack.ts';
+import { eventually } from '../../support/eventually.ts';
+import { runCertificateCommand } from '../admission/certificate-job.ts';
+import type { TestApplication } from './application.ts';
+
+const JOB = 'holdfast-setup';
+
+/** kwok runs no container, so this plays the pod of the chart's Job. Returns the offered certificate. */
+export async function runSetupJob(stack: Devstack, app: TestApplication) {
+  const { metadata, spec } = await eventually(
+    'the Job has a pod',
+    async () => (await app.get('pods', '--selector=app.kubernetes.io/component=setup')).items[0],
+  );
+  const data = await runCertificateCommand(stack, app.name, spec);
+  await app.kubectl('patch', `pod/${metadata.name}`, '--subresource=status', '-p', '{"status":{"phase":"Succeeded"}}');
+  await eventually(
+    'the Job and its role are gone',
+    async () => !(await app.kubectl('get', 'pods,clusterroles')).includes(JOB),
+  );
+  return data;
+}
