@@ -89,7 +89,9 @@ describe("with the chart's defaults", () => {
   test('a drain waits for a player', async () => {
     const game = await createGame(installation, target, drained, { nodeName: CORDONED_NODES.drain });
     await untilCalled(installation, drained);
-    const drain = game.kubectl('drain', CORDONED_NODES.drain, '--ignore-daemonsets');
+    // Other tests put pods on every node of the shared cluster, and this drain must leave those alone.
+    await game.patchMetadata({ labels: { drained } });
+    const drain = game.kubectl('drain', CORDONED_NODES.drain, `--pod-selector=drained=${drained}`);
     await game.untilRun('Running');
     expect(await game.evict()).toMatchObject({ status: 429 });
     game.setPlayers(0);
