@@ -1,12 +1,9 @@
-/** Holdfast's chart with its defaults, plus the values that name the images and turn on Deployments and VMs. */
-import { join } from 'node:path';
 import type { Log } from '../devstack/build.ts';
-import { publishImage, pushImage } from '../devstack/images/build.ts';
+import { publishImage } from '../devstack/images/build.ts';
 import { publishVmImages } from '../devstack/vm/images.ts';
 import { CHART_IMAGE_VALUES, publishChartImages, VM_VALUES } from '../test/e2e/images.ts';
-import { LATEST_RELEASE } from '../test/replay/releases.ts';
 import type { Cluster } from './cluster.ts';
-import { buildLatestRelease, RELEASE_IMAGES } from './release-build.ts';
+import { publishLatestRelease, releasedImage } from './release-build.ts';
 
 export const SYSTEM = '--namespace=holdfast-system';
 const VALUES = { ...CHART_IMAGE_VALUES, deployments: { mode: 'opt-in' }, vm: { enabled: true, ...VM_VALUES } };
@@ -23,15 +20,10 @@ export async function installCheckout({ admin }: Cluster, values: object = {}): 
 }
 
 export async function installLatestRelease({ stack, admin }: Cluster, log: Log, signal: AbortSignal): Promise<void> {
-  const folder = await buildLatestRelease(log, signal);
-  const imageOf = (name: string) => ({ repository: `release/${name}`, tag: LATEST_RELEASE.version });
-  for (const name of RELEASE_IMAGES) {
-    const { repository, tag } = imageOf(name);
-    await pushImage(join(folder, 'images', name), `${stack.env.DEVSTACK_REGISTRY}/${repository}:${tag}`, signal);
-  }
-  const vm = { ...VALUES.vm, agentImage: imageOf('vm-agent'), runtimeImage: imageOf('vm-runtime') };
-  const args = ['install', 'holdfast', join(folder, 'chart'), SYSTEM, '--create-namespace', ...WAIT];
-  await admin.helm(args, { ...VALUES, image: imageOf('holdfast'), vm });
+  const chart = await publishLatestRelease(stack, log, signal);
+  const vm = { ...VALUES.vm, agentImage: releasedImage('vm-agent'), runtimeImage: releasedImage('vm-runtime') };
+  const args = ['install', 'holdfast', chart, SYSTEM, '--create-namespace', ...WAIT];
+  await admin.helm(args, { ...VALUES, image: releasedImage('holdfast'), vm });
 }
 
 async function readLastRevision({ admin }: Cluster): Promise<{ revision: number; status: string }> {

@@ -2,13 +2,12 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { publishGameServer } from '../../devstack/arena/image.ts';
-import { pushImage } from '../../devstack/images/build.ts';
 import { startDevstack } from '../../devstack/stack.ts';
 import type { GuestVm } from '../../devstack/vm/guest-vm.ts';
 import { publishVmImages } from '../../devstack/vm/images.ts';
 import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
 import { createKubernetesClient, type KubernetesClient } from '../../kubernetes/client.ts';
-import { buildLatestRelease, RELEASE_IMAGES } from '../../rehearsal/release-build.ts';
+import { publishLatestRelease, releasedImage } from '../../rehearsal/release-build.ts';
 import { aManifest } from '../integration/plan/fixture.ts';
 import { timeLostPod } from '../integration/upgrade/replicas.ts';
 import { LATEST_RELEASE } from '../replay/releases.ts';
@@ -21,18 +20,12 @@ import { bootVm, expectDataToSurvive } from './vm/fixture.ts';
 
 const WAIT = ['--wait', '--timeout=10m'];
 const VALUES = { ...CHART_IMAGE_VALUES, vm: { enabled: true, ...VM_VALUES } };
-const releasedImage = (name: string) => ({ repository: `release/${name}`, tag: LATEST_RELEASE.version });
 
 async function installRelease({ stack, helm }: ChartFixture): Promise<void> {
-  const { signal } = new AbortController();
-  const folder = await buildLatestRelease(() => {}, signal);
-  for (const name of RELEASE_IMAGES) {
-    const { repository, tag } = releasedImage(name);
-    await pushImage(`${folder}/images/${name}`, `${stack.env.DEVSTACK_REGISTRY}/${repository}:${tag}`, signal);
-  }
+  const chart = await publishLatestRelease(stack, () => {}, new AbortController().signal);
   const vm = { ...VALUES.vm, agentImage: releasedImage('vm-agent'), runtimeImage: releasedImage('vm-runtime') };
   const values = { ...VALUES, image: releasedImage('holdfast'), vm };
-  await helm(['install', 'holdfast', `${folder}/chart`, SYSTEM, '--create-namespace', ...WAIT], values);
+  await helm(['install', 'holdfast', chart, SYSTEM, '--create-namespace', ...WAIT], values);
 }
 
 describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real node`, () => {
