@@ -100,6 +100,20 @@ export const LEADER_VERSION_ANNOTATION = 'holdfast.dev/leader-version';
 /** The hash of the pod template of the last holder, if the chart runs it. */
 export const LEADER_POD_REVISION_ANNOTATION = 'holdfast.dev/leader-pod-revision';
 
+export const COMPONENT_LABEL = 'app.kubernetes.io/component';
+/** Selects the chart's pods of one component. */
+export const podSelectorOf = (component: string): string =>
+  `app.kubernetes.io/name=holdfast,${COMPONENT_LABEL}=${component}`;
+
+/** The chart's ConfigMap that remembers whether the installation has the safe defaults. */
+export const DEFAULTS_CONFIG_MAP = 'holdfast-defaults';
+/** On the controller's pods, from the chart of 0.5 on. */
+export const KNOWS_DEFAULTS_LABEL = 'holdfast.dev/knows-safe-defaults';
+
+export const EVICTION_WEBHOOK = 'pod-eviction.holdfast.dev';
+/** On the webhook configuration, from the chart of 0.5 on: `all`, `drains` or `stored`. */
+export const REMOVAL_SCOPE_ANNOTATION = 'holdfast.dev/removal-scope';
+
 /** The most pods that Kubernetes supports in one cluster (docs/reference/workloads.md#size-limits). */
 export const MAX_REPLICAS = 150_000;
 

@@ -2,17 +2,14 @@
  * Decides whether an installation gets the chart's safe defaults, where the chart cannot look at the cluster. The rule
  * is that of deploy/chart/templates/_defaults.tpl.
  */
+import { DEFAULTS_CONFIG_MAP, KNOWS_DEFAULTS_LABEL, podSelectorOf } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { findObject } from '../kubernetes/find-object.ts';
 import { mergePatch } from '../kubernetes/patches.ts';
 import { configMaps, controllerRevisions, type ObjectRef, replicaSets } from '../kubernetes/resource-types.ts';
 
-const CONTROLLER = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller';
-/** The chart has put this label on the controller's pods since it has had safe defaults. */
-const KNOWS_DEFAULTS = 'holdfast.dev/knows-safe-defaults';
-
-const refIn = (namespace: string): ObjectRef => ({ namespace, name: 'holdfast-defaults' });
+const refIn = (namespace: string): ObjectRef => ({ namespace, name: DEFAULTS_CONFIG_MAP });
 
 export const hasSafeDefaults = async (client: KubernetesClient, namespace: string): Promise<boolean> =>
   (await client.get(configMaps, refIn(namespace))).data?.safeDefaults === 'true';
@@ -36,10 +33,10 @@ export async function storeSafeDefaults(
 /** Reads revisions, because `kubectl apply` updates the controller's Deployment before this runs. */
 async function decide(client: KubernetesClient, namespace: string, stored: string | undefined): Promise<boolean> {
   if (stored === 'true') return true;
-  const query = { namespace, labelSelector: CONTROLLER };
+  const query = { namespace, labelSelector: podSelectorOf('controller') };
   const lists = await Promise.all([client.list(replicaSets, query), client.list(controllerRevisions, query)]);
   const revisions = lists.flatMap(({ items }): KubernetesObject[] => items);
   // Without any revision, a stored choice is that of an installation which has been removed.
   if (stored === 'false') return revisions.length === 0;
-  return revisions.every(({ metadata }) => metadata.labels?.[KNOWS_DEFAULTS] !== undefined);
+  return revisions.every(({ metadata }) => metadata.labels?.[KNOWS_DEFAULTS_LABEL] !== undefined);
 }

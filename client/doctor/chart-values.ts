@@ -1,18 +1,16 @@
 /** Reads the chart's choice of defaults, and says how to change a value. */
+import { DEFAULTS_CONFIG_MAP, KNOWS_DEFAULTS_LABEL } from '../../crds/api.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { configMaps } from '../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
 import type { Installation } from './installation.ts';
-
-/** On the controller's pods, from the chart of 0.5 on. */
-const KNOWS_DEFAULTS_LABEL = 'holdfast.dev/knows-safe-defaults';
 
 /** Undefined before 0.5, and without the chart. */
 export async function readSafeDefaults({ client, installation }: DoctorContext): Promise<boolean | undefined> {
   // Under Argo CD a Job writes the ConfigMap, which therefore outlasts a downgrade.
   const template = installation.controller?.spec?.template;
   if (template !== undefined && template.metadata?.labels?.[KNOWS_DEFAULTS_LABEL] === undefined) return undefined;
-  const stored = await findObject(client, configMaps, { namespace: installation.namespace, name: 'holdfast-defaults' });
+  const stored = await findObject(client, configMaps, { namespace: installation.namespace, name: DEFAULTS_CONFIG_MAP });
   return stored && stored.data?.safeDefaults === 'true';
 }
 

@@ -14,7 +14,7 @@ import { boundCommand } from '../../core/rollout/command-text.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { isSelectorUnowned, managedFieldsOf } from '../../core/util/managed-fields.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
-import { STATE_LABEL } from '../../crds/api.ts';
+import { DEFAULTS_CONFIG_MAP, STATE_LABEL } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { DEPLOYMENT_LABEL, type DisruptionBudget, type Service } from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -56,7 +56,7 @@ const UNMANAGED: [ResourceType, string][] = [
   [secrets, 'holdfast-temporal-server'],
   [secrets, 'holdfast-temporal-client'],
   [secrets, 'holdfast-admission-kept'],
-  [configMaps, 'holdfast-defaults'],
+  [configMaps, DEFAULTS_CONFIG_MAP],
 ];
 
 /** `context.expected` must cover all features, because the chart also keeps objects of those that were turned off. */

@@ -1,4 +1,5 @@
 /** Checks the admission webhooks by their configuration and their Service, wherever the server runs. */
+import { EVICTION_WEBHOOK, REMOVAL_SCOPE_ANNOTATION } from '../../crds/api.ts';
 import type { KubernetesObject, LabelSelector } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { pods, secrets } from '../../kubernetes/resource-types.ts';
@@ -9,7 +10,6 @@ import { describeReinstall } from './installation.ts';
 import { builtIn } from './resources.ts';
 
 const CONFIGURATION = 'holdfast';
-const EVICTION_WEBHOOK = 'pod-eviction.holdfast.dev';
 export const ADMISSION_SERVICE = 'holdfast-admission';
 const KEPT_SECRET = 'holdfast-admission-kept';
 const RUN_JOB = 'sync the whole application in Argo CD, or apply the output of `helm template` again';
@@ -51,9 +51,8 @@ export const readConfiguration = ({ client }: DoctorContext): Promise<Configurat
 export const evictionWebhookOf = (configuration: Configuration | undefined): Webhook | undefined =>
   configuration?.webhooks?.find(({ name }) => name === EVICTION_WEBHOOK);
 
-/** `all`, `drains` or `stored`. The chart sets it from 0.5 on. */
 export const removalScopeOf = (configuration: Configuration | undefined): string | undefined =>
-  configuration?.metadata.annotations?.['holdfast.dev/removal-scope'];
+  configuration?.metadata.annotations?.[REMOVAL_SCOPE_ANNOTATION];
 
 /** All webhooks share one Service and one CA. */
 export async function checkWebhook(context: DoctorContext, webhooks: Webhook[]): Promise<Finding[]> {

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import { COMPONENT_LABEL } from '../../crds/api.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { iso, NOW } from '../../test/support/fixtures/pods.ts';
-import { COMPONENT_LABEL, decideLastReplica, isDraining, RECOVERY_MS } from './drains.ts';
+import { decideLastReplica, isDraining, RECOVERY_MS } from './drains.ts';
 
 const tainted = (key: string, effect = 'NoSchedule') => ({ taints: [{ key, effect }] });
 

@@ -1,4 +1,5 @@
 /** Decisions of the admission server that protects only drains (docs/adr/0028). */
+import { COMPONENT_LABEL } from '../../crds/api.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { findLeavingTaints } from '../pods/node-taints.ts';
 import { isReady, isTerminating } from '../pods/predicates.ts';
@@ -6,8 +7,6 @@ import { parseTimestampMs } from '../util/timestamps.ts';
 
 /** How long a drain waits for a part of Holdfast that is missing. An autoscaler can add a node in that time. */
 export const RECOVERY_MS = 300_000;
-
-export const COMPONENT_LABEL = 'app.kubernetes.io/component';
 
 export const isDraining = (node: Node | undefined): boolean => node !== undefined && findLeavingTaints(node).length > 0;
 
@@ -52,5 +51,5 @@ function isWorking(pod: Pod): boolean {
 }
 
 export const describeHeldReplica = (pod: Pod): string =>
-  `Pod ${pod.metadata.name} is the last of its kind, and drains need it to wait for players. It can go once another ` +
+  `Pod ${pod.metadata.name} is the last working replica, and drains need it to wait for players. It can go once another ` +
   `replica runs. If none starts within ${RECOVERY_MS / 60_000} minutes, it goes after the last game server.`;

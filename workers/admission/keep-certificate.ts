@@ -1,7 +1,9 @@
 /** Keeps the first certificate that the chart offers. See deploy/chart/templates/setup.yaml. */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import { EVICTION_WEBHOOK, REMOVAL_SCOPE_ANNOTATION } from '../../crds/api.ts';
 import type { KubernetesObject, Secret } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
@@ -19,14 +21,12 @@ const webhookConfigurations: ResourceType<KubernetesObject & { webhooks?: { name
 
 const KEYS = ['ca.crt', 'tls.crt', 'tls.key'];
 const JOB_ANNOTATION = 'holdfast.dev/certificate-job';
-const SCOPE_ANNOTATION = 'holdfast.dev/removal-scope';
-const EVICTION_WEBHOOK = 'pod-eviction.holdfast.dev';
 /** Until its owner opts in, evictions must not even call the server: behind a firewall, each would wait for the timeout. */
 const NO_OBJECT = { matchLabels: { 'holdfast.dev/waits-for-safe-defaults': 'true' } };
 /** The Secret of a Helm release, or of any installation before 0.4.0. */
 const EARLIER_SECRET = 'holdfast-admission';
 
-/** Creates the Secret unless it exists, and makes Holdfast's webhooks trust its CA. */
+/** Creates the Secret unless it exists, makes Holdfast's webhooks trust its CA, and turns the eviction webhook on or off. */
 export async function keepCertificate(
   client: KubernetesClient,
   ref: ObjectRef,
@@ -41,7 +41,8 @@ export async function keepCertificate(
   if (metadata.annotations?.[JOB_ANNOTATION] !== job)
     throw new UserFacingError(`The webhook configuration that belongs to job/${job} has not been applied`);
   const isOff =
-    metadata.annotations[SCOPE_ANNOTATION] === 'stored' && !(await hasSafeDefaults(client, ref.namespace ?? ''));
+    metadata.annotations[REMOVAL_SCOPE_ANNOTATION] === 'stored' &&
+    !(await hasSafeDefaults(client, ref.namespace ?? ''));
   const selectorOf = (name: string) => (isOff && name === EVICTION_WEBHOOK ? NO_OBJECT : null);
   const body = {
     webhooks: webhooks.map(({ name }) => ({ name, clientConfig: { caBundle }, objectSelector: selectorOf(name) })),

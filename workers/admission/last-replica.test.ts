@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { COMPONENT_LABEL, RECOVERY_MS } from '../../core/admission/drains.ts';
+import { RECOVERY_MS } from '../../core/admission/drains.ts';
+import { COMPONENT_LABEL } from '../../crds/api.ts';
 import { iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { createLastReplicaPlugin } from './last-replica.ts';
 

@@ -3,13 +3,9 @@
  * after the game servers. Their PodDisruptionBudgets alone would keep the first forever, and let the second go as soon
  * as Temporal has gone.
  */
-import {
-  COMPONENT_LABEL,
-  decideLastReplica,
-  describeHeldReplica,
-  isAdmissionServer,
-  RECOVERY_MS,
-} from '../../core/admission/drains.ts';
+
+import { decideLastReplica, describeHeldReplica, isAdmissionServer, RECOVERY_MS } from '../../core/admission/drains.ts';
+import { COMPONENT_LABEL, podSelectorOf } from '../../crds/api.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { findPodOnDrainingNode } from './draining-node.ts';
 import { type AdmissionPlugin, ALLOWED, isEviction, readTarget } from './plugin.ts';
@@ -28,7 +24,7 @@ export function createLastReplicaPlugin(ports: PodRemovalPorts, isDrainWaiting: 
     const { pod } = (await findPodOnDrainingNode(ports, target, signal)) ?? {};
     const component = pod?.metadata.labels?.[COMPONENT_LABEL] ?? '';
     if (pod === undefined || !COMPONENTS.includes(component)) return ALLOWED;
-    const labelSelector = `app.kubernetes.io/name=holdfast,${COMPONENT_LABEL}=${component}`;
+    const labelSelector = podSelectorOf(component);
     const { items: replicas } = await client.list(pods, { namespace: ownNamespace, labelSelector, signal });
     if (!replicas.some(({ metadata }) => metadata.uid === pod.metadata.uid)) return ALLOWED;
     // A server that protects nothing must not keep a drain waiting either.

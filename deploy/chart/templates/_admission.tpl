@@ -87,6 +87,6 @@ holdfast-admission-kept
 {{- end }}
 {{- end }}
 
-{{- define "holdfast.certificateJob" -}}
+{{- define "holdfast.setupJob" -}}
 holdfast-setup-{{ include "holdfast.inputsHash" . }}
 {{- end }}

@@ -35,7 +35,7 @@ metadata:
     {{- if $kept }}
     # Before the Job that sets the caBundle.
     argocd.argoproj.io/sync-wave: "-2"
-    holdfast.dev/certificate-job: {{ include "holdfast.certificateJob" . }}
+    holdfast.dev/certificate-job: {{ include "holdfast.setupJob" . }}
     {{- end }}
     {{- with $tls.certManagerCertificate }}
     cert-manager.io/inject-ca-from: {{ printf "%s/%s" $.Release.Namespace . | quote }}

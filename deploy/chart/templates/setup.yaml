@@ -7,7 +7,7 @@ had mounted it. So the rendered one is only an offer.
 */}}
 {{- if and (include "holdfast.hasController" .) (include "holdfast.isOffline" .) }}
 {{- $name := "holdfast-setup" }}
-{{- $job := include "holdfast.certificateJob" . }}
+{{- $job := include "holdfast.setupJob" . }}
 {{- $kept := include "holdfast.keptCertificate" . }}
 {{- $hasTemporalTls := include "holdfast.temporalTls" . }}
 {{- $hook := printf "annotations:%s\nlabels:%s" (include "holdfast.syncHook" . | nindent 2) (include "holdfast.labels" . | nindent 2) | nindent 2 }}

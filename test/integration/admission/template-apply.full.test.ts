@@ -3,8 +3,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { IMAGE, renderChart } from '../install/render-chart.ts';
+import { runSetupPod } from '../install/setup-pod.ts';
 import { listOf } from '../release/fixture.ts';
-import { runCertificateCommand } from './certificate-job.ts';
 
 const NAMESPACE = 'holdfast-system';
 const WEBHOOKS = 'ValidatingWebhookConfiguration/holdfast';
@@ -24,7 +24,7 @@ async function render(values: object = {}) {
   return {
     job,
     apply: () => cluster.apply(listOf(Object.values(objects))),
-    runJob: () => runCertificateCommand(stack, NAMESPACE, job.spec.template.spec),
+    runJob: () => runSetupPod(stack, NAMESPACE, job.spec.template.spec),
   };
 }
 

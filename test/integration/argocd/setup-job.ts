@@ -1,6 +1,6 @@
 import type { Devstack } from '../../../devstack/stack.ts';
 import { eventually } from '../../support/eventually.ts';
-import { runCertificateCommand } from '../admission/certificate-job.ts';
+import { runSetupPod } from '../install/setup-pod.ts';
 import type { TestApplication } from './application.ts';
 
 const JOB = 'holdfast-setup';
@@ -11,7 +11,7 @@ export async function runSetupJob(stack: Devstack, app: TestApplication) {
     'the Job has a pod',
     async () => (await app.get('pods', '--selector=app.kubernetes.io/component=setup')).items[0],
   );
-  const data = await runCertificateCommand(stack, app.name, spec);
+  const data = await runSetupPod(stack, app.name, spec);
   await app.kubectl('patch', `pod/${metadata.name}`, '--subresource=status', '-p', '{"status":{"phase":"Succeeded"}}');
   await eventually(
     'the Job and its role are gone',

@@ -5,10 +5,10 @@ import { parseAllDocuments } from 'yaml';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
-import { runCertificateCommand } from '../admission/certificate-job.ts';
 import { listOf } from '../release/fixture.ts';
 import { checkOutBeforeSafeDefaults } from './chart-files.ts';
 import { IMAGE } from './render-chart.ts';
+import { runSetupPod } from './setup-pod.ts';
 
 const NAMESPACE = 'holdfast-system';
 const SYSTEM = `--namespace=${NAMESPACE}`;
@@ -86,7 +86,7 @@ describe('without lookup', () => {
       JSON.stringify(await listRevisions()).includes('"app.kubernetes.io/component":"controller"'),
     );
     const job = objects.find(({ kind }) => kind === 'Job');
-    if (job) await runCertificateCommand(stack, NAMESPACE, job.spec.template.spec);
+    if (job) await runSetupPod(stack, NAMESPACE, job.spec.template.spec);
   }
 
   beforeEach(async () => {

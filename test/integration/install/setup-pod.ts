@@ -11,7 +11,7 @@ interface JobPodSpec {
 }
 
 /** Does what the setup Job's pod would, with its arguments, its volume and its ServiceAccount. Returns the offered certificate. */
-export async function runCertificateCommand(stack: Devstack, namespace: string, spec: JobPodSpec) {
+export async function runSetupPod(stack: Devstack, namespace: string, spec: JobPodSpec) {
   const { get, kubectl, holdfast } = commandsFor(stack.env);
   const dir = mkdtempSync(join(stack.dir, 'offered-'));
   const offer = spec.volumes?.[0].secret.secretName;
