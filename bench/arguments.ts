@@ -76,6 +76,8 @@ export interface BenchArguments extends SpeedOptions {
   backupMiB: number;
   /** How often the `downtime` part repeats each update. */
   downtimeRounds: number;
+  /** How often the parts run under both the latest release and this checkout. With 0, they run once, under this checkout. */
+  pairs: number;
   json: boolean;
   help: boolean;
 }
@@ -150,6 +152,8 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
   --backup-mib N     backup: MiB of data on the disk, up to 2048 (default 1024)
   --downtime-rounds N
                      downtime: repetitions of each update (default 3)
+  --pairs N          run the parts N times under the latest release and under this checkout, in alternating order;
+                     only for parts on simulated nodes, and needs a clone with its history
   --json             print JSON, with the CPU time of every process in every round; tables go to standard error
   --help             show this text
 `;
@@ -188,6 +192,7 @@ const OPTIONS = {
   'migration-rounds': { type: 'string', default: '3' },
   'backup-mib': { type: 'string', default: '1024' },
   'downtime-rounds': { type: 'string', default: '3' },
+  pairs: { type: 'string', default: '0' },
   json: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
 } as const;
@@ -238,6 +243,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     migrationRounds: readCount('--migration-rounds', values['migration-rounds'], 1),
     backupMiB: readCount('--backup-mib', values['backup-mib'], 1, 2048),
     downtimeRounds: readCount('--downtime-rounds', values['downtime-rounds'], 1),
+    pairs: readCount('--pairs', values.pairs, 0),
     json: values.json,
     help: values.help,
   };

@@ -12,6 +12,8 @@ export const SETTLE_TIMEOUT_MS = 1_200_000;
 
 export interface ClusterOptions {
   kubernetes: KubernetesVersion;
+  /** The sources of the Holdfast to measure. Defaults to this checkout. */
+  checkout?: string;
   log: Log;
   signal: AbortSignal;
 }
@@ -22,7 +24,7 @@ export interface ClusterOptions {
  */
 export async function withSimulatedCluster<T>(
   { pods, flags = {} }: { pods: number; flags?: OperatorFlags },
-  { kubernetes, log, signal }: ClusterOptions,
+  { kubernetes, checkout, log, signal }: ClusterOptions,
   use: (operator: Operator) => Promise<T>,
 ): Promise<T> {
   const options = {
@@ -32,12 +34,12 @@ export async function withSimulatedCluster<T>(
     withoutDeploymentController: true,
     withoutReplicaSetController: true,
     audit: 'all-writes',
-    controllerEntry: await compileController(log, signal),
+    controllerEntry: await compileController(log, signal, checkout),
     useServiceAccount: true,
     prepare: async (): Promise<OperatorFlags> => flags,
     userAgent: 'bench',
   } as const;
-  return withOperator({ ...options, kubernetes, log, signal }, async (operator) => {
+  return withOperator({ ...options, kubernetes, checkout, log, signal }, async (operator) => {
     // Otherwise its garbage collector finds the new CRDs up to 30 s later, in the middle of a measurement.
     await operator.stack.process('kube-controller-manager').restart();
     return use(operator);

@@ -5,20 +5,21 @@ import type { Log } from '../devstack/build.ts';
 import { run } from '../devstack/run.ts';
 
 const ROOT = dirname(import.meta.dirname);
-/** Inside the checkout, so that Node finds its packages. */
-const FOLDER = join(ROOT, 'out', `bench-${process.pid}`);
 
-let entry: Promise<string> | undefined;
+const entries = new Map<string, Promise<string>>();
 
-/** Compiles on the first call, so that all rounds measure the same code. Returns the script to run. */
-export function compileController(log: Log, signal: AbortSignal): Promise<string> {
-  entry ??= compile(log, signal);
+/** Compiles on the first call for a checkout, so that all rounds measure the same code. Returns the script to run. */
+export function compileController(log: Log, signal: AbortSignal, checkout = ROOT): Promise<string> {
+  const entry = entries.get(checkout) ?? compile(checkout, log, signal);
+  entries.set(checkout, entry);
   return entry;
 }
 
-async function compile(log: Log, signal: AbortSignal): Promise<string> {
+async function compile(checkout: string, log: Log, signal: AbortSignal): Promise<string> {
   log('compiling the controller');
-  process.once('exit', () => rmSync(FOLDER, { recursive: true, force: true }));
-  await run(process.execPath, [join(ROOT, 'deploy', 'compile.ts'), FOLDER], { signal });
-  return join(FOLDER, 'cli', 'main.js');
+  // Inside the checkout, so that Node finds its packages.
+  const folder = join(checkout, 'out', `bench-${process.pid}`);
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  await run(process.execPath, [join(checkout, 'deploy', 'compile.ts'), folder], { signal });
+  return join(folder, 'cli', 'main.js');
 }

@@ -31,6 +31,7 @@ import { formatGrowthReport } from './growth/report.ts';
 import { type HookLoad, measureHooks } from './hooks.ts';
 import { type MigrationResult, measureMigration } from './migration/measure.ts';
 import { formatMigrationReport } from './migration/report.ts';
+import { measurePairs } from './pairs.ts';
 import { formatPlacementTime, measurePlacement } from './placement.ts';
 import { measurePlanner } from './planner.ts';
 import { measureRelease } from './release/measure.ts';
@@ -211,7 +212,9 @@ async function main(): Promise<void> {
   // With --json the tables go to standard error.
   const print: Print = (text) => (json ? console.error : console.log)(`${text}\n`);
   print(`Kubernetes ${setup.kubernetes}, ${setup.processors} CPUs`);
-  const results = await runParts(options, { kubernetes, kind, cpuProfile, log, signal: abortOnInterrupt() }, print);
+  const run: RunOptions = { kubernetes, kind, cpuProfile, log, signal: abortOnInterrupt() };
+  const measure = (checkout?: string): Promise<object> => runParts(options, { ...run, checkout }, print);
+  const results = options.pairs > 0 ? { pairs: await measurePairs(options.pairs, measure, print) } : await measure();
   if (json) console.log(JSON.stringify({ ...setup, ...results }, undefined, 2));
 }
 
