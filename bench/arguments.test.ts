@@ -5,7 +5,10 @@ describe('bench arguments', () => {
   test('defaults to the whole comparison at full size', () => {
     expect(readBenchArguments([])).toMatchObject({
       ...{ parts: ['speed'], kind: 'gamedeployment', pods: 1000, workloads: 100, podsEach: 10 },
-      ...{ contenders: ['native', 'rolling', 'in-place', 'argo-rollouts'], rows: ['create', 'roll', 'many', 'edit'] },
+      ...{
+        contenders: ['native', 'rolling', 'in-place', 'argo-rollouts'],
+        rows: ['create', 'roll', 'many', 'edit', 'replace'],
+      },
       ...{
         rounds: 3,
         growthContenders: ['native', 'rolling'],
@@ -28,7 +31,7 @@ describe('bench arguments', () => {
       '--contenders=kruise',
       '--contenders: unknown contender "kruise"; expected native, rolling, in-place, argo-rollouts or all',
     ],
-    ['--rows=', '--rows: unknown row ""; expected create, roll, many, edit or all'],
+    ['--rows=', '--rows: unknown row ""; expected create, roll, many, edit, replace or all'],
   ])('rejects %s and lists the valid values', (arg, message) => {
     expect(() => readBenchArguments([arg])).toThrow(message);
   });

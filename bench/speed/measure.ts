@@ -8,9 +8,14 @@ import { waitUntilQuiet } from '../quiet.ts';
 import { measureRounds, type RoundOptions, type TurnResult } from '../rounds.ts';
 import { median } from '../statistics.ts';
 import { deleteGroup, type Group, type Timing, timeCreate, timeRoll, workloadName } from '../timing.ts';
+import { benchImage } from '../workloads.ts';
+import { timeReplacements } from './replace.ts';
 
-/** `create` and `roll` use one large workload, `many` creates and rolls small ones, and `edit` rolls one small one repeatedly. */
-export const ROWS = ['create', 'roll', 'many', 'edit'] as const;
+/**
+ * `create` and `roll` use one large workload, and `many` creates and rolls small ones. `edit` rolls one small one
+ * repeatedly, and `replace` deletes its pods.
+ */
+export const ROWS = ['create', 'roll', 'many', 'edit', 'replace'] as const;
 export type Row = (typeof ROWS)[number];
 
 export interface SpeedOptions extends RoundOptions {
@@ -36,6 +41,8 @@ interface Rows {
   createMany?: Timing;
   rollMany?: Timing;
   edit?: EditCost;
+  /** One value per deleted pod. */
+  replaceMs?: number[];
 }
 
 export type SpeedTurn = Rows & TurnResult;
@@ -61,6 +68,7 @@ async function measureRows(testbed: Testbed, { rows, pods, workloads, podsEach, 
   let current: Group = { prefix: 'small', workloads: 1, podsEach };
   await waitUntilQuiet(testbed);
   await timeCreate(testbed, current);
+  if (rows.includes('replace')) result.replaceMs = await timeReplacements(testbed, podsEach, benchImage(1));
   if (rows.includes('edit')) result.edit = await measureEdits(testbed, current, edits);
   const replaceGroup = async (group: Group): Promise<Timing> => {
     await deleteGroup(testbed, current);
