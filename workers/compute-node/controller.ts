@@ -34,7 +34,7 @@ export function createVmController(
     watch(queue) {
       const enqueue: VmHandlerOptions['enqueue'] = (vm, reason) => {
         // Inventory changes back off, because a large zone has them all the time.
-        queue.enqueue(computeNodeId(vm), reason, reason === 'node' ? 'related' : 'object');
+        queue.enqueue(computeNodeId(vm), reason, reason === 'node' ? 'recurring' : 'object');
         if (reason === 'deleted') queue.forget(computeNodeId(vm));
       };
       // ComputeClusters have no workflow, so the leader writes their status itself.

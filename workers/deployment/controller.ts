@@ -37,11 +37,13 @@ export function createDeploymentController(ports: DeploymentPorts, rescans: Even
       },
     },
     watch(queue) {
-      const stopHandlers = handlers.start((deployment, reason) => {
+      const stopHandlers = handlers.start((deployment, reason, isStatusOnly) => {
         const key = deploymentId(deployment.metadata);
+        const hasRollout = readRecord(deployment) !== undefined;
+        // Outside a rollout, a flapping pod changes only the status.
+        const eventClass = isStatusOnly && !hasRollout ? 'recurring' : 'object';
         // A deleted Deployment needs a workflow only to end its rollout.
-        if (reason !== 'deleted' || readRecord(deployment))
-          queue.enqueue(key, reason, reason === 'pods' && !readRecord(deployment) ? 'related' : 'object');
+        if (reason !== 'deleted' || hasRollout) queue.enqueue(key, reason, eventClass);
         if (reason === 'deleted') queue.forget(key);
       });
       const rescan = (): void => {

@@ -31,7 +31,11 @@ export function needsWorkflow(ports: DeploymentPorts, deployment: Deployment): b
   return action !== undefined || recheckAtMs !== undefined;
 }
 
-type Enqueue = (deployment: Deployment, reason: 'added' | 'modified' | 'deleted' | 'pods') => void;
+type Enqueue = (
+  deployment: Deployment,
+  reason: 'added' | 'modified' | 'deleted' | 'pods',
+  isStatusOnly?: boolean,
+) => void;
 
 export class DeploymentEventHandlers {
   readonly #ports: DeploymentPorts;
@@ -103,7 +107,8 @@ export class DeploymentEventHandlers {
     const { action, isInTransition } = findPlan(this.#ports, current);
     if (!isInTransition) this.#followedUntilMs.delete(uid);
     if (action === undefined) return;
-    if (describeOwnWrites(this.#ports, current) === before) this.#enqueue(current, 'pods');
+    if (describeOwnWrites(this.#ports, current) === before)
+      this.#enqueue(current, 'pods', action.type === 'write-status');
     else this.#checkLater(current);
   }
 

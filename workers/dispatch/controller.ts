@@ -27,8 +27,10 @@ export interface Controller<Kind extends string = string> {
   /** Compares `expectedIds` with the running children instead, for a workflow that completes between requests. */
   expectsChildren?: boolean;
   scans?: Scan[];
-  /** The minimum time between two requests for one key. Defaults to 1 s. */
+  /** The sustained interval between the requests for one key. Defaults to 1 s. */
   requestIntervalMs?: number;
+  /** How many requests for new work may follow each other without that interval. Defaults to 1. */
+  requestBurst?: number;
   /** A request is dropped if this returns false. The controller must enqueue it again. */
   admit?(request: ReconcileRequest): boolean;
 }

@@ -38,7 +38,8 @@ export class Dispatcher {
   constructor(controller: Controller, ports: DispatcherPorts) {
     this.#controller = controller;
     this.#ports = ports;
-    this.#queue = new WorkQueue(controller.requestIntervalMs, () => this.#schedule());
+    const rate = { intervalMs: controller.requestIntervalMs, burst: controller.requestBurst };
+    this.#queue = new WorkQueue(rate, () => this.#schedule());
     this.#stops = [
       ...controller.watch(this.#queue),
       startScans(controller.scans ?? [], (key) => this.resync(key), ports.log),

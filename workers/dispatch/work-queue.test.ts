@@ -1,14 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import { WorkQueue } from './work-queue.ts';
+import { type EventClass, WorkQueue } from './work-queue.ts';
 
 const KEY = 'gamedeployment/default/lobby';
 const OTHER = 'gamedeployment/default/arena';
 
-/** Enqueues a pod event at a fixed interval. Returns the times, in milliseconds, at which a request was taken. */
-function collectSendTimes(queue: WorkQueue, untilMs: number, intervalMs: number): number[] {
+/** Enqueues an event at a fixed interval. Returns the times, in milliseconds, at which a request was taken. */
+function collectSendTimes(
+  queue: WorkQueue,
+  untilMs: number,
+  intervalMs: number,
+  eventClass: EventClass = 'recurring',
+): number[] {
   const times: number[] = [];
   for (let now = 0; now <= untilMs; now += intervalMs) {
-    queue.enqueue(KEY, 'pods', 'related');
+    queue.enqueue(KEY, 'pods', eventClass);
     if (queue.take(now).length > 0) times.push(now);
   }
   return times;
@@ -45,9 +50,9 @@ describe('deduplication and rate limiting', () => {
     const queue = new WorkQueue();
     collectSendTimes(queue, 6_900, 100);
     queue.recordProgress(KEY);
-    queue.enqueue(KEY, 'pods', 'related');
+    queue.enqueue(KEY, 'pods', 'recurring');
     expect(queue.take(7_000)).toHaveLength(1);
-    queue.enqueue(KEY, 'pods', 'related');
+    queue.enqueue(KEY, 'pods', 'recurring');
     expect(queue.take(7_999)).toHaveLength(0);
     expect(queue.take(8_000)).toHaveLength(1);
   });
@@ -61,9 +66,9 @@ describe('deduplication and rate limiting', () => {
 
   test('merges the requests for a key and prefers the reason of an object event', () => {
     const queue = new WorkQueue();
-    queue.enqueue(KEY, 'pods', 'related');
+    queue.enqueue(KEY, 'pods', 'recurring');
     queue.enqueue(KEY, 'modified', 'object');
-    queue.enqueue(KEY, 'pods', 'related');
+    queue.enqueue(KEY, 'pods', 'recurring');
     expect(queue.take(0)).toEqual([{ key: KEY, reason: 'modified' }]);
   });
 
@@ -83,12 +88,53 @@ describe('deduplication and rate limiting', () => {
   });
 });
 
+describe.each(['object', 'related'] as const)('new work of class %s', (eventClass) => {
+  test('does not wait for the backoff of recurring events, or for their last request', () => {
+    const queue = new WorkQueue();
+    expect(collectSendTimes(queue, 15_100, 100).at(-1)).toBe(15_000);
+    queue.enqueue(KEY, 'pods', eventClass);
+    expect(queue.take(15_100)).toHaveLength(1);
+  });
+
+  test('never backs off', () => {
+    expect(collectSendTimes(new WorkQueue(), 60_000, 2_000, eventClass)).toHaveLength(31);
+  });
+
+  test('in a loop gets the burst, and then one request per interval', () => {
+    const queue = new WorkQueue({ burst: 3 });
+    expect(collectSendTimes(queue, 4_000, 10, eventClass)).toEqual([0, 50, 100, 1_000, 2_000, 3_000, 4_000]);
+  });
+
+  test('saves up no more than the burst', () => {
+    const queue = new WorkQueue({ burst: 2 });
+    const isDueAt = (now: number): boolean => {
+      queue.enqueue(KEY, 'pods', eventClass);
+      return queue.take(now).length > 0;
+    };
+    expect([0, 100, 200, 30_000, 30_100, 30_200].map(isDueAt)).toEqual([true, true, false, true, true, false]);
+  });
+});
+
 describe('while the workload is reconciling', () => {
+  test.each([
+    ['related', 7_050],
+    ['recurring', 15_000],
+  ] as const)('a deferred %s event keeps its class', (eventClass, dueAt) => {
+    const queue = new WorkQueue();
+    collectSendTimes(queue, 7_000, 100);
+    queue.setReconciling(KEY, true);
+    queue.enqueue(KEY, 'pods', eventClass);
+    queue.enqueue(KEY, 'pods', 'recurring');
+    expect(queue.nextDueAt()).toBeUndefined();
+    queue.setReconciling(KEY, false);
+    expect(queue.nextDueAt()).toBe(dueAt);
+  });
+
   test('defers pod events and enqueues one request when it settles', () => {
     const queue = new WorkQueue();
     queue.setReconciling(KEY, true);
-    queue.enqueue(KEY, 'pods', 'related');
-    queue.enqueue(KEY, 'pods', 'related');
+    queue.enqueue(KEY, 'pods', 'recurring');
+    queue.enqueue(KEY, 'pods', 'recurring');
     expect(queue.nextDueAt()).toBeUndefined();
     queue.setReconciling(KEY, false);
     expect(queue.take(0)).toEqual([{ key: KEY, reason: 'settled' }]);
@@ -99,7 +145,7 @@ describe('while the workload is reconciling', () => {
   test('enqueues nothing on settling if the workload has handled the deferred events', () => {
     const queue = new WorkQueue();
     queue.setReconciling(KEY, true);
-    queue.enqueue(KEY, 'pods', 'related');
+    queue.enqueue(KEY, 'pods', 'recurring');
     queue.setReconciling(KEY, false, () => true);
     expect(queue.nextDueAt()).toBeUndefined();
   });
@@ -133,8 +179,17 @@ describe('failed requests', () => {
       waits.push(next - now);
       now = next;
     }
-    // The no-progress backoff applies too, and the longer delay wins.
-    expect(waits).toEqual([1_000, 2_000, 4_000, 8_000, 10_000, 16_000, 30_000, 30_000, 30_000]);
+    // The rate limit applies too, and the longer delay wins.
+    expect(waits).toEqual([1_000, 1_000, 2_000, 4_000, 8_000, 16_000, 30_000, 30_000, 30_000]);
+  });
+
+  test('are retried at once for new work, but not for a recurring event', () => {
+    const queue = new WorkQueue();
+    for (let failures = 0; failures < 9; failures += 1) queue.markFailed({ key: KEY, reason: 'modified' }, 0);
+    queue.enqueue(KEY, 'pods', 'recurring');
+    expect(queue.take(1_000)).toEqual([]);
+    queue.enqueue(KEY, 'pods', 'related');
+    expect(queue.take(1_000)).toEqual([{ key: KEY, reason: 'modified' }]);
   });
 
   test('start again from the initial backoff after a success', () => {
@@ -175,7 +230,7 @@ test('drops the keys that the pods of deleted objects enqueue after the deletion
   const queue = new WorkQueue();
   for (let minute = 0; minute < 100; minute++) {
     queue.forget(`key-${minute}`);
-    queue.enqueue(`key-${minute}`, 'pods', 'related');
+    queue.enqueue(`key-${minute}`, 'pods', 'recurring');
     for (const request of queue.take(minute * 60_000)) queue.markSent(request);
   }
   expect(queue.size).toBe(2);
@@ -195,7 +250,7 @@ test('drops a key that was reconciling when its object was deleted', () => {
 test('keeps the deferred events of an object that reconciles for a long time', () => {
   const queue = new WorkQueue();
   queue.setReconciling(KEY, true);
-  queue.enqueue(KEY, 'pods', 'related');
+  queue.enqueue(KEY, 'pods', 'recurring');
   expect(queue.take(600_000)).toEqual([]);
   queue.setReconciling(KEY, false);
   expect(queue.take(1_200_000)).toEqual([{ key: KEY, reason: 'settled' }]);

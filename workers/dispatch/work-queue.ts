@@ -1,12 +1,25 @@
 /**
- * A deduplicating, rate-limited queue of reconcile requests. By default a key gets at most one request per second,
- * backing off to one per ten seconds while there is no progress. Events of related objects are deferred while the
- * object is reconciling. The caller supplies the time and sends the requests.
+ * A deduplicating, rate-limited queue of reconcile requests. Events that bring new work draw on a token bucket for their
+ * key. Events that can recur without end back off instead, so they never delay new work. The caller supplies the time
+ * and sends the requests.
  */
 import { backoffMs } from '../../core/util/backoff.ts';
 
-/** `object`: the object itself changed. `related`: another object changed, such as one of its pods. */
-export type EventClass = 'object' | 'related';
+/**
+ * - `object`: new work that the workflow must be told of, such as an edit.
+ * - `related`: new work that a reconciling workflow finds by itself, such as a lost pod. It is deferred in the meantime.
+ * - `recurring`: a change that may go back and forth, such as a pod's readiness. It is deferred too, and backs off.
+ */
+export type EventClass = 'object' | 'related' | 'recurring';
+
+/** Of the events that are merged into one request, the highest decides. */
+const RANKS: Record<EventClass, number> = { recurring: 0, related: 1, object: 2 };
+
+/** See `requestIntervalMs` and `requestBurst` of `Controller`. */
+interface RequestRate {
+  intervalMs?: number;
+  burst?: number;
+}
 
 export interface ReconcileRequest {
   key: string;
@@ -18,12 +31,14 @@ export type EventQueue = Pick<WorkQueue, 'enqueue' | 'forget' | 'setReconciling'
 
 interface Entry {
   pending: { reason: string; class: EventClass } | undefined;
-  /** True if a `related` event was deferred while the object was reconciling. */
-  isDirty: boolean;
+  /** The highest class that was deferred while the object was reconciling. */
+  deferred: EventClass | undefined;
   isReconciling: boolean;
   /** Monotonic milliseconds, like all times in this file. */
   lastTakenAt: number;
-  /** Requests taken since the last progress. */
+  /** When the token bucket is full again. */
+  refilledAt: number;
+  /** Requests taken since the last progress or new work. */
   noProgressCount: number;
   retryAt: number;
   failures: number;
@@ -31,26 +46,32 @@ interface Entry {
   isForgotten?: boolean;
 }
 
-const FIRST_INTERVAL_MS = 1_000;
+const DEFAULT_INTERVAL_MS = 1_000;
+/** Merges events that come together, as in a drain, so that they do not use up the burst. */
+const MIN_INTERVAL_MS = 50;
 const MAX_INTERVAL_MS = 10_000;
 /** The no-progress backoff resets after this long without a request. */
 const BACKOFF_RESET_MS = 60_000;
 const FIRST_RETRY_MS = 500;
 const MAX_RETRY_MS = 30_000;
+const NEVER = Number.NEGATIVE_INFINITY;
 
 export class WorkQueue {
   readonly #entries = new Map<string, Entry>();
   /** Keys with a pending request, oldest first. */
   readonly #waiting = new Set<string>();
-  readonly #intervalMs: number;
+  readonly #rate: Required<RequestRate>;
   readonly #onDueSooner: () => void;
   /** Caches `nextDueAt`, which is called after every `enqueue`. Undefined after a change that can postpone it. */
   #nextDueAt: number | undefined;
-  #sweptAt = Number.NEGATIVE_INFINITY;
+  #sweptAt = NEVER;
 
   /** `onDueSooner` is called when an event may have moved `nextDueAt` forward. */
-  constructor(intervalMs = FIRST_INTERVAL_MS, onDueSooner: () => void = () => undefined) {
-    this.#intervalMs = intervalMs;
+  constructor(
+    { intervalMs = DEFAULT_INTERVAL_MS, burst = 1 }: RequestRate = {},
+    onDueSooner: () => void = () => undefined,
+  ) {
+    this.#rate = { intervalMs, burst };
     this.#onDueSooner = onDueSooner;
   }
 
@@ -59,16 +80,16 @@ export class WorkQueue {
     return this.#entries.size;
   }
 
-  /** An `object` event is never deferred, and resets the no-progress backoff. */
+  /** New work ends both backoffs: the one for a lack of progress, and the one after a failed request. */
   enqueue(key: string, reason: string, eventClass: EventClass): void {
     const entry = this.#getOrCreateEntry(key);
-    if (eventClass === 'object') Object.assign(entry, { noProgressCount: 0, isForgotten: false });
+    if (eventClass === 'object') entry.isForgotten = false;
     else if (entry.isReconciling) {
-      entry.isDirty = true;
+      if (outranks(eventClass, entry.deferred)) entry.deferred = eventClass;
       return;
     }
-    if (entry.pending === undefined || (entry.pending.class === 'related' && eventClass === 'object'))
-      this.#setPending(key, entry, { reason, class: eventClass });
+    if (eventClass !== 'recurring') Object.assign(entry, { noProgressCount: 0, retryAt: NEVER });
+    if (outranks(eventClass, entry.pending?.class)) this.#setPending(key, entry, { reason, class: eventClass });
     this.#advanceNextDueAt(entry);
   }
 
@@ -76,9 +97,10 @@ export class WorkQueue {
   setReconciling(key: string, isReconciling: boolean, hasHandledEvents: () => boolean = () => false): void {
     const entry = this.#getOrCreateEntry(key);
     entry.isReconciling = isReconciling;
-    if (isReconciling || !entry.isDirty) return;
-    entry.isDirty = false;
-    if (!hasHandledEvents()) this.enqueue(key, 'settled', 'related');
+    const { deferred } = entry;
+    if (isReconciling || deferred === undefined) return;
+    entry.deferred = undefined;
+    if (!hasHandledEvents()) this.enqueue(key, 'settled', deferred);
   }
 
   /** Resets the no-progress backoff. */
@@ -95,10 +117,12 @@ export class WorkQueue {
     for (const key of this.#waiting) {
       if (requests.length >= limit) break;
       const entry = this.#getOrCreateEntry(key);
-      if (entry.pending === undefined || dueAt(entry, this.#intervalMs) > now) continue;
+      if (entry.pending === undefined || dueAt(entry, this.#rate) > now) continue;
       requests.push({ key, reason: entry.pending.reason });
       this.#waiting.delete(key);
       this.#nextDueAt = undefined;
+      if (entry.pending.class !== 'recurring')
+        entry.refilledAt = Math.max(entry.refilledAt, now) + this.#rate.intervalMs;
       const noProgressCount = now - entry.lastTakenAt > BACKOFF_RESET_MS ? 1 : entry.noProgressCount + 1;
       Object.assign(entry, { pending: undefined, lastTakenAt: now, noProgressCount });
     }
@@ -126,7 +150,7 @@ export class WorkQueue {
     if (this.#waiting.size === 0) return undefined;
     if (this.#nextDueAt !== undefined) return this.#nextDueAt;
     let next = Number.POSITIVE_INFINITY;
-    for (const key of this.#waiting) next = Math.min(next, dueAt(this.#getOrCreateEntry(key), this.#intervalMs));
+    for (const key of this.#waiting) next = Math.min(next, dueAt(this.#getOrCreateEntry(key), this.#rate));
     this.#nextDueAt = next;
     return next;
   }
@@ -150,7 +174,7 @@ export class WorkQueue {
 
   #advanceNextDueAt(entry: Entry): void {
     if (entry.pending === undefined) return;
-    if (this.#nextDueAt !== undefined) this.#nextDueAt = Math.min(this.#nextDueAt, dueAt(entry, this.#intervalMs));
+    if (this.#nextDueAt !== undefined) this.#nextDueAt = Math.min(this.#nextDueAt, dueAt(entry, this.#rate));
     this.#onDueSooner();
   }
 
@@ -162,14 +186,14 @@ export class WorkQueue {
   #getOrCreateEntry(key: string): Entry {
     const known = this.#entries.get(key);
     if (known !== undefined) return known;
-    const never = Number.NEGATIVE_INFINITY;
     const fresh: Entry = {
       pending: undefined,
-      isDirty: false,
+      deferred: undefined,
       isReconciling: false,
-      lastTakenAt: never,
+      lastTakenAt: NEVER,
+      refilledAt: NEVER,
       noProgressCount: 0,
-      retryAt: never,
+      retryAt: NEVER,
       failures: 0,
     };
     this.#entries.set(key, fresh);
@@ -177,8 +201,13 @@ export class WorkQueue {
   }
 }
 
-/** The first request is due immediately. Without progress, the next ones follow after 1, 2, 4, 8 and then 10 s. */
-function dueAt({ lastTakenAt, noProgressCount, retryAt }: Entry, firstIntervalMs: number): number {
-  const interval = backoffMs(Math.max(0, noProgressCount - 1), firstIntervalMs, MAX_INTERVAL_MS);
-  return Math.max(lastTakenAt + interval, retryAt);
+const outranks = (eventClass: EventClass, other: EventClass | undefined): boolean =>
+  other === undefined || RANKS[eventClass] > RANKS[other];
+
+/** New work is due once there is a token. Without progress, recurring events follow after 1, 2, 4, 8 and then 10 s. */
+function dueAt(entry: Entry, { intervalMs, burst }: Required<RequestRate>): number {
+  const { pending, lastTakenAt, refilledAt, noProgressCount, retryAt } = entry;
+  if (pending?.class !== 'recurring')
+    return Math.max(refilledAt - (burst - 1) * intervalMs, lastTakenAt + MIN_INTERVAL_MS, retryAt);
+  return Math.max(lastTakenAt + backoffMs(Math.max(0, noProgressCount - 1), intervalMs, MAX_INTERVAL_MS), retryAt);
 }

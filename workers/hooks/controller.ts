@@ -18,6 +18,9 @@ import { findAwaitingWorkload, findUnreportedStepRuns, getStepOwner, listAwaited
 
 const IDS = new WorkflowIds([HOOK_RUN.kind], ({ namespace, name }) => hookRunId(namespace, name));
 
+/** A HookRun can be created, terminated and deleted within a second, and a pod or a step waits for each. */
+const REQUEST_BURST = 3;
+
 const idOf = ({ metadata: { namespace = '', name } }: HookRun): string => hookRunId(namespace, name);
 
 export function createHookRunController({ stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>): Controller {
@@ -33,6 +36,7 @@ export function createHookRunController({ stores, nowMs }: Pick<Ports, 'stores' 
         .map(idOf)
         .filter((id) => running.has(id)),
     scans: [{ find: () => [...findOverdue().map(idOf), ...findUnreportedStepRuns(stores)] }],
+    requestBurst: REQUEST_BURST,
   };
 }
 

@@ -25,6 +25,9 @@ import { ownerKey, WORKLOAD_IDS, workloadKey } from './queue-keys.ts';
 import { findStaleKeys, isSettledWorkload } from './staleness.ts';
 import { reportStuckWorkflows } from './stuck-workflows.ts';
 
+/** A lost pod takes up to two requests: one when it starts terminating, and one when it is gone. */
+export const REQUEST_BURST = 10;
+
 export const isFleet = ({ spec }: GameDeployment): boolean => spec?.fleet !== undefined;
 
 export function createWorkloadController(
@@ -73,6 +76,7 @@ export function createWorkloadController(
         failureMessage: 'failed to scan for stuck workflows',
       },
     ],
+    requestBurst: REQUEST_BURST,
     admit: (request) => limiter.admit(request),
   };
 }

@@ -9,7 +9,7 @@ import {
   WORKLOAD_KINDS,
   workloadStoreOf,
 } from '../../activities/workload/kinds.ts';
-import { offersPods } from '../../core/claims/offer.ts';
+import { isTerminal } from '../../core/hooks/phases.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
 import { isVolumeClaimOf } from '../../core/pods/volume-claims.ts';
 import { RECORD_ANNOTATION, readRecord } from '../../core/prewarm/record.ts';
@@ -24,7 +24,8 @@ import type { ControllerRevision, KubernetesObject, Node, Pod } from '../../crds
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
-import type { EventQueue } from '../dispatch/work-queue.ts';
+import type { EventClass, EventQueue } from '../dispatch/work-queue.ts';
+import { changesMembership } from './pod-membership.ts';
 import {
   hasUnobservedGeneration,
   hookRunProjection,
@@ -97,7 +98,15 @@ function onPodChange(queue: EventQueue, stores: Stores, change: StoreChange<Pod>
     ? []
     : listCachedWorkloadsIn(stores, object.metadata.namespace).filter((each) => isAffectedByOrphan(each, object));
   const owners = new Set([ownerKey(object), previousOwner, ...concerned.map(workloadKey)]);
-  for (const key of owners) if (key !== undefined) queue.enqueue(key, 'pods', 'related');
+  const eventClass = classifyPodChange(stores, change);
+  for (const key of owners) if (key !== undefined) queue.enqueue(key, 'pods', eventClass);
+}
+
+/** Between its attempts at a refused write, a workflow sleeps for up to 30 s and does not observe the pods. */
+function classifyPodChange(stores: Stores, change: StoreChange<Pod>): EventClass {
+  if (!changesMembership(stores, change)) return 'recurring';
+  const conditions = getCachedOwner(stores, change.object)?.status?.conditions ?? [];
+  return conditions.some(({ reason }) => reason === 'MoveRefused') ? 'object' : 'related';
 }
 
 /** A deleted revision must be recreated if the workload status refers to it. Other revisions are ignored. */
@@ -112,18 +121,22 @@ function onRevisionChange(queue: EventQueue, stores: Stores, change: StoreChange
     queue.enqueue(workloadKey(workload), 'revision', 'related');
 }
 
-/** Progress backs off like pod events. The end of the pulls does not, because the rollout is waiting for it. */
+/** Progress backs off. The end of the pulls does not, because the rollout is waiting for it. */
 function onPrewarmProgress(queue: EventQueue, change: StoreChange<ControllerRevision>): void {
   if (change.kind !== 'modified' || !hasChanged(change, ({ metadata }) => metadata.annotations?.[RECORD_ANNOTATION]))
     return;
   const key = ownerKey(change.object);
   if (key !== undefined)
-    queue.enqueue(key, 'prewarm', readRecord(change.object).active.length === 0 ? 'object' : 'related');
+    queue.enqueue(key, 'prewarm', readRecord(change.object).active.length === 0 ? 'object' : 'recurring');
 }
 
+/** A workload waits for a result, or for the deletion of a HookRun that has not succeeded. */
 function onHookRunChange(queue: EventQueue, change: StoreChange<HookRun>): void {
   const owner = ownerKey(change.object);
-  if (owner !== undefined && hasChanged(change, hookRunProjection)) queue.enqueue(owner, 'hook', 'related');
+  if (owner === undefined || !hasChanged(change, hookRunProjection)) return;
+  const phase = change.object.status?.phase;
+  const isAwaited = change.kind === 'deleted' ? phase !== 'Successful' : isTerminal(phase);
+  queue.enqueue(owner, 'hook', isAwaited ? 'related' : 'recurring');
 }
 
 /** A workload may be waiting for a HookTemplate to be created or fixed. */
@@ -148,11 +161,8 @@ function onVolumeClaimChange(
     if (isVolumeClaimOf(statefulSet, name)) queue.enqueue(workloadKey(statefulSet), 'claim', 'related');
 }
 
-/** The failing pods of a bad node raise the queue's backoff, which must not delay a fleet once that node is out. */
 function onNodeChange(queue: EventQueue, stores: Stores, change: StoreChange<Node>): void {
   if (!hasChanged(change, nodeProjection)) return;
-  for (const [key, [pod]] of Map.groupBy(stores.pods.byIndex(NODE_INDEX, change.object.metadata.name), ownerKey)) {
-    const owner = pod && getCachedOwner(stores, pod);
-    if (key !== undefined) queue.enqueue(key, 'node', offersPods(owner) ? 'object' : 'related');
-  }
+  for (const key of new Set(stores.pods.byIndex(NODE_INDEX, change.object.metadata.name).map(ownerKey)))
+    if (key !== undefined) queue.enqueue(key, 'node', 'related');
 }

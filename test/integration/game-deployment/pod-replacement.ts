@@ -1,12 +1,44 @@
 /** Pods that are evicted, deleted, failed or on an unreachable node. */
 import { expect } from 'vitest';
+import { isActive, isReady } from '../../../core/pods/predicates.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
 import { resumeNode, stopNode } from '../../../devstack/nodes.ts';
 import { CORDONED_NODES } from '../../support/shared-stack.ts';
 import type { WorkloadScenarios } from './fixture.ts';
-import { uidsOf } from './game-namespace.ts';
+import { type GameNamespace, uidsOf } from './game-namespace.ts';
 import { gameDeployment } from './manifests.ts';
 
+/** Deletes the workload's only pod. Returns a function that tells whether it has been replaced. */
+async function losePod({ fixture, name }: GameNamespace, app: string): Promise<() => Promise<boolean>> {
+  const path = `/api/v1/namespaces/${name}/pods`;
+  const list = async () =>
+    ((await fixture.stack.api('GET', `${path}?labelSelector=app=${app}`)).body as { items: Pod[] }).items;
+  const lost = (await list()).find(isActive)?.metadata;
+  expect((await fixture.stack.api('DELETE', `${path}/${lost?.name}`)).status).toBe(200);
+  return async () => (await list()).some((pod) => pod.metadata.uid !== lost?.uid && isActive(pod) && isReady(pod));
+}
+
 export const podReplacement: WorkloadScenarios = {
+  'a workload that keeps losing pods is woken no later than one that loses its first': async (fixture) => {
+    const ns = await fixture.namespace('losses');
+    for (const app of ['lobby', 'arena']) await ns.apply(gameDeployment(app, { replicas: 1 }));
+    for (const app of ['lobby', 'arena']) await ns.untilReady(app);
+    for (let count = 0; count < 3; count += 1) await ns.eventually('the pod is replaced', await losePod(ns, 'lobby'));
+    await ns.untilReady('lobby');
+    const countRequests = async () => {
+      const { events } = await fixture.temporalClient.workflow.getHandle(ns.workloadId('lobby')).fetchHistory();
+      return (events ?? []).filter((event) => event.workflowExecutionSignaledEventAttributes != null).length;
+    };
+    const before = await countRequests();
+    // Both deletions arrive on one watch, in this order. So the other workload is a clock that slows with the machine.
+    const isReplaced = await losePod(ns, 'lobby');
+    await ns.eventually('the other pod is replaced', await losePod(ns, 'arena'));
+    // A workflow that was still reconciling needs no request.
+    const { status } = await ns.until('it can be read', 'lobby', () => true);
+    expect(status?.moving === true || (await countRequests()) > before || (await isReplaced())).toBe(true);
+    await ns.eventually('the pod is replaced', isReplaced);
+  },
+
   'an evicted pod is replaced': async (fixture) => {
     const ns = await fixture.namespace('evicted');
     await ns.apply(gameDeployment('lobby', { replicas: 2 }));
