@@ -14,12 +14,18 @@ interface AuditEvent {
   requestURI: string;
   user: { username: string };
   userAgent?: string;
+  responseStatus?: { code?: number };
   objectRef?: { resource?: string; subresource?: string };
 }
 
 /** Their writes are periodic, so they would count against the slower contender. */
 const PERIODIC_RESOURCES = new Set(['leases', 'nodes']);
 const CONTENDER_CLIENTS = ['holdfast', ARGO_PROCESS, ...NATIVE_CONTROLLERS];
+
+const CONFLICT = ' (conflict)';
+
+/** A JSON patch whose `test` fails gets 422. */
+const isConflict = ({ responseStatus }: AuditEvent): boolean => [409, 422].includes(responseStatus?.code ?? 0);
 
 /** Reads the log from the byte offset `start`. */
 export async function readWrites(path: string, start: number): Promise<Writes> {
@@ -29,7 +35,8 @@ export async function readWrites(path: string, start: number): Promise<Writes> {
     const { resource = '', subresource } = event?.objectRef ?? {};
     if (event === undefined || PERIODIC_RESOURCES.has(resource)) continue;
     const dryRun = event.requestURI.includes('dryRun=') ? ' (dry run)' : '';
-    const request = `${event.verb} ${subresource ? `${resource}/${subresource}` : resource}${dryRun}`;
+    const conflict = isConflict(event) ? CONFLICT : '';
+    const request = `${event.verb} ${subresource ? `${resource}/${subresource}` : resource}${dryRun}${conflict}`;
     const counts = writes[clientOf(event)] ?? {};
     counts[request] = (counts[request] ?? 0) + 1;
     writes[clientOf(event)] = counts;
@@ -54,3 +61,8 @@ export const countWrites = (writes: Writes, clients: readonly string[] = Object.
   sum(clients.flatMap((client) => Object.values(writes[client] ?? {})));
 
 export const countContenderWrites = (writes: Writes): number => countWrites(writes, CONTENDER_CLIENTS);
+
+export function countContenderConflicts(writes: Writes): number {
+  const requests = CONTENDER_CLIENTS.flatMap((client) => Object.entries(writes[client] ?? {}));
+  return sum(requests.map(([request, count]) => (request.endsWith(CONFLICT) ? count : 0)));
+}
