@@ -24,9 +24,6 @@ const CONTENDER_CLIENTS = ['holdfast', ARGO_PROCESS, ...NATIVE_CONTROLLERS];
 
 const CONFLICT = ' (conflict)';
 
-/** A JSON patch whose `test` fails gets 422. */
-const isConflict = ({ responseStatus }: AuditEvent): boolean => [409, 422].includes(responseStatus?.code ?? 0);
-
 /** Reads the log from the byte offset `start`. */
 export async function readWrites(path: string, start: number): Promise<Writes> {
   const writes: Writes = {};
@@ -35,7 +32,7 @@ export async function readWrites(path: string, start: number): Promise<Writes> {
     const { resource = '', subresource } = event?.objectRef ?? {};
     if (event === undefined || PERIODIC_RESOURCES.has(resource)) continue;
     const dryRun = event.requestURI.includes('dryRun=') ? ' (dry run)' : '';
-    const conflict = isConflict(event) ? CONFLICT : '';
+    const conflict = event.responseStatus?.code === 409 ? CONFLICT : '';
     const request = `${event.verb} ${subresource ? `${resource}/${subresource}` : resource}${dryRun}${conflict}`;
     const counts = writes[clientOf(event)] ?? {};
     counts[request] = (counts[request] ?? 0) + 1;
@@ -62,7 +59,9 @@ export const countWrites = (writes: Writes, clients: readonly string[] = Object.
 
 export const countContenderWrites = (writes: Writes): number => countWrites(writes, CONTENDER_CLIENTS);
 
-export function countContenderConflicts(writes: Writes): number {
-  const requests = CONTENDER_CLIENTS.flatMap((client) => Object.entries(writes[client] ?? {}));
+export function countConflicts(writes: Writes, clients: readonly string[] = Object.keys(writes)): number {
+  const requests = clients.flatMap((client) => Object.entries(writes[client] ?? {}));
   return sum(requests.map(([request, count]) => (request.endsWith(CONFLICT) ? count : 0)));
 }
+
+export const countContenderConflicts = (writes: Writes): number => countConflicts(writes, CONTENDER_CLIENTS);

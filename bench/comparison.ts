@@ -1,7 +1,7 @@
 /** Formats rounds as a table with one column per contender. Each cell is the median and the range of the rounds. */
 
 import { formatTable } from '../cli/table.ts';
-import { countContenderConflicts, countContenderWrites, countWrites } from './audit-writes.ts';
+import { countConflicts, countContenderConflicts, countContenderWrites, countWrites } from './audit-writes.ts';
 import type { Contender } from './contenders.ts';
 import { type CpuSplit, splitCpuTime } from './cpu-time.ts';
 import type { Turn, TurnResult } from './rounds.ts';
@@ -73,7 +73,15 @@ export function operationLines<T>(
     cpuLine('API server alone', ({ apiServer }) => apiServer),
     line('writes a pod', ({ writes, pods }) => countWrites(writes) / pods),
     line('writes a pod, controller alone', ({ writes, pods }) => countContenderWrites(writes) / pods),
-    { ...line('conflicts a pod', ({ writes, pods }) => countContenderConflicts(writes) / pods), digits: 2 },
+    { ...line('conflicts a pod', ({ writes, pods }) => countConflicts(writes) / pods), digits: 2 },
+    {
+      ...line('conflicts a pod, controller alone', ({ writes, pods }) => countContenderConflicts(writes) / pods),
+      digits: 2,
+    },
+    ...(['plans', 'waves', 'heartbeats'] as const).map((field) => ({
+      ...line(`${field} a pod`, ({ planning, pods }) => planning && planning[field] / pods),
+      digits: 2,
+    })),
   ];
 }
 

@@ -5,6 +5,7 @@ import { countContenderWrites, countWrites, readWrites, type Writes } from './au
 import { runConcurrently } from './concurrency.ts';
 import { buildContenderWorkload, buildDeployment, type Testbed, workloadType } from './contenders.ts';
 import { type CpuTime, cpuTimePerUnit, readCpuTime } from './cpu-time.ts';
+import { type Planning, planningBetween, readPlanning } from './planning.ts';
 import { waitUntilQuiet } from './quiet.ts';
 import { benchImage, imagePatch, NAMESPACE } from './workloads.ts';
 
@@ -28,6 +29,8 @@ export interface Timing {
   cpuMs: CpuTime;
   /** In the same period as `cpuMs`. */
   writes: Writes;
+  /** Holdfast only. */
+  planning?: Planning;
 }
 
 export const workloadName = ({ prefix }: Group, index: number): string => `${prefix}-${index}`;
@@ -82,6 +85,7 @@ async function timeEdits(
   const pods = group.workloads * group.podsEach;
   const { auditLogPath } = operator.stack;
   const auditOffset = statSync(auditLogPath).size;
+  const planningBefore = await readPlanning(operator);
   const cpuBefore = await readCpuTime(operator);
   const eventsBefore = podWatch.events;
   const startedAt = performance.now();
@@ -94,6 +98,7 @@ async function timeEdits(
   const seconds = (readyAt - startedAt) / 1000;
   const cpuMs = cpuTimePerUnit(cpuBefore, await readCpuTime(operator), 1);
   const writes = await readWrites(auditLogPath, auditOffset);
+  const planningAfter = await readPlanning(operator);
   const timing = {
     pods,
     seconds,
@@ -101,6 +106,7 @@ async function timeEdits(
     firstWriteMs: firstWriteAt - startedAt,
     cpuMs,
     writes,
+    planning: planningBefore && planningAfter && planningBetween(planningBefore, planningAfter),
   };
   testbed.log(`${operation} ${group.workloads} x ${group.podsEach}: ${formatTiming(timing)}`);
   return timing;
