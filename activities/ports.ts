@@ -102,8 +102,6 @@ export interface Ports {
   newSeed: () => string;
   /** Shared by all activities of the process. */
   limiter: WriteLimiter;
-  /** UIDs of new pods whose readiness gates a move attempt in this process will open. The gate opener skips them. */
-  claimedGates: Set<string>;
   /** Whether the admission policy for claims was missing at the last check. */
   isClaimPolicyMissing?: () => boolean;
   log: Logger;

@@ -117,7 +117,6 @@ function createPorts(
     monotonicMs: () => performance.now(),
     newSeed: randomUUID,
     limiter: new WriteLimiter(),
-    claimedGates: new Set(),
   };
 }
 

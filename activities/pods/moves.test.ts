@@ -35,25 +35,19 @@ describe('createPods', () => {
     expect(fixture.cluster.requests).toEqual(['create pods lobby-new', 'patch pods lobby-new']);
   });
 
-  it('rereads a pod that changed before its readiness gate was opened', async () => {
-    const fixture = new PodActivityFixture(IN_PLACE);
-    const before = () => fixture.cluster.touch('lobby-new', (pod) => Object.assign(pod.spec, { nodeName: 'node-1' }));
-    fixture.cluster.fail({ verb: 'patch', error: apiError('conflict'), before });
-    await run(fixture, [create]);
-    const pod = fixture.cluster.pod('lobby-new')!;
-    expect([pod.spec.nodeName, getReadinessGateState(pod)]).toEqual(['node-1', 'open']);
-  });
-
-  it('does not delay creates for the readiness gates of earlier pods', async () => {
+  it('opens the readiness gate without waiting for the scheduler or the kubelet', async () => {
     const fixture = new PodActivityFixture(IN_PLACE);
     fixture.cluster.hasKubelet = false;
-    const attempt = anAttempt();
-    const items = Array.from({ length: 45 }, (_, index): Move => ({ ...create, pod: `lobby-${index}` }));
-    const running = run(fixture, items, attempt);
-    await eventually('all pods are created', () => fixture.cluster.all('pods').length === 45);
-    attempt.cancel();
-    expect(summaryOf(await running)).toEqual({ done: 45, moved: 0, unresolved: [] });
-    expect(fixture.cluster.requests.filter((request) => request.startsWith('patch'))).toEqual([]);
+    await run(fixture, [create]);
+    const pod = fixture.cluster.pod('lobby-new')!;
+    expect([pod.spec.nodeName, getReadinessGateState(pod)]).toEqual([undefined, 'open']);
+  });
+
+  it('makes the store wait for a created pod at once, to detect a watch that drops events', async () => {
+    const fixture = new PodActivityFixture();
+    const awaited = vi.spyOn(fixture.cluster.stores.pods, 'whenReached');
+    const { written } = await run(fixture, [create]);
+    expect(awaited.mock.calls.map(([version]) => version)).toEqual([written.pods]);
   });
 
   it('opens the readiness gate of a pod that an earlier attempt created', async () => {

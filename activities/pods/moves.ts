@@ -1,13 +1,11 @@
 import { isUnsafeWhenStale } from '../../core/workload/plan/disruption.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
-import type { Pod } from '../../crds/kubernetes.ts';
 import { type Attempt, withHeartbeat } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
 import { isLiveWorkload, readWorkload } from '../workload/sources.ts';
 import { createPodWatchWaiter, joinFences } from '../workload/store-fence.ts';
 import { buildMoveQueue, type MoveQueue, possiblySent } from './move-queue.ts';
 import { MoveResultCollector } from './move-results.ts';
-import { NewPodGates } from './new-pod-gates.ts';
 import { type MoveContext, tryPerform } from './perform-move.ts';
 import type { MoveRequest, MoveResult } from './types.ts';
 import { WriteFence } from './write-fence.ts';
@@ -53,28 +51,17 @@ async function runAttempt(ports: Ports, request: MoveRequest, control: AttemptCo
   const { attempt, fence } = control;
   const results = new MoveResultCollector(attempt.number > 1, possiblySent(request, attempt));
   const tools: WriteTools = { client: ports.client, fence, nowMs: ports.nowMs };
-  const onOpened = (pod: Pod) => results.recordVersion('pods', pod);
-  const gates = new NewPodGates({ ports, tools, signal: attempt.signal, owner: request.uid, onOpened });
   let alive: Promise<boolean> | undefined;
-  const canAdopt = () => (alive ??= confirmWorkloadLive(ports, request));
-  const { namespace } = request.key;
-  try {
-    const waitForPodWatch = createPodWatchWaiter(ports, () => !fence.isOpen(false));
-    const shared: AttemptContext = {
-      ports,
-      tools,
-      namespace,
-      results,
-      gates,
-      isPlanStale: () => fence.isPlanStale(),
-      waitForPodWatch,
-      canAdopt,
-    };
-    await runRounds(shared, request, control);
-    await gates.settled();
-  } finally {
-    await gates.close();
-  }
+  const shared: AttemptContext = {
+    ports,
+    tools,
+    namespace: request.key.namespace,
+    results,
+    isPlanStale: () => fence.isPlanStale(),
+    waitForPodWatch: createPodWatchWaiter(ports, () => !fence.isOpen(false)),
+    canAdopt: () => (alive ??= confirmWorkloadLive(ports, request)),
+  };
+  await runRounds(shared, request, control);
   const result = results.result();
   const { done, moved, unresolved, refusal } = result;
   ports.log.info({ workload: request.key, done, moved, unresolved: unresolved.length, refusal }, 'moves finished');

@@ -19,8 +19,8 @@ import type { MoveSources } from '../workload/plan-input.ts';
 import { injectLoader } from './hot-patch/inject-loader.ts';
 import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
 import type { MoveResultCollector } from './move-results.ts';
-import type { NewPodGates } from './new-pod-gates.ts';
 import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing } from './patches.ts';
+import { openReadinessGate } from './readiness-gate.ts';
 import { resizePod } from './resize.ts';
 import { createVolumeClaims } from './volume-claims.ts';
 import type { WriteOutcome } from './write-outcome.ts';
@@ -32,8 +32,6 @@ export interface MoveContext {
   namespace: string;
   observed: MoveSources;
   results: MoveResultCollector;
-  /** Opens the readiness gates of created pods. The attempt waits for them at its end, so they do not delay moves. */
-  gates: NewPodGates;
   isPlanStale: () => boolean;
   /** Waits a bounded time for the pod watch to become fresh. */
   waitForPodWatch: () => Promise<void>;
@@ -89,8 +87,19 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
   );
   const pod = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports);
   const outcome = claimFailure ?? (await createPod(context.tools, pod));
-  if (outcome.result === 'done' && outcome.pod !== undefined) context.gates.add(outcome.pod);
+  if (outcome.result === 'done' && outcome.pod !== undefined) await finishCreate(outcome.pod, context);
   return outcome.result === 'taken' ? resolveNameConflict(workload, outcome.pod) : outcome;
+}
+
+/**
+ * Opens the readiness gate before the kubelet starts the pod, which saves the kubelet a write. If that fails, the pod
+ * is still created, and the gate is left to workers/workload/readiness-gates.ts.
+ */
+async function finishCreate(pod: Pod, { ports, tools, results }: MoveContext): Promise<void> {
+  // Otherwise a watch that drops events goes undetected until the wave ends.
+  void ports.stores.pods.whenReached(pod.metadata.resourceVersion ?? '0', { timeoutMs: 0 });
+  const opened = await openReadinessGate(tools, pod);
+  if (opened.result === 'done') results.recordVersion('pods', opened.pod);
 }
 
 /**

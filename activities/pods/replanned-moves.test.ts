@@ -124,7 +124,8 @@ describe('a batch that is canceled while replanning', () => {
       return realCreate(type, object, options);
     };
     // Cancel the attempt while replanning waits for the stores to catch up.
-    fixture.ports.stores.pods.waitFor = async () => {
+    fixture.ports.stores.pods.waitFor = async (_condition, { timeoutMs }) => {
+      if (timeoutMs === 0) return false;
       attempt.cancel();
       attempt.signal.throwIfAborted();
       return false;

@@ -6,12 +6,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import pLimit, { type LimitFunction } from 'p-limit';
 
-/** Runs `work` when a slot is free, in FIFO order. */
-type LimitedRunner = <T>(work: () => Promise<T>) => Promise<T>;
-
-/** These two limits add up to less than the client's connection pool, to leave room for reads and status writes. */
+/** Less than the client's connection pool, to leave room for reads and status writes. */
 export const MAX_CONCURRENT_MOVES = 16;
-export const MAX_CONCURRENT_GATE_PATCHES = 6;
 /** Dry runs persist nothing and return quickly. */
 const MAX_CONCURRENT_DRY_RUNS = 8;
 
@@ -29,15 +25,11 @@ const POLL_INTERVAL_MS = 20;
 
 export class WriteLimiter {
   readonly #moves = pLimit(MAX_CONCURRENT_MOVES);
-  readonly #gates = pLimit(MAX_CONCURRENT_GATE_PATCHES);
   readonly #dryRuns = pLimit(MAX_CONCURRENT_DRY_RUNS);
   /** Only of the namespaces that have a request waiting or in flight. */
   readonly #throttles = new Map<string, NamespaceThrottle>();
   readonly #slowNamespaces = new Set<NamespaceThrottle>();
   #plans = 0;
-
-  /** Readiness gate patches have their own limit, so that they do not queue behind pod creates. */
-  readonly runGatePatch: LimitedRunner = (work) => withSlot(this.#gates, work);
 
   /** The number of namespaces that the limiter keeps state for. */
   get size(): number {

@@ -3,9 +3,7 @@
  * (docs/write-protocol.md).
  */
 
-import { buildReadinessGateOnPatch } from '../../core/pods/in-place/patches.ts';
-import { canOpenReadinessGate } from '../../core/pods/in-place/state.ts';
-import { getReadinessGateState, isActive, isTerminating, revisionOf } from '../../core/pods/predicates.ts';
+import { isTerminating, revisionOf } from '../../core/pods/predicates.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -105,7 +103,6 @@ export async function deletePod(tools: WriteTools, item: Deletion): Promise<Writ
   }
 }
 
-/** Creates a pod. Its readiness gate is opened separately (new-pod-gates.ts) and does not affect the outcome. */
 export async function createPod(tools: WriteTools, pod: Pod): Promise<WriteOutcome> {
   // A create uses surge budget, so it requires fresh state.
   if (!tools.fence.isOpen(true)) return { result: 'moved' };
@@ -115,20 +112,6 @@ export async function createPod(tools: WriteTools, pod: Pod): Promise<WriteOutco
     const failure = classifyWriteError(error);
     return resolveCreateOutcome(failure, await readBack(tools, pod, failure), (found) => isSamePod(found, pod));
   }
-}
-
-/**
- * Sets the readiness gate True if the condition is missing or an in-place update has completed. Otherwise does nothing.
- */
-export async function openReadinessGate(tools: WriteTools, pod: Pod): Promise<WriteOutcome> {
-  if (!isActive(pod) || !canOpenReadinessGate(pod, tools.nowMs())) return { result: 'moved' };
-  return patchPod(tools, pod, {
-    body: (current) => buildReadinessGateOnPatch(current, tools.nowMs()),
-    subresource: 'status',
-    isDone: (current) => getReadinessGateState(current) === 'open',
-    isDisruptive: false,
-    isStillWanted: (current) => isActive(current) && canOpenReadinessGate(current, tools.nowMs()),
-  });
 }
 
 /** AlreadyExists counts as success only if controller and revision match and the pod is not terminating. */

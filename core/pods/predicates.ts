@@ -52,15 +52,8 @@ export function getReadinessGateState(pod: Pod): 'none' | 'absent' | 'open' | 'c
   return condition.status === 'True' ? 'open' : 'closed';
 }
 
-/**
- * Whether the kubelet has reported all containers as created. Until then, the scheduler and the kubelet write to the
- * pod in quick succession.
- */
+/** Whether the kubelet has reported all containers as created. */
 export const hasStarted = (pod: Pod): boolean => pod.status?.phase === 'Running';
-
-/** Whether the scheduler or the kubelet has yet to process the pod, and is therefore about to write to it. */
-export const awaitsSchedulerOrKubelet = (pod: Pod): boolean =>
-  isScheduled(pod) ? pod.status?.containerStatuses === undefined : conditionOf(pod, 'PodScheduled') === undefined;
 
 /** When the pod became Ready, in epoch milliseconds. Undefined if it is not Ready. */
 export function readySinceMs(pod: Pod, ready = conditionOf(pod, 'Ready')): number | undefined {

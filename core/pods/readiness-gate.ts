@@ -1,4 +1,4 @@
-/** Decides which new pods get the readiness gate. Only in-place updates need it, and it costs two writes per pod. */
+/** Decides which new pods get the readiness gate. Only in-place updates need it, and it costs a write per pod. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isGameStatefulSet } from '../kinds.ts';

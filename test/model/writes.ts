@@ -1,12 +1,13 @@
 /** Applies moves to the fake API server with the same compare-and-swap writes that the activities send. */
 
 import { buildMovePatch, type PatchMove } from '../../activities/pods/patches.ts';
+import { buildFirstGatePatch } from '../../activities/pods/readiness-gate.ts';
 import type { PodPatch } from '../../activities/pods/writes.ts';
 import { withAvoidedNodes } from '../../core/pods/avoided-nodes.ts';
 import { withHostPorts } from '../../core/pods/host-ports.ts';
 import type { Revision } from '../../core/pods/new-pod.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
-import { getReadinessGateState } from '../../core/pods/predicates.ts';
+import { conditionOf, getReadinessGateState } from '../../core/pods/predicates.ts';
 import { isDisruptiveMove } from '../../core/workload/plan/disruption.ts';
 import { isMoveStillValid } from '../../core/workload/plan/revalidate.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
@@ -137,6 +138,22 @@ export function write(context: ModelWriteContext, move: Move, isInterrupted: boo
 export function initReadinessGate(api: ModelApi, name: string): void {
   const pod = api.pods.get(name);
   if (pod !== undefined && getReadinessGateState(pod) === 'absent') api.put(name, api.openReadinessGate(pod));
+}
+
+/** Commits the write that opens the gate of a new pod. `seen` is the pod that it was built from, however long ago. */
+export function applyFirstGate({ api, checker }: Pick<ModelWriteContext, 'api' | 'checker'>, seen: Pod): WriteResult {
+  const { body, force } = buildFirstGatePatch(seen);
+  const pod = api.pods.get(body.metadata.name);
+  if (pod === undefined) return 'notFound';
+  if (pod.metadata.uid !== (body.metadata.uid ?? pod.metadata.uid)) return 'conflict';
+  // Server-side apply refuses to change a field that another write has set.
+  const [wanted] = (body as Body).status!.conditions!;
+  const present = conditionOf(pod, wanted!.type);
+  if (present?.status === wanted!.status) return 'ok';
+  if (present !== undefined && !force) return 'conflict';
+  checker.checkReadinessGateOn(pod);
+  api.put(pod.metadata.name, applyPatch(pod, body as Body));
+  return 'ok';
 }
 
 /**

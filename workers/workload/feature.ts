@@ -1,10 +1,8 @@
 /** Registers GameDeployments and GameStatefulSets. Their rollout activities also serve Deployments. */
 
-import { once } from 'node:events';
 import type { InjectedSinks } from '@temporalio/worker';
 import type { CheckpointedActivities } from '../../activities/checkpointed.ts';
 import { createPodActivities } from '../../activities/pods/activities.ts';
-import { startGateOpener } from '../../activities/pods/readiness-gate-opener.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { createRolloutActivities, type RolloutPorts } from '../../activities/rollout/activities.ts';
 import { createBookkeepingActivities, createWaveActivities } from '../../activities/workload/activities.ts';
@@ -28,6 +26,7 @@ import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { createRolloutRuns } from '../temporal/rollout-runs.ts';
 import { copyChangeCauses } from './change-causes.ts';
 import { createWorkloadController, isFleet } from './controller.ts';
+import { openLeftoverGates } from './readiness-gates.ts';
 import { protectVolumeClaims } from './volume-claim-protection.ts';
 
 /** Time for a wave of writes to finish at shutdown. An unfinished wave is retried on another worker. */
@@ -36,15 +35,7 @@ const WRITE_GRACE_TIME = '10 seconds';
 export function setUpWorkloads({ config, ports, temporalHealth, isStandby }: FeatureContext): Feature {
   const outageMode = new OutageMode(ports, temporalHealth, config.outageAfterMs);
   const claimPolicy = new PolicyCheck(ports, CLAIM_POLICY);
-  const openGates = async (signal: AbortSignal): Promise<void> => {
-    const opener = startGateOpener({
-      ...ports,
-      isPaused: isStandby,
-      isTemporalUnavailable: () => temporalHealth.problem !== undefined,
-    });
-    await once(signal, 'abort');
-    await opener.stop();
-  };
+  const isTemporalUnavailable = (): boolean => temporalHealth.problem !== undefined;
   // The namespace is part of status messages, so the resync needs it to recompute the same status.
   const portsFor = ({ client, namespace }: Temporal): RecorderPorts & RolloutPorts => ({
     ...withRejectedStatusEvents(ports),
@@ -53,7 +44,10 @@ export function setUpWorkloads({ config, ports, temporalHealth, isStandby }: Fea
     runs: createRolloutRuns(client),
   });
   return {
-    loops: [openGates, (signal) => claimPolicy.runFor(ports.stores.gameDeployments, isFleet, signal)],
+    loops: [
+      (signal) => openLeftoverGates({ ...ports, isStandby, isTemporalUnavailable }, signal),
+      (signal) => claimPolicy.runFor(ports.stores.gameDeployments, isFleet, signal),
+    ],
     leaderTasks: [
       warnAboutBareSelectors(ports.recorder, ports.stores.gameDeployments),
       warnAboutBareSelectors(ports.recorder, ports.stores.gameStatefulSets),

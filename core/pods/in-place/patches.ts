@@ -2,7 +2,7 @@
  * Builds the strategic merge patches of an in-place update: readiness gate off, images, readiness gate on.
  * See docs/write-protocol.md.
  */
-import type { Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import type { KubernetesObject, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import type { InPlaceUpdateStrategy } from '../../../crds/update-strategy.ts';
 import { lifecycleRunName } from '../../hooks/names.ts';
 import {
@@ -53,6 +53,13 @@ export function buildReadinessGateOnPatch(pod: Pod, nowMs: number): object {
   const transition = isOpen ? {} : { lastTransitionTime: timestamp(nowMs) };
   const condition = { type: READINESS_GATE, status: 'True', reason: 'Ready', message: '', ...transition };
   return { metadata: preconditions(pod), status: { conditions: [condition] } };
+}
+
+/** The object to apply to /status for a pod that has no such condition yet. It never varies, so a repeat changes nothing. */
+export function buildFirstReadinessGate({ metadata }: Pod): KubernetesObject & Pick<Pod, 'status'> {
+  const { name, namespace, uid, creationTimestamp: lastTransitionTime } = metadata;
+  const conditions = [{ type: READINESS_GATE, status: 'True' as const, reason: 'Ready', lastTransitionTime }];
+  return { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace, uid }, status: { conditions } };
 }
 
 function changedKeys(

@@ -1,8 +1,9 @@
 /** Creates, updates and deletes the pods of a GameDeployment on a real API server. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startGateOpener } from '../../../activities/pods/readiness-gate-opener.ts';
+import { openReadinessGate } from '../../../activities/pods/readiness-gate.ts';
 import { releasePods } from '../../../activities/pods/release.ts';
+import { buildReadinessGateOffPatch, buildReadinessGateOnPatch } from '../../../core/pods/in-place/patches.ts';
 import { newPod } from '../../../core/pods/new-pod.ts';
 import { conditionOf, getReadinessGateState, isReady, revisionOf } from '../../../core/pods/predicates.ts';
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
@@ -10,6 +11,7 @@ import type { Pod } from '../../../crds/kubernetes.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { gameDeployments, pods } from '../../../kubernetes/resource-types.ts';
+import { openLeftoverGates } from '../../../workers/workload/readiness-gates.ts';
 import { eventually } from '../../support/eventually.ts';
 import { anAttempt } from '../../support/fixtures/pod-activities.ts';
 import { NAMESPACE } from '../../support/test-cluster.ts';
@@ -81,12 +83,65 @@ describe('the readiness gate opener', () => {
     const [create] = observation.moves;
     const revision = { name: driver.state.updateRevision, number: 1, template: workload.spec.template };
     await controller.client.create(pods, newPod(workload, revision, create!.pod));
-    const opener = startGateOpener(controller.ports);
+    const stop = new AbortController();
+    const options = { ...controller.ports, isTemporalUnavailable: () => false, isStandby: () => false };
+    const opener = openLeftoverGates(options, stop.signal);
     try {
       await eventually('the pod is ready', async () => (await driver.pods()).every(isReady));
     } finally {
-      await opener.stop();
+      stop.abort();
+      await opener;
     }
+  });
+});
+
+describe('the write that opens the readiness gate of a new pod', () => {
+  const open = (pod: Pod) => openReadinessGate({ ...controller.ports, fence: { isOpen: () => true } }, pod);
+  const patch = (pod: Pod, body: object, subresource?: 'status') =>
+    controller.client.patch(pods, pod.metadata, { kind: 'strategic', body: { ...body } }, { subresource });
+  /** No scheduler takes the pod. Its repeated variable is a case that server-side apply once could not handle. */
+  const createPod = (name: string) => {
+    const env = [1, 2].map((value) => ({ name: 'MODE', value: String(value) }));
+    const containers = [{ name: 'game', image: 'game:1', env }];
+    const spec = { containers, schedulerName: 'none', readinessGates: [{ conditionType: 'InPlaceUpdateReady' }] };
+    return controller.client.create(pods, { metadata: { name, namespace: NAMESPACE }, spec } as Pod);
+  };
+  const read = (pod: Pod) => controller.client.get(pods, pod.metadata);
+
+  it('succeeds on a pod that has changed since, and changes nothing when it is repeated', async () => {
+    const created = await createPod('changed');
+    await patch(created, { status: { conditions: [{ type: 'PodScheduled', status: 'False' }] } }, 'status');
+    expect((await open(created)).result).toBe('done');
+    const opened = await read(created);
+    expect([getReadinessGateState(opened), conditionOf(opened, 'PodScheduled')?.status]).toEqual(['open', 'False']);
+    expect((await open(created)).result).toBe('done');
+    expect(await read(created)).toEqual(opened);
+  });
+
+  it.each<[string, (pod: Pod) => Promise<unknown>]>([
+    ['absent', async () => undefined],
+    ['applied', open],
+    ['patched', (pod) => patch(pod, buildReadinessGateOnPatch(pod, Date.now()), 'status')],
+  ])('fails once an update has closed a gate that was %s, even without managedFields', async (name, prepare) => {
+    const created = await createPod(name);
+    await prepare(created);
+    await patch(created, buildReadinessGateOffPatch(await read(created), 'r2', Date.now()), 'status');
+    expect((await open(created)).result).toBe('moved');
+    await controller.client.patch(pods, created.metadata, {
+      kind: 'merge',
+      body: { metadata: { managedFields: [{}] } },
+    });
+    expect((await open(created)).result).toBe('moved');
+    expect(getReadinessGateState(await read(created))).toBe('closed');
+  });
+
+  it('neither creates a pod, nor opens the gate of another one with the same name', async () => {
+    const first = await createPod('replaced');
+    await controller.client.delete(pods, first.metadata);
+    expect((await open(first)).result).toBe('moved');
+    const second = await createPod('replaced');
+    expect((await open(first)).result).toBe('refused');
+    expect(await read(second)).toEqual(second);
   });
 });
 

@@ -25,7 +25,6 @@ export async function startTestController(kubeconfigPath: string): Promise<TestC
     nowMs: Date.now,
     monotonicMs: () => performance.now(),
     limiter: new WriteLimiter(),
-    claimedGates: new Set(),
     newSeed: () => randomBytes(8).toString('hex'),
     log: { info: () => undefined, warn: () => undefined },
     metrics: { moveEnded: () => undefined, planMade: () => undefined },

@@ -56,7 +56,7 @@ describe('budget: disruptive writes', () => {
         const early = fivePods().setGate('a', 'False').setImage('a', 'game:2', 'r1').setGate('a', 'True');
         return early.delete('b').report('a', true, 'a-2').report('b', false);
       },
-      want: ['budget games/b'],
+      want: ['gate games/a', 'budget games/b'],
     },
     {
       name: 'allows deleting an unavailable pod',

@@ -10,6 +10,7 @@ import { HookHistory } from './hook-history.ts';
 import {
   checkBudget,
   checkForceDelete,
+  checkGateOpening,
   checkLifecycleHook,
   checkPartition,
   checkSurge,
@@ -47,6 +48,7 @@ export interface AuditOptions {
 }
 
 /**
+ * - `gate`: a readiness gate stays False until the containers have restarted.
  * - `pre-hook`: a lifecycle hook passes before a disruptive write.
  * - `post-hook`: an in-place update, or its cancellation, records a pending post-update hook, which stays until it passes.
  * - `failed-hook`: no update starts while a post-update hook failure is unresolved.
@@ -55,7 +57,7 @@ export interface AuditOptions {
  * - `incomplete`: the log lacks the history needed to check the write.
  */
 export type Invariant =
-  | ('budget' | 'surge' | 'partition' | 'on-delete' | 'force')
+  | ('budget' | 'surge' | 'partition' | 'on-delete' | 'force' | 'gate')
   | ('pre-hook' | 'post-hook' | 'failed-hook' | 'step-progress' | 'hook-start')
   | 'incomplete';
 
@@ -206,6 +208,7 @@ class AuditChecker {
   #checkInvariants(entry: PodWrite, context: WriteContext): void {
     const { checked } = this.#result;
     const disruption = classifyDisruption(context);
+    this.#report('gate', entry, checkGateOpening(context, entry.write.event.requestObject));
     this.#report('on-delete', entry, checkOnDelete(context));
     this.#report('post-hook', entry, checkPendingHook(context) ?? checkDrainedPod(context));
     this.#report('failed-hook', entry, checkBlockedByFailure(context));

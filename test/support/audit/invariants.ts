@@ -4,6 +4,7 @@
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString, Pod } from '../../../crds/kubernetes.ts';
+import { isStartedFrom } from '../container-images.ts';
 import type { HookHistory, TrackedRun } from './hook-history.ts';
 import { countsTowardMaxPods, getLimits, getMinReadySeconds, getPartitionAtStep, resolvePartition } from './limits.ts';
 import { checkOrdinalPartition } from './ordinals.ts';
@@ -148,6 +149,21 @@ function lowestPartition({ inForce, following }: WriteContext, revision: string)
 function upToNextStep(current: GameWorkload | undefined, following: readonly GameWorkload[]): GameWorkload[] {
   const next = following.findIndex(({ status }) => status?.currentStepIndex !== current?.status?.currentStepIndex);
   return following.slice(0, next < 0 ? following.length : next + 1);
+}
+
+/**
+ * A readiness gate goes from False to True only on the version of the pod that the controller saw, and not while a
+ * container still runs the image that was replaced.
+ */
+export function checkGateOpening({ before, after }: WriteContext, request: unknown): string | undefined {
+  if (!before || !isGateClosed(before.object) || isGateClosed(after)) return undefined;
+  const { metadata } = (request ?? {}) as Partial<Pod>;
+  if (metadata && metadata.resourceVersion === undefined) return 'opens a closed gate without a resourceVersion';
+  const outdated = after.status?.containerStatuses?.find((status) => {
+    const image = after.spec.containers.find(({ name }) => name === status.name)?.image;
+    return status.containerID && before.restarts[status.name] === status.containerID && !isStartedFrom(status, image);
+  });
+  return outdated && `opens the gate before container ${outdated.name} has restarted`;
 }
 
 const FORCE_DELETE = 'pod.gamestatefulset.bkbcs.tencent.com/node-lost-force-delete';

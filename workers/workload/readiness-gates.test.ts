@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
+import { openReadinessGate } from '../../activities/pods/readiness-gate.ts';
 import { getReadinessGateState } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { eventually } from '../../test/support/eventually.ts';
@@ -6,19 +7,28 @@ import { apiError } from '../../test/support/fixtures/fake-cluster.ts';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
-import { type GateOpener, startGateOpener } from './readiness-gate-opener.ts';
+import { openLeftoverGates } from './readiness-gates.ts';
 
 useTestClock('skipping');
 
-const openers: GateOpener[] = [];
+const openers: (() => Promise<void>)[] = [];
 
 afterEach(async () => {
-  await Promise.all(openers.splice(0).map((opener) => opener.stop()));
+  await Promise.all(openers.splice(0).map((stop) => stop()));
 });
 
-function start({ ports }: PodActivityFixture, isTemporalUnavailable = false): void {
-  openers.push(startGateOpener({ ...ports, quietPeriodMs: 0, isTemporalUnavailable: () => isTemporalUnavailable }));
+function start({ ports }: PodActivityFixture, isTemporalUnavailable = false, isStandby = () => false): void {
+  const stop = new AbortController();
+  const options = { ...ports, isTemporalUnavailable: () => isTemporalUnavailable, isStandby };
+  const running = openLeftoverGates(options, stop.signal);
+  openers.push(() => {
+    stop.abort();
+    return running;
+  });
 }
+
+const waitUntilOpen = ({ cluster }: PodActivityFixture, name = 'lobby-a') =>
+  eventually('the gate is open', () => getReadinessGateState(cluster.pod(name)!) === 'open');
 
 const podWithoutConditions = (change: (pod: Pod) => void = () => undefined) =>
   aPod('r2', 'lobby-a')
@@ -75,11 +85,23 @@ describe('the readiness gate opener', () => {
     expect(await isOpened(fixture)).toBe(false);
   });
 
-  it('skips a pod claimed by a move attempt in the same process', async () => {
+  it('leaves a new pod to its wave first', async () => {
     const fixture = new PodActivityFixture();
-    const { metadata } = fixture.adopt(podWithoutConditions());
-    fixture.ports.claimedGates.add(metadata.uid ?? '');
-    expect(await isOpened(fixture)).toBe(false);
+    start(fixture);
+    fixture.adopt(podWithoutConditions());
+    fixture.adopt(podWithoutConditions(({ metadata }) => Object.assign(metadata, { name: 'lobby-b', uid: 'b' })));
+    await openReadinessGate({ ...fixture.ports, fence: { isOpen: () => true } }, fixture.cluster.pod('lobby-a')!);
+    await waitUntilOpen(fixture, 'lobby-b');
+    expect(fixture.cluster.requests).toEqual(['patch pods lobby-a', 'patch pods lobby-b']);
+  });
+
+  it('waits while the replica is a standby', async () => {
+    const fixture = new PodActivityFixture();
+    fixture.adopt(podWithoutConditions());
+    const requestsAtEachCheck: number[] = [];
+    start(fixture, false, () => requestsAtEachCheck.push(fixture.cluster.requests.length) < 3);
+    await waitUntilOpen(fixture);
+    expect(requestsAtEachCheck).toEqual([0, 0, 0]);
   });
 
   it('skips pods that no workload controls', async () => {
@@ -130,22 +152,16 @@ describe('the readiness gate opener', () => {
     });
   });
 
-  it('postpones a pod that keeps changing, for at most 6 s', async () => {
+  it('needs one write for each of many pods that the cache shows out of date', async () => {
     const fixture = new PodActivityFixture();
-    let nowMs = 0;
-    fixture.monotonicMs = () => nowMs;
-    fixture.adopt(podWithoutConditions());
-    fixture.adopt(
-      podWithoutConditions(({ metadata }) => Object.assign(metadata, { name: 'lobby-b', uid: 'uid-lobby-b' })),
-    );
-    openers.push(startGateOpener(fixture.ports));
-    nowMs = 1_900;
-    fixture.cluster.touch('lobby-a');
-    nowMs = 2_000;
-    await eventually('the other gate is open', () => getReadinessGateState(fixture.cluster.pod('lobby-b')!) === 'open');
-    expect(getReadinessGateState(fixture.cluster.pod('lobby-a')!)).toBe('absent');
-    for (nowMs of [3_800, 5_600, 6_000]) fixture.cluster.touch('lobby-a');
-    await eventually('the gate is open', () => getReadinessGateState(fixture.cluster.pod('lobby-a')!) === 'open');
+    const names = Array.from({ length: 200 }, (_, index) => `lobby-${index}`);
+    for (const name of names)
+      fixture.adopt(podWithoutConditions(({ metadata }) => Object.assign(metadata, { name, uid: name })));
+    fixture.cluster.isWatchPaused = true;
+    for (const name of names) fixture.cluster.touch(name);
+    start(fixture);
+    await Promise.all(names.map((name) => waitUntilOpen(fixture, name)));
+    expect(fixture.cluster.requests).toEqual(names.map((name) => `patch pods ${name}`));
   });
 
   it('retries after a failure', async () => {
