@@ -70,6 +70,25 @@ describe('retries', () => {
     expect(sent).toHaveLength(6);
   });
 
+  test('a write that cannot be retried before its deadline still waits until then, and counts as not sent', async () => {
+    const { transport, sent } = fakeTransport({ ...busy, retryAfter: '8' });
+    const startedAt = performance.now();
+    const { error } = await settle(new RestClient(transport, undefined).send(post, { notAfter: startedAt + 4_000 }));
+    expect(error).toMatchObject({ reason: 'tooManyRequests', sent: false });
+    expect([sent.length, Math.round(performance.now() - startedAt)]).toEqual([1, 4_000]);
+  });
+
+  test("a webhook's denial with status 429 counts as sent", async () => {
+    const { transport } = fakeTransport({ ...busy, retryAfter: undefined });
+    expect((await settle(new RestClient(transport, undefined).send(post, {}))).error).toMatchObject({ sent: true });
+  });
+
+  test("the caller's delay replaces Retry-After", async () => {
+    const { transport, sent } = fakeTransport({ ...busy, retryAfter: '32' }, ok);
+    await settle(new RestClient(transport, undefined).send(post, { retryAfterMs: 100 }));
+    expect(sent.map(({ at }) => Math.round(at - sent[0]!.at))).toEqual([0, 100]);
+  });
+
   test('fails immediately if Retry-After exceeds the retry budget', async () => {
     const { transport, sent } = fakeTransport({ ...busy, retryAfter: '60' });
     const { error } = await settle(new RestClient(transport, undefined).send(post, {}));

@@ -17,13 +17,15 @@ export interface CallOptions {
   timeoutMs?: number;
   /** Send deadline on the `performance.now()` clock. Nothing is sent after it, including retries. */
   notAfter?: number;
+  /** Replaces the server's Retry-After. Only for a request that is cheap, rare and urgent. */
+  retryAfterMs?: number;
   /** Sends the request on the watch connections instead of the default pool. */
   pool?: 'watches';
   /** Called with each warning of the API server, even if the request fails. */
   onWarning?: (text: string) => void;
 }
 
-/** Called before each Retry-After wait, for metrics. */
+/** Called before each Retry-After wait. */
 export type ThrottleListener = (event: { method: string; waitedMs: number }) => void;
 
 const SERVER_TIMEOUT_MS = 10_000;
@@ -55,11 +57,16 @@ export class RestClient {
     for (let attempt = 1; ; attempt += 1) {
       const outcome = await this.#attempt(request, options);
       if (typeof outcome === 'string') return outcome;
-      const waitMs = getRetryDelay(request, outcome);
+      const waitMs = getRetryDelay(request, outcome, options);
+      if (waitMs === undefined) throw outcome;
       const until = Math.min(startedAt + MAX_THROTTLED_MS, options.notAfter ?? Number.POSITIVE_INFINITY);
-      if (waitMs === undefined || attempt === MAX_ATTEMPTS || performance.now() + waitMs > until) throw outcome;
-      this.#onThrottle?.({ method: request.method, waitedMs: waitMs });
-      if (!(await pause(waitMs, options.signal))) throw outcome;
+      const remainingMs = until - performance.now();
+      const isLast = attempt === MAX_ATTEMPTS || waitMs > remainingMs;
+      // A write with a deadline is one of a batch. If it failed at once, the next one would be sent without any pause.
+      if (isLast && (request.method === 'GET' || options.notAfter === undefined)) throw outcome;
+      const waitedMs = Math.max(0, Math.min(waitMs, remainingMs));
+      this.#onThrottle?.({ method: request.method, waitedMs });
+      if (!(await pause(waitedMs, options.signal)) || isLast) throw outcome;
     }
   }
 
@@ -97,9 +104,9 @@ function parseBody(request: HttpRequest, body: string): unknown {
  * Returns undefined if the request must not be retried. A 429 is safe to retry because the server did not process the
  * request. A 503 is retried only for reads. Both require Retry-After.
  */
-function getRetryDelay(request: HttpRequest, error: ApiError): number | undefined {
+function getRetryDelay(request: HttpRequest, error: ApiError, options: CallOptions): number | undefined {
   const isRetryable = error.status === 429 || (request.method === 'GET' && error.status === 503);
   if (!isRetryable || error.retryAfterMs === undefined) return undefined;
   // Jitter spreads out requests that were rejected together.
-  return error.retryAfterMs + Math.random() * 250;
+  return options.retryAfterMs ?? error.retryAfterMs + Math.random() * 250;
 }

@@ -30,11 +30,14 @@ export function errorFromResponse(status: number, body: string, retryAfter?: str
 export function errorFromStatus(status: KubernetesStatus | undefined, code: number, retryAfter?: string): ApiError {
   const reason = reasonOf(code, status?.reason);
   const details = status === undefined ? undefined : detailsOf(status);
+  const waitMs = retryAfterMs(retryAfter, status);
+  // Such a response says nothing about the request, unlike a webhook's denial, which may also have status 429.
+  const isThrottled = code === 429 && waitMs !== undefined;
   return new ApiError(messageOf(code, reason, status, details), {
     reason,
     status: code,
-    sent: true,
-    retryAfterMs: retryAfterMs(retryAfter, status),
+    sent: !isThrottled,
+    retryAfterMs: waitMs,
     details,
   });
 }

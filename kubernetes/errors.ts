@@ -38,7 +38,7 @@ interface ApiErrorFields {
   reason: ApiErrorReason;
   /** HTTP status code. Absent if there was no response. */
   status?: number;
-  /** False only when it is certain that the server never saw the request. */
+  /** False only when it is certain that the server never saw the request, or was too busy to process it. */
   sent: boolean;
   retryAfterMs?: number;
   details?: ApiErrorDetails;

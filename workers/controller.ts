@@ -4,6 +4,7 @@ import type { Logger } from 'pino';
 import { WriteLimiter } from '../activities/pods/write-limiter.ts';
 import type { Stores } from '../activities/ports.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
+import type { ThrottleListener } from '../kubernetes/calls.ts';
 import { createKubernetesClient, type KubernetesClient } from '../kubernetes/client.ts';
 import { EVENT_SOURCE } from '../kubernetes/event-format.ts';
 import { createEventRecorder } from '../kubernetes/event-recorder.ts';
@@ -24,6 +25,7 @@ import { readTemporalOptions } from './temporal/connection.ts';
 import { TemporalHealthCheck } from './temporal/health-check.ts';
 import { openSession } from './temporal/session.ts';
 import type { TaskWorkers } from './temporal/task-workers.ts';
+import { createThrottleLog } from './throttle-log.ts';
 import { readVersion } from './version.ts';
 
 export interface RunningController {
@@ -62,7 +64,7 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
   shutdown.add(() => server.stop());
   log.info({ url: server.url, version: readVersion() }, 'holdfast controller is starting');
 
-  const client = withWriteTimer(openCluster(config, shutdown), metrics.writeListeners);
+  const client = withWriteTimer(openCluster(config, shutdown, createThrottleLog(log)), metrics.writeListeners);
   const clusterUid = await waitForCluster(() => checkCluster(client, config), state, log, shutdown.signal);
   const sharedCaches = new Caches({ client, log, metrics }, shutdown.signal);
   shutdown.add(() => sharedCaches.stop());
@@ -120,13 +122,14 @@ function createPorts(
   };
 }
 
-function openCluster(config: ControllerConfig, shutdown: Shutdown): KubernetesClient {
+function openCluster(config: ControllerConfig, shutdown: Shutdown, onThrottle?: ThrottleListener): KubernetesClient {
   const { kubeconfigPath, context, writes } = config;
   const client = createKubernetesClient({
     kubeconfigPath,
     context,
     env: process.env,
     writes,
+    onThrottle,
     userAgent: `holdfast/${readVersion()}`,
   });
   shutdown.add(() => client.close());

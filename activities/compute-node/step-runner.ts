@@ -50,11 +50,11 @@ export function createStepActivities<Step extends string, Snapshot extends { ste
   ) as Record<Step, (key: VmKey) => Promise<Progress>>;
 }
 
-/** Returns undefined for a conflict or a missing response, which a user cannot act on. Rethrows unexpected errors. */
+/** Returns undefined for a conflict, a busy server or a missing response, which a user cannot act on. Rethrows unexpected errors. */
 function toCause(error: unknown): Cause | undefined {
   if (error instanceof StepError)
     return { reason: error.reason, message: truncateText(error.message, MAX_MESSAGE_LENGTH) };
   if (!isApiError(error)) throw error;
-  if (error.status === undefined || error.reason === 'conflict') return undefined;
+  if (error.status === undefined || !error.sent || error.reason === 'conflict') return undefined;
   return { reason: 'RequestRejected', message: truncateText(error.message, MAX_MESSAGE_LENGTH) };
 }

@@ -131,9 +131,8 @@ export async function truncateHistory(
       .delete(controllerRevisions, metadata, { uid, resourceVersion, signal })
       .catch((error: unknown) => {
         if (isApiError(error, 'conflict', 'notFound', 'gone')) return;
-        // Without a response the outcome is unknown, so retry. A webhook or policy rejection affects only this
-        // revision.
-        if (!isApiError(error) || error.status === undefined) throw error;
+        // Retry without a response, or if the server is busy. A webhook or policy rejection affects only this revision.
+        if (!isApiError(error) || error.status === undefined || !error.sent) throw error;
         warn(
           ports,
           workload,

@@ -102,9 +102,9 @@ export class ChaosFixture {
     const listen = `127.0.0.1:${port}`;
     return {
       command: process.execPath,
-      args: [MAIN, 'controller', '--listen', listen, '--log-level', 'warn', '--identity', TEST_IDENTITY],
+      args: [MAIN, 'controller', '--listen', listen, '--identity', TEST_IDENTITY],
       cwd: checkout,
-      env: { ...this.stack.env, ...env, KUBECONFIG: proxy.kubeconfigPath },
+      env: { ...this.stack.env, HOLDFAST_LOG_LEVEL: 'warn', ...env, KUBECONFIG: proxy.kubeconfigPath },
       readyUrl: `http://${listen}/readyz`,
     };
   }

@@ -15,8 +15,11 @@ import { toApiServerError } from '../cluster-checks.ts';
 import { readVersion } from '../version.ts';
 
 export const LEASE_SECONDS = 10;
-/** Leaves time for a second attempt before the holder must step down. */
-const REQUEST = { timeoutMs: 2_000 };
+/**
+ * The timeout leaves time for a second attempt before the holder must step down. A busy server's Retry-After does not: it
+ * is between 1 and 32 s.
+ */
+const REQUEST = { timeoutMs: 2_000, retryAfterMs: 100 };
 
 export interface LeaseRecord {
   /** Changes with every renewal. */

@@ -85,8 +85,8 @@ test('retries stop at notAfter, and the write is known not to have been applied'
   vi.spyOn(performance, 'now').mockReturnValue(now);
   const options = { notAfter: now + 950 };
   const failure = await failureOf(limited.create(pods, makePod('fenced', 'crowded'), options));
-  expect(failure).toMatchObject({ reason: 'tooManyRequests', status: 429 });
-  expect(throttled).toEqual([]);
+  expect(failure).toMatchObject({ reason: 'tooManyRequests', status: 429, sent: false });
+  expect(throttled.map(Math.round)).toEqual([950]);
   const found = failureOf(admin.get(pods, { namespace: 'crowded', name: 'fenced' }));
   expect(await found).toMatchObject({ reason: 'notFound' });
 });

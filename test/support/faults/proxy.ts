@@ -1,6 +1,6 @@
 /**
  * A proxy between a controller and a real API server that injects faults: lost responses, late writes, stalled watches,
- * and a kill between commit and response.
+ * rejections with 429, and a kill between commit and response.
  * Supports HTTP/1.1 only. HTTP/2 clients fall back to it on a plain `http:` address. Connection upgrades (exec, attach)
  * are not supported.
  */
@@ -46,6 +46,8 @@ export interface FaultProxy {
   holdWrite(selector: WriteSelector, options?: { releaseAfterMs?: number }): HeldWrite;
   /** Delays every matching request before forwarding it, until `reset`. */
   delay(delayMs: number, matches?: (request: ApiRequest) => boolean): void;
+  /** Rejects every matching request with 429 and `Retry-After: 1`, as API Priority and Fairness does, until `reset`. */
+  throttle(matches: (request: ApiRequest) => boolean): void;
   /** Stops the watches of one resource until `resumeWatch` or `reset`. */
   stopWatch(resource: string, mode?: WatchStop): void;
   resumeWatch(resource: string): void;
@@ -102,6 +104,9 @@ function exposeProxy(core: ProxyCore, endpoint: Pick<FaultProxy, 'url' | 'kubeco
     dropResponse: (selector) => writes.armCommit(selector, () => undefined),
     holdWrite: (selector, options) => writes.armHold(selector, options?.releaseAfterMs),
     delay: (delayMs, matches = () => true) => core.delays.push({ delayMs, matches }),
+    throttle(matches) {
+      core.isThrottled = matches;
+    },
     stopWatch: (resource, mode = 'withhold') => watches.stop(resource, mode),
     resumeWatch: (resource) => watches.resume(resource),
     countWatches: (resource) => watches.countOpen(resource),
@@ -119,6 +124,7 @@ class ProxyCore {
   readonly writes = new WriteFaults();
   readonly watches = new WatchFaults();
   delays: Delay[] = [];
+  isThrottled: ((request: ApiRequest) => boolean) | undefined;
   readonly #upstream: Upstream;
   readonly #counted: ReadonlySet<string>;
 
@@ -129,6 +135,7 @@ class ProxyCore {
 
   reset(): void {
     this.delays = [];
+    this.isThrottled = undefined;
     this.writes.reset();
     this.watches.resumeAll();
   }
@@ -144,6 +151,8 @@ class ProxyCore {
   }
 
   async #route(apiRequest: ApiRequest, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    if (this.isThrottled?.(apiRequest))
+      return void response.writeHead(429, { 'retry-after': '1' }).end('Too many requests, please try again later.\n');
     if (apiRequest.kind === 'watch') return this.#serveWatch(apiRequest, request, response);
     if (apiRequest.kind === 'write' && this.#counted.has(apiRequest.resource))
       return this.#serveWrite(apiRequest, request, response);
