@@ -239,6 +239,11 @@ export abstract class ModelWorkload<W extends GameWorkload = GameWorkload> {
     });
   }
 
+  scaleTo(replicas: number): void {
+    this.workload = { ...this.workload, spec: { ...this.spec, replicas } };
+    this.recordSpec();
+  }
+
   /** Allows every pod to be updated to `LAST_REVISION`. */
   allowFinalRevision(): void {
     this.setAllowance({ revision: LAST_REVISION, partition: 0, paused: false });

@@ -36,3 +36,16 @@ export const HOOKED_STATEFUL_SET: ModelKind = {
   createChecker: STATEFUL_SET.createChecker,
   createWorkload: (env) => new ModelStatefulSet(env, new RandomHooks(env.random, HOOK_PROBABILITIES)),
 };
+
+/** Probabilities that give every workload a pre-delete hook. */
+const DRAIN_PROBABILITIES = { hooked: 1, before: 1, after: 0 };
+
+export const DRAINED_DEPLOYMENT: ModelKind = {
+  createChecker: DEPLOYMENT.createChecker,
+  createWorkload: (env) => new ModelDeployment(env, new RandomHooks(env.random, DRAIN_PROBABILITIES)),
+};
+
+export const DRAINED_STATEFUL_SET: ModelKind = {
+  createChecker: STATEFUL_SET.createChecker,
+  createWorkload: (env) => new ModelStatefulSet(env, new RandomHooks(env.random, DRAIN_PROBABILITIES)),
+};

@@ -12,8 +12,15 @@ const contextOf = ({ workload, nodes, allowance, stableRevision, gates }: PlanIn
 const versionsOf = ({ pods }: PlanInput<GameWorkload>) =>
   new Map(pods.map(({ metadata }) => [metadata.uid!, metadata.resourceVersion]));
 
-/** The number of compared plans, so that a test can tell that there were some. */
-export const sampledPlans = { count: 0 };
+/** The numbers of compared plans, so that a test can tell which cases it has reached. */
+export const sampledPlans = { all: 0, update: 0, scaleIn: 0 };
+
+function countCases({ counts, resolved }: Plan, { allowance, stableRevision }: PlanInput<GameWorkload>): void {
+  const hasOldPods = Object.keys(counts.perRevision).some((name) => name !== (allowance?.revision ?? stableRevision));
+  sampledPlans.all += 1;
+  if (hasOldPods) sampledPlans.update += 1;
+  else if (counts.replicas > resolved.replicas) sampledPlans.scaleIn += 1;
+}
 
 export class SampleCheck {
   #last: { omitted: OmittedPods; context: unknown; versions: ReturnType<typeof versionsOf> } | undefined;
@@ -27,7 +34,7 @@ export class SampleCheck {
       this.#last = omitted?.size ? { omitted, context: contextOf(input), versions: versionsOf(input) } : undefined;
       return whole;
     }
-    sampledPlans.count += 1;
+    countCases(sampled, input);
     // An omitted claim that has ended may leave its deadline behind.
     const isEarly = sampled.lookAgainAtMs === this.#last?.omitted.untilMs;
     const isInTime = isEarly && sampled.lookAgainAtMs! <= (whole.lookAgainAtMs ?? Number.POSITIVE_INFINITY);

@@ -1,8 +1,17 @@
 import { expect, test } from 'vitest';
 import { isFree } from '../../core/claims/claim.ts';
 import { seedCount } from '../support/tier.ts';
+import type { ModelWorkload } from './desired-state.ts';
 import { createFleet } from './fleet/runs.ts';
-import { DEPLOYMENT, HOOKED_DEPLOYMENT, HOOKED_STATEFUL_SET, STATEFUL_SET } from './kinds.ts';
+import {
+  DEPLOYMENT,
+  DRAINED_DEPLOYMENT,
+  DRAINED_STATEFUL_SET,
+  HOOKED_DEPLOYMENT,
+  HOOKED_STATEFUL_SET,
+  type ModelKind,
+  STATEFUL_SET,
+} from './kinds.ts';
 import { Random } from './random.ts';
 import { sampledPlans } from './sample-check.ts';
 import { Simulation } from './simulation.ts';
@@ -10,11 +19,11 @@ import { Simulation } from './simulation.ts';
 const SCALE = 5;
 const SEEDS = seedCount(300);
 
-/** `SampleCheck` throws at the first plan that differs. Returns the number of plans that it has compared. */
-function countSampledPlans(run: (seed: number) => string[]): number {
-  const before = sampledPlans.count;
+/** `SampleCheck` throws at the first plan that differs. Returns the numbers of plans that it has compared. */
+function countSampledPlans(run: (seed: number) => string[]): typeof sampledPlans {
+  Object.assign(sampledPlans, { all: 0, update: 0, scaleIn: 0 });
   for (let seed = 1; seed <= SEEDS; seed += 1) expect(run(seed), `seed ${seed}`).toEqual([]);
-  return sampledPlans.count - before;
+  return { ...sampledPlans };
 }
 
 function runQuietly(simulation: Simulation, seed: number, steps: number, onStep = (_random: Random) => {}): void {
@@ -36,7 +45,7 @@ test.each(Object.entries({ DEPLOYMENT, STATEFUL_SET, HOOKED_DEPLOYMENT, HOOKED_S
       runQuietly(simulation, seed, 60);
       return simulation.checker.violations;
     });
-    expect(count).toBeGreaterThan(10 * SEEDS);
+    expect(count.all).toBeGreaterThan(10 * SEEDS);
   },
 );
 
@@ -50,5 +59,41 @@ test('so does that of a fleet whose matches start and end', () => {
     for (let step = 0; step < 100; step += 1) simulation.stepWithFaults();
     return simulation.checker.violations;
   });
-  expect(count).toBeGreaterThan(5 * SEEDS);
+  expect(count.all).toBeGreaterThan(5 * SEEDS);
 });
+
+test('so does that of a fleet that rolls out while its matches start and end', () => {
+  const count = countSampledPlans((seed) => {
+    const { simulation, fleet } = createFleet(seed, SCALE);
+    const claimSome = (random: Random): void => {
+      const free = random.pick([...simulation.api.pods.values()].filter(isFree));
+      if (free !== undefined && random.chance(0.4)) fleet.players.claim(free);
+    };
+    fleet.setSpec({ replicas: 30, fleet: { ...fleet.spec.fleet, maxPods: 50 + (seed % 30) } });
+    runQuietly(simulation, seed, 40, claimSome);
+    simulation.startRollout();
+    runQuietly(simulation, seed, 20, claimSome);
+    for (let step = 0; step < 60; step += 1) simulation.stepWithFaults();
+    return simulation.checker.violations;
+  });
+  expect(count.update).toBeGreaterThan(5 * SEEDS);
+});
+
+test.each(Object.entries({ STATEFUL_SET, DRAINED_DEPLOYMENT, DRAINED_STATEFUL_SET }))(
+  'so does that of a scale-in: %s',
+  (_, kind) => {
+    const count = countSampledPlans((seed) => {
+      let workload!: ModelWorkload;
+      const createWorkload: ModelKind['createWorkload'] = (env) => (workload = kind.createWorkload(env));
+      const simulation = new Simulation(seed, { ...kind, createWorkload, scale: SCALE });
+      workload.scaleTo(24);
+      runQuietly(simulation, seed, 50);
+      workload.scaleTo(18);
+      runQuietly(simulation, seed, 20);
+      workload.scaleTo(6 + (seed % 10));
+      for (let step = 0; step < 40; step += 1) simulation.stepWithFaults();
+      return simulation.checker.violations;
+    });
+    expect(count.scaleIn).toBeGreaterThan(SEEDS);
+  },
+);

@@ -74,10 +74,12 @@ export function resolveDeploymentLimits(spec: GameDeploymentSpec, partition: Int
 
 /**
  * Returns the limits of a workload that has only the other pods. The budget, the missing pods and the old pods beyond the
- * partition are all differences between a limit and a count, so they stay the same.
+ * partition are all differences between a limit and a count, so they stay the same. An omitted surplus pod is one more that
+ * the budget can spare.
  */
 export function lowerLimits(limits: WorkloadLimits, omitted: OmittedPods | undefined): WorkloadLimits {
   if (omitted === undefined) return limits;
   const partition = Math.max(0, limits.partition - omitted.count(({ fillsPartition }) => fillsPartition));
-  return { ...limits, replicas: limits.replicas - omitted.replicas, partition };
+  const maxUnavailable = limits.maxUnavailable + omitted.surplus;
+  return { ...limits, replicas: limits.replicas - omitted.replicas, partition, maxUnavailable };
 }

@@ -1,6 +1,6 @@
 /**
- * The pods at rest that a plan leaves out. They count only by their number, and by the names, ordinals, indexes and host
- * ports that they hold. See docs/adr/0046-plan-a-sample.md.
+ * The pods at rest that a plan leaves out. They count only by their number, by where they run, and by the names, ordinals,
+ * indexes and host ports that they hold. See docs/adr/0046-plan-a-sample.md.
  */
 
 export interface OmittedPod {
@@ -9,11 +9,17 @@ export interface OmittedPod {
   ordinal?: number;
   index?: number;
   ports: number[];
+  node: string;
+  zone: string;
+  /** When it was claimed, or else created. */
+  startedAtMs: number;
 }
 
 export interface GroupTraits {
   /** Claimed pods are not replicas. */
   isClaimed?: boolean;
+  /** Neither are pods that wait for their turn in a scale-in, but they are available. */
+  isSurplus?: boolean;
   /** Each omitted pod of the group lowers the partition by one. */
   fillsPartition?: boolean;
 }
@@ -57,6 +63,10 @@ export class OmittedPods {
   readonly ordinals = new Multiset<number>();
   readonly indexes = new Multiset<number>();
   readonly ports = new Multiset<number>();
+  readonly nodes = new Multiset<string>();
+  readonly zones = new Multiset<string>();
+  /** No omitted pod was created or claimed after this time, in epoch milliseconds. */
+  lastStartMs = 0;
   /** Between these times, in epoch milliseconds, the pods stay at rest unless they change. */
   readonly sinceMs: number;
   readonly untilMs: number;
@@ -72,7 +82,11 @@ export class OmittedPods {
   }
 
   get replicas(): number {
-    return this.count(({ isClaimed }) => !isClaimed);
+    return this.count(({ isClaimed, isSurplus }) => !isClaimed && !isSurplus);
+  }
+
+  get surplus(): number {
+    return this.count(({ isSurplus }) => isSurplus);
   }
 
   count(matches: (group: OmittedGroup) => boolean | undefined): number {
@@ -85,6 +99,7 @@ export class OmittedPods {
     for (const pod of pods) {
       this.#pods.set(pod.uid, { pod, group });
       this.#tally(pod, group, 1);
+      this.lastStartMs = Math.max(this.lastStartMs, pod.startedAtMs);
     }
   }
 
@@ -101,9 +116,11 @@ export class OmittedPods {
     this.#tally(known.pod, known.group, -1);
   }
 
-  #tally({ name, ordinal, index, ports }: OmittedPod, group: OmittedGroup, step: number): void {
+  #tally({ name, ordinal, index, ports, node, zone }: OmittedPod, group: OmittedGroup, step: number): void {
     group.size += step;
     this.names.add(name, step);
+    this.nodes.add(node, step);
+    this.zones.add(zone, step);
     if (ordinal !== undefined) this.ordinals.add(ordinal, step);
     if (index !== undefined) this.indexes.add(index, step);
     for (const port of ports) this.ports.add(port, step);

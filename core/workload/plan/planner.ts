@@ -141,8 +141,9 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
   return markIfRoutine(kind, snapshot, decision, kind.finish?.(snapshot, plan) ?? plan);
 }
 
-function getResolvedLimits({ limits, allReplicas, omittedPartition }: PlanSnapshot): Plan['resolved'] {
-  const { partition, maxUnavailable, maxSurge } = limits;
+function getResolvedLimits({ limits, allReplicas, omittedPartition, input }: PlanSnapshot): Plan['resolved'] {
+  const { partition, maxSurge } = limits;
+  const maxUnavailable = limits.maxUnavailable - (input.omitted?.surplus ?? 0);
   return { replicas: allReplicas, partition: partition + omittedPartition, maxUnavailable, maxSurge };
 }
 

@@ -1,9 +1,9 @@
 /**
- * Decides when a plan can leave out pods at rest, and which ones. Only routine work qualifies: pods that are replaced or
- * updated a few at a time. See docs/adr/0046-plan-a-sample.md.
+ * Decides when a plan can leave out pods at rest, and which ones. Only routine work qualifies: pods that are replaced,
+ * updated or scaled in a few at a time. See docs/adr/0046-plan-a-sample.md.
  */
 
-import type { GameWorkload } from '../../../crds/game-workload.ts';
+import { claimedAtMs } from '../../claims/claim.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
 import { readAttention } from '../../outcome/attention.ts';
 import { getHostPorts } from '../../pods/host-ports.ts';
@@ -78,7 +78,7 @@ export function omitPodsAtRest(
   { groups, untilMs }: { groups: PodGroup[]; untilMs?: number },
   sampleSize: number,
 ): OmittedPods {
-  const { workload, gates, nowMs } = snapshot.input;
+  const { gates, nowMs } = snapshot.input;
   const omitted = new OmittedPods(nowMs, untilMs);
   // A command for a pod that seems to be gone would be dropped.
   const named = new Set([...plan.moves.map(({ pod }) => pod), ...Object.keys(gates.pods ?? {})]);
@@ -87,17 +87,23 @@ export function omitPodsAtRest(
   for (const { views, ...traits } of groups) {
     for (const [revision, alike] of Map.groupBy(views.filter(canOmit), (view) => view.revision)) {
       const leading = new Set(alike.slice(0, leadingCount).map(({ uid }) => uid));
-      const others = alike.slice(leadingCount).map((view) => toOmittedPod(view, workload));
+      const others = alike.slice(leadingCount).map((view) => toOmittedPod(view, snapshot));
       if (others.length > 0) omitted.add({ ...traits, revision, leading }, others);
     }
   }
   return omitted;
 }
 
-const toOmittedPod = ({ pod, uid, name }: PodView, workload: GameWorkload): OmittedPod => ({
+const toOmittedPod = (
+  { pod, uid, name, createdAtMs }: PodView,
+  { input: { workload, nodes } }: PlanSnapshot,
+): OmittedPod => ({
   uid,
   name,
   ordinal: isGameStatefulSet(workload) ? ordinalOf(workload.metadata.name, name) : undefined,
   index: getPodIndex(pod),
   ports: Object.values(getHostPorts(pod)),
+  node: pod.spec.nodeName ?? '',
+  zone: nodes[pod.spec.nodeName ?? '']?.zone ?? '',
+  startedAtMs: Math.max(createdAtMs, claimedAtMs(pod)),
 });

@@ -1,8 +1,9 @@
 /** The order in which a GameDeployment deletes pods on scale-in. A GameStatefulSet deletes from the highest ordinal down. */
 import { getNodeCost, getPodCost } from './deletion-cost.ts';
+import type { OmittedPods } from './omitted-pods.ts';
 import { isNotReady, isPending, isUnscheduled, longestReadyLast, scoreByCriteria } from './pod-comparators.ts';
 import { isAwaitingPostUpdateHook, type PodView } from './pod-view.ts';
-import type { NodeSummary, PlanInput } from './types.ts';
+import type { PlanInput } from './types.ts';
 
 interface SortKeys {
   view: PodView;
@@ -19,7 +20,7 @@ const compareKeys = (a: SortKeys, b: SortKeys): number =>
   a.podCost - b.podCost ||
   Number(a.view.isAvailable) - Number(b.view.isAvailable);
 
-interface ScaleInContext extends Pick<PlanInput, 'workload' | 'nodes'> {
+interface ScaleInContext extends Pick<PlanInput, 'workload' | 'nodes' | 'omitted'> {
   /** The active pods that are not already chosen, including the candidates. */
   remaining: readonly PodView[];
   /** Set for a fleet. */
@@ -41,8 +42,9 @@ interface ScaleInContext extends Pick<PlanInput, 'workload' | 'nodes'> {
 export function sortForScaleIn(
   views: readonly PodView[],
   getPriority: (view: PodView) => number,
-  { workload, nodes, remaining, claimed }: ScaleInContext,
+  context: ScaleInContext,
 ): PodView[] {
+  const { workload, nodes, remaining, claimed } = context;
   const unhealthyCriteria = [isUnscheduled, isPending, isNotReady, isAwaitingPostUpdateHook];
   // Compute the sort keys once per pod, not once per comparison: a workload can have thousands of pods.
   const keyed = views.map(
@@ -60,7 +62,7 @@ export function sortForScaleIn(
     if (index === 0 || compareKeys(keyed[index - 1]!, keys) !== 0) ties.push([]);
     ties.at(-1)!.push(keys.view);
   }
-  return claimed ? orderToEmptyNodes(ties, remaining, claimed) : orderBySpread(ties, remaining, nodes);
+  return claimed ? orderToEmptyNodes(ties, remaining, claimed) : orderBySpread(ties, context);
 }
 
 const nodeOf = ({ pod }: PodView): string => pod.spec.nodeName ?? '';
@@ -87,9 +89,10 @@ class DomainCounts {
   readonly #counts = new Map<string, number>();
   readonly #domainOf: (view: PodView) => string;
 
-  constructor(views: readonly PodView[], domainOf: (view: PodView) => string) {
+  constructor(views: readonly PodView[], domainOf: (view: PodView) => string, omitted?: OmittedPods['nodes']) {
     this.#domainOf = domainOf;
-    for (const domain of views.map(domainOf)) this.#counts.set(domain, (this.#counts.get(domain) ?? 0) + 1);
+    for (const domain of views.map(domainOf))
+      this.#counts.set(domain, (this.#counts.get(domain) ?? omitted?.count(domain) ?? 0) + 1);
   }
 
   /**
@@ -111,12 +114,8 @@ class DomainCounts {
  * Orders equal scale-in candidates so that the pods that stay are spread over zones, and then over nodes. `groups` are
  * in deletion order, and only the order within each changes. `remaining` includes their pods.
  */
-function orderBySpread(
-  groups: readonly PodView[][],
-  remaining: readonly PodView[],
-  nodes: Record<string, NodeSummary>,
-): PodView[] {
-  const byNode = new DomainCounts(remaining, nodeOf);
-  const byZone = new DomainCounts(remaining, (view) => nodes[nodeOf(view)]?.zone ?? '');
+function orderBySpread(groups: readonly PodView[][], { remaining, nodes, omitted }: ScaleInContext): PodView[] {
+  const byNode = new DomainCounts(remaining, nodeOf, omitted?.nodes);
+  const byZone = new DomainCounts(remaining, (view) => nodes[nodeOf(view)]?.zone ?? '', omitted?.zones);
   return groups.flatMap((group) => byZone.takeFullestFirst(byNode.takeFullestFirst(group)));
 }

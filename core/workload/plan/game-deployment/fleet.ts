@@ -76,20 +76,32 @@ export function isContained(snapshot: PlanSnapshot): boolean {
   return (snapshot.isPaused || isOutage === true) && isDoubted;
 }
 
+/** Returns when the newest pod that has served was created. */
+const getNewestServedMs = (snapshot: PlanSnapshot): number =>
+  [...snapshot.active, ...claimedViewsOf(snapshot)]
+    .filter(isAvailableOrClaimed)
+    .reduce((newest, { createdAtMs }) => Math.max(newest, createdAtMs), 0);
+
+/** Counts the places in the buffer whose pod is missing or starting. */
+function countUnfilled({ active, limits }: PlanSnapshot): number {
+  const starting = active.filter((view) => !view.isAvailable && view.stage.stage === 'none' && !isOffered(view.pod));
+  return starting.length + Math.max(0, limits.replicas - active.length);
+}
+
 /**
  * A lower bound on the claims whose replacements are not available yet. A claim that is newer than every pod that has
  * served cannot have one.
  */
 function countOpenClaims(snapshot: PlanSnapshot): number {
-  const { active, limits, input } = snapshot;
-  const claimed = claimedViewsOf(snapshot);
-  const served = [...active, ...claimed].filter(isAvailableOrClaimed);
-  const newestMs = served.reduce((newest, { createdAtMs }) => Math.max(newest, createdAtMs), 0);
+  const newestMs = getNewestServedMs(snapshot);
   const isOpen = ({ pod }: PodView): boolean =>
-    claimedAtMs(pod) >= newestMs + TIMESTAMP_RESOLUTION_MS && claimedAtMs(pod) <= input.nowMs;
-  const starting = active.filter((view) => !view.isAvailable && view.stage.stage === 'none' && !isOffered(view.pod));
-  return Math.min(claimed.filter(isOpen).length, starting.length + Math.max(0, limits.replicas - active.length));
+    claimedAtMs(pod) >= newestMs + TIMESTAMP_RESOLUTION_MS && claimedAtMs(pod) <= snapshot.input.nowMs;
+  return Math.min(claimedViewsOf(snapshot).filter(isOpen).length, countUnfilled(snapshot));
 }
+
+/** Whether `countOpenClaims` is the same with the omitted pods: none of them is the newest pod, or an open claim. */
+export const canCountOpenClaims = (snapshot: PlanSnapshot): boolean =>
+  countUnfilled(snapshot) === 0 || (snapshot.input.omitted?.lastStartMs ?? 0) <= getNewestServedMs(snapshot);
 
 /** Whether a move has withdrawn the pod's offer. */
 export const isWithdrawnByMove = ({ mark, postUpdateMark, resize, stage }: PodView): boolean =>
@@ -97,9 +109,10 @@ export const isWithdrawnByMove = ({ mark, postUpdateMark, resize, stage }: PodVi
 
 /** Protects the free pods. One that is ready, but not offered yet, takes a slot without giving one. */
 export function createFleetBudget(snapshot: PlanSnapshot): Budget {
-  const { active, limits } = snapshot;
+  const { active, limits, allReplicas } = snapshot;
   const minFree = limits.replicas - limits.maxUnavailable;
-  const credit = Math.min(countOpenClaims(snapshot), Math.max(0, Math.floor(minFree / 2)));
+  const maxCredit = Math.max(0, Math.floor((allReplicas - limits.maxUnavailable) / 2));
+  const credit = Math.min(countOpenClaims(snapshot), maxCredit);
   const offered = active.filter(({ pod }) => isOffered(pod));
   return new Budget(offered, minFree - credit, (view) => !isOffered(view.pod) && isWithdrawnByMove(view));
 }

@@ -11,7 +11,7 @@ import type { PodView } from '../pod-view.ts';
 import type { Plan, PlanInput } from '../types.ts';
 import { sortForUpdate } from '../update-order.ts';
 import { findRepeats, getRetiredNames, planCreates, reportIndexWait } from './creates.ts';
-import { claimedViewsOf } from './fleet.ts';
+import { canCountOpenClaims, claimedViewsOf, isServingMatch } from './fleet.ts';
 import { isFleetAllowanceReached, withClaims } from './fleet-progress.ts';
 import { choosePodsToDelete, describeDeletion } from './scale-in.ts';
 import { planCleanup } from './set-aside.ts';
@@ -47,29 +47,29 @@ const DEPLOYMENT_PLANNER: KindPlanner<GameDeployment, DeploymentSnapshot> = {
 
 export const planGameDeployment = (input: PlanInput): Plan => planWorkload(DEPLOYMENT_PLANNER, input);
 
-/** The scale-in order compares all pods. A fleet's budget for updates depends on all of its claims. */
 function canOmitPods(snapshot: DeploymentSnapshot, toDelete: readonly PodView[]): boolean {
-  const { aside, toRemove, old, updating, active, target, stable, input } = snapshot;
-  const isSteadyFleet = input.workload.spec.fleet && target === stable && old.length + updating.length === 0;
+  const { aside, toRemove, old, updating, active, input } = snapshot;
   const sharesIndex = ({ pod }: PodView): boolean => input.omitted?.indexes.has(getPodIndex(pod) ?? -1) === true;
-  return (
-    (aside === undefined || isSteadyFleet === true) &&
-    toDelete.every((view) => toRemove.has(view)) &&
-    !active.some(sharesIndex)
-  );
+  if (active.some(sharesIndex)) return false;
+  // The scale-in order compares all pods, but those that are marked already come first.
+  if (aside === undefined) return toDelete.every(({ mark }) => mark?.kind === 'scale-in' && old.length === 0);
+  if (input.workload.spec.fleet === undefined || !toDelete.every((view) => toRemove.has(view))) return false;
+  // Open claims add to the budget, which only updates use.
+  return old.length + updating.length === 0 || canCountOpenClaims(snapshot);
 }
 
 function groupPods(snapshot: DeploymentSnapshot): { groups: PodGroup[]; untilMs: number } {
   const { active, old, target, toRemove, input } = snapshot;
   const { fleet } = input.workload.spec;
+  const isInBuffer = ({ pod }: PodView): boolean => fleet === undefined || isOffered(pod);
   // The newest pods lead, because they are the last to be claimed, and their matches are the last to end.
-  const updated = active.filter((view) => view.revision === target && (fleet === undefined || isOffered(view.pod)));
+  const updated = active.filter((view) => view.revision === target && isInBuffer(view));
   const claims = claimedViewsOf(snapshot)
-    .filter((view) => !toRemove.has(view))
+    .filter((view) => isServingMatch(view) && !toRemove.has(view))
     .map((view) => ({ view, atMs: claimedAtMs(view.pod), endMs: claimExpiresAtMs(view.pod, fleet) }))
     .sort((a, b) => b.atMs - a.atMs);
   const groups = [
-    { views: sortForUpdate(old, snapshot), fillsPartition: true },
+    { views: sortForUpdate(old.filter(isInBuffer), snapshot), fillsPartition: true },
     { views: updated.sort(longestReadyLast) },
     { views: claims.map(({ view }) => view), isClaimed: true },
   ];

@@ -77,7 +77,7 @@ function splitSurplus(snapshot: DeploymentSnapshot, candidates: Candidates): { f
  */
 function choose(snapshot: DeploymentSnapshot, candidates: PodView[], count: number, earlier: PodView[]): PodView[] {
   if (count === 0) return [];
-  const { workload, nodes } = snapshot.input;
+  const { workload, nodes, omitted } = snapshot.input;
   const withoutIndex = findPodsWithoutUniqueIndex(snapshot);
   const earlierChoiceRank = ({ mark, isChosenByBcs }: PodView) =>
     mark?.kind === 'scale-in' ? 4 : isChosenByBcs ? 2 : 0;
@@ -85,7 +85,7 @@ function choose(snapshot: DeploymentSnapshot, candidates: PodView[], count: numb
   const leaving = new Set(earlier);
   const remaining = snapshot.active.filter((view) => !leaving.has(view));
   const claimed = workload.spec.fleet && claimedViewsOf(snapshot);
-  return sortForScaleIn(candidates, rank, { workload, nodes, remaining, claimed }).slice(0, count);
+  return sortForScaleIn(candidates, rank, { workload, nodes, omitted, remaining, claimed }).slice(0, count);
 }
 
 /** Chooses the pods in `podsToDelete`, misnumbered pods, surplus pods and broken pods of superseded revisions. */
@@ -106,13 +106,13 @@ export function choosePodsToDelete(snapshot: DeploymentSnapshot): PodSelection {
 }
 
 export function describeDeletion(snapshot: DeploymentSnapshot, view: PodView): string {
-  const { listed, misnumbered, limits, active } = snapshot;
+  const { listed, misnumbered, limits, allReplicas, active } = snapshot;
   const removal = snapshot.toRemove.get(view);
   if (removal !== undefined) return removal;
   if (listed.has(view)) return 'it is listed in spec.scaleStrategy.podsToDelete';
   if (misnumbered.has(view)) return describeMisnumbered(snapshot, view);
   const isSurplus = active.length > limits.replicas || !isBrokenSupersededPod(view, snapshot);
-  return isSurplus ? `more pods than replicas (${limits.replicas})` : describeRevert(view, snapshot);
+  return isSurplus ? `more pods than replicas (${allReplicas})` : describeRevert(view, snapshot);
 }
 
 function describeMisnumbered(snapshot: DeploymentSnapshot, view: PodView): string {

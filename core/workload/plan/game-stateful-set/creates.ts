@@ -43,7 +43,7 @@ const isMissing = ({ view, name }: Slot, { issued, open }: PendingWrites): boole
 function countOccupied({ active, condemned, input }: StatefulSetSnapshot, scaleIn: Move[]): number {
   const rejected = new Set(input.unresolved.flatMap(({ outcome, pod }) => (outcome === 'refused' ? [pod] : [])));
   const isDeleting = scaleIn.some(({ act, pod }) => act === 'delete' && !rejected.has(pod));
-  return active.length - (isDeleting ? 0 : condemned.length);
+  return isDeleting ? active.length + (input.omitted?.surplus ?? 0) : active.length - condemned.length;
 }
 
 /**

@@ -37,16 +37,20 @@ export const planGameStatefulSet = (input: PlanInput<GameStatefulSet>): Plan =>
 
 /** Updated and missing pods below the partition are offset against all old pods beyond it. */
 function canOmitPods(snapshot: StatefulSetSnapshot, toDelete: readonly PodView[]): boolean {
-  return toDelete.length === 0 && snapshot.slots.every((slot) => slot.isBeyondPartition || isOld(snapshot, slot));
+  const isScalingInRollout = toDelete.length > 0 && snapshot.old.length > 0;
+  return !isScalingInRollout && snapshot.slots.every((slot) => slot.isBeyondPartition || isOld(snapshot, slot));
 }
 
 /** The ordinals of omitted pods are skipped like reserved ones. */
-function groupPods({ slots, isOrdered, input: { workload } }: StatefulSetSnapshot): { groups: PodGroup[] } {
+function groupPods(snapshot: StatefulSetSnapshot): { groups: PodGroup[] } {
+  const { slots, isOrdered, condemned } = snapshot;
+  const { workload } = snapshot.input;
   const inUpdateOrder = (isBeyond: boolean): PodView[] => {
     const views = slots.filter((slot) => slot.isBeyondPartition === isBeyond).flatMap(({ view }) => view ?? []);
     views.reverse();
     return isOrdered ? views : views.sort((a, b) => getPodCost(a, workload) - getPodCost(b, workload));
   };
   const groups = [{ views: inUpdateOrder(true) }, { views: inUpdateOrder(false), fillsPartition: true }];
-  return { groups };
+  // Under Parallel, all surplus pods move at once.
+  return { groups: isOrdered ? [...groups, { views: condemned, isSurplus: true }] : groups };
 }

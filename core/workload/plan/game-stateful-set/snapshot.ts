@@ -114,7 +114,7 @@ function getSurgeSlots(snapshot: PlanSnapshot, slots: Slot[], extra: Slot[]): Sl
 function relaxPartitionDuringCreation(snapshot: PlanSnapshot, slots: Slot[]): { slots: Slot[]; partition: number } {
   const input = snapshot.input as PlanInput<GameStatefulSet>;
   const { spec } = input.workload;
-  const replicas = snapshot.active.length + (input.omitted?.replicas ?? 0);
+  const replicas = snapshot.active.length + (input.omitted?.size ?? 0);
   const isIncomplete = isOrdered(spec) && !isCreatedInFull(input, { replicas });
   if (snapshot.isPaused || !isIncomplete) return { slots, partition: snapshot.limits.partition };
   const mayServe = (slot: Slot) => isOld(snapshot, slot) && !isDown(slot.view!);
