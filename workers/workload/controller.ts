@@ -19,10 +19,10 @@ import type { PolicyCheck } from '../policy-check.ts';
 import { addWorkloadEventHandlers } from './event-handlers.ts';
 import { createLongNameScan, warnAboutLongNames } from './long-names.ts';
 import { hasUnreleasedPods } from './orphaned-pods.ts';
-import { endOrphanedRollouts } from './orphaned-rollouts.ts';
 import { hasUnobservedGeneration } from './projections.ts';
 import { ownerKey, WORKLOAD_IDS, workloadKey } from './queue-keys.ts';
-import { findStaleKeys, isSettledWorkload } from './staleness.ts';
+import { scanRollouts } from './rollout-scan.ts';
+import { findStaleKeys, isSettledWorkload, isWaitingForRelease } from './staleness.ts';
 import { reportStuckWorkflows } from './stuck-workflows.ts';
 
 /** A lost pod takes up to two requests: one when it starts terminating, and one when it is gone. */
@@ -54,22 +54,28 @@ export function createWorkloadController(
         };
       },
     },
-    watch: (queue) => [
-      limiter.start(({ key, reason }) => queue.enqueue(key, reason, 'object')),
-      ...addWorkloadEventHandlers(stores, queue, (workload) => isSettledWorkload(ports, workload)),
-      ...warnAboutLongNames(ports),
-      claimPolicy.onChange(() => {
-        for (const fleet of stores.gameDeployments.list().filter(isFleet))
-          queue.enqueue(workloadKey(fleet), 'claim-policy', 'object');
-      }),
-    ],
+    watch(queue) {
+      const subscriptions = [
+        limiter.start(({ key, reason }) => queue.enqueue(key, reason, 'object')),
+        ...addWorkloadEventHandlers(stores, queue, (workload) => isSettledWorkload(ports, workload)),
+        ...warnAboutLongNames(ports),
+        claimPolicy.onChange(() => {
+          for (const fleet of stores.gameDeployments.list().filter(isFleet))
+            queue.enqueue(workloadKey(fleet), 'claim-policy', 'object');
+        }),
+      ];
+      // The previous leader may have lost a request whose cause `findStaleKeys` cannot see, such as a new annotation.
+      for (const member of listCachedWorkloads(stores).filter(isWaitingForRelease))
+        queue.enqueue(workloadKey(member), 'resync', 'object');
+      return subscriptions;
+    },
     expectedIds: () => listCachedWorkloads(stores).map(workloadKey),
     scans: [
       { find: () => findStaleKeys(ports) },
       createLongNameScan(ports, temporal),
       {
-        find: () => endOrphanedRollouts(ports, temporal),
-        failureMessage: 'failed to end the rollouts of deleted workloads',
+        find: () => scanRollouts(ports, temporal),
+        failureMessage: 'failed to match rollouts with workloads',
       },
       {
         find: () => reportStuckWorkflows({ ...ports, temporal }),

@@ -1,6 +1,7 @@
-import { describe, expect, test } from 'vitest';
+import type { Client } from '@temporalio/client';
+import { describe, expect, test, vi } from 'vitest';
 import { getCachedState, planWithBlockers } from '../../activities/workload/plan-input.ts';
-import { POD_UID_LABEL, SUSPEND_ANNOTATION } from '../../core/well-known-keys.ts';
+import { POD_UID_LABEL, RELEASE_LABEL, SUSPEND_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { FirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import { computeStatus } from '../../core/workload/status/status.ts';
 import type { GameDeployment, GameDeploymentStatus } from '../../crds/game-deployment.ts';
@@ -8,7 +9,10 @@ import { KEY, PodActivityFixture } from '../../test/support/fixtures/pod-activit
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { aGameStatefulSet } from '../../test/support/fixtures/stateful-sets.ts';
 import { useTestClock } from '../../test/support/test-clock.ts';
+import type { EventQueue } from '../dispatch/work-queue.ts';
 import { createHookRunController } from '../hooks/controller.ts';
+import { createWorkloadController } from './controller.ts';
+import { scanRollouts } from './rollout-scan.ts';
 import { findStaleKeys, isSettledWorkload } from './staleness.ts';
 
 useTestClock('skipping');
@@ -72,6 +76,68 @@ test('a blocked workload whose status includes the start time is not stale', asy
   fixture.report({ Suspended: fixture.nowMs - 600_000 });
   expect(fixture.lobby.status?.conditions?.[0]?.message).toMatch(/since/);
   expect(await fixture.stale()).toEqual([]);
+});
+
+describe.each(['Waiting', 'Updated'] as const)('a member of a Release at the gate %s', (gate) => {
+  /** Its pods are at r2, which is its stable revision before the update, and its new one after it. */
+  function aMember(): SettledFixture {
+    const fixture = new SettledFixture();
+    const conditions = fixture.lobby.status?.conditions?.map((each) =>
+      each.type === 'Ready' ? { ...each, status: 'False' as const, reason: 'PausedByRelease' } : each,
+    );
+    const revisions = gate === 'Waiting' ? { updateRevision: 'r1' } : { currentRevision: 'r1' };
+    fixture.change({
+      metadata: { labels: { [RELEASE_LABEL]: 'shards' } },
+      status: { ...revisions, conditions, release: { name: 'shards', gate } },
+    });
+    return fixture;
+  }
+
+  const temporalWith = (...workflowIds: string[]) =>
+    ({ workflow: { list: () => workflowIds.map((workflowId) => ({ workflowId })) } }) as unknown as Client;
+
+  test('is left alone by the resync while its rollout runs', async () => {
+    const fixture = aMember();
+    expect(await fixture.stale()).toEqual([]);
+    expect(await scanRollouts(fixture.ports, temporalWith(`${LOBBY}/rollout`))).toEqual([]);
+    expect(isSettledWorkload(fixture.ports, fixture.lobby)).toBe(false);
+  });
+
+  test('is woken if its rollout is lost', async () => {
+    expect(await scanRollouts(aMember().ports, temporalWith())).toEqual([LOBBY]);
+  });
+
+  test('is woken by a new leader', () => {
+    const queue = { enqueue: vi.fn(), setReconciling: vi.fn() };
+    const ports = { ...aMember().ports, recorder: { record: vi.fn() } };
+    const controller = createWorkloadController(ports, temporalWith(), { onChange: () => () => undefined });
+    for (const unsubscribe of controller.watch(queue as unknown as EventQueue)) unsubscribe();
+    expect(queue.enqueue.mock.calls).toEqual([[LOBBY, 'resync', 'object']]);
+  });
+
+  test.each<[string, (fixture: SettledFixture) => unknown]>([
+    ['an unobserved generation', (fixture) => fixture.change({ metadata: { generation: 4 } })],
+    ['a missing pod', (fixture) => fixture.cluster.remove('pods', 'lobby-a')],
+    [
+      'an unready pod',
+      (fixture) =>
+        fixture.cluster.touch('lobby-a', (pod) => Object.assign(pod, aPod('r2', 'lobby-a').notReady(1_000).build())),
+    ],
+    ['a pod that has recovered since its status', (fixture) => fixture.change({ status: { readyReplicas: 1 } })],
+    [
+      'a pod at another revision',
+      (fixture) => {
+        fixture.cluster.remove('pods', 'lobby-a');
+        fixture.adopt(aPod('r1').readyFor(60_000).build());
+      },
+    ],
+    ['no release label', (fixture) => fixture.change({ metadata: { labels: {} } })],
+    ['a suspension', (fixture) => fixture.change({ metadata: { annotations: { [SUSPEND_ANNOTATION]: 'true' } } })],
+  ])('is stale with %s', async (_, mutate) => {
+    const fixture = aMember();
+    mutate(fixture);
+    expect(await fixture.stale()).toEqual([LOBBY]);
+  });
 });
 
 describe('detects as stale', () => {

@@ -3,17 +3,21 @@
  * (docs/adr/0007). Reads only the stores; the dispatcher finds missing workflows.
  */
 import { setImmediate } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import type { Ports } from '../../activities/ports.ts';
 import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { getCachedState, type ObservedState, planWithBlockers } from '../../activities/workload/plan-input.ts';
 import { isStatusStored } from '../../core/outcome/legacy.ts';
+import { releaseOf } from '../../core/release-label.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
+import { findCondition } from '../../core/util/conditions.ts';
 import { countExcessRevisions } from '../../core/workload/history-limit.ts';
 import { findUnusedHookRuns } from '../../core/workload/plan/hooks/unused-runs.ts';
 import type { Plan } from '../../core/workload/plan/types.ts';
 import { toFirstSeenTimes } from '../../core/workload/status/blocked-since.ts';
 import { computeStatus } from '../../core/workload/status/status.ts';
 import { readWaits } from '../../core/workload/status/waiting.ts';
+import type { GameDeploymentStatus } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { findOwnersOfUnreleasedPods } from './orphaned-pods.ts';
 import { hasUnobservedGeneration } from './projections.ts';
@@ -38,8 +42,13 @@ async function findStaleWorkloads(ports: Ports): Promise<string[]> {
   return stale;
 }
 
+/** Such a member has an open rollout, but only a Command can advance it. That may take days. */
+export const isWaitingForRelease = ({ status }: GameWorkload): boolean =>
+  findCondition(status?.conditions, 'Ready')?.reason === 'PausedByRelease';
+
 /** Stricter than the resync: a workflow that waits for a pod or a deadline may have to set its timer again. */
 export const isSettledWorkload = (ports: Ports, workload: GameWorkload): boolean =>
+  !hasOpenRollout(workload.status) &&
   !mayBeStale(ports, workload, (plan) => plan.inTransition || plan.lookAgainAtMs !== undefined);
 
 /** An error marks this workload as stale and does not stop the scan. */
@@ -53,10 +62,15 @@ function mayBeStale(ports: Ports, workload: GameWorkload, isWaiting: (plan: Plan
   }
 }
 
-/** A workload is stale unless it is settled, has nothing to write or clean up, and has an accurate status. */
+/**
+ * A workload is stale unless it is settled or waits for its Release, has nothing to write or clean up, and has an accurate
+ * status.
+ */
 function isStale(ports: Ports, workload: GameWorkload, isWaiting: (plan: Plan) => boolean): boolean {
   const { status } = workload;
-  if (hasUnobservedGeneration(workload) || status?.moving === true || hasOpenRollout(status)) return true;
+  const isOpen = hasOpenRollout(status);
+  if (hasUnobservedGeneration(workload) || status?.moving === true) return true;
+  if (isOpen && !isWaitingForRelease(workload)) return true;
   const snapshot = readCachedSnapshot(ports, workload);
   if (snapshot === undefined || !snapshot.isRecorded) return true;
   const plan = planWithBlockers(snapshot);
@@ -67,7 +81,7 @@ function isStale(ports: Ports, workload: GameWorkload, isWaiting: (plan: Plan) =
     hasPodsAtOtherRevisions(workload, plan) ||
     hasUnusedHookRuns() ||
     countExcessRevisions(snapshot.input) > 0 ||
-    !isStatusUpToDate(snapshot, plan)
+    !(isOpen ? isMemberAtRest(workload, plan) : isStatusUpToDate(snapshot, plan))
   );
 }
 
@@ -82,9 +96,26 @@ function readCachedSnapshot(ports: Ports, { kind, metadata }: GameWorkload): Obs
   });
 }
 
-/** Outside a rollout, pods of another revision mean that a workflow was terminated while rolling them back. */
-const hasPodsAtOtherRevisions = ({ status }: GameWorkload, { counts }: Plan): boolean =>
-  Object.keys(counts.perRevision).some((revision) => revision !== status?.currentRevision);
+/** Pods of another revision mean that they are being rolled back, or that a workflow was terminated while doing so. */
+function hasPodsAtOtherRevisions({ status }: GameWorkload, { counts }: Plan): boolean {
+  const expected = status?.release?.gate === 'Updated' ? status.updateRevision : status?.currentRevision;
+  return Object.keys(counts.perRevision).some((revision) => revision !== expected);
+}
+
+/** The status of an open rollout cannot be recomputed without its workflow, so this compares what the stores can tell. */
+function isMemberAtRest(workload: GameWorkload, { blockers, inTransition, counts }: Plan): boolean {
+  const status: GameDeploymentStatus = workload.status ?? {};
+  const { replicas, readyReplicas, availableReplicas, fleet } = status;
+  return (
+    blockers.length === 0 &&
+    !inTransition &&
+    status.release?.name === releaseOf(workload) &&
+    isDeepStrictEqual(
+      [replicas, readyReplicas, availableReplicas, fleet],
+      [counts.replicas, counts.ready, counts.available, counts.fleet],
+    )
+  );
+}
 
 /**
  * The status of a settled workload depends only on the object and its pods. A difference from the stored status means
