@@ -1,21 +1,20 @@
 import { describe, expect, it } from 'vitest';
+import type { Mark } from '../../core/pods/marks.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
+import { aMarkedPod, aRunOf, aTemplate } from '../../test/support/fixtures/hooked-pods.ts';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { planWithBlockers, readObservedState } from './plan-input.ts';
 import { PodSampler } from './pod-sampler.ts';
+import type { PlanContext } from './types.ts';
 
 const REPLICAS = 200;
 
-/** A workload at the start of a rollout that may take one pod out of service, after its first plan. */
-async function startSampling() {
-  const fixture = new PodActivityFixture({ replicas: REPLICAS, updateStrategy: { maxUnavailable: 1, maxSurge: 0 } });
-  fixture.cluster.hasKubelet = false;
-  for (let index = 0; index < REPLICAS; index += 1) fixture.adopt(aPod('r1', `lobby-${index}`).build());
+function planWithSampler(fixture: PodActivityFixture, context: Partial<PlanContext> = {}) {
   const sampler = new PodSampler(fixture.ports.stores);
-  const plan = async () => {
+  return async () => {
     const planned: { pods: Pod[]; plan: ReturnType<typeof planWithBlockers> }[] = [];
-    const request = { ...fixture.observeRequest(), quorum: false };
+    const request = { ...fixture.observeRequest({ context: fixture.context(context) }), quorum: false };
     await readObservedState(fixture.ports, request, new AbortController().signal, (workload, read) => {
       const { observed, plan } = sampler.plan(workload, (sample) => {
         const observed = read(sample);
@@ -27,6 +26,14 @@ async function startSampling() {
     const { pods, plan } = planned[0]!;
     return { ...plan, names: pods.map(({ metadata }) => metadata.name) };
   };
+}
+
+/** A workload at the start of a rollout that may take one pod out of service, after its first plan. */
+async function startSampling() {
+  const fixture = new PodActivityFixture({ replicas: REPLICAS, updateStrategy: { maxUnavailable: 1, maxSurge: 0 } });
+  fixture.cluster.hasKubelet = false;
+  for (let index = 0; index < REPLICAS; index += 1) fixture.adopt(aPod('r1', `lobby-${index}`).build());
+  const plan = planWithSampler(fixture);
   const all = await plan();
   const sample = await plan();
   return { fixture, plan, all, sample, omitted: all.names.find((name) => !sample.names.includes(name))! };
@@ -51,6 +58,24 @@ describe('PodSampler', () => {
     const { fixture, plan, omitted } = await startSampling();
     fixture.cluster.touch(omitted, (pod) => Object.assign(pod, { status: aPod('r1').notReady().build().status }));
     expect((await plan()).moves.map(({ pod }) => pod)).toEqual([omitted]);
+  });
+
+  it('takes a sample however many surplus pods wait for their hook', async () => {
+    const preDeleteUpdateStrategy = { hook: { templateName: 'leave' } };
+    const fixture = new PodActivityFixture({ replicas: REPLICAS, preDeleteUpdateStrategy });
+    fixture.cluster.hasKubelet = false;
+    fixture.cluster.put('hooktemplates', { ...aTemplate('leave'), metadata: { namespace: 'default', name: 'leave' } });
+    for (let ordinal = 0; ordinal < REPLICAS + 50; ordinal += 1) {
+      const mark: Mark = { kind: 'scale-in', attempt: '90', hookRun: `leave-${ordinal}` };
+      fixture.adopt(aMarkedPod(ordinal, 'r2', ...(ordinal < REPLICAS ? [] : [mark])));
+      const run = aRunOf(ordinal, mark, 'Running');
+      const metadata = { ...run.metadata, namespace: 'default', ownerReferences: [fixture.owner] };
+      if (ordinal >= REPLICAS) fixture.cluster.put('hookruns', { ...run, metadata });
+    }
+    const plan = planWithSampler(fixture, { stableRevision: 'r2', allowance: null });
+    const [all, sample] = [await plan(), await plan()];
+    expect([all.names.length, sample.names.length]).toEqual([REPLICAS + 50, 34 + 50]);
+    expect([sample.counts.waiting, sample.counts]).toEqual([50, all.counts]);
   });
 
   it('reads all pods after a node is lost, but not after its heartbeat', async () => {

@@ -36,6 +36,12 @@ interface Taken {
 const isSameSpec = ({ metadata: a }: GameWorkload, { metadata: b }: GameWorkload): boolean =>
   a.uid === b.uid && a.generation === b.generation && isDeepStrictEqual(a.annotations, b.annotations);
 
+/** The pods that use up a sample. A surplus pod that waits for its hook does not, because no other pod moves in its place. */
+function countBusyPods({ podsInFlight, moves, counts, resolved }: Plan): number {
+  const surplus = Math.max(0, counts.replicas - resolved.replicas);
+  return podsInFlight + moves.length - Math.min(counts.waiting, surplus);
+}
+
 export class PodSampler {
   readonly #stores: Stores;
   #taken: Taken | undefined;
@@ -68,8 +74,9 @@ export class PodSampler {
     return { pods: pods.filter((pod) => isControlledBy(pod, workload.metadata.uid)), omitted: taken.omitted };
   }
 
-  #take(workload: GameWorkload, { routine, podCount, podsInFlight, moves }: Plan): void {
-    if (routine === undefined || podCount < MIN_PODS || podsInFlight + moves.length > SAMPLE_SIZE) return;
+  #take(workload: GameWorkload, plan: Plan): void {
+    const { routine, podCount } = plan;
+    if (routine === undefined || podCount < MIN_PODS || countBusyPods(plan) > SAMPLE_SIZE) return;
     const { pods, nodes } = this.#stores;
     const { uid: owner = '' } = workload.metadata;
     const omitted = routine.omitPods(SAMPLE_SIZE);

@@ -133,6 +133,8 @@ function aScaleIn(random: Random, kind: string): Scenario {
     .filter((ordinal) => ordinal >= firstMarked)
     .map((ordinal) => aRunOf(ordinal, markOf(ordinal), random.pick(['Running', 'Successful'] as const)!));
   const spec = { replicas, ...(hasHook && { preDeleteUpdateStrategy: { hook: { templateName: 'leave' } } }) };
+  const missing = kind !== 'GameDeployment' && random.chance(0.2) ? 6 : 0;
+  pods.splice(replicas - missing, missing);
   const input = planInput({
     ...{ pods, hookRuns, nodes: NODES, stableRevision: 'r2', allowance: null, createdInFull: true },
     spec: { ...spec, updateStrategy: budgets },
