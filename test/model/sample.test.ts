@@ -69,11 +69,11 @@ test('so does that of a fleet that rolls out while its matches start and end', (
       const free = random.pick([...simulation.api.pods.values()].filter(isFree));
       if (free !== undefined && random.chance(0.4)) fleet.players.claim(free);
     };
-    fleet.setSpec({ replicas: 30, fleet: { ...fleet.spec.fleet, maxPods: 50 + (seed % 30) } });
+    fleet.setSpec({ replicas: 30, fleet: { ...fleet.spec.fleet, maxPods: 120 - (seed % 60) }, scaleStrategy: {} });
     runQuietly(simulation, seed, 40, claimSome);
-    simulation.startRollout();
-    runQuietly(simulation, seed, 20, claimSome);
-    for (let step = 0; step < 60; step += 1) simulation.stepWithFaults();
+    fleet.allowFinalRevision();
+    runQuietly(simulation, seed, 40, claimSome);
+    for (let step = 0; step < 40; step += 1) simulation.stepWithFaults();
     return simulation.checker.violations;
   });
   expect(count.update).toBeGreaterThan(5 * SEEDS);
