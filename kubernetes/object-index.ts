@@ -13,6 +13,11 @@ export class ObjectIndex<T> {
     return found === undefined ? [] : [...found];
   }
 
+  /** Returns the object that has had this key for the longest time without a change. */
+  first(key: string): T | undefined {
+    return this.#byKey.get(key)?.values().next().value;
+  }
+
   keys(): IterableIterator<string> {
     return this.#byKey.keys();
   }

@@ -7,6 +7,7 @@ import { AwaitedVersions } from './awaited-versions.ts';
 import { Listeners, type Unsubscribe } from './listeners.ts';
 import { ObjectIndex } from './object-index.ts';
 import { parseResourceVersion } from './resource-versions.ts';
+import { shareEqualParts } from './share-parts.ts';
 import type { StoreChange, StoreReader, WaitOptions } from './store-reader.ts';
 import { Tombstones } from './tombstones.ts';
 import { WatchHealth } from './watch-health.ts';
@@ -16,6 +17,8 @@ export interface StoreOptions<T extends KubernetesObject> {
   indexes?: Readonly<Record<string, (object: T) => readonly string[]>>;
   /** Strips more fields before caching, like client-go's TransformFunc. May mutate the object, which still has its managed fields. */
   trim?: (object: T) => T;
+  /** Objects with the same key, such as the pods of a revision, hold their equal parts once. */
+  similarityKey?: (object: T) => string;
   /** Called when a listener throws. */
   onError?: (error: unknown) => void;
   health?: WatchHealth;
@@ -23,6 +26,7 @@ export interface StoreOptions<T extends KubernetesObject> {
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const ALL_OBJECTS = '';
+const SIMILARITY_INDEX = 'similarity';
 
 export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   readonly health: WatchHealth;
@@ -34,6 +38,9 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   /** Wakes waiters after changes, and also after bookmarks because those advance `hasReached`. */
   readonly #waiters: Listeners<undefined>;
   readonly #trim: ((object: T) => T) | undefined;
+  readonly #similarityKey: ((object: T) => string) | undefined;
+  /** By similarity key, one object of the list in progress, which is not in the index yet. */
+  readonly #staged = new Map<string, T>();
   #highestVersion = 0n;
   /** The latest list or bookmark version. All changes up to it were observed, even if no object has it. */
   #syncedVersion = 0n;
@@ -44,7 +51,11 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
 
   constructor(options: StoreOptions<T> = {}) {
     const onError = options.onError ?? (() => undefined);
-    this.#indexes = new Map(Object.entries(options.indexes ?? {}).map(([name, f]) => [name, new ObjectIndex(f)]));
+    const { similarityKey } = options;
+    const indexes = { ...options.indexes };
+    if (similarityKey !== undefined) indexes[SIMILARITY_INDEX] = (object) => [similarityKey(object)];
+    this.#indexes = new Map(Object.entries(indexes).map(([name, f]) => [name, new ObjectIndex(f)]));
+    this.#similarityKey = similarityKey;
     this.#trim = options.trim;
     this.#listeners = new Listeners(onError);
     this.#waiters = new Listeners(onError);
@@ -150,7 +161,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     const cached = this.#objects.get(keyOf(object.metadata));
     if (type === 'DELETED') this.#tombstones.add(object.metadata.uid);
     const isStale = cached !== undefined && version < versionOf(cached);
-    if (!isStale) this.#change(type === 'DELETED' ? undefined : this.#transform(object), cached, object);
+    if (!isStale) this.#change(type === 'DELETED' ? undefined : this.#share(this.#transform(object)), cached, object);
     this.#notifyProgress();
   }
 
@@ -161,13 +172,17 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   markListStarted(): void {
     this.#listStartedAtMs = this.health.nowMs();
     this.#listedCount = 0;
+    this.#staged.clear();
   }
 
   /** Reflector only. Returns what to buffer for `replace`. Unchanged objects are shared, so a relist holds no copies. */
   stage(object: T): T {
     this.#listedCount += 1;
     const cached = this.#objects.get(keyOf(object.metadata));
-    return cached !== undefined && isSameVersion(cached, object) ? cached : this.#transform(object);
+    if (cached !== undefined && isSameVersion(cached, object)) return cached;
+    const staged = this.#share(this.#transform(object));
+    if (this.#similarityKey !== undefined) this.#staged.set(this.#similarityKey(staged), staged);
+    return staged;
   }
 
   /** Reflector only. Replaces the contents with a full list. Objects missing from it are reported as deleted. */
@@ -184,6 +199,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
       if (cached === undefined || !isSameVersion(cached, object)) this.#change(this.#transform(object), cached, object);
     }
     for (const object of gone.values()) this.#change(undefined, object, object);
+    this.#staged.clear();
     this.#syncedVersion = version;
     this.#awaited.forgetBefore(this.#listStartedAtMs);
     this.#isSynced = true;
@@ -205,6 +221,14 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     delete metadata.managedFields;
     if (metadata.annotations !== undefined) delete metadata.annotations[LAST_APPLIED];
     return trimmed;
+  }
+
+  #share(object: T): T {
+    if (this.#similarityKey === undefined) return object;
+    const key = this.#similarityKey(object);
+    const similar = this.#index(SIMILARITY_INDEX).first(key) ?? this.#staged.get(key);
+    if (similar !== undefined) shareEqualParts(object, similar);
+    return object;
   }
 
   #change(next: T | undefined, cached: T | undefined, observed: T): void {

@@ -29,7 +29,7 @@ import { ObjectStore, type StoreOptions } from '../kubernetes/store.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 import { WatchGroup } from '../kubernetes/watch-group.ts';
 import { noteBareSelector } from './bare-selectors.ts';
-import { trimClaim, trimNode, trimPod, trimRevision } from './trim.ts';
+import { controllerKey, podSimilarityKey, trimClaim, trimNode, trimPod, trimRevision } from './trim.ts';
 
 export interface CachePorts {
   client: KubernetesClient;
@@ -101,8 +101,17 @@ export function watchSharedStores(caches: Caches): Stores {
   return {
     gameDeployments: caches.watch(gameDeployments, { indexes: workloadIndexes, trim: trimWorkload }),
     gameStatefulSets: caches.watch(gameStatefulSets, { indexes: workloadIndexes, trim: trimWorkload }),
-    pods: caches.watch(pods, { indexes: podIndexes, trim: trimPod, labelSelector: REVISION_LABEL }),
-    controllerRevisions: caches.watch(controllerRevisions, { indexes: ownerIndexes, trim: trimRevision }),
+    pods: caches.watch(pods, {
+      indexes: podIndexes,
+      trim: trimPod,
+      similarityKey: podSimilarityKey,
+      labelSelector: REVISION_LABEL,
+    }),
+    controllerRevisions: caches.watch(controllerRevisions, {
+      indexes: ownerIndexes,
+      trim: trimRevision,
+      similarityKey: controllerKey,
+    }),
     hookRuns: caches.watch(hookRuns, { indexes: controllerIndex }),
     hookTemplates: caches.watch(hookTemplates, { indexes: namespaceIndex }),
     persistentVolumeClaims: caches.watch(persistentVolumeClaims, { indexes: namespaceIndex, trim: trimClaim }),

@@ -9,7 +9,7 @@ import type { ImageLoader } from '../crds/image-loader.ts';
 import type { Node, OwnerReference, Pod } from '../crds/kubernetes.ts';
 import { ObjectStore } from '../kubernetes/store.ts';
 import { aPod } from '../test/support/fixtures/pods.ts';
-import { trimNode, trimPod, trimReplicaSet, trimRevision } from './trim.ts';
+import { podSimilarityKey, trimNode, trimPod, trimReplicaSet, trimRevision } from './trim.ts';
 
 const controller = (apiVersion: string, kind: string): OwnerReference[] => [
   { apiVersion, kind, name: 'owner', uid: 'uid-owner', controller: true },
@@ -34,6 +34,17 @@ describe('pods', () => {
     ['an orphan', []],
   ])('keeps %s whole', (_title, owners) => {
     expect(trimPod(podOf(owners))).toEqual(podOf(owners));
+  });
+
+  it('a running pod shares its spec and conditions, even if the oldest pod of its revision is pending', () => {
+    const store = new ObjectStore<Pod>({ trim: trimPod, similarityKey: podSimilarityKey });
+    const pending = { ...aPod('r1', 'lobby-p').build(), status: { phase: 'Pending' as const } };
+    for (const pod of [pending, aPod('r1', 'lobby-a').build(), aPod('r1', 'lobby-b').build()])
+      store.apply('ADDED', pod);
+    const [, first, second] = store.list();
+    expect(second).toEqual(aPod('r1', 'lobby-b').build());
+    expect(second?.spec).toBe(first?.spec);
+    expect(second?.status?.conditions).toBe(first?.status?.conditions);
   });
 
   it('offers a pod for adoption only once its other controller has released it', () => {

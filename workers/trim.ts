@@ -1,12 +1,13 @@
 /**
  * Reduces cached objects to the fields that are read. Every replica caches the whole cluster, in which most pods belong
- * to other controllers. Each function must accept its own result.
+ * to other controllers. Each function must accept its own result. Holdfast's own pods stay whole, because patches are
+ * built from them. They share their equal parts instead.
  */
 
 import { ARGO_CD_PREFIX } from '../core/argocd/prune-protection.ts';
 import { findCondition } from '../core/util/conditions.ts';
 import { controllerOf } from '../core/util/ownership.ts';
-import { NODE_DELETION_COST_ANNOTATION } from '../core/well-known-keys.ts';
+import { NODE_DELETION_COST_ANNOTATION, REVISION_LABEL } from '../core/well-known-keys.ts';
 import { API_GROUP } from '../crds/api.ts';
 import type { ReplicaSet } from '../crds/deployment.ts';
 import type { ControllerRevision, KubernetesObject, Node, ObjectMeta, Pod } from '../crds/kubernetes.ts';
@@ -35,6 +36,13 @@ function hasForeignController(object: KubernetesObject): boolean {
  */
 export const trimPod = (pod: Pod): Pod =>
   hasForeignController(pod) ? { metadata: ownedIdentityOf(pod), spec: NO_CONTAINERS } : pod;
+
+/** The similarity key of revisions and ReplicaSets, whose templates mostly differ in an image. */
+export const controllerKey = (object: KubernetesObject): string => controllerOf(object)?.uid ?? '';
+
+/** Includes the phase, because a pending pod has no status that a running one could share. */
+export const podSimilarityKey = (pod: Pod): string =>
+  `${controllerKey(pod)} ${pod.metadata.labels?.[REVISION_LABEL]} ${pod.status?.phase}`;
 
 export const trimRevision = (revision: ControllerRevision): ControllerRevision =>
   hasForeignController(revision) ? { metadata: ownedIdentityOf(revision), revision: revision.revision } : revision;

@@ -19,7 +19,7 @@ import type { Feature, FeatureContext } from '../feature.ts';
 import { PolicyCheck } from '../policy-check.ts';
 import { runLoop } from '../reconcile-loop.ts';
 import { createRolloutRuns } from '../temporal/rollout-runs.ts';
-import { trimReplicaSet } from '../trim.ts';
+import { controllerKey, trimReplicaSet } from '../trim.ts';
 import { bootstrapDeployments } from './bootstrap.ts';
 import type { DeploymentConfig } from './config.ts';
 import { createDeploymentController } from './controller.ts';
@@ -50,7 +50,11 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
     ...traffic.stores,
     mode,
     deployments: caches.watch(deployments, { indexes: workloadIndexes, trim: native.inspect }),
-    replicaSets: caches.watch(replicaSets, { indexes: ownerIndexes, trim: trimReplicaSet }),
+    replicaSets: caches.watch(replicaSets, {
+      indexes: ownerIndexes,
+      trim: trimReplicaSet,
+      similarityKey: controllerKey,
+    }),
     imageLoaders: caches.watch(imageLoaders, { indexes: controllerIndex }),
     hookRuns: shared.stores.hookRuns,
     nativeController: () => (mode === 'replace' ? native.state : 'stopped'),
