@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import type { Pod } from '../crds/kubernetes.ts';
 import { eventually } from '../test/support/eventually.ts';
-import type { KubernetesClient } from './client.ts';
+import type { KubernetesClient, ListOptions } from './client.ts';
 import { untilAborted } from './deadline.ts';
 import { pods } from './resource-types.ts';
 import { listShared } from './shared-list.ts';
@@ -34,6 +35,20 @@ test('callers that arrive during a list share the next one', async () => {
   (await request(1)).resolve({ items: ['after'] });
   expect(await Promise.all([early, ...late])).toEqual([['before'], ['after'], ['after'], ['after']]);
   expect(sent).toHaveLength(2);
+});
+
+test('the items lose their managed fields, and hold equal parts once', async () => {
+  const podOf = (name: string, more = {}): Pod => ({
+    metadata: { name, ...more },
+    spec: { containers: [{ name: 'game' }] },
+  });
+  const list = async (_type: unknown, { mapItem }: ListOptions<Pod>) => ({
+    items: ['a', 'b'].map((name) => mapItem?.(podOf(name, { managedFields: [] }))),
+  });
+  const options = { namespace: 'games', labelSelector: 'app', signal: new AbortController().signal };
+  const items = await listShared({ list } as unknown as KubernetesClient, pods, options);
+  expect(items).toEqual([podOf('a'), podOf('b')]);
+  expect(items[1]?.spec).toBe(items[0]?.spec);
 });
 
 test('another namespace does not wait', async () => {
