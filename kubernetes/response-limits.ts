@@ -24,8 +24,8 @@ export const NAMESPACE_LIMITS: ResponseLimits = {
   collectionBytes: 256 * MEBIBYTE,
   pages: 1_000,
 };
-/** For a client that lists all pods of a cluster, and keeps a few fields of each. */
-export const CLUSTER_LIMITS: ResponseLimits = { ...NAMESPACE_LIMITS, collectionBytes: 2048 * MEBIBYTE };
+/** For a client that lists all pods of a cluster, and keeps a few fields of each. 150,000 pods of 23 KB take 3.2 GiB. */
+export const CLUSTER_LIMITS: ResponseLimits = { ...NAMESPACE_LIMITS, collectionBytes: 4096 * MEBIBYTE };
 
 const MAX_ERROR_BYTES = MEBIBYTE;
 /** Even an empty object takes memory in a store and its indexes. */
