@@ -59,6 +59,11 @@ describe('bench arguments', () => {
     expect(readBenchArguments(['--rounds=5', '--deployment-rounds=1']).deployments.rounds).toBe(1);
   });
 
+  test('the large cluster has the largest size that Kubernetes supports, and takes variants', () => {
+    expect(readBenchArguments([]).largeCluster).toEqual({ nodes: 5000, pods: 150_000, seconds: 20, variants: [] });
+    expect(readBenchArguments(['--cluster-variants=vms']).largeCluster.variants).toEqual(['vms']);
+  });
+
   test('runs parts in a fixed order', () => {
     expect(readBenchArguments(['--parts', 'many,speed']).parts).toEqual(['speed', 'many']);
     expect(readBenchArguments(['--parts', 'all']).parts).toEqual(PARTS);
@@ -77,7 +82,7 @@ describe('bench arguments', () => {
 
   test('rejects an unknown part and lists the valid ones', () => {
     expect(() => readBenchArguments(['--parts', 'speed,idle'])).toThrow(
-      '--parts: unknown part "idle"; expected speed, slow, hooks, large, many, budget, deployments, capacity, replicas, release, fleet, traffic, dashboard, planner, placement, vm, migration, backup, downtime or all',
+      '--parts: unknown part "idle"; expected speed, slow, hooks, large, many, budget, large-cluster, deployments, capacity, replicas, release, fleet, traffic, dashboard, planner, placement, vm, migration, backup, downtime or all',
     );
   });
 });

@@ -8,9 +8,10 @@ import { CONTENDERS, type Contender } from './contenders.ts';
 import { MIN_PODS, MIN_WORKLOADS } from './dashboard/objects.ts';
 import type { DeploymentBenchOptions } from './deployments/measure.ts';
 import type { FleetOptions } from './fleet/measure.ts';
+import { type LargeClusterOptions, VARIANTS } from './large-cluster/measure.ts';
 import { MIN_MEMBERS } from './release/objects.ts';
 import { ROWS, type SpeedOptions } from './speed/measure.ts';
-import { KINDS, type Kind } from './workloads.ts';
+import { KINDS, type Kind, POD_SHAPES, type PodShape } from './workloads.ts';
 
 /** In execution order. `large` and `many` measure growth with the number of pods and of workloads. */
 export const PARTS = [
@@ -20,6 +21,7 @@ export const PARTS = [
   'large',
   'many',
   'budget',
+  'large-cluster',
   'deployments',
   'capacity',
   'replicas',
@@ -39,6 +41,7 @@ export type Part = (typeof PARTS)[number];
 export interface BenchArguments extends SpeedOptions {
   parts: readonly Part[];
   kind: Kind;
+  podShape: PodShape;
   cpuProfile: string | undefined;
   /** Pod count of the `slow` part. */
   slowPods: number;
@@ -64,6 +67,7 @@ export interface BenchArguments extends SpeedOptions {
   /** Member counts of the `release` part. */
   members: number[];
   fleet: FleetOptions;
+  largeCluster: LargeClusterOptions;
   /** How many canaries the `traffic` part aborts. */
   aborts: number;
   /** Sizes of the `dashboard` part. */
@@ -96,6 +100,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        many       the same as the number of workloads grows; idle cost     70 minutes
                        growth     large and many
                        budget     CPU per pod, one pod at a time, and per claim, by size   15 minutes
+                       large-cluster  start, memory and CPU among 150,000 pods             3 minutes
                        deployments  a bulk edit of Deployments, against native             15 minutes
                        capacity   Temporal's load from each operation and idle object      30 minutes
                        replicas   how two controller replicas share a bulk edit             8 minutes
@@ -118,6 +123,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        many       create and roll many small workloads
                        edit       roll one small workload: time to the first pod write, and history size
   --kind KIND        gamedeployment (default), or gamestatefulset with the Parallel policy
+  --pod-shape SHAPE  speed, growth: small (default), or realistic with three containers and 60 variables
   --cpu-profile DIR  speed, growth, budget, deployments, replicas, release: write Holdfast's V8 CPU profiles to DIR/CONTENDER
   --pods N           speed: pods of the large workload (default 1000)
   --workloads N      speed, replicas: number of small workloads (default 100)
@@ -129,6 +135,12 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
   --hook-seconds N   hooks: measurement time (default 120)
   --large-pods N,N   large: numbers of pods (default 1000,3000,10000)
   --budget-pods N,N  budget: numbers of pods, each at least ${MIN_BUDGET_PODS} (default 300,3000)
+  --cluster-nodes N  large-cluster: number of nodes (default 5000)
+  --cluster-pods N   large-cluster: number of pods, a third of them Holdfast's; at least 300 (default 150000)
+  --cluster-seconds N
+                     large-cluster: measurement time of the steady state (default 20)
+  --cluster-variants A,B
+                     large-cluster: deployments and vms enable those features; paged-lists declines watch-lists
   --workload-counts N,N
                      many: numbers of workloads (default 100,300,1000)
   --idle-seconds N   many (first size), deployments, release: idle measurement time (default 60)
@@ -166,12 +178,17 @@ const OPTIONS = {
   'cpu-profile': { type: 'string' },
   edits: { type: 'string', default: '5' },
   kind: { type: 'string', default: 'gamedeployment' },
+  'pod-shape': { type: 'string', default: 'small' },
   pods: { type: 'string', default: '1000' },
   'slow-pods': { type: 'string', default: '1000' },
   'slow-seconds': { type: 'string', default: '40' },
   hooks: { type: 'string', default: '500' },
   'hook-seconds': { type: 'string', default: '120' },
   'budget-pods': { type: 'string', default: '300,3000' },
+  'cluster-nodes': { type: 'string', default: '5000' },
+  'cluster-pods': { type: 'string', default: '150000' },
+  'cluster-seconds': { type: 'string', default: '20' },
+  'cluster-variants': { type: 'string' },
   'large-pods': { type: 'string', default: '1000,3000,10000' },
   'workload-counts': { type: 'string', default: '100,300,1000' },
   workloads: { type: 'string', default: '100' },
@@ -208,7 +225,8 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     rounds: readCount('--rounds', values.rounds, 1),
     cpuProfile: values['cpu-profile'],
     edits: readCount('--edits', values.edits, 1),
-    kind: readKind(values.kind),
+    kind: readChoice('kind', values.kind, KINDS),
+    podShape: readChoice('pod-shape', values['pod-shape'], POD_SHAPES),
     pods: readCount('--pods', values.pods, 1),
     slowPods: readCount('--slow-pods', values['slow-pods'], 1),
     slowSeconds: readCount('--slow-seconds', values['slow-seconds'], 1),
@@ -233,6 +251,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
       pods: readCount('--fleet-pods', values['fleet-pods'], 10),
       seconds: readCount('--fleet-seconds', values['fleet-seconds'], 1),
     },
+    largeCluster: readLargeCluster(values),
     aborts: readCount('--aborts', values.aborts, 1),
     dashboard: {
       workloads: readCount('--dashboard-workloads', values['dashboard-workloads'], MIN_WORKLOADS),
@@ -246,6 +265,18 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     pairs: readCount('--pairs', values.pairs, 0),
     json: values.json,
     help: values.help,
+  };
+}
+
+type Values = ReturnType<typeof parseArgs<{ options: typeof OPTIONS }>>['values'];
+
+function readLargeCluster(values: Values): LargeClusterOptions {
+  const variants = values['cluster-variants'];
+  return {
+    nodes: readCount('--cluster-nodes', values['cluster-nodes'], 1),
+    pods: readCount('--cluster-pods', values['cluster-pods'], 300, 999_999),
+    seconds: readCount('--cluster-seconds', values['cluster-seconds'], 1),
+    variants: variants === undefined ? [] : readChoices('cluster-variant', variants, VARIANTS),
   };
 }
 
@@ -265,14 +296,14 @@ function readChoices<T extends string>(noun: string, text: string, choices: read
 const readCounts = (flag: string, text: string, minimum = 1, maximum?: number): number[] =>
   text.split(',').map((each) => readCount(flag, each, minimum, maximum));
 
-function readKind(text: string): Kind {
-  const kind = KINDS.find((each) => each === text);
-  if (kind === undefined) throw new Error(`--kind: unknown kind "${text}"; expected ${KINDS.join(' or ')}`);
-  return kind;
+function readChoice<T extends string>(noun: string, text: string, choices: readonly T[]): T {
+  const choice = choices.find((each) => each === text);
+  if (choice === undefined) throw new Error(`--${noun}: unknown ${noun} "${text}"; expected ${choices.join(' or ')}`);
+  return choice;
 }
 
 function readCount(flag: string, text: string, minimum: number, maximum = 99_999): number {
-  const value = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN;
+  const value = /^\d{1,6}$/.test(text) ? Number(text) : Number.NaN;
   if (value >= minimum && value <= maximum) return value;
   throw new Error(`${flag} must be a whole number from ${minimum} to ${maximum}, not "${text}"`);
 }

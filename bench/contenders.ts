@@ -11,7 +11,7 @@ import { argoRollouts, startArgoRollouts } from './argo-rollouts.ts';
 import { type ClusterOptions, withSimulatedCluster } from './cluster.ts';
 import { NATIVE_CONTROLLERS, startNativeControllers } from './native-controllers.ts';
 import { PodWatch } from './pod-watch.ts';
-import { buildCommonSpec, buildWorkload, type Kind, NAMESPACE, resourceOf } from './workloads.ts';
+import { buildCommonSpec, buildWorkload, type Kind, NAMESPACE, type PodShape, resourceOf } from './workloads.ts';
 
 /** The native Deployment controller, Holdfast with `RollingUpdate` and with `InplaceUpdate`, and Argo Rollouts. */
 export const CONTENDERS = ['native', 'rolling', 'in-place', 'argo-rollouts'] as const;
@@ -23,6 +23,7 @@ export const isHoldfast = (contender: Contender): boolean => contender !== 'nati
 export interface RunOptions extends ClusterOptions {
   /** The kind of Holdfast's workloads. */
   kind: Kind;
+  podShape: PodShape;
   /** The directory for V8 CPU profiles of Holdfast's controller. */
   cpuProfile: string | undefined;
 }
@@ -30,6 +31,7 @@ export interface RunOptions extends ClusterOptions {
 export interface Testbed {
   contender: Contender;
   kind: Kind;
+  podShape: PodShape;
   operator: Operator;
   /** The processes of the contender, without Temporal. */
   controllers: ServerProcess[];
@@ -48,7 +50,15 @@ export function withContender<T>(
     const controllers = await startContender(contender, operator, run.log);
     const podWatch = await PodWatch.start(operator.cluster);
     try {
-      return await use({ contender, kind: run.kind, operator, controllers, podWatch, log: run.log });
+      return await use({
+        contender,
+        kind: run.kind,
+        podShape: run.podShape,
+        operator,
+        controllers,
+        podWatch,
+        log: run.log,
+      });
     } finally {
       podWatch.stop();
     }
@@ -98,24 +108,24 @@ type Workload = KubernetesObject & { spec: object };
 
 /** Every contender gets the same budget. It is an absolute number, so that the rounding of percentages does not matter. */
 export function buildContenderWorkload(
-  { contender, kind }: Pick<Testbed, 'contender' | 'kind'>,
+  { contender, kind, podShape }: Pick<Testbed, 'contender' | 'kind'> & { podShape?: PodShape },
   name: string,
   pods: number,
 ): Workload {
   const maxUnavailable = Math.max(1, Math.floor(pods / 4));
   if (usesDeployments(contender))
-    return buildDeployment(name, pods, { rollingUpdate: { maxUnavailable, maxSurge: 0 } });
+    return buildDeployment(name, pods, { rollingUpdate: { maxUnavailable, maxSurge: 0 } }, podShape);
   if (contender === 'argo-rollouts') {
     // Without steps, as the other contenders have none.
-    const rollout = buildDeployment(name, pods, { canary: { maxUnavailable, maxSurge: 0 } });
+    const rollout = buildDeployment(name, pods, { canary: { maxUnavailable, maxSurge: 0 } }, podShape);
     return { ...rollout, apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' };
   }
   const type = contender === 'rolling' ? 'RollingUpdate' : 'InplaceUpdate';
-  return buildWorkload({ kind, name, pods, maxUnavailable, type });
+  return buildWorkload({ kind, name, pods, maxUnavailable, type, podShape });
 }
 
 /** Without a `strategy`, it has the default budgets. */
-export function buildDeployment(name: string, pods: number, strategy?: object): Workload {
-  const spec = { ...buildCommonSpec(name, pods), strategy };
+export function buildDeployment(name: string, pods: number, strategy?: object, podShape?: PodShape): Workload {
+  const spec = { ...buildCommonSpec(name, pods, podShape), strategy };
   return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name, namespace: NAMESPACE }, spec };
 }

@@ -29,6 +29,8 @@ import { formatFleetReport } from './fleet/report.ts';
 import { type GrowthOptions, type GrowthResult, measureGrowth } from './growth/measure.ts';
 import { formatGrowthReport } from './growth/report.ts';
 import { type HookLoad, measureHooks } from './hooks.ts';
+import { measureLargeCluster } from './large-cluster/measure.ts';
+import { formatLargeClusterReport } from './large-cluster/report.ts';
 import { type MigrationResult, measureMigration } from './migration/measure.ts';
 import { formatMigrationReport } from './migration/report.ts';
 import { measurePairs } from './pairs.ts';
@@ -136,6 +138,19 @@ async function runDowntimePart(options: BenchArguments, run: RunOptions): Promis
   );
 }
 
+/** The parts that run guests or containers. */
+async function runPartsWithRealProcesses(options: BenchArguments, run: RunOptions, print: Print): Promise<object> {
+  const vm = await runVmPart(options, run);
+  if (vm) print(formatVmReport(vm));
+  const migration = await runMigrationPart(options, run);
+  if (migration) print(formatMigrationReport(migration));
+  const backup = await runBackupPart(options, run);
+  if (backup) print(formatBackupReport(backup));
+  const downtime = await runDowntimePart(options, run);
+  if (downtime) print(formatDowntimeReport(downtime));
+  return { vm, migration, backup, downtime };
+}
+
 /** Text is printed as it becomes available, so that a later failure does not lose it. */
 async function runParts(options: BenchArguments, run: RunOptions, print: Print): Promise<object> {
   const { parts, rounds, workloads, podsEach, members, idleSeconds, capacityIdleSeconds } = options;
@@ -148,6 +163,10 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
   const growth = await runGrowthParts(options, run, print);
   const budget = parts.includes('budget') ? await measureBudget(options.budgetPods, run) : undefined;
   if (budget) print(formatBudgetReport(budget));
+  const largeCluster = parts.includes('large-cluster')
+    ? await measureLargeCluster(options.largeCluster, run)
+    : undefined;
+  if (largeCluster) print(formatLargeClusterReport(largeCluster));
   const deployments = parts.includes('deployments')
     ? await measureDeployments({ ...options.deployments, idleSeconds }, run)
     : undefined;
@@ -170,20 +189,13 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
   if (planner) print(planner.map(formatPlannerTime).join('\n'));
   const placement = parts.includes('placement') ? measurePlacement() : undefined;
   if (placement) print(formatPlacementTime(placement));
-  const vm = await runVmPart(options, run);
-  if (vm) print(formatVmReport(vm));
-  const migration = await runMigrationPart(options, run);
-  if (migration) print(formatMigrationReport(migration));
-  const backup = await runBackupPart(options, run);
-  if (backup) print(formatBackupReport(backup));
-  const downtime = await runDowntimePart(options, run);
-  if (downtime) print(formatDowntimeReport(downtime));
   return {
     speed,
     slow,
     hooks,
     growth,
     budget,
+    largeCluster,
     deployments,
     capacity,
     replicas,
@@ -193,10 +205,7 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
     dashboard,
     planner,
     placement,
-    vm,
-    migration,
-    backup,
-    downtime,
+    ...(await runPartsWithRealProcesses(options, run, print)),
   };
 }
 
@@ -206,13 +215,13 @@ async function main(): Promise<void> {
     process.stdout.write(HELP);
     return;
   }
-  const { json, kind, cpuProfile } = options;
+  const { json, kind, podShape, cpuProfile } = options;
   const kubernetes = chosenKubernetesVersion() ?? NEWEST_KUBERNETES;
   const setup = { kubernetes: KUBERNETES_RELEASES[kubernetes], processors: availableParallelism() };
   // With --json the tables go to standard error.
   const print: Print = (text) => (json ? console.error : console.log)(`${text}\n`);
   print(`Kubernetes ${setup.kubernetes}, ${setup.processors} CPUs`);
-  const run: RunOptions = { kubernetes, kind, cpuProfile, log, signal: abortOnInterrupt() };
+  const run: RunOptions = { kubernetes, kind, podShape, cpuProfile, log, signal: abortOnInterrupt() };
   const measure = (checkout?: string): Promise<object> => runParts(options, { ...run, checkout }, print);
   const results = options.pairs > 0 ? { pairs: await measurePairs(options.pairs, measure, print) } : await measure();
   if (json) console.log(JSON.stringify({ ...setup, ...results }, undefined, 2));

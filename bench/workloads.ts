@@ -7,12 +7,17 @@ import { run } from '../devstack/run.ts';
 import { waitFor } from '../devstack/wait.ts';
 import { gameDeployments, gameStatefulSets, pods as podType, type ResourceType } from '../kubernetes/resource-types.ts';
 import { runConcurrently } from './concurrency.ts';
+import { buildRealisticPodSpec } from './realistic-pod.ts';
 
 export const NAMESPACE = 'default';
 const POLL_INTERVAL_MS = 500;
 
 export const KINDS = ['gamedeployment', 'gamestatefulset'] as const;
 export type Kind = (typeof KINDS)[number];
+
+/** `small` has one container with nothing but an image. */
+export const POD_SHAPES = ['small', 'realistic'] as const;
+export type PodShape = (typeof POD_SHAPES)[number];
 
 export interface BenchWorkloadRef {
   kind: Kind;
@@ -23,6 +28,7 @@ export interface BenchWorkloadOptions extends BenchWorkloadRef {
   pods: number;
   maxUnavailable: string | number;
   type: 'InplaceUpdate' | 'RollingUpdate';
+  podShape?: PodShape;
 }
 
 export const benchImage = (version: number): string => `bench/game:${version}`;
@@ -31,9 +37,11 @@ export const imagePatch = (image: string) =>
   [{ op: 'replace', path: '/spec/template/spec/containers/0/image', value: image }] as const;
 
 /** The fields that a Deployment has too. */
-export function buildCommonSpec(name: string, pods: number) {
+export function buildCommonSpec(name: string, pods: number, podShape: PodShape = 'small') {
   const labels = { app: name };
-  const template = { metadata: { labels }, spec: { containers: [{ name: 'game', image: benchImage(1) }] } };
+  const image = benchImage(1);
+  const spec = podShape === 'small' ? { containers: [{ name: 'game', image }] } : buildRealisticPodSpec(image);
+  const template = { metadata: { labels }, spec };
   return { replicas: pods, selector: { matchLabels: labels }, template };
 }
 
@@ -48,9 +56,10 @@ export function buildWorkload({
   pods,
   maxUnavailable,
   type,
+  podShape,
 }: BenchWorkloadOptions): GameDeployment | GameStatefulSet {
   const object = { apiVersion: 'tkex.tencent.com/v1alpha1', metadata: { name, namespace: NAMESPACE } } as const;
-  const common = buildCommonSpec(name, pods);
+  const common = buildCommonSpec(name, pods, podShape);
   if (kind === 'gamedeployment')
     return {
       ...object,

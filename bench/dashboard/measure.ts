@@ -3,8 +3,9 @@ import type { Log } from '../../devstack/build.ts';
 import { launchChromium } from '../../devstack/chromium.ts';
 import { type Dashboard, startDashboard } from '../../devstack/dashboard.ts';
 import type { Operator } from '../../devstack/operator.ts';
+import { PROBE_FLAGS } from '../heap.ts';
 import { createObjects, type DashboardSize } from './objects.ts';
-import { type MemorySample, measurePageLoads, PROBE_FLAGS } from './page-loads.ts';
+import { type MemorySample, measurePageLoads } from './page-loads.ts';
 import { type OverviewTimings, timeOverview, timeWorkload, type WorkloadTimings } from './timings.ts';
 
 export interface DashboardResult {

@@ -1,13 +1,11 @@
 /** Whether the dashboard's server keeps memory or watches after its pages have closed. */
-import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import type { Dashboard } from '../../devstack/dashboard.ts';
 import type { Devstack } from '../../devstack/stack.ts';
 import { waitFor } from '../../devstack/wait.ts';
+import { readCollectedMemory } from '../heap.ts';
 import { SMALL } from './objects.ts';
 import { overviewRows, podCounts, waitUntilShown, workloadPath } from './screen.ts';
-
-export const PROBE_FLAGS = ['--expose-gc', `--import=${join(import.meta.dirname, 'memory-probe.ts')}`];
 
 const SAMPLES = 5;
 /** The other loads are of a small workload, which opens more watches and takes less time. */
@@ -43,7 +41,7 @@ export async function measurePageLoads(
     if (open === undefined) continue;
     const options = { what: 'the end of all watches', timeoutMs: WATCH_CLOSE_MS };
     const closed = await waitFor(async () => (await countOwn()) <= 0, options).then(countOwn, countOwn);
-    samples.push({ loads, ...(await readMemory(dashboard, samples.length + 1)), watches: { open, closed } });
+    samples.push({ loads, ...(await readCollectedMemory(dashboard.server)), watches: { open, closed } });
   }
   return samples;
 }
@@ -53,17 +51,4 @@ async function countWatches({ api }: Devstack): Promise<number> {
   const metrics = String((await api('GET', '/metrics')).body);
   const gauges = metrics.matchAll(/^apiserver_longrunning_requests\{.*verb="WATCH".*\} (\d+)$/gm);
   return [...gauges].reduce((sum, [, count]) => sum + Number(count), 0);
-}
-
-async function readMemory({ server }: Dashboard, sample: number): Promise<Pick<MemorySample, 'heapMb' | 'rssMb'>> {
-  if (server.pid === undefined) throw new Error(`the dashboard has exited:\n${server.tail()}`);
-  process.kill(server.pid, 'SIGUSR2');
-  const findLine = async (): Promise<string | undefined> =>
-    server
-      .tail()
-      .split('\n')
-      .find((line) => line.startsWith(`{"sample":${sample},`));
-  const line = await waitFor(findLine, { what: 'a memory sample', timeoutMs: 30_000 });
-  const { heapUsed, rss } = JSON.parse(line) as NodeJS.MemoryUsage;
-  return { heapMb: heapUsed / 1e6, rssMb: rss / 1e6 };
 }
