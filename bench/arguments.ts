@@ -3,7 +3,7 @@
 import { parseArgs } from 'node:util';
 import { MAX_MEMBERS } from '../crds/release/constants.ts';
 import { NEWEST_KUBERNETES } from '../devstack/binaries.ts';
-import { MIN_BUDGET_PODS } from './budget/measure.ts';
+import { MIN_BUDGET_PODS, SCENARIOS, type Scenario } from './budget/measure.ts';
 import { CONTENDERS, type Contender } from './contenders.ts';
 import { MIN_PODS, MIN_WORKLOADS } from './dashboard/objects.ts';
 import type { DeploymentBenchOptions } from './deployments/measure.ts';
@@ -57,6 +57,7 @@ export interface BenchArguments extends SpeedOptions {
   largePods: number[];
   /** Pod counts of the `budget` part. */
   budgetPods: number[];
+  scenarios: readonly Scenario[];
   /** Workload counts of the `many` part. */
   workloadCounts: number[];
   /** How long the `many` and `deployments` parts measure idle workloads, and the `release` part each wait. */
@@ -99,7 +100,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        large      time, CPU and memory per pod, as one workload grows      45 minutes
                        many       the same as the number of workloads grows; idle cost     70 minutes
                        growth     large and many
-                       budget     CPU per pod, one pod at a time, and per claim, by size   15 minutes
+                       budget     CPU per pod, one pod at a time, and per claim, by size   25 minutes
                        large-cluster  start, memory and CPU among 150,000 pods             3 minutes
                        deployments  a bulk edit of Deployments, against native             15 minutes
                        capacity   Temporal's load from each operation and idle object      30 minutes
@@ -122,6 +123,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        roll       roll one large workload
                        many       create and roll many small workloads
                        edit       roll one small workload: time to the first pod write, and history size
+                       replace    delete one pod every few seconds: time to its replacement
   --kind KIND        gamedeployment (default), or gamestatefulset with the Parallel policy
   --pod-shape SHAPE  speed, growth: small (default), or realistic with three containers and 60 variables
   --cpu-profile DIR  speed, growth, budget, deployments, replicas, release: write Holdfast's V8 CPU profiles to DIR/CONTENDER
@@ -135,6 +137,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
   --hook-seconds N   hooks: measurement time (default 120)
   --large-pods N,N   large: numbers of pods (default 1000,3000,10000)
   --budget-pods N,N  budget: numbers of pods, each at least ${MIN_BUDGET_PODS} (default 300,3000)
+  --scenarios A,B    budget: ${SCENARIOS.join(', ')} (default: all)
   --cluster-nodes N  large-cluster: number of nodes (default 5000)
   --cluster-pods N   large-cluster: number of pods, a third of them Holdfast's; at least 300 (default 150000)
   --cluster-seconds N
@@ -185,6 +188,7 @@ const OPTIONS = {
   hooks: { type: 'string', default: '500' },
   'hook-seconds': { type: 'string', default: '120' },
   'budget-pods': { type: 'string', default: '300,3000' },
+  scenarios: { type: 'string', default: 'all' },
   'cluster-nodes': { type: 'string', default: '5000' },
   'cluster-pods': { type: 'string', default: '150000' },
   'cluster-seconds': { type: 'string', default: '20' },
@@ -233,6 +237,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     hooks: readCount('--hooks', values.hooks, 1),
     hookSeconds: readCount('--hook-seconds', values['hook-seconds'], 1),
     budgetPods: readCounts('--budget-pods', values['budget-pods'], MIN_BUDGET_PODS),
+    scenarios: readChoices('scenario', values.scenarios, SCENARIOS),
     largePods: readCounts('--large-pods', values['large-pods']),
     workloadCounts: readCounts('--workload-counts', values['workload-counts']),
     workloads: readCount('--workloads', values.workloads, 1),

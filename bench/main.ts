@@ -161,7 +161,7 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
   const hooks = await runHooksPart(options, run);
   if (hooks) print(formatHookLoad(hooks));
   const growth = await runGrowthParts(options, run, print);
-  const budget = parts.includes('budget') ? await measureBudget(options.budgetPods, run) : undefined;
+  const budget = parts.includes('budget') ? await measureBudget(options.budgetPods, run, options.scenarios) : undefined;
   if (budget) print(formatBudgetReport(budget));
   const largeCluster = parts.includes('large-cluster')
     ? await measureLargeCluster(options.largeCluster, run)
