@@ -70,12 +70,12 @@ describe('retries', () => {
     expect(sent).toHaveLength(6);
   });
 
-  test('a write that cannot be retried before its deadline still waits until then, and counts as not sent', async () => {
+  test('a write that cannot be retried before its deadline still pauses briefly, and counts as not sent', async () => {
     const { transport, sent } = fakeTransport({ ...busy, retryAfter: '8' });
     const startedAt = performance.now();
     const { error } = await settle(new RestClient(transport, undefined).send(post, { notAfter: startedAt + 4_000 }));
     expect(error).toMatchObject({ reason: 'tooManyRequests', sent: false });
-    expect([sent.length, Math.round(performance.now() - startedAt)]).toEqual([1, 4_000]);
+    expect([sent.length, Math.round(performance.now() - startedAt)]).toEqual([1, 2_000]);
   });
 
   test("a webhook's denial with status 429 counts as sent", async () => {

@@ -34,6 +34,8 @@ const CLIENT_MARGIN_MS = 2_000;
 const MAX_ATTEMPTS = 6;
 /** Total retry budget for one request. */
 const MAX_THROTTLED_MS = 20_000;
+/** No retry follows this pause, and the cancellation of a wave has to wait for it. */
+const MAX_LAST_PAUSE_MS = 2_000;
 
 export class RestClient {
   readonly #transport: Pick<Transport, 'send'>;
@@ -64,7 +66,7 @@ export class RestClient {
       const isLast = attempt === MAX_ATTEMPTS || waitMs > remainingMs;
       // A write with a deadline is one of a batch. If it failed at once, the next one would be sent without any pause.
       if (isLast && (request.method === 'GET' || options.notAfter === undefined)) throw outcome;
-      const waitedMs = Math.max(0, Math.min(waitMs, remainingMs));
+      const waitedMs = Math.max(0, Math.min(waitMs, remainingMs, isLast ? MAX_LAST_PAUSE_MS : waitMs));
       this.#onThrottle?.({ method: request.method, waitedMs });
       if (!(await pause(waitedMs, options.signal)) || isLast) throw outcome;
     }

@@ -58,7 +58,8 @@ export class MoveResultCollector {
         }
         this.#skipped.push(writeKey(item));
         this.recordVersion('pods', outcome.pod);
-        if (item.act === 'create') this.#needsConsistentRead = true;
+        // A busy API server has enough to do without a list of the pods.
+        if (item.act === 'create' && !outcome.isUnsent) this.#needsConsistentRead = true;
         return;
       case 'taken':
         this.#skipped.push(writeKey(item));

@@ -2,6 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { getReadinessGateState, revisionOf } from '../../core/pods/predicates.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { errorFromResponse } from '../../kubernetes/error-classification.ts';
 import { eventually } from '../../test/support/eventually.ts';
 import { apiError, type Fault } from '../../test/support/fixtures/fake-cluster.ts';
 import { anAttempt, moveTargetOf, PodActivityFixture, summaryOf } from '../../test/support/fixtures/pod-activities.ts';
@@ -56,6 +57,12 @@ describe('createPods', () => {
     fixture.adopt(aPod('r2', 'lobby-new').with(clearConditions).build());
     expect(summaryOf(await run(fixture, [create]))).toEqual({ done: 1, moved: 0, unresolved: [] });
     expect(getReadinessGateState(fixture.cluster.pod('lobby-new')!)).toBe('open');
+  });
+
+  it('needs no consistent read after a create that a busy API server did not take', async () => {
+    const fixture = new PodActivityFixture();
+    fixture.cluster.fail({ verb: 'create', error: errorFromResponse(429, '', '1') });
+    expect(await run(fixture, [create])).toMatchObject({ done: 0, moved: 1, unresolved: [], quorum: false });
   });
 
   it('counts the create as done even if the readiness gate patch fails', async () => {

@@ -12,8 +12,9 @@ export type WriteOutcome =
   | { result: 'gone' }
   /**
    * Skipped: the write was not sent, or another writer changed the pod to `pod` first. It can no longer be committed.
+   * `isUnsent` marks a create that the API server never processed.
    */
-  | { result: 'moved'; pod?: Pod }
+  | { result: 'moved'; pod?: Pod; isUnsent?: true }
   /** The name is taken by `pod`, which is not the pod that was to be created. */
   | { result: 'taken'; pod: Pod }
   | { result: 'refused'; message: string }
@@ -98,6 +99,7 @@ export function resolveCreateOutcome(
   isExpectedPod: (pod: Pod) => boolean,
 ): WriteOutcome {
   if (failure.kind === 'refused' || failure.kind === 'invalid') return { result: 'refused', message: failure.message };
+  if (failure.kind === 'unsent') return { result: 'moved', isUnsent: true };
   if (found === 'unreadable') return resolveWithoutRead(failure);
   if (found === 'none') return failure.kind === 'indeterminate' ? { result: 'unknown' } : { result: 'moved' };
   return isExpectedPod(found) ? { result: 'done', pod: found } : { result: 'taken', pod: found };

@@ -144,7 +144,7 @@ export class Simulation {
       if (outcome !== 'died') {
         const written = { pods: String(outcome.version) };
         const unresolved = [...attempt.unresolved, ...outcome.unresolved];
-        return { unresolved, written, gone: [], quorum: attempt.number > 1 || outcome.isUnsure };
+        return { unresolved, written, gone: [], quorum: attempt.number > 1 };
       }
       this.#advance(1_000);
       this.#advance(10_000);
@@ -175,17 +175,15 @@ export class Simulation {
     worker: ModelWorker,
     pending: UnresolvedWrite[],
     { number, items, asOfMs }: Attempt,
-  ): { unresolved: UnresolvedWrite[]; version: number; isUnsure: boolean } | 'died' {
+  ): { unresolved: UnresolvedWrite[]; version: number } | 'died' {
     const unresolved: UnresolvedWrite[] = [];
     let version = 0;
-    let isUnsure = false;
     const pendingKeys = new Set(pending.map(keyOf));
     for (const move of items) {
       if (this.random.chance(0.3)) this.#advance(this.random.below(400));
       const isForced = move.act === 'delete' && move.force === true;
       const isTooOld = worker.isDisconnected || this.api.nowMs - asOfMs > DISRUPT_WITHIN_MS;
       if ((isUnsafeWhenStale(move) && isTooOld) || (isForced && !this.#isOnUnreachableNode(move))) {
-        isUnsure ||= move.act === 'create';
         // The same write from an earlier attempt may still commit.
         if (number > 1 || pendingKeys.has(keyOf(move))) unresolved.push(toUnresolved(move));
         continue;
@@ -214,7 +212,7 @@ export class Simulation {
         if (patchAfterGate(context, move) === 'ok') version = this.api.version;
       }
     }
-    return { unresolved, version, isUnsure };
+    return { unresolved, version };
   }
 
   /** Simulates the consistent read of the Node just before a force delete. */
