@@ -9,8 +9,10 @@ import {
   WORKLOAD_KINDS,
   workloadStoreOf,
 } from '../../activities/workload/kinds.ts';
+import { offersPods } from '../../core/claims/offer.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
+import { conditionOf } from '../../core/pods/predicates.ts';
 import { isVolumeClaimOf } from '../../core/pods/volume-claims.ts';
 import { RECORD_ANNOTATION, readRecord } from '../../core/prewarm/record.ts';
 import { isOptedIn } from '../../core/prewarm/settings.ts';
@@ -102,9 +104,13 @@ function onPodChange(queue: EventQueue, stores: Stores, change: StoreChange<Pod>
   for (const key of owners) if (key !== undefined) queue.enqueue(key, 'pods', eventClass);
 }
 
-/** Between its attempts at a refused write, a workflow sleeps for up to 30 s and does not observe the pods. */
+/**
+ * After waves without effect, a workflow sleeps for up to 30 s and does not observe the pods. The status does not always
+ * show that, so an eviction wakes it in any case. The workflow's own deletions are no evictions.
+ */
 function classifyPodChange(stores: Stores, change: StoreChange<Pod>): EventClass {
   if (!changesMembership(stores, change)) return 'recurring';
+  if (conditionOf(change.object, 'DisruptionTarget')?.status === 'True') return 'object';
   const conditions = getCachedOwner(stores, change.object)?.status?.conditions ?? [];
   return conditions.some(({ reason }) => reason === 'MoveRefused') ? 'object' : 'related';
 }
@@ -163,6 +169,9 @@ function onVolumeClaimChange(
 
 function onNodeChange(queue: EventQueue, stores: Stores, change: StoreChange<Node>): void {
   if (!hasChanged(change, nodeProjection)) return;
-  for (const key of new Set(stores.pods.byIndex(NODE_INDEX, change.object.metadata.name).map(ownerKey)))
-    if (key !== undefined) queue.enqueue(key, 'node', 'related');
+  for (const [key, [pod]] of Map.groupBy(stores.pods.byIndex(NODE_INDEX, change.object.metadata.name), ownerKey)) {
+    const owner = pod && getCachedOwner(stores, pod);
+    // A fleet's buffer cannot wait for a workflow that is backing off.
+    if (key !== undefined) queue.enqueue(key, 'node', offersPods(owner) ? 'object' : 'related');
+  }
 }

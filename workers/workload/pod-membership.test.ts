@@ -86,3 +86,19 @@ test('a lost pod wakes a workflow that is moving only if that is backing off fro
   fixture.remove('pods', member());
   expect(isWokenAfter(0)).toBe(true);
 });
+
+test('an eviction wakes a workflow that is moving, whatever its status shows', () => {
+  fixture.put('gameDeployments', lobby({ status: { moving: true } }));
+  expect(isWokenAfter(1_000)).toBe(false);
+  putPod({ conditions: [{ type: 'DisruptionTarget', status: 'True' }] }, { deletionTimestamp: '2026-01-01T00:00:00Z' });
+  expect(isWokenAfter(0)).toBe(true);
+});
+
+test('a lost node wakes the workflow of a fleet that is moving', () => {
+  const moving = lobby({ status: { moving: true } });
+  const fleet = { ...moving, spec: { ...moving.spec, fleet: {} } };
+  fixture.put('gameDeployments', fleet);
+  fixture.takeRequests();
+  fixture.put('nodes', node('Unknown'));
+  expect(isWokenAfter(1_000)).toBe(true);
+});
