@@ -20,7 +20,7 @@ import { injectLoader } from './hot-patch/inject-loader.ts';
 import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
 import type { MoveResultCollector } from './move-results.ts';
 import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing } from './patches.ts';
-import { openReadinessGate } from './readiness-gate.ts';
+import { applyFirstGate } from './readiness-gate.ts';
 import { resizePod } from './resize.ts';
 import { createVolumeClaims } from './volume-claims.ts';
 import type { WriteOutcome } from './write-outcome.ts';
@@ -91,6 +91,9 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
   return outcome.result === 'taken' ? resolveNameConflict(workload, outcome.pod) : outcome;
 }
 
+/** A gate that is slow to open must not hold up the next create. */
+const FIRST_GATE = { sendWithinMs: 500, timeoutMs: 2_000 };
+
 /**
  * Opens the readiness gate before the kubelet starts the pod, which saves the kubelet a write. If that fails, the pod
  * is still created, and the gate is left to workers/workload/readiness-gates.ts.
@@ -98,8 +101,9 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
 async function finishCreate(pod: Pod, { ports, tools, results }: MoveContext): Promise<void> {
   // Otherwise a watch that drops events goes undetected until the wave ends.
   void ports.stores.pods.whenReached(pod.metadata.resourceVersion ?? '0', { timeoutMs: 0 });
-  const opened = await openReadinessGate(tools, pod);
-  if (opened.result === 'done') results.recordVersion('pods', opened.pod);
+  const limits = { notAfter: ports.monotonicMs() + FIRST_GATE.sendWithinMs, timeoutMs: FIRST_GATE.timeoutMs };
+  const opened = await applyFirstGate(tools, pod, limits);
+  if (opened?.result === 'done') results.recordVersion('pods', opened.pod);
 }
 
 /**

@@ -3,6 +3,7 @@ import { buildFirstReadinessGate, buildReadinessGateOnPatch } from '../../core/p
 import { canOpenReadinessGate } from '../../core/pods/in-place/state.ts';
 import { getReadinessGateState, isActive } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import type { CallOptions } from '../../kubernetes/calls.ts';
 import type { Patch } from '../../kubernetes/patches.ts';
 import { pods as podType } from '../../kubernetes/resource-types.ts';
 import { classifyWriteError, type WriteOutcome } from './write-outcome.ts';
@@ -12,7 +13,8 @@ import { patchPod, type WriteTools } from './writes.ts';
 export async function openReadinessGate(tools: WriteTools, pod: Pod): Promise<WriteOutcome> {
   const canOpen = (current: Pod): boolean => isActive(current) && canOpenReadinessGate(current, tools.nowMs());
   if (!canOpen(pod)) return { result: 'moved' };
-  if (getReadinessGateState(pod) === 'absent') return applyFirstGate(tools, pod);
+  const applied = await applyFirstGate(tools, pod, { notAfter: tools.fence.notAfter?.(false) });
+  if (applied !== undefined) return applied;
   return patchPod(tools, pod, {
     body: (current) => buildReadinessGateOnPatch(current, tools.nowMs()),
     subresource: 'status',
@@ -32,14 +34,21 @@ export const buildFirstGatePatch = (pod: Pod): Extract<Patch, { kind: 'apply' }>
   body: buildFirstReadinessGate(pod),
 });
 
-/** The write is harmless whenever it commits, so a failure needs no consistent read. */
-async function applyFirstGate({ client, fence }: WriteTools, pod: Pod): Promise<WriteOutcome> {
-  if (!fence.isOpen(false)) return { result: 'moved' };
-  const options = { subresource: 'status', notAfter: fence.notAfter?.(false) } as const;
+/**
+ * The write is harmless whenever it commits, so a failure needs no consistent read. Returns undefined if the gate has a
+ * condition, or if the apply has failed for another reason than a conflict. Older API servers reject every apply to some
+ * valid pods, such as one with a nameless `imagePullSecrets` entry.
+ */
+export async function applyFirstGate(
+  { client, fence }: WriteTools,
+  pod: Pod,
+  limits: Pick<CallOptions, 'notAfter' | 'timeoutMs'>,
+): Promise<WriteOutcome | undefined> {
+  if (getReadinessGateState(pod) !== 'absent' || !fence.isOpen(false)) return undefined;
+  const options = { subresource: 'status', ...limits } as const;
   try {
     return { result: 'done', pod: await client.patch(podType, pod.metadata, buildFirstGatePatch(pod), options) };
   } catch (error) {
-    const failure = classifyWriteError(error);
-    return 'message' in failure ? { result: 'refused', message: failure.message } : { result: 'moved' };
+    return ['conflict', 'unsent'].includes(classifyWriteError(error).kind) ? { result: 'moved' } : undefined;
   }
 }

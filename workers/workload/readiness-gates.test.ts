@@ -164,6 +164,15 @@ describe('the readiness gate opener', () => {
     expect(fixture.cluster.requests).toEqual(names.map((name) => `patch pods ${name}`));
   });
 
+  it('patches a pod to which the API server cannot apply', async () => {
+    const fixture = new PodActivityFixture();
+    fixture.adopt(podWithoutConditions());
+    const patch = fixture.cluster.patch.bind(fixture.cluster);
+    fixture.cluster.patch = (type, ref, body) =>
+      body.kind === 'apply' ? Promise.reject(apiError('unavailable')) : patch(type, ref, body);
+    expect(await isOpened(fixture)).toBe(true);
+  });
+
   it('retries after a failure', async () => {
     const fixture = new PodActivityFixture();
     fixture.adopt(podWithoutConditions());

@@ -49,6 +49,7 @@ async function open(options: GateOpenerOptions, pod: Pod, signal: AbortSignal): 
   if (!shouldOpen(options, pod)) return CHECK_AGAIN;
   const outcome = await openReadinessGate({ ...options, fence: { isOpen: () => !signal.aborted } }, pod);
   if (outcome.result === 'refused') throw new Error(outcome.message);
+  if (outcome.result === 'unknown') throw new Error('the API server did not confirm the write');
   return outcome.result === 'done' || outcome.result === 'gone' ? undefined : CHECK_AGAIN;
 }
 

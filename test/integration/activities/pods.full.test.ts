@@ -140,7 +140,7 @@ describe('the write that opens the readiness gate of a new pod', () => {
     await controller.client.delete(pods, first.metadata);
     expect((await open(first)).result).toBe('moved');
     const second = await createPod('replaced');
-    expect((await open(first)).result).toBe('refused');
+    expect((await open(first)).result).toBe('gone');
     expect(await read(second)).toEqual(second);
   });
 });
