@@ -89,8 +89,10 @@ function flagsOf({ variants }: LargeClusterOptions, { cpuProfile }: RunOptions):
     ...(variants.includes('deployments') ? ['--deployments=opt-in'] : []),
     ...(variants.includes('vms') ? ['--vms'] : []),
   ];
+  // No node pulls these.
+  const images = variants.includes('vms') ? ['--vm-agent-image=bench/agent:1', '--vm-runtime-image=bench/vm:1'] : [];
   const profile = cpuProfile ? ['--cpu-prof', `--cpu-prof-dir=${cpuProfile}`] : [];
-  return { install: features, controller: features, node: [...PROBE_FLAGS, ...profile] };
+  return { install: [...features, ...images], controller: features, node: [...PROBE_FLAGS, ...profile] };
 }
 
 async function measurePhases(
