@@ -14,6 +14,7 @@ import { REMOVE_ALL_MARKS } from '../../core/workload/plan/hooks/mark-annotation
 import type { Pod } from '../../crds/kubernetes.ts';
 import { type EventRecorder, recordWarning } from '../../kubernetes/event-recorder.ts';
 import { pods as podType } from '../../kubernetes/resource-types.ts';
+import { listShared } from '../../kubernetes/shared-list.ts';
 import { type Attempt, withHeartbeat } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
 import type { WorkloadKey } from '../workload/types.ts';
@@ -66,7 +67,7 @@ export async function releasePods(
 /** Lists the pods that need release and whose names match the workload. */
 async function listUnreleasedPods({ client }: Ports, key: WorkloadKey, signal: AbortSignal): Promise<Pod[]> {
   const { namespace, kind, name } = key;
-  const { items } = await client.list(podType, { namespace, labelSelector: identityLabelOf(kind), signal });
+  const items = await listShared(client, podType, { namespace, labelSelector: identityLabelOf(kind), signal });
   return items.filter((pod) => {
     return needsRelease(pod) && hasWorkloadIdentity(kind, name, pod);
   });
