@@ -1,7 +1,7 @@
 /** Counts the plans, waves and heartbeats of Holdfast's game workloads. */
-import type { Operator } from '../devstack/operator.ts';
-import { type Sample, scrape } from './prometheus-text.ts';
-import { sum } from './statistics.ts';
+import { metricsAddressOf, type Operator } from '../devstack/operator.ts';
+import { countHeartbeats, toCalls } from './capacity/usage.ts';
+import { scrape } from './prometheus-text.ts';
 
 export interface Planning {
   plans: number;
@@ -10,23 +10,15 @@ export interface Planning {
   heartbeats: number;
 }
 
-const total = (samples: Sample[]): number => sum(samples.map(({ value }) => value));
-
-const isHeartbeat = ({ name, labels }: Sample): boolean =>
-  name === 'service_requests' &&
-  labels.service_name === 'frontend' &&
-  labels.operation === 'RecordActivityTaskHeartbeat';
-
 /** The totals since the controller started. Undefined if it is not running. */
 export async function readPlanning({ controller, stack }: Operator): Promise<Planning | undefined> {
   if (!controller.isRunning) return undefined;
-  const { args } = controller.spec;
-  const own = await scrape(args[args.indexOf('--listen') + 1]!);
+  const own = await scrape(metricsAddressOf(controller));
   const temporal = await scrape(`127.0.0.1:${stack.ports.temporalMetrics}`);
   return {
-    plans: total(own.filter(({ name }) => name === 'holdfast_plan_duration_seconds_count')),
+    plans: own.find(({ name }) => name === 'holdfast_plan_duration_seconds_count')?.value ?? 0,
     waves: controller.tail(Number.POSITIVE_INFINITY).split('"moves finished"').length - 1,
-    heartbeats: total(temporal.filter(isHeartbeat)),
+    heartbeats: countHeartbeats(toCalls(temporal)),
   };
 }
 

@@ -28,6 +28,8 @@ export interface Operator {
   temporal: Client;
 }
 
+export const metricsAddressOf = ({ spec: { args } }: ServerProcess): string => args[args.indexOf('--listen') + 1] ?? '';
+
 /** Additional flags of the two commands. */
 export interface OperatorFlags {
   install?: readonly string[];

@@ -39,7 +39,7 @@ const MEASUREMENTS: Record<Scenario, [Kind, (testbed: Testbed, pods: number, cou
 export async function measureBudget(
   sizes: readonly number[],
   run: RunOptions,
-  scenarios: readonly Scenario[] = SCENARIOS,
+  scenarios: readonly Scenario[],
 ): Promise<BudgetResult[]> {
   const count = Math.floor(Math.min(...sizes) * 0.4);
   const results: BudgetResult[] = [];

@@ -31,9 +31,13 @@ export async function measureUsage(operator: Operator, act: () => Promise<void>)
   return toUsage([...added.values()].flat(), calls);
 }
 
-export function toUsage(events: readonly HistoryEvent[], calls: Calls): Usage {
+export function countHeartbeats(calls: Calls): number {
   const heartbeats = Object.entries(calls).filter(([operation]) => operation.startsWith('RecordActivityTaskHeartbeat'));
-  return { ...countHistory(events), heartbeats: sum(heartbeats.map(([, count]) => count)), calls };
+  return sum(heartbeats.map(([, count]) => count));
+}
+
+export function toUsage(events: readonly HistoryEvent[], calls: Calls): Usage {
+  return { ...countHistory(events), heartbeats: countHeartbeats(calls), calls };
 }
 
 /** The number of events of each run, by run ID. */

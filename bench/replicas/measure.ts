@@ -1,7 +1,9 @@
 /** The `replicas` part: how two controller replicas share a bulk edit. */
+
 import { hostname } from 'node:os';
 import { LEASE_NAME } from '../../crds/api.ts';
 import type { Operator } from '../../devstack/operator.ts';
+import { metricsAddressOf } from '../../devstack/operator.ts';
 import { findPorts } from '../../devstack/ports.ts';
 import type { ServerProcess } from '../../devstack/process.ts';
 import { respondsOk } from '../../devstack/servers.ts';
@@ -86,11 +88,11 @@ async function startSecondReplica({ stack, controller }: Operator): Promise<Serv
   });
 }
 
-const describeReplica = (name: string, { pid, spec: { args } }: ServerProcess): Replica => ({
+const describeReplica = (name: string, server: ServerProcess): Replica => ({
   name,
   // The default of --identity.
-  identity: `${hostname()}-${pid}`,
-  metricsAddress: args[args.indexOf('--listen') + 1] ?? '',
+  identity: `${hostname()}-${server.pid}`,
+  metricsAddress: metricsAddressOf(server),
 });
 
 async function measureShares(

@@ -4,11 +4,11 @@ import { scrape } from '../../bench/prometheus-text.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { Condition, KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Operator } from '../../devstack/operator.ts';
+import { metricsAddressOf } from '../../devstack/operator.ts';
 import * as types from '../../kubernetes/resource-types.ts';
 import { MEMBER_SORTS, SORT_NAMES } from './mix.ts';
 import { findTokens, type Names } from './names.ts';
 import type { ProbeClient } from './probe-client.ts';
-import { metricsAddressOf } from './sample.ts';
 import type { Tenant } from './tenant.ts';
 import { listWorkflows, OPEN } from './workflows.ts';
 
@@ -83,7 +83,9 @@ export async function findOpenWorkflows({ temporal }: Operator): Promise<string[
 }
 
 export async function findMetricSeries(operator: Operator): Promise<string[]> {
-  const series = (await scrape(metricsAddressOf(operator))).map(({ name, labels }) => name + JSON.stringify(labels));
+  const series = (await scrape(metricsAddressOf(operator.controller))).map(
+    ({ name, labels }) => name + JSON.stringify(labels),
+  );
   return series.filter((each) => findTokens(each).length > 0);
 }
 

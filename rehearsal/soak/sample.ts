@@ -5,7 +5,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { readMemoryMb } from '../../bench/cpu-time.ts';
 import { scrape } from '../../bench/prometheus-text.ts';
 import { sum } from '../../bench/statistics.ts';
-import type { Operator } from '../../devstack/operator.ts';
+import { metricsAddressOf, type Operator } from '../../devstack/operator.ts';
 import * as types from '../../kubernetes/resource-types.ts';
 import type { ProbeClient } from './probe-client.ts';
 import type { Values } from './series.ts';
@@ -22,10 +22,6 @@ export async function takeSample(operator: Operator, probe: ProbeClient): Promis
   return Object.assign({}, ...(await Promise.all(parts.map((part) => part.catch(() => ({}))))));
 }
 
-export function metricsAddressOf({ controller: { spec } }: Operator): string {
-  return spec.args[spec.args.indexOf('--listen') + 1] ?? '';
-}
-
 async function readController(operator: Operator, probe: ProbeClient): Promise<Values> {
   const { controller } = operator;
   const threads = await probe.read();
@@ -34,7 +30,7 @@ async function readController(operator: Operator, probe: ProbeClient): Promise<V
     residentMb: await readMemoryMb([controller], 'VmRSS'),
     handles: sum(threads.map(({ handles }) => handles)),
     files: readdirSync(`/proc/${controller.pid}/fd`).length,
-    metricSeries: (await scrape(metricsAddressOf(operator))).length,
+    metricSeries: (await scrape(metricsAddressOf(controller))).length,
   };
 }
 
