@@ -12,6 +12,7 @@ import {
   releases,
 } from '../../kubernetes/resource-types.ts';
 import { findOwner } from '../plan/owners.ts';
+import { applications } from './applications.ts';
 import { describeSetValues } from './chart-values.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, limitWarnings, listSome, orOk, skipped, warning } from './findings.ts';
@@ -20,14 +21,6 @@ import { argsOf, ignoreForbidden, listAll } from './resources.ts';
 import { checkVisible } from './visible.ts';
 
 const COMMAND = 'argocd-watcher';
-
-const applications: ResourceType<Application> = {
-  group: 'argoproj.io',
-  version: 'v1alpha1',
-  plural: 'applications',
-  kind: 'Application',
-  namespaced: true,
-};
 
 /** A cluster in which Argo CD manages no rollout has no finding. */
 export async function checkArgoCd(context: DoctorContext): Promise<Finding[]> {
@@ -52,7 +45,7 @@ export async function checkArgoCd(context: DoctorContext): Promise<Finding[]> {
 }
 
 /** The workloads can be in another cluster, except that only a Deployment itself shows whether it has opted in. */
-function selectWithRollouts(all: Application[], plain: Deployment[]): Application[] {
+export function selectWithRollouts(all: Application[], plain: Deployment[]): Application[] {
   const optedIn = new Set(
     plain.filter(hasCanaryAnnotation).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
   );

@@ -2,6 +2,7 @@
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { WithTemporal } from '../connections.ts';
 import { checkArgoCd } from './argo-cd.ts';
+import { checkArgoCdSync } from './argo-cd-sync.ts';
 import { checkBackups } from './backups.ts';
 import type { DoctorContext } from './context.ts';
 import { checkController, checkVersions, findLeader, versionOf } from './controller.ts';
@@ -13,6 +14,7 @@ import { checkNodeAgents } from './node-agents.ts';
 import { checkNodes } from './nodes.ts';
 import { checkPermissions } from './permissions.ts';
 import { checkPolicies } from './policies.ts';
+import { checkPruning } from './pruning.ts';
 import { ignoreForbidden } from './resources.ts';
 import { checkTemporal } from './temporal.ts';
 import { checkTemporalAuth } from './temporal-auth.ts';
@@ -64,5 +66,7 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
     drains: () => checkDrains(context, configuration),
     backups: () => checkBackups(context),
     'argo-cd': () => checkArgoCd(context),
+    'argo-cd-sync': () => checkArgoCdSync(context),
+    pruning: () => checkPruning(context),
   });
 }

@@ -142,6 +142,41 @@ describe('a chart without the safe defaults', () => {
     expect((await doctor())['argo-cd']).toMatch(/^ok/);
   });
 
+  test("the warnings about an Application's options, waves and pruning end with their fixes", async () => {
+    const patch = (object: string, body: object) =>
+      cluster.kubectl('patch', object, '--type=merge', `--patch=${JSON.stringify(body)}`);
+    const rules = 'rules-7h5k92mfbt';
+    const tracked = { 'argocd.argoproj.io/instance': 'shop' };
+    await cluster.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: rules, labels: tracked } });
+    await patch('computenode/db', { metadata: { labels: tracked }, spec: { deletionPolicy: 'Delete' } });
+    const containers = [{ name: 'game', image: 'game:1', envFrom: [{ configMapRef: { name: rules } }] }];
+    await patch('gamedeployment/arena', {
+      metadata: { labels: { 'holdfast.dev/release': 'shards' } },
+      spec: { template: { spec: { containers } } },
+    });
+    const setApplication = (option: string, releaseWave: number) => {
+      const resources = [
+        { group: 'tkex.tencent.com', kind: 'GameDeployment', name: 'arena' },
+        { group: 'holdfast.dev', kind: 'Release', name: 'shards', syncWave: releaseWave },
+        { group: 'compute.holdfast.dev', kind: 'ComputeNode', name: 'db' },
+        { kind: 'ConfigMap', name: rules },
+      ].map((resource) => ({ ...resource, namespace: 'default' }));
+      const syncPolicy = { automated: { prune: true }, syncOptions: [option] };
+      return patch('application/shop', { spec: { syncPolicy }, status: { resources } });
+    };
+
+    await setApplication('ApplyOutOfSyncOnly=true', 1);
+    expect(await doctor()).toMatchObject(
+      matching({
+        'argo-cd-sync': /^warning: .* Remove ApplyOutOfSyncOnly.*\nwarning: .* than gamedeployment\/arena/,
+        pruning: /^warning: .* computenode\/db .*\nwarning: .* configmap\/rules-.* PruneLast=true/,
+      }),
+    );
+    await setApplication('PruneLast=true', 0);
+    await patch('computenode/db', { spec: { deletionPolicy: 'Retain' } });
+    expect(await doctor()).toMatchObject(matching({ 'argo-cd-sync': /^ok/, pruning: /^ok/ }));
+  });
+
   test('--before-uninstall names a match on a cordoned node, and the certificates that stay', async () => {
     await cluster.apply({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'old' }, spec: { unschedulable: true } });
     await cluster.apply({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default' } });
