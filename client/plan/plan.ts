@@ -15,6 +15,7 @@ import { type Draft, forEach, keyOf, newPlan } from './drafts.ts';
 import { type DryRunOptions, dryRunApply, MissingNamespaceError } from './dry-run.ts';
 import { addEffects } from './effects.ts';
 import { addMissingNeeds, findRemovedNeeds } from './needs.ts';
+import { addPitfalls } from './pitfalls.ts';
 import { type ManifestDocument, type NamespaceChoice, selectTargets, type Target } from './targets.ts';
 import type { ApplyPlan, ObjectPlan } from './types.ts';
 
@@ -47,6 +48,7 @@ export async function planApply(client: KubernetesClient, request: PlanRequest):
   const context = { reader, inputs, skipped, others, deleted, isClientDryRun, nowMs: request.nowMs };
   const { drafts: all, blockers } = await addEffects(drafts, context);
   await addMissingNeeds(all, context);
+  await addPitfalls(all, context);
   blockers.push(...(await findRemovedNeeds(all, context)));
   const objects = all.map(withoutSecrets);
   return { objects, skipped, deletions: deletions.map(toDeletion), blockers, notes: reader.listNotes() };
