@@ -1,4 +1,5 @@
-/** Writes the field and CLI reference. With `--verify`, reports the committed pages that are out of date. */
+/** Writes the field and CLI reference, and the chart of speeds. With `--verify`, reports the committed pages that are out of date. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildProgram } from '../../cli/command.ts';
 import { KIND_DEFINITIONS } from '../../crds/definition.ts';
@@ -6,6 +7,9 @@ import { gameDeploymentDefinition } from '../../crds/game-deployment.ts';
 import { writeOrVerify } from '../../deploy/generated-files.ts';
 import { renderCommands } from './commands.ts';
 import { type PageOptions, renderFields } from './fields.ts';
+import { renderSpeedChart } from './speed-chart.ts';
+
+const DOCS = join(import.meta.dirname, '..');
 
 const LIFECYCLE_HOOKS = {
   'spec.preInplaceUpdateStrategy': '`preDeleteUpdateStrategy`',
@@ -37,4 +41,7 @@ for (const definition of KIND_DEFINITIONS) {
   const name = definition.kind.replace(/\B[A-Z]/g, '-$&').toLowerCase();
   files[`${name}.md`] = page('crds/', renderFields(definition, PAGE_OPTIONS[definition.kind]));
 }
-writeOrVerify(join(import.meta.dirname, '..', 'reference'), files);
+writeOrVerify(join(DOCS, 'reference'), files);
+writeOrVerify(join(DOCS, 'images'), {
+  'performance.svg': renderSpeedChart(readFileSync(join(DOCS, 'performance.md'), 'utf8')),
+});
