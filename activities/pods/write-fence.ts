@@ -5,12 +5,12 @@
 import type { Attempt } from '../attempt.ts';
 
 /** A move attempt times out after 60 s. The last 20 s are reserved for in-flight requests to finish or time out. */
-export const SEND_WINDOW_MS = 40_000;
+const SEND_WINDOW_MS = 40_000;
 /**
  * Maximum age of the observed state when a disruptive write is sent. It ensures that changes by other actors are taken
  * into account within 5 s, even in a slow batch.
  */
-export const MAX_DISRUPTIVE_PLAN_AGE_MS = 4_500;
+const MAX_DISRUPTIVE_PLAN_AGE_MS = 4_500;
 /**
  * A longer freeze may have exceeded the 10 s heartbeat timeout, so Temporal may have retried the activity elsewhere.
  */

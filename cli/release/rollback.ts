@@ -52,7 +52,7 @@ function withRemotes(
   );
 }
 
-export function formatRollback(plan: RollbackPlan, dryRun: boolean): string {
+function formatRollback(plan: RollbackPlan, dryRun: boolean): string {
   const { release, from, to } = plan;
   const subject = `release/${release.metadata.name}`;
   const freeze = release.status?.freeze;

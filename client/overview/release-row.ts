@@ -15,7 +15,7 @@ const WAITS: Readonly<Record<string, Badge>> = {
   RunningHook: { tone: 'progressing', label: 'Running hook' },
 };
 
-export const findCurrentStatus = ({ status }: Release): StageStatus | undefined =>
+const findCurrentStatus = ({ status }: Release): StageStatus | undefined =>
   status?.stages?.find(({ name }) => name === status.currentStage);
 
 export function toReleaseRow(release: Release): Row {

@@ -19,7 +19,7 @@ export interface PowerCommand extends PowerCommandInput {
   atMs: number;
 }
 
-export const MIGRATION_COMMANDS = ['migrate', 'abortMigration'] as const;
+const MIGRATION_COMMANDS = ['migrate', 'abortMigration'] as const;
 export type MigrationCommandName = (typeof MIGRATION_COMMANDS)[number];
 
 /** The result's `sequence` is that of `status.migration`. */

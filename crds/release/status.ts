@@ -16,7 +16,7 @@ import {
   MAX_STAGES,
 } from './constants.ts';
 
-export const RELEASE_PHASES = ['Progressing', 'Paused', 'Blocked', 'Halted', 'Aborted', 'Completed'] as const;
+const RELEASE_PHASES = ['Progressing', 'Paused', 'Blocked', 'Halted', 'Aborted', 'Completed'] as const;
 
 const text = z.string().max(4096);
 const word = z.string().max(64);

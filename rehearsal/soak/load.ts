@@ -12,7 +12,7 @@ import { Tenant } from './tenant.ts';
 
 export const TENANTS = 30;
 /** All workloads but those of the first namespace are replaced at this age, so the cluster reaches a steady state. */
-export const LIFETIME_MINUTES = 30;
+const LIFETIME_MINUTES = 30;
 /** The first namespace is never replaced, and gets this share of the actions, so that it reaches the limits. */
 const FIRST_TENANT_SHARE = 0.25;
 const ACTION_INTERVAL_SECONDS = 6;

@@ -1,5 +1,5 @@
 /** Each step is an activity type, so the names must not change. */
-export const BACKUP_STEPS = [
+const BACKUP_STEPS = [
   'addBackupFinalizer',
   'createBackupPod',
   'updateBackupPod',

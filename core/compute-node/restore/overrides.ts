@@ -9,7 +9,7 @@ export function wantedNodeOf({ spec, status }: ComputeNode): string | undefined 
   return nodeName === status?.recovery?.ignoredNodeName ? undefined : nodeName;
 }
 
-export const namesVolumeClaim = ({ spec }: ComputeNode, name: string): boolean =>
+const namesVolumeClaim = ({ spec }: ComputeNode, name: string): boolean =>
   spec.root.claimName === name || spec.dataDisks?.some(({ claimName }) => claimName === name) === true;
 
 /** An entry ends once the spec names the replacement, or the disk has left both the spec and the pod. */

@@ -13,7 +13,7 @@ export const WAVE_SIZE = 200;
 /** The maximum number of moves in an observation's payload. */
 const MAX_MOVES = 1_000;
 /** An observation returns at the latest this long after the last change. */
-export const OBSERVE_IDLE_TIMEOUT_MS = 60_000;
+const OBSERVE_IDLE_TIMEOUT_MS = 60_000;
 
 export interface WaveDecisionInput {
   plan: Plan;

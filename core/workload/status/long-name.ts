@@ -4,7 +4,7 @@ import { ID_SUFFIX_LENGTH, MAX_WORKFLOW_ID_LENGTH, objectWorkflowId } from '../.
 import type { Finding } from './stalled.ts';
 
 /** Reason of a Warning event, and of `Stalled` and `Ready=False` once the limit has stopped the workload. */
-export const NAME_TOO_LONG = 'NameTooLong';
+const NAME_TOO_LONG = 'NameTooLong';
 
 /** Undefined if all workflow IDs of the workload fit. */
 export function describeLongName({ kind, metadata }: Pick<GameWorkload, 'kind' | 'metadata'>): Finding | undefined {

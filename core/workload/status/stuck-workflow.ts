@@ -5,7 +5,7 @@ import { formatStatusMessage } from '../../util/status-message.ts';
 import { type Finding, hasStalledCondition } from './stalled.ts';
 
 /** Reason of `Stalled` and of `Ready=False` while a workflow task of the workload or of its rollout keeps failing. */
-export const WORKFLOW_TASK_FAILED = 'WorkflowTaskFailed';
+const WORKFLOW_TASK_FAILED = 'WorkflowTaskFailed';
 
 /**
  * A stuck workflow and the problems that Temporal reports, e.g. `cause=WorkflowTaskFailedCauseNonDeterministicError`.

@@ -13,7 +13,7 @@ export const DEBIAN_GUEST_PREREQUISITES: readonly Prerequisite[] = [
 ];
 
 /** Returns the path of the cached qcow2 file. */
-export function buildDebianDisk(): Promise<string> {
+function buildDebianDisk(): Promise<string> {
   const script = join(import.meta.dirname, 'build-disk.sh');
   return cachedBuild(`debian-${fingerprintSources('test/e2e/cloud-init/build-disk.sh')}.qcow2`, async (output) => {
     // In their own namespace, mmdebstrap's mounts cannot outlive an interrupted build.

@@ -3,7 +3,7 @@ import type { Command } from '../../../crds/command.ts';
 import type { Commands } from '../../support/commands.ts';
 
 export const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] as const;
-export const THREE_PAUSES = [{ partition: 1, pause: {} }, { pause: {} }, { pause: {} }];
+const THREE_PAUSES = [{ partition: 1, pause: {} }, { pause: {} }, { pause: {} }];
 
 interface CanaryOptions {
   namespace?: string;

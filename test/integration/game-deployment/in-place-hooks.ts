@@ -49,7 +49,7 @@ export async function createLobbyWithHooks(
   return { setResponse, requestCount: (name: string) => target.requestCount(pathOf(name)) };
 }
 
-export const listMarkAnnotations = async (ns: GameNamespace<GameWorkload>) =>
+const listMarkAnnotations = async (ns: GameNamespace<GameWorkload>) =>
   (await ns.pods()).flatMap(({ metadata: { annotations = {} } }) =>
     Object.keys(annotations).filter((key) => /^holdfast.dev.(move|updated)$|game-pod-deleting/.test(key)),
   );

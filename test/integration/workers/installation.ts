@@ -87,7 +87,7 @@ export class Installation {
 }
 
 /** A long-running `holdfast` command whose output is collected through a pipe. */
-export class WatchedCommand {
+class WatchedCommand {
   readonly #child: ChildProcess;
   #stderr = '';
   text = '';

@@ -28,7 +28,7 @@ const describe = ({ cluster, name, node, data }: Volume) =>
   `disk ${name} (${data}) on ${node ?? `a claim of ${cluster}`}`;
 
 /** A backup stands in for a disk only until a guest has used that disk. */
-export function isLastCopy(world: World, volume: Volume) {
+function isLastCopy(world: World, volume: Volume) {
   const { cluster, data, bootCount } = volume;
   const backups = bootCount === 0 ? [...world.bucket.values()] : [];
   const others = [...world.listVolumes(cluster), ...backups].filter((each) => each !== volume);

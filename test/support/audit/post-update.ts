@@ -23,7 +23,7 @@ const hasPostUpdateHook = ({ spec }: GameWorkload): boolean => spec.postInplaceU
 
 const isHot = ({ spec }: GameWorkload): boolean => spec.updateStrategy?.type === 'HotPatchUpdate';
 
-export function getPendingAttempt({ metadata }: Pod): string | undefined {
+function getPendingAttempt({ metadata }: Pod): string | undefined {
   const mark = metadata.annotations?.['holdfast.dev/updated'];
   if (mark === undefined) return undefined;
   const { attempt } = JSON.parse(mark) as { attempt?: string };

@@ -59,7 +59,7 @@ export interface FaultProxy {
 }
 
 /** The resources that the controller writes during a rollout. */
-export const DEFAULT_COUNTED_RESOURCES = [
+const DEFAULT_COUNTED_RESOURCES = [
   'pods',
   'pods/status',
   'controllerrevisions',

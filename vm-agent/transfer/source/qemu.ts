@@ -10,9 +10,9 @@ const outgoing = (drive: Drive): string => `outgoing-${drive}`;
 /** qemu's main loop waits while it connects, and with it the guest's I/O. */
 const CONNECT_SECONDS = 3;
 
-export const MIGRATION_CAPABILITIES: readonly string[] = ['pause-before-switchover', 'auto-converge', 'events'];
+const MIGRATION_CAPABILITIES: readonly string[] = ['pause-before-switchover', 'auto-converge', 'events'];
 /** qemu's default bandwidth of 128 MiB/s would keep many guests from converging. */
-export const MIGRATION_PARAMETERS = { 'downtime-limit': 100, 'max-bandwidth': 2 ** 34 };
+const MIGRATION_PARAMETERS = { 'downtime-limit': 100, 'max-bandwidth': 2 ** 34 };
 
 interface Job {
   device: string;

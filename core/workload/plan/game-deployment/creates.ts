@@ -28,7 +28,7 @@ function countOccupied({ active, terminal, input }: DeploymentSnapshot): number 
 }
 
 /** Returns the number of pods to create, which is negative if there is a surplus. */
-export function countMissingPods(snapshot: DeploymentSnapshot): number {
+function countMissingPods(snapshot: DeploymentSnapshot): number {
   const { active, input, limits } = snapshot;
   const wanted = Math.min(limits.replicas + countUsableSurge(snapshot), getBatchLimit(input, active));
   return wanted - countOccupied(snapshot);
