@@ -7,6 +7,7 @@ const GROUPS: Record<string, string> = {
   GameDeployment: 'tkex.tencent.com',
   Deployment: 'apps',
   Release: 'holdfast.dev',
+  ComputeNode: 'compute.holdfast.dev',
   HTTPRoute: 'gateway.networking.k8s.io',
 };
 const STEPS = [{ partition: 1 }, { pause: {} }];
@@ -52,6 +53,18 @@ test('a Release and its members need one wave', async () => {
   expect(await check([[MEMBER], [RELEASE]])).toEqual(warns('release/shards .* gamedeployment/eu, .*sync-wave: "1"'));
   expect(await check([[RELEASE], [MEMBER]])).toEqual(warns('sync-wave: "0"'));
   expect(await check([[game('other')], [RELEASE, MEMBER]])).toEqual(OK);
+});
+
+test('a VM may be in an earlier wave than its Release, but not in a later one', async () => {
+  const vm = anObject('ComputeNode', 'default/db', {}, { labels: { 'holdfast.dev/release': 'shards' } });
+  expect(await check([[vm], [RELEASE]])).toEqual(OK);
+  expect(await check([[RELEASE], [vm]])).toEqual(warns('computenode/db'));
+});
+
+test('gives no all-clear for an Application whose workloads are in another cluster', async () => {
+  const resources = [{ group: GROUPS.GameDeployment, kind: 'GameDeployment', ...LOBBY.metadata }];
+  const context = doctorContext([anObject('Application', 'argocd/shop', { status: { resources } })]);
+  expect(linesOf(await checkArgoCdSync(context))).toEqual([expect.stringMatching(/^skipped: .*application\/shop/)]);
 });
 
 test('a canary that is ahead of another needs a rollbackWindow', async () => {

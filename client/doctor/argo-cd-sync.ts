@@ -8,7 +8,7 @@ import { applications, keyOfResource, syncOptionsOf } from './applications.ts';
 import { selectWithRollouts } from './argo-cd.ts';
 import { canaryOf, hasSteps, releaseOf } from './canaries.ts';
 import type { DoctorContext } from './context.ts';
-import { type Finding, limitWarnings, listSome, orOk, warning } from './findings.ts';
+import { type Finding, limitWarnings, listSome, orOk, skipped, warning } from './findings.ts';
 import { argsOf, ignoreForbidden, listAll } from './resources.ts';
 
 const WAVE_ANNOTATION = 'argocd.argoproj.io/sync-wave';
@@ -30,14 +30,21 @@ export async function checkArgoCdSync({ client }: DoctorContext): Promise<Findin
     MEMBER_TYPES.filter((type) => type !== deployments).map((type) => listAll(client, type)),
   );
   const objects = new Map([...plain, ...others.flat()].map((object) => [keyOf(object), object]));
-  const warnings = withRollouts.flatMap((application) => {
-    const placed = (application.status?.resources ?? []).flatMap((resource) => {
+  const place = (application: Application): Placed[] =>
+    (application.status?.resources ?? []).flatMap((resource) => {
       const object = objects.get(keyOfResource(resource));
       return object === undefined || resource.requiresPruning ? [] : { object, wave: resource.syncWave ?? 0 };
     });
-    return [judgeOptions, judgeReleaseWaves, judgeCanaryWaves].flatMap((judge) => judge(application, placed));
-  });
-  return orOk(limitWarnings(warnings), 'No sync option or sync wave of an Application works against its rollouts');
+  const warnings = withRollouts.flatMap((application) =>
+    [judgeOptions, judgeReleaseWaves, judgeCanaryWaves].flatMap((judge) => judge(application, place(application))),
+  );
+  // A central Argo CD has the Applications of other clusters.
+  const unseen = withRollouts.filter((application) => place(application).length === 0).map(argsOf);
+  const notes = unseen.length === 0 ? [] : [skipped(`Found no workload of ${listSome(unseen)} in this cluster`)];
+  return orOk(
+    [...limitWarnings(warnings), ...notes],
+    'No sync option or sync wave of an Application works against its rollouts',
+  );
 }
 
 function judgeOptions(application: Application, placed: Placed[]): Finding[] {
@@ -60,9 +67,10 @@ function judgeReleaseWaves(application: Application, placed: Placed[]): Finding[
     ({ group, kind }) => group === releases.group && kind === releases.kind,
   );
   return (own ?? []).flatMap(({ namespace, name, syncWave = 0 }) => {
-    const apart = placed.filter(
-      ({ object, wave }) => object.metadata.namespace === namespace && releaseOf(object) === name && wave !== syncWave,
-    );
+    const apart = placed
+      .filter(({ object }) => object.metadata.namespace === namespace && releaseOf(object) === name)
+      // A VM is Healthy while it waits for its restart, so it does not hold back a later wave.
+      .filter(({ object, wave }) => (object.kind === 'ComputeNode' ? wave > syncWave : wave !== syncWave));
     if (apart.length === 0) return [];
     return warning(
       `In ${argsOf(application)}, release/${name} is in another sync wave than ${namesOf(apart)}, so each will wait for the other`,
