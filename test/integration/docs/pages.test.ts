@@ -49,7 +49,7 @@ const pagesBelow = (folder: string): string[] =>
     .map((name) => `${folder}/${name}`);
 
 const TOP_LEVEL = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'SECURITY.md'];
-const ALL = [...TOP_LEVEL, 'bench/README.md', ...pagesBelow('docs'), ...pagesBelow('examples')];
+const ALL = [...TOP_LEVEL, ...pagesBelow('bench'), ...pagesBelow('docs'), ...pagesBelow('examples')];
 
 test.each(ALL)('the links in %s resolve', (path) => {
   const links = [...read(path).matchAll(/\]\(([^)\s]+)\)/g)].map(([, link = '']) => link);
