@@ -22,7 +22,7 @@ import { printWarnings } from '../output.ts';
 import { formatTimeSince } from '../table.ts';
 import { parseBackupName } from '../targets.ts';
 import { formatInstant } from './backup-columns.ts';
-import { addRequestOptions, type RequestFlags, readTimeoutSeconds } from './request.ts';
+import { addRequestOptions, addTimeoutOption, type RequestFlags, readTimeoutSeconds } from './request.ts';
 import { restoreInPlace } from './restore-in-place.ts';
 
 interface WaitFlags extends NamespaceFlags {
@@ -64,7 +64,7 @@ export function addBackupCommands(parent: Command): void {
     .option('--name <name>', 'create a copy with this name, and a new UUID and MAC address')
     .option('--storage-class <name>', 'StorageClass of all claims (default: the one that each had)')
     .option('--dry-run', 'check the objects and print them as YAML, without creating them');
-  addRequestOptions(restore, `${TIMEOUT_SECONDS}`)
+  addRequestOptions(restore, `${TIMEOUT_SECONDS}s`)
     .addHelpText('after', RESTORE_HELP)
     .action((backup: string, flags: RestoreFlags) =>
       (flags.inPlace ? runRestoreInPlace : runRestore)(parseBackupName(backup), flags),
@@ -72,9 +72,8 @@ export function addBackupCommands(parent: Command): void {
   const forget = parent
     .command('forget')
     .description('Removes a backup and its data from its repository. This cannot be undone.')
-    .argument('<backup>', BACKUP_ARGUMENT)
-    .option('--timeout <seconds>', `how long to wait for the outcome (default: ${TIMEOUT_SECONDS})`)
-    .option('--no-wait', 'exit as soon as the request is stored');
+    .argument('<backup>', BACKUP_ARGUMENT);
+  addTimeoutOption(forget, `${TIMEOUT_SECONDS}s`).option('--no-wait', 'exit as soon as the request is stored');
   addClusterOptions(addNamespaceOption(forget))
     .addHelpText('after', '\nExamples:\n  holdfast vm forget db-monday')
     .action((backup: string, flags: WaitFlags) => runForget(parseBackupName(backup), flags));

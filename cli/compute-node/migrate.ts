@@ -59,7 +59,7 @@ export function addMigrateCommand(parent: Command): void {
       '--force',
       'with --abort: take the disk back from a target whose node is powered off and has the taint node.kubernetes.io/out-of-service; any writes there are lost',
     );
-  addRequestOptions(command, `${MIGRATION_TIMEOUT_SECONDS}, or ${DEFAULT_TIMEOUT_SECONDS} with --abort`)
+  addRequestOptions(command, `${MIGRATION_TIMEOUT_SECONDS}s, or ${DEFAULT_TIMEOUT_SECONDS}s with --abort`)
     .addHelpText('after', HELP)
     .action((vmName: string, flags: MigrateFlags) => runMigrateCommand(parseVmName(vmName), flags));
 }

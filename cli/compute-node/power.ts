@@ -12,7 +12,6 @@ import {
   addRequestOptions,
   DEFAULT_TIMEOUT_SECONDS,
   type RequestFlags,
-  readSeconds,
   readTimeoutSeconds,
   sendRequest,
 } from './request.ts';
@@ -44,7 +43,7 @@ export function addPowerCommand(parent: Command, name: PowerCommandName): void {
         'how long the guest has to shut down before its power is cut (default: spec.terminationGracePeriodSeconds)',
       );
   }
-  const defaultTimeout = `${DEFAULT_TIMEOUT_SECONDS}${name === 'start' ? '' : ' plus the grace period'}`;
+  const defaultTimeout = `${DEFAULT_TIMEOUT_SECONDS}s${name === 'start' ? '' : ' plus the grace period'}`;
   const examples = EXAMPLES[name].map((rest) => `  holdfast vm ${name} db-1 ${rest}`);
   addRequestOptions(command, defaultTimeout)
     .addHelpText('after', `\nExamples:\n${examples.join('\n')}`)
@@ -73,6 +72,13 @@ async function runPowerCommand(name: PowerCommandName, vmName: string, flags: Po
 function readInput({ hard, gracePeriod, reason }: PowerFlags): Omit<PowerCommandInput, 'by'> {
   if (hard && gracePeriod !== undefined)
     throw new UserFacingError('--hard cuts the power at once, so it takes no --grace-period', { exitCode: 2 });
-  const gracePeriodSeconds = readSeconds('--grace-period', gracePeriod, MAX_GRACE_SECONDS);
-  return { mode: hard ? 'Hard' : undefined, gracePeriodSeconds, reason };
+  return { mode: hard ? 'Hard' : undefined, gracePeriodSeconds: readGraceSeconds(gracePeriod), reason };
+}
+
+function readGraceSeconds(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const seconds = Number.parseInt(text, 10);
+  if (/^\d+s?$/.test(text) && seconds <= MAX_GRACE_SECONDS) return seconds;
+  const rule = `must be a whole number of seconds, at most ${MAX_GRACE_SECONDS}`;
+  throw new UserFacingError(`--grace-period is "${text}": ${rule}`, { exitCode: 2 });
 }

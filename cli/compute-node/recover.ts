@@ -65,7 +65,7 @@ export function addRecoverCommand(parent: Command): void {
     .option('--force', 'for a deleted Node: confirm that its machine is off')
     .option('--dry-run', "show each VM's backup, and change nothing")
     .option('-A, --all-namespaces', 'recover the VMs of all namespaces; not with names');
-  addRequestOptions(command, `${TIMEOUT_SECONDS}`)
+  addRequestOptions(command, `${TIMEOUT_SECONDS}s`)
     .addHelpText('after', HELP)
     .action((names: string[], flags: RecoverFlags) =>
       runRecoverCommand(

@@ -8,6 +8,7 @@ import type {
   RestoreCommandInput,
 } from '../../core/compute-node/commands.ts';
 import { UserFacingError } from '../../core/errors.ts';
+import { parseDurationMs } from '../../core/hooks/duration.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { NamespaceFlags } from '../cluster.ts';
 import { addPathOptions, type PathFlags, sendCommand } from '../command-path.ts';
@@ -21,13 +22,14 @@ export interface RequestFlags extends NamespaceFlags, PathFlags {
 }
 
 export const DEFAULT_TIMEOUT_SECONDS = 300;
-const MAX_TIMEOUT_SECONDS = 86_400;
+const MAX_TIMEOUT_HOURS = 24;
+
+export const addTimeoutOption = (command: Command, defaultTimeout: string): Command =>
+  command.option('--timeout <duration>', `how long to wait, such as 90s or 10m (default: ${defaultTimeout})`);
 
 export function addRequestOptions(command: Command, defaultTimeout: string): Command {
-  command
-    .option('--reason <text>', 'reason to record with the command')
-    .option('--timeout <seconds>', `how long to wait for the outcome (default: ${defaultTimeout})`)
-    .option('--no-wait', 'exit as soon as the command is accepted');
+  command.option('--reason <text>', 'reason to record with the command');
+  addTimeoutOption(command, defaultTimeout).option('--no-wait', 'exit as soon as the command is accepted');
   return addTemporalOptions(addClusterOptions(addNamespaceOption(addPathOptions(command))));
 }
 
@@ -50,13 +52,11 @@ export function sendRequest<Name extends VmCommandName>(
   });
 }
 
-export const readTimeoutSeconds = ({ timeout }: RequestFlags): number | undefined =>
-  readSeconds('--timeout', timeout, MAX_TIMEOUT_SECONDS);
-
-/** Also accepts `30s`, as kubectl's `--timeout` does. */
-export function readSeconds(flag: string, text: string | undefined, max: number): number | undefined {
-  if (text === undefined) return undefined;
-  const seconds = Number.parseInt(text, 10);
-  if (/^\d+s?$/.test(text) && seconds <= max) return seconds;
-  throw new UserFacingError(`${flag} is "${text}": must be a whole number of seconds, at most ${max}`, { exitCode: 2 });
+/** A plain number counts seconds. */
+export function readTimeoutSeconds({ timeout }: Pick<RequestFlags, 'timeout'>): number | undefined {
+  if (timeout === undefined) return undefined;
+  const ms = parseDurationMs(/^\d+$/.test(timeout) ? `${timeout}s` : timeout);
+  if (ms !== undefined && ms <= MAX_TIMEOUT_HOURS * 3_600_000) return Math.round(ms) / 1000;
+  const rule = `must be a duration such as 90s or 10m, at most ${MAX_TIMEOUT_HOURS}h`;
+  throw new UserFacingError(`--timeout is "${timeout}": ${rule}`, { exitCode: 2 });
 }

@@ -36,7 +36,7 @@ export function addUndoRestoreCommand(parent: Command): void {
     .command('undo-restore')
     .description('Returns a VM to the disks that it had before its latest restore in place.')
     .argument('<name>', 'name of the ComputeNode');
-  addRequestOptions(command, `${DEFAULT_TIMEOUT_SECONDS}`)
+  addRequestOptions(command, `${DEFAULT_TIMEOUT_SECONDS}s`)
     .addHelpText('after', UNDO_HELP)
     .action((name: string, flags: RequestFlags) => runUndo(parseVmName(name), flags));
 }
