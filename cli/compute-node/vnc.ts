@@ -51,6 +51,7 @@ async function serve(name: string, flags: VncFlags): Promise<void> {
   });
   const { port } = server.address() as AddressInfo;
   process.stdout.write(`Serving the screen of ${name} at vnc://${HOST}:${port}. Press Ctrl-C to stop.\n`);
+  process.stderr.write('Warning: the port asks for no password, so every user of this machine can connect.\n');
 }
 
 async function relay(name: string, flags: VncFlags, viewer: Socket): Promise<void> {

@@ -123,6 +123,7 @@ test('vnc reaches a member cluster, and keeps listening after a lost connection'
   const { output } = openVnc('remote', '--cluster-context', 'member');
   (await member.nextExec()).print('RFB');
   await eventually('the port is printed', () => output.stdout, { until: (text) => text.includes('vnc://') });
+  await expect.poll(() => output.stderr).toContain('Warning: the port asks for no password');
   for (const losses of [1, 2]) {
     const viewer = connect(Number(/:(\d+)/.exec(output.stdout)![1]), '127.0.0.1');
     const exec = await member.nextExec();
