@@ -24,3 +24,16 @@ test('groups the nodes by their reason', () => {
     { status: 'warning', message: 'Only VMs in User mode can be placed on b: no TAP' },
   ]);
 });
+
+test("warns of the nodes that have disks on the kubelet's file system", () => {
+  const disks = [{ id: 'disk' }];
+  const agents = [
+    agent('shared', READY, { disks, sharesKubeletFileSystem: true }),
+    agent('empty', READY, { disks: [], sharesKubeletFileSystem: true }),
+    agent('separate', READY, { disks, sharesKubeletFileSystem: false }),
+    agent('old', READY, { disks }),
+  ];
+  expect(judgeNodeAgents(agents)).toMatchObject([
+    { status: 'warning', message: expect.stringContaining("the kubelet's file system on shared. ") },
+  ]);
+});

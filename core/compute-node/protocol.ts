@@ -187,6 +187,8 @@ export interface NodeReport {
   knowsTemporaryKeys?: boolean;
   /** Whether expiring disks should give way. Absent for the agents before 0.5, which ignore `EXPIRY_LINK`. */
   isShortOfSpace?: boolean;
+  /** Whether disks that grow take space from the kubelet. Only `holdfast doctor` reads it. Absent before 0.5. */
+  sharesKubeletFileSystem?: boolean;
 }
 
 /** What a node offers to VMs. The images are those of its running node agent, so they are known to be on the node. */

@@ -13,7 +13,7 @@ import { copyDevices, selectDevices } from './devices.ts';
 import { createDiskLister } from './disks.ts';
 import { NodeAgent } from './node-agent.ts';
 import { CHECK_DIRECTORY, DEVICE_DIRECTORY, HOST_DEV, PLUGIN_DIRECTORY, READINESS_PORT } from './settings.ts';
-import { isShortOfSpace } from './space.ts';
+import { isOnOneFileSystem, isShortOfSpace } from './space.ts';
 import { readSharedTopology } from './topology.ts';
 
 /** Runs until SIGTERM. `args` are the arguments after `node`. @throws Error if the node cannot run VMs. */
@@ -26,6 +26,7 @@ export async function runNodeAgent(args: string[]): Promise<void> {
   const listDisks = createDiskLister(DISK_ROOT, log);
   const cpu = accelerator === 'kvm' ? cpuFingerprint(readFileSync('/proc/cpuinfo', 'utf8')) : undefined;
   const cpuSupport = readCpuSupport(CHECK_DIRECTORY);
+  const sharesKubeletFileSystem = isOnOneFileSystem(DISK_ROOT, PLUGIN_DIRECTORY);
   const agent = new NodeAgent({
     plugin: new DevicePlugin(PLUGIN_DIRECTORY, devices),
     readReport: () => ({
@@ -38,6 +39,7 @@ export async function runNodeAgent(args: string[]): Promise<void> {
       hasRestic: true,
       knowsTemporaryKeys: true,
       isShortOfSpace: isShortOfSpace(DISK_ROOT, PLUGIN_DIRECTORY),
+      sharesKubeletFileSystem,
     }),
     writeReport: (json) => annotateOwnPod(NODE_REPORT_ANNOTATION, json),
     log,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isLow, isShortOfSpace } from './space.ts';
+import { isLow, isOnOneFileSystem, isShortOfSpace } from './space.ts';
 
 test.each([
   [{ blocks: 100, bfree: 19, bavail: 19 }, true, true],
@@ -9,6 +9,12 @@ test.each([
   [{ blocks: 0, bfree: 0, bavail: 0 }, true, false],
 ])('%j, shared with the kubelet: %s, is short of space: %s', (stats, isShared, expected) => {
   expect(isLow(stats, isShared)).toBe(expected);
+});
+
+test('tells whether two directories are on one file system', () => {
+  expect(isOnOneFileSystem(import.meta.dirname, `${import.meta.dirname}/check`)).toBe(true);
+  expect(isOnOneFileSystem(import.meta.dirname, '/dev')).toBe(false);
+  expect(isOnOneFileSystem(import.meta.dirname, `${import.meta.dirname}/missing`)).toBe(false);
 });
 
 test('a directory that cannot be measured is not short of space', () => {

@@ -1,4 +1,4 @@
-/** Tells when the disks of deleted VMs should give way. */
+/** Measures the file system of the node-local disks. */
 import { type StatsFs, statfsSync, statSync } from 'node:fs';
 
 /** By default, a kubelet evicts pods and refuses the pod that erases a disk once less than 15% is free. */
@@ -12,10 +12,19 @@ export function isLow(
   return bavail < (blocks - bfree + bavail) * (isShared ? MIN_FREE.besideKubelet : MIN_FREE.alone);
 }
 
+/** False if a directory cannot be read. A bind mount keeps the device of its source, so this works on hostPath volumes. */
+export function isOnOneFileSystem(first: string, second: string): boolean {
+  try {
+    return statSync(first).dev === statSync(second).dev;
+  } catch {
+    return false;
+  }
+}
+
 /** False if the space cannot be measured, because true erases disks. */
 export function isShortOfSpace(diskRoot: string, kubeletDirectory: string): boolean {
   try {
-    return isLow(statfsSync(diskRoot), statSync(diskRoot).dev === statSync(kubeletDirectory).dev);
+    return isLow(statfsSync(diskRoot), isOnOneFileSystem(diskRoot, kubeletDirectory));
   } catch {
     return false;
   }
