@@ -38,6 +38,21 @@ test.each([
   expect(linesOf(await checkBackups(doctorContext(objects)))).toEqual([expect.stringMatching(pattern)]);
 });
 
+const PLACED = { ...VM, status: { ...VM.status, placement: { node: 'n1', instanceId: 'disk', state: 'Bound' } } };
+const ON_CLAIM = { ...PLACED, spec: { ...VM.spec, root: { storage: 'PersistentVolumeClaim', sizeGiB: 1 } } };
+const AT_RISK = /^warning: .*: a node-local disk, no backup in a repository from the last 7 days, and no schedule Fix/;
+
+test.each([
+  ['a node-local disk and a backup by hand', 7, [PLACED, MANUAL], /^ok/],
+  ['a node-local disk and a backup by hand', 8, [PLACED, MANUAL], AT_RISK],
+  ['a node-local disk and a copy in a claim', 0, [PLACED, ROOT_COPY], AT_RISK],
+  ['a node-local disk and a schedule', 8, [PLACED, nightly(), GOOD], /^ok/],
+  ['a disk in a claim and a backup by hand', 8, [ON_CLAIM, MANUAL], /^ok/],
+])('%s, after %i days', async (_, days, objects, pattern) => {
+  const context = { ...doctorContext(objects), nowMs: Date.parse(TIME) + days * 24 * 3_600_000 };
+  expect(linesOf(await checkBackups(context))).toEqual([expect.stringMatching(pattern)]);
+});
+
 test('has one warning for the VMs of a namespace, also for a user who has only that', async () => {
   const vms = Array.from({ length: 8 }, (_, index) => bootedVm(`db-${index}`));
   expect(linesOf(await checkBackups(doctorContext(vms, { isRestricted: true })))).toEqual([

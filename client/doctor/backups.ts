@@ -1,5 +1,7 @@
 /** Finds the VMs whose data would be lost with their disks. */
 import { hasLostVm } from '../../core/compute-node/backup/source-vm.ts';
+import { isNodeLocal } from '../../core/compute-node/disks/disk.ts';
+import { isPlaced } from '../../core/compute-node/observation.ts';
 import { findNewestGoodBackup } from '../../core/compute-node/restic/listed.ts';
 import { isOfSchedule, needsBackups, selectVms } from '../../core/compute-node/schedule/observation.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
@@ -20,6 +22,8 @@ import { type Finding, limitWarnings, listSome, orOk, warning } from './findings
 import { argsOf } from './resources.ts';
 import { checkVisible } from './visible.ts';
 
+const WEEK_MS = 7 * 24 * 3_600_000;
+
 interface BackupObjects {
   backups: ComputeNodeBackup[];
   schedules: ComputeBackupSchedule[];
@@ -37,18 +41,19 @@ export const checkBackups = (context: DoctorContext): Promise<Finding[]> =>
   checkVisible(context, async (list) => {
     const vms = await list(computeNodes);
     if (vms.length === 0) return [];
-    return judgeBackups(vms, {
+    const objects = {
       backups: await list(computeNodeBackups),
       schedules: await list(computeBackupSchedules),
       repositories: await list(computeBackupRepositories),
-    });
+    };
+    return judgeBackups(vms, objects, context.nowMs);
   });
 
-function judgeBackups(vms: ComputeNode[], objects: BackupObjects): Finding[] {
+function judgeBackups(vms: ComputeNode[], objects: BackupObjects, nowMs: number): Finding[] {
   const byVm = Map.groupBy(objects.backups, ({ metadata, spec }) => `${metadata.namespace}/${spec.computeNode}`);
   const gaps = vms.filter(needsBackups).flatMap((vm) => {
     const backups = byVm.get(`${vm.metadata.namespace}/${vm.metadata.name}`) ?? [];
-    const gap = findGap(vm, { ...objects, backups });
+    const gap = findGap(vm, { ...objects, backups }, nowMs);
     return gap === undefined ? [] : { ...gap, vm };
   });
   const groups = Map.groupBy(gaps, ({ vm, cause }) => `${vm.metadata.namespace}/${cause}`);
@@ -60,20 +65,37 @@ function judgeBackups(vms: ComputeNode[], objects: BackupObjects): Finding[] {
 }
 
 /** `objects.backups` are those of the VM's name. */
-function findGap(vm: ComputeNode, objects: BackupObjects): Gap | undefined {
+function findGap(vm: ComputeNode, objects: BackupObjects, nowMs: number): Gap | undefined {
   const { backups } = objects;
   const schedules = objects.schedules.filter((schedule) => selectVms(schedule, [vm]).length > 0);
   const gaps = schedules.map((schedule) => findScheduleGap(vm, schedule, backups));
   if (gaps.length > 0) return gaps.includes(undefined) ? undefined : gaps[0];
-  if (hasRepositoryBackup(vm, backups)) return undefined;
-  const hasRootCopy = backups.some((backup) => isRootCopy(backup, vm));
-  if (hasRootCopy && !vm.spec.dataDisks?.length) return undefined;
-  const cause = `no backup${hasRootCopy ? ' of the data disks' : ''}, and no schedule`;
-  return { cause, fix: describeNewSchedule(vm, objects.repositories) };
+  const cause = describeMissingBackup(vm, backups) ?? describeNodeRisk(vm, backups, nowMs);
+  if (cause === undefined) return undefined;
+  return { cause: `${cause}, and no schedule`, fix: describeNewSchedule(vm, objects.repositories) };
 }
 
-const hasRepositoryBackup = ({ metadata, status }: ComputeNode, backups: ComputeNodeBackup[]): boolean =>
-  findNewestGoodBackup(backups, { name: metadata.name, uuid: status?.uuid }) !== undefined;
+function describeMissingBackup(vm: ComputeNode, backups: ComputeNodeBackup[]): string | undefined {
+  if (hasRepositoryBackup(vm, backups)) return undefined;
+  if (!backups.some((backup) => isRootCopy(backup, vm))) return 'no backup';
+  return vm.spec.dataDisks?.length ? 'no backup of the data disks' : undefined;
+}
+
+/** `vm recover` uses only backups in a repository. A recent one is enough, because another tool may be scheduling them. */
+function describeNodeRisk(vm: ComputeNode, backups: ComputeNodeBackup[], nowMs: number): string | undefined {
+  if (!isPlaced(vm) || !isNodeLocal(vm, vm.status.placement)) return undefined;
+  const takenAt = findRepositoryBackup(vm, backups)?.status?.snapshot?.takenAt;
+  if (takenAt !== undefined && nowMs - Date.parse(takenAt) <= WEEK_MS) return undefined;
+  return 'a node-local disk, no backup in a repository from the last 7 days';
+}
+
+const findRepositoryBackup = (
+  { metadata, status }: ComputeNode,
+  backups: ComputeNodeBackup[],
+): ComputeNodeBackup | undefined => findNewestGoodBackup(backups, { name: metadata.name, uuid: status?.uuid });
+
+const hasRepositoryBackup = (vm: ComputeNode, backups: ComputeNodeBackup[]): boolean =>
+  findRepositoryBackup(vm, backups) !== undefined;
 
 /** A backup in a claim has only the root disk. */
 const isRootCopy = (backup: ComputeNodeBackup, vm: ComputeNode): boolean =>
