@@ -70,8 +70,12 @@ test.each(ALL)('the source paths in %s exist', (page) => {
   expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
 });
 
-test('the manifests in the manual match the schemas', () => {
-  const blocks = ALL.flatMap((page) => [...read(page).matchAll(/```yaml\n(apiVersion: (?:tkex|compute)[\s\S]*?)```/g)]);
+// manifests.test.ts sends those of the guides to an API server.
+test('the manifests in the reference and the examples match the schemas', () => {
+  const pages = [...pagesBelow('docs/reference'), ...pagesBelow('examples')];
+  const blocks = pages.flatMap((page) => [
+    ...read(page).matchAll(/```yaml\n(apiVersion: (?:tkex|compute)[\s\S]*?)```/g),
+  ]);
   const manifests = blocks.flatMap(([, yaml = '']) => parseAllDocuments(yaml).map((document) => document.toJS()));
   expect(manifests.length).toBeGreaterThan(3);
   for (const { kind, spec } of manifests) {
