@@ -29,7 +29,7 @@ groups:
       # The waiting time includes that for a Release, so this rule and HoldfastPauseForgotten count from the end of that wait.
       - alert: HoldfastNeedsPerson
         expr: >-
-          max by (kind, namespace, name, reason) (holdfast_workload_waiting_seconds{reason=~"WorkflowTaskFailed|RevisionRefused|NameTooLong|GateFailed|PostInplaceHookFailed|PausedByStepBasedHook|PausedByLostRun|HookTemplateMissing|HookArgumentUnresolved|InvalidTemplate|PodCreateFailed|MoveRefused|RevisionMissing|FailedScale|HostPortUnavailable|ClaimPolicyMissing"})
+          max by (kind, namespace, name, reason) (holdfast_workload_waiting_seconds{reason=~"WorkflowTaskFailed|RevisionRefused|NameTooLong|GateFailed|PostInplaceHookFailed|PausedByStepBasedHook|PausedByLostRun|HookTemplateMissing|HookArgumentUnresolved|InvalidTemplate|PodCreateFailed|MoveRefused|RevisionMissing|FailedScale|HostPortUnavailable|ClaimPolicyMissing|InPlaceNotPossible|HotPatchFailed|ResizeFailed|PausedByPrewarm|PrewarmFailed"})
           > 600
           unless on (kind, namespace, name) max_over_time(holdfast_workload_waiting_seconds{reason="PausedByRelease"}[10m])
         labels: { severity: warning }
@@ -62,15 +62,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Release {{ $labels.namespace }}/{{ $labels.name }} is stalled: {{ $labels.reason }}. See holdfast get."
+      # In the next two rules `for` exceeds the range. Otherwise a short burst would alert long after it has ended.
       - alert: HoldfastReconcileRequestsFail
-        expr: sum(increase(holdfast_bells_total{result="failed"}[15m])) > 0
+        expr: sum(increase(holdfast_bells_total{result="failed"}[5m])) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: Temporal rejects reconcile requests, or does not answer them.
+      # The range covers the backoff of a refused create, which grows to 10 minutes.
       - alert: HoldfastWritesRefused
         expr: sum by (act) (increase(holdfast_moves_total{result="refused"}[15m])) > 0
-        for: 15m
+        for: 20m
         labels: { severity: warning }
         annotations:
           summary: The API server rejects pod writes ({{ $labels.act }}). Check quotas, webhooks and RBAC.

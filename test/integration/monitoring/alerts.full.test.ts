@@ -1,0 +1,111 @@
+/** The alert rules under `promtool test rules`, whose simulated clock saves waiting for each `for`. */
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { aroundAll, expect, test } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { factsOf, READY_REASONS, type ReadyReason } from '../../../core/reasons.ts';
+import { fetchProgram, type Program, prerequisiteOf } from '../../../devstack/fetch.ts';
+import { run } from '../../../devstack/run.ts';
+import { withScratch } from '../../../devstack/scratch.ts';
+import { ObjectStore } from '../../../kubernetes/store.ts';
+import { exposeVmMetrics } from '../../../workers/compute-node/metrics.ts';
+import { createMetrics, exposeOutageMode, exposeTemporal } from '../../../workers/metrics/registry.ts';
+import { exposeReleaseMetrics } from '../../../workers/release/metrics.ts';
+import { ROOT } from '../../support/commands.ts';
+import { describeWith } from '../../support/prerequisites.ts';
+import { ALERT_CASES, type AlertCase, type Labels, needsNobody, needsPerson } from './alert-cases.ts';
+
+const RULES_PATH = join(ROOT, 'deploy/chart/alerts.yaml');
+const { groups } = parse(readFileSync(RULES_PATH, 'utf8')) as {
+  groups: { rules: { alert: string; labels: Labels; annotations: Labels }[] }[];
+};
+const RULES = groups.flatMap(({ rules }) => rules);
+
+/** Each failure of the conditions reference must alert. The progress deadline has an alert of its own. */
+const FAILURES = readFileSync(join(ROOT, 'docs/reference/conditions.md'), 'utf8')
+  .split('### Failures')[1]!
+  .split('\n## ')[0]!
+  .match(/(?<=^\| `)\w+/gm)!
+  .filter((reason) => reason !== 'ProgressDeadlineExceeded') as ReadyReason[];
+const WAITS = (Object.keys(READY_REASONS) as ReadyReason[]).filter(
+  (reason) => !FAILURES.includes(reason) && (factsOf(reason).needs !== 'repair' || factsOf(reason).isRoutine),
+);
+const CASES = [...ALERT_CASES, ...FAILURES.map(needsPerson), ...WAITS.map(needsNobody)];
+
+/** conda-forge's Prometheus lacks it. */
+const PROMTOOL: Program = { name: 'promtool', source: { kind: 'debian', package: 'prometheus' } };
+
+const toSelector = (labels: Labels) =>
+  `{${Object.entries(labels)
+    .map(([name, value]) => `${name}="${value}"`)
+    .join(',')}}`;
+
+/** Two replicas, with the labels of the chart's ServiceMonitor. */
+const toInput = ({ series }: AlertCase) =>
+  series.flatMap(({ metric, labels, values }) =>
+    [0, 1].map((replica) => ({
+      series: metric + toSelector({ namespace: 'holdfast-system', pod: `holdfast-${replica}`, ...labels }),
+      values: typeof values === 'string' ? values : values[replica],
+    })),
+  );
+
+function toExpectations({ alert, fires }: AlertCase) {
+  const firing = toSelector({ alertname: alert, alertstate: 'firing' });
+  const silentUntil = (minute: number) => ({ expr: `count_over_time(ALERTS${firing}[1d])`, eval_time: `${minute}m` });
+  if (fires === undefined) return { promql_expr_test: [silentUntil(60)] };
+  const { labels, annotations } = RULES.find((rule) => rule.alert === alert)!;
+  // A label that the alert lacks becomes "undefined" here, but an empty text in Prometheus.
+  const expand = (text: string) =>
+    text.replace(/{{ \$labels\.(\w+) }}/g, (_, name: string) => `${fires.labels[name]}`).replace('{{ $value }}', '1');
+  const expected = {
+    exp_labels: { ...labels, ...fires.labels },
+    exp_annotations: Object.fromEntries(Object.entries(annotations).map(([key, text]) => [key, expand(text)])),
+  };
+  return {
+    promql_expr_test: [silentUntil(fires.minute - 1)],
+    alert_rule_test: [{ alertname: alert, eval_time: `${fires.minute}m`, exp_alerts: [expected] }],
+  };
+}
+
+const verbOf = ({ fires }: AlertCase) => (fires ? 'fires' : 'is silent');
+
+describeWith([prerequisiteOf(PROMTOOL)], 'promtool', () => {
+  let folder: string;
+  let promtool: string;
+  aroundAll((runSuite) =>
+    withScratch(async (scratch) => {
+      folder = scratch;
+      promtool = await fetchProgram(PROMTOOL, scratch);
+      await runSuite();
+    }),
+  );
+
+  test.each(CASES.map((each) => [each.alert, verbOf(each), each.when, each] as const))(
+    '%s %s: %s',
+    async (_alert, _verb, _when, each) => {
+      const path = join(mkdtempSync(join(folder, 'case-')), 'test.yaml');
+      const tests = [{ interval: '1m', input_series: toInput(each), ...toExpectations(each) }];
+      writeFileSync(path, stringify({ rule_files: [RULES_PATH], evaluation_interval: '1m', tests }));
+      expect(await run(promtool, ['test', 'rules', path])).toContain('SUCCESS');
+    },
+  );
+});
+
+test('every rule has a case in which it fires, and one in which it is silent', () => {
+  const wanted = RULES.flatMap(({ alert }) => [`${alert} fires`, `${alert} is silent`]);
+  expect(new Set(CASES.map((each) => `${each.alert} ${verbOf(each)}`))).toEqual(new Set(wanted));
+});
+
+test("the series of the cases have exactly the labels of the controller's metrics", () => {
+  const metrics = createMetrics('full');
+  const { registry } = metrics;
+  const store = new ObjectStore<never>();
+  const stores = new Proxy({}, { get: () => store }) as never;
+  metrics.watchStores(stores);
+  exposeTemporal(registry, () => true);
+  exposeOutageMode(registry, () => false);
+  exposeVmMetrics(registry, 'full', stores);
+  exposeReleaseMetrics(registry, 'full', store);
+  for (const { metric, labels } of CASES.flatMap(({ series }) => series))
+    expect(registry.getSingleMetric(metric), metric).toHaveProperty('labelNames', Object.keys(labels));
+});
