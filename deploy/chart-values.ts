@@ -140,6 +140,7 @@ export const chartValuesSchema: z.ZodType = z.strictObject({
   // Optional at every level, because `helm upgrade --reuse-values` ignores the defaults that a newer chart adds.
   safeDefaults: flag.nullable().optional(),
   metricsMode: z.enum(METRICS_MODES).optional(),
+  grafanaDashboard: z.strictObject({ enabled: flag, labels }).partial().optional(),
   vm: vm.partial().optional(),
   admission: admission.partial().optional(),
   dashboard: dashboard.partial().optional(),

@@ -25,6 +25,7 @@ import { readVersion } from '../workers/version.ts';
 import { SEARCH_ATTRIBUTES } from '../workflows/search-attributes.ts';
 import { chartValuesSchema } from './chart-values.ts';
 import { writeOrVerify } from './generated-files.ts';
+import { GRAFANA_DASHBOARD } from './grafana/dashboard.ts';
 
 function yamlFile(source: string, objects: readonly object[], comment = ''): string {
   const documents = objects.map((object) => stringify(object, { lineWidth: 0, aliasDuplicateObjects: false }));
@@ -92,6 +93,7 @@ const FILES: Record<string, string> = {
   'write-paused.yaml': optionalFile('write-paused', writePausedObjects()),
   'chart/Chart.yaml': yamlFile('deploy/generate.ts', [chart]),
   'chart/values.schema.json': `${JSON.stringify(z.toJSONSchema(chartValuesSchema, { target: 'draft-7' }), null, 2)}\n`,
+  'chart/grafana-dashboard.json': `${JSON.stringify(GRAFANA_DASHBOARD, null, 2)}\n`,
   'chart/generated/crds.yaml': yamlFile('crds/', chartCrds),
   'chart/generated/rules.yaml': yamlFile('manifests/rbac.ts', [chartRules]),
   'chart/generated/search-attributes.yaml': yamlFile('workflows/search-attributes.ts', [SEARCH_ATTRIBUTES]),

@@ -190,6 +190,10 @@ serviceMonitor:
 prometheusRule:
   enabled: false
   labels: {}
+# A ConfigMap with the label grafana_dashboard: "1". Grafana's sidecar must watch this namespace.
+grafanaDashboard:
+  enabled: false
+  labels: {}
 
 networkPolicy:
   # Admits only metrics and admission traffic to the controller, and only the controller to the chart's Temporal.

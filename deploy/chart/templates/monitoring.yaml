@@ -44,4 +44,17 @@ metadata:
 spec:
   {{- .Files.Get "alerts.yaml" | nindent 2 }}
 {{- end }}
+{{- if (.Values.grafanaDashboard).enabled }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: holdfast-grafana-dashboard
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{ merge (dict) (.Values.grafanaDashboard.labels | default dict) (dict "grafana_dashboard" "1") (include "holdfast.labels" . | fromYaml) | toJson }}
+data:
+  # The sidecar writes the keys of all ConfigMaps into one folder.
+  holdfast.json: |
+    {{- .Files.Get "grafana-dashboard.json" | trim | nindent 4 }}
+{{- end }}
 {{- end }}
