@@ -24,8 +24,8 @@ export const lifecycleHookFields = {
     .optional()
     .describe(
       'Lifecycle hook that must succeed before the controller deletes a running pod for a scale-in or an ' +
-        'update. It also runs before in-place updates unless `preInplaceUpdateStrategy` has a hook. It does not ' +
-        'run for evictions or for deletions by other clients.',
+        'update. It also runs before in-place updates unless `preInplaceUpdateStrategy` has a hook. With the ' +
+        'admission server, it also runs for a drain, and optionally for all evictions and deletions.',
     ),
   preInplaceUpdateStrategy: podHookSchema
     .optional()

@@ -618,7 +618,7 @@ spec:
                           description: Skips the steps if the template differs from the stable revision only in the annotation `kubectl.kubernetes.io/restartedAt`. Defaults to false.
                           type: boolean
                 preDeleteUpdateStrategy:
-                  description: Lifecycle hook that must succeed before the controller deletes a running pod for a scale-in or an update. It also runs before in-place updates unless `preInplaceUpdateStrategy` has a hook. It does not run for evictions or for deletions by other clients.
+                  description: Lifecycle hook that must succeed before the controller deletes a running pod for a scale-in or an update. It also runs before in-place updates unless `preInplaceUpdateStrategy` has a hook. With the admission server, it also runs for a drain, and optionally for all evictions and deletions.
                   type: object
                   properties:
                     hook:

@@ -7,6 +7,7 @@ metadata:
   annotations: { holdfast.dev/version: "1.41" }
 spec:
   replicas: 3
+  progressDeadlineSeconds: 600 # pods that never start then abort the stage too
   selector:
     matchLabels: { app: realm-test }
   template:
