@@ -27,13 +27,13 @@ const BACKUP_PROBLEMS = Object.entries({
 const summary = [
   stat({
     title: 'Failures',
-    description: 'Game workloads whose condition NeedsAttention reports a failure.',
+    description: 'Workloads, Releases and VMs whose condition NeedsAttention reports a failure.',
     expr: countOf(needing('repair')),
     colors: ['green', 'red'],
   }),
   stat({
     title: 'Decisions',
-    description: 'Game workloads that wait for a person, for example at a pause without a duration.',
+    description: 'Rollouts and Releases that wait for a person, for example at a pause without a duration.',
     expr: countOf(needing('decision')),
     colors: ['green', 'orange'],
   }),
@@ -70,7 +70,7 @@ const summary = [
 const attention = [
   table({
     title: 'Needs attention',
-    description: 'The workloads behind Failures and Decisions. Run holdfast get on one to see what to do.',
+    description: 'The objects behind Failures and Decisions. Run holdfast get on one to see what to do.',
     expr: `max by (kind, namespace, name, reason) (holdfast_needs_attention_seconds{${SELECTED}})`,
     columns: ['kind', 'namespace', 'name', 'reason'],
     value: { title: 'for', unit: 's' },

@@ -3,11 +3,9 @@
  */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import type { MoveMetrics, Stores } from '../../activities/ports.ts';
-import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import { readVersion } from '../version.ts';
-import { exposeAttention } from './attention.ts';
 import { type ClaimCounters, createClaimCounters } from './claim-counters.ts';
 import { exposeClaims } from './claims.ts';
 import { createHookMetrics, exposeHookRuns } from './hooks.ts';
@@ -79,7 +77,6 @@ export function createMetrics(mode: MetricsMode): Metrics {
       exposeClaims(registry, stores);
       exposeWaits(registry, stores, Date.now);
       exposeDeadlines(registry, stores, Date.now);
-      exposeAttention(registry, () => listCachedWorkloads(stores), Date.now);
       exposeHookRuns(registry, mode, stores, Date.now);
     },
     moveEnded: (act, result) => moves.inc({ act, result }),

@@ -17,6 +17,7 @@ import { NAMESPACE_LIMITS } from '../../kubernetes/response-limits.ts';
 import { RELEASE_QUEUE } from '../../workflows/queues.ts';
 import { noteBareSelector, warnAboutBareSelectors } from '../bare-selectors.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
+import { exposeAttention, type JudgedObject } from '../metrics/attention.ts';
 import { fillOnceInstalled } from '../optional-resource.ts';
 import { withRejectedStatusEvents } from '../rejected-status.ts';
 import { readTemporalOptions } from '../temporal/connection.ts';
@@ -39,6 +40,12 @@ export function setUpReleases(context: FeatureContext): Feature {
   exposeReleaseMetrics(ports.metrics.registry, ports.metrics.mode, store);
   const watchReleases = fillOnceInstalled(context, releases, store);
   const workloads = [ports.stores.gameDeployments, ports.stores.gameStatefulSets, ...context.workloadStores];
+  // Only this feature has the stores of all kinds with that condition.
+  exposeAttention(
+    ports.metrics.registry,
+    () => [...workloads, store].flatMap((each): JudgedObject[] => each.list()),
+    Date.now,
+  );
   return {
     loops: [watchReleases, (signal) => keepConnected(ports, signal)],
     leaderTasks: [() => warnAboutStrays(ports, workloads), warnAboutBareSelectors(ports.recorder, store)],

@@ -187,6 +187,16 @@ test('every query has series', async () => {
   await expect.poll(listEmptyQueries).toEqual([]);
 });
 
+test('the first row also names a Release', async () => {
+  await applyIn('games', aMember('realm', { release: 'realms', ring: 'test', version: '1' }));
+  await applyIn('games', aRelease('realms', '1', [ringStage('test', { pause: {} })]));
+  await untilReady('games', 'gamedeployment/realm');
+  await applyIn('games', aMember('realm', { release: 'realms', ring: 'test', version: '2' }));
+  await applyIn('games', aRelease('realms', '2', [ringStage('test', { pause: {} })]));
+  await legends('Needs attention').toContain('Release games realms PausedByStage');
+  await plane.kubectl('delete', 'gamedeployment/realm', 'release/realms', '--namespace=games');
+});
+
 test('without Temporal, the first row says so', async () => {
   const temporal = plane.stack.process('temporal');
   await temporal.kill();
