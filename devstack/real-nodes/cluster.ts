@@ -18,6 +18,7 @@ import {
   REGISTRY_PROXY_PORT,
   SERVICE_CIDR,
 } from './addresses.ts';
+import { masqueradeIfNeeded } from './bridge-netfilter.ts';
 import { publishBusybox } from './busybox.ts';
 import { Namespaces } from './namespaces.ts';
 import { CONTAINERD_SOCKET, writeNodeConfig } from './node-config.ts';
@@ -162,6 +163,7 @@ export class RealCluster {
     writeNodeConfig(node, this.#context);
     await machine.open();
     await this.#connect(machine, addresses);
+    await masqueradeIfNeeded(machine, addresses.podCidr);
     await machine.shell('sh "$1" "$2"', join(import.meta.dirname, 'node-mounts.sh'), dir);
     const containerd = ['containerd', `--config=${dir}/containerd.toml`];
     const kubelet = [
