@@ -15,13 +15,21 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4]
+        # test/runner/shards.test.ts checks that each fits the time limit.
+        shard: [1, 2, 3, 4, 5, 6]
     uses: ./.github/workflows/test.yml
     with:
-      arguments: --full --shard=${{ matrix.shard }}/4
+      arguments: --full --shard=${{ matrix.shard }}/6
 
   every-kill-point:
     uses: ./.github/workflows/test.yml
     with:
       arguments: --full integration test/chaos
       chaos: full
+      # Nearly all of the additional kill points are in one file, so shards would not help.
+      timeout-minutes: 360
+
+  rehearsal:
+    uses: ./.github/workflows/test.yml
+    with:
+      arguments: rehearsal --output out/rehearsal

@@ -12,6 +12,10 @@ on:
         description: The value of HOLDFAST_CHAOS
         type: string
         default: ""
+      timeout-minutes:
+        description: The time limit of the job
+        type: number
+        default: 240
 
 permissions:
   contents: read
@@ -19,7 +23,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: ${{ inputs.timeout-minutes }}
     # The tests need root, and build the VM images and the test guest from Debian's packages.
     container:
       image: node:24-bookworm
@@ -53,3 +57,13 @@ jobs:
           ARGUMENTS: ${{ inputs.arguments }}
           HOLDFAST_CHAOS: ${{ inputs.chaos }}
         run: echo "$ARGUMENTS" | xargs .ci/run
+      - name: Show the rehearsal's table
+        if: always() && hashFiles('out/rehearsal/report.txt') != ''
+        run: printf '## Rehearsal\n\n~~~text\n%s\n~~~\n' "$(cat out/rehearsal/report.txt)" >>"$GITHUB_STEP_SUMMARY"
+      - uses: actions/upload-artifact@v7
+        if: always() && startsWith(inputs.arguments, 'rehearsal')
+        with:
+          name: rehearsal
+          path: out/rehearsal
+          # A second attempt of the job replaces the first one's folder.
+          overwrite: true
