@@ -1,5 +1,4 @@
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { chartValuesSchema } from './chart-values.ts';
@@ -9,21 +8,19 @@ const REGISTRY = 'registry.example.com/games';
 const original = readFileSync(VALUES_FILE, 'utf8');
 const released = withReleaseImages(original, REGISTRY);
 
-test('every image of Holdfast in a released chart is one that the release workflow pushes', () => {
-  const workflow = readFileSync(join(import.meta.dirname, '../.github/workflows/release.yml'), 'utf8');
-  const pushed = /npm run image -- --push "\$REGISTRY" (.+)/.exec(workflow)?.[1]?.split(' ') ?? [];
+test('a released chart names the registry in every image of Holdfast', () => {
   const repositories = [
     ...JSON.stringify({ ...parse(released), trialTemporal: null }).matchAll(/"repository":"([^"]*)"/g),
   ].map(([, name]) => name);
-  expect(repositories.sort()).toEqual(pushed.map((name) => `${REGISTRY}/${name}`).sort());
+  expect(repositories.sort()).toEqual(['holdfast', 'vm-agent', 'vm-runtime'].map((name) => `${REGISTRY}/${name}`));
 });
 
 test("a release keeps Temporal's image, because another would restart it in the upgrade", () => {
   expect(parse(released).trialTemporal).toEqual(parse(original).trialTemporal);
 });
 
-test('the pods of a released chart go to the architecture of its images', () => {
-  expect(parse(released).nodeSelector).toEqual({ 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'amd64' });
+test('a released chart leaves the architecture of the controller open', () => {
+  expect(parse(released).nodeSelector).toEqual({ 'kubernetes.io/os': 'linux' });
 });
 
 test('released values match the schema and keep their comments', () => {

@@ -17,8 +17,6 @@ export function withReleaseImages(values: string, registry: string): string {
   const document = parseDocument(values);
   for (const [name, path] of Object.entries(VALUE_PATHS))
     document.setIn([...path, 'repository'], `${registry}/${name}`);
-  // The release workflow builds no other architecture.
-  document.setIn(['nodeSelector', 'kubernetes.io/arch'], 'amd64');
   return document.toString({ lineWidth: 0 });
 }
 

@@ -1,4 +1,4 @@
-# Publishes the images, the chart and the npm package of a tag. See "Releasing" in CONTRIBUTING.md.
+# Publishes and signs the images, the chart and the npm package of a tag. See "Releasing" in CONTRIBUTING.md.
 name: Release
 
 on:
@@ -44,14 +44,15 @@ jobs:
   publish:
     needs: [check, test]
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 45
     permissions:
       contents: read
       packages: write
+      # For cosign's keyless signatures.
+      id-token: write
     # The images are made of the builder's own distribution, so it must be the one that CI tests.
     container: node:24-bookworm
     env:
-      VERSION: ${{ needs.check.outputs.version }}
       REGISTRY: ${{ needs.check.outputs.registry }}
     steps:
       - uses: actions/checkout@v7
@@ -60,25 +61,18 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - name: Install Helm
-        run: |
-          micromamba create --yes --quiet --channel conda-forge --prefix "$RUNNER_TEMP/helm" kubernetes-helm=4.2.0
-          echo "$RUNNER_TEMP/helm/bin" >>"$GITHUB_PATH"
-      - name: Package the chart and the npm package
-        run: |
-          node -- devstack/bootstrap.mjs deploy/release-values.ts "$REGISTRY"
-          mkdir -p out/release
-          helm package deploy/chart --destination out/chart
-          npm pack --pack-destination out/release
-      - name: Push the images, then the chart
+      - name: Log in to the registry
         env:
           TOKEN: ${{ github.token }}
         run: |
-          # `npm run image` reads Docker's credentials file, so one login serves both.
-          export HELM_REGISTRY_CONFIG=$HOME/.docker/config.json
-          helm registry login "${REGISTRY%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
-          npm run image -- --push "$REGISTRY" holdfast vm-agent vm-runtime
-          helm push "out/chart/holdfast-$VERSION.tgz" "oci://$REGISTRY/charts"
+          # crane, cosign and Helm all read Docker's credentials file.
+          mkdir -p ~/.docker
+          auth=$(printf '%s:%s' "$GITHUB_ACTOR" "$TOKEN" | base64 --wrap=0)
+          printf '{"auths":{"%s":{"auth":"%s"}}}' "${REGISTRY%%/*}" "$auth" >~/.docker/config.json
+      - name: Build, push and sign
+        run: |
+          node -- devstack/bootstrap.mjs deploy/release-values.ts "$REGISTRY"
+          node -- devstack/bootstrap.mjs devstack/images/release/main.ts "$REGISTRY"
       - uses: actions/upload-artifact@v7
         with:
           name: release
@@ -94,6 +88,7 @@ jobs:
       - uses: actions/download-artifact@v8
         with:
           name: release
+          path: assets
       - name: Create the GitHub release
         env:
           GH_TOKEN: ${{ github.token }}
@@ -105,6 +100,8 @@ jobs:
 
               helm install holdfast oci://$REGISTRY/charts/holdfast --version $VERSION --namespace holdfast-system --create-namespace
               npm install --global ./holdfast-$VERSION.tgz    # attached below
+
+          [Images]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/v$VERSION/docs/reference/images.md) shows how to verify the signatures.
           NOTES
-          gh release create "v$VERSION" "holdfast-$VERSION.tgz" --repo "$GITHUB_REPOSITORY" --verify-tag \
+          gh release create "v$VERSION" assets/* --repo "$GITHUB_REPOSITORY" --verify-tag \
             --title "Holdfast $VERSION" --notes-file notes.md

@@ -2,16 +2,20 @@
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { buildBinaries } from '../build.ts';
-import { unpackDebianPackages } from '../debian.ts';
 import { onPath, type Prerequisite } from '../prerequisites.ts';
 import { run } from '../run.ts';
 import { withScratch } from '../scratch.ts';
+import { type Architecture, HOST_ARCHITECTURE } from './architecture.ts';
+import { unpackDebianPackages } from './debian.ts';
+import { addDistributionFiles } from './licenses.ts';
 
 export interface ImageDefinition {
+  /** Those that it can be built for. By default, only this machine's. */
+  architectures?: readonly Architecture[];
   /** Unpacked with their dependencies. */
   debianPackages?: readonly string[];
   /** Adds the image's own files to the root file system at `root`. */
-  addFiles: (root: string, signal?: AbortSignal) => Promise<void>;
+  addFiles: (root: string, signal: AbortSignal | undefined, architecture: Architecture) => Promise<void>;
   entrypoint: readonly string[];
   /** Default arguments. */
   cmd?: readonly string[];
@@ -29,13 +33,21 @@ export const IMAGE_PREREQUISITES: readonly Prerequisite[] = [
 export const log = (line: string): void => console.error(`image: ${line}`);
 
 /** Writes the image, tagged `latest`, as an OCI layout to the folder `layout`, which is replaced. */
-export async function buildImage(image: ImageDefinition, layout: string, signal?: AbortSignal): Promise<void> {
+export async function buildImage(
+  image: ImageDefinition,
+  layout: string,
+  signal?: AbortSignal,
+  architecture: Architecture = HOST_ARCHITECTURE,
+): Promise<void> {
   const { umoci } = await buildBinaries(['umoci'], log, { prerequisites: IMAGE_PREREQUISITES, signal });
   await withScratch(async (scratch) => {
     const root = join(scratch, 'root');
     createSkeleton(root);
-    if (image.debianPackages) await unpackDebianPackages(image.debianPackages, root, signal);
-    await image.addFiles(root, signal);
+    if (image.debianPackages) {
+      await unpackDebianPackages(image.debianPackages, root, signal, architecture);
+      addDistributionFiles(root);
+    }
+    await image.addFiles(root, signal, architecture);
     const layer = join(scratch, 'layer.tar');
     // The layer must not depend on the builder's user, umask or clock.
     const normalize = [
@@ -52,7 +64,9 @@ export async function buildImage(image: ImageDefinition, layout: string, signal?
     await run(umoci, ['init', '--layout', layout], { signal });
     await run(umoci, ['new', '--image', layout], { signal });
     await run(umoci, ['raw', 'add-layer', '--image', layout, layer], { signal });
-    await run(umoci, ['config', '--image', layout, ...configFlags(image)], { signal });
+    await run(umoci, ['config', '--image', layout, `--architecture=${architecture}`, ...configFlags(image)], {
+      signal,
+    });
   });
 }
 

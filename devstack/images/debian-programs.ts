@@ -1,9 +1,10 @@
 /** Adds single programs from Debian packages to an image. Whole packages would make qemu's several times larger. */
-import { copyFileSync, existsSync, globSync, mkdirSync, symlinkSync } from 'node:fs';
+import { copyFileSync, existsSync, globSync, mkdirSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { unpackDebianPackages } from '../debian.ts';
 import { run } from '../run.ts';
 import { withScratch } from '../scratch.ts';
+import { PACKAGE_RECORDS, unpackDebianPackages } from './debian.ts';
+import { addDistributionFiles, licensePath } from './licenses.ts';
 
 export interface ProgramSelection {
   packages: readonly string[];
@@ -15,7 +16,6 @@ export interface ProgramSelection {
 
 export const LIBRARIES = 'usr/lib/x86_64-linux-gnu';
 export const LOADER = 'ld-linux-x86-64.so.2';
-const LICENSES = 'usr/share/doc/*/copyright';
 
 /** Copies the programs to /usr/bin, with the libraries that they link to, and with busybox as the shell. */
 export async function addDebianPrograms(
@@ -30,21 +30,37 @@ export async function addDebianPrograms(
       symlinkSync(join('usr', folder), join(unpacked, folder));
     }
     await unpackDebianPackages([...selection.packages, 'busybox-static'], unpacked, signal);
-    const files = new Set(globSync([...selection.files, LICENSES, 'usr/bin/busybox'], { cwd: unpacked }));
-    for (const name of selection.programs) {
-      const program = name.startsWith('/') ? name : findProgram(unpacked, name);
-      copyFileSync(program, join(root, 'usr/bin', basename(name)));
+    const files = new Set(globSync([...selection.files, 'usr/bin/busybox'], { cwd: unpacked }));
+    const programs = selection.programs.map((name) => (name.startsWith('/') ? name : findProgram(unpacked, name)));
+    for (const program of programs) {
+      copyFileSync(program, join(root, 'usr/bin', basename(program)));
       for (const library of await linkedLibraries(unpacked, program, signal)) files.add(join(LIBRARIES, library));
     }
-    for (const file of files) {
+    const used = [...programs, ...[...files].map((file) => join(unpacked, file))];
+    for (const file of [...files, ...listRecordsAndLicenses(unpacked, used)]) {
       mkdirSync(dirname(join(root, file)), { recursive: true });
       copyFileSync(join(unpacked, file), join(root, file));
     }
     copyFileSync(join(unpacked, LIBRARIES, LOADER), join(root, 'lib64', LOADER));
   });
+  addDistributionFiles(root);
   const applets = (await run(join(root, 'usr/bin/busybox'), ['--list'], { signal })).trim().split('\n');
   for (const path of applets.map((name) => join(root, 'usr/bin', name)))
     if (!existsSync(path)) symlinkSync('busybox', path);
+}
+
+/** Covers only the packages that own one of the `used` files, so that scanners report nothing that the image lacks. */
+function listRecordsAndLicenses(unpacked: string, used: readonly string[]): string[] {
+  const realPaths = new Set(used.map((path) => realpathSync(path)));
+  const names = new Set([...realPaths].map((path) => basename(path)));
+  const isUsed = (file: string): boolean =>
+    names.has(basename(file)) && realPaths.has(realpathSync(join(unpacked, file)));
+  return globSync(`${PACKAGE_RECORDS}/*.md5sums`, { cwd: unpacked }).flatMap((checksums) => {
+    const lines = readFileSync(join(unpacked, checksums), 'utf8').split('\n');
+    if (!lines.some((line) => isUsed(line.replace(/^\S+ +/, '')))) return [];
+    const name = basename(checksums, '.md5sums');
+    return [checksums, join(PACKAGE_RECORDS, name), licensePath(name)];
+  });
 }
 
 function findProgram(unpacked: string, name: string): string {

@@ -1,16 +1,17 @@
 /** The controller's image: Node and the npm package, without a shell. The Dockerfile has the same settings. */
-import { copyFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { readVersion } from '../../workers/version.ts';
+import { ARCHITECTURES } from './architecture.ts';
 import type { ImageDefinition } from './build.ts';
 import { installPackage } from './install-package.ts';
+import { addNode } from './node.ts';
 
 export const holdfastImage: ImageDefinition = {
+  architectures: ARCHITECTURES,
   // coreutils has the /usr/bin/env that starts the `holdfast` command.
   debianPackages: ['libstdc++6', 'coreutils'],
-  async addFiles(root, signal) {
-    copyFileSync(process.execPath, join(root, 'usr/local/bin/node'));
-    await installPackage(root, signal);
+  async addFiles(root, signal, architecture) {
+    await addNode(root, architecture, signal);
+    await installPackage(root, architecture, signal);
   },
   entrypoint: ['holdfast'],
   cmd: ['controller'],

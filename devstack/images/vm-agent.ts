@@ -1,14 +1,16 @@
 /** The image of the VM agent and the node agent: Node, the compiled vm-agent folder and the programs that it runs. */
-import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { AGENT_COMMAND } from '../../core/compute-node/pod/layout.ts';
 import { NETWORK_PACKAGES, NETWORK_PROGRAMS } from '../../vm-agent/network/packages.ts';
 import { readVersion } from '../../workers/version.ts';
-import { buildBinaries } from '../build.ts';
 import { run } from '../run.ts';
-import { type ImageDefinition, log } from './build.ts';
+import type { ImageDefinition } from './build.ts';
 import { addDebianPrograms, LIBRARIES, type ProgramSelection } from './debian-programs.ts';
+import { addHoldfastLicense } from './licenses.ts';
+import { withNode } from './node.ts';
+import { addRestic } from './restic.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..', '..');
 const SCRIPTS = ['vm-agent/scripts/copy-container-disk.sh', 'vm-agent/scripts/check-guest.sh'];
@@ -16,7 +18,7 @@ const CODE_DIRECTORY = '/opt/holdfast';
 
 const PROGRAMS: ProgramSelection = {
   packages: ['libstdc++6', 'qemu-utils', 'util-linux', 'xz-utils', ...NETWORK_PACKAGES],
-  programs: [process.execPath, 'qemu-img', 'flock', 'fallocate', 'xz', ...NETWORK_PROGRAMS],
+  programs: ['qemu-img', 'flock', 'fallocate', 'xz', ...NETWORK_PROGRAMS],
   files: [`${LIBRARIES}/gconv/{IBM850.so,gconv-modules,gconv-modules.d/*}`, 'etc/protocols'],
 };
 
@@ -30,9 +32,16 @@ exec node $flags ${CODE_DIRECTORY}/vm-agent/main.js "$@"
 `;
 
 export const vmAgentImage: ImageDefinition = {
-  async addFiles(root, signal) {
-    await addDebianPrograms(root, PROGRAMS, signal);
+  architectures: ['amd64'],
+  async addFiles(root, signal, architecture) {
+    const addPrograms = (node: string): Promise<void> =>
+      addDebianPrograms(root, { ...PROGRAMS, programs: [node, ...PROGRAMS.programs] }, signal);
+    await withNode(root, architecture, addPrograms, signal);
+    addHoldfastLicense(root);
     await addRestic(root, signal);
+    // restic gets Node's certificate authorities, so that backups and image downloads trust the same servers.
+    mkdirSync(join(root, 'etc/ssl/certs'), { recursive: true });
+    writeFileSync(join(root, 'etc/ssl/certs/ca-certificates.crt'), `${rootCertificates.join('\n')}\n`);
     // Stripping types at run time would keep the TypeScript parser in every agent's memory.
     const code = join(root, CODE_DIRECTORY);
     const compile = ['node_modules/.bin/tsc', '-p', 'vm-agent/tsconfig.build.json', '--outDir', code];
@@ -44,13 +53,3 @@ export const vmAgentImage: ImageDefinition = {
   entrypoint: [AGENT_COMMAND],
   labels: { 'org.opencontainers.image.title': 'vm-agent', 'org.opencontainers.image.version': readVersion() },
 };
-
-/** restic gets Node's certificate authorities, so that backups and image downloads trust the same servers. */
-async function addRestic(root: string, signal?: AbortSignal): Promise<void> {
-  const { restic } = await buildBinaries(['restic'], log, { signal });
-  copyFileSync(restic, join(root, 'usr/bin/restic'));
-  // The cache of binaries keeps only the program, so the checkout has a copy of its package's license.
-  cpSync(join(import.meta.dirname, 'restic-license.txt'), join(root, 'usr/share/doc/restic/copyright'));
-  mkdirSync(join(root, 'etc/ssl/certs'), { recursive: true });
-  writeFileSync(join(root, 'etc/ssl/certs/ca-certificates.crt'), `${rootCertificates.join('\n')}\n`);
-}

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { readVersion } from '../../workers/version.ts';
 import type { ImageDefinition } from './build.ts';
 import { addDebianPrograms, LIBRARIES, type ProgramSelection } from './debian-programs.ts';
+import { addHoldfastLicense } from './licenses.ts';
 import { checkMachineType } from './machine-type.ts';
 
 const LAUNCHER = '/opt/holdfast/launcher.sh';
@@ -21,10 +22,12 @@ const QEMU: ProgramSelection = {
 };
 
 export const vmRuntimeImage: ImageDefinition = {
+  architectures: ['amd64'],
   async addFiles(root, signal) {
     await addDebianPrograms(root, QEMU, signal);
     await checkMachineType(root, signal);
     cpSync(join(import.meta.dirname, '../../vm-agent/scripts/launcher.sh'), join(root, LAUNCHER));
+    addHoldfastLicense(root);
   },
   entrypoint: ['sh', LAUNCHER],
   labels: { 'org.opencontainers.image.title': 'vm-runtime', 'org.opencontainers.image.version': readVersion() },
