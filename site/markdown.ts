@@ -18,14 +18,14 @@ function rewriteLinks(md: MarkdownRenderer): void {
 /** Vue compiles each page, and would evaluate `{{ args.x }}`. */
 const escapeBraces = (html: string): string => html.replaceAll('{{', '&#123;&#123;');
 
-function keepTextAsText({ renderer: { rules } }: MarkdownRenderer): void {
+/** HTML is off, so that `<name>` stays text. Line breaks, and comments that start a paragraph, are the exceptions. */
+function keepTextAsText({ core, renderer: { rules } }: MarkdownRenderer): void {
+  core.ruler.before('inline', 'comments', ({ tokens }) => {
+    for (const token of tokens) if (token.type === 'inline') token.content = token.content.replace(/^<!--.*?-->/s, '');
+  });
   const { text, code_inline: code } = rules;
   rules.code_inline = (...args) => escapeBraces(code!(...args));
-  // HTML is off, so that `<name>` stays text. Comments and line breaks are the exceptions.
-  rules.text = (...args) =>
-    escapeBraces(text!(...args))
-      .replace(/&lt;!--.*?--&gt;/g, '')
-      .replace(/&lt;br ?\/?&gt;/g, '<br>');
+  rules.text = (...args) => escapeBraces(text!(...args)).replace(/&lt;br ?\/?&gt;/g, '<br>');
 }
 
 function drawDiagrams({ renderer: { rules } }: MarkdownRenderer): void {

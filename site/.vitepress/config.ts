@@ -34,7 +34,9 @@ export default defineConfig({
         miniSearch: {
           searchOptions: {
             combineWith: 'AND',
-            // Guides first, and history last. VitePress sends this function to the browser as text.
+            // VitePress sends these functions to the browser as text, so they can use nothing from this file.
+            processTerm: (term: string) => (/^(a|an|the|to|how|do|i)$/i.test(term) ? null : term.toLowerCase()),
+            // Guides first, and history last.
             boostDocument: (id: string) => (/\/guides\//.test(id) ? 2 : /\/adr\/|\/changelog\./.test(id) ? 0.3 : 1),
           },
         },

@@ -24,8 +24,9 @@ function loadMermaid(): Promise<unknown> {
 }
 
 async function draw(figure: HTMLElement, source: string, isDark: boolean): Promise<void> {
-  await loadMermaid();
-  mermaid.initialize({ startOnLoad: false, theme: isDark ? 'dark' : 'neutral', fontFamily: 'system-ui, sans-serif' });
+  // Mermaid sizes each box to its text, so the page's font must have loaded.
+  await Promise.all([loadMermaid(), document.fonts.ready]);
+  mermaid.initialize({ startOnLoad: false, theme: isDark ? 'dark' : 'neutral', fontFamily: 'Inter, sans-serif' });
   figure.innerHTML = (await mermaid.render(`diagram-${drawings++}`, source)).svg;
   const svg = figure.querySelector('svg')!;
   svg.style.minWidth = `${svg.viewBox.baseVal.width * MIN_SCALE}px`;

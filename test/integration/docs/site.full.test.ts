@@ -27,7 +27,7 @@ const PHONE = { viewport: { width: 375, height: 667 } };
 const DESKTOP = { viewport: { width: 1280, height: 900 } };
 
 /** What VitePress would treat differently from GitHub. */
-const SAMPLE = `<!-- Not shown. -->
+const SAMPLE = `<!-- Not shown, also with \`code\`. -->
 
 # Sample
 
@@ -174,7 +174,7 @@ describeWith([CHROMIUM], "the manual's site", () => {
     {
       group: 'Virtual machines',
       link: 'Back up and restore a VM',
-      query: 'restore VM',
+      query: 'how to restore a VM',
       path: 'guides/vm-backups.html',
     },
   ];
