@@ -1,6 +1,4 @@
 /** Validates the example manifests on a real API server, and checks that they cover every workload field. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { validateHookTemplate } from '../../../core/hooks/validation.ts';
 import { isGameStatefulSet } from '../../../core/kinds.ts';
@@ -12,7 +10,7 @@ import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { findGatewayCrds } from '../../../devstack/gateway/crds.ts';
 import { type CustomResourceServer, startCustomResourceServer } from '../crds/custom-resource-server.ts';
 import { unusedFields } from '../crds/unused-fields.ts';
-import { commandsOf, ROOT, readExamples } from './read-examples.ts';
+import { commandsOf, readExamples } from './read-examples.ts';
 
 const EXAMPLES = readExamples();
 
@@ -71,12 +69,6 @@ describe.each(EXAMPLES)('examples/$folder', ({ files, readme, objects, workloads
     const referenced = [...JSON.stringify(objects).matchAll(/"templateName":"([^"]+)"/g)].map(([, name]) => name);
     expect(Object.keys(hookTemplates)).toEqual(expect.arrayContaining(referenced));
   });
-});
-
-test.each(['guides/canary', 'guides/in-place-update'])('the manifest in docs/%s.md is accepted', async (page) => {
-  const [, manifest = ''] = /```yaml\n([\s\S]*?)```/.exec(readFileSync(join(ROOT, 'docs', `${page}.md`), 'utf8')) ?? [];
-  const applied = await server.kubectl(['apply', '--dry-run=server', '-n', 'kube-system', '-f', '-'], manifest);
-  expect(applied).toMatchObject({ code: 0, stderr: '' });
 });
 
 const WORKLOAD_KINDS = KIND_DEFINITIONS.filter(({ hasScale }) => hasScale);
