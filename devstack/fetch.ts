@@ -3,7 +3,7 @@ import { copyFileSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'no
 import { basename, join } from 'node:path';
 import type { BinarySource } from './binaries.ts';
 import { cacheDirectory, fingerprint } from './cache.ts';
-import { unpackDebianPackages } from './debian.ts';
+import { unpackDebianPackages } from './images/debian.ts';
 import { go, onPath, type Prerequisite, pip } from './prerequisites.ts';
 import { findProgram, run } from './run.ts';
 

@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
-import { unpackDebianPackages } from '../debian.ts';
+import { unpackDebianPackages } from '../images/debian.ts';
 import { run } from '../run.ts';
 import { withScratch } from '../scratch.ts';
 

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
-import { unpackDebianPackages } from '../../../devstack/debian.ts';
+import { unpackDebianPackages } from '../../../devstack/images/debian.ts';
 import { onPath } from '../../../devstack/prerequisites.ts';
 import { run } from '../../../devstack/run.ts';
 import { cachedBuild } from '../../../devstack/vm/cached-build.ts';
