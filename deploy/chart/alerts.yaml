@@ -47,11 +47,12 @@ groups:
         labels: { severity: info }
         annotations:
           summary: "{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} has been paused for more than a day."
-      # A fleet that is scaled to zero is Ready, so it is not waiting.
+      # A fleet that is scaled to zero is Ready, so it is not waiting. Without Temporal, Ready is stale, but the counter is not.
       - alert: HoldfastNoFreePod
         expr: >-
           sum by (namespace, name) (holdfast_fleet_pods{state="free"}) == 0
-          and on (namespace, name) holdfast_workload_waiting_seconds{kind="GameDeployment"}
+          and on (namespace, name)
+          (holdfast_workload_waiting_seconds{kind="GameDeployment"} or increase(holdfast_fleet_empty_seconds_total[2m]) > 0)
         for: 2m
         labels: { severity: critical }
         annotations:

@@ -42,7 +42,8 @@ const summary = [
     description: 'Fleets that want a free pod and have none, so no match can start.',
     expr: countOf(
       `sum by (namespace, name) (holdfast_fleet_pods{${SELECTED}, state="free"}) == 0` +
-        ' and on (namespace, name) holdfast_workload_waiting_seconds{kind="GameDeployment"}',
+        ' and on (namespace, name)' +
+        ' (holdfast_workload_waiting_seconds{kind="GameDeployment"} or increase(holdfast_fleet_empty_seconds_total[2m]) > 0)',
     ),
     colors: ['green', 'red'],
   }),
@@ -134,7 +135,8 @@ const fleets = [
   }),
   graph({
     title: 'Time without a free pod',
-    description: 'The share of time in which no match could start. If it is often above 0, raise replicas or maxPods.',
+    description:
+      'The share of time in which no match could start. If it is often above 0, raise replicas or maxPods. The small mode adds up all fleets.',
     unit: 'percentunit',
     series: {
       '{{namespace}}/{{name}}': `sum by (namespace, name) (rate(holdfast_fleet_empty_seconds_total{${SELECTED}}[$__rate_interval]))`,
@@ -145,7 +147,8 @@ const fleets = [
 const backups = [
   table({
     title: 'Newest good backup',
-    description: "The age of each VM's newest good backup in a repository. A VM without one is not listed.",
+    description:
+      "The age of each VM's newest good backup in a repository. A VM without one is not listed. The small mode has only the greatest age.",
     expr: `max by (namespace, name) (holdfast_computenode_backup_age_seconds{${SELECTED}})`,
     columns: ['namespace', 'name'],
     value: { title: 'age', unit: 's' },

@@ -119,6 +119,14 @@ const fleets = [
     pods('a', 'claimed', ONE),
     waiting('FleetFull'),
   ),
+  fires(
+    'NoFreePod',
+    'the fleet runs empty while its Ready condition is stale',
+    3,
+    OBJECT,
+    pods('a', 'free', ZERO),
+    series('fleet_empty_seconds_total', OBJECT, [CLOCK, ZERO]),
+  ),
   silent('NoFreePod', 'one revision has one', pods('a', 'free', ZERO), pods('b', 'free', ONE), waiting('FleetFull')),
   silent('NoFreePod', 'the fleet is scaled to zero', pods('a', 'free', ZERO)),
 ];
