@@ -34,7 +34,8 @@ describe.concurrent('the buffer', () => {
       });
       const { message } = findCondition(status?.conditions, 'Ready')!;
       expect(message).toContain('exited with code 1');
-      expect(await fixture.holdfast(['rollback', 'gd/match', '-n', ns.name])).toMatchObject({ code: 0 });
+      // Not `holdfast rollback`: on a busy machine, starting the CLI can take as long as that wait.
+      await ns.setImage('match', 'game:1');
       const created = (await fleet.untilFree({ 'game:1': 4 })).map(({ metadata }) =>
         Date.parse(metadata.creationTimestamp!),
       );
