@@ -15,7 +15,7 @@ import { run } from '../../../devstack/run.ts';
 import type { Devstack } from '../../../devstack/stack.ts';
 import { commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
-import { startTestCluster } from '../../support/test-cluster.ts';
+import { NAMESPACE, startTestCluster } from '../../support/test-cluster.ts';
 import { IS_FULL } from '../../support/tier.ts';
 import { findManifests, findUndefined, readGuides } from './guide-manifests.ts';
 
@@ -47,7 +47,11 @@ let stack: Devstack;
 
 /** Returns the created objects' names. The namespaces that the guides name do not exist here. */
 async function dryRun(objects: KubernetesObject[]): Promise<string[]> {
-  const items = objects.map((object) => ({ ...object, metadata: { ...object.metadata, namespace: undefined } }));
+  const items = objects.map(({ metadata, ...object }) => {
+    // A ComputeCluster has no namespace, so another file on the shared server may have taken its name.
+    const name = object.kind === 'ComputeCluster' ? `${metadata.name}-${NAMESPACE}` : metadata.name;
+    return { ...object, metadata: { ...metadata, name, namespace: undefined } };
+  });
   const flags = ['--dry-run=server', '--validate=strict', '--warnings-as-errors', '--output=name', '--filename=-'];
   // kubectl would validate a List by itself, and download all schemas for that.
   const input = items.map((item) => stringify(item)).join('---\n');
