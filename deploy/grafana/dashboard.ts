@@ -135,8 +135,7 @@ const fleets = [
   }),
   graph({
     title: 'Time without a free pod',
-    description:
-      'The share of time in which no match could start. If it is often above 0, raise replicas or maxPods. The small mode adds up all fleets.',
+    description: 'The share of time in which no match could start. If it is often above 0, raise replicas or maxPods.',
     unit: 'percentunit',
     series: {
       '{{namespace}}/{{name}}': `sum by (namespace, name) (rate(holdfast_fleet_empty_seconds_total{${SELECTED}}[$__rate_interval]))`,

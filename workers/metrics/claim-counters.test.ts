@@ -39,14 +39,15 @@ test('a workload has every series at 0 once it is a fleet, and none after its de
   expect(await scrape()).toEqual([]);
 });
 
-test('the small mode names no fleet, and keeps the counts of deleted ones', async () => {
+test('the small mode names a fleet only for its empty time, and keeps the claims of deleted ones', async () => {
   const { cluster, scrape, countAll } = createFixture('small');
   cluster.put('gamedeployments', FLEET);
   countAll();
+  const named = (await scrape()).filter((line) => line.includes('lobby'));
+  expect(named).toEqual([expect.stringMatching(/^empty_seconds_total\{.*\} 2\.5$/)]);
   cluster.remove('gamedeployments', 'lobby');
   expect((await scrape()).filter((line) => !line.endsWith(' 0'))).toEqual([
     'claims_total 1',
     'claim_ends_total{reason="failed"} 1',
-    'empty_seconds_total 2.5',
   ]);
 });

@@ -25,25 +25,30 @@ export function createClaimCounters(registry: Registry, mode: MetricsMode): Clai
     `Claims that have ended. reason is one of: ${CLAIM_END_REASONS.join(', ')}.`,
     'reason',
   );
-  const empty = counter(
-    'holdfast_fleet_empty_seconds_total',
-    'Time in which a fleet with replicas above 0 had no free pod.',
-  );
-  const labelsOf = ({ metadata: { namespace = '', name } }: GameDeployment, others?: Labels): Labels =>
-    selectLabels(mode, { namespace, name, ...others });
+  // An alert names the fleet, so this one keeps its labels in the small mode.
+  const empty = new Counter({
+    name: 'holdfast_fleet_empty_seconds_total',
+    help: 'Time in which a fleet with replicas above 0 had no free pod.',
+    labelNames: ['namespace', 'name'],
+    registers: [registry],
+  });
+  const nameOf = ({ metadata: { namespace = '', name } }: GameDeployment): Labels => ({ namespace, name });
+  const labelsOf = (workload: GameDeployment, others?: Labels): Labels =>
+    selectLabels(mode, { ...nameOf(workload), ...others });
   const seriesOf = (workload: GameDeployment): [Counter, Labels][] => [
     [claims, labelsOf(workload)],
-    [empty, labelsOf(workload)],
+    [empty, nameOf(workload)],
     ...CLAIM_END_REASONS.map((reason): [Counter, Labels] => [ends, labelsOf(workload, { reason })]),
   ];
   return {
     countClaim: (workload) => claims.inc(labelsOf(workload)),
     countEnd: (workload, reason) => ends.inc(labelsOf(workload, { reason })),
-    countEmptySeconds: (workload, seconds) => empty.inc(labelsOf(workload), seconds),
+    countEmptySeconds: (workload, seconds) => empty.inc(nameOf(workload), seconds),
     watchStores({ gameDeployments }) {
       gameDeployments.onChange(({ kind, object }) => {
         if (kind === 'deleted') {
           if (mode === 'full') for (const [metric, labels] of seriesOf(object)) metric.remove(labels);
+          else empty.remove(nameOf(object));
         } else if ((object.spec?.fleet ?? object.status?.fleet) !== undefined) {
           // `increase` misses the event that creates a series.
           for (const [metric, labels] of seriesOf(object)) metric.inc(labels, 0);
