@@ -2,11 +2,11 @@
 import type { Application } from '../../core/argocd/application.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import { deployments, releases, routeTypes } from '../../kubernetes/resource-types.ts';
+import { canaryOf, hasSteps, releaseOf } from '../plan/canaries.ts';
 import { keyOf, refOf } from '../plan/drafts.ts';
 import { MEMBER_TYPES } from '../plan/kinds.ts';
 import { applications, keyOfResource, syncOptionsOf } from './applications.ts';
 import { selectWithRollouts } from './argo-cd.ts';
-import { canaryOf, hasSteps, releaseOf } from './canaries.ts';
 import type { DoctorContext } from './context.ts';
 import { type Finding, limitWarnings, listSome, orOk, skipped, warning } from './findings.ts';
 import { argsOf, ignoreForbidden, listAll } from './resources.ts';
@@ -35,11 +35,12 @@ export async function checkArgoCdSync({ client }: DoctorContext): Promise<Findin
       const object = objects.get(keyOfResource(resource));
       return object === undefined || resource.requiresPruning ? [] : { object, wave: resource.syncWave ?? 0 };
     });
-  const warnings = withRollouts.flatMap((application) =>
-    [judgeOptions, judgeReleaseWaves, judgeCanaryWaves].flatMap((judge) => judge(application, place(application))),
+  const judged = withRollouts.map((application) => ({ application, placed: place(application) }));
+  const warnings = judged.flatMap(({ application, placed }) =>
+    [judgeOptions, judgeReleaseWaves, judgeCanaryWaves].flatMap((judge) => judge(application, placed)),
   );
   // A central Argo CD has the Applications of other clusters.
-  const unseen = withRollouts.filter((application) => place(application).length === 0).map(argsOf);
+  const unseen = judged.filter(({ placed }) => placed.length === 0).map(({ application }) => argsOf(application));
   const notes = unseen.length === 0 ? [] : [skipped(`Found no workload of ${listSome(unseen)} in this cluster`)];
   return orOk(
     [...limitWarnings(warnings), ...notes],

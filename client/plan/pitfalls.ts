@@ -7,10 +7,10 @@ import {
 import type { PreviewStep } from '../../core/preview/types.ts';
 import { pauseOf, restoreBareFields } from '../../core/release/bare-fields.ts';
 import { deadlineSecondsOf } from '../../core/rollout/progress-deadline.ts';
-import { readCanarySettings } from '../../crds/canary-annotation.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Stage } from '../../crds/release/stage.ts';
+import { canaryOf } from './canaries.ts';
 import { type Draft, type DraftPlan, forEach, isAffected } from './drafts.ts';
 import type { PreviewContext } from './previews.ts';
 import { listReleases } from './releases.ts';
@@ -56,14 +56,6 @@ function checkDeadline({ spec }: GameWorkload, stage: Stage | undefined): string
 const startsCanary = ({ pods, traffic }: PreviewStep): boolean =>
   (traffic?.canaryPods ?? 0) > 0 || pods.some(({ action }) => action !== 'create' && action !== 'scaleIn');
 
-function readFromStep(workload: KubernetesObject): number | undefined {
-  const canary =
-    workload.kind === 'Deployment'
-      ? readCanarySettings(workload)
-      : (workload as GameWorkload).spec.updateStrategy?.canary;
-  return typeof canary === 'object' ? canary.backgroundHook?.fromStep : undefined;
-}
-
 /** The hook is terminated when the rollout completes, so it can fail only while something else keeps the rollout open. */
 function checkBackgroundHook(
   applied: KubernetesObject,
@@ -73,7 +65,7 @@ function checkBackgroundHook(
   if (rollout?.state !== 'starts' || rollout.backgroundHook === undefined) return undefined;
   const first = steps.find(startsCanary);
   if (first === undefined || outdated !== undefined || (stage && (stage.hook ?? pauseOf(stage)))) return undefined;
-  const start = readFromStep(applied) ?? first.index ?? Number.POSITIVE_INFINITY;
+  const start = canaryOf(applied)?.backgroundHook?.fromStep ?? first.index ?? Number.POSITIVE_INFINITY;
   if (steps.some(({ index = -1, hook, pause }) => index >= start && (hook ?? pause) !== undefined)) return undefined;
   return `No pause follows the start of the background hook ${rollout.backgroundHook}, so the rollout can complete before that hook fails. Add a pause step that gives it time.`;
 }

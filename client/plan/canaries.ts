@@ -8,6 +8,7 @@ interface CanarySummary {
   steps?: readonly object[];
   rollbackWindow?: object;
   traffic?: object;
+  backgroundHook?: { fromStep?: number };
 }
 
 /** Undefined without a canary, or if a Deployment's annotation is invalid. */
