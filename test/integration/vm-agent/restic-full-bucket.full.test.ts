@@ -33,7 +33,11 @@ async function createLimitedRepository({ isLate = false } = {}) {
       request.resume().on('end', () => response.writeHead(400).end(QUOTA_EXCEEDED));
       return;
     }
-    if (method === 'PUT') sizes.set(url, bytes);
+    if (method === 'PUT') {
+      sizes.set(url, bytes);
+      // After a refusal, restic cancels its other uploads. Those take no room.
+      request.once('close', () => request.readableEnded || sizes.delete(url));
+    }
     if (method === 'DELETE') sizes.delete(url);
     forwardTo(repository)(request, response);
   });
