@@ -90,11 +90,22 @@ async function expectPlanToHold(edited: Manifest, finish = () => applyToTheEnd(c
   const lasting = (pods: string[]) => pods.filter((pod) => !isPassing(pod));
   const counted = countWrites({ ...writes, deleted: lasting(writes.deleted), created: lasting(writes.created) });
   const planned = countPlannedWrites(plan);
-  // While surge pods start, the controller may begin a pod's hook and then choose another pod.
-  const canceled = plan.workload?.totals.surgeDelete ? Math.max(0, writes.hookRuns.length - planned.hookRuns) : 0;
-  expect({ ...planned, hookRuns: planned.hookRuns + canceled }, JSON.stringify({ edited, plan, writes })).toEqual(
-    counted,
+  const context = JSON.stringify({ edited, plan, writes });
+  const { surgeDelete } = plan.workload!.totals;
+  if (surgeDelete === 0) {
+    expect(planned, context).toEqual(counted);
+    return plan;
+  }
+  // Timing decides which pods a surge deletes. An old pod may be updated first, a new one may go before it runs and so
+  // without its hook, and the controller may begin a pod's hook and then choose another pod.
+  const { imagePatched, hookRuns, ...exact } = planned;
+  expect(counted, context).toMatchObject(exact);
+  expect(Math.abs(writes.imagePatched.length - imagePatched), context).toBeLessThanOrEqual(surgeDelete);
+  expect(writes.hookRuns.length, context).toBeGreaterThanOrEqual(hookRuns - surgeDelete);
+  const touched = before.filter((pod) =>
+    [...writes.imagePatched, ...writes.deleted, ...writes.relabeled].includes(pod),
   );
+  expect(before.length - touched.length, context).toBe(plan.workload!.untouched);
   return plan;
 }
 
