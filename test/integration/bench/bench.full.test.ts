@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { BudgetResult } from '../../../bench/budget/measure.ts';
+import { type BudgetResult, SCENARIOS } from '../../../bench/budget/measure.ts';
 import type { CapacityResult } from '../../../bench/capacity/measure.ts';
 import type { DashboardResult } from '../../../bench/dashboard/measure.ts';
 import type { DeploymentResult } from '../../../bench/deployments/measure.ts';
@@ -140,7 +140,7 @@ test('the benchmark counts the writes of claims, and times them and their replac
 
 test('the benchmark measures the cost of one pod at a time, and of a claim', async () => {
   const { budget } = await bench('--parts=budget', '--budget-pods=25');
-  expect(budget.map(({ scenario }) => scenario)).toEqual(['maxUnavailable: 1', 'OrderedReady', 'claims']);
+  expect(budget.map(({ scenario }) => scenario)).toEqual(SCENARIOS);
   for (const { controllerMs } of budget) expect(controllerMs).toBeGreaterThan(0);
 });
 
