@@ -1,9 +1,12 @@
-/** The API groups and kinds, and the Kubernetes syntax of names and labels. */
+/** The API groups, kinds and field manager, and the Kubernetes syntax of names and labels. */
 
 /** The group of the game workloads, shared with the BCS operators. */
 export const API_GROUP = 'tkex.tencent.com';
 export const API_VERSION_NAME = 'v1alpha1';
 export const API_VERSION = `${API_GROUP}/${API_VERSION_NAME}` as const;
+
+/** The controller's field manager. Other Holdfast components use their own. */
+export const FIELD_MANAGER = 'holdfast';
 
 export const GAME_DEPLOYMENT = {
   kind: 'GameDeployment',

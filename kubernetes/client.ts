@@ -4,6 +4,7 @@
  */
 
 import type { LookupFunction } from 'node:net';
+import { FIELD_MANAGER } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { type CallOptions, RestClient, type ThrottleListener } from './calls.ts';
 import type { KubeconfigSource } from './credentials.ts';
@@ -142,8 +143,6 @@ export interface KubernetesClient {
   close(): Promise<void>;
 }
 
-/** The controller's field manager. Other Holdfast components use their own. */
-export const FIELD_MANAGER = 'holdfast';
 const PAGE_SIZE = '500';
 const OPEN_WATCH_TIMEOUT_MS = 15_000;
 /**

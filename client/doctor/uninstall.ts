@@ -14,11 +14,10 @@ import { boundCommand } from '../../core/rollout/command-text.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
 import { isSelectorUnowned, managedFieldsOf } from '../../core/util/managed-fields.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
-import { DEFAULTS_CONFIG_MAP, STATE_LABEL } from '../../crds/api.ts';
+import { DEFAULTS_CONFIG_MAP, FIELD_MANAGER, STATE_LABEL } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { DEPLOYMENT_LABEL, type DisruptionBudget, type Service } from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { FIELD_MANAGER } from '../../kubernetes/client.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import {
   computeBackupRepositories,

@@ -4,12 +4,12 @@ import { describeMissingSelector, hasSelector, listTrafficWarnings } from '../..
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { isSelectorUnowned, managedFieldsOf } from '../../core/util/managed-fields.ts';
 import { type Fields, fieldsOf, isFields, itemsOf } from '../../core/util/plain-json.ts';
+import { FIELD_MANAGER } from '../../crds/api.ts';
 import type { Autoscaler } from '../../crds/autoscaler.ts';
 import type { CanarySettings, TrafficSettings } from '../../crds/canary-annotation.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import { DEPLOYMENT_LABEL, type DisruptionBudget, type Route, type Service } from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { FIELD_MANAGER } from '../../kubernetes/client.ts';
 import {
   autoscalers,
   podDisruptionBudgets,

@@ -5,8 +5,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import { formatErrorLine } from '../../core/errors.ts';
+import { FIELD_MANAGER } from '../../crds/api.ts';
 import type { Deployment } from '../../crds/deployment.ts';
-import { FIELD_MANAGER } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
 import { deployments } from '../../kubernetes/resource-types.ts';

@@ -9,6 +9,7 @@ import { scalesDeployment } from '../../core/deployment/traffic/autoscaler.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { shortHash } from '../../core/util/hash.ts';
 import { isSelectorUnowned, managedFieldsOf } from '../../core/util/managed-fields.ts';
+import { FIELD_MANAGER } from '../../crds/api.ts';
 import type { Autoscaler } from '../../crds/autoscaler.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import {
@@ -20,7 +21,6 @@ import {
   type Service,
 } from '../../crds/gateway.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { FIELD_MANAGER } from '../../kubernetes/client.ts';
 import type { Unsubscribe } from '../../kubernetes/listeners.ts';
 import {
   autoscalers,
