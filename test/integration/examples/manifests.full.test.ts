@@ -16,6 +16,7 @@ const EXAMPLES = readExamples();
 
 /** Fields that no example uses, with the reason. */
 const EXCEPTIONS: Readonly<Record<string, string>> = {
+  'GameDeployment.spec.hostPorts[].passthrough': 'examples/world shows the same field of a GameStatefulSet',
   'GameDeployment.status': 'written by Holdfast; test/integration/crds/manifests covers it',
   'GameStatefulSet.status': 'written by Holdfast; test/integration/crds/manifests covers it',
 };
