@@ -2,6 +2,7 @@
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { fieldsOf, isFields } from '../../core/util/plain-json.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
+import type { RestoredSpecPath } from '../../crds/compute/restored-spec.ts';
 import { immutable } from '../../crds/compute/rules.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
@@ -40,7 +41,7 @@ function findImmutableChanges(before: unknown, after: unknown, schema: Structura
 function checkKind(live: KubernetesObject, next: KubernetesObject): string[] {
   switch (live.kind) {
     case 'ComputeNode':
-      return checkVm(live as ComputeNode, next as ComputeNode);
+      return [checkRestoredSpec, checkVm].flatMap((check) => check(live as ComputeNode, next as ComputeNode));
     case 'GameStatefulSet':
       return checkVolumeClaims(live as GameStatefulSet, next as GameStatefulSet);
     case 'Deployment':
@@ -61,6 +62,24 @@ function checkVm({ spec: before, status }: ComputeNode, { spec: after }: Compute
     ...(isModeAllowed ? [] : ['spec.network.mode: It can change only between Bridge and Nat, with addressing DHCP.']),
     ...((after.root.sizeGiB ?? 0) < minGiB ? ['spec.root.sizeGiB: A disk cannot shrink.'] : []),
   ];
+}
+
+/** The fields that are immutable unless a restore has changed them. */
+function checkRestoredSpec({ spec: before, status }: ComputeNode, { spec: after }: ComputeNode): string[] {
+  const backup = before.image?.backup;
+  const hasData = (status?.bootCount ?? 0) > 0 || status?.restore?.completedAt !== undefined;
+  const isRestored = backup !== undefined && hasData;
+  const isAllowed: Record<RestoredSpecPath, boolean> = {
+    image:
+      !differs(before.image, after.image) || isRestored || (backup !== undefined && after.image?.backup === backup),
+    uuid: before.uuid === after.uuid || (isRestored && after.uuid === undefined),
+    'network.mac': before.network.mac === after.network.mac || (isRestored && after.network.mac === undefined),
+    'root.disk': before.root.disk === after.root.disk || (isRestored && before.root.disk === undefined),
+    'root.storageClassName': before.root.storageClassName === after.root.storageClassName || isRestored,
+  };
+  return Object.entries(isAllowed)
+    .filter(([, allowed]) => !allowed)
+    .map(([path]) => `spec.${path}: The field ${path.split('.').at(-1)} is immutable.`);
 }
 
 function checkVolumeClaims(before: GameStatefulSet, after: GameStatefulSet): string[] {

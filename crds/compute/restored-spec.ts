@@ -11,7 +11,7 @@ const IS_RESTORED = `${FROM_BACKUP} && ${HAS_DATA}`;
 const NAMES_BACKUP = 'has(self.spec.image) && has(self.spec.image.backup)';
 
 /** The changes that each field allows. `self` is the whole ComputeNode. */
-const EXCEPTIONS: Record<string, string> = {
+const EXCEPTIONS = {
   // `kubectl apply` keeps the backup beside the manifest's image. Without it, a VM that has no data yet would get a fresh disk.
   image: `${IS_RESTORED} || ${NAMES_BACKUP} && ${FROM_BACKUP} && self.spec.image.backup == oldSelf.spec.image.backup`,
   uuid: `!has(self.spec.uuid) && ${IS_RESTORED}`,
@@ -19,6 +19,8 @@ const EXCEPTIONS: Record<string, string> = {
   'root.disk': `!has(oldSelf.spec.root.disk) && ${IS_RESTORED}`,
   'root.storageClassName': IS_RESTORED,
 };
+
+export type RestoredSpecPath = keyof typeof EXCEPTIONS;
 
 /** Whether `restoredSpecRules` keep the field at this path of the spec from changing. */
 export const hasRestoredSpecRule = (path: string): boolean => path in EXCEPTIONS;

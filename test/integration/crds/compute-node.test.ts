@@ -1,6 +1,10 @@
-/** The ComputeNode rules that only an API server applies. invalid-compute.ts has those that zod shares. */
+/** The ComputeNode rules that zod lacks. invalid-compute.ts has those that it shares with an API server. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { admitLocally } from '../../../client/plan/local-admission.ts';
+import { UserFacingError } from '../../../core/errors.ts';
+import { fieldsOf, isFields } from '../../../core/util/plain-json.ts';
 import { computeNodeDefinition } from '../../../crds/compute/compute-node.ts';
+import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import {
   type ApiResponse,
   type CustomResourceServer,
@@ -17,7 +21,16 @@ beforeAll(async () => {
 });
 afterAll(() => server?.stop());
 
-/** Creates a minimal ComputeNode with the fields of `spec`, and applies a merge patch to its spec. */
+function merge(target: unknown, patch: unknown): unknown {
+  if (!isFields(patch)) return patch;
+  const changed = Object.entries(patch).map(([key, value]) => [key, merge(fieldsOf(target)[key], value)]);
+  return { ...fieldsOf(target), ...Object.fromEntries(changed) };
+}
+
+/**
+ * Creates a minimal ComputeNode with the fields of `spec`, and applies a merge patch to its spec.
+ * `holdfast plan --dry-run=client` has its own copy of the rules, so it must come to the API server's result.
+ */
 async function edit(spec: object, patch: object, status?: object): Promise<ApiResponse> {
   const vm = makeComputeNode();
   const created = await server.api('POST', COLLECTION, {
@@ -27,8 +40,13 @@ async function edit(spec: object, patch: object, status?: object): Promise<ApiRe
   });
   expect(created).toMatchObject({ status: 201 });
   const path = `${COLLECTION}/${(created.body as Manifest).metadata.name}`;
-  if (status !== undefined) await server.api('PATCH', `${path}/status`, { status });
-  return server.api('PATCH', path, { spec: patch });
+  const stored = status === undefined ? created : await server.api('PATCH', `${path}/status`, { status });
+  const response = await server.api('PATCH', path, { spec: patch });
+  const live = stored.body as KubernetesObject;
+  const plan = () => admitLocally(fieldsOf(merge(live, { spec: patch })), live);
+  if (response.status === 200) expect(plan).not.toThrow();
+  else expect(plan).toThrow(UserFacingError);
+  return response;
 }
 
 function expectRejection(response: ApiResponse, field: string, message: string): void {
@@ -189,7 +207,8 @@ test('the name has at most 50 characters', async () => {
 });
 
 test('restart.notAfter must be a time', async () => {
-  expectRejection(await edit({}, { restart: { id: '1', notAfter: 'tomorrow' } }), 'spec.restart.notAfter', 'date-time');
+  const vm = change(makeComputeNode(), { 'spec.restart': { id: '1', notAfter: 'tomorrow' } });
+  expectRejection(await server.tryCreate(vm), 'spec.restart.notAfter', 'date-time');
 });
 
 test('a port cannot be listed twice', async () => {
