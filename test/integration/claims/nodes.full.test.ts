@@ -67,10 +67,14 @@ it.each(['karpenter.sh/disrupted', 'ToBeDeletedByClusterAutoscaler'])(
     const ports = { hostPorts: [{ name: 'players', from: 7000, to: 7007 }] };
     const container = { ports: [{ name: 'players', containerPort: 7000 }] };
     const podAnnotations = { 'holdfast.dev/kwok-ready-delay': '10s' };
-    await using fleet = await openFleet(fixture, { replicas: 6, podAnnotations, container, ...ports });
+    await using fleet = await openFleet(fixture, { replicas: 0, podAnnotations, container, ...ports });
+    // The claim needs a choice, and the scheduler may otherwise put all pods on one node.
+    const spread = { topologyKey: 'kubernetes.io/hostname', maxSkew: 1, whenUnsatisfiable: 'ScheduleAnyway' };
+    const topologySpreadConstraints = [{ ...spread, labelSelector: { matchLabels: { app: 'match' } } }];
+    await fleet.ns.patch('match', { spec: { replicas: 6, template: { spec: { topologySpreadConstraints } } } });
     const match = await fleet.claim();
     const node = match.spec.nodeName!;
-    await fleet.untilFree({ 'game:1': 6 });
+    expect(nodesOf(await fleet.untilFree({ 'game:1': 6 }))).toEqual(['node-1', 'node-2']);
     const onNode = async () => (await fleet.ns.pods()).filter(({ spec }) => spec.nodeName === node);
     await kubectl('uncordon', 'node-3');
     await kubectl('taint', 'node', node, `${taint}:NoSchedule`);
