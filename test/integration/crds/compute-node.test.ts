@@ -2,9 +2,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { admitLocally } from '../../../client/plan/local-admission.ts';
 import { UserFacingError } from '../../../core/errors.ts';
-import { fieldsOf, isFields } from '../../../core/util/plain-json.ts';
+import { fieldsOf } from '../../../core/util/plain-json.ts';
 import { computeNodeDefinition } from '../../../crds/compute/compute-node.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
+import { merge } from '../../support/strategic-merge.ts';
 import {
   type ApiResponse,
   type CustomResourceServer,
@@ -20,12 +21,6 @@ beforeAll(async () => {
   server = await startCustomResourceServer();
 });
 afterAll(() => server?.stop());
-
-function merge(target: unknown, patch: unknown): unknown {
-  if (!isFields(patch)) return patch;
-  const changed = Object.entries(patch).map(([key, value]) => [key, merge(fieldsOf(target)[key], value)]);
-  return { ...fieldsOf(target), ...Object.fromEntries(changed) };
-}
 
 /**
  * Creates a minimal ComputeNode with the fields of `spec`, and applies a merge patch to its spec.

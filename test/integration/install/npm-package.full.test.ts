@@ -103,14 +103,16 @@ describe.each([
     expect(readdirSync(join(folder, 'node_modules')).filter((name) => /^(vite|preact)$/.test(name))).toEqual([]);
   });
 
-  test('client commands do not load the worker', async () => {
+  test('client commands do not load the worker, and --version loads no client', async () => {
     const printModules = preload(`
       import { registerHooks } from 'node:module';
       registerHooks({ resolve(specifier, context, next) { console.log(specifier); return next(specifier, context); } });`);
-    const args = [printModules, holdfast, 'get', `gd/${name}`];
-    const get = await commandsFor(installation.stack.env).exec(process.execPath, args);
+    const modulesOf = (...args: string[]) =>
+      commandsFor(installation.stack.env).exec(process.execPath, [printModules, holdfast, ...args]);
+    const get = await modulesOf('get', `gd/${name}`);
     expect(get).toContain('@temporalio/client');
     expect(get).not.toContain('@temporalio/worker');
+    expect(await modulesOf('--version')).not.toMatch(/@temporalio|@kubernetes|undici/);
   });
 
   test('prints a one-line error on an unsupported Node version', async () => {
