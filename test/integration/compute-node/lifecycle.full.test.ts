@@ -81,7 +81,8 @@ describe.concurrent('power', () => {
     expect((await plane.whenStatus('off', { phase: 'Stopped', reason: 'NeverStarted' })).placement).toBeUndefined();
     await plane.workflow('off').signal('Start');
     expect(await plane.whenEvent('off', 'CommandRefused')).toMatchObject({
-      message: 'Unknown signal "Start": use start, stop, restart, migrate, abortMigration, recover',
+      message:
+        'Unknown signal "Start": use start, stop, restart, migrate, abortMigration, recover, restore, undoRestore',
     });
     await plane.workflow('off').signal('start', 5);
     await expect(plane.workflow('off').executeUpdate('start', { args: [{ mode: 'hard' }] })).rejects.toMatchObject({
