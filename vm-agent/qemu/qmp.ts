@@ -36,6 +36,11 @@ export class QmpClient {
     this.#path = path;
   }
 
+  /** After a command without an answer, this tells a qemu that hangs from one that has ended. */
+  get isConnected(): boolean {
+    return this.#socket !== undefined;
+  }
+
   /** @throws Error if qemu refuses the command, is not there, or does not answer in time. */
   execute<T>(command: string, args?: object, timeoutMs: number = TIMEOUT_MS): Promise<T> {
     return this.#send('execute', command, args, timeoutMs);

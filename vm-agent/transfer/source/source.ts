@@ -5,6 +5,7 @@ import type { Cause } from '../../failure.ts';
 import { pendingRestart } from '../../power/decide.ts';
 import type { PowerState } from '../../power/types.ts';
 import type { ProcessState } from '../../qemu/launcher.ts';
+import type { QmpClient } from '../../qemu/qmp.ts';
 import { DRIVES } from '../details.ts';
 import type { DiskRecord } from '../disk-record.ts';
 import { cutConnections, HELPER_ID, ignoreRefusal, killProcess } from '../helper.ts';
@@ -54,7 +55,7 @@ export class Source {
     const isCopying = observeProcess()?.state === 'started' && !hasEnded(attempt) && yieldedTo === undefined;
     const qemu = isCopying ? await querySource(machine.qmp).catch(() => undefined) : undefined;
     this.#qemu = qemu;
-    const stall = isCopying ? await this.#findStall(attempt, qemu) : undefined;
+    const stall = isCopying ? await this.#findStall(attempt, qemu, machine.qmp) : undefined;
     return decideSource(attempt, {
       nowMs: Date.now(),
       request: request?.transfer,
@@ -137,12 +138,14 @@ export class Source {
     return this.#progress?.value;
   }
 
-  async #findStall(attempt: SourceAttempt, qemu: SourceQemu | undefined): Promise<Cause | undefined> {
+  async #findStall(attempt: SourceAttempt, qemu: SourceQemu | undefined, qmp: QmpClient): Promise<Cause | undefined> {
     const { target, stage, sinceMs } = attempt;
     if (!target) return undefined;
     if (stage === 'offered') return Date.now() - sinceMs > CONNECT_TIMEOUT_MS ? unreachable(attempt) : undefined;
     // qemu waits for its mirrors whenever the guest stops, resets a disk or exits.
-    if (!qemu && !(await isNbdServerAlive(target.address, target.nbdPort, 1000))) return unreachable(attempt);
+    const isTargetSilent = !qemu && !(await isNbdServerAlive(target.address, target.nbdPort, 1000));
+    // The target exits when this qemu dies, which can be before the launcher has recorded the death.
+    if (isTargetSilent && qmp.isConnected) return unreachable(attempt);
     return this.#stallWatch.observe(attempt, qemu, Date.now());
   }
 
