@@ -3,6 +3,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { withScratch } from '../../../devstack/scratch.ts';
+import { listenForTest } from '../../../test/support/loopback-server.ts';
 import { QmpClient } from '../../qemu/qmp.ts';
 import type { DiskRecord } from '../disk-record.ts';
 import type { Context } from '../types.ts';
@@ -11,10 +12,7 @@ import type { SourceAttempt } from './types.ts';
 
 /** A live migration whose target has exited, so its NBD port closes each connection without a greeting. */
 async function attemptWithoutTarget() {
-  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
-  onTestFinished(() => void server.close());
-  await once(server, 'listening');
-  const target = { address: '127.0.0.1', nbdPort: (server.address() as { port: number }).port };
+  const target = { address: '127.0.0.1', nbdPort: await listenForTest(createServer((socket) => socket.destroy())) };
   return { id: 'id', mode: 'Live', processId: 1, stage: 'migrating', sinceMs: Date.now(), target } as SourceAttempt;
 }
 
