@@ -43,7 +43,7 @@ export const buildAllKillCases = (scenarios: readonly KillScenario[]): KillCase[
     ),
   );
 
-/** The number of workloads that a restarted controller can replay within the 10 s workflow task timeout. */
+/** Every kill makes the controller replay all workloads of the batch, so a larger one would mostly wait for replays. */
 const BATCH_SIZE = 18;
 const FURTHER_KILL_POINTS = 6;
 

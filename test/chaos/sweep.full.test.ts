@@ -21,7 +21,7 @@ interface Batch {
 /** The number of status writes depends on timing. */
 const SPARE = 6;
 
-/** Batches are small enough for a restarted controller to replay within the 10 s workflow task timeout. */
+/** Batches are small, because every kill makes the controller replay all their workloads. */
 const WITH_HOOKS: readonly Batch[] = [
   { what: 'from creation until the pods are ready', hasHooks: true, from: 1, to: 15, spare: 4 },
   { what: 'until the first hooks are measured', hasHooks: true, from: 1, to: 9 },

@@ -9,6 +9,7 @@ import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { ControllerConfig } from '../config.ts';
 import type { Feature, Temporal } from '../feature.ts';
 import { createSignalSinks } from './signal-sinks.ts';
+import { WorkflowTaskSlots } from './workflow-task-slots.ts';
 
 export interface TaskWorkersOptions {
   temporal: Temporal;
@@ -32,6 +33,8 @@ export interface TaskWorkers {
 }
 
 const SHUTDOWN_FORCE_TIME = '15 seconds';
+/** What the SDK uses without a tuner. */
+const DEFAULT_SLOTS = { type: 'fixed-size', numSlots: 100 } as const;
 
 /** The workers take no task until `poll`. @throws if a worker cannot be created. */
 export async function createTaskWorkers(options: TaskWorkersOptions): Promise<TaskWorkers> {
@@ -110,9 +113,12 @@ export function buildWorkerOptions(
     stickyQueueScheduleToStartTimeout: '5 seconds',
     // A rollout's first task is never sticky. With the default of 0.2, those tasks pile up in a bulk edit.
     nonStickyToStickyPollRatio: 0.5,
-    // The SDK prefers the sticky queue while that has a backlog. With the default of 40 slots, a bulk edit keeps one there,
-    // and first tasks wait for half a minute. This leaves room for the admitted spec changes and the tasks that follow them.
-    maxConcurrentWorkflowTaskExecutions: 100,
+    tuner: {
+      workflowTaskSlotSupplier: new WorkflowTaskSlots(),
+      activityTaskSlotSupplier: DEFAULT_SLOTS,
+      localActivityTaskSlotSupplier: DEFAULT_SLOTS,
+      nexusTaskSlotSupplier: DEFAULT_SLOTS,
+    },
   };
   const byQueue = new Map<string, WorkerOptions>();
   for (const queue of [workflows, ...listQueues({ ...temporal, checkpointed })]) {
