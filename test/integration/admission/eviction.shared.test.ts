@@ -69,8 +69,10 @@ test('a claimed pod stays until it is released, and is retired before it is dele
   await game.patchMetadata({ finalizers: ['example.com/keep'] });
   await game.release();
   await game.untilFree();
+  expect(await game.delete()).toMatchObject({ status: 200 });
+  // If Holdfast's deletion came first, the response has the pod as it was before the webhook retired it.
   const metadata = { labels: { [STATE_LABEL]: 'retired' }, deletionTimestamp: expect.any(String) };
-  expect(await game.delete()).toMatchObject({ status: 200, body: { metadata } });
+  expect(await game.read()).toMatchObject({ metadata });
   await game.patchMetadata({ finalizers: null });
 });
 
