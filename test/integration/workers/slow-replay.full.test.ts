@@ -1,4 +1,4 @@
-/** Checks against a real Temporal server that a restarted worker gets through its replays, however little CPU it has. */
+/** Checks against a real Temporal server that a restarted worker wastes few replays when it is short of CPU. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from '@temporalio/worker';
 import pLimit from 'p-limit';
@@ -43,10 +43,16 @@ test('completes workflows whose replays together take longer than the workflow t
   await Promise.all(handles.map((handle) => handle.signal('finish')));
 
   const cpu = pLimit(1);
-  const restarted = await createWorker(() => cpu(() => sleep(STEP_MS)));
+  let replays = 0;
+  const restarted = await createWorker((step) => {
+    if (step === 1) replays++;
+    return cpu(() => sleep(STEP_MS));
+  });
   const results = await restarted.runUntil(Promise.all(handles.map((handle) => handle.result())));
 
   expect(results).toEqual(Array(WORKFLOW_COUNT).fill('finished'));
+  // A worker without a limit also completes this few workflows, but only after about five replays of each.
+  expect(replays).toBeLessThan(3 * WORKFLOW_COUNT);
   const histories = await Promise.all(handles.map((handle) => handle.fetchHistory()));
   const timedOut = histories
     .flatMap(({ events }) => events ?? [])
