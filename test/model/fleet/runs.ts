@@ -27,7 +27,8 @@ export function runWithFaults(seed: number): { violations: string[]; seen: Reado
 }
 
 const WARM_UP_S = 30;
-const TIMEOUT_S = 400;
+/** The total time depends on the budget. One pod's update, with both hooks and a grace period, takes about 20 s. */
+const PROGRESS_DEADLINE_S = 60;
 /** Claims keep this many pods missing: more than `maxUnavailable`, but less than half of the buffer. */
 const MISSING = 5;
 const MATCH_S = 20;
@@ -41,7 +42,8 @@ export function runBusyRollout(seed: number, avoidsOldPods: boolean): string[] {
   fleet.stopFaults();
   const replicas = 14 + random.below(6);
   fleet.setSpec({ replicas, fleet: { maxPods: 60 } });
-  for (let second = 0; second < TIMEOUT_S; second += 1) {
+  let progress = { second: WARM_UP_S, oldPods: Number.POSITIVE_INFINITY };
+  for (let second = 0; second < progress.second + PROGRESS_DEADLINE_S; second += 1) {
     if (second === WARM_UP_S) fleet.allowFinalRevision();
     simulation.stepWithoutFaults(random, true);
     const unclaimedOld = active().filter((pod) => isOld(pod) && !isClaimed(pod));
@@ -50,6 +52,8 @@ export function runBusyRollout(seed: number, avoidsOldPods: boolean): string[] {
         ...checker.violations,
         ...unclaimedOld.filter(isFree).map(({ metadata }) => `${metadata.name} is still offered`),
       ];
+    if (second >= WARM_UP_S && unclaimedOld.length < progress.oldPods)
+      progress = { second, oldPods: unclaimedOld.length };
     const free = active().filter(isFree);
     const preferred = avoidsOldPods && second >= WARM_UP_S ? free.filter((pod) => !isOld(pod)) : free;
     if (free.length > replicas - MISSING) fleet.players.claim(random.pick(preferred));
@@ -59,5 +63,5 @@ export function runBusyRollout(seed: number, avoidsOldPods: boolean): string[] {
   const pods = active().map(
     (pod) => `${revisionOf(pod)} ${isClaimed(pod) ? 'claimed' : isFree(pod) ? 'free' : 'other'}`,
   );
-  return [...checker.violations, `the rollout has not completed: ${JSON.stringify({ ...fleet.desiredState, pods })}`];
+  return [...checker.violations, `the rollout has stalled: ${JSON.stringify({ ...fleet.desiredState, pods })}`];
 }
