@@ -7,6 +7,8 @@ import { createFleet } from './runs.ts';
 
 const MATCH_S = 20;
 const ROUNDS = 6;
+/** A start counts as a success only after a few seconds, and then resets the backoff. */
+const SETTLE_S = 10;
 
 function startFleet(seed: number) {
   const { simulation, checker, fleet } = createFleet(seed);
@@ -53,6 +55,7 @@ export function runWithBadNodes(seed: number, limitS: number): { violations: str
 export function runWithoutGoodNodes(seed: number, fault: NodeFault, isClaimedFirst: boolean) {
   const { simulation, checker, fleet, replicas, free, step, timeRefill } = startFleet(seed);
   const countPods = () => new Set(simulation.api.history.map(({ name }) => name)).size;
+  for (let second = 0; second < SETTLE_S; second += 1) step();
   const before = countPods();
   fleet.nodes.setAll(fault);
   if (isClaimedFirst) for (const pod of free()) fleet.players.claim(pod);
