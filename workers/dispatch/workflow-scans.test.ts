@@ -10,8 +10,8 @@ import { createTerminatedScan, createUnmatchedScan } from './workflow-scans.ts';
 
 const LOBBY = 'gamedeployment/default/lobby';
 
-const listOf = (kind: string, names: string[]) => ({
-  list: () => names.map((name) => ({ kind, metadata: { namespace: 'default', name } })),
+const listOf = (kind: string, names: string[], status?: object) => ({
+  list: () => names.map((name) => ({ kind, metadata: { namespace: 'default', name }, status })),
 });
 
 interface Fixture {
@@ -19,15 +19,16 @@ interface Fixture {
   workloads: string[];
   sets?: string[];
   hookRuns?: string[];
+  hookPhase?: string;
 }
 
-async function scan({ open, workloads, sets = [], hookRuns = [] }: Fixture): Promise<string[]> {
+async function scan({ open, workloads, sets = [], hookRuns = [], hookPhase }: Fixture): Promise<string[]> {
   const temporal = new FakeTemporal();
   temporal.list = () => runsOf(...open);
   const stores = {
     gameDeployments: listOf('GameDeployment', workloads),
     gameStatefulSets: listOf('GameStatefulSet', sets),
-    hookRuns: listOf('HookRun', hookRuns),
+    hookRuns: listOf('HookRun', hookRuns, { phase: hookPhase }),
   };
   const controllers = Object.values(createGameControllers(stores));
   return await createUnmatchedScan(temporal.client, controllers).find();
@@ -47,11 +48,16 @@ test('finds workflows whose object does not exist', async () => {
   ]);
 });
 
-test('finds workloads without a workflow, but not HookRuns, which may have finished', async () => {
-  const open = ['gamedeployment/default/lobby'];
-  expect(await scan({ open, workloads: ['lobby', 'lost'], hookRuns: ['over'] })).toEqual([
-    'gamedeployment/default/lost',
-  ]);
+test('finds workloads without a workflow, but no finished HookRun', async () => {
+  const open = ['gamedeployment/default/lobby', 'hookrun/default/expiring'];
+  const finished = { hookRuns: ['over', 'expiring'], hookPhase: 'Successful' };
+  expect(await scan({ open, workloads: ['lobby', 'lost'], ...finished })).toEqual(['gamedeployment/default/lost']);
+});
+
+test('finds a running HookRun without a workflow, as outage mode leaves it to the next leader', async () => {
+  const running = { hookRuns: ['attended', 'left'], hookPhase: 'Running' };
+  const open = ['hookrun/default/attended'];
+  expect(await scan({ open, workloads: [], ...running })).toEqual(['hookrun/default/left']);
 });
 
 test('does not match a workflow with an object of the same name but another kind', async () => {

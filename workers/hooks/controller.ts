@@ -29,12 +29,12 @@ export function createHookRunController({ stores, nowMs }: Pick<Ports, 'stores' 
   return {
     workflow: { type: HOOK_RUN_WORKFLOW, ids: IDS, start: (key, { reason }) => decideStart(stores, key, reason) },
     watch: (queue) => [hookRuns.onChange((change) => onHookRunChange(queue, change))],
-    // A HookRun without a workflow may have finished. The scan finds it if it has not.
+    // A run that the previous leader measured in outage mode has no workflow, although it is not overdue yet.
     expectedIds: (running) =>
       hookRuns
         .list()
-        .map(idOf)
-        .filter((id) => running.has(id)),
+        .filter((run) => !isTerminal(run.status?.phase) || running.has(idOf(run)))
+        .map(idOf),
     scans: [{ find: () => [...findOverdue().map(idOf), ...findUnreportedStepRuns(stores)] }],
     requestBurst: REQUEST_BURST,
   };
