@@ -17,17 +17,29 @@ test.each([
   expect(isDraining({ metadata: { name: 'node' }, spec } as Node)).toBe(expected);
 });
 
-type State = 'ready' | 'unready' | 'just unready' | 'terminating' | 'pending' | 'long pending';
+type State =
+  | 'ready'
+  | 'new and ready'
+  | 'new and unready'
+  | 'restarted and unready'
+  | 'unready'
+  | 'just unready'
+  | 'terminating'
+  | 'pending'
+  | 'long pending';
 
 function aReplica(component: string, state: State, uid: string): Pod {
-  const creationTimestamp = iso(state === 'pending' ? NOW : NOW - RECOVERY_MS);
+  const creationTimestamp = iso(state === 'pending' || state.startsWith('new') ? NOW : NOW - RECOVERY_MS);
+  const startedAt = state.startsWith('restarted') ? iso(NOW) : creationTimestamp;
   const deletionTimestamp = state === 'terminating' ? iso(NOW) : undefined;
   const lastTransitionTime = state === 'just unready' ? iso(NOW) : creationTimestamp;
   const conditions = [{ type: 'Ready', status: state.includes('unready') ? 'False' : 'True', lastTransitionTime }];
   return {
     metadata: { name: uid, uid, labels: { [COMPONENT_LABEL]: component }, creationTimestamp, deletionTimestamp },
     spec: { containers: [] },
-    status: state.includes('pending') ? {} : { conditions, containerStatuses: [{ state: { running: {} } }] },
+    status: state.includes('pending')
+      ? {}
+      : { conditions, containerStatuses: [{ name: component, state: { running: { startedAt } } }] },
   } as Pod;
 }
 
@@ -42,10 +54,34 @@ test.each<[string, State[], boolean, string]>([
   ['admission', ['ready', 'just unready'], false, 'hold'],
   ['controller', ['ready'], true, 'budget'],
   ['controller', ['unready', 'unready'], true, 'budget'],
+  ['controller', ['unready', 'new and unready'], false, 'hold'],
+  ['controller', ['unready', 'new and ready'], true, 'budget'],
+  ['controller', ['new and unready', 'pending'], false, 'hold'],
+  ['controller', ['unready', 'restarted and unready'], true, 'hold'],
+  ['controller', ['unready', 'restarted and unready'], false, 'release'],
   ['controller', ['unready', 'long pending'], true, 'hold'],
   ['controller', ['unready', 'long pending'], false, 'release'],
 ])('the first %s pod of %j, while a drain waits: %s, gets %s', (component, states, isDrainWaiting, expected) => {
   const replicas = states.map((state, index) => aReplica(component, state, String(index)));
   const input = { pod: replicas[0]!, replicas, isDrainWaiting, recoveryMs: RECOVERY_MS, nowMs: NOW };
   expect(decideLastReplica(input)).toBe(expected);
+});
+
+test.each([
+  [29, 'hold'],
+  [30, 'budget'],
+])('the last controller, whose unready replacement has run for %i s beside sidecars, gets %s', (seconds, expected) => {
+  const [pod, other] = [aReplica('controller', 'unready', 'a'), aReplica('controller', 'new and unready', 'b')];
+  const sidecars = [
+    { name: 'proxy', state: { running: { startedAt: iso(NOW - 10_000) } } },
+    { name: 'logs', state: { waiting: { reason: 'CrashLoopBackOff' } } },
+  ];
+  other.status = {
+    ...other.status,
+    containerStatuses: [...other.status!.containerStatuses!, ...sidecars],
+  } as Pod['status'];
+  const nowMs = NOW + seconds * 1_000;
+  expect(
+    decideLastReplica({ pod, replicas: [pod, other], isDrainWaiting: false, recoveryMs: RECOVERY_MS, nowMs }),
+  ).toBe(expected);
 });

@@ -7,6 +7,8 @@ import { parseTimestampMs } from '../util/timestamps.ts';
 
 /** How long a drain waits for a part of Holdfast that is missing. An autoscaler can add a node in that time. */
 export const RECOVERY_MS = 300_000;
+/** How long a controller on a busy node takes to fill its caches, and to find that it must refill fleets without Temporal. */
+const CONTROLLER_START_MS = 30_000;
 
 export const isDraining = (node: Node | undefined): boolean => node !== undefined && findLeavingTaints(node).length > 0;
 
@@ -31,7 +33,7 @@ export function decideLastReplica(input: ReplicaInput): 'budget' | 'hold' | 'rel
   const { pod, replicas, isDrainWaiting, recoveryMs, nowMs } = input;
   const others = replicas.filter(({ metadata }) => metadata.uid !== pod.metadata.uid);
   // An only replica gets no replacement until it is evicted.
-  if (!isWorking(pod) || others.length === 0 || others.some(isWorking)) return 'budget';
+  if (!isWorking(pod) || others.length === 0 || others.some((other) => canTakeOver(other, nowMs))) return 'budget';
   const mayStart = (other: Pod) => nowMs - parseTimestampMs(missingSince(other)) < recoveryMs;
   return isDrainWaiting || others.some(mayStart) ? 'hold' : 'release';
 }
@@ -50,6 +52,15 @@ function isWorking(pod: Pod): boolean {
   return (pod.status?.containerStatuses ?? []).some(({ state }) => state?.running !== undefined);
 }
 
+/** Without Temporal no probe tells a controller that has started from one that is starting, or about to crash again. */
+function canTakeOver(pod: Pod, nowMs: number): boolean {
+  const hasStarted = (pod.status?.containerStatuses ?? []).some(
+    ({ name, state }) =>
+      name === 'controller' && nowMs - parseTimestampMs(state?.running?.startedAt) >= CONTROLLER_START_MS,
+  );
+  return isWorking(pod) && (isReady(pod) || hasStarted);
+}
+
 export const describeHeldReplica = (pod: Pod): string =>
   `Pod ${pod.metadata.name} is the last working replica, and drains need it to wait for players. It can go once another ` +
-  `replica runs. If none starts within ${RECOVERY_MS / 60_000} minutes, it goes after the last game server.`;
+  `replica can take over. If none can within ${RECOVERY_MS / 60_000} minutes, it goes after the last game server.`;
