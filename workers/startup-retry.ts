@@ -4,7 +4,8 @@ import { formatErrorLine } from '../core/errors.ts';
 import { backoffMs } from '../core/util/backoff.ts';
 
 const FIRST_RETRY_MS = 1_000;
-const MAX_RETRY_MS = 15_000;
+/** A leader that notices Temporal's return 10 s after another replica loses its Lease (docs/adr/0031). */
+const MAX_RETRY_MS = 4_000;
 
 export interface StartupRetryOptions {
   isTransient: (error: unknown) => boolean;

@@ -136,6 +136,19 @@ test('a leader without Temporal is replaced only by a replica that has reached T
   expect(lease).toMatchObject({ holder: 'b', isWithoutTemporal: false });
 });
 
+test('the leader keeps the Lease after an outage whose end a follower notices first', async () => {
+  const [first, second] = [await startReplica('a'), await startReplica('b')];
+  first.hasTemporal = second.hasTemporal = false;
+  await pass(60);
+  for (const replica of [second, first]) {
+    Object.assign(replica, { hasTemporal: true, checkedAtMs: performance.now() });
+    await pass(5);
+  }
+  second.checkedAtMs = performance.now();
+  await pass(60);
+  expect([first.isLeader, second.isLeader]).toEqual([true, false]);
+});
+
 describe('with two revisions', () => {
   type Replica = Awaited<ReturnType<typeof startReplica>>;
   const rolesOf = (...replicas: Replica[]): string =>

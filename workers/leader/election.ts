@@ -30,7 +30,10 @@ const STANDBY_DELAYS_MS: Record<OtherReplicas, { free: number; expired: number }
   unknown: { free: 1_500, expired: 3_000 },
   some: { free: 5_000, expired: 5_000 },
 };
-/** Time for the active replicas to notice that Temporal is back: two health checks. */
+/**
+ * Time for the leader to notice that Temporal is back: two health checks. It refills fleets in the meantime, whereas a replica
+ * that takes its Lease can create no pod until the leader must have stepped down.
+ */
 const RECONNECT_MS = 10_000;
 /** A health check that has not succeeded after this long has failed, or hangs. */
 const FAILED_CHECK_MS = 3_000;
@@ -66,7 +69,7 @@ export class LeaderElection {
   #isStandby: boolean | undefined;
   /** The last version of the Lease, and when this process first saw it. */
   #observed = { resourceVersion: '', atMs: 0 };
-  /** When this process first saw that the holder cannot reach Temporal. */
+  /** When this process first saw that the holder cannot reach Temporal. Reset while its own checks fail. */
   #withoutTemporalSinceMs: number | undefined;
   #freshAtMs = 0;
   #problem: string | undefined;
@@ -157,8 +160,7 @@ export class LeaderElection {
 
   #observe({ resourceVersion, isWithoutTemporal }: LeaseRecord, nowMs: number): void {
     if (resourceVersion !== this.#observed.resourceVersion) this.#observed = { resourceVersion, atMs: nowMs };
-    if (this.isStandby && this.#options.temporal.unavailableForMs > FAILED_CHECK_MS)
-      this.#withoutTemporalSinceMs = undefined;
+    if (this.#options.temporal.unavailableForMs > FAILED_CHECK_MS) this.#withoutTemporalSinceMs = undefined;
     this.#withoutTemporalSinceMs = isWithoutTemporal ? (this.#withoutTemporalSinceMs ?? nowMs) : undefined;
   }
 
@@ -172,9 +174,7 @@ export class LeaderElection {
     if (overdueMs >= STANDBY_DELAYS_MS[others][holder === '' ? 'free' : 'expired']) return true;
     // Only a later health check shows that the outage is the holder's alone.
     const sinceMs = this.#withoutTemporalSinceMs;
-    return (
-      isFresh && sinceMs !== undefined && temporal.wasReachableAfter(sinceMs + (this.isStandby ? RECONNECT_MS : 0))
-    );
+    return isFresh && sinceMs !== undefined && temporal.wasReachableAfter(sinceMs + RECONNECT_MS);
   }
 
   #setStandby(isStandby: boolean): void {
