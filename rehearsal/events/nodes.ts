@@ -2,8 +2,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { OUT_OF_SERVICE_TAINT } from '../../core/compute-node/names.ts';
 import { formatErrorLine } from '../../core/errors.ts';
+import { isTerminating } from '../../core/pods/predicates.ts';
+import { podSelectorOf } from '../../crds/api.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
 import { waitForNode } from '../../devstack/nodes.ts';
 import { waitForNodeAgent } from '../../devstack/vm/operator.ts';
+import { SYSTEM } from '../installation.ts';
 import type { World } from '../world.ts';
 import type { EventContext, RehearsalEvent } from './event.ts';
 
@@ -11,12 +15,13 @@ import type { EventContext, RehearsalEvent } from './event.ts';
 const DRAIN_SECONDS = 90;
 /** The Cluster Autoscaler's default, between its taint and the first eviction. */
 const TAINT_DELAY_MS = 5_000;
+const PLACEMENT_TAINT = 'rehearsal:NoSchedule';
 
 export const nodePool: RehearsalEvent = {
   name: 'node-pool',
   summary: 'new nodes are added, then all old ones are cordoned, and drained and deleted in turn',
   async run(context) {
-    const old = context.stack.realCluster().poweredNodes();
+    const old = await arrangeWorstOrder(context);
     for (const _ of old) await addNode(context);
     await context.admin.kubectl('cordon', ...old);
     for (const node of old) await drainAndDelete(context, node);
@@ -51,6 +56,35 @@ export const nodeDies: RehearsalEvent = {
     await stack.realCluster().addNode();
   },
 };
+
+/**
+ * Returns the nodes in the order that is hardest on Holdfast. One drain takes both Temporal and the last controller,
+ * right after the drain of the other controller, whose replacement may still be starting.
+ */
+async function arrangeWorstOrder(world: World): Promise<string[]> {
+  const { stack, admin } = world;
+  const temporalNode: string = (await admin.get('pod/holdfast-temporal-0', SYSTEM)).spec.nodeName;
+  const others = stack
+    .realCluster()
+    .poweredNodes()
+    .filter((node) => node !== temporalNode);
+  const controllers = (await listControllers(world)).filter((pod) => !isTerminating(pod));
+  if (!controllers.some(({ spec }) => spec?.nodeName === temporalNode)) {
+    // A cordon would also move free game servers and the stopped VM.
+    await admin.kubectl('taint', 'node', ...others, PLACEMENT_TAINT);
+    try {
+      await admin.kubectl('delete', `pod/${controllers.pop()?.metadata.name}`, SYSTEM);
+      await admin.kubectl('rollout', 'status', 'deployment/holdfast', SYSTEM, '--timeout=5m');
+    } finally {
+      await admin.kubectl('taint', 'node', ...others, `${PLACEMENT_TAINT}-`);
+    }
+  }
+  const first = others.filter((node) => controllers.some(({ spec }) => spec?.nodeName === node));
+  return [...new Set([...first, temporalNode, ...others])];
+}
+
+const listControllers = async ({ admin }: World): Promise<Pod[]> =>
+  (await admin.get('pods', SYSTEM, `--selector=${podSelectorOf('controller')}`)).items;
 
 async function findNodeOfDb({ guests }: World): Promise<string> {
   const node = (await guests.db.pod()).spec?.nodeName;
