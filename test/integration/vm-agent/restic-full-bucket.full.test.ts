@@ -50,6 +50,9 @@ async function createLimitedRepository({ isLate = false } = {}) {
 
 const newFiles = async () => ({ 'root.qcow2': await createDisk() });
 
+/** restic ends a chunk at 64 zero bytes, once the chunk has the minimum size of 512 KiB. */
+const createChunk = () => Buffer.concat([randomBytes(MIB / 2 - 64), Buffer.alloc(64)]);
+
 describeWith(RESTIC_PREREQUISITES, 'a full bucket', () => {
   useRestic();
 
@@ -78,7 +81,8 @@ describeWith(RESTIC_PREREQUISITES, 'a full bucket', () => {
 
   test('is pruned in steps if the data that remains in shared packs does not fit twice', async () => {
     const { repository, bucket, usedBytes, leaveRoom } = await createLimitedRepository();
-    const parts = Array.from({ length: 16 }, () => randomBytes(8 * MIB));
+    // About half of each pack stays in use. Larger parts can leave a whole pack unused, and its deletion makes room.
+    const parts = Array.from({ length: 256 }, createChunk);
     const old = await repository.backUp({ 'root.qcow2': createFile(Buffer.concat(parts)) });
     const everyOther = parts.filter((_, index) => index % 2 === 0);
     const kept = await repository.backUp({ 'root.qcow2': createFile(Buffer.concat(everyOther)) });
