@@ -18,12 +18,19 @@ export const SOURCE_QEMU_KILLED: Fault = {
   inject: kill('source', 'qemu'),
 };
 
+async function waitForRecordedExit(side: Side): Promise<void> {
+  const run = RUN_DIRECTORIES.replace('*', (await side.pod()).metadata.uid!);
+  await eventually("the launcher has recorded qemu's exit", () => side.glob(`${run}/boot-*.exit`).length > 0);
+}
+
 export const TARGET_QEMU_KILLED: Fault = {
   name: "the target's qemu is killed",
   outcomes: { ...whileCopying(STAYS), Switching: [STAYS], Yielded: [STAYS], ...afterCommit(MOVES_AND_BOOTS) },
   reasons: ['TargetFailed'],
   async inject(move, hold, point) {
     await move.target.kill('qemu');
+    // In a migration with a reboot, an agent that does not yet know of the exit accepts the complete disk.
+    if (point === 'Yielded') await waitForRecordedExit(move.target);
     if (point === 'Accepted' || point === 'Adopted') await move.waitForReboot();
     await hold.release();
   },
