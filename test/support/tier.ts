@@ -1,11 +1,23 @@
-/** True in `npm run test:full`, which adds the exhaustive sweeps and long random runs that `npm test` only samples. */
-export const IS_FULL = process.env.TEST_TIER === 'full';
+/** Which cases a run includes. test/runner/suite.ts sets the variables, and CONTRIBUTING.md describes the tiers. */
+import { shareOf } from './sampling.ts';
 
-/** True in `npm run test:quick`, which starts only the shared stack. */
-const IS_QUICK = process.env.TEST_TIER === 'quick';
+const IS_GATE = process.env.TEST_TIER === 'release';
 
-/** How many seeds a random test runs: `full` in the full tier, else a tenth, or a hundredth in the quick tier. */
-export const seedCount = (full: number): number => (IS_FULL ? full : Math.ceil(full / (IS_QUICK ? 100 : 10)));
+/** True in the release gate and in the unsampled tier. Both add the `*.full.test.ts` files to those of `npm test`. */
+export const IS_FULL = IS_GATE || process.env.TEST_TIER === 'full';
 
-/** All variants of a slow test in the full tier, else only the first. */
-export const variants = <T>(all: readonly T[]): readonly T[] => (IS_FULL ? all : all.slice(0, 1));
+/**
+ * In the release gate, the third of `cases` that its seed selects. Otherwise all of them. No case may depend on another.
+ * Lists with different `offset`s get different positions, so that several faults do not all strike at the same point.
+ */
+export const sampled = <T>(cases: readonly T[], offset = 0): readonly T[] =>
+  IS_GATE ? shareOf(cases, Number(process.env.TEST_SEED) + offset) : cases;
+
+/** The first is the main path, which always runs. The full tier adds the others, and the gate a sample of them. */
+export const variants = <T>(all: readonly T[]): readonly T[] => [
+  ...all.slice(0, 1),
+  ...(IS_FULL ? sampled(all.slice(1)) : []),
+];
+
+/** How many seeds a random test runs: `full` in the full tier, else a hundredth. */
+export const seedCount = (full: number): number => (IS_FULL ? full : Math.ceil(full / 100));
