@@ -48,6 +48,23 @@ export const RELEASES: readonly Release[] = [
       'workload',
     ],
   },
+  {
+    version: '0.5.0',
+    commit: 'c18d3351',
+    workflowTypes: [
+      'computeBackupRepository',
+      'computeBackupSchedule',
+      'computeNode',
+      'computeNodeBackup',
+      'deployment',
+      'hookRun',
+      'notification',
+      'prewarm',
+      'release',
+      'rollout',
+      'workload',
+    ],
+  },
 ];
 
 export const LATEST_RELEASE = RELEASES.at(-1)!;

@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   name: gamedeployments.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -1260,7 +1260,7 @@ kind: CustomResourceDefinition
 metadata:
   name: gamestatefulsets.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -2501,7 +2501,7 @@ kind: CustomResourceDefinition
 metadata:
   name: hooktemplates.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -3151,7 +3151,7 @@ kind: CustomResourceDefinition
 metadata:
   name: hookruns.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -3981,7 +3981,7 @@ kind: CustomResourceDefinition
 metadata:
   name: imageloaders.tkex.tencent.com
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -4366,7 +4366,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computenodes.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -7746,7 +7746,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computeclusters.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -7949,7 +7949,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computedisks.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -8090,7 +8090,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computenodebackups.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -8680,7 +8680,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computebackuprepositories.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -9074,7 +9074,7 @@ kind: CustomResourceDefinition
 metadata:
   name: computebackupschedules.compute.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -9346,7 +9346,7 @@ kind: CustomResourceDefinition
 metadata:
   name: commands.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -9665,7 +9665,7 @@ kind: CustomResourceDefinition
 metadata:
   name: releases.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
@@ -10659,7 +10659,7 @@ kind: CustomResourceDefinition
 metadata:
   name: notifiers.holdfast.dev
   annotations:
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec:
