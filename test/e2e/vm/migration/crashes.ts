@@ -15,6 +15,8 @@ export const SOURCE_QEMU_KILLED: Fault = {
   name: "the source's qemu is killed",
   outcomes: { ...whileCopying(STAYS_AND_BOOTS), Switching: [STAYS_AND_BOOTS], Yielded: [MOVES], Accepted: [MOVES] },
   reasons: ['SourceFailed'],
+  // The target's qemu exits when the stream of memory breaks, and must not get the blame.
+  alwaysAt: 'CopyingMemory',
   inject: kill('source', 'qemu'),
 };
 
@@ -39,6 +41,8 @@ export const TARGET_QEMU_KILLED: Fault = {
 export const SOURCE_AGENT_KILLED: Fault = {
   name: "the source's agent is killed",
   outcomes: { ...whileCopying(MOVES), Switching: [MOVES], Yielded: [MOVES], Accepted: [MOVES] },
+  // The new agent continues the switchover, and may repeat that command before qemu has changed its status.
+  alwaysAt: 'Switching',
   inject: kill('source', 'agent'),
 };
 

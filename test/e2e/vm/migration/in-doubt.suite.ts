@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { DISK_ROOT, OUT_OF_SERVICE_TAINT } from '../../../../core/compute-node/names.ts';
 import { waitForNodeAgent } from '../../../../devstack/vm/operator.ts';
+import { sampled } from '../../../support/tier.ts';
 import type { VmFixture } from '../fixture.ts';
 import { Hold, type Point } from './holds.ts';
 import { MOVES_AND_BOOTS, STAYS, sharedVm } from './matrix.ts';
@@ -56,48 +57,51 @@ export function testInDoubt(fixture: VmFixture): void {
     rmSync(move.target.path(directory), { recursive: true });
   }
 
-  test('ends neither with time nor with an abort, but when a target that has not accepted returns', async () => {
-    const { move, powerOn } = await loseTarget('Yielded');
-    const { acknowledged } = move.writer;
-    await move.vm.abortMigration(fixture.temporal);
-    await waitUntilNotReady(move);
-    await expect(move.vm.abortMigration(fixture.temporal, { force: true })).rejects.toThrow(OUT_OF_SERVICE_TAINT);
-    await expectDoubt(move);
-    expect(move.writer.acknowledged).toBe(acknowledged);
-    await powerOn();
-    await move.expectOutcome(STAYS);
-  });
+  const cases = {
+    'ends neither with time nor with an abort, but when a target that has not accepted returns': async () => {
+      const { move, powerOn } = await loseTarget('Yielded');
+      const { acknowledged } = move.writer;
+      await move.vm.abortMigration(fixture.temporal);
+      await waitUntilNotReady(move);
+      await expect(move.vm.abortMigration(fixture.temporal, { force: true })).rejects.toThrow(OUT_OF_SERVICE_TAINT);
+      await expectDoubt(move);
+      expect(move.writer.acknowledged).toBe(acknowledged);
+      await powerOn();
+      await move.expectOutcome(STAYS);
+    },
 
-  test('ends on a target that has accepted when it returns', async () => {
-    const { move, powerOn } = await loseTarget('Accepted');
-    await powerOn();
-    await move.waitForReboot();
-    await move.expectOutcome(MOVES_AND_BOOTS);
-  });
+    'ends on a target that has accepted when it returns': async () => {
+      const { move, powerOn } = await loseTarget('Accepted');
+      await powerOn();
+      await move.waitForReboot();
+      await move.expectOutcome(MOVES_AND_BOOTS);
+    },
 
-  test('ends with a forced abort once the node is out of service', async () => {
-    const { move, powerOn } = await loseTarget('Yielded');
-    const untaint = await forceAbort(move);
-    await move.writer.waitForWrites();
-    await powerOn();
-    await untaint();
-    await removeKeptDisk(move);
-    expect(await move.expectOutcome(STAYS)).toMatchObject({ reason: 'Aborted' });
-  });
+    'ends with a forced abort once the node is out of service': async () => {
+      const { move, powerOn } = await loseTarget('Yielded');
+      const untaint = await forceAbort(move);
+      await move.writer.waitForWrites();
+      await powerOn();
+      await untaint();
+      await removeKeptDisk(move);
+      expect(await move.expectOutcome(STAYS)).toMatchObject({ reason: 'Aborted' });
+    },
 
-  // The forced abort gives up the target's writes. Its disk still has the name that an agent boots.
-  test('never runs the copy of a target that had accepted before a forced abort', async () => {
-    const { move, hold, powerOn } = await loseTarget('Accepted');
-    const { vm, source, target, watch, writer } = move;
-    const untaint = await forceAbort(move);
-    await writer.stop();
-    await powerOn();
-    await untaint();
-    await removeKeptDisk(move);
-    expect(await move.waitForEnd()).toMatchObject({ phase: 'Failed', reason: 'Aborted' });
-    expect(await vm.waitForBoot()).toBe(move.bootId);
-    await move.expectOnly((await vm.status()).placement?.instanceId);
-    expect(watch.nodes).toEqual([source.node, target.node, source.node]);
-    expect((await writer.verify(() => vm.endpoint(), hold.writesAtYield)).lost).toEqual([]);
-  });
+    // The forced abort gives up the target's writes. Its disk still has the name that an agent boots.
+    'never runs the copy of a target that had accepted before a forced abort': async () => {
+      const { move, hold, powerOn } = await loseTarget('Accepted');
+      const { vm, source, target, watch, writer } = move;
+      const untaint = await forceAbort(move);
+      await writer.stop();
+      await powerOn();
+      await untaint();
+      await removeKeptDisk(move);
+      expect(await move.waitForEnd()).toMatchObject({ phase: 'Failed', reason: 'Aborted' });
+      expect(await vm.waitForBoot()).toBe(move.bootId);
+      await move.expectOnly((await vm.status()).placement?.instanceId);
+      expect(watch.nodes).toEqual([source.node, target.node, source.node]);
+      expect((await writer.verify(() => vm.endpoint(), hold.writesAtYield)).lost).toEqual([]);
+    },
+  };
+  for (const [name, run] of sampled(Object.entries(cases))) test(name, run);
 }

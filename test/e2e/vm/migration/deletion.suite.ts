@@ -1,22 +1,19 @@
-/** A user or the guest wants something else, at each point of a live migration. Select cases with -t. */
-
+/** The VM is deleted during a live migration. */
 import { rmSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { DISK_ROOT } from '../../../../core/compute-node/names.ts';
 import { GuestVm } from '../../../../devstack/vm/guest-vm.ts';
-import { VM_PREREQUISITES } from '../../../../devstack/vm/operator.ts';
-import { describeWith } from '../../../support/prerequisites.ts';
+import { sampled } from '../../../support/tier.ts';
 import { findDisk } from '../disk-scenarios.ts';
-import { ERASE_AT_ONCE, useVmFixture } from '../fixture.ts';
-import { ABORT, GUEST_REBOOT, RESTART, releaseAfterOrder, STOP } from './commands.ts';
+import type { VmFixture } from '../fixture.ts';
+import { releaseAfterOrder } from './commands.ts';
 import { Hold, POINTS, type Point } from './holds.ts';
-import { sharedVm, testFault } from './matrix.ts';
+import { sharedVm } from './matrix.ts';
 import { Move } from './move.ts';
 
-describeWith(VM_PREREQUISITES, 'a live migration', () => {
-  const fixture = useVmFixture({ realNodes: 2, ...ERASE_AT_ONCE });
-  for (const fault of [ABORT, STOP, RESTART, GUEST_REBOOT]) testFault(fixture, fault);
+const RETAIN_POINTS: readonly Point[] = ['Copying', 'Yielded', 'Accepted'];
 
+export function testDeletion(fixture: VmFixture): void {
   async function deleteAt(point: Point, deletionPolicy: 'Delete' | 'Retain'): Promise<Move> {
     const vm = await sharedVm(fixture);
     await vm.patchSpec({ deletionPolicy });
@@ -28,12 +25,12 @@ describeWith(VM_PREREQUISITES, 'a live migration', () => {
     return move;
   }
 
-  test.for(POINTS)('the VM is deleted at %s', async (point) => {
+  test.for(sampled(POINTS))('the VM is deleted at %s', async (point) => {
     const move = await deleteAt(point, 'Delete');
     await move.expectOnly(undefined);
   });
 
-  test.for(['Copying', 'Yielded', 'Accepted'] as const)('the VM is deleted with Retain at %s', async (point) => {
+  test.for(sampled(RETAIN_POINTS))('the VM is deleted with Retain at %s', async (point) => {
     const move = await deleteAt(point, 'Retain');
     const side = move.target.hasRootDisk() ? move.target : move.source;
     const [directory = ''] = side.diskFiles()[0]!.split('/');
@@ -45,4 +42,4 @@ describeWith(VM_PREREQUISITES, 'a live migration', () => {
     await next.waitForBoot();
     expect((await move.writer.verify(() => next.endpoint())).lost).toEqual([]);
   });
-});
+}
