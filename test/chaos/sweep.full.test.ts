@@ -4,6 +4,7 @@
  * up to their last write. HOLDFAST_CHAOS=full adds the same canary without lifecycle hooks.
  */
 import { expect, test } from 'vitest';
+import { sampled } from '../support/tier.ts';
 import { runCanary } from './canary.ts';
 import { setUpChaos } from './fixture.ts';
 import { KillBarrier, type KillPoint } from './kill-barrier.ts';
@@ -82,7 +83,7 @@ async function sweep(batch: Batch): Promise<number[]> {
 /** Returns the kill points that follow the batch. All of them may lie past the final write. */
 const nextBatch = ({ to, ...batch }: Batch): Batch => ({ ...batch, from: to + 1, to: to + SPARE, spare: SPARE });
 
-test.each(BATCHES)('$what: killed after write $from … $to', async (batch) => {
+test.each(sampled(BATCHES))('$what: killed after write $from … $to', async (batch) => {
   let last = batch;
   // A slow machine makes more status writes than the batches cover.
   while ((await sweep(last)).includes(last.to) && last.spare !== undefined) last = nextBatch(last);
