@@ -15,7 +15,8 @@ import { eventually } from '../support/eventually.ts';
 import { auditClaims, connectClaimants, useFleetOperator } from './fleet-fixture.ts';
 import { FleetTraffic } from './fleet-traffic.ts';
 
-const CLAIMS = 2_000;
+/** A minimum. The claims go on until each disturbance has occurred. */
+const CLAIMS = 500;
 const CLAIMANTS = 8;
 const REPLICAS = 40;
 const FLEET = buildFleet('match', REPLICAS, 200);
