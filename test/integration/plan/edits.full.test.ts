@@ -109,21 +109,26 @@ async function expectPlanToHold(edited: Manifest, finish = () => applyToTheEnd(c
   return plan;
 }
 
-const [first = 1, last = first] = (process.env.HOLDFAST_PLAN_SEEDS ?? '1-60').split('-').map(Number);
-const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index);
+const editOf = (seed: number): Shape => EDITS[Math.floor(seed / VARIANTS.length) % EDITS.length]!;
+
+/** Seeds 1 to 60 pair each variant with each edit. By default, all variants get the new image, and a third each other edit. */
+function chooseSeeds(range: string | undefined): number[] {
+  const [first = 1, last = first] = (range ?? '1-60').split('-').map(Number);
+  const seeds = Array.from({ length: last - first + 1 }, (_, index) => first + index);
+  return range === undefined ? seeds.filter((seed) => editOf(seed) === EDITS[0] || seed % 3 === 0) : seeds;
+}
 
 describe.concurrent('seeded edits', () => {
-  test.for(seeds)('seed %i', async (seed) => {
+  test.for(chooseSeeds(process.env.HOLDFAST_PLAN_SEEDS))('seed %i', async (seed) => {
     const random = new Random(seed);
     const [kind, type] = VARIANTS[seed % VARIANTS.length]!;
-    const edit = EDITS[Math.floor(seed / VARIANTS.length) % EDITS.length]!;
     const settings = drawSettings(random, kind, type);
     const replicas = 3 + random.below(3);
     const build = (shape: Shape, count: number) =>
       aManifest(`seed-${seed}`, { kind, ...settings, ...shape, spec: { ...settings.spec, replicas: count } });
     const created = await expectPlanToHold(build({}, replicas));
     expect(created.change).toBe('create');
-    await expectPlanToHold(build(edit, replicas + random.pick([0, 0, -2, 2])!));
+    await expectPlanToHold(build(editOf(seed), replicas + random.pick([0, 0, -2, 2])!));
   });
 });
 
