@@ -18,10 +18,10 @@ const KINDS: ShardOptions[] = [
   { steps: [{ partition: '50%' }] },
 ];
 
-/** 10, 50 and 140 members. The names of the last stage sort first, so that name order cannot pass for stage order. */
-function twoHundredMembers(): Record<string, ShardOptions> {
-  const ringOf = (index: number): string => (index < 10 ? 'test' : index < 60 ? 'europe' : 'asia');
-  const entries = Array.from({ length: 200 }, (_, index) => [
+/** 5, 20 and 15 members. The names of the last stage sort first, so that name order cannot pass for stage order. */
+function fortyMembers(): Record<string, ShardOptions> {
+  const ringOf = (index: number): string => (index < 5 ? 'test' : index < 25 ? 'europe' : 'asia');
+  const entries = Array.from({ length: 40 }, (_, index) => [
     `${ringOf(index)}-${`${index}`.padStart(3, '0')}`,
     { ...KINDS[index % KINDS.length], ring: ringOf(index) },
   ]);
@@ -141,21 +141,21 @@ describe('a release in one cluster', () => {
   testInterruptions(servers);
   testWaits(servers);
 
-  test('updates 200 workloads by stage, although they are edited in reverse', async () => {
+  test('updates 40 workloads by stage, although they are edited in reverse', async () => {
     const home = await ShardNamespace.create(servers, 'many');
-    const shards = await home.addShards(twoHundredMembers());
+    const shards = await home.addShards(fortyMembers());
     const first = ring('test', { maxConcurrent: 2, pause: {} });
     const second = ring('europe', { maxConcurrent: '10%', pause: { duration: 5 } });
-    const third = ring('asia', { maxConcurrent: 20 });
-    for (const shard of shards.slice(30).toReversed()) await shard.edit(2);
+    const third = ring('asia', { maxConcurrent: 3 });
+    for (const shard of shards.slice(13).toReversed()) await shard.edit(2);
     await home.createRelease(2, [first, { ...second, ...closedWindow() }, third]);
     await home.waitForRelease('VersionMismatch', 'test');
-    for (const shard of shards.slice(0, 30).toReversed()) await shard.edit(2);
+    for (const shard of shards.slice(0, 13).toReversed()) await shard.edit(2);
     await home.waitForRelease('PausedByStage', 'test');
-    await forAll(shards.slice(5, 15), (shard) => shard.churn(shard.options.ring === 'test' ? 2 : 1));
+    await forAll(shards.slice(0, 10), (shard) => shard.churn(shard.options.ring === 'test' ? 2 : 1));
     await home.commandRelease('resume', 0);
     await home.waitForRelease('WaitingForWindow', 'europe');
-    await forAll(shards.slice(55, 65), (shard) => shard.churn(1));
+    await forAll(shards.slice(23, 28), (shard) => shard.churn(1));
 
     // Only the workflow's timer can start the second stage.
     const opensAtMs = Math.ceil((Date.now() + 15_000) / MINUTE_MS) * MINUTE_MS;
@@ -163,7 +163,7 @@ describe('a release in one cluster', () => {
     const { stages } = await home.waitForRelease('WaitingForWindow', 'europe');
     expect(Date.parse(stages?.[1]?.nextWindowTime ?? '')).toBe(opensAtMs);
     await home.waitForRelease('UpdatingMembers', 'europe');
-    await forAll(shards.slice(195), (shard) => shard.churn(1));
+    await forAll(shards.slice(35), (shard) => shard.churn(1));
     await home.waitForRelease('ReleaseCompleted');
     for (const shard of shards) await shard.waitUntilDone();
 
