@@ -1,4 +1,7 @@
-/** The two waits of a member's rollout, driven by hand-made Commands. No Release exists. */
+/**
+ * The two waits of a member's rollout, driven by hand-made Commands. No Release exists.
+ * core/rollout/release-gate.test.ts has the effect of each command on the waits.
+ */
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { DeploymentMode } from '../../../core/deployment/forms.ts';
 import { RELEASE_LABEL } from '../../../core/well-known-keys.ts';
@@ -90,20 +93,6 @@ function testWaits(servers: Servers, members: Members): void {
     expect(await home.updateStarts()).toHaveLength(shards.length);
   });
 
-  test('an abort undoes an updated member, and a retry waits for admission again', async () => {
-    const { home, shards } = await startWaiting(servers, 'abort', members);
-    await forAll(shards, async (shard) => {
-      await admit(shard);
-      await shard.send('abort');
-      await shard.waitForTags('1 1');
-      await shard.send('retry');
-      await shard.waitForGate('Waiting');
-      await shard.churn(1);
-    });
-    expect(await home.updateStarts()).toHaveLength(shards.length);
-    await forAll(shards, (shard) => admit(shard).then(() => confirm(shard)));
-  });
-
   test('a second edit of an updated member waits, and its abort returns to the confirmed revision', async () => {
     const { home, shards } = await startWaiting(servers, 'superseded', members);
     await forAll(shards, async (shard) => {
@@ -188,21 +177,17 @@ function testQuietWaits(servers: Servers, members: Members): void {
 }
 
 const removeLabel = (shard: Shard): Promise<void> => shard.patch({ metadata: { labels: { [RELEASE_LABEL]: null } } });
-const skip = (shard: Shard): Promise<void> => shard.send('skip');
 
 function testWaysOut(servers: Servers, members: Members): void {
-  test.each([
-    ['skip', skip],
-    ['unlabel', removeLabel],
-  ])('%s ends either wait', async (name, leave) => {
-    const { shards } = await startWaiting(servers, name, members);
+  test('removing the label ends either wait', async () => {
+    const { shards } = await startWaiting(servers, 'unlabel', members);
     await forAll(shards, async (shard) => {
-      await leave(shard);
+      await removeLabel(shard);
       await shard.waitUntilDone();
       await shard.patch({ metadata: { labels: { [RELEASE_LABEL]: 'shards' } } });
       await shard.editAndWait(3);
       await admit(shard);
-      await leave(shard);
+      await removeLabel(shard);
       await shard.waitUntilDone();
       expect(await shard.waitForPods(2)).toBe('3 3');
     });
@@ -236,21 +221,6 @@ function testWaysOut(servers: Servers, members: Members): void {
     });
     expect(await home.updateStarts()).toEqual([]);
   });
-
-  test('abandon says that the Release is gone, and the member keeps waiting', async () => {
-    const { home, shards } = await startWaiting(servers, 'abandon', members);
-    await forAll(shards, async (shard) => {
-      await shard.send('abandon');
-      expect(await home.waitForEvent(shard.name, 'ReleaseDeleted')).toMatchObject({ type: 'Warning' });
-      expect(await shard.waitForCondition('Paused', 'PausedByRelease')).toMatch(/deleted.*holdfast skip/);
-      await shard.churn(1);
-    });
-    expect(await home.updateStarts()).toEqual([]);
-    await forAll(shards, async (shard) => {
-      await admit(shard);
-      expect(await shard.waitForCondition('Paused', 'PausedByRelease')).not.toContain('deleted');
-    });
-  });
 }
 
 function testReturns(servers: Servers, members: Members): void {
@@ -268,15 +238,15 @@ function testReturns(servers: Servers, members: Members): void {
     });
   });
 
-  test.each(['skip', 'abort'] as const)('a revert after a second edit waits until %s', async (verb) => {
-    const { shards } = await startWaiting(servers, `revert-${verb}`, members);
+  test('a revert after a second edit waits until it is skipped', async () => {
+    const { shards } = await startWaiting(servers, 'revert-skip', members);
     await forAll(shards, async (shard) => {
       await admit(shard);
       await shard.editAndWait(3);
       await shard.editAndWait(1);
       await shard.scale(3);
       expect(await shard.waitForPods(3), shard.name).toBe('1 2 2');
-      await shard.send(verb);
+      await shard.send('skip');
       await shard.waitUntilDone();
       expect(await shard.waitForPods(3), shard.name).toBe('1 1 1');
     });
@@ -335,10 +305,9 @@ describe('game workloads, and Deployments in opt-in mode', () => {
   });
 });
 
+// The mode changes only who scales the ReplicaSets. The rollout workflow, which keeps the waits, is the same.
 describe('Deployments in replace mode', () => {
   const servers = useMode('replace');
   testWaits(servers, DEPLOYMENTS);
-  testQuietWaits(servers, { web: { kind: 'Deployment' } });
-  testWaysOut(servers, { web: { kind: 'Deployment' } });
   testReturns(servers, { web: { kind: 'Deployment' } });
 });
