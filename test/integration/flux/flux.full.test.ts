@@ -5,6 +5,7 @@ import { installGatewayApi } from '../../../devstack/gateway/crds.ts';
 import { vmAccessObjects } from '../../../manifests/vm-rbac.ts';
 import { commandsFor } from '../../support/commands.ts';
 import { useOperator } from '../../support/operator.ts';
+import { variants } from '../../support/tier.ts';
 import { createNodeAgent, runAgents } from '../compute-node/simulated-agents.ts';
 import { playGateway } from '../plan/traffic.ts';
 import { listOf } from '../release/fixture.ts';
@@ -12,7 +13,7 @@ import { type Flux, startFlux } from './app.ts';
 import { testEdits } from './edits.suite.ts';
 import { testHealth } from './health.suite.ts';
 import { testPruning } from './pruning.suite.ts';
-import { testReverts } from './revert.suite.ts';
+import { testCanaryReverts, testReverts } from './revert.suite.ts';
 import { testTraffic } from './traffic.suite.ts';
 
 const OPT_IN = '--deployments=opt-in';
@@ -55,8 +56,5 @@ afterAll(async () => {
   flux.git?.close();
 });
 
-testReverts(flux);
-testHealth(flux);
-testEdits(flux);
-testPruning(flux);
-testTraffic(flux);
+const SUITES = [testCanaryReverts, testReverts, testHealth, testEdits, testPruning, testTraffic];
+for (const defineTests of variants(SUITES)) defineTests(flux);

@@ -87,7 +87,7 @@ async function ship(app: App, delivery: Delivery, objectsOf: (version: string) =
   return await app.commit(delivery.toFiles(objectsOf('2')));
 }
 
-export function testReverts(flux: Flux): void {
+export function testCanaryReverts(flux: Flux): void {
   for (const [name, delivery] of Object.entries(DELIVERIES)) {
     const { kind, waits } = delivery;
 
@@ -101,6 +101,12 @@ export function testReverts(flux: Flux): void {
       await untilVersions(app, '1,1 1,1 1,1');
       await untilStatus(app, 0);
     });
+  }
+}
+
+export function testReverts(flux: Flux): void {
+  for (const [name, delivery] of Object.entries(DELIVERIES)) {
+    const { kind, waits } = delivery;
 
     appTest(flux, `a revert ends a paused Release under ${name}`, async (app) => {
       const bad = await ship(app, delivery, aWholeRelease);
