@@ -9,7 +9,7 @@ const FOLDER = new URL(`./histories/${LATEST_RELEASE.commit}/`, import.meta.url)
 
 /** Saves a history that this checkout produced. @throws Error if its workflows are not those of the latest release. */
 export function saveHistory(name: string, json: string): void {
-  const diff = ['diff', '--name-only', LATEST_RELEASE.commit, '--', 'workflows', 'core', 'activities'];
+  const diff = ['diff', '--name-only', LATEST_RELEASE.commit, '--', 'workflows', 'core', 'activities', ':!*.test.ts'];
   if (execFileSync('git', diff, { cwd: ROOT }).length > 0)
     throw new Error(`the workflows changed after ${LATEST_RELEASE.version}: export from test/integration/upgrade only`);
   saveReleaseHistory(name, json);
