@@ -1,9 +1,10 @@
 /** What works differently on older kubelets. */
 
-import { OLDEST_KUBERNETES } from '../../devstack/binaries.ts';
+import { KUBERNETES_VERSIONS, OLDEST_KUBERNETES } from '../../devstack/binaries.ts';
 import { REAL_NODE_PREREQUISITES } from '../../devstack/real-nodes/prerequisites.ts';
 import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
 import { describeWith, MICROMAMBA } from '../support/prerequisites.ts';
+import { variants } from '../support/tier.ts';
 import { testExecHooks } from './exec-hooks.suite.ts';
 import { describeGames, useRealNodes } from './fixture.ts';
 import { testAmbiguousStatus } from './in-place.suite.ts';
@@ -18,8 +19,9 @@ describeWith([...REAL_NODE_PREREQUISITES, MICROMAMBA], `on kubelet ${OLDEST_KUBE
 });
 
 // Before 1.32 the kubelet does not restart a native sidecar for a new image. The loader and a VM's agent are such sidecars.
-describeWith([...VM_PREREQUISITES, MICROMAMBA], 'on kubelet 1.31', () => {
-  const fixture = useVmFixture({ kubernetes: '1.31' });
-  describeGames('a pod with a sidecar', fixture, testOldKubelet);
-  describeVms('an upgrade of the VM images', fixture, testImageUpgrade);
-});
+if (variants(KUBERNETES_VERSIONS).includes('1.31'))
+  describeWith([...VM_PREREQUISITES, MICROMAMBA], 'on kubelet 1.31', () => {
+    const fixture = useVmFixture({ kubernetes: '1.31' });
+    describeGames('a pod with a sidecar', fixture, testOldKubelet);
+    describeVms('an upgrade of the VM images', fixture, testImageUpgrade);
+  });

@@ -1,4 +1,5 @@
 /** The releases that this code must be able to take over from. The replay test and the upgrade tests cover each one. */
+import { variants } from '../support/tier.ts';
 
 export interface Release {
   version: string;
@@ -69,12 +70,18 @@ export const RELEASES: readonly Release[] = [
 
 export const LATEST_RELEASE = RELEASES.at(-1)!;
 
+export function releaseOf(version: string): Release {
+  const release = RELEASES.find((each) => each.version === version);
+  if (release === undefined) throw new Error(`${version} is no release`);
+  return release;
+}
+
+/** What this run's upgrade tests start from: always the latest release, and in the release gate a sample of the others. */
+export const UPGRADED_RELEASES = variants(RELEASES.toReversed());
+
 export const releasesWith = (workflowType: string): Release[] =>
-  RELEASES.filter(({ workflowTypes }) => workflowTypes.includes(workflowType));
+  UPGRADED_RELEASES.filter(({ workflowTypes }) => workflowTypes.includes(workflowType));
 
 /** For a feature that has no workflow type of its own. */
-export function releasesSince(first: string): Release[] {
-  const index = RELEASES.findIndex(({ version }) => version === first);
-  if (index < 0) throw new Error(`${first} is no release`);
-  return RELEASES.slice(index);
-}
+export const releasesSince = (first: string): Release[] =>
+  UPGRADED_RELEASES.filter((release) => RELEASES.indexOf(release) >= RELEASES.indexOf(releaseOf(first)));

@@ -1,10 +1,11 @@
-/** Installs Holdfast and runs a canary on the oldest Kubernetes; the full tier adds all other versions. */
+/** Installs Holdfast and runs a canary on each Kubernetes version. The release gate takes the oldest, and a sample. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { KUBERNETES_VERSIONS, NEWEST_KUBERNETES } from '../../../devstack/binaries.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 import type { ControllerProcess } from '../../support/faults/process.ts';
 import { describeWith, MICROMAMBA } from '../../support/prerequisites.ts';
+import { variants } from '../../support/tier.ts';
 import { testClaimPolicy } from '../admission/claim-policy.ts';
 import { testHostPortPolicy } from '../admission/host-port-policy.ts';
 import { getCollectionPath } from '../crds/custom-resource-server.ts';
@@ -34,7 +35,7 @@ const LAX_CRD = {
   },
 };
 
-for (const kubernetes of KUBERNETES_VERSIONS) {
+for (const kubernetes of variants(KUBERNETES_VERSIONS)) {
   const minor = Number(kubernetes.split('.')[1]);
 
   describeWith(kubernetes === NEWEST_KUBERNETES ? [] : [MICROMAMBA], `Kubernetes ${kubernetes}`, () => {

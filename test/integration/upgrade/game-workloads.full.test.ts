@@ -5,7 +5,7 @@ import { assertUpdatedInPlace, resumeWhenPaused, runCanary } from '../../chaos/c
 import { belongsTo, ChaosFixture, type Operator } from '../../chaos/fixture.ts';
 import type { WorkloadVariant } from '../../chaos/manifests.ts';
 import type { ChaosWorkload } from '../../chaos/workload.ts';
-import { RELEASES } from '../../replay/releases.ts';
+import { UPGRADED_RELEASES } from '../../replay/releases.ts';
 import { eventually } from '../../support/eventually.ts';
 import { checkOut } from './release.ts';
 import { exportHistories, forceContinueAsNew, runIdsOf } from './workflows.ts';
@@ -49,7 +49,7 @@ async function stopInWave({ proxy }: Operator, workload: ChaosWorkload) {
   await isHeld.promise;
 }
 
-test.each(RELEASES)('rollouts of $version finish with each step and each restart done once', async (release) => {
+test.each(UPGRADED_RELEASES)('rollouts of $version finish with each step and restart done once', async (release) => {
   const checkout = await checkOut(release);
   const fixture = await ChaosFixture.open(checkout);
   onTestFinished(() => fixture.close());

@@ -4,7 +4,6 @@ import { pods } from '../../../kubernetes/resource-types.ts';
 import { notificationId } from '../../../workflows/ids.ts';
 import { releasesWith } from '../../replay/releases.ts';
 import { eventually } from '../../support/eventually.ts';
-import { variants } from '../../support/tier.ts';
 import { startReceiver, type WebhookReceiver } from '../../support/webhook-receiver.ts';
 import { notifierIn } from '../notifier/fixture.ts';
 import { aMember, aRelease, listOf, ringStage, untilRelease } from '../release/fixture.ts';
@@ -89,43 +88,41 @@ async function startWork(installation: Installation, receiver: WebhookReceiver) 
 
 const HALFWAY = 'arena:1 arena:2 first:2 second:1 web:1 web:2 world:1 world:2';
 
-test.each(variants(releasesWith('release').reverse()))(
-  'work that $version began ends in the same runs',
-  async (release) =>
-    withRelease(await checkOut(release), KWOK_STACK, async (installation) => {
-      const { temporal, holdfast } = installation;
-      const receiver = await startReceiver();
-      const { delivered, undelivered } = await startWork(installation, receiver);
-      const before = await waitForPods(installation, HALFWAY);
-      const open = {
-        ...Object.fromEntries(
-          CANARIES.map((each) => [`rollout-open-canary-${each.kind.toLowerCase()}`, rolloutOf(each)]),
-        ),
-        'rollout-open-admitted': ADMITTED_ID,
-        'rollout-open-gated': GATED_ID,
-        'release-open-paused': RELEASE_ID,
-        'notification-open-retrying': undelivered,
-      };
-      await exportHistories(release, installation.stack, { ...open, 'notification-delivered': delivered });
-      const runIds = await runIdsOf(temporal, Object.values(open));
+test.each(releasesWith('release'))('work that $version began ends in the same runs', async (release) =>
+  withRelease(await checkOut(release), KWOK_STACK, async (installation) => {
+    const { temporal, holdfast } = installation;
+    const receiver = await startReceiver();
+    const { delivered, undelivered } = await startWork(installation, receiver);
+    const before = await waitForPods(installation, HALFWAY);
+    const open = {
+      ...Object.fromEntries(
+        CANARIES.map((each) => [`rollout-open-canary-${each.kind.toLowerCase()}`, rolloutOf(each)]),
+      ),
+      'rollout-open-admitted': ADMITTED_ID,
+      'rollout-open-gated': GATED_ID,
+      'release-open-paused': RELEASE_ID,
+      'notification-open-retrying': undelivered,
+    };
+    await exportHistories(release, installation.stack, { ...open, 'notification-delivered': delivered });
+    const runIds = await runIdsOf(temporal, Object.values(open));
 
-      await installation.upgrade(OPT_IN_FLAGS);
+    await installation.upgrade(OPT_IN_FLAGS);
 
-      receiver.answers.length = 0;
-      expect(await waitForPods(installation, HALFWAY)).toEqual(before);
-      for (const target of [...CANARIES.map(targetOf), 'release/shards']) await holdfast('resume', target);
-      const resultOf = (id: string) => temporal.workflow.getHandle(id).result();
-      for (const canary of CANARIES)
-        expect(await resultOf(rolloutOf(canary))).toMatchObject({
-          outcome: 'Completed',
-          steps: [{ outcome: 'done' }, { outcome: 'resumed' }, { outcome: 'done' }],
-        });
-      await untilRelease(installation, 'shards', 'ReleaseCompleted');
-      const after = await waitForPods(installation, HALFWAY.replaceAll(':1', ':2'));
-      const replaced = before.filter(({ uid }) => !after.some((pod) => pod.uid === uid));
-      expect(replaced).toMatchObject([{ label: 'web:1' }]);
-      expect(await resultOf(undelivered)).toBe('Delivered');
-      for (const id of [ADMITTED_ID, GATED_ID]) await waitForStatus(temporal, id, 'COMPLETED');
-      expect(await runIdsOf(temporal, Object.values(open))).toEqual(runIds);
-    }),
+    receiver.answers.length = 0;
+    expect(await waitForPods(installation, HALFWAY)).toEqual(before);
+    for (const target of [...CANARIES.map(targetOf), 'release/shards']) await holdfast('resume', target);
+    const resultOf = (id: string) => temporal.workflow.getHandle(id).result();
+    for (const canary of CANARIES)
+      expect(await resultOf(rolloutOf(canary))).toMatchObject({
+        outcome: 'Completed',
+        steps: [{ outcome: 'done' }, { outcome: 'resumed' }, { outcome: 'done' }],
+      });
+    await untilRelease(installation, 'shards', 'ReleaseCompleted');
+    const after = await waitForPods(installation, HALFWAY.replaceAll(':1', ':2'));
+    const replaced = before.filter(({ uid }) => !after.some((pod) => pod.uid === uid));
+    expect(replaced).toMatchObject([{ label: 'web:1' }]);
+    expect(await resultOf(undelivered)).toBe('Delivered');
+    for (const id of [ADMITTED_ID, GATED_ID]) await waitForStatus(temporal, id, 'COMPLETED');
+    expect(await runIdsOf(temporal, Object.values(open))).toEqual(runIds);
+  }),
 );
