@@ -1,9 +1,10 @@
-/** The API server accepts the change from the latest release's chart to this one, and back. */
+/** The API server accepts the change from a release's chart to this one, and back. */
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startDevstack } from '../../../devstack/stack.ts';
-import { LATEST_RELEASE } from '../../replay/releases.ts';
+import { releaseOf, releasesSince } from '../../replay/releases.ts';
 import { type Commands, commandsFor, ROOT } from '../../support/commands.ts';
+import { variants } from '../../support/tier.ts';
 import { IMAGE, renderChart } from '../install/render-chart.ts';
 import { checkOut } from './release.ts';
 
@@ -20,14 +21,39 @@ async function startCluster(): Promise<Commands> {
 
 const readStrategy = async ({ get }: Commands) => (await get('deployment/holdfast', SYSTEM)).spec.strategy;
 
-test.each([
+/** What Temporal's data and its clients depend on. */
+async function readTemporal({ get }: Commands) {
+  const { metadata, spec } = await get('statefulset/holdfast-temporal', SYSTEM);
+  return {
+    uid: metadata.uid,
+    claims: spec.volumeClaimTemplates,
+    database: spec.template.spec.containers[0].args.find((arg: string) => arg.startsWith('--db-filename=')),
+    certificates: await get('secrets', 'holdfast-temporal-ca', 'holdfast-temporal-server', SYSTEM),
+    defaults: (await get('configmap/holdfast-defaults', SYSTEM)).data,
+  };
+}
+
+test.each(releasesSince('0.5.0'))("an upgrade of $version keeps Temporal's data and certificates", async (release) => {
+  const cluster = await startCluster();
+  await cluster.helm(['install', 'holdfast', join(await checkOut(release), 'deploy/chart'), SYSTEM], { image: IMAGE });
+  const before = await readTemporal(cluster);
+  await cluster.helm(['upgrade', 'holdfast', join(ROOT, 'deploy/chart'), '--reset-then-reuse-values', SYSTEM]);
+  expect(await readTemporal(cluster)).toEqual(before);
+  await cluster.helm(['rollback', 'holdfast', '1', SYSTEM]);
+  expect(await readTemporal(cluster)).toEqual(before);
+});
+
+const APPLY_MODES = [
   { install: true, later: true },
   { install: false, later: false },
   // Installed with Helm 3.
   { install: false, later: true },
-])('helm upgrade and rollback, server-side at first: $install, later: $later', async ({ install, later }) => {
+];
+
+// The chart of 0.4.0 is the last with the strategy Recreate.
+test.each(variants(APPLY_MODES))('0.4.0 and back, server-side: $install, then $later', async ({ install, later }) => {
   const cluster = await startCluster();
-  const released = join(await checkOut(LATEST_RELEASE), 'deploy/chart');
+  const released = join(await checkOut(releaseOf('0.4.0')), 'deploy/chart');
   await cluster.helm(['install', 'holdfast', released, SYSTEM, `--server-side=${install}`], { image: IMAGE });
   const before = await readStrategy(cluster);
   const flags = [SYSTEM, `--server-side=${later}`];

@@ -1,18 +1,16 @@
 /** The latest release continues this checkout's workflows after nothing but its installation, as after `helm rollback`. */
 import { expect, onTestFinished, test } from 'vitest';
-import { entryOf } from '../../../devstack/operator.ts';
-import { findPorts } from '../../../devstack/ports.ts';
 import { pausedAttribute } from '../../../workflows/search-attributes.ts';
 import { LATEST_RELEASE } from '../../replay/releases.ts';
 import { eventually } from '../../support/eventually.ts';
-import { startController } from '../../support/faults/process.ts';
 import { aFleet, createMatchmaker } from '../cli/match-fleet.ts';
 import { createBackup, createVolume as createBackupVolume, whenBackup } from '../compute-node/backup-fixture.ts';
 import { type ControlPlane, startControlPlane } from '../compute-node/fixture.ts';
 import { createVolume } from '../compute-node/restore-fixture.ts';
 import { aManifest } from '../plan/fixture.ts';
 import { aMember, aRelease, listOf, readImages, ringStage, untilRelease } from '../release/fixture.ts';
-import { checkOut, OPT_IN_FLAGS } from './release.ts';
+import { switchToRelease } from './control-plane.ts';
+import { OPT_IN_FLAGS } from './release.ts';
 import { runIdsOf } from './workflows.ts';
 
 type Holdfast = (...args: string[]) => Promise<string>;
@@ -86,7 +84,6 @@ const pausedRelease: Scenario = async (plane) => {
   };
 };
 
-/** 0.4.0 knows neither the command nor its fields in the status. */
 const vmRestoredInPlace: Scenario = async (plane) => {
   await Promise.all([
     createBackupVolume(plane, 'monday'),
@@ -94,7 +91,7 @@ const vmRestoredInPlace: Scenario = async (plane) => {
     createVolume(plane, 'roots'),
   ]);
   await plane.createVm('db', { root: { storage: 'PersistentVolumeClaim', sizeGiB: 1, storageClassName: 'roots' } });
-  await plane.whenStatus('db', { phase: 'Running' });
+  const first = await plane.whenStatus('db', { phase: 'Running' });
   await createBackup(plane, 'monday', 'db');
   await whenBackup(plane, 'monday', { phase: 'Completed' });
   await plane.holdfast('vm', 'restore', 'monday', '--in-place');
@@ -106,27 +103,10 @@ const vmRestoredInPlace: Scenario = async (plane) => {
     await holdfast('vm', 'start', 'db');
     await plane.whenStatus('db', { phase: 'Running', bootCount: 3, placement: { instanceId: placement?.instanceId } });
     expect(await listClaims()).toBe(claims);
+    await holdfast('vm', 'undo-restore', 'db');
+    await plane.whenStatus('db', { phase: 'Running', placement: { instanceId: first.placement?.instanceId } });
   };
 };
-
-async function downgrade(plane: ControlPlane): Promise<Holdfast> {
-  const entry = entryOf(await checkOut(LATEST_RELEASE));
-  const holdfast: Holdfast = (...args) => plane.exec(process.execPath, [entry, ...args]);
-  await holdfast('install', ...OPT_IN_FLAGS);
-  await Promise.all(plane.controllers.map((controller) => controller.stop()));
-  const listen = `127.0.0.1:${(await findPorts(['listen'])).listen}`;
-  const controller = await startController({
-    command: process.execPath,
-    args: [entry, 'controller', '--vms', ...OPT_IN_FLAGS, `--listen=${listen}`],
-    env: plane.stack.env,
-    readyUrl: `http://${listen}/readyz`,
-  });
-  onTestFinished(async ({ task }) => {
-    if (task.result?.state === 'fail') console.log(controller.tail());
-    await controller.kill();
-  });
-  return holdfast;
-}
 
 test(`${LATEST_RELEASE.version} replays every open workflow, and finishes the work`, async () => {
   const plane = await startControlPlane({ nodes: 2, flags: OPT_IN_FLAGS });
@@ -140,7 +120,7 @@ test(`${LATEST_RELEASE.version} replays every open workflow, and finishes the wo
   ];
   const checks = await Promise.all(scenarios.map((scenario) => scenario(plane)));
 
-  const holdfast = await downgrade(plane);
+  const { holdfast } = await switchToRelease(plane, LATEST_RELEASE, OPT_IN_FLAGS);
 
   // A worker must replay a history to answer a query.
   for await (const { workflowId } of plane.temporal.workflow.list({ query: "ExecutionStatus='Running'" })) {
