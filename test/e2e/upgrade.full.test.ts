@@ -1,5 +1,6 @@
 /** `helm upgrade` from the latest release and `helm rollback` to it, on a real node. The tests depend on their order. */
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { isActive, isReady } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { publishGameServer } from '../../devstack/arena/image.ts';
 import { startDevstack } from '../../devstack/stack.ts';
@@ -14,12 +15,33 @@ import { LATEST_RELEASE } from '../replay/releases.ts';
 import { commandsFor } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
-import { ARENA, type ChartFixture, RELEASE, readMatches, SYSTEM, startPausedCanary } from './chart.ts';
+import {
+  ARENA,
+  type ChartFixture,
+  RELEASE,
+  readMatches,
+  runWorkflowCommand,
+  SYSTEM,
+  startPausedCanary,
+} from './chart.ts';
 import { CHART_IMAGE_VALUES, publishChartImages, VM_VALUES } from './images.ts';
 import { bootVm, expectDataToSurvive } from './vm/fixture.ts';
 
 const WAIT = ['--wait', '--timeout=10m'];
 const VALUES = { ...CHART_IMAGE_VALUES, vm: { enabled: true, ...VM_VALUES } };
+const ROLLOUT = 'gamedeployment/default/arena/rollout';
+
+const isReleased = ({ spec }: Pod) => spec.containers[0]?.image?.startsWith('release/') === true;
+
+/** A controller that found an empty database would start the rollout again, with another run ID. */
+async function readTemporal(cluster: ChartFixture) {
+  const describe = () => runWorkflowCommand(cluster, ROLLOUT, 'describe', '--output=json');
+  return {
+    runId: JSON.parse(await eventually('Temporal responds', describe)).workflowExecutionInfo.execution.runId,
+    authority: (await cluster.get('secret/holdfast-temporal-ca', SYSTEM)).data,
+    podUid: (await cluster.get('pod/holdfast-temporal-0', SYSTEM)).metadata.uid,
+  };
+}
 
 async function installRelease({ stack, helm }: ChartFixture): Promise<void> {
   const chart = await publishLatestRelease(stack, () => {}, new AbortController().signal);
@@ -32,6 +54,7 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
   const cluster = {} as ChartFixture;
   let client: KubernetesClient;
   let original: Awaited<ReturnType<typeof readMatches>>;
+  let temporal: Awaited<ReturnType<typeof readTemporal>>;
   let vm: GuestVm;
 
   const listControllers = async (): Promise<Pod[]> =>
@@ -53,6 +76,7 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
     // No node takes these pods, so that losing them costs the kubelet nothing.
     await cluster.apply(aManifest('lobby', { spec: { replicas: 1 }, podSpec: { nodeSelector: { pool: 'none' } } }));
     original = await startPausedCanary(cluster);
+    temporal = await readTemporal(cluster);
   });
   afterAll(async () => {
     await client?.close();
@@ -90,8 +114,14 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
       do waitsMs.push(await losePod());
       while (!isOver);
     };
-    await Promise.all([upgraded, losePods()]);
+    const handover = eventually('the last old controller is told to stop', listControllers, {
+      until: (pods) => !pods.filter(isReleased).some(isActive),
+    });
+    const [atHandover] = await Promise.all([handover, upgraded, losePods()]);
     console.log(`${waitsMs.length} lost pods, longest waits in ms:`, waitsMs.sort((a, b) => b - a).slice(0, 5));
+    // Lost pods would wait for as long as a controller or Temporal takes to start.
+    expect(atHandover.filter(isActive).filter(isReady), 'ready controllers at the handover').not.toEqual([]);
+    expect(await readTemporal(cluster)).toEqual(temporal);
     expect(await readLeader()).not.toContain(`${LATEST_RELEASE.version} `);
   });
 
@@ -110,6 +140,7 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
     });
     await cluster.waitFor(ARENA, 'Paused');
     expect({ bootId: await vm.waitForBoot(), matches: await readMatches(cluster) }).toEqual(before);
+    expect(await readTemporal(cluster)).toEqual(temporal);
   });
 
   test('the release then finishes the canary, and restarts the VM', async () => {
