@@ -35,11 +35,24 @@ test("the death of the source's qemu is not blamed on the target, which exits be
     expect(await decideFailure(attempt, qmpPath, { state: 'exited', cause: {} })).toBe('SourceFailed');
   }));
 
+async function startSilentQemu(folder: string): Promise<string> {
+  const qmpPath = join(folder, 'qmp');
+  const server = createServer((socket) => onTestFinished(() => void socket.destroy())).listen(qmpPath);
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  return qmpPath;
+}
+
 test("a hang of the source's qemu is blamed on a target that does not answer", () =>
   withScratch(async (folder) => {
-    const qmpPath = join(folder, 'qmp');
-    const silentQemu = createServer((socket) => onTestFinished(() => void socket.destroy())).listen(qmpPath);
-    onTestFinished(() => void silentQemu.close());
-    await once(silentQemu, 'listening');
+    const qmpPath = await startSilentQemu(folder);
     expect(await decideFailure(await attemptWithoutTarget(), qmpPath, { state: 'started' })).toBe('TargetUnreachable');
+  }));
+
+test("before the copy, a hang of the source's qemu is not blamed on the target", () =>
+  withScratch(async (folder) => {
+    const qmpPath = await startSilentQemu(folder);
+    // The target's time to answer cannot run out during the test.
+    const attempt = { ...(await attemptWithoutTarget()), stage: 'offered', sinceMs: Number.MAX_SAFE_INTEGER } as const;
+    expect(await decideFailure(attempt, qmpPath, { state: 'started' })).toBeUndefined();
   }));
