@@ -8,9 +8,9 @@ test('named events run in the order of a whole rehearsal', () => {
   });
 });
 
-test('--check-counters covers every counter', () => {
+test('--check-counters covers every counter, and help', () => {
   expect(parseArguments(['--check-counters'])).toMatchObject({
-    events: COUNTER_NAMES.map((mustHarm) => ({ mustHarm })),
+    events: [...COUNTER_NAMES, 'help'].map((mustShow) => ({ mustShow })),
   });
 });
 

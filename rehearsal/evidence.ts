@@ -5,6 +5,7 @@ import type { Cluster } from './cluster.ts';
 import { SYSTEM } from './installation.ts';
 import { formatReport, type Result } from './report.ts';
 import { drawTimeline } from './timeline.ts';
+import { judge } from './verdict.ts';
 
 /** Writes the objects, the events and the controllers' logs to a folder. A command that fails leaves its error there. */
 export async function saveClusterState({ admin }: Cluster, folder: string): Promise<void> {
@@ -22,7 +23,7 @@ export async function saveClusterState({ admin }: Cluster, folder: string): Prom
 
 export function saveResult(result: Result, folder: string): void {
   const { events, ledger, observations } = result;
-  const harms = ledger.harms.map((harm) => ({ ...harm, isAllowed: ledger.isAllowed(harm) }));
+  const harms = events.flatMap((event) => judge(event, ledger).harms);
   writeFileSync(join(folder, 'report.txt'), `${formatReport(result)}\n`);
   writeFileSync(join(folder, 'timeline.svg'), drawTimeline(result));
   writeFileSync(join(folder, 'result.json'), JSON.stringify({ events, totals: ledger.totals, harms, observations }));

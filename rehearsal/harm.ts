@@ -1,15 +1,24 @@
-/** The harm that clients have seen, and which of it is allowed. */
+/** The harm that clients have seen, and how much they did in all. */
 
 export const COUNTERS = {
   matches: 'matches cut off',
   claims: 'claims refused',
   players: 'players dropped',
+  joins: 'failed joins',
   requests: 'failed requests',
   writes: 'writes lost',
   disks: 'disks lost',
+  reboots: 'VM reboots',
+  downtime: 'seconds of VM downtime',
 } as const;
 export type Counter = keyof typeof COUNTERS;
 export const COUNTER_NAMES = Object.keys(COUNTERS) as Counter[];
+
+/** Out of how many each counter counts. For disks and reboots these are checks, and for downtime the seconds watched. */
+export type Totals = Record<Counter, number>;
+
+export const buildTotals = (read: (counter: Counter) => number): Totals =>
+  Object.fromEntries(COUNTER_NAMES.map((counter) => [counter, read(counter)])) as Totals;
 
 /** For a Node's condition to reach endpoints, gateways and offers. */
 const REACTION_MS = 5_000;
@@ -21,30 +30,30 @@ export interface Harm {
   /** When the match or request began. Absent for what can only have been on a living node first. */
   since?: number;
   count: number;
-  /** The only node that had what was harmed. */
+  /** The only node that had what was harmed. Of a failed join, the node on which the shard last admitted a player. */
   node?: string;
+  /** Of a failed join. */
+  shard?: string;
   detail: string;
 }
 
-export interface Tally {
-  harm: number;
-  allowed: number;
-}
+export const sumCounts = (harms: readonly Harm[], counter: Counter): number =>
+  harms.reduce((sum, harm) => sum + (harm.counter === counter ? harm.count : 0), 0);
 
 export class Ledger {
   readonly harms: Harm[] = [];
-  /** How many matches, claims and so on there were in all. */
-  readonly totals: Record<Counter, number> = { matches: 0, claims: 0, players: 0, requests: 0, writes: 0, disks: 0 };
+  readonly totals: Totals = buildTotals(() => 0);
   readonly #deaths = new Map<string, { at: number; knownAt: number }>();
+  #taken: Totals = buildTotals(() => 0);
 
-  /** Returns the entry, so that a client can add the node when it learns it. */
-  record(counter: Counter, detail: string, fields: Partial<Pick<Harm, 'node' | 'count' | 'since'>> = {}): Harm {
+  /** Returns the entry, so that a client can add to it when it learns more. */
+  record(counter: Counter, detail: string, fields: Omit<Partial<Harm>, 'counter' | 'at' | 'detail'> = {}): Harm {
     const harm = { counter, at: Date.now(), count: 1, detail, ...fields };
     this.harms.push(harm);
     return harm;
   }
 
-  /** Only for a node that dies. One that is drained and removed excuses nothing. */
+  /** Only for a node that dies, not for one that is drained and removed. */
   recordDeath(node: string): void {
     this.#deaths.set(node, { at: Date.now(), knownAt: Number.POSITIVE_INFINITY });
   }
@@ -55,15 +64,19 @@ export class Ledger {
     if (death !== undefined) death.knownAt = Date.now() + REACTION_MS;
   }
 
-  isAllowed({ node = '', at, since = 0 }: Harm): boolean {
+  wasOnDeadNode({ node = '', at, since = 0 }: Harm): boolean {
     const death = this.#deaths.get(node);
     return death !== undefined && at >= death.at && since < death.knownAt;
   }
 
-  tally(counter: Counter, from = 0, to: number = Number.POSITIVE_INFINITY): Tally {
-    const tally = { harm: 0, allowed: 0 };
-    for (const each of this.harms.filter((harm) => harm.counter === counter && harm.at >= from && harm.at < to))
-      tally[this.isAllowed(each) ? 'allowed' : 'harm'] += each.count;
-    return tally;
+  harmsBetween(from: number, to: number): Harm[] {
+    return this.harms.filter(({ at }) => at >= from && at < to);
+  }
+
+  /** Returns how much each total has grown since the last call. */
+  takeTotals(): Totals {
+    const before = this.#taken;
+    this.#taken = { ...this.totals };
+    return buildTotals((counter) => this.totals[counter] - before[counter]);
   }
 }

@@ -19,11 +19,12 @@ export async function installCheckout({ admin }: Cluster, values: object = {}): 
   await admin.helm(args, { ...VALUES, ...values });
 }
 
+/** Without the safe defaults, like an installation from before 0.5, so that the event `opt-in` changes something. */
 export async function installLatestRelease({ stack, admin }: Cluster, log: Log, signal: AbortSignal): Promise<void> {
   const chart = await publishLatestRelease(stack, log, signal);
   const vm = { ...VALUES.vm, agentImage: releasedImage('vm-agent'), runtimeImage: releasedImage('vm-runtime') };
   const args = ['install', 'holdfast', chart, SYSTEM, '--create-namespace', ...WAIT];
-  await admin.helm(args, { ...VALUES, image: releasedImage('holdfast'), vm });
+  await admin.helm(args, { ...VALUES, image: releasedImage('holdfast'), vm, safeDefaults: false });
 }
 
 async function readLastRevision({ admin }: Cluster): Promise<{ revision: number; status: string }> {

@@ -2,13 +2,14 @@
 import { readFileSync } from 'node:fs';
 import { formatErrorLine } from '../core/errors.ts';
 import type { Pod } from '../crds/kubernetes.ts';
+import type { Help } from './allowances.ts';
 import type { RehearsalEvent } from './events/event.ts';
-import type { Counter } from './harm.ts';
+import type { Totals } from './harm.ts';
 import type { World } from './world.ts';
 
 export interface PlayedEvent {
   name: string;
-  mustHarm?: Counter;
+  mustShow?: RehearsalEvent['mustShow'];
   from: number;
   /** When the action ended. */
   endedAt: number;
@@ -18,19 +19,24 @@ export interface PlayedEvent {
   /** The share of the machine's CPU time that was left over, from 0 to 1. */
   idleShare: number;
   /** What a person had to do. */
-  help: string[];
+  help: Help[];
+  /** The nodes that were drained and deleted, or died. */
+  removedNodes: string[];
+  /** How much each total grew. */
+  totals: Totals;
   /** Why it did not settle, or could not be played to its end. */
   failures: string[];
 }
 
 /** Never throws, so that the next event still runs. */
 export async function playEvent(world: World, event: RehearsalEvent, isLast: boolean): Promise<PlayedEvent> {
-  const { guests, observer, log } = world;
+  const { stack, guests, ledger, observer, log } = world;
   const from = Date.now();
   const before = readCpuTicks();
-  const help: string[] = [];
+  const nodes = stack.realCluster().poweredNodes();
+  const help: Help[] = [];
   const failures: string[] = [];
-  const recordHelp = (action: string): void => {
+  const recordHelp = (action: Help): void => {
     log(`a person has to ${action}`);
     help.push(action);
   };
@@ -52,13 +58,15 @@ export async function playEvent(world: World, event: RehearsalEvent, isLast: boo
   const after = readCpuTicks();
   return {
     name: event.name,
-    mustHarm: event.mustHarm,
+    mustShow: event.mustShow,
     from,
     endedAt,
     settledAt: settling.at,
     to: Date.now(),
     idleShare: (after.idle - before.idle) / (after.total - before.total),
     help,
+    removedNodes: nodes.filter((node) => !stack.realCluster().poweredNodes().includes(node)),
+    totals: ledger.takeTotals(),
     failures,
   };
 }

@@ -1,8 +1,11 @@
-/** The table of a rehearsal, and its verdict. */
+/** The table of a rehearsal. */
 import { formatTable } from '../cli/table.ts';
-import { COUNTER_NAMES, COUNTERS, type Ledger, type Tally } from './harm.ts';
+import { ALLOWANCES, type Limit } from './allowances.ts';
+import { COUNTER_NAMES, COUNTERS, type Ledger, sumCounts } from './harm.ts';
+import { JOIN_INTERVAL_MS } from './load.ts';
 import { findUntruths, type Observation } from './observations.ts';
 import type { PlayedEvent } from './play.ts';
+import { judge, type Tally, tally, type Verdict } from './verdict.ts';
 
 export interface Result {
   events: readonly PlayedEvent[];
@@ -12,57 +15,59 @@ export interface Result {
 
 const seconds = (milliseconds: number): string => `${Math.round(milliseconds / 1000)} s`;
 
-export const formatTally = ({ harm, allowed }: Tally): string => (allowed > 0 ? `${harm} (+${allowed})` : String(harm));
-
-/** Sabotage passes only if its counter has seen it. */
-export function hasPassed({ from, to, failures, mustHarm }: PlayedEvent, ledger: Ledger): boolean {
-  if (failures.length > 0) return false;
-  if (mustHarm !== undefined) return ledger.tally(mustHarm, from, to).harm > 0;
-  return COUNTER_NAMES.every((counter) => ledger.tally(counter, from, to).harm === 0);
-}
+const formatTally = ({ harm, allowed }: Tally): string => (allowed > 0 ? `${harm} (+${allowed})` : String(harm));
 
 export function formatReport({ events, ledger, observations }: Result): string {
   const untruths = findUntruths(observations);
-  const untruthsOf = ({ from, to }: PlayedEvent) => untruths.filter((each) => each.from >= from && each.from < to);
-  const rows = events.map((event) => {
+  const described = events.map((event) => {
     const { name, from, to, endedAt, settledAt, help } = event;
-    const longest = Math.max(0, ...untruthsOf(event).map((each) => each.to - each.from));
-    return [
+    const verdict = judge(event, ledger);
+    const ownUntruths = untruths.filter((each) => each.from >= from && each.from < to);
+    const longest = Math.max(0, ...ownUntruths.map((each) => each.to - each.from));
+    const row = [
       name,
-      ...COUNTER_NAMES.map((counter) => formatTally(ledger.tally(counter, from, to))),
+      ...COUNTER_NAMES.map((counter) => formatTally(tally(verdict.harms, counter))),
       seconds(endedAt - from),
       settledAt === undefined ? 'never' : seconds(settledAt - endedAt) + (help.length > 0 ? ', with help' : ''),
       longest > 0 ? `wrong for ${seconds(longest)}` : 'true',
       `${Math.round(100 * event.idleShare)}%`,
-      hasPassed(event, ledger) ? 'passed' : 'FAILED',
+      verdict.faults.length === 0 ? 'passed' : 'FAILED',
     ];
+    const notes = [
+      ...verdict.faults.map((fault) => `FAILED: ${fault}`),
+      ...describeDowntime(event, verdict),
+      ...help.map((action) => `a person had to ${action}`),
+      ...ownUntruths.map(
+        (each) => `${each.key} was shown as healthy for ${seconds(each.to - each.from)}, but ${each.problem}`,
+      ),
+    ];
+    return { row, notes: notes.map((note) => `${name}: ${note}`) };
   });
   const headings = ['event', ...COUNTER_NAMES, 'lasted', 'settled after', 'holdfast get', 'idle CPU', 'result'];
   const totals = ['out of', ...COUNTER_NAMES.map((counter) => String(ledger.totals[counter]))];
-  const notes = events.flatMap((event) =>
-    [
-      ...describeHarm(event, ledger),
-      ...event.failures,
-      ...event.help.map((action) => `a person had to ${action}`),
-      ...untruthsOf(event).map(
-        ({ key, from, to, problem }) => `${key} was shown as healthy for ${seconds(to - from)}, but ${problem}`,
-      ),
-    ].map((note) => `${event.name}: ${note}`),
-  );
   return [
     formatTable(
       headings.map((heading) => heading.toUpperCase()),
-      [...rows, totals],
+      [...described.map(({ row }) => row), totals],
     ),
-    `\nThe counters are ${Object.values(COUNTERS).join(', ')}.\n(+N) is allowed, because it was on a node when that died.\n`,
-    ...notes,
+    `\nThe counters are ${Object.values(COUNTERS).join(', ')}.`,
+    "(+N) is allowed: it was on a node when that died, or is within the event's allowance in rehearsal/allowances.ts.\n",
+    ...described.flatMap(({ notes }) => notes),
   ].join('\n');
 }
 
-function describeHarm({ from, to }: PlayedEvent, ledger: Ledger): string[] {
-  const harms = ledger.harms.filter((harm) => harm.at >= from && harm.at < to && !ledger.isAllowed(harm));
-  return [...Map.groupBy(harms, ({ counter }) => counter)].map(
-    ([counter, [first]]) =>
-      `${COUNTERS[counter]}, first after ${seconds((first?.at ?? from) - from)}: ${first?.detail}`,
-  );
+function describeDowntime({ name }: PlayedEvent, { harms }: Verdict): string[] {
+  const { shardDowntime, vmDowntime } = ALLOWANCES[name] ?? {};
+  const describeLimit = (limit?: Limit, scope = ''): string =>
+    limit === undefined ? 'none is allowed' : `${limit.atMost} s are allowed${scope}, because ${limit.reason}`;
+  const failedJoins = harms.filter(({ counter }) => counter === 'joins');
+  const shards = [...Map.groupBy(failedJoins, ({ shard }) => shard)]
+    .map(([shard, { length }]) => `${shard} was down for ${seconds(length * JOIN_INTERVAL_MS)}`)
+    .sort();
+  const vmSeconds = sumCounts(harms, 'downtime');
+  const scope = shardDowntime?.shards === 'all' ? '' : ` ${shardDowntime?.shards}`;
+  return [
+    ...(shards.length > 0 ? [`${shards.join(', ')}; ${describeLimit(shardDowntime, scope)}`] : []),
+    ...(vmSeconds > 0 ? [`the VM was down for ${vmSeconds} s; ${describeLimit(vmDowntime)}`] : []),
+  ];
 }

@@ -12,10 +12,11 @@ import { untilAborted } from '../kubernetes/deadline.ts';
 import type { RehearsalEvent } from './events/event.ts';
 import { upgrade } from './events/outages.ts';
 import { saveClusterState, saveResult } from './evidence.ts';
-import { COUNTER_NAMES } from './harm.ts';
+import { COUNTER_NAMES, sumCounts } from './harm.ts';
 import { findUnsettled } from './observations.ts';
 import { type PlayedEvent, playEvent } from './play.ts';
-import { formatReport, formatTally, hasPassed } from './report.ts';
+import { formatReport } from './report.ts';
+import { judge } from './verdict.ts';
 import { createWorld, type World } from './world.ts';
 
 const NODES = 3;
@@ -67,17 +68,18 @@ async function playAll(world: World, events: readonly RehearsalEvent[], outputDi
   for (const event of events) {
     // Each event begins where the last one ended, so that no harm falls between two.
     const from = played.at(-1)?.to ?? observer.observations[0]?.at;
-    played.push({ ...(await playEvent(world, event, event === events.at(-1))), ...(from && { from }) });
+    const outcome = { ...(await playEvent(world, event, event === events.at(-1))), ...(from && { from }) };
+    played.push(outcome);
+    for (const fault of judge(outcome, ledger).faults) world.log(`${event.name} has FAILED: ${fault}`);
     await saveClusterState(world, join(outputDir, event.name));
     saveResult(result, outputDir);
   }
   console.log(`\n${formatReport(result)}\n\nThe timeline is ${join(outputDir, 'timeline.svg')}.`);
-  return played.every((event) => hasPassed(event, ledger));
+  return played.every((event) => judge(event, ledger).faults.length === 0);
 }
 
-function describeProgress({ ledger, observer, requests }: World): string {
-  requests.locateFailures();
-  const harm = COUNTER_NAMES.map((counter) => `${counter} ${formatTally(ledger.tally(counter))}`).join(', ');
+function describeProgress({ ledger, observer }: World): string {
+  const harm = COUNTER_NAMES.map((counter) => `${counter} ${sumCounts(ledger.harms, counter)}`).join(', ');
   const latest = observer.observations.at(-1);
-  return `  harm so far: ${harm}; ${(latest && findUnsettled(latest)) ?? 'all is well'}`;
+  return `  harm so far, allowed or not: ${harm}; ${(latest && findUnsettled(latest)) ?? 'all is well'}`;
 }

@@ -1,7 +1,8 @@
 /** Draws a rehearsal as an SVG picture: its events, the harm, and for each object its status above its users' experience. */
 import { COUNTER_NAMES, COUNTERS } from './harm.ts';
 import { type Observation, type Row, type Tone, toneOf } from './observations.ts';
-import { hasPassed, type Result } from './report.ts';
+import type { Result } from './report.ts';
+import { judge } from './verdict.ts';
 
 const [WIDTH, LEFT, RIGHT, TOP, LANE] = [1600, 230, 20, 110, 26];
 const [RED, GREY, GREEN] = ['#c62828', '#9e9e9e', '#a5d6a7'];
@@ -34,12 +35,13 @@ export function drawTimeline(result: Result): string {
   const lanes = [...Object.values(COUNTERS), ...keys];
   const bottom = TOP + lanes.length * LANE;
   const minutes = Array.from({ length: Math.floor((end - start) / 60_000) + 1 }, (_, minute) => minute);
+  const harms = events.flatMap((event) => judge(event, ledger).harms);
   const shapes = [
     ...drawEvents(result, x, bottom),
     ...lanes.map((name, lane) => label(LEFT - 8, TOP + lane * LANE + 16, name, 'text-anchor="end"')),
-    ...ledger.harms.map((harm) => {
+    ...harms.map((harm) => {
       const y = TOP + COUNTER_NAMES.indexOf(harm.counter) * LANE + 3;
-      return box(x(harm.at), y, 2, LANE - 6, ledger.isAllowed(harm) ? GREY : RED, harm.detail);
+      return box(x(harm.at), y, 2, LANE - 6, harm.allowed === harm.count ? GREY : RED, harm.detail);
     }),
     ...keys.flatMap((key) => drawObject(observations, key, x, TOP + lanes.indexOf(key) * LANE)),
     ...minutes.map((minute) => label(x(start + minute * 60_000), bottom + 16, String(minute), 'text-anchor="middle"')),
@@ -56,7 +58,7 @@ export function drawTimeline(result: Result): string {
 function drawEvents({ events, ledger }: Result, x: Scale, bottom: number): string[] {
   return events.flatMap((event, index) => {
     const left = x(event.from);
-    const color = hasPassed(event, ledger) ? 'black' : RED;
+    const color = judge(event, ledger).faults.length === 0 ? 'black' : RED;
     return [
       box(left, TOP, x(event.to) - left, bottom - TOP, index % 2 === 0 ? '#f0f0f0' : '#fafafa', event.name),
       label(

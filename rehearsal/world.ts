@@ -23,6 +23,7 @@ export interface World extends Cluster {
   applications: Applications;
   s3: S3Server;
   guests: Guests;
+  matches: Matches;
   requests: Requests;
   ledger: Ledger;
   observer: Observer;
@@ -65,15 +66,13 @@ export async function createWorld(stack: Devstack, options: WorldOptions): Promi
   log('taking the first backup');
   await startBackups(cluster, s3, guests);
 
+  await guests.watchUptime();
+  const matches = new Matches(stack, await startMatchmaker(stack, FLEET), applications.fleet, ledger);
   const requests = new Requests(url, accessLog, applications.shop, ledger);
-  const clients = [
-    new Matches(stack, await startMatchmaker(stack, FLEET), applications.fleet, ledger),
-    ...SHARDS.map((shard) => new Players(stack, shard, applications.shards, ledger)),
-    requests,
-  ];
+  const clients = [matches, ...SHARDS.map((shard) => new Players(stack, shard, applications.shards, ledger)), requests];
   const observer = new Observer(cluster, [...clients, guests]);
   for (const part of [...clients, observer]) onStarted(part);
-  return { ...cluster, applications, s3, guests, requests, ledger, observer, log, signal };
+  return { ...cluster, applications, s3, guests, matches, requests, ledger, observer, log, signal };
 }
 
 async function startApplications({ admin }: Cluster, applications: Applications, url: string): Promise<void> {

@@ -5,13 +5,15 @@ import { findCondition } from '../../core/util/conditions.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
 import { GuestVm, guestManifest } from '../../devstack/vm/guest-vm.ts';
 import { GuestWriter } from '../../devstack/vm/guest-writer.ts';
+import type { Help } from '../allowances.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Ledger } from '../harm.ts';
+import { WRITE_INTERVAL_MS } from '../load.ts';
 import { BACKED_UP, BACKUP_MINUTES } from '../manifests.ts';
 import type { Client, Problems } from './client.ts';
+import { Uptime } from './uptime.ts';
 
-const WRITE_INTERVAL_MS = 500;
-const SILENCE_MS = 5_000;
+const BOOT_ID_TIMEOUT_SECONDS = 30;
 const RECOVER_ATTEMPTS = 3;
 const MARKER = '/data/marker';
 
@@ -39,6 +41,7 @@ export class Guests implements Client {
   /** When the number of acknowledged writes was first seen at each value. */
   readonly #progress: { at: number; acknowledged: number }[] = [];
   #writer: GuestWriter | undefined;
+  #uptime: Uptime | undefined;
   #checkedArchivePod: string | undefined;
   /** Until the check after a recovery: the lost node, and how many writes had been backed up and acknowledged. */
   #recovery: { node: string; backedUp: number; acknowledged: number } | undefined;
@@ -53,9 +56,18 @@ export class Guests implements Client {
   async start(): Promise<void> {
     await Promise.all([this.create(this.db), this.create(this.archive)]);
     await Promise.all([this.db.mark(), this.archive.mark()]);
-    this.#ledger.totals.disks = 2;
     await this.#stopArchive();
     this.#writer = await GuestWriter.start(() => this.db.endpoint(), { intervalMs: WRITE_INTERVAL_MS });
+  }
+
+  /** Counts the downtime and the reboots of `db` from now on. */
+  async watchUptime(): Promise<void> {
+    const guest = {
+      name: this.db.name,
+      countWrites: (): number => this.#writer?.acknowledged ?? 0,
+      readBootId: (): Promise<string> => this.db.bootId(BOOT_ID_TIMEOUT_SECONDS),
+    };
+    this.#uptime = new Uptime(guest, await this.db.waitForBoot(), this.#ledger);
   }
 
   async create({ name }: GuestVm): Promise<void> {
@@ -67,11 +79,11 @@ export class Guests implements Client {
     const acknowledged = this.#writer?.acknowledged ?? 0;
     this.#ledger.totals.writes = acknowledged;
     if (acknowledged !== this.#progress.at(-1)?.acknowledged) this.#progress.push({ at: Date.now(), acknowledged });
-    const isSilent = Date.now() - (this.#progress.at(-1)?.at ?? 0) > SILENCE_MS;
-    return { [`ComputeNode/${this.db.name}`]: isSilent ? 'the guest acknowledges no write' : undefined };
+    return { [`ComputeNode/${this.db.name}`]: this.#uptime?.isDown ? 'the guest acknowledges no write' : undefined };
   }
 
   async stop(): Promise<void> {
+    this.#uptime?.stop();
     await this.#writer?.stop();
   }
 
@@ -83,8 +95,8 @@ export class Guests implements Client {
   }
 
   /** If their nodes are gone, recovers `db` from its backup and recreates `archive`. Returns what a person had to do. */
-  async replaceLostDisks(): Promise<string[]> {
-    const actions: string[] = [];
+  async replaceLostDisks(): Promise<Help[]> {
+    const actions: Help[] = [];
     for (const vm of [this.db, this.archive]) {
       const node = (await vm.status()).placement?.node;
       if (node === undefined || this.#cluster.stack.realCluster().poweredNodes().includes(node)) continue;
@@ -94,9 +106,10 @@ export class Guests implements Client {
     return actions;
   }
 
-  /** Reads both disks. Starting `archive` takes a while, so that is done only if it has a new pod or `isThorough` is set. */
+  /** Reads both disks, and the boot ID of `db`. Starting `archive` takes a while, so that is done only if it has a new pod or `isThorough` is set. */
   async checkDisks(isThorough = false): Promise<void> {
     await this.#checkDisk(this.db);
+    await this.#uptime?.checkBootId();
     await this.#checkWrites();
     const pod = await this.archive.pod().catch(() => undefined);
     if (!isThorough && pod?.metadata.uid === this.#checkedArchivePod) return;
@@ -105,7 +118,7 @@ export class Guests implements Client {
     await this.#stopArchive();
   }
 
-  async #recoverDb(node: string): Promise<string> {
+  async #recoverDb(node: string): Promise<Help> {
     const lastBackupAt = await this.readLastBackupTime();
     const { at: lastWriteAt = 0, acknowledged = 0 } = this.#progress.at(-1) ?? {};
     // A schedule that has stopped excuses nothing.
@@ -121,10 +134,10 @@ export class Guests implements Client {
         if (attempt === RECOVER_ATTEMPTS) throw error;
       }
     }
-    return `recover ${this.db.name}`;
+    return 'recover db';
   }
 
-  async #recreateArchive(): Promise<string> {
+  async #recreateArchive(): Promise<Help> {
     await this.#cluster.developer.kubectl('annotate', 'computenode', this.archive.name, `${ABANDON_ANNOTATION}=true`);
     await this.archive.delete();
     // An abandoned VM leaves its pod behind, and a new VM of that name would report it.
@@ -137,7 +150,7 @@ export class Guests implements Client {
     await this.create(this.archive);
     await this.archive.mark();
     await this.#stopArchive();
-    return `recreate ${this.archive.name}`;
+    return 'recreate archive';
   }
 
   async #stopArchive(): Promise<void> {
@@ -147,7 +160,9 @@ export class Guests implements Client {
   }
 
   async #checkDisk(vm: MarkedVm): Promise<void> {
-    if (await vm.hasItsDisk()) return;
+    const hasItsDisk = await vm.hasItsDisk();
+    this.#ledger.totals.disks++;
+    if (hasItsDisk) return;
     this.#ledger.record('disks', `${vm.name} has booted from another disk`);
     await vm.mark();
   }

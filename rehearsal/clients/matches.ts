@@ -3,15 +3,22 @@ import { formatErrorLine } from '../../core/errors.ts';
 import { playMatch } from '../../devstack/arena/matches.ts';
 import { findNodeOf } from '../../devstack/real-nodes/addresses.ts';
 import type { Devstack } from '../../devstack/stack.ts';
+import { waitFor } from '../../devstack/wait.ts';
 import type { Matchmaker, Server } from '../../examples/arena/matchmaker.ts';
 import type { Application } from '../applications.ts';
 import type { Ledger } from '../harm.ts';
+import { MATCH_INTERVAL_MS, MATCH_MS } from '../load.ts';
 import { FLEET } from '../manifests.ts';
 import { type Client, checkVersion, PATIENCE_MS, type Problems, SteadyLoad } from './client.ts';
 
-/** The example's buffer of four then covers 16 s, several times as long as a server takes to start. */
-const MATCH_INTERVAL_MS = 4_000;
-const MATCH_MS = 20_000;
+const HOLD_TIMEOUT_MS = 90_000;
+
+/** A match that runs until it is told when to end. */
+export interface HeldMatch {
+  node: string;
+  pod: string;
+  endIn(milliseconds: number): void;
+}
 
 export class Matches implements Client {
   readonly #stack: Devstack;
@@ -19,6 +26,7 @@ export class Matches implements Client {
   readonly #ledger: Ledger;
   readonly #load: SteadyLoad;
   readonly #fleet: Application;
+  readonly #running = new Set<{ server: Server; endsAt: number }>();
   /** How the latest claim that has an outcome went. */
   #problem: string | undefined = 'no match has started';
 
@@ -32,6 +40,23 @@ export class Matches implements Client {
 
   observe(): Problems {
     return { [`GameDeployment/${FLEET}`]: this.#problem };
+  }
+
+  /** Keeps one of the ordinary matches going, on that node if one is given. Waits until there is such a match. */
+  async hold(node?: string): Promise<HeldMatch> {
+    const find = async () =>
+      [...this.#running].findLast(
+        ({ server, endsAt }) => endsAt > Date.now() + 1_000 && (node === undefined || findNodeOf(server.host) === node),
+      );
+    const match = await waitFor(find, { what: `a match on ${node ?? 'any node'}`, timeoutMs: HOLD_TIMEOUT_MS });
+    match.endsAt = Number.POSITIVE_INFINITY;
+    return {
+      node: findNodeOf(match.server.host) ?? '',
+      pod: match.server.pod,
+      endIn: (milliseconds) => {
+        match.endsAt = Date.now() + milliseconds;
+      },
+    };
   }
 
   async stop(): Promise<void> {
@@ -52,13 +77,17 @@ export class Matches implements Client {
   async #play(id: string, server: Server): Promise<void> {
     this.#ledger.totals.matches++;
     const since = Date.now();
-    const endsAt = since + MATCH_MS;
-    const { version, error } = await playMatch(this.#stack, server, () => this.#load.isStopped || Date.now() > endsAt, {
+    const match = { server, endsAt: since + MATCH_MS };
+    const isOver = (): boolean => this.#load.isStopped || Date.now() > match.endsAt;
+    this.#running.add(match);
+    const { version, error, seconds } = await playMatch(this.#stack, server, isOver, {
       timeoutMs: PATIENCE_MS,
       onStart: (served) => (this.#problem = checkVersion(served, this.#fleet.version)),
     });
+    this.#running.delete(match);
     if (error === undefined) return;
     if (version === undefined) this.#problem = `a claimed server did not answer: ${error}`;
-    this.#ledger.record('matches', `${id} on ${server.pod}: ${error}`, { node: findNodeOf(server.host), since });
+    const detail = `${id} on ${server.pod}, after ${Math.round(seconds)} s: ${error}`;
+    this.#ledger.record('matches', detail, { node: findNodeOf(server.host), since });
   }
 }

@@ -3,17 +3,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { Player } from '../../devstack/arena/client.ts';
-import { gameImage } from '../../devstack/arena/image.ts';
 import { findNodeOf } from '../../devstack/real-nodes/addresses.ts';
 import type { Devstack } from '../../devstack/stack.ts';
-import { type Application, VERSIONS } from '../applications.ts';
+import type { Application } from '../applications.ts';
 import type { Ledger } from '../harm.ts';
-import { SHARDS } from '../manifests.ts';
+import { JOIN_INTERVAL_MS, SESSION_MS } from '../load.ts';
 import { type Client, checkVersion, PATIENCE_MS, type Problems, SteadyLoad } from './client.ts';
 
-/** Sessions overlap, so a shard is empty only after its hook has drained it. */
-const JOIN_INTERVAL_MS = 3_000;
-const SESSION_MS = 12_000;
 const PING_INTERVAL_MS = 500;
 
 export class Players implements Client {
@@ -23,7 +19,8 @@ export class Players implements Client {
   readonly #ledger: Ledger;
   readonly #load: SteadyLoad;
   #address = '';
-  #image: string | undefined;
+  /** Where a player last joined. */
+  #node: string | undefined;
   #problem: string | undefined = 'no player has joined';
 
   constructor(stack: Devstack, shard: string, shards: Application, ledger: Ledger) {
@@ -42,18 +39,20 @@ export class Players implements Client {
     return this.#load.stop();
   }
 
-  /** A shard with one pod is down whenever it restarts. So a failed join is harm only if a bad version has got past its test stage. */
   async #joinAndPlay(): Promise<void> {
+    this.#ledger.totals.joins++;
     let player: Player | undefined;
+    // A join can hang until the shard is back on another node.
+    const node = this.#node;
     try {
       const address = await this.#findAddress();
       player = await Player.connect(this.#stack, address);
       this.#problem = checkVersion(await player.send('version', PATIENCE_MS), this.#shards.version);
+      this.#node = findNodeOf(address);
       await this.#play(player, address);
     } catch (error) {
       this.#problem = `a player could not join: ${formatErrorLine(error)}`;
-      if (this.#shard !== SHARDS[0] && this.#image === gameImage(VERSIONS.bad))
-        this.#ledger.record('players', `${this.#shard} has the bad version, and nobody can join`);
+      this.#ledger.record('joins', `${this.#shard}: ${formatErrorLine(error)}`, { shard: this.#shard, node });
     }
     player?.close();
   }
@@ -79,11 +78,7 @@ export class Players implements Client {
     const response = await this.#stack
       .api('GET', `/api/v1/namespaces/default/pods/${this.#shard}-0`)
       .catch(() => undefined);
-    if (response?.status === 200) {
-      const { spec, status } = response.body as Pod;
-      this.#address = status?.podIP ?? '';
-      this.#image = spec.containers[0]?.image;
-    }
+    if (response?.status === 200) this.#address = (response.body as Pod).status?.podIP ?? '';
     if (response?.status === 404) this.#address = '';
     if (this.#address === '') throw new Error('the shard has no address');
     return this.#address;

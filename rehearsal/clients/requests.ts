@@ -4,10 +4,10 @@ import { visit } from '../../devstack/gateway/visitors.ts';
 import { findNodeOf } from '../../devstack/real-nodes/addresses.ts';
 import type { Application } from '../applications.ts';
 import type { Harm, Ledger } from '../harm.ts';
+import { REQUEST_INTERVAL_MS } from '../load.ts';
 import { SHOP } from '../manifests.ts';
 import { type Client, checkVersion, PATIENCE_MS, type Problems, SteadyLoad } from './client.ts';
 
-const INTERVAL_MS = 50;
 /** One good answer does not end a problem, because it may come from the one pod that works. */
 const QUIET_MS = 2_000;
 
@@ -35,7 +35,7 @@ export class Requests implements Client {
     this.#accessLog = accessLog;
     this.#shop = shop;
     this.#ledger = ledger;
-    this.#load = new SteadyLoad(INTERVAL_MS, (number) => this.#request(`/${number}`));
+    this.#load = new SteadyLoad(REQUEST_INTERVAL_MS, (number) => this.#request(`/${number}`));
   }
 
   /** A bad version may answer as a canary, which its owner chose, but not after its revert. */

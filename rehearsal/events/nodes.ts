@@ -1,18 +1,17 @@
 /** Nodes are replaced, scaled in and lost. Where there is a choice, it falls on the node of the running VM. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { OUT_OF_SERVICE_TAINT } from '../../core/compute-node/names.ts';
-import { formatErrorLine } from '../../core/errors.ts';
 import { isTerminating } from '../../core/pods/predicates.ts';
 import { podSelectorOf } from '../../crds/api.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { waitForNode } from '../../devstack/nodes.ts';
 import { waitForNodeAgent } from '../../devstack/vm/operator.ts';
+import type { HeldMatch } from '../clients/matches.ts';
 import { SYSTEM } from '../installation.ts';
 import type { World } from '../world.ts';
-import type { EventContext, RehearsalEvent } from './event.ts';
+import { drainAndDelete } from './drain.ts';
+import type { RehearsalEvent } from './event.ts';
 
-/** Several times as long as a match, a session or a migration. Managed clusters wait for 15 minutes or more. */
-const DRAIN_SECONDS = 90;
 /** The Cluster Autoscaler's default, between its taint and the first eviction. */
 const TAINT_DELAY_MS = 5_000;
 const PLACEMENT_TAINT = 'rehearsal:NoSchedule';
@@ -22,9 +21,11 @@ export const nodePool: RehearsalEvent = {
   summary: 'new nodes are added, then all old ones are cordoned, and drained and deleted in turn',
   async run(context) {
     const old = await arrangeWorstOrder(context);
-    for (const _ of old) await addNode(context);
-    await context.admin.kubectl('cordon', ...old);
-    for (const node of old) await drainAndDelete(context, node);
+    await withMatchOn(context, await findNodeOfDb(context), async (match) => {
+      for (const _ of old) await addNode(context);
+      await context.admin.kubectl('cordon', ...old);
+      await drainAndDelete(context, old, match);
+    });
   },
 };
 
@@ -33,10 +34,12 @@ export const autoscaler: RehearsalEvent = {
   summary: 'an autoscaler taints, drains and deletes a node',
   async run(context) {
     const node = await findNodeOfDb(context);
-    const taint = `ToBeDeletedByClusterAutoscaler=${Math.floor(Date.now() / 1000)}:NoSchedule`;
-    await context.admin.kubectl('taint', 'node', node, taint);
-    await delay(TAINT_DELAY_MS);
-    await drainAndDelete(context, node);
+    await withMatchOn(context, node, async (match) => {
+      const taint = `ToBeDeletedByClusterAutoscaler=${Math.floor(Date.now() / 1000)}:NoSchedule`;
+      await context.admin.kubectl('taint', 'node', node, taint);
+      await delay(TAINT_DELAY_MS);
+      await drainAndDelete(context, [node], match);
+    });
   },
 };
 
@@ -62,26 +65,43 @@ export const nodeDies: RehearsalEvent = {
  * right after the drain of the other controller, whose replacement may still be starting.
  */
 async function arrangeWorstOrder(world: World): Promise<string[]> {
-  const { stack, admin } = world;
+  const { admin } = world;
   const temporalNode: string = (await admin.get('pod/holdfast-temporal-0', SYSTEM)).spec.nodeName;
-  const others = stack
-    .realCluster()
-    .poweredNodes()
-    .filter((node) => node !== temporalNode);
+  const others = listOtherNodes(world, temporalNode);
   const controllers = (await listControllers(world)).filter((pod) => !isTerminating(pod));
   if (!controllers.some(({ spec }) => spec?.nodeName === temporalNode)) {
-    // A cordon would also move free game servers and the stopped VM.
-    await admin.kubectl('taint', 'node', ...others, PLACEMENT_TAINT);
-    try {
+    await withOnlyNode(world, temporalNode, async () => {
       await admin.kubectl('delete', `pod/${controllers.pop()?.metadata.name}`, SYSTEM);
       await admin.kubectl('rollout', 'status', 'deployment/holdfast', SYSTEM, '--timeout=5m');
-    } finally {
-      await admin.kubectl('taint', 'node', ...others, `${PLACEMENT_TAINT}-`);
-    }
+    });
   }
   const first = others.filter((node) => controllers.some(({ spec }) => spec?.nodeName === node));
   return [...new Set([...first, temporalNode, ...others])];
 }
+
+/** Keeps a match running on the node, at most until the action ends. */
+async function withMatchOn(world: World, node: string, action: (match: HeldMatch) => Promise<void>): Promise<void> {
+  const match = await withOnlyNode(world, node, () => world.matches.hold(node));
+  world.log(`the long match runs in ${match.pod} on ${node}`);
+  await action(match).finally(() => match.endIn(0));
+}
+
+/** New pods go to this node meanwhile. A cordon of the others would also move free game servers and the stopped VM. */
+async function withOnlyNode<T>(world: World, node: string, action: () => Promise<T>): Promise<T> {
+  const others = listOtherNodes(world, node);
+  await world.admin.kubectl('taint', 'node', ...others, PLACEMENT_TAINT);
+  try {
+    return await action();
+  } finally {
+    await world.admin.kubectl('taint', 'node', ...others, `${PLACEMENT_TAINT}-`);
+  }
+}
+
+const listOtherNodes = ({ stack }: World, node: string): string[] =>
+  stack
+    .realCluster()
+    .poweredNodes()
+    .filter((each) => each !== node);
 
 const listControllers = async ({ admin }: World): Promise<Pod[]> =>
   (await admin.get('pods', SYSTEM, `--selector=${podSelectorOf('controller')}`)).items;
@@ -96,24 +116,4 @@ async function findNodeOfDb({ guests }: World): Promise<string> {
 async function addNode({ stack, log }: World): Promise<void> {
   log(`added ${await stack.realCluster().addNode()}`);
   await waitForNodeAgent(stack, stack.realCluster().poweredNodes().length);
-}
-
-/** A drain that times out stops the upgrade, as on EKS and AKS. A person then moves the VMs that block it, and it goes on. */
-async function drainAndDelete(context: EventContext, node: string): Promise<void> {
-  const { stack, admin, developer, guests, log } = context;
-  const flags = ['--force', '--ignore-daemonsets', '--delete-emptydir-data', `--timeout=${DRAIN_SECONDS}s`];
-  log(`draining ${node}`);
-  try {
-    await admin.kubectl('drain', node, ...flags);
-  } catch (error) {
-    log(`the drain of ${node} has stopped: ${formatErrorLine(error)}`);
-    context.recordHelp(`unblock the drain of ${node}`);
-    for (const vm of [guests.db, guests.archive])
-      if ((await vm.pod().catch(() => undefined))?.spec?.nodeName === node)
-        await developer.holdfast('vm', 'migrate', vm.name, '--restart', '--timeout=300');
-    await admin.kubectl('drain', node, ...flags);
-  }
-  await stack.realCluster().powerOff(node);
-  await admin.kubectl('delete', 'node', node);
-  log(`deleted ${node}`);
 }

@@ -5,6 +5,7 @@ import { findContainerProcess } from '../../devstack/real-nodes/processes.ts';
 import { backupManifest } from '../../devstack/vm/backups.ts';
 import { LATEST_RELEASE } from '../../test/replay/releases.ts';
 import { installCheckout, SYSTEM, tryBrokenImage } from '../installation.ts';
+import { LONG_MATCH_MS } from '../load.ts';
 import type { RehearsalEvent } from './event.ts';
 
 const HELM_TIMEOUT_SECONDS = 60;
@@ -44,7 +45,8 @@ export const leaderKilled: RehearsalEvent = {
 export const temporalAway: RehearsalEvent = {
   name: 'temporal-away',
   summary: 'Temporal is away for two minutes',
-  async run({ admin }) {
+  async run({ admin, matches }) {
+    (await matches.hold()).endIn(LONG_MATCH_MS);
     await admin.kubectl('scale', 'statefulset/holdfast-temporal', SYSTEM, '--replicas=0');
     await delay(TEMPORAL_AWAY_MS);
     await admin.kubectl('scale', 'statefulset/holdfast-temporal', SYSTEM, '--replicas=1');

@@ -1,20 +1,29 @@
 /** Causes each kind of harm on purpose, to show that its counter can fail. */
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { GAME_PORTS } from '../../devstack/arena/client.ts';
 import { PATIENCE_MS } from '../clients/client.ts';
 import type { Counter } from '../harm.ts';
-import { FLEET, SHARDS, SHOP } from '../manifests.ts';
+import { LONG_MATCH_MS } from '../load.ts';
+import { SHARDS, SHOP } from '../manifests.ts';
 import type { RehearsalEvent } from './event.ts';
+import { revert } from './versions.ts';
 
-const sabotage = (counter: Counter, summary: string, run: RehearsalEvent['run']): RehearsalEvent => ({
+const OVER_A_MINUTE_MS = 65_000;
+
+const sabotage = (counter: Counter | 'help', summary: string, run: RehearsalEvent['run']): RehearsalEvent => ({
   name: `harm-${counter}`,
   summary,
   run,
-  mustHarm: counter,
+  mustShow: counter,
 });
 
 export const SABOTAGE: readonly RehearsalEvent[] = [
-  sabotage('matches', 'the claimed servers are deleted', async ({ developer }) => {
-    await developer.kubectl('delete', 'pods', `--selector=app=${FLEET},holdfast.dev/state=claimed`);
+  sabotage('matches', 'the server of a long match is deleted after a minute', async ({ developer, matches }) => {
+    const match = await matches.hold();
+    match.endIn(LONG_MATCH_MS);
+    await delay(OVER_A_MINUTE_MS);
+    await developer.kubectl('delete', `pod/${match.pod}`);
   }),
   sabotage('claims', 'the fleet has no buffer for a while', async ({ developer, applications: { fleet } }) => {
     await developer.kubectl('scale', fleet.target, '--replicas=0');
@@ -23,6 +32,14 @@ export const SABOTAGE: readonly RehearsalEvent[] = [
   }),
   sabotage('players', 'a shard is deleted without its hook', async ({ developer }) => {
     await developer.kubectl('delete', `pod/${SHARDS[1]}-0`);
+  }),
+  sabotage('joins', 'a shard admits nobody for a while', async ({ stack, admin, developer }) => {
+    const pod = `pod/${SHARDS[1]}-0`;
+    const url = `http://${(await developer.get(pod)).status.podIP}:${GAME_PORTS.admin}/drain`;
+    const curl = ['curl', '--silent', '--show-error', '--fail', '--noproxy', '*', '--request', 'POST', url];
+    await admin.exec(join(stack.dir, 'bin', 'in-cluster'), curl);
+    await delay(PATIENCE_MS);
+    await developer.kubectl('delete', pod);
   }),
   sabotage('requests', 'the route is missing for a while', async ({ developer, applications: { shop } }) => {
     await developer.kubectl('delete', `httproute/${SHOP}`);
@@ -37,5 +54,20 @@ export const SABOTAGE: readonly RehearsalEvent[] = [
   sabotage('disks', 'the stopped VM is deleted, and its manifest applied again', async ({ guests }) => {
     await guests.archive.delete();
     await guests.create(guests.archive);
+  }),
+  sabotage('reboots', 'the running VM is reset', async ({ developer, guests: { db } }) => {
+    const bootId = await db.bootId();
+    await developer.holdfast('vm', 'restart', db.name, '--hard');
+    await db.waitForBoot(bootId);
+  }),
+  sabotage('downtime', 'the running VM is stopped for a while', async ({ developer, guests: { db } }) => {
+    await developer.holdfast('vm', 'stop', db.name, '--timeout=300');
+    await delay(PATIENCE_MS);
+    await developer.holdfast('vm', 'start', db.name);
+  }),
+  sabotage('help', 'a revert conflicts with a manual edit', async (context) => {
+    const { fleet } = context.applications;
+    await context.developer.kubectl('scale', fleet.target, '--replicas=5');
+    await revert(context, fleet, fleet.version, []);
   }),
 ];

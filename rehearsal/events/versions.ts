@@ -5,6 +5,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { gameImage } from '../../devstack/arena/image.ts';
 import { waitFor } from '../../devstack/wait.ts';
 import { type Application, VERSIONS } from '../applications.ts';
+import { LONG_MATCH_MS } from '../load.ts';
 import type { World } from '../world.ts';
 import type { EventContext, RehearsalEvent } from './event.ts';
 
@@ -24,6 +25,8 @@ export const goodVersion: RehearsalEvent = {
       await waitForPause(context, application);
       await context.developer.holdfast('resume', application.target);
     };
+    // It outlasts this rollout, and so meets the next event too.
+    (await context.matches.hold()).endIn(LONG_MATCH_MS);
     await Promise.all([shipCanary(fleet), shipCanary(shop), shards.deploy(VERSIONS.good)]);
   },
 };
@@ -68,7 +71,8 @@ async function waitForCrashedShard({ developer }: World): Promise<void> {
   await waitFor(check, { what: 'a crash of the test shard', intervalMs: 2_000 });
 }
 
-async function revert(
+/** If Helm fails, a person forces the revert. */
+export async function revert(
   context: EventContext,
   application: Application,
   version: number,
@@ -79,7 +83,7 @@ async function revert(
   } catch (error) {
     context.log(`the revert of ${application.target} has failed: ${formatErrorLine(error)}`);
     await delay(NOTICE_MS);
-    context.recordHelp(`force the revert of ${application.target}`);
+    context.recordHelp('force a revert');
     await application.deploy(version, '--force-conflicts');
   }
 }

@@ -1,0 +1,15 @@
+/** How busy the clients are. The allowances and the minimum totals are derived from these figures. */
+
+/** The example's buffer of four then covers 16 s, several times as long as a server takes to start. */
+export const MATCH_INTERVAL_MS = 4_000;
+export const MATCH_MS = 20_000;
+/** Three times `admission.podRemoval.resultSeconds`, and longer than the two minutes after which a failing check stops refusing evictions. */
+export const LONG_MATCH_MS = 180_000;
+
+/** Each failed join stands for this much downtime of its shard. */
+export const JOIN_INTERVAL_MS = 3_000;
+/** Sessions overlap, so a shard is empty only after its hook has drained it. */
+export const SESSION_MS = 12_000;
+
+export const REQUEST_INTERVAL_MS = 50;
+export const WRITE_INTERVAL_MS = 500;
