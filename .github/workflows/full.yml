@@ -29,7 +29,14 @@ jobs:
       # Nearly all of the additional kill points are in one file, so shards would not help.
       timeout-minutes: 360
 
+  rehearsal-counters:
+    uses: ./.github/workflows/test.yml
+    with:
+      arguments: rehearsal --check-counters --output out/rehearsal
+
   rehearsal:
+    # A rehearsal without harm proves nothing if a counter is broken. Its artifact replaces that of the check.
+    needs: rehearsal-counters
     uses: ./.github/workflows/test.yml
     with:
       arguments: rehearsal --output out/rehearsal
