@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../test/model/random.ts';
 import { NOW, RECREATE, rolling, SimulatedDeployment } from '../../test/support/fixtures/deployments.ts';
-import { seedCount } from '../../test/support/tier.ts';
+import { seeds } from '../../test/support/tier.ts';
 import { HELD_LABEL, HELD_SIZE_LABEL } from './held.ts';
 import { outcomeOf, sizeOf } from './replica-sets.ts';
 import { readRecord } from './rollout-record.ts';
@@ -164,7 +164,7 @@ describe('a rollout', () => {
     expect(optedIn([10], RECREATE, { steps: 1 }).run().setImage(2).trace()).toEqual(['0', '0/10']);
   });
 
-  it.each(Array.from({ length: seedCount(200) }, (_, seed) => seed + 1))(
+  it.each(seeds(200))(
     'grows no aborted or abandoned revision, seed %i',
     (seed) => {
       const random = new Random(seed);

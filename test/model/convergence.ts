@@ -6,15 +6,15 @@ import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
 import { EPOCH_MS } from './api-server.ts';
 import type { ModelWorkload } from './desired-state.ts';
 import { BROKEN_REVISION } from './fixtures.ts';
-import { DEPLOYMENT, type ModelKind } from './kinds.ts';
+import type { ModelKind } from './kinds.ts';
 import { Random } from './random.ts';
+import { collectFailures } from './run-seeds.ts';
 import { Simulation } from './simulation.ts';
 
 const STEPS_WITH_FAULTS = 14;
 const TIMEOUT_S = 300;
 /** Longer than any planner timer, so a simulation that is idle for this long stays idle. */
 const IDLE_S = 45;
-const MAX_REPORTED = 3;
 
 class ConvergenceRun {
   readonly #simulation: Simulation;
@@ -85,12 +85,6 @@ class ConvergenceRun {
   }
 }
 
-/** Returns a message for each of the first few seeds in [from, to) that do not converge to the desired state. */
-export function findConvergenceFailures(from: number, to: number, kind: ModelKind = DEPLOYMENT): string[] {
-  const failures: string[] = [];
-  for (let seed = from; seed < to && failures.length < MAX_REPORTED; seed += 1) {
-    const errors = new ConvergenceRun(seed, kind).run();
-    if (errors.length > 0) failures.push(`seed ${seed}: ${errors.join('; ')}`);
-  }
-  return failures;
-}
+/** Returns a message for each of the first few seeds that do not converge to the desired state. */
+export const findConvergenceFailures = (seeds: readonly number[], kind: ModelKind): string[] =>
+  collectFailures(seeds, (seed) => new ConvergenceRun(seed, kind).run());

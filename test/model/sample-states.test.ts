@@ -13,10 +13,10 @@ import { aClaimedPod, aFreePod, aStartingPod } from '../support/fixtures/claims.
 import { aRunOf, aTemplate } from '../support/fixtures/hooked-pods.ts';
 import { aPod, iso, NOW, planInput, revision, templateOf } from '../support/fixtures/pods.ts';
 import { aGameStatefulSet, terminating } from '../support/fixtures/stateful-sets.ts';
-import { seedCount } from '../support/tier.ts';
+import { seeds } from '../support/tier.ts';
 import { Random } from './random.ts';
 
-const SEEDS = seedCount(10_000);
+const SEEDS = seeds(10_000);
 
 /** Differs from r1 only in its metadata, so an update to it needs no budget. */
 const RELABELED = {
@@ -81,7 +81,7 @@ interface Scenario {
 /** Changes one pod after another, for as long as the plan is routine. Returns the plans that it has compared. */
 function comparePlans(createScenario: (random: Random) => Scenario): Plan[] {
   const compared: Plan[] = [];
-  for (let seed = 1; seed <= SEEDS; seed += 1) {
+  for (const seed of SEEDS) {
     const random = new Random(seed);
     const { input, change } = createScenario(random);
     const omitted = planByKind({ ...input, omitted: new OmittedPods() }).routine?.omitPods(2);
@@ -110,7 +110,7 @@ test.each(KINDS)('a routine plan of a sample equals the plan of all pods while p
     const input = anInput(random, kind);
     return { input, change: (pod) => changePod(random, pod, input.allowance!.revision) };
   });
-  expect(plans.length).toBeGreaterThan(SEEDS / 10);
+  expect(plans.length).toBeGreaterThan(SEEDS.length / 10);
 });
 
 const NODES = Object.fromEntries(['a', 'a', 'b', 'c'].map((zone, index) => [`node-${index}`, { ready: true, zone }]));
@@ -152,7 +152,7 @@ function aScaleIn(random: Random, kind: string): Scenario {
 }
 
 test.each(KINDS)('so does that of a scale-in: %s', (kind) => {
-  expect(countWithDelete(comparePlans((random) => aScaleIn(random, kind)))).toBeGreaterThan(SEEDS / 10);
+  expect(countWithDelete(comparePlans((random) => aScaleIn(random, kind)))).toBeGreaterThan(SEEDS.length / 10);
 });
 
 /** Pods are created and claimed at similar times, so that some claims are open and others are not. */
@@ -194,8 +194,8 @@ function aFleetRollout(random: Random): Scenario {
 
 test("so does that of a fleet's rollout", () => {
   const plans = comparePlans(aFleetRollout);
-  expect(countWithDelete(plans)).toBeGreaterThan(SEEDS / 10);
+  expect(countWithDelete(plans)).toBeGreaterThan(SEEDS.length / 10);
   // Only open claims let the budget take a pod from a buffer that is this short.
   const short = plans.filter(({ counts, resolved }) => counts.unavailable > resolved.maxUnavailable);
-  expect(countWithDelete(short)).toBeGreaterThan(SEEDS / 100);
+  expect(countWithDelete(short)).toBeGreaterThan(SEEDS.length / 100);
 });

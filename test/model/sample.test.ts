@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { isFree } from '../../core/claims/claim.ts';
-import { seedCount } from '../support/tier.ts';
+import { seeds } from '../support/tier.ts';
 import type { ModelWorkload } from './desired-state.ts';
 import { createFleet } from './fleet/runs.ts';
 import {
@@ -17,12 +17,12 @@ import { sampledPlans } from './sample-check.ts';
 import { Simulation } from './simulation.ts';
 
 const SCALE = 5;
-const SEEDS = seedCount(300);
+const SEEDS = seeds(300);
 
 /** `SampleCheck` throws at the first plan that differs. Returns the numbers of plans that it has compared. */
 function countSampledPlans(run: (seed: number) => string[]): typeof sampledPlans {
   Object.assign(sampledPlans, { all: 0, update: 0, scaleIn: 0 });
-  for (let seed = 1; seed <= SEEDS; seed += 1) expect(run(seed), `seed ${seed}`).toEqual([]);
+  for (const seed of SEEDS) expect(run(seed), `seed ${seed}`).toEqual([]);
   return { ...sampledPlans };
 }
 
@@ -45,7 +45,7 @@ test.each(Object.entries({ DEPLOYMENT, STATEFUL_SET, HOOKED_DEPLOYMENT, HOOKED_S
       runQuietly(simulation, seed, 60);
       return simulation.checker.violations;
     });
-    expect(count.all).toBeGreaterThan(10 * SEEDS);
+    expect(count.all).toBeGreaterThan(10 * SEEDS.length);
   },
 );
 
@@ -59,7 +59,7 @@ test('so does that of a fleet whose matches start and end', () => {
     for (let step = 0; step < 100; step += 1) simulation.stepWithFaults();
     return simulation.checker.violations;
   });
-  expect(count.all).toBeGreaterThan(5 * SEEDS);
+  expect(count.all).toBeGreaterThan(5 * SEEDS.length);
 });
 
 test('so does that of a fleet that rolls out while its matches start and end', () => {
@@ -76,7 +76,7 @@ test('so does that of a fleet that rolls out while its matches start and end', (
     for (let step = 0; step < 40; step += 1) simulation.stepWithFaults();
     return simulation.checker.violations;
   });
-  expect(count.update).toBeGreaterThan(5 * SEEDS);
+  expect(count.update).toBeGreaterThan(5 * SEEDS.length);
 });
 
 test.each(Object.entries({ STATEFUL_SET, DRAINED_DEPLOYMENT, DRAINED_STATEFUL_SET }))(
@@ -94,6 +94,6 @@ test.each(Object.entries({ STATEFUL_SET, DRAINED_DEPLOYMENT, DRAINED_STATEFUL_SE
       for (let step = 0; step < 40; step += 1) simulation.stepWithFaults();
       return simulation.checker.violations;
     });
-    expect(count.scaleIn).toBeGreaterThan(SEEDS);
+    expect(count.scaleIn).toBeGreaterThan(SEEDS.length);
   },
 );

@@ -13,11 +13,16 @@ export const IS_FULL = IS_GATE || process.env.TEST_TIER === 'full';
 export const sampled = <T>(cases: readonly T[], offset = 0): readonly T[] =>
   IS_GATE ? shareOf(cases, Number(process.env.TEST_SEED) + offset) : cases;
 
-/** The first is the main path, which always runs. The full tier adds the others, and the gate a sample of them. */
-export const variants = <T>(all: readonly T[]): readonly T[] => [
-  ...all.slice(0, 1),
-  ...(IS_FULL ? sampled(all.slice(1)) : []),
+const withOthers = <T>(all: readonly T[], always: number): readonly T[] => [
+  ...all.slice(0, always),
+  ...(IS_FULL ? sampled(all.slice(always)) : []),
 ];
 
-/** How many seeds a random test runs: `full` in the full tier, else a hundredth. */
-export const seedCount = (full: number): number => (IS_FULL ? full : Math.ceil(full / 100));
+/** The first is the main path, which always runs. The unsampled tier adds the others, and the gate a third of them. */
+export const variants = <T>(all: readonly T[]): readonly T[] => withOthers(all, 1);
+
+/** The seeds of a random test, from 1 to `count`. The first hundredth always runs, and the others are variants. */
+export function seeds(count: number, { atLeast = 1 } = {}): readonly number[] {
+  const all = Array.from({ length: count }, (_, index) => index + 1);
+  return withOthers(all, Math.max(atLeast, Math.ceil(count / 100)));
+}

@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest';
-import { seedCount } from '../../support/tier.ts';
+import { seeds } from '../../support/tier.ts';
 import { runWithBadNodes, runWithoutGoodNodes } from './buffer-runs.ts';
-
-const seeds = (count: number): number[] => Array.from({ length: seedCount(count) }, (_, index) => index + 1);
 
 /** A pod that is refused for its port can wait five minutes. Its successors may then fail on each of three bad nodes. */
 const REFILL_LIMIT_S = 8 * 60;

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { MoveAction } from '../../../core/workload/plan/types.ts';
-import { seedCount } from '../../support/tier.ts';
+import { seeds } from '../../support/tier.ts';
+import { collectFailures } from '../run-seeds.ts';
 import { runBusyRollout, runWithFaults } from './runs.ts';
 
 /** A new kind of move does not compile until it is listed here. */
@@ -16,20 +17,10 @@ const EXPECTED_EVENTS = [
 
 /** The rarest race needs this many runs, in any tier. */
 const MIN_SEEDS = 400;
-const MAX_REPORTED = 3;
-
-function findFailures(count: number, run: (seed: number) => string[]): string[] {
-  const failures: string[] = [];
-  for (let seed = 1; seed <= count && failures.length < MAX_REPORTED; seed += 1) {
-    const violations = run(seed);
-    if (violations.length > 0) failures.push(`seed ${seed}: ${violations.join('; ')}`);
-  }
-  return failures;
-}
 
 test('claims race with every kind of move, no invariant is violated, and the fleet converges', () => {
   const events = new Set<string>();
-  const failures = findFailures(Math.max(MIN_SEEDS, seedCount(5_000)), (seed) => {
+  const failures = collectFailures(seeds(5_000, { atLeast: MIN_SEEDS }), (seed) => {
     const { violations, seen } = runWithFaults(seed);
     for (const event of seen) events.add(event);
     return violations;
@@ -42,5 +33,5 @@ test.each([
   ['take any pod', false],
   ['avoid old pods', true],
 ])('a rollout completes while claimants keep coming and %s', (_, avoidsOldPods) => {
-  expect(findFailures(seedCount(200), (seed) => runBusyRollout(seed, avoidsOldPods))).toEqual([]);
+  expect(collectFailures(seeds(200), (seed) => runBusyRollout(seed, avoidsOldPods))).toEqual([]);
 });

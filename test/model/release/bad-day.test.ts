@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { seedCount } from '../../support/tier.ts';
+import { seeds } from '../../support/tier.ts';
 import { BadDay } from './bad-day.ts';
 
 const seen = new Set<string>();
-const SEEDS = Array.from({ length: Math.max(15, seedCount(150)) }, (_, seed) => seed);
+const SEEDS = seeds(150, { atLeast: 15 });
 
 test.for(SEEDS)('seed %i admits only what has evidence, keeps its limits, and recovers', (seed, { onTestFailed }) => {
   const day = new BadDay(seed);

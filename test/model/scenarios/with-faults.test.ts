@@ -1,12 +1,12 @@
 /** Reruns each scenario with random faults. No invariant may be violated, and the final state must be the same. */
 
 import { expect, it } from 'vitest';
-import { IS_FULL } from '../../support/tier.ts';
+import { seeds } from '../../support/tier.ts';
 import { SCENARIOS } from './all.ts';
 import { InOrderRunner } from './run-in-order.ts';
 import { FaultRunner } from './run-with-faults.ts';
 
-const SEEDS = IS_FULL ? [1, 2, 3, 4, 5, 6] : [1, 2];
+const SEEDS = seeds(6);
 
 it.each(SCENARIOS)('$name reaches the same final state with faults', (scenario) => {
   const { finalState } = new InOrderRunner(scenario).run();

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { seedCount } from '../../support/tier.ts';
+import { seeds } from '../../support/tier.ts';
 import { EVENT_NAMES } from './events.ts';
 import { Simulation } from './simulation.ts';
 
@@ -17,7 +17,7 @@ const SHOWN_LINES = 25;
 
 test('no invariant of traffic weights is violated, and the Deployment comes to rest', () => {
   const seen = new Set<string>();
-  for (let seed = 1; seed <= Math.max(MIN_SEEDS, seedCount(1_000)); seed += 1) {
+  for (const seed of seeds(1_000, { atLeast: MIN_SEEDS })) {
     const simulation = new Simulation(seed);
     const violation = simulation.run();
     const [setup, ...lines] = simulation.log;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { useTestClock } from '../../support/test-clock.ts';
-import { seedCount } from '../../support/tier.ts';
+import { seeds } from '../../support/tier.ts';
 import { ACTIONS } from './actions.ts';
 import { LOSSES } from './invariants.ts';
 import { simulate } from './simulation.ts';
@@ -23,7 +23,7 @@ const SHOWN_LINES = 60;
 const REPLAYED = Number(process.env.HOLDFAST_DISK_SEED);
 const SEEDS = REPLAYED
   ? [REPLAYED]
-  : Array.from({ length: Math.max(MIN_SEEDS, seedCount(100)) }, (_, index) => index + 1);
+  : seeds(100, { atLeast: MIN_SEEDS });
 
 test('the last copy of a disk goes only by choice, by expiry or with its node, and with an event', async () => {
   const counts = Object.fromEntries(SITUATIONS.map((situation) => [situation, 0]));
