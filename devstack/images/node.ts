@@ -13,6 +13,11 @@ interface LockedPackage {
   integrity: string;
 }
 
+interface Tarball {
+  filename: string;
+  integrity: string;
+}
+
 /** Calls `use` with the path of the program, after adding its license to `root`. */
 export async function withNode(
   root: string,
@@ -39,7 +44,8 @@ async function download(name: string, scratch: string, signal?: AbortSignal): Pr
   const locked = (JSON.parse(lock) as { packages: Record<string, LockedPackage> }).packages[`node_modules/${name}`]!;
   const pack = ['pack', '--json', '--prefer-offline', '--ignore-scripts', `${name}@${locked.version}`];
   const output = await run('npm', pack, { cwd: scratch, signal });
-  const [{ filename, integrity }] = JSON.parse(output) as [{ filename: string; integrity: string }];
+  // npm 12 prints an object with a key for each package. Earlier versions print a list.
+  const { filename, integrity } = Object.values<Tarball>(JSON.parse(output))[0]!;
   if (integrity !== locked.integrity) throw new Error(`the checksum of ${name} is not the one in package-lock.json`);
   await run('tar', ['--extract', '--file', filename, 'package/LICENSE', 'package/bin/node'], { cwd: scratch, signal });
   return join(scratch, 'package');
