@@ -1,6 +1,6 @@
 /** The programs that a stack runs, and where each comes from. Versions are set here and in go.mod. */
 import { join } from 'node:path';
-import { findProgram } from './run.ts';
+import { condaPackage } from './prerequisites.ts';
 
 export const BINARY_NAMES = [
   'kubectl',
@@ -70,7 +70,7 @@ const isPrebuilt = (kubernetes: KubernetesVersion): boolean => kubernetes !== NE
 export const hasOldEtcd = (kubernetes: KubernetesVersion): boolean =>
   isPrebuilt(kubernetes) && !(kubernetes === NEWEST_PREBUILT_KUBERNETES && process.env.DEVSTACK_ETCD === 'compiled');
 
-const hasMicromamba = (): boolean => findProgram('micromamba') !== undefined;
+const canInstall = (spec: string): boolean => condaPackage(spec).isMet();
 
 /** @throws Error that names `setting` if there is no such version. */
 export function parseKubernetesVersion(text: string, setting: string): KubernetesVersion {
@@ -88,11 +88,11 @@ export function chosenKubernetesVersion(): KubernetesVersion | undefined {
 
 /** `$DEVSTACK_KUBERNETES`, else the newest version that needs no compiling, else the newest. */
 export const defaultKubernetesVersion = (): KubernetesVersion =>
-  chosenKubernetesVersion() ?? (hasMicromamba() ? NEWEST_PREBUILT_KUBERNETES : NEWEST_KUBERNETES);
+  chosenKubernetesVersion() ?? (canInstall('kubernetes-server') ? NEWEST_PREBUILT_KUBERNETES : NEWEST_KUBERNETES);
 
 export function binarySources(kubernetes: KubernetesVersion): Record<BinaryName, BinarySource> {
   const conda = (spec: string): BinarySource => ({ kind: 'conda', spec });
-  const condaOr = (spec: string, fallback: BinarySource): BinarySource => (hasMicromamba() ? conda(spec) : fallback);
+  const condaOr = (spec: string, fallback: BinarySource): BinarySource => (canInstall(spec) ? conda(spec) : fallback);
   const goInstall = (name: string): BinarySource => ({ kind: 'go-install', package: name });
   const component = (name: string): BinarySource =>
     isPrebuilt(kubernetes)

@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { eventually } from '../test/support/eventually.ts';
+import { stubArchitecture } from '../test/support/stub-architecture.ts';
 import { buildBinaries, buildModule, formatElapsed, programCache } from './build.ts';
 
 let dir: string;
@@ -21,6 +22,7 @@ let log: string[];
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'holdfast-build-'));
   log = [];
+  stubArchitecture('x64');
   mkdirSync(join(dir, 'path'));
   vi.stubEnv('XDG_CACHE_HOME', join(dir, 'cache'));
   vi.stubEnv('DEVSTACK_KUBERNETES', '1.36');
@@ -159,6 +161,19 @@ mkdir -p $bin; echo $last | tee $bin/temporal > $bin/kube-apiserver`;
     'kubernetes-server=1.34.3',
     'compiled',
   ]);
+});
+
+test('arm64 refuses an older Kubernetes before anything is fetched, even with micromamba', async () => {
+  stubArchitecture('arm64');
+  writeFileSync(join(dir, 'path', 'micromamba'), '#!/bin/sh\n', { mode: 0o755 });
+  vi.stubEnv('PATH', join(dir, 'path'));
+  const wanted = ['kubectl', 'temporal', 'kube-apiserver', 'etcd'] as const;
+  await expect(
+    buildBinaries(wanted, (line) => log.push(line), { kubernetes: '1.29' }),
+  ).rejects.toThrow(`missing prerequisites:
+  - Python 3 with pip (for kubectl)
+  - an x86-64 machine (for etcd=3.4.16, kubernetes-server=1.29.4)`);
+  expect(log).toEqual([]);
 });
 
 test.each([

@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import type { BinarySource } from './binaries.ts';
 import { cacheDirectory, fingerprint } from './cache.ts';
 import { unpackDebianPackages } from './images/debian.ts';
-import { go, onPath, type Prerequisite, pip } from './prerequisites.ts';
+import { condaPackage, go, onPath, type Prerequisite, pip } from './prerequisites.ts';
 import { findProgram, run } from './run.ts';
 
 export interface Program {
@@ -24,7 +24,7 @@ export function prerequisiteOf({ name, source }: Program): Prerequisite {
   switch (source.kind) {
     case 'conda':
     case 'conda-environment':
-      return onPath('micromamba', source.spec);
+      return condaPackage(source.spec);
     case 'go-build':
     case 'go-install':
       return go(name);

@@ -15,6 +15,19 @@ export const onPath = (program: string, neededFor: string, name: string = progra
   isMet: () => findProgram(program) !== undefined,
 });
 
+const isX86 = (): boolean => process.arch === 'x64';
+
+export const x86 = (neededFor: string): Prerequisite => ({ name: 'an x86-64 machine', neededFor, isMet: isX86 });
+
+/** conda-forge does not build these for arm64 Linux. */
+const X86_ONLY_PACKAGES = ['kubernetes-client', 'kubernetes-server', 'etcd', 'prometheus', 'coredns', 'argocd-cli'];
+
+/** What it takes to install a package of conda-forge. `spec` is its name, with an optional `=version`. */
+export function condaPackage(spec: string, neededFor: string = spec): Prerequisite {
+  const isBuilt = isX86() || !X86_ONLY_PACKAGES.includes(spec.replace(/=.*/, ''));
+  return isBuilt ? onPath('micromamba', neededFor) : x86(neededFor);
+}
+
 export const go = (neededFor: string): Prerequisite => ({
   name: 'Go 1.26 or newer',
   neededFor,
@@ -23,7 +36,7 @@ export const go = (neededFor: string): Prerequisite => ({
 });
 
 export const pip = (neededFor: string): Prerequisite => ({
-  name: 'Python 3 with pip, or micromamba',
+  name: isX86() ? 'Python 3 with pip, or micromamba' : 'Python 3 with pip',
   neededFor,
   isMet: () => spawnSync('python3', ['-m', 'pip', '--version']).status === 0,
 });

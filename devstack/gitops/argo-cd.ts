@@ -7,7 +7,7 @@ import type { BinaryName } from '../binaries.ts';
 import { buildBinaries } from '../build.ts';
 import { childEnvironment } from '../child-environment.ts';
 import { findPorts } from '../ports.ts';
-import { onPath, type Prerequisite } from '../prerequisites.ts';
+import { condaPackage, onPath, type Prerequisite } from '../prerequisites.ts';
 import type { ProcessSpec } from '../process.ts';
 import { Namespaces } from '../real-nodes/namespaces.ts';
 import { NamespaceSockets } from '../real-nodes/sockets.ts';
@@ -19,7 +19,7 @@ export const ARGO_CD_BINARIES: readonly BinaryName[] = ['argocd', 'valkey-server
 
 const neededFor = 'Argo CD';
 export const ARGO_CD_PREREQUISITES: readonly Prerequisite[] = [
-  onPath('micromamba', neededFor),
+  condaPackage('argocd-cli', neededFor),
   { name: 'root', neededFor, isMet: () => process.getuid?.() === 0 },
   onPath('ip', neededFor, 'Debian package iproute2'),
 ];

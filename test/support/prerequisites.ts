@@ -1,9 +1,10 @@
 /** Tests that need something which `npm test` cannot install, such as root. */
 import { describe } from 'vitest';
-import { missingPrerequisites, onPath, type Prerequisite } from '../../devstack/prerequisites.ts';
+import { condaPackage, missingPrerequisites, type Prerequisite } from '../../devstack/prerequisites.ts';
 import { SKIP_MARK } from '../runner/tally.ts';
 
-export const MICROMAMBA = onPath('micromamba', 'older Kubernetes versions');
+/** Older versions come from conda-forge, which has them only for x86-64. */
+export const MICROMAMBA = condaPackage('kubernetes-server', 'older Kubernetes versions');
 
 /** Skips the tests if a prerequisite is missing, and names it. Under `.ci/run` they fail instead of being skipped. */
 export function describeWith(prerequisites: readonly Prerequisite[], name: string, tests: () => void): void {

@@ -1,0 +1,44 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { stubArchitecture } from '../test/support/stub-architecture.ts';
+import { binarySources, defaultKubernetesVersion, hasOldEtcd } from './binaries.ts';
+import { prerequisiteOf } from './fetch.ts';
+
+let path: string;
+
+beforeEach(() => {
+  path = mkdtempSync(join(tmpdir(), 'holdfast-binaries-'));
+  writeFileSync(join(path, 'micromamba'), '#!/bin/sh\n', { mode: 0o755 });
+  vi.stubEnv('PATH', path);
+  vi.stubEnv('DEVSTACK_KUBERNETES', '');
+  vi.stubEnv('DEVSTACK_ETCD', '');
+});
+afterEach(() => {
+  vi.unstubAllEnvs();
+  rmSync(path, { recursive: true });
+});
+
+test.each([
+  ['x64', '1.34', { kubectl: 'conda', prometheus: 'conda', coredns: 'conda', etcd: 'conda', kubelet: 'conda' }],
+  [
+    'arm64',
+    '1.36',
+    { kubectl: 'pypi', prometheus: 'debian', coredns: 'go-install', etcd: 'go-build', kubelet: 'go-build' },
+  ],
+] as const)('with micromamba, %s defaults to Kubernetes %s', (architecture, version, kinds) => {
+  stubArchitecture(architecture);
+  expect(defaultKubernetesVersion()).toBe(version);
+  expect(hasOldEtcd(version)).toBe(kinds.etcd === 'conda');
+  const actual = Object.entries(binarySources(version)).map(([name, { kind }]) => [name, kind]);
+  expect(Object.fromEntries(actual)).toMatchObject({ ...kinds, temporal: 'conda', helm: 'conda' });
+});
+
+test('by default, Argo CD is the only program that arm64 cannot get', () => {
+  stubArchitecture('arm64');
+  const refused = Object.entries(binarySources(defaultKubernetesVersion())).filter(
+    ([name, source]) => prerequisiteOf({ name, source }).name === 'an x86-64 machine',
+  );
+  expect(refused.map(([name]) => name)).toEqual(['argocd']);
+});
