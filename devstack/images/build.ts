@@ -12,6 +12,8 @@ import { addDistributionFiles } from './licenses.ts';
 export interface ImageDefinition {
   /** Those that it can be built for. By default, only this machine's. */
   architectures?: readonly Architecture[];
+  /** What the build needs besides `IMAGE_PREREQUISITES`. */
+  prerequisites?: readonly Prerequisite[];
   /** Unpacked with their dependencies. */
   debianPackages?: readonly string[];
   /** Adds the image's own files to the root file system at `root`. */
@@ -30,6 +32,11 @@ export const IMAGE_PREREQUISITES: readonly Prerequisite[] = [
   onPath('apt-get', 'building images without the Dockerfile', 'Debian or Ubuntu'),
 ];
 
+export const prerequisitesOf = (images: readonly ImageDefinition[]): Prerequisite[] => [
+  ...IMAGE_PREREQUISITES,
+  ...images.flatMap(({ prerequisites = [] }) => prerequisites),
+];
+
 export const log = (line: string): void => console.error(`image: ${line}`);
 
 /** Writes the image, tagged `latest`, as an OCI layout to the folder `layout`, which is replaced. */
@@ -39,7 +46,7 @@ export async function buildImage(
   signal?: AbortSignal,
   architecture: Architecture = HOST_ARCHITECTURE,
 ): Promise<void> {
-  const { umoci } = await buildBinaries(['umoci'], log, { prerequisites: IMAGE_PREREQUISITES, signal });
+  const { umoci } = await buildBinaries(['umoci'], log, { prerequisites: prerequisitesOf([image]), signal });
   await withScratch(async (scratch) => {
     const root = join(scratch, 'root');
     createSkeleton(root);

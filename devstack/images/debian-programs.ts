@@ -3,6 +3,7 @@ import { copyFileSync, existsSync, globSync, mkdirSync, readFileSync, realpathSy
 import { basename, dirname, join } from 'node:path';
 import { run } from '../run.ts';
 import { withScratch } from '../scratch.ts';
+import { type Architecture, GNU_CPU, HOST_ARCHITECTURE } from './architecture.ts';
 import { PACKAGE_RECORDS, unpackDebianPackages } from './debian.ts';
 import { addDistributionFiles, licensePath } from './licenses.ts';
 
@@ -14,16 +15,24 @@ export interface ProgramSelection {
   files: readonly string[];
 }
 
-export const LIBRARIES = 'usr/lib/x86_64-linux-gnu';
-export const LOADER = 'ld-linux-x86-64.so.2';
+const LOADERS: Readonly<Record<Architecture, string>> = {
+  amd64: 'lib64/ld-linux-x86-64.so.2',
+  arm64: 'lib/ld-linux-aarch64.so.1',
+};
 
-/** Copies the programs to /usr/bin, with the libraries that they link to, and with busybox as the shell. */
+export const LIBRARIES: string = `usr/lib/${GNU_CPU[HOST_ARCHITECTURE]}-linux-gnu`;
+/** The path at which programs expect the dynamic loader. The file itself is in `LIBRARIES`. */
+export const LOADER: string = LOADERS[HOST_ARCHITECTURE];
+
+/**
+ * Copies the programs to /usr/bin, with the libraries that they link to, and with busybox as the shell. It runs the
+ * loader and busybox, so the image must be for this machine's architecture.
+ */
 export async function addDebianPrograms(
   root: string,
   selection: ProgramSelection,
   signal?: AbortSignal,
 ): Promise<void> {
-  if (process.arch !== 'x64') throw new Error('the VM images can only be built on x86-64');
   await withScratch(async (unpacked) => {
     for (const folder of ['bin', 'sbin', 'lib']) {
       mkdirSync(join(unpacked, 'usr', folder), { recursive: true });
@@ -41,7 +50,7 @@ export async function addDebianPrograms(
       mkdirSync(dirname(join(root, file)), { recursive: true });
       copyFileSync(join(unpacked, file), join(root, file));
     }
-    copyFileSync(join(unpacked, LIBRARIES, LOADER), join(root, 'lib64', LOADER));
+    copyFileSync(join(unpacked, LIBRARIES, basename(LOADER)), join(root, LOADER));
   });
   addDistributionFiles(root);
   const applets = (await run(join(root, 'usr/bin/busybox'), ['--list'], { signal })).trim().split('\n');
@@ -71,6 +80,7 @@ function findProgram(unpacked: string, name: string): string {
 
 async function linkedLibraries(unpacked: string, program: string, signal?: AbortSignal): Promise<string[]> {
   const libraries = join(unpacked, LIBRARIES);
-  const listing = await run(join(libraries, LOADER), ['--library-path', libraries, '--list', program], { signal });
+  const loader = join(libraries, basename(LOADER));
+  const listing = await run(loader, ['--library-path', libraries, '--list', program], { signal });
   return [...listing.matchAll(/^\s*(lib\S+) =>/gm)].map(([, name]) => name!);
 }

@@ -5,7 +5,7 @@ import { readVersion } from '../../workers/version.ts';
 import { buildBinaries } from '../build.ts';
 import { abortOnInterrupt } from '../interruption.ts';
 import { HOST_ARCHITECTURE, platformOf } from './architecture.ts';
-import { IMAGE_PREREQUISITES, log } from './build.ts';
+import { log, prerequisitesOf } from './build.ts';
 import { IMAGE_NAMES, parsePlatforms, RELEASED_NAMES, selectImages } from './catalog.ts';
 import { buildPlatforms, isRegistry, pushPlatforms } from './platforms.ts';
 
@@ -42,7 +42,8 @@ async function main(): Promise<void> {
       `--push must be a registry with an optional path, such as registry.example.com/games, not "${push}"`,
     );
   const signal = abortOnInterrupt();
-  await buildBinaries(push ? ['umoci', 'crane'] : ['umoci'], log, { prerequisites: IMAGE_PREREQUISITES, signal });
+  const prerequisites = prerequisitesOf(images.map(({ definition }) => definition));
+  await buildBinaries(push ? ['umoci', 'crane'] : ['umoci'], log, { prerequisites, signal });
   for (const image of images) {
     const built = await buildPlatforms(image, OUTPUT, signal);
     if (push) console.log(await pushPlatforms(built, `${push}/${image.name}`, tag, signal));

@@ -5,6 +5,7 @@ import { rootCertificates } from 'node:tls';
 import { AGENT_COMMAND } from '../../core/compute-node/pod/layout.ts';
 import { NETWORK_PACKAGES, NETWORK_PROGRAMS } from '../../vm-agent/network/packages.ts';
 import { readVersion } from '../../workers/version.ts';
+import { x86 } from '../prerequisites.ts';
 import { run } from '../run.ts';
 import type { ImageDefinition } from './build.ts';
 import { addDebianPrograms, LIBRARIES, type ProgramSelection } from './debian-programs.ts';
@@ -33,6 +34,7 @@ exec node $flags ${CODE_DIRECTORY}/vm-agent/main.js "$@"
 
 export const vmAgentImage: ImageDefinition = {
   architectures: ['amd64'],
+  prerequisites: [x86('the image vm-agent')],
   async addFiles(root, signal, architecture) {
     const addPrograms = (node: string): Promise<void> =>
       addDebianPrograms(root, { ...PROGRAMS, programs: [node, ...PROGRAMS.programs] }, signal);

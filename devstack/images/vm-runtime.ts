@@ -2,6 +2,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { readVersion } from '../../workers/version.ts';
+import { x86 } from '../prerequisites.ts';
 import type { ImageDefinition } from './build.ts';
 import { addDebianPrograms, LIBRARIES, type ProgramSelection } from './debian-programs.ts';
 import { addHoldfastLicense } from './licenses.ts';
@@ -23,6 +24,7 @@ const QEMU: ProgramSelection = {
 
 export const vmRuntimeImage: ImageDefinition = {
   architectures: ['amd64'],
+  prerequisites: [x86('the image vm-runtime')],
   async addFiles(root, signal) {
     await addDebianPrograms(root, QEMU, signal);
     await checkMachineType(root, signal);

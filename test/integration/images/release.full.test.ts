@@ -15,7 +15,7 @@ import { parseAllDocuments } from 'yaml';
 import { type Binaries, buildBinaries } from '../../../devstack/build.ts';
 import { IMAGE_PREREQUISITES } from '../../../devstack/images/build.ts';
 import { findPorts } from '../../../devstack/ports.ts';
-import { onPath } from '../../../devstack/prerequisites.ts';
+import { onPath, x86 } from '../../../devstack/prerequisites.ts';
 import { run } from '../../../devstack/run.ts';
 import { respondsOk } from '../../../devstack/servers.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
@@ -26,6 +26,7 @@ import { findArchitectures, findUnlicensed, listDebianPackages, listNpmPackages 
 
 const PREREQUISITES = [
   ...IMAGE_PREREQUISITES,
+  x86('the VM images'),
   onPath('micromamba', 'syft and cosign'),
   onPath('docker-registry', 'a release', 'Debian package docker-registry'),
 ];
