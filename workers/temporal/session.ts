@@ -104,7 +104,7 @@ async function closeUnlessHeld(native: NativeConnection): Promise<void> {
 }
 
 /** Also restarts the cluster identity workflow if it is not running. */
-async function checkTemporal(temporal: Connections, clusterUid: string, log: Logger): Promise<void> {
+export async function checkTemporal(temporal: Connections, clusterUid: string, log: Logger): Promise<void> {
   const { connection, client, namespace } = temporal;
   await pingTemporal(connection, namespace);
   await pingOverWorkerConnection(temporal.native);

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import type { Feature } from '../feature.ts';
 import { buildWorkerOptions, type TaskWorkersOptions } from './task-workers.ts';
+import { WorkflowTaskSlots } from './workflow-task-slots.ts';
 
 test('creates one worker per task queue, with the activities and sinks of every feature that names it', () => {
   const fn = async (): Promise<void> => undefined;
@@ -23,4 +24,11 @@ test('creates one worker per task queue, with the activities and sinks of every 
     { identity: 'me', workflowBundle: { codePath: 'bundle.js' }, maxHeartbeatThrottleInterval: '2 seconds' },
     { identity: 'me', taskQueue: 'own', maxHeartbeatThrottleInterval: '5 seconds' },
   ]);
+});
+
+test('the workflow worker limits its concurrent replays', () => {
+  const listQueues: Feature['workers'] = () => [];
+  const options = { temporal: { client: {} }, config: {}, listQueues };
+  const [worker] = buildWorkerOptions(options as TaskWorkersOptions, undefined as never);
+  expect(worker).toMatchObject({ tuner: { workflowTaskSlotSupplier: expect.any(WorkflowTaskSlots) } });
 });

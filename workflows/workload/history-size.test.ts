@@ -203,6 +203,6 @@ it.each([
   { when: 'on replay', failure: TemporalFailure },
 ])('a failed local activity falls back to one regular activity $when', async ({ failure }) => {
   fixture.activities['local report'] = () => Promise.reject(new failure());
-  await runWorkload([buildObservation(), buildObservation()], buildState());
+  await expect(runWorkload([buildObservation(), buildObservation()], buildState())).resolves.toBeUndefined();
   expect(statusWrites()).toHaveLength(2);
 });

@@ -19,7 +19,7 @@ import { applyRestoreCommand, toRestoredStatus, toUndoneStatus } from './in-plac
 import { lineageOf } from './lineage.ts';
 import { volumeClaimInUse } from './overrides.ts';
 import { listPlacedDisks } from './record.ts';
-import { applyRecoverCommand } from './recover.ts';
+import { applyRecoverCommand, nextEarlierDisksStep } from './recover.ts';
 
 const BACKUP = repositoryBackup(1, ['data'], { uuid: 'u' });
 const RESTORE = { name: 'restore', backup: 'db-1', atMs: OPTIONS.nowMs + 1 } as const;
@@ -138,6 +138,13 @@ test('a guest that had halted boots from the other disks', () => {
   const first = restored(vm, 'first');
   expect(first.status.power).toMatchObject({ state: 'Running', sequence: 2 });
   expect(undone(completed(first)).status.power).toMatchObject({ state: 'Running', sequence: 3 });
+});
+
+test('the earlier disks are released by an activity that 0.4.0 has too, so that a downgrade does not block the VM', () => {
+  const { vm, instance } = scenario();
+  const done = completed(restored(vm, 'first'));
+  const recovery = { ...done.status.recovery!, previous: undefined } as const;
+  expect(nextEarlierDisksStep({ ...done, status: { ...done.status, recovery } }, instance)).toBe('replaceVmObjects');
 });
 
 test('a second restore names the disks that an undo no longer leads to', () => {

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { driveContent } from './content.ts';
+
+const GATEWAY = '169.254.1.1';
+const CONFIG = {
+  uuid: 'u',
+  name: 'db',
+  namespace: 'games',
+  hostname: 'db',
+  availabilityZone: 'a',
+  sshKeys: [],
+  metadata: {},
+};
+
+test.each([
+  [32, GATEWAY],
+  [24, undefined],
+])('for ifupdown, a static /%i address has the additional gateway key %s', (prefixLength, gateway) => {
+  const routes = [{ destination: '0.0.0.0', prefixLength: 0, gateway: GATEWAY }];
+  const addresses = { address: '10.244.0.5', prefixLength, mtu: 1400, routes, nameservers: [], searchDomains: [] };
+  const [versioned] = driveContent({
+    config: CONFIG,
+    network: { mac: '02:00:00:00:00:01', addressing: 'Static', addresses },
+  });
+  expect(JSON.parse(String(versioned!.files['network_data.json'])).networks[0].gateway).toBe(gateway);
+});
