@@ -9,8 +9,12 @@ const UNIT_TESTS = [
   'test/{model,runner}/**/*.test.ts',
   'test/support/**/!(*.full).test.ts',
 ];
-/** These mock a module, so they cannot share loaded modules with other files. */
-const MOCKING_TESTS = ['workflows/workload/**/*.test.ts', 'workers/manager.test.ts'];
+/** These mock a module, so they need Vite's runner, and cannot share loaded modules with other files. */
+const MOCKING_TESTS = [
+  'workflows/workload/**/*.test.ts',
+  'workers/manager.test.ts',
+  'workers/temporal/built-in/start.test.ts',
+];
 const SHARED_TESTS = ['test/**/*.shared{,.full}.test.ts'];
 const REAL_NODE_TESTS = ['test/e2e/**/*.test.ts', 'test/integration/upgrade/vm*.full.test.ts'];
 const PROGRAMS = 'test/runner/programs.ts';
@@ -21,6 +25,8 @@ const project = (options: TestProjectInlineConfiguration['test']): TestProjectIn
     testTimeout: 4 * HANG_LIMIT_MS,
     hookTimeout: 4 * HANG_LIMIT_MS,
     expect: { poll: UNTIL_HUNG },
+    // Node runs the sources itself. Vite's runner turns each imported name into a getter, which slows the models by a third.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     ...options,
     exclude: [...(options?.exclude ?? []), ...(IS_FULL ? [] : ['**/*.full.test.ts'])],
   },
@@ -35,7 +41,7 @@ export default defineConfig({
     sequence: { sequencer: DurationSequencer },
     projects: [
       project({ name: 'unit', include: UNIT_TESTS, exclude: MOCKING_TESTS, isolate: false }),
-      project({ name: 'unit-isolated', include: MOCKING_TESTS }),
+      project({ name: 'unit-isolated', include: MOCKING_TESTS, experimental: { viteModuleRunner: true } }),
       project({
         name: 'shared',
         include: SHARED_TESTS,
