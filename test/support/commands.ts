@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { childEnvironment } from '../../devstack/child-environment.ts';
 import { run } from '../../devstack/run.ts';
+import { getDirectly } from './api-reader.ts';
 import { runCli } from './cli.ts';
 import { HANG_LIMIT_MS } from './hang-limit.ts';
 
@@ -20,7 +21,8 @@ export function commandsFor(stackEnv: Record<string, string | undefined>, namesp
   const exec = (command: string, args: readonly string[], input?: unknown) =>
     run(command, args, { cwd: ROOT, env, input: JSON.stringify(input, toNamespace) });
   const kubectl = (...args: string[]) => exec('kubectl', args);
-  const get = async (...args: string[]) => JSON.parse(await kubectl('get', ...args, '--output=json'));
+  const get = async (...args: string[]) =>
+    (await getDirectly(stackEnv.KUBECONFIG!, args)) ?? JSON.parse(await kubectl('get', ...args, '--output=json'));
   return {
     namespace,
     exec,
