@@ -50,7 +50,7 @@ export function tallyReport(name: string, report: string | undefined, exitCode: 
   return addTallies(tally, failure(`${name}: vitest exited with ${exitCode} although no test failed`));
 }
 
-function tallyFile(file: JsonReport['testResults'][number]): Tally {
+export function tallyFile(file: JsonReport['testResults'][number]): Tally {
   const tallies = file.assertionResults.map(({ fullName, status, failureMessages }) =>
     status === 'skipped' && fullName.includes(SKIP_MARK)
       ? { ...EMPTY, skipped: [fullName] }
