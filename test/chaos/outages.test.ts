@@ -5,7 +5,7 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { eventually } from '../support/eventually.ts';
 import type { WriteRecord } from '../support/faults/write-faults.ts';
-import { IS_FULL, variants } from '../support/tier.ts';
+import { IS_FULL, sampled } from '../support/tier.ts';
 import { assertRestartedOnce, assertUpdatedInPlace, resumeWhenPaused, runCanary, summarizeRollout } from './canary.ts';
 import { belongsTo, setUpChaos } from './fixture.ts';
 import type { ChaosWorkload } from './workload.ts';
@@ -32,23 +32,24 @@ const CONCURRENT_RESUMES: Record<string, (workload: ChaosWorkload) => Promise<un
   'two updates that name no step': (workload) => [update(workload), update(workload)],
 };
 
-test.each(variants(Object.entries(CONCURRENT_RESUMES)))(
-  'two concurrent resumes end only one pause: %s',
-  async (_, send) => {
-    const workload = await chaos.fixture.startWorkload(TWO_PAUSES, 'twice');
-    await workload.setImage(2);
-    await workload.waitForPause(1);
-    const responses = await Promise.allSettled(send(workload));
-    await workload.waitForPause(2);
-    const rejected = responses.filter(({ status }) => status === 'rejected');
-    await workload.resume(2);
-    const result = await workload.result();
-    const pauses = summarizeRollout(result).filter((line) => line.startsWith('pause'));
-    expect(pauses).toEqual(['pause until resumed: resumed', 'pause until resumed: resumed']);
-    expect(rejected.length).toBeLessThanOrEqual(1);
-    await assertRestartedOnce(workload);
-  },
-);
+if (IS_FULL)
+  test.each(sampled(Object.entries(CONCURRENT_RESUMES)))(
+    'two concurrent resumes end only one pause: %s',
+    async (_, send) => {
+      const workload = await chaos.fixture.startWorkload(TWO_PAUSES, 'twice');
+      await workload.setImage(2);
+      await workload.waitForPause(1);
+      const responses = await Promise.allSettled(send(workload));
+      await workload.waitForPause(2);
+      const rejected = responses.filter(({ status }) => status === 'rejected');
+      await workload.resume(2);
+      const result = await workload.result();
+      const pauses = summarizeRollout(result).filter((line) => line.startsWith('pause'));
+      expect(pauses).toEqual(['pause until resumed: resumed', 'pause until resumed: resumed']);
+      expect(rejected.length).toBeLessThanOrEqual(1);
+      await assertRestartedOnce(workload);
+    },
+  );
 
 const isPodWrite = (write: WriteRecord) => write.resource.startsWith('pods');
 
@@ -82,13 +83,14 @@ if (IS_FULL)
     await chaos.fixture.assertInvariants();
   });
 
-test('completes a canary when the API server is killed and restarted during a wave', async () => {
-  const workload = await chaos.fixture.startWorkload({}, 'apiserver-wave');
-  runDuringWave(workload, () => chaos.fixture.stack.process('kube-apiserver').restart('SIGKILL'));
-  await runCanary(workload);
-  await chaos.fixture.assertInvariants();
-  await chaos.fixture.exportHistory(workload.workloadId, 'workload-apiserver-restarted');
-});
+if (IS_FULL)
+  test('completes a canary when the API server is killed and restarted during a wave', async () => {
+    const workload = await chaos.fixture.startWorkload({}, 'apiserver-wave');
+    runDuringWave(workload, () => chaos.fixture.stack.process('kube-apiserver').restart('SIGKILL'));
+    await runCanary(workload);
+    await chaos.fixture.assertInvariants();
+    await chaos.fixture.exportHistory(workload.workloadId, 'workload-apiserver-restarted');
+  });
 
 test('a delete that is in flight during a crash is fenced once it is no longer wanted', async () => {
   const workload = await chaos.fixture.startWorkload({ replicas: 3 }, 'fenced');

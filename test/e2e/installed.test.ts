@@ -13,6 +13,7 @@ import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { useS3 } from '../support/s3.ts';
+import { IS_FULL } from '../support/tier.ts';
 import { ARENA, readMatches, runWorkflowCommand, SYSTEM, startPausedCanary, useChart } from './chart.ts';
 import { podsOf } from './fixture.ts';
 import { arenaFleet, claimAndJoin, waitForOffers, waitForRemoval } from './fleet.ts';
@@ -116,15 +117,16 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
     });
   });
 
-  test.concurrent('a backup of a running VM restores the data of that moment', async () => {
-    const vm = await sharedVm();
-    await vm.run('echo before >/data/note && sync');
-    await createBackup(cluster.stack, vm, 'monday');
-    await expectBackupToEnd(cluster.stack, 'monday', 'Completed');
-    await vm.run('echo after >/data/note && sync');
-    const restored = await bootVm(cluster, 'restored', { image: { backup: 'monday' } });
-    expect(await restored.run('cat /data/note')).toBe('before');
-  });
+  if (IS_FULL)
+    test.concurrent('a backup of a running VM restores the data of that moment', async () => {
+      const vm = await sharedVm();
+      await vm.run('echo before >/data/note && sync');
+      await createBackup(cluster.stack, vm, 'monday');
+      await expectBackupToEnd(cluster.stack, 'monday', 'Completed');
+      await vm.run('echo after >/data/note && sync');
+      const restored = await bootVm(cluster, 'restored', { image: { backup: 'monday' } });
+      expect(await restored.run('cat /data/note')).toBe('before');
+    });
 
   test.concurrent('a backup in a bucket restores both disks of a writing guest to one instant', async () => {
     const [vm] = await Promise.all([bootWithDataDisk(cluster, 'counter'), createRepository(cluster, s3())]);

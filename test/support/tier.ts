@@ -2,9 +2,10 @@
 import { shareOf } from './sampling.ts';
 
 const IS_GATE = process.env.TEST_TIER === 'release';
+export const IS_UNSAMPLED = process.env.TEST_TIER === 'full';
 
 /** True in the release gate and in the unsampled tier. Both add the `*.full.test.ts` files to those of `npm test`. */
-export const IS_FULL = IS_GATE || process.env.TEST_TIER === 'full';
+export const IS_FULL = IS_GATE || IS_UNSAMPLED;
 
 /**
  * In the release gate, the third of `cases` that its seed selects. Otherwise all of them. No case may depend on another.

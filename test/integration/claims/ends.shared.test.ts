@@ -112,25 +112,26 @@ describe.concurrent('a match', () => {
     await ns.eventually('the series are removed', async () => Object.keys(await readCounters(ns)).length === 0);
   });
 
-  it('that has expired gets a Warning if its server does not answer, and not if it has players', async () => {
-    await using fleet = await openFleet(fixture, expiring(2), pollingHook(fixture.target.origin));
-    const { ns } = fleet;
-    const [busy, hung] = (await fleet.untilFree({ 'game:1': 2 })) as [Pod, Pod];
-    fixture.target.respond(`/${nameOf(busy)}`, () => ({ value: 99 }));
-    fixture.target.respond(`/${nameOf(hung)}`, () => ({ status: 503 }));
-    const long = await fleet.claim((pod) => nameOf(pod) === nameOf(busy));
-    await fleet.claim((pod) => nameOf(pod) === nameOf(hung));
-    const { note, ...event } = await ns.untilEvent('ClaimUnanswered');
-    expect(event).toMatchObject({ type: 'Warning', regarding: 'GameDeployment/match' });
-    expect(note).toMatch(new RegExp(`on pod ${nameOf(hung)} .* HTTP status 503`));
-    await ns.untilReady('match');
+  if (IS_FULL)
+    it('that has expired gets a Warning if its server does not answer, and not if it has players', async () => {
+      await using fleet = await openFleet(fixture, expiring(2), pollingHook(fixture.target.origin));
+      const { ns } = fleet;
+      const [busy, hung] = (await fleet.untilFree({ 'game:1': 2 })) as [Pod, Pod];
+      fixture.target.respond(`/${nameOf(busy)}`, () => ({ value: 99 }));
+      fixture.target.respond(`/${nameOf(hung)}`, () => ({ status: 503 }));
+      const long = await fleet.claim((pod) => nameOf(pod) === nameOf(busy));
+      await fleet.claim((pod) => nameOf(pod) === nameOf(hung));
+      const { note, ...event } = await ns.untilEvent('ClaimUnanswered');
+      expect(event).toMatchObject({ type: 'Warning', regarding: 'GameDeployment/match' });
+      expect(note).toMatch(new RegExp(`on pod ${nameOf(hung)} .* HTTP status 503`));
+      await ns.untilReady('match');
 
-    fixture.target.respond(`/${nameOf(hung)}`, () => ({ value: 0 }));
-    await untilCounted(ns, { claims: 2, expired: 1 });
-    await ns.kubectl('delete', 'pod', nameOf(busy));
-    await expectMatchFailed(ns, long, 'the pod was deleted');
-    await ns.untilEvent('ClaimUnanswered');
-  });
+      fixture.target.respond(`/${nameOf(hung)}`, () => ({ value: 0 }));
+      await untilCounted(ns, { claims: 2, expired: 1 });
+      await ns.kubectl('delete', 'pod', nameOf(busy));
+      await expectMatchFailed(ns, long, 'the pod was deleted');
+      await ns.untilEvent('ClaimUnanswered');
+    });
 });
 
 if (IS_FULL)

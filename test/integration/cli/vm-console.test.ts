@@ -14,6 +14,7 @@ import { eventually } from '../../support/eventually.ts';
 import { type FakeExecServer, startFakeExecServer } from '../../support/fake-exec-server.ts';
 import { computeNode } from '../../support/fixtures/compute-nodes.ts';
 import { withPlacement } from '../../support/fixtures/placement.ts';
+import { IS_FULL } from '../../support/tier.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-console-'));
 let hub: FakeExecServer;
@@ -73,50 +74,6 @@ test('the reply to piped input is printed although the input has ended', async (
   expect(exec.query.getAll('command')).toEqual(CONSOLE_EXEC.command);
 });
 
-test('on a terminal, Ctrl-C goes to the guest, and Ctrl-] disconnects and restores the terminal', async () => {
-  const { stdin, output, result } = start('script', [
-    '-qec',
-    '"$NODE" cli/main.ts vm console db && stty -a',
-    '/dev/null',
-  ]);
-  const exec = await hub.nextExec();
-  await eventually('the banner is shown', () => output.stdout, { until: (text) => text.includes('Ctrl-]') });
-  stdin.write('top\r\x03\x1dignored');
-  expect(await result).toMatchObject({ code: 0, stdout: expect.stringContaining(' icanon ') });
-  expect(exec.input).toBe('top\r\x03');
-});
-
-test.each([
-  ['--cluster-context', 'member'],
-  ['--cluster-kubeconfig', join(directory, 'member')],
-])('--log reaches a member cluster with %s', async (flag, value) => {
-  const { result } = openConsole('remote', '--log', '--context', 'hub', flag, value);
-  const exec = await member.nextExec();
-  exec.print('login: ');
-  exec.exit();
-  expect(await result).toEqual({ code: 0, stdout: 'login: ', stderr: '' });
-  expect(exec.query.getAll('command')).toEqual(CONSOLE_LOG_EXEC.command);
-});
-
-test('a lost connection is an error', async () => {
-  const { result } = openConsole('db');
-  (await hub.nextExec()).socket.terminate();
-  expect(await result).toMatchObject({ code: 1, stderr: 'holdfast: The connection to the console was lost\n' });
-});
-
-test('a failure in the pod is an error', async () => {
-  const { result } = openConsole('db');
-  (await hub.nextExec()).exit({ status: 'Failure', message: 'container not found' });
-  expect(await result).toMatchObject({ code: 1, stderr: 'holdfast: The console failed: container not found\n' });
-});
-
-test.each([
-  ['remote', /is in cluster member.*your own credentials.*--cluster-context or --cluster-kubeconfig/],
-  ['no-pod', /computenode\/no-pod has no running pod: it is Pending/],
-])('the console of %s is refused', async (name, message) => {
-  expect(await openConsole(name).result).toMatchObject({ code: 1, stderr: expect.stringMatching(message) });
-});
-
 const openVnc = (...args: string[]) => start(process.execPath, ['cli/main.ts', 'vm', 'vnc', ...args]);
 
 test('vnc reaches a member cluster, and keeps listening after a lost connection', async () => {
@@ -139,19 +96,65 @@ test('vnc reaches a member cluster, and keeps listening after a lost connection'
   }
 });
 
-test.each([
-  ['Usage: vm-agent run kvm|tcg', 'its agent is too old for VNC'],
-  ["The pod's qemu image has no VNC", "The pod's qemu image has no VNC"],
-])('vnc does not listen if the agent answers "%s"', async (answer, message) => {
-  const { result } = openVnc('on');
-  const exec = await hub.nextExec();
-  exec.printError(answer);
-  exec.exit({ status: 'Failure' });
-  expect(await result).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining(`has no screen: ${message}`) });
-});
+if (IS_FULL) {
+  test('on a terminal, Ctrl-C goes to the guest, and Ctrl-] disconnects and restores the terminal', async () => {
+    const { stdin, output, result } = start('script', [
+      '-qec',
+      '"$NODE" cli/main.ts vm console db && stty -a',
+      '/dev/null',
+    ]);
+    const exec = await hub.nextExec();
+    await eventually('the banner is shown', () => output.stdout, { until: (text) => text.includes('Ctrl-]') });
+    stdin.write('top\r\x03\x1dignored');
+    expect(await result).toMatchObject({ code: 0, stdout: expect.stringContaining(' icanon ') });
+    expect(exec.input).toBe('top\r\x03');
+  });
 
-test('vnc names --port if the port is taken', async () => {
-  const { result } = openVnc('on', '--port', new URL(hub.url).port);
-  (await hub.nextExec()).print('RFB');
-  expect(await result).toMatchObject({ code: 1, stderr: expect.stringMatching(/EADDRINUSE.*--port/) });
-});
+  test.each([
+    ['--cluster-context', 'member'],
+    ['--cluster-kubeconfig', join(directory, 'member')],
+  ])('--log reaches a member cluster with %s', async (flag, value) => {
+    const { result } = openConsole('remote', '--log', '--context', 'hub', flag, value);
+    const exec = await member.nextExec();
+    exec.print('login: ');
+    exec.exit();
+    expect(await result).toEqual({ code: 0, stdout: 'login: ', stderr: '' });
+    expect(exec.query.getAll('command')).toEqual(CONSOLE_LOG_EXEC.command);
+  });
+
+  test('a lost connection is an error', async () => {
+    const { result } = openConsole('db');
+    (await hub.nextExec()).socket.terminate();
+    expect(await result).toMatchObject({ code: 1, stderr: 'holdfast: The connection to the console was lost\n' });
+  });
+
+  test('a failure in the pod is an error', async () => {
+    const { result } = openConsole('db');
+    (await hub.nextExec()).exit({ status: 'Failure', message: 'container not found' });
+    expect(await result).toMatchObject({ code: 1, stderr: 'holdfast: The console failed: container not found\n' });
+  });
+
+  test.each([
+    ['remote', /is in cluster member.*your own credentials.*--cluster-context or --cluster-kubeconfig/],
+    ['no-pod', /computenode\/no-pod has no running pod: it is Pending/],
+  ])('the console of %s is refused', async (name, message) => {
+    expect(await openConsole(name).result).toMatchObject({ code: 1, stderr: expect.stringMatching(message) });
+  });
+
+  test.each([
+    ['Usage: vm-agent run kvm|tcg', 'its agent is too old for VNC'],
+    ["The pod's qemu image has no VNC", "The pod's qemu image has no VNC"],
+  ])('vnc does not listen if the agent answers "%s"', async (answer, message) => {
+    const { result } = openVnc('on');
+    const exec = await hub.nextExec();
+    exec.printError(answer);
+    exec.exit({ status: 'Failure' });
+    expect(await result).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining(`has no screen: ${message}`) });
+  });
+
+  test('vnc names --port if the port is taken', async () => {
+    const { result } = openVnc('on', '--port', new URL(hub.url).port);
+    (await hub.nextExec()).print('RFB');
+    expect(await result).toMatchObject({ code: 1, stderr: expect.stringMatching(/EADDRINUSE.*--port/) });
+  });
+}

@@ -6,6 +6,7 @@ import type { RolloutReport } from '../../../workflows/rollout/query.ts';
 import { findSeriousViolations, NO_PROBLEMS } from '../../support/browser.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
+import { IS_FULL } from '../../support/tier.ts';
 import { createUser, EDITOR, type UserDashboard, useDashboards, VIEWER } from './browser-fixture.ts';
 import { listCommands, pathOf, startCanary } from './canaries.ts';
 import { button, confirm, link, region, textOf, untilButtons, untilText } from './page-parts.ts';
@@ -28,7 +29,7 @@ describeWith([CHROMIUM], 'a canary in the dashboard', () => {
     [editor, viewer] = await Promise.all([
       createUser(cluster.stack, 'ana', { ...EDITOR, namespace }).then(startFor),
       createUser(cluster.stack, 'guest', { ...VIEWER, namespace }).then(startFor),
-      ...['lobby', 'stale', 'idle'].map((name) => startCanary(cluster, name)),
+      ...['lobby', 'idle'].map((name) => startCanary(cluster, name)),
       startCanary(cluster, 'marked', { image: MARKUP }),
     ]);
   });
@@ -66,54 +67,57 @@ describeWith([CHROMIUM], 'a canary in the dashboard', () => {
     expect(problems).toEqual(NO_PROBLEMS);
   });
 
-  test('a confirmation for an earlier revision, and a click for an earlier step, change nothing', async () => {
-    const { page, problems } = await editor.open(pathOf('stale', namespace));
-    await button(page, 'Promote').click();
-    await cluster.setImage('gamedeployment/stale', 'game:3');
-    await untilText(page.getByRole('main'), /Paused Step 0 .*game:3/);
-    await untilText(page.getByRole('dialog'), /Update stale-\w+ \(game:2\) Stable stale-\w+ \(game:1\)/);
-    await button(page.getByRole('dialog'), 'Promote').click();
-    await untilText(
-      page.getByRole('alert'),
-      /Promote: failed .*has changed .*nothing was sent. Now: .*revision stale-\w+ \(game:3\)/,
-    );
+  if (IS_FULL)
+    test('a confirmation for an earlier revision, and a click for an earlier step, change nothing', async () => {
+      await startCanary(cluster, 'stale');
+      const { page, problems } = await editor.open(pathOf('stale', namespace));
+      await button(page, 'Promote').click();
+      await cluster.setImage('gamedeployment/stale', 'game:3');
+      await untilText(page.getByRole('main'), /Paused Step 0 .*game:3/);
+      await untilText(page.getByRole('dialog'), /Update stale-\w+ \(game:2\) Stable stale-\w+ \(game:1\)/);
+      await button(page.getByRole('dialog'), 'Promote').click();
+      await untilText(
+        page.getByRole('alert'),
+        /Promote: failed .*has changed .*nothing was sent. Now: .*revision stale-\w+ \(game:3\)/,
+      );
 
-    // Someone else resumes while the click is on its way.
-    await page.route('**/api/commands', async (route) => {
-      await cluster.holdfast('resume', 'gamedeployment/stale');
-      await untilText(region(page, 'State'), 'Paused Step 1');
-      await route.continue();
+      // Someone else resumes while the click is on its way.
+      await page.route('**/api/commands', async (route) => {
+        await cluster.holdfast('resume', 'gamedeployment/stale');
+        await untilText(region(page, 'State'), 'Paused Step 1');
+        await route.continue();
+      });
+      await button(page, 'Resume').click();
+      await untilText(page.getByRole('alert'), /Resume: failed .*nothing was sent. Now: Paused, Step 1/);
+      expect((await readRollout('stale')).view).toMatchObject({ phase: 'Paused', stepIndex: 1 });
+      expect(await listCommands(cluster, 'stale')).toEqual(['resume Applied']);
+      expect(problems).toEqual({ ...NO_PROBLEMS, consoleErrors: [REFUSED_REQUEST, REFUSED_REQUEST] });
     });
-    await button(page, 'Resume').click();
-    await untilText(page.getByRole('alert'), /Resume: failed .*nothing was sent. Now: Paused, Step 1/);
-    expect((await readRollout('stale')).view).toMatchObject({ phase: 'Paused', stepIndex: 1 });
-    expect(await listCommands(cluster, 'stale')).toEqual(['resume Applied']);
-    expect(problems).toEqual({ ...NO_PROBLEMS, consoleErrors: [REFUSED_REQUEST, REFUSED_REQUEST] });
-  });
 
-  test('a page whose stream is lost says so, turns its buttons off, and recovers by itself', async () => {
-    const { page, problems } = await editor.open('/');
-    await page.clock.install();
-    await page.goto(editor.urlOf(pathOf('idle', namespace)));
-    await untilButtons(page, ['Resume', 'Promote', 'Abort']);
+  if (IS_FULL)
+    test('a page whose stream is lost says so, turns its buttons off, and recovers by itself', async () => {
+      const { page, problems } = await editor.open('/');
+      await page.clock.install();
+      await page.goto(editor.urlOf(pathOf('idle', namespace)));
+      await untilButtons(page, ['Resume', 'Promote', 'Abort']);
 
-    editor.server.freeze();
-    onTestFinished(() => editor.server.resume());
-    // Skips the time for which the page tolerates a silent server.
-    const readAlertLater = () => page.clock.fastForward(5_000).then(() => textOf(page.getByRole('alert')));
-    await expect.poll(readAlertLater).toContain('Connection to the dashboard lost');
-    expect(await textOf(page.getByRole('banner'))).toContain('Disconnected');
-    expect(await region(page, 'State').getByRole('button', { disabled: true }).count()).toBe(3);
-    await cluster.kubectl('annotate', 'gamedeployment/idle', 'holdfast.dev/version=missed');
+      editor.server.freeze();
+      onTestFinished(() => editor.server.resume());
+      // Skips the time for which the page tolerates a silent server.
+      const readAlertLater = () => page.clock.fastForward(5_000).then(() => textOf(page.getByRole('alert')));
+      await expect.poll(readAlertLater).toContain('Connection to the dashboard lost');
+      expect(await textOf(page.getByRole('banner'))).toContain('Disconnected');
+      expect(await region(page, 'State').getByRole('button', { disabled: true }).count()).toBe(3);
+      await cluster.kubectl('annotate', 'gamedeployment/idle', 'holdfast.dev/version=missed');
 
-    editor.server.resume();
-    await untilText(region(page, 'Details'), 'Version missed');
-    await untilButtons(page, ['Resume', 'Promote', 'Abort']);
-    // The buttons stay off until the user's permissions have loaded again.
-    await expect.poll(() => button(page, 'Resume').isEnabled()).toBe(true);
-    expect(await textOf(page.getByRole('alert'))).toBe('');
-    expect(problems).toEqual(NO_PROBLEMS);
-  });
+      editor.server.resume();
+      await untilText(region(page, 'Details'), 'Version missed');
+      await untilButtons(page, ['Resume', 'Promote', 'Abort']);
+      // The buttons stay off until the user's permissions have loaded again.
+      await expect.poll(() => button(page, 'Resume').isEnabled()).toBe(true);
+      expect(await textOf(page.getByRole('alert'))).toBe('');
+      expect(problems).toEqual(NO_PROBLEMS);
+    });
 
   test('markup in an image name, a reason and a search stays text', async () => {
     const { page, problems } = await editor.open(`/?q=${encodeURIComponent(MARKUP)}`);

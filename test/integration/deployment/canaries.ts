@@ -76,61 +76,64 @@ function testCommands(cluster: SharedOperator, start: Start) {
       expect(await app.podNames()).not.toEqual(expect.arrayContaining(before));
     });
 
-  test.concurrent('pauses at a failed hook, and continues when it passes', async () => {
-    const template = (phase: string) => ({
-      apiVersion: 'tkex.tencent.com/v1alpha1',
-      kind: 'HookTemplate',
-      metadata: { name: 'check' },
-      spec: {
-        metrics: [
-          {
-            name: 'phase',
-            provider: { kubernetes: { function: 'get', fields: [{ path: 'status.phase', value: phase }] } },
-          },
-        ],
-        args: [
-          { name: 'PodName', value: 'judged' },
-          { name: 'PodNamespace', value: cluster.namespace },
-        ],
-      },
+  if (IS_FULL)
+    test.concurrent('pauses at a failed hook, and continues when it passes', async () => {
+      const template = (phase: string) => ({
+        apiVersion: 'tkex.tencent.com/v1alpha1',
+        kind: 'HookTemplate',
+        metadata: { name: 'check' },
+        spec: {
+          metrics: [
+            {
+              name: 'phase',
+              provider: { kubernetes: { function: 'get', fields: [{ path: 'status.phase', value: phase }] } },
+            },
+          ],
+          args: [
+            { name: 'PodName', value: 'judged' },
+            { name: 'PodNamespace', value: cluster.namespace },
+          ],
+        },
+      });
+      await cluster.kubectl('run', 'judged', '--image=web:1');
+      await cluster.waitFor('pod/judged', 'Ready');
+      await cluster.apply(template('Failed'));
+      const app = await start('hook', { steps: [{ partition: 1, hook: { templateName: 'check' } }] }, { replicas: 2 });
+      await app.hasCondition('Stalled', 'HookFailed');
+      await app.hasPods('web:1=1/1 web:2=1/1');
+      await cluster.apply(template('Running'));
+      await cluster.holdfast('retry', 'deployment/hook');
+      await app.isDone();
+      expect(
+        (await cluster.get('hookruns', `--selector=workload-revision=${(await app.sets())[1]!.metadata.name}`)).items,
+      ).toMatchObject([{ status: { phase: 'Failed' } }, { status: { phase: 'Successful' } }]);
     });
-    await cluster.kubectl('run', 'judged', '--image=web:1');
-    await cluster.waitFor('pod/judged', 'Ready');
-    await cluster.apply(template('Failed'));
-    const app = await start('hook', { steps: [{ partition: 1, hook: { templateName: 'check' } }] }, { replicas: 2 });
-    await app.hasCondition('Stalled', 'HookFailed');
-    await app.hasPods('web:1=1/1 web:2=1/1');
-    await cluster.apply(template('Running'));
-    await cluster.holdfast('retry', 'deployment/hook');
-    await app.isDone();
-    expect(
-      (await cluster.get('hookruns', `--selector=workload-revision=${(await app.sets())[1]!.metadata.name}`)).items,
-    ).toMatchObject([{ status: { phase: 'Failed' } }, { status: { phase: 'Successful' } }]);
-  });
 }
 
 function testFailures(cluster: SharedOperator, start: Start) {
-  test.concurrent('names a malformed step, and still scales', async () => {
-    const app = await start('malformed', 'steps:\n- partition: half', { replicas: 2 });
-    const message = expect.stringContaining('steps[0].partition');
-    expect(await app.hasEvent('InvalidCanaryAnnotation')).toMatchObject({ type: 'Warning', message });
-    await cluster.kubectl('scale', 'deployment/malformed', '--replicas=3');
-    await app.hasPods('web:1=3/3');
-    expect(await app.sets()).toHaveLength(1);
-    await cluster.apply(app.manifest('web:2', {}));
-    await app.hasPods('web:2=2/2');
-  });
-
-  test.concurrent('ends the rollout of a deleted Deployment', async () => {
-    const app = await start('deleted', { steps: STEPS }, { replicas: 1 });
-    await app.hasCondition(...PAUSE);
-    await cluster.kubectl('delete', 'deployment/deleted');
-    expect(
-      await cluster.temporal.workflow.getHandle(`deployment/${cluster.namespace}/deleted/rollout`).result(),
-    ).toMatchObject({
-      outcome: 'Superseded',
+  if (IS_FULL)
+    test.concurrent('names a malformed step, and still scales', async () => {
+      const app = await start('malformed', 'steps:\n- partition: half', { replicas: 2 });
+      const message = expect.stringContaining('steps[0].partition');
+      expect(await app.hasEvent('InvalidCanaryAnnotation')).toMatchObject({ type: 'Warning', message });
+      await cluster.kubectl('scale', 'deployment/malformed', '--replicas=3');
+      await app.hasPods('web:1=3/3');
+      expect(await app.sets()).toHaveLength(1);
+      await cluster.apply(app.manifest('web:2', {}));
+      await app.hasPods('web:2=2/2');
     });
-  });
+
+  if (IS_FULL)
+    test.concurrent('ends the rollout of a deleted Deployment', async () => {
+      const app = await start('deleted', { steps: STEPS }, { replicas: 1 });
+      await app.hasCondition(...PAUSE);
+      await cluster.kubectl('delete', 'deployment/deleted');
+      expect(
+        await cluster.temporal.workflow.getHandle(`deployment/${cluster.namespace}/deleted/rollout`).result(),
+      ).toMatchObject({
+        outcome: 'Superseded',
+      });
+    });
 
   if (IS_FULL)
     test.concurrent('restarts a terminated rollout at its pause, and resumes by annotation', async () => {

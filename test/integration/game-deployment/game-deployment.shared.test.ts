@@ -1,6 +1,6 @@
 /** User-visible GameDeployment behavior on real servers. All scenarios run concurrently against one controller. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { IS_FULL, variants } from '../../support/tier.ts';
+import { IS_FULL, IS_UNSAMPLED, variants } from '../../support/tier.ts';
 import { backgroundHooks } from './background-hooks.ts';
 import { bcsCanary } from './bcs-canary.ts';
 import { commands } from './commands.ts';
@@ -31,30 +31,13 @@ beforeAll(async () => {
 });
 afterAll(() => fixture?.close());
 
-/** The slowest suites come first. */
-const SUITES = {
-  ...{
-    bcsCanary,
-    preDeleteHooks,
-    inPlaceHooks,
-    podReplacement,
-    updates,
-    scaling,
-    pauses,
-    commands,
-    rollouts,
-    backgroundHooks,
-  },
-  ...{ manualUpdates, creation, writePaused, rollbacks, providers, jobHooks, inPlaceCompletion },
-  ...{
-    invalidInput,
-    specWarnings,
-    rejectedFirstTemplate,
-    lifecycle,
-    kubectlOutput,
-    costs,
-  },
+/** The first scenario of each is a feature's main path. The slowest suites come first. */
+const FEATURES = { bcsCanary, preDeleteHooks, inPlaceHooks, updates, scaling, backgroundHooks, rollbacks, jobHooks };
+const DETAILS = {
+  ...{ podReplacement, pauses, commands, rollouts, manualUpdates, creation, writePaused, providers, inPlaceCompletion },
+  ...{ invalidInput, specWarnings, rejectedFirstTemplate, lifecycle, kubectlOutput, costs },
 };
+const SUITES = { ...FEATURES, ...(IS_FULL && DETAILS) };
 
 describe.concurrent.each(Object.entries(SUITES))('%s', (_suite, scenarios) => {
   it.each(variants(Object.entries(scenarios)))('%s', (_name, run) => run(fixture));
@@ -62,6 +45,6 @@ describe.concurrent.each(Object.entries(SUITES))('%s', (_suite, scenarios) => {
 
 it('the audit log shows no invariant violations in any scenario', async () => {
   const checked = await fixture.assertInvariants();
-  expect(checked.disruptions).toBeGreaterThan(IS_FULL ? 50 : 5);
-  expect(checked.hookRuns).toBeGreaterThan(IS_FULL ? 30 : 5);
+  expect(checked.disruptions).toBeGreaterThan(IS_UNSAMPLED ? 50 : 5);
+  expect(checked.hookRuns).toBeGreaterThan(IS_UNSAMPLED ? 30 : 5);
 });

@@ -1,6 +1,6 @@
 /** User-visible GameStatefulSet behavior on real servers. All scenarios run concurrently against one controller. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { IS_FULL, variants } from '../../support/tier.ts';
+import { IS_FULL, IS_UNSAMPLED, variants } from '../../support/tier.ts';
 import { GameFixture } from '../game-deployment/fixture.ts';
 import { inPlaceHooks } from './in-place-hooks.ts';
 import { lifecycle } from './lifecycle.ts';
@@ -16,15 +16,10 @@ beforeAll(async () => {
 });
 afterAll(() => fixture?.close());
 
-const SUITES = {
-  rolloutActions,
-  ordinals,
-  updates,
-  inPlaceHooks,
-  sameName,
-  lifecycle,
-  rejectedFirstTemplate,
-};
+/** The first scenario of each is a feature's main path. */
+const FEATURES = { rolloutActions, ordinals, updates };
+const DETAILS = { inPlaceHooks, sameName, lifecycle, rejectedFirstTemplate };
+const SUITES = { ...FEATURES, ...(IS_FULL && DETAILS) };
 
 describe.concurrent.each(Object.entries(SUITES))('%s', (_suite, scenarios) => {
   it.each(variants(Object.entries(scenarios)))('%s', (_name, run) => run(fixture));
@@ -32,5 +27,5 @@ describe.concurrent.each(Object.entries(SUITES))('%s', (_suite, scenarios) => {
 
 it('the audit log shows no invariant violations in any scenario', async () => {
   const checked = await fixture.assertInvariants();
-  expect(checked.disruptions).toBeGreaterThan(IS_FULL ? 15 : 5);
+  expect(checked.disruptions).toBeGreaterThan(IS_UNSAMPLED ? 15 : 3);
 });

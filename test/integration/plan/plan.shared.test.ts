@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { orderWrites, readAuditLog } from '../../support/audit/audit-log.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
+import { IS_FULL } from '../../support/tier.ts';
 import { aMember, aRelease, listOf, ringStage, untilRelease } from '../release/fixture.ts';
 import { aConfigMap, aManifest, applyToTheEnd, markAuditLog, readPodWrites, runPlan, writeChart } from './fixture.ts';
 
@@ -34,49 +35,51 @@ test('a removed variable is planned as the recreation that follows, and the plan
   expect([deleted.length, created.length, imagePatched.length]).toEqual([2, 2, 0]);
 });
 
-test('a shard that a chart renames is planned as the deletion that Helm then makes', async () => {
-  const shards = (...names: string[]) => names.map((name) => aManifest(name, { spec: { replicas: 2 } }));
-  const kept = aConfigMap('kept', {}, { annotations: { 'helm.sh/resource-policy': 'keep' } });
-  await cluster.helm(['install', 'c', writeChart(cluster, 'chart', [...shards('a', 'b'), kept])]);
-  await cluster.waitFor('gamedeployment/b', 'Ready');
-  const chart = writeChart(cluster, 'chart', shards('a', 'z'));
-  const rendered = await cluster.helm(['template', 'c', chart]);
+if (IS_FULL)
+  test('a shard that a chart renames is planned as the deletion that Helm then makes', async () => {
+    const shards = (...names: string[]) => names.map((name) => aManifest(name, { spec: { replicas: 2 } }));
+    const kept = aConfigMap('kept', {}, { annotations: { 'helm.sh/resource-policy': 'keep' } });
+    await cluster.helm(['install', 'c', writeChart(cluster, 'chart', [...shards('a', 'b'), kept])]);
+    await cluster.waitFor('gamedeployment/b', 'Ready');
+    const chart = writeChart(cluster, 'chart', shards('a', 'z'));
+    const rendered = await cluster.helm(['template', 'c', chart]);
 
-  const { code, stdout, stderr } = await runPlan(cluster, rendered, '--fail-on', 'restart,scale-in,blocked');
-  expect(stdout).toContain(
-    'Helm release c: deletes 1 object with 2 pods, which the input lacks\n  deletes  gamedeployment/b',
-  );
-  expect({ code, stderr }).toEqual({ code: 4, stderr: 'holdfast: --fail-on scale-in: gamedeployment/b\n' });
+    const { code, stdout, stderr } = await runPlan(cluster, rendered, '--fail-on', 'restart,scale-in,blocked');
+    expect(stdout).toContain(
+      'Helm release c: deletes 1 object with 2 pods, which the input lacks\n  deletes  gamedeployment/b',
+    );
+    expect({ code, stderr }).toEqual({ code: 4, stderr: 'holdfast: --fail-on scale-in: gamedeployment/b\n' });
 
-  await cluster.helm(['upgrade', 'c', chart]);
-  await expect
-    .poll(() => cluster.kubectl('get', 'gamedeployment/b', 'configmap/kept', '--ignore-not-found', '-oname'))
-    .toBe('configmap/kept\n');
-});
-
-test('a stage without pods and a release label on a pod template each stop a pipeline', async () => {
-  const manifests = (version: string) =>
-    listOf([
-      aMember('idle', { release: 'r', ring: 'test', version, spec: { replicas: 0 } }),
-      aMember('live', { release: 'r', ring: 'live', version }),
-      aManifest('stray', {
-        metadata: { labels: { ring: 'live' }, annotations: { 'holdfast.dev/version': version } },
-        podMetadata: { labels: { app: 'stray', 'holdfast.dev/release': 'r' } },
-        container: { image: `game:${version}` },
-      }),
-      aRelease('r', version, [ringStage('test', { pause: { duration: 5 } }), ringStage('live')]),
-    ]);
-  await cluster.apply(manifests('1'));
-  await untilRelease(cluster, 'r', 'ReleaseCompleted');
-
-  const { code, stdout, stderr } = await runPlan(cluster, manifests('2'), '--fail-on=blocked');
-  expect(stdout).toContain('No available pod of stage test runs version 2');
-  expect(stdout).toContain('Blocked: gamedeployment/stray: holdfast.dev/release has no effect');
-  expect({ code, stderr }).toEqual({
-    code: 4,
-    stderr: 'holdfast: --fail-on blocked: release/r, gamedeployment/stray\n',
+    await cluster.helm(['upgrade', 'c', chart]);
+    await expect
+      .poll(() => cluster.kubectl('get', 'gamedeployment/b', 'configmap/kept', '--ignore-not-found', '-oname'))
+      .toBe('configmap/kept\n');
   });
 
-  await cluster.apply(manifests('2'));
-  await untilRelease(cluster, 'r', 'VersionNotRunning', 'test');
-});
+if (IS_FULL)
+  test('a stage without pods and a release label on a pod template each stop a pipeline', async () => {
+    const manifests = (version: string) =>
+      listOf([
+        aMember('idle', { release: 'r', ring: 'test', version, spec: { replicas: 0 } }),
+        aMember('live', { release: 'r', ring: 'live', version }),
+        aManifest('stray', {
+          metadata: { labels: { ring: 'live' }, annotations: { 'holdfast.dev/version': version } },
+          podMetadata: { labels: { app: 'stray', 'holdfast.dev/release': 'r' } },
+          container: { image: `game:${version}` },
+        }),
+        aRelease('r', version, [ringStage('test', { pause: { duration: 5 } }), ringStage('live')]),
+      ]);
+    await cluster.apply(manifests('1'));
+    await untilRelease(cluster, 'r', 'ReleaseCompleted');
+
+    const { code, stdout, stderr } = await runPlan(cluster, manifests('2'), '--fail-on=blocked');
+    expect(stdout).toContain('No available pod of stage test runs version 2');
+    expect(stdout).toContain('Blocked: gamedeployment/stray: holdfast.dev/release has no effect');
+    expect({ code, stderr }).toEqual({
+      code: 4,
+      stderr: 'holdfast: --fail-on blocked: release/r, gamedeployment/stray\n',
+    });
+
+    await cluster.apply(manifests('2'));
+    await untilRelease(cluster, 'r', 'VersionNotRunning', 'test');
+  });

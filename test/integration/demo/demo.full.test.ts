@@ -9,7 +9,7 @@ import { CHROMIUM, launchChromium } from '../../../devstack/chromium.ts';
 import { openPage } from '../../support/browser.ts';
 import { eventually } from '../../support/eventually.ts';
 import { describeWith } from '../../support/prerequisites.ts';
-import { IS_FULL } from '../../support/tier.ts';
+import { sampled } from '../../support/tier.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 
@@ -111,15 +111,15 @@ test('--yes completes the rollout unattended and exits with 0', async () => {
   expect(newPodsAt(demo, 1)).toBe(4);
 });
 
-if (IS_FULL) {
-  test('the Deployment demo completes with the printed command', async () => {
+const VARIANTS = {
+  'the Deployment demo completes with the printed command': async () => {
     const demo = new Demo('deployment');
     await runInShell(await demo.waitForLine('npm run -s holdfast -- resume'));
     await demo.finish();
     expect(demo.lines).toContainEqual(expect.stringContaining('20 of 20 ready, 4 updated'));
-  });
+  },
 
-  test('the release demo undoes the bad version and completes the good one', async () => {
+  'the release demo undoes the bad version and completes the good one': async () => {
     const demo = new Demo('release', '--yes');
     expect(await demo.exited, demo.lines.slice(-30).join('\n')).toBe(0);
     const rows = demo.lines.slice(demo.lines.findIndex((line) => line.includes('PODS THAT HAD 1.42')) + 1).slice(0, 5);
@@ -132,25 +132,25 @@ if (IS_FULL) {
       'live | realm-3 | 0 | 3 × 1.41 | 3 × 1.43',
     ]);
     expect(demo.lines).toContainEqual(expect.stringMatching(/Most realms in an update at once: [12]\./));
-  });
+  },
 
-  test('the release demo completes with the printed signal command', async () => {
+  'the release demo completes with the printed signal command': async () => {
     const demo = new Demo('release');
     await runInShell(await demo.waitForLine(' workflow signal '));
     await demo.finish();
     expect(demo.lines).toContainEqual(expect.stringContaining('1.43 passed all three in order'));
-  });
+  },
 
-  test('the printed signal command resumes, and the summary names the user', async () => {
+  'the printed signal command resumes, and the summary names the user': async () => {
     const demo = new Demo();
     await runInShell(await demo.waitForLine(' workflow signal '));
     await demo.finish();
     const resumed = getSummaryRows(demo)[1] ?? '';
     expect(resumed).toMatch(/^1 +pause until resumed +resumed +/);
     expect(resumed.split(/ {3,}/)[3]).toBe(userInfo().username);
-  });
+  },
 
-  test('the printed resume command works, and Ctrl-C cleans up', async () => {
+  'the printed resume command works, and Ctrl-C cleans up': async () => {
     const demo = new Demo();
     await demo.waitForLine('The canary is paused');
     const command = (await demo.waitForLine('npm run -s holdfast -- resume')).trim();
@@ -162,25 +162,29 @@ if (IS_FULL) {
     expect(await demo.exited).toBe(1);
     await expect(fetch(dashboardUrl)).rejects.toThrow('fetch failed');
     expect(existsSync(dirname(manifest))).toBe(false);
-  });
+  },
+};
 
-  describeWith([CHROMIUM], 'in the dashboard', () => {
-    test.each([
+test.each(sampled(Object.entries(VARIANTS)))('%s', (_, run) => run());
+
+describeWith([CHROMIUM], 'in the dashboard', () => {
+  test.each(
+    sampled([
       { kind: 'gamedeployment', args: [], result: /^1 +pause until resumed +resumed +\S+ +[\d.]+ s$/ },
       { kind: 'deployment', args: ['deployment'], result: /20 of 20 ready, 20 updated/ },
       { kind: 'release', args: ['release'], result: /1.43 passed all three in order/ },
-    ])('a click resumes the $kind', async ({ kind, args, result }) => {
-      const demo = new Demo(...args);
-      const url = await demo.waitForUrl(`/ns/default/${kind}/`);
-      const browser = await launchChromium();
-      onTestFinished(() => browser.close());
-      const { page } = await openPage(browser, url);
-      await page.getByRole('button', { name: 'Resume' }).click();
-      await demo.finish();
-      expect(demo.lines).toContainEqual(expect.stringMatching(result));
-    });
+    ]),
+  )('a click resumes the $kind', async ({ kind, args, result }) => {
+    const demo = new Demo(...args);
+    const url = await demo.waitForUrl(`/ns/default/${kind}/`);
+    const browser = await launchChromium();
+    onTestFinished(() => browser.close());
+    const { page } = await openPage(browser, url);
+    await page.getByRole('button', { name: 'Resume' }).click();
+    await demo.finish();
+    expect(demo.lines).toContainEqual(expect.stringMatching(result));
   });
-}
+});
 
 test('--help prints the options', async () => {
   const { stdout } = await promisify(execFile)(process.execPath, ['--', 'devstack/demo/main.ts', '--help'], {
