@@ -1,11 +1,10 @@
-# Runs every night, and release.yml runs it before it publishes.
+# Runs every case, every night. A release runs only the gate and the rehearsal.
 name: Full tier
 
 on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
-  workflow_call:
 
 permissions:
   contents: read

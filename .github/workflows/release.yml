@@ -37,12 +37,22 @@ jobs:
           registry=$REGISTRY_HOST/$GITHUB_REPOSITORY
           printf 'version=%s\nregistry=%s\n' "$version" "${registry,,}" >>"$GITHUB_OUTPUT"
 
-  test:
+  gate:
     needs: check
-    uses: ./.github/workflows/full.yml
+    uses: ./.github/workflows/test.yml
+    with:
+      arguments: --release
+      # The first run also compiles Kubernetes.
+      timeout-minutes: 360
+
+  rehearsal:
+    needs: check
+    uses: ./.github/workflows/test.yml
+    with:
+      arguments: rehearsal --output out/rehearsal
 
   publish:
-    needs: [check, test]
+    needs: [check, gate, rehearsal]
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     permissions:

@@ -1,4 +1,4 @@
-# One run of .ci/run, for ci.yml and full.yml.
+# One run of .ci/run, for ci.yml, full.yml and release.yml.
 name: Test
 
 on:
