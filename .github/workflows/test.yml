@@ -52,11 +52,23 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
+      # Another attempt of the job continues the release gate.
+      - uses: actions/cache/restore@v6
+        if: inputs.arguments == '--release'
+        with:
+          path: out/release-gate
+          key: release-gate-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: release-gate-${{ github.run_id }}-
       - name: Test
         env:
           ARGUMENTS: ${{ inputs.arguments }}
           HOLDFAST_CHAOS: ${{ inputs.chaos }}
         run: echo "$ARGUMENTS" | xargs .ci/run
+      - uses: actions/cache/save@v6
+        if: always() && inputs.arguments == '--release'
+        with:
+          path: out/release-gate
+          key: release-gate-${{ github.run_id }}-${{ github.run_attempt }}
       - name: Show the rehearsal's table
         if: always() && hashFiles('out/rehearsal/report.txt') != ''
         run: printf '## Rehearsal\n\n~~~text\n%s\n~~~\n' "$(cat out/rehearsal/report.txt)" >>"$GITHUB_STEP_SUMMARY"

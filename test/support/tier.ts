@@ -7,12 +7,9 @@ export const IS_UNSAMPLED = process.env.TEST_TIER === 'full';
 /** True in the release gate and in the unsampled tier. Both add the `*.full.test.ts` files to those of `npm test`. */
 export const IS_FULL = IS_GATE || IS_UNSAMPLED;
 
-/**
- * In the release gate, the third of `cases` that its seed selects. Otherwise all of them. No case may depend on another.
- * Lists with different `offset`s get different positions, so that several faults do not all strike at the same point.
- */
-export const sampled = <T>(cases: readonly T[], offset = 0): readonly T[] =>
-  IS_GATE ? shareOf(cases, Number(process.env.TEST_SEED) + offset) : cases;
+/** In the release gate, the third of `cases` that its seed selects. Otherwise all of them. No case may depend on another. */
+export const sampled = <T>(cases: readonly T[]): readonly T[] =>
+  IS_GATE ? shareOf(cases, Number(process.env.TEST_SEED)) : cases;
 
 const withOthers = <T>(all: readonly T[], always: number): readonly T[] => [
   ...all.slice(0, always),

@@ -7,7 +7,15 @@ import { listFiles, PROJECTS, printHeading, ROOT, run, runChecks, runPart, type 
 import { buildFor } from '../programs.ts';
 import { addTallies, EMPTY, type Tally, tallyCheck } from '../tally.ts';
 import { type Batch, planBatches, selectFiles } from './plan.ts';
-import { addFailure, describeProgress, digestOf, type GateRecord, readRecord, writeRecord } from './record.ts';
+import {
+  addFailure,
+  describeProgress,
+  digestOf,
+  forgetPasses,
+  type GateRecord,
+  readRecord,
+  writeRecord,
+} from './record.ts';
 
 interface Gate {
   seed: number;
@@ -36,13 +44,12 @@ async function parseGate(args: readonly string[]): Promise<Gate> {
   };
 }
 
-/** Keeps the results of earlier commits too, except that of a test file that has changed. */
+/** Keeps the results of earlier commits too, except those of tests that have changed. */
 function continueRecord({ seed, recordPath, files, named, isRestart }: Gate): GateRecord {
   const earlier = isRestart ? undefined : readRecord(recordPath);
   const entries = files.map((file) => {
     const result = earlier?.files[file.path];
-    const isKept =
-      result && (result.failed > 0 || (result.digest === digestOf(join(ROOT, file.path)) && !named.includes(file)));
+    const isKept = result && (result.failed > 0 || (result.digest === digestOf(file.path) && !named.includes(file)));
     return [file.path, isKept ? result : null] as const;
   });
   return { seed, files: Object.fromEntries(entries) };
@@ -53,22 +60,26 @@ async function runBatch({ seed, recordPath }: Gate, { project, isSampled, paths 
   printHeading(
     `${project}, ${isSampled ? 'main paths' : 'variants'}: ${paths.length} files; ${describeProgress(before)}`,
   );
+  // The shared stack checks itself when it stops, so its files have passed only once the whole batch has.
+  const isJudgedTogether = project === 'shared';
+  const batchPath = isJudgedTogether ? `${recordPath}.shared` : recordPath;
+  writeRecord(batchPath, before);
   const reporters = ['default', join(import.meta.dirname, 'reporter.ts')].map((reporter) => `--reporter=${reporter}`);
+  const commit = await readOutput('git', ['describe', '--always', '--dirty', '--exclude=*'], { cwd: ROOT });
   const exitCode = await run(
     ['vitest', 'run', '--project', `${project}*`, ...reporters, ...paths.map((path) => join(ROOT, path))],
     {
       TEST_TIER: isSampled ? 'release' : 'full',
       TEST_SEED: String(seed),
-      TEST_GATE_RECORD: recordPath,
-      TEST_GATE_COMMIT: (
-        await readOutput('git', ['describe', '--always', '--dirty', '--exclude=*'], { cwd: ROOT })
-      ).trim(),
+      TEST_GATE_RECORD: batchPath,
+      TEST_GATE_COMMIT: commit.trim(),
     },
   );
-  const record = readRecord(recordPath)!;
-  if (exitCode === 0 || paths.some((path) => record.files[path]?.failed !== 0)) return;
-  // For example, the shared stack has found a crash when it stopped. Any of the files may be the cause.
-  for (const path of paths) addFailure(record, path, `${path}: vitest exited with ${exitCode} although no test failed`);
+  const record = readRecord(batchPath)!;
+  if (exitCode !== 0 && paths.every((path) => record.files[path]?.failed === 0))
+    for (const path of paths)
+      addFailure(record, path, `${path}: vitest exited with ${exitCode} although no test failed`);
+  if (exitCode !== 0 && isJudgedTogether) forgetPasses(record, paths);
   writeRecord(recordPath, record);
 }
 
@@ -109,6 +120,6 @@ export async function runGate(args: readonly string[]): Promise<Tally | undefine
   const ended = readRecord(gate.recordPath)!;
   printHeading(`gate with seed ${gate.seed}: ${describeProgress(ended)}`);
   return files
-    .map(({ path }) => ended.files[path] ?? tallyCheck(`${path}: did not run`, false))
+    .map(({ path }) => ended.files[path] ?? tallyCheck(`${path}: has yet to run`, false))
     .reduce(addTallies, checked);
 }

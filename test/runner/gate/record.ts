@@ -3,11 +3,11 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Tally } from '../tally.ts';
+import { readTestCode } from '../test-code.ts';
 
 export interface FileResult extends Tally {
   /** With `-dirty` if the checkout had changes. */
   commit: string;
-  /** Of the test file. */
   digest: string;
   seconds: number;
 }
@@ -18,8 +18,11 @@ export interface GateRecord {
   files: Record<string, FileResult | null>;
 }
 
-export const digestOf = (path: string): string =>
-  createHash('sha256').update(readFileSync(path)).digest('hex').slice(0, 16);
+/** Covers the modules in which a file keeps its cases. An edit in test/support/ would begin the whole gate again, so it does not count. */
+export function digestOf(path: string): string {
+  const own = [...readTestCode(path).sources].filter(([each]) => each === path || !each.startsWith('test/support/'));
+  return createHash('sha256').update(JSON.stringify(own)).digest('hex').slice(0, 16);
+}
 
 export const readRecord = (path: string): GateRecord | undefined =>
   existsSync(path) ? (JSON.parse(readFileSync(path, 'utf8')) as GateRecord) : undefined;
@@ -28,6 +31,11 @@ export function writeRecord(path: string, record: GateRecord): void {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(`${path}.partial`, `${JSON.stringify(record, undefined, 2)}\n`);
   renameSync(`${path}.partial`, path);
+}
+
+/** Forgets that these files have passed. */
+export function forgetPasses({ files }: GateRecord, paths: readonly string[]): void {
+  for (const path of paths) if (files[path]?.failed === 0) files[path] = null;
 }
 
 /** For an error outside the tests of a file that has already ended. */

@@ -15,8 +15,8 @@ export default class GateReporter implements Reporter {
     this.#vitest = vitest;
   }
 
-  onTestModuleQueued({ moduleId }: TestModule): void {
-    this.#digests.set(moduleId, digestOf(moduleId));
+  onTestModuleQueued({ moduleId, relativeModuleId }: TestModule): void {
+    this.#digests.set(moduleId, digestOf(relativeModuleId));
   }
 
   onTestModuleEnd(module: TestModule): void {
