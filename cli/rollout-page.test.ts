@@ -85,6 +85,11 @@ test('shows the steps, pods, wait reason and resume commands of a paused rollout
   expect(renderRollout(overview(rollout), NOW)).toBe(PAUSED);
 });
 
+test("counts a weighted canary's pods, which come on top of the replicas", () => {
+  const status = { replicas: 7, readyReplicas: 7, traffic: { weight: 50 } } as GameDeployment['status'];
+  expect(renderRollout(overview({ from: 'nothing' }, status), NOW)).toContain('7 of 7 ready');
+});
+
 test('adds a non-default Temporal namespace to the suggested commands', () => {
   const rollout = { from: 'run', report, startedAt: '2030-01-01T00:05:00Z' } as const;
   const pageIn = (temporalNamespace: string) => renderRollout({ ...overview(rollout), temporalNamespace }, NOW);
