@@ -46,9 +46,7 @@ const PAST_BUGS = [
   'integration/release/bound-commands.shared',
   'integration/release/left-out.shared',
   'integration/upgrade/downgrade',
-  'integration/vm-agent/restic-retention',
   'integration/vm-install/deletion',
-  'integration/workers/orphaned-rollouts',
   'integration/workers/slow-replay',
 ];
 
