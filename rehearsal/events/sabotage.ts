@@ -33,13 +33,17 @@ export const SABOTAGE: readonly RehearsalEvent[] = [
   sabotage('players', 'a shard is deleted without its hook', async ({ developer }) => {
     await developer.kubectl('delete', `pod/${SHARDS[1]}-0`);
   }),
-  sabotage('joins', 'a shard admits nobody for a while', async ({ stack, admin, developer }) => {
+  sabotage('joins', 'a shard admits nobody for a while', async ({ stack, admin, developer, ledger }) => {
+    const since = Date.now();
     const pod = `pod/${SHARDS[1]}-0`;
     const url = `http://${(await developer.get(pod)).status.podIP}:${GAME_PORTS.admin}/drain`;
     const curl = ['curl', '--silent', '--show-error', '--fail', '--noproxy', '*', '--request', 'POST', url];
     await admin.exec(join(stack.dir, 'bin', 'in-cluster'), curl);
     await delay(PATIENCE_MS);
+    // The deletion that repairs the shard also fails joins, so it must not be what the counter shows.
+    const isCounted = ledger.harmsBetween(since, Date.now()).some(({ counter }) => counter === 'joins');
     await developer.kubectl('delete', pod);
+    if (!isCounted) throw new Error('no join failed while the shard was running and admitted nobody');
   }),
   sabotage('requests', 'the route is missing for a while', async ({ developer, applications: { shop } }) => {
     await developer.kubectl('delete', `httproute/${SHOP}`);
