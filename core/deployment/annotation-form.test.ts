@@ -164,26 +164,23 @@ describe('a rollout', () => {
     expect(optedIn([10], RECREATE, { steps: 1 }).run().setImage(2).trace()).toEqual(['0', '0/10']);
   });
 
-  it.each(seeds(200))(
-    'grows no aborted or abandoned revision, seed %i',
-    (seed) => {
-      const random = new Random(seed);
-      const cluster = canary(rolling(random.below(3), 1 + random.below(3)));
-      for (let edit = 0; edit < 40; edit += 1) {
-        const kind = random.below(6);
-        if (kind === 0) cluster.setImage(2 + random.below(3));
-        else if (kind === 1) cluster.allow(0, ABORTED);
-        else if (kind === 2) cluster.allow(random.pick(['80%', 0, 3])!, random.pick([{}, AT_PAUSE, BY_USER]));
-        else if (kind === 3) cluster.startPods();
-        if (random.chance(0.5)) cluster.edit({ replicas: random.pick([0, 1, 2, 10, 25]) });
-        const before = cluster.sets.map(sizeOf);
-        const { to, last } = readRecord(cluster.run().deployment)!;
-        const grown = cluster.sets.filter((set, index) => index > 0 && sizeOf(set) > (before[index] ?? 0));
-        expect(grown.filter(({ metadata }) => metadata.name !== to || last?.view.phase === 'Aborted')).toEqual([]);
-        expect(cluster.condition('Stalled')?.reason).not.toBe('PolicyBypassed');
-      }
-    },
-  );
+  it.each(seeds(200))('grows no aborted or abandoned revision, seed %i', (seed) => {
+    const random = new Random(seed);
+    const cluster = canary(rolling(random.below(3), 1 + random.below(3)));
+    for (let edit = 0; edit < 40; edit += 1) {
+      const kind = random.below(6);
+      if (kind === 0) cluster.setImage(2 + random.below(3));
+      else if (kind === 1) cluster.allow(0, ABORTED);
+      else if (kind === 2) cluster.allow(random.pick(['80%', 0, 3])!, random.pick([{}, AT_PAUSE, BY_USER]));
+      else if (kind === 3) cluster.startPods();
+      if (random.chance(0.5)) cluster.edit({ replicas: random.pick([0, 1, 2, 10, 25]) });
+      const before = cluster.sets.map(sizeOf);
+      const { to, last } = readRecord(cluster.run().deployment)!;
+      const grown = cluster.sets.filter((set, index) => index > 0 && sizeOf(set) > (before[index] ?? 0));
+      expect(grown.filter(({ metadata }) => metadata.name !== to || last?.view.phase === 'Aborted')).toEqual([]);
+      expect(cluster.condition('Stalled')?.reason).not.toBe('PolicyBypassed');
+    }
+  });
 });
 
 describe('a native controller that is not held back', () => {

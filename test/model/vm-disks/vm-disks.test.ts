@@ -21,9 +21,7 @@ const SHOWN_LINES = 60;
 
 /** `HOLDFAST_DISK_SEED=7` runs only that seed, and prints its whole trace. */
 const REPLAYED = Number(process.env.HOLDFAST_DISK_SEED);
-const SEEDS = REPLAYED
-  ? [REPLAYED]
-  : seeds(100, { atLeast: MIN_SEEDS });
+const SEEDS = REPLAYED ? [REPLAYED] : seeds(100, { atLeast: MIN_SEEDS });
 
 test('the last copy of a disk goes only by choice, by expiry or with its node, and with an event', async () => {
   const counts = Object.fromEntries(SITUATIONS.map((situation) => [situation, 0]));

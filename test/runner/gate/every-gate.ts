@@ -30,6 +30,7 @@ const MAIN_PATHS = [
   'integration/release/vms',
   'integration/upgrade/game-workloads',
   'integration/upgrade/handover',
+  'integration/upgrade/kept-disks',
   'integration/upgrade/vms',
   'integration/workers/failover',
 ];
