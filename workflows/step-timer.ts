@@ -1,5 +1,6 @@
 /** A timer that keeps running while its wait is unchanged, so that the UI timeline shows one bar per wait. */
 import { CancellationScope, isCancellation, sleep } from '@temporalio/workflow';
+import { NOTE_TIMER_MS, toSummary } from '../core/audit/text.ts';
 import type { Wait } from '../core/rollout/next-action.ts';
 
 /** A wait without a deadline still needs a timer to appear in the timeline. It is restarted after a year. */
@@ -25,7 +26,7 @@ export class StepTimer {
     this.cancel();
     this.#key = key;
     this.#endsAtMs = endsAtMs;
-    this.#start(Math.max(1, endsAtMs - nowMs), summary);
+    this.#start(Math.max(NOTE_TIMER_MS + 1, endsAtMs - nowMs), toSummary(summary));
   }
 
   cancel(): void {

@@ -44,9 +44,7 @@ export interface BackgroundHookRequest extends RolloutHookRequest {
 }
 
 /** The HookRun's name, or the reason why it cannot be created and a message with the field path. */
-export type StepHookResult =
-  | { hookRun: string; phase?: string; message?: string }
-  | { blocked: string; message: string };
+export type StepHookResult = ({ hookRun: string } & Partial<Finished>) | { blocked: string; message: string };
 
 export interface CloseRolloutRequest {
   key: RolloutKey;

@@ -90,6 +90,8 @@ export interface Finished {
   hookRun: string;
   phase: string;
   message?: string;
+  /** One sentence for each metric: its value and its condition. Users' text in it is quoted (core/audit/text.ts). */
+  measured?: string[];
 }
 
 /** From a Deployment: during this step, its canary lost all available pods or its route. */

@@ -1,9 +1,12 @@
+import { createSenderActivities } from '../../activities/commands/verify-sender.ts';
+import { UID_INDEX } from '../../activities/ports.ts';
 import { expiresAtMs, findSurplus, isFinished, oldestFirst } from '../../core/commands/lifetime.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { Command } from '../../crds/command.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { commands } from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
+import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
 import type { Feature, FeatureContext, FeaturePorts } from '../feature.ts';
 import { fillOnceInstalled } from '../optional-resource.ts';
@@ -26,7 +29,10 @@ const indexKeyOf = ({ kind, namespace, name }: Key): string => `${kind}/${namesp
 
 export function setUpCommands({ ports, caches }: FeatureContext): Feature {
   const store = caches.createStore<Command>({
-    indexes: { [TARGET_INDEX]: (command) => [indexKeyOf(targetOf(command))] },
+    indexes: {
+      [TARGET_INDEX]: (command) => [indexKeyOf(targetOf(command))],
+      [UID_INDEX]: ({ metadata }) => [metadata.uid ?? ''],
+    },
   });
   let runs: Runs | undefined;
   const watchCommands = fillOnceInstalled({ ports, caches }, commands, store);
@@ -35,7 +41,8 @@ export function setUpCommands({ ports, caches }: FeatureContext): Feature {
     leaderTasks: [() => startDelivery({ ...ports, store, runs: () => runs })],
     workers({ client }) {
       runs = createRuns({ ...ports, temporal: client });
-      return [];
+      const findCached = (uid: string): Command | undefined => store.byIndex(UID_INDEX, uid)[0];
+      return [{ taskQueue: WORKFLOW_QUEUE, activities: createSenderActivities({ ...ports, findCached }) }];
     },
     controllers: () => [],
     hasWork: () => !store.list().every(isFinished),

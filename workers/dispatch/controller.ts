@@ -44,6 +44,8 @@ export interface WorkflowStart {
   wake: Wake;
   /** Shown in the Temporal UI. */
   summary: string;
+  /** Markdown for the same page. */
+  details?: string;
   /** The value of the `HoldfastWorkload` search attribute. */
   workload?: string;
   memo?: Record<string, unknown>;

@@ -20,7 +20,7 @@ export async function sendRequest(
   const start = workflow.start(key, request);
   if (start === 'skip') return;
   if (start === 'deleted') return await signalDeleted(temporal, request);
-  const { args, memo, summary, workload } = start;
+  const { args, memo, summary, details, workload } = start;
   await temporal.workflow.signalWithStart(workflow.type, {
     workflowId: workflow.ids.format(key),
     taskQueue: WORKFLOW_QUEUE,
@@ -31,6 +31,7 @@ export async function sendRequest(
       workload === undefined ? undefined : new TypedSearchAttributes([{ key: workloadAttribute, value: workload }]),
     memo,
     staticSummary: summary,
+    staticDetails: details,
   });
 }
 

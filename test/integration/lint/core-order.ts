@@ -7,6 +7,7 @@ import { dirname, relative, resolve, sep } from 'node:path';
 /** A folder may import only those before it. The files directly in `core/` count as `util`. */
 const ORDER = [
   'util',
+  'audit',
   'argocd',
   'hooks',
   'pods',
