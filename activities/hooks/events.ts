@@ -1,8 +1,10 @@
 /** Builds the activity result, progress reports and Kubernetes events for a HookRun. */
 
 import { expiresAtMs } from '../../core/hooks/expiry.ts';
+import { describeMeasured } from '../../core/hooks/measured.ts';
 import { countMeasurements } from '../../core/hooks/metric-result.ts';
 import { DROPPED_ARGUMENTS_ANNOTATION } from '../../core/hooks/new-hook-run.ts';
+import { recordedMessage, recordedStatus } from '../../core/hooks/recorded-status.ts';
 import { shortHash } from '../../core/util/hash.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import { truncateText } from '../../core/util/truncate.ts';
@@ -25,20 +27,21 @@ export function buildHookRunResult(run: HookRun): FinishedHookRun {
   const owner = controllerOf(run);
   return {
     phase: terminalPhase(status?.phase),
-    message: status?.message ?? '',
+    message: recordedMessage(run),
     name: metadata.name,
     type: labels[HOOK_RUN_TYPE_LABEL],
     ...(stepIndex !== undefined && { stepIndex: Number(stepIndex) }),
     revision: labels[WORKLOAD_REVISION_LABEL],
     ...(owner !== undefined && { workload: { kind: owner.kind, name: owner.name } }),
-    metrics: buildMetricProgress(status),
+    metrics: buildMetricProgress(run),
+    measured: describeMeasured(run),
     ...(expiresAt !== undefined && { deleteAt: new Date(expiresAt).toISOString() }),
   };
 }
 
-/** Reports phases, counts and messages. Of the measured values, only a number in a message enters the workflow history. */
-export function buildMetricProgress(status: HookRunStatus | undefined): MetricProgress[] {
-  return (status?.metricResults ?? []).slice(0, MAX_REPORTED_METRICS).map((result) => {
+/** Reports phases, counts and messages. */
+export function buildMetricProgress(run: HookRun): MetricProgress[] {
+  return (recordedStatus(run).metricResults ?? []).slice(0, MAX_REPORTED_METRICS).map((result) => {
     const { name, phase } = result;
     return { name, phase, measured: countMeasurements(result), ...summarizeLastMeasurement(result) };
   });

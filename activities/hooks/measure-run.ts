@@ -4,15 +4,11 @@
  */
 import { describeInternalError, internalErrorLogFields } from '../../core/hooks/internal-error.ts';
 import { keptMeasurementsOf } from '../../core/hooks/kept-measurements.ts';
+import { describeMeasured } from '../../core/hooks/measured.ts';
 import { countMeasurements, findRunningMeasurement } from '../../core/hooks/metric-result.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
-import {
-  addMeasurement,
-  addRunningMeasurement,
-  rejectHookRun,
-  settleRun,
-  toHeartbeatStatus,
-} from '../../core/hooks/run-status.ts';
+import { recordedMessage, recordedStatus } from '../../core/hooks/recorded-status.ts';
+import { addMeasurement, addRunningMeasurement, rejectHookRun, settleRun } from '../../core/hooks/run-status.ts';
 import { findMetricResult, planMeasurements } from '../../core/hooks/schedule.ts';
 import { summarize } from '../../core/hooks/summary.ts';
 import { argumentMap, describeProblems, validateHookRun } from '../../core/hooks/validation.ts';
@@ -149,7 +145,7 @@ class MeasurementLoop {
   }
 
   heartbeat(): void {
-    this.#attempt.heartbeat(toHeartbeatStatus(this.#status));
+    this.#attempt.heartbeat(recordedStatus(this.#run, this.#status));
   }
 
   /** Best-effort save on cancellation, so that the next attempt does not repeat measurements. */
@@ -262,13 +258,19 @@ class MeasurementLoop {
 
   async #reportProgress(nowMs: number): Promise<HookAttemptResult | undefined> {
     if (this.#isDirty && !(await this.#write())) return undefined;
+    const run = { ...this.#run, status: this.#status };
     const reported = { state: hashMetricPhases(this.#status), untilMs: nowMs + REPORT_INTERVAL_MS };
-    return ended({ phase: 'Running', metrics: buildMetricProgress(this.#status), shown: reported });
+    return ended({
+      phase: 'Running',
+      metrics: buildMetricProgress(run),
+      measured: describeMeasured(run),
+      shown: reported,
+    });
   }
 
   async #retryAt(nextAtMs: number): Promise<HookAttemptResult | undefined> {
     if (this.#isDirty && !(await this.#write())) return undefined;
-    const { message = '' } = this.#status;
+    const message = recordedMessage({ ...this.#run, status: this.#status });
     const next = new Date(nextAtMs).toISOString();
     const waitMessage = message === '' ? `the first measurement is at ${next}` : `${message}; the next is at ${next}`;
     return { state: 'waiting', againInMs: Math.max(nextAtMs - this.#ports.nowMs(), 1), message: waitMessage };

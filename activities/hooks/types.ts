@@ -1,4 +1,4 @@
-/** Payloads between the HookRun workflow and its activities. They never contain arguments or measured text. */
+/** Payloads between the HookRun workflow and its activities. They hold only what core/hooks/recorded-status.ts lets through. */
 import type { HookPhase } from '../../crds/hook-phase.ts';
 
 export interface HookRunRequest {
@@ -31,6 +31,8 @@ export interface HookRunGone {
 export interface HookRunProgress {
   phase: 'Running';
   metrics: MetricProgress[];
+  /** As in `FinishedHookRun`. */
+  measured?: string[];
   shown: ReportedHookProgress;
 }
 
@@ -56,6 +58,8 @@ export interface FinishedHookRun {
   /** The controller owner of the run. */
   workload?: { kind: string; name: string };
   metrics?: MetricProgress[];
+  /** From `describeMeasured`. Absent in the histories of 0.5.0 and earlier. */
+  measured?: string[];
   /** When the run's TTL expires, in ISO 8601. */
   deleteAt?: string;
 }

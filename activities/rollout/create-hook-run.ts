@@ -5,9 +5,12 @@
 
 import { rolloutArguments } from '../../core/hooks/arguments.ts';
 import { findBackgroundProblems, isBackgroundRun } from '../../core/hooks/background.ts';
+import { describeMeasured } from '../../core/hooks/measured.ts';
 import { buildHookRun, type HookRunPurpose } from '../../core/hooks/new-hook-run.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
+import { recordedMessage } from '../../core/hooks/recorded-status.ts';
 import { describeProblems, validateHookTemplate } from '../../core/hooks/validation.ts';
+import type { Finished } from '../../core/rollout/messages.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import { formatStatusMessage } from '../../core/util/status-message.ts';
@@ -120,13 +123,17 @@ function isReusable(found: HookRun, wanted: HookRun): boolean {
   return !isTerminal(found.status?.phase) && canonicalJson(found.spec) === canonicalJson(wanted.spec);
 }
 
-function toResult({ metadata, status }: HookRun): StepHookResult {
-  const { phase, message } = status ?? {};
-  return {
-    hookRun: metadata.name,
-    ...(phase === undefined ? {} : { phase }),
-    ...(message === undefined ? {} : { message: formatStatusMessage(message) }),
-  };
+function toResult(run: HookRun): StepHookResult {
+  const phase = run.status?.phase;
+  return { hookRun: run.metadata.name, ...(phase && { phase }), ...explainResult(run) };
+}
+
+/** Empty until the run has finished. */
+export function explainResult(run: HookRun): Pick<Finished, 'message' | 'measured'> {
+  if (!isTerminal(run.status?.phase)) return {};
+  const message = recordedMessage(run);
+  const measured = describeMeasured(run);
+  return { ...(message !== '' && { message: formatStatusMessage(message) }), ...(measured.length > 0 && { measured }) };
 }
 
 /** Warns about step arguments that are ignored because the HookTemplate does not declare them. */

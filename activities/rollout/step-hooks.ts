@@ -6,7 +6,6 @@ import type { Finished } from '../../core/rollout/messages.ts';
 import { hashHook } from '../../core/rollout/safeguards.ts';
 import { hashSteps } from '../../core/rollout/steps-hash.ts';
 import { ROLLOUT_TARGETS } from '../../core/rollout/target.ts';
-import { formatStatusMessage } from '../../core/util/status-message.ts';
 import type { Canary } from '../../crds/canary.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
@@ -16,7 +15,7 @@ import { hookRuns } from '../../kubernetes/resource-types.ts';
 import type { Attempt } from '../attempt.ts';
 import type { Ports } from '../ports.ts';
 import { assertRolloutIsCurrent, isRolloutOver, RolloutBehindError } from './behind.ts';
-import { blocked, type CreateRunParams, createHookRun, type StepHookPorts } from './create-hook-run.ts';
+import { blocked, type CreateRunParams, createHookRun, explainResult, type StepHookPorts } from './create-hook-run.ts';
 import { readCanary } from './read-canary.ts';
 import type { BackgroundHookRequest, StepHookRequest, StepHookResult } from './types.ts';
 
@@ -102,9 +101,7 @@ export async function readHookResult(
   const run = await findObject(client, hookRuns, { namespace, name }, { signal });
   if (run === undefined || run.metadata.deletionTimestamp !== undefined)
     return { phase: 'Gone', message: 'it was deleted before it finished' };
-  const { phase = 'Pending', message } = run.status ?? {};
-  // The message of an unfinished run can quote a measured value, which must stay out of the history.
-  return isTerminal(phase) && message ? { phase, message: formatStatusMessage(message) } : { phase };
+  return { phase: run.status?.phase ?? 'Pending', ...explainResult(run) };
 }
 
 /** Terminates a HookRun that is no longer needed, unless it has finished or is gone. @throws ApiError (retryable). */

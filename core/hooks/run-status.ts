@@ -98,7 +98,7 @@ export function isNewerRunStatus(status: HookRunStatus, other: HookRunStatus | u
 
 /**
  * Returns the status to resume from, which is the newer of the two. A heartbeat carries only the last measurement of
- * each metric, so earlier ones come from the stored status.
+ * each metric, and masks parts of it (`recordedStatus`), so a stored measurement is preferred.
  */
 export function mergeHeartbeatStatus(
   stored: HookRunStatus,
@@ -107,13 +107,12 @@ export function mergeHeartbeatStatus(
 ): HookRunStatus {
   if (heartbeat === undefined || !isNewerRunStatus(heartbeat, stored)) return stored;
   const metricResults = heartbeat.metricResults?.map((result) => {
-    const { measurements = [] } = result;
-    const isInHeartbeat = ({ finishedAt }: Measurement) =>
-      measurements.some((measurement) => measurement.finishedAt === finishedAt);
-    const before = finishedMeasurements(findMetricResult(stored, result.name)).filter(
-      (measurement) => !isInHeartbeat(measurement),
-    );
-    return { ...result, measurements: trimMeasurements([...before, ...measurements], kept) };
+    const before = finishedMeasurements(findMetricResult(stored, result.name));
+    const isNew = ({ finishedAt }: Measurement): boolean => !before.some((each) => each.finishedAt === finishedAt);
+    return {
+      ...result,
+      measurements: trimMeasurements([...before, ...(result.measurements ?? []).filter(isNew)], kept),
+    };
   });
   return { ...heartbeat, ...(metricResults !== undefined && { metricResults }) };
 }

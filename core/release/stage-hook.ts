@@ -4,6 +4,7 @@ import type { HookStep } from '../../crds/hook-step.ts';
 import { releaseArguments } from '../hooks/arguments.ts';
 import { buildHookRun } from '../hooks/new-hook-run.ts';
 import { isTerminal } from '../hooks/phases.ts';
+import { recordedMessage } from '../hooks/recorded-status.ts';
 import { describeProblems, validateHookTemplate } from '../hooks/validation.ts';
 import { describeHookFailure } from '../rollout/hook-step.ts';
 import { shortHash } from '../util/hash.ts';
@@ -51,14 +52,15 @@ const findRun = ({ hookRuns }: Draft, { status }: StageDraft): HookRun | undefin
 export function recordHookResult(draft: Draft, stage: StageDraft): void {
   const { status } = stage;
   if (status.phase !== 'Hook') return;
-  const { phase = 'Pending', message } = findRun(draft, stage)?.status ?? {};
+  const run = findRun(draft, stage);
+  const phase = run?.status?.phase ?? 'Pending';
   if (phase === 'Successful' || hookOf(draft, stage) === undefined) {
     status.phase = 'Pause';
     delete status.hookFailure;
     if (status.interrupted) reopenStage(stage);
     return;
   }
-  const failure = describeHookFailure(status.hookRun, phase, message);
+  const failure = describeHookFailure(status.hookRun, phase, run && recordedMessage(run));
   if (failure !== undefined) status.hookFailure ??= formatStatusMessage(failure).replace(/\.$/, '');
 }
 

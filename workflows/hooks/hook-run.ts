@@ -162,9 +162,9 @@ class HookRunner {
 
 /** Only canary steps need the signal. The planner reads lifecycle hook results from the HookRun status. */
 async function signalResult(input: HookRunInput, result: FinishedHookRun): Promise<void> {
-  const { type, name, phase, message, workload } = result;
+  const { type, name, phase, message, measured, workload } = result;
   if (type !== 'canary-step' || workload === undefined) await signalGone(input, 'another HookRun has its name now');
-  else await signalFinished({ ...workload, namespace: input.namespace }, { hookRun: name, phase, message });
+  else await signalFinished({ ...workload, namespace: input.namespace }, { hookRun: name, phase, message, measured });
 }
 
 /** Without this signal the rollout would wait forever for a HookRun that no longer exists. */

@@ -8,7 +8,7 @@ import type { ExecProvider } from '../../../crds/provider.ts';
 import { type ApiError, isApiError } from '../../../kubernetes/errors.ts';
 import type { ExecResult } from '../../../kubernetes/exec.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
-import { formatOutputTail, maskPodSecrets } from './pod-output.ts';
+import { formatOutputTail, maskPodSecrets, maskVariables } from './pod-output.ts';
 import { readTarget, resolveTarget } from './target.ts';
 import { type MeasureProvider, type ProviderContext, ProviderError } from './types.ts';
 
@@ -25,7 +25,7 @@ export const measureExec: MeasureProvider<ExecProvider> = async (exec, context) 
   if (stdout !== '' || stderr !== '') await maskPodSecrets(pod.spec, context.secrets);
   const value = stdout.trim();
   if (exitCode === 0) return { value };
-  const tail = formatOutputTail(context.secrets.redact(stderr), false);
+  const tail = formatOutputTail(maskVariables(context.secrets.redact(stderr), pod.spec), false);
   const message = `the command exited with code ${exitCode}${tail === '' ? '' : `; stderr: ${tail}`}`;
   return { phase: 'Failed', message, displayValue: value };
 };

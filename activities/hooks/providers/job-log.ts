@@ -2,7 +2,7 @@
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
-import { formatOutputTail, maskPodSecrets } from './pod-output.ts';
+import { formatOutputTail, maskPodSecrets, maskVariables } from './pod-output.ts';
 import type { Job, ProviderContext } from './types.ts';
 
 interface JobPod extends KubernetesObject {
@@ -33,7 +33,12 @@ export async function describeJobEnd(job: Job, reason: string, context: Provider
   const ended =
     exit === undefined || exit.exitCode === 0 ? '' : `container ${container?.name} exited with code ${exit.exitCode}`;
   await maskPodSecrets(job.spec.template.spec, context.secrets);
-  const log = await readTail(context, { namespace, name: pod.metadata.name }, container?.name ?? firstContainer(job));
+  const log = await readTail(
+    context,
+    job,
+    { namespace, name: pod.metadata.name },
+    container?.name ?? firstContainer(job),
+  );
   return joinParts(start, ended, log);
 }
 
@@ -56,13 +61,18 @@ function selectContainer({ status }: JobPod): ContainerStatus | undefined {
 
 const firstContainer = (job: Job) => job.spec.template.spec.containers[0]?.name ?? '';
 
-async function readTail(context: ProviderContext, pod: { namespace?: string; name: string }, container: string) {
+async function readTail(
+  context: ProviderContext,
+  job: Job,
+  pod: { namespace?: string; name: string },
+  container: string,
+) {
   const { ports, secrets, signal } = context;
   try {
     const log = await ports.client.readLog(pod, { container, tailLines: TAIL_LINES, limitBytes: LIMIT_BYTES, signal });
     // Measure before redacting, which changes the length.
     const isTruncated = Buffer.byteLength(log) >= LIMIT_BYTES;
-    const text = formatOutputTail(secrets.redact(log), isTruncated);
+    const text = formatOutputTail(maskVariables(secrets.redact(log), job.spec.template.spec), isTruncated);
     if (text !== '') return `log: ${text}`;
     return isTruncated ? `the last line of pod ${pod.name} is too long to be shown` : `pod ${pod.name} wrote no log`;
   } catch (error) {

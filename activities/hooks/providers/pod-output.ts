@@ -1,4 +1,6 @@
 /** Prepares the output of a container for a measurement's message. */
+import { applyMasks, listForms, type Mask } from '../../../core/hooks/recorded-status.ts';
+import { fieldsOf } from '../../../core/util/plain-json.ts';
 import type { SecretValues } from './types.ts';
 
 const MAX_LOG_LENGTH = 360;
@@ -12,6 +14,20 @@ export function formatOutputTail(log: string, isTruncated: boolean): string {
   if (isTruncated) lines.pop();
   const text = lines.filter((line) => line !== '').join(' | ');
   return text.length > MAX_LOG_LENGTH ? `…${text.slice(-MAX_LOG_LENGTH)}` : text;
+}
+
+/** Puts `$NAME` in place of the value of each variable in the pod's spec, because a message enters workflow histories. */
+export function maskVariables(output: string, podSpec: object): string {
+  const { containers, initContainers } = fieldsOf(podSpec);
+  const variables = [containers, initContainers].flat().flatMap((container) => fieldsOf(container).env);
+  const masks = variables
+    .map(fieldsOf)
+    .flatMap(({ name, value }) =>
+      typeof name === 'string' && typeof value === 'string'
+        ? listForms(value).map((form): Mask => [form, `$${name}`])
+        : [],
+    );
+  return applyMasks(output, masks);
 }
 
 /** Registers every Secret that the pod's containers can read for redaction. */

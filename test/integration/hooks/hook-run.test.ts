@@ -7,6 +7,7 @@ import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
 import { NAMESPACE } from '../../support/test-cluster.ts';
 import { HookFixture } from './fixture.ts';
+import { extractHistoryText } from './history-text.ts';
 
 let fixture: HookFixture;
 
@@ -41,7 +42,10 @@ describe('the result of a HookRun', () => {
       revision: 'lobby-2',
       workload: { kind: 'GameDeployment', name: 'lobby' },
     });
-    expect(await rollout.result()).toEqual([{ hookRun: 'succeeds', phase: 'Successful', message: '' }]);
+    const measured = [
+      'metric `webtest` Successful: measured `45`, against successCondition `asInt(result) > 30` (2 of 3 measurements failed)',
+    ];
+    expect(await rollout.result()).toEqual([{ hookRun: 'succeeds', phase: 'Successful', message: '', measured }]);
     const { status } = await fixture.read('succeeds');
     expect(status?.metricResults?.[0]).toMatchObject({ phase: 'Successful', count: 3, failed: 2, successful: 1 });
     expect(await fixture.kubectl('get', 'hookrun', 'succeeds')).toMatch(/succeeds\s+Successful\s+webtest\s+45\s/);
@@ -72,6 +76,30 @@ describe('the result of a HookRun', () => {
     const message = expect.stringMatching(/^spec\.metrics\[0\]\.provider\.exec: .*execHooks\.enabled.*--exec-hooks/);
     expect(await handle.result()).toMatchObject({ phase: 'Error', message });
     expect((await fixture.read('unable')).status).toMatchObject({ phase: 'Error', message });
+  });
+
+  test("keeps Secrets, arguments' values and measured text out of the histories of the hook and the rollout", async () => {
+    const [token, argument, text] = ['from-a-secret', 'from-an-argument', 'from-the-server'];
+    await fixture.kubectl('create', 'secret', 'generic', 'game', `--from-literal=token=${token}`);
+    fixture.target.respond('/echo', () => ({ value: `${token} ${argument} ${text}` }));
+    const headers = [{ key: 'X-Token', valueFrom: { secretKeyRef: { name: 'game', key: 'token' } } }];
+    const web = (path: string) => ({ web: { url: `${fixture.target.origin}${path}`, jsonPath: '{$.age}', headers } });
+    const metrics = [
+      { name: 'echo', provider: web('/echo'), successCondition: 'result != "none"' },
+      { name: 'missing', provider: web('/{{ args.key }}'), consecutiveErrorLimit: 0 },
+    ];
+    const rollout = await fixture.startRollout();
+    const spec = { metrics, policy: 'Ordered', args: [{ name: 'key', value: argument }] };
+    const handle = await fixture.start('private', spec, CANARY);
+    await Promise.all([handle.result(), rollout.result()]);
+    const status = JSON.stringify((await fixture.read('private')).status);
+    for (const part of [`*** ${argument} ${text}`, `/${argument})`]) expect(status).toContain(part);
+    for (const history of await Promise.all([handle.fetchHistory(), rollout.fetchHistory()])) {
+      const decoded = extractHistoryText(history);
+      expect(decoded).toContain('/{{args.key}})');
+      expect(decoded).toContain('metric `echo` Successful: measured a value that is not recorded');
+      expect([token, argument, text].filter((value) => decoded.includes(value))).toEqual([]);
+    }
   });
 
   test('does not change on a resync', async () => {

@@ -8,6 +8,7 @@ import { describeUnresolved, resolveArguments } from '../../../hooks/arguments.t
 import { type LifecycleHookType, lifecycleRunName } from '../../../hooks/names.ts';
 import { getLifecycleHookType } from '../../../hooks/new-hook-run.ts';
 import { isTerminal } from '../../../hooks/phases.ts';
+import { recordedMessage } from '../../../hooks/recorded-status.ts';
 import type { Mark } from '../../../pods/marks.ts';
 import { cannotStart, instanceIdOf } from '../../../pods/predicates.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../../rollout/command-text.ts';
@@ -116,7 +117,7 @@ export function evaluateLifecycleHookRun(
   const failedMs = Date.parse(run.status?.finishedAt ?? run.metadata.creationTimestamp ?? '') || 0;
   if (failedMs <= skippedAtMs) return { state: 'passed' };
   if (failedMs <= retriedAtMs) return { state: 'unmarked' };
-  return { state: 'failed', phase, message: run.status?.message ?? '', sinceMs: failedMs };
+  return { state: 'failed', phase, message: recordedMessage(run), sinceMs: failedMs };
 }
 
 /** A misconfigured hook has no run to skip, so the user must fix the configuration. */
