@@ -24,7 +24,7 @@ export interface Paths<T> {
   sendToTemporal(withTemporal: WithTemporal): Promise<T>;
 }
 
-const CHECK_SETTINGS = 'check --context, TEMPORAL_ADDRESS and TEMPORAL_NAMESPACE';
+export const CHECK_SETTINGS = 'check --context, TEMPORAL_ADDRESS and TEMPORAL_NAMESPACE';
 
 export function addPathOptions(command: Command): Command {
   const via = 'create a Command, or send an update to Temporal (default: kubernetes where possible)';

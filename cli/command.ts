@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { addAdmissionCertificateCommand, addAdmissionCommand } from './admission.ts';
 import { addArgoCdConfigCommand, addArgoCdWatcherCommand } from './argocd.ts';
+import { addAuditCommand } from './audit/command.ts';
 import { addClaimCommands } from './claims.ts';
 import { rejectForeignCommand } from './command-hints.ts';
 import { addCompletionCommand, COMPLETE_COMMAND, printCandidates } from './completion/command.ts';
@@ -36,6 +37,7 @@ export function buildProgram(): Command {
   addTemplateCommands(program);
   addRolloutCommands(program);
   addHistoryCommand(program);
+  addAuditCommand(program);
   addRollbackCommand(program);
   addClaimCommands(program);
   addConvertCommand(program);

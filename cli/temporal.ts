@@ -43,7 +43,7 @@ async function withTemporal<T>(flags: TemporalFlags, use: (client: TemporalOrErr
 
 /** For operations that connect only if and when they need to. */
 export const temporalConnector =
-  (flags: TemporalFlags): WithTemporal =>
+  (flags: TemporalFlags & Pick<TemporalTarget, 'mayNotDescribeNamespace'>): WithTemporal =>
   (use) =>
     withTemporal(flags, use);
 

@@ -1,5 +1,6 @@
 /** Finds the completions of a command line in the program's own definition, so that a new command or flag needs none. */
 import type { Command, Option } from 'commander';
+import { isAuditedKind } from '../../client/audit/scope.ts';
 import type { ObjectKind } from '../../client/objects.ts';
 import { isWorkloadKind } from '../../client/workload/adapters.ts';
 import type { NamespaceFlags } from '../cluster.ts';
@@ -77,6 +78,7 @@ type KindFilter = (kind: ObjectKind) => boolean;
 /** The kinds that an argument accepts, by its name. */
 const KIND_FILTERS: Readonly<Record<string, KindFilter>> = {
   'kind[/name]': () => true,
+  'audited-kind[/name]': isAuditedKind,
   'kind/name': isWorkloadOrRelease,
   'workload/name': isWorkloadKind,
   'gd/name': (kind) => kind === 'GameDeployment',

@@ -19,7 +19,7 @@ const RECENT_EVENTS = 200;
 export async function findOtherCluster(
   client: KubernetesClient,
   temporal: Client,
-  key: TargetKey,
+  key?: TargetKey,
 ): Promise<string | undefined> {
   const options = { signal: AbortSignal.timeout(TIMEOUT_MS) };
   const ask = (read: () => Promise<string | undefined>): Promise<string | undefined> =>
@@ -32,6 +32,7 @@ export async function findOtherCluster(
   const ownUid = own?.metadata.uid;
   if (ownUid !== undefined && served !== undefined)
     return ownUid === served ? undefined : `${problem} (kube-system ${served}, not ${ownUid})`;
+  if (key === undefined) return undefined;
   const [target, knownUid] = await Promise.all([
     findObject(client, COMMAND_TARGETS[key.kind], key, options).catch(() => 'unreadable' as const),
     ask(() => readTargetUid(temporal, key)),

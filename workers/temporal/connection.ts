@@ -24,6 +24,8 @@ export interface TemporalTarget {
   /** Defaults to 10 s. */
   connectTimeoutMs?: number;
   builtIn?: BuiltInTemporal;
+  /** Connect even if the credentials do not permit DescribeNamespace. */
+  mayNotDescribeNamespace?: boolean;
 }
 
 export interface TemporalConnections {
@@ -45,8 +47,9 @@ const CONNECT_TIMEOUT_MS = 10_000;
 const RECONNECT_SOON = { 'grpc.max_reconnect_backoff_ms': 2_000 };
 
 const NOT_FOUND = 5;
+const PERMISSION_DENIED = 7;
 /** gRPC status codes that a retry cannot fix: wrong namespace, wrong credentials or wrong server. */
-const PERMANENT_CODES: ReadonlySet<number> = new Set([3, NOT_FOUND, 7, 12, 16]);
+const PERMANENT_CODES: ReadonlySet<number> = new Set([3, NOT_FOUND, PERMISSION_DENIED, 12, 16]);
 
 const isPermanent = (error: unknown): boolean => PERMANENT_CODES.has(grpcErrorOf(error)?.code ?? 0);
 
@@ -92,7 +95,9 @@ export async function connectTemporal(target: TemporalTarget): Promise<TemporalC
     await connection.withDeadline(Date.now() + connectTimeout, async () =>
       target.builtIn?.ensureNamespace(connection, namespace),
     );
-    await readNamespace(connection, namespace, connectTimeout);
+    await readNamespace(connection, namespace, connectTimeout).catch((error: unknown) => {
+      if (!target.mayNotDescribeNamespace || grpcErrorOf(error)?.code !== PERMISSION_DENIED) throw error;
+    });
   } catch (cause) {
     await connection.close();
     if (cause instanceof UserFacingError) throw cause;
