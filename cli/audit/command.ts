@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import type { Client } from '@temporalio/client';
 import type { Command } from 'commander';
 import { readAudit } from '../../client/audit/read.ts';
-import { AUDITED_KINDS, type AuditScope, isAuditedKind, toScopeQuery } from '../../client/audit/scope.ts';
+import { AUDITED_KINDS, type AuditScope, isAuditedKind, selectRuns } from '../../client/audit/scope.ts';
 import { createAuditSource } from '../../client/audit/temporal-source.ts';
-import type { AuditEntry, AuditRange } from '../../client/audit/types.ts';
+import type { AuditEntry, AuditRange, RunSelection } from '../../client/audit/types.ts';
 import { findOtherCluster } from '../../client/commands/other-cluster.ts';
 import { NO_TEMPORAL_ADDRESS, requireTemporal } from '../../client/connections.ts';
 import { UserFacingError } from '../../core/errors.ts';
@@ -26,7 +26,7 @@ interface AuditFlags extends NamespaceFlags, TemporalFlags, OutputFlags, RangeFl
 interface Request {
   flags: AuditFlags;
   scope: AuditScope;
-  query: string;
+  runs: RunSelection;
   range: AuditRange;
   format: Format;
   limit: number;
@@ -49,13 +49,18 @@ Only a name that is marked "verified" is proven. A client of Temporal chooses it
 export function addAuditCommand(program: Command): void {
   const command = program
     .command('audit')
-    .description('Lists rollouts, commands, hooks and operations on VMs in order of time, including those of deleted objects.')
+    .description(
+      'Lists rollouts, commands, hooks and operations on VMs in order of time, including those of deleted objects.',
+    )
     .argument('[audited-kind[/name]]', 'a workload, release, hookrun, computenode or computenodebackup (default: all)')
     .argument('[name]', 'name of the object, if the first argument is only a kind')
     .option('-A, --all-namespaces', 'audit the whole cluster')
     .option('--since <time>', 'start at this time, in UTC unless it has an offset, or this long ago, such as 90m or 7d')
     .option('--until <time>', 'end before this time, given like --since')
-    .option('--limit <n>', `print at most this many entries, or all with 0 (default: ${TABLE_LIMIT} in a table, else all)`)
+    .option(
+      '--limit <n>',
+      `print at most this many entries, or all with 0 (default: ${TABLE_LIMIT} in a table, else all)`,
+    )
     .option('--after <position>', 'continue after this entry; each page prints the command for the next')
     .addHelpText('after', EXAMPLES);
   addTemporalOptions(addClusterOptions(addNamespaceOption(addOutputOption(command)))).action(
@@ -73,17 +78,16 @@ async function readRequest(args: string[], flags: AuditFlags): Promise<Request> 
   const { kind, name } = args.length === 0 ? {} : parseTarget(args);
   if (kind !== undefined && !isAuditedKind(kind))
     throw invalid(`${kind} has no audit: name one of ${AUDITED_KINDS.join(', ').toLowerCase()}`);
-  if (allNamespaces && name !== undefined) throw invalid('--all-namespaces cannot be used with a name: use --namespace');
   const namespace = allNamespaces ? undefined : (flags.namespace ?? (await readDefaultNamespace(flags)));
   const scope = { namespace, kind, name };
-  return { flags, scope, query: toScopeQuery(scope), range, format, limit: Number(limit) || Number.POSITIVE_INFINITY };
+  return { flags, scope, runs: selectRuns(scope), range, format, limit: Number(limit) || Number.POSITIVE_INFINITY };
 }
 
 const readDefaultNamespace = async (flags: AuditFlags): Promise<string> =>
   (await hasKubeconfig(flags)) ? await getContextNamespace(flags) : 'default';
 
 function audit(request: Request): Promise<void> {
-  const { flags, scope, query, range, format } = request;
+  const { flags, scope, runs, range, format } = request;
   return temporalConnector({ ...flags, mayNotDescribeNamespace: true })(async (connected) => {
     if (connected === NO_TEMPORAL_ADDRESS)
       throw new UserFacingError(`${connected}: \`holdfast audit\` reads Temporal, so it needs a route to it`);
@@ -92,7 +96,7 @@ function audit(request: Request): Promise<void> {
     const source = createAuditSource(temporal);
     const header = toHeader(range, await source.readRetentionMs());
     const printer = choosePrinter(format, scope.namespace === undefined);
-    const { next, isEmpty } = await printPage(request, header, printer, readAudit(source, query, range));
+    const { next, isEmpty } = await printPage(request, header, printer, readAudit(source, runs, range));
     if (format !== 'table') return;
     const notices = [
       isEmpty && `No entries${scope.namespace === undefined ? '' : ` in namespace ${scope.namespace}`}.`,
@@ -114,7 +118,8 @@ const toTime = (ms: number): string => new Date(ms).toISOString();
 const toHeader = ({ sinceMs, untilMs }: AuditRange, retentionMs: number | undefined): AuditHeader => ({
   since: sinceMs === undefined ? null : toTime(sinceMs),
   until: untilMs === undefined ? null : toTime(untilMs),
-  retention: retentionMs === undefined ? null : { seconds: retentionMs / 1000, completeSince: toTime(Date.now() - retentionMs) },
+  retention:
+    retentionMs === undefined ? null : { seconds: retentionMs / 1000, completeSince: toTime(Date.now() - retentionMs) },
 });
 
 /** Nothing is written before the first entries have been read, so an early failure prints only its error. */
@@ -131,7 +136,8 @@ async function printPage(
     const isFirst = written === 0;
     written += unwritten.length;
     const body = unwritten.length === 0 ? '' : printer.add(unwritten.splice(0), isFirst);
-    if (!process.stdout.write(`${isFirst ? printer.begin(header) : ''}${body}${end}`)) await once(process.stdout, 'drain');
+    if (!process.stdout.write(`${isFirst ? printer.begin(header) : ''}${body}${end}`))
+      await once(process.stdout, 'drain');
   };
   let after = '';
   for await (const entry of entries) {
@@ -147,7 +153,8 @@ async function printPage(
   return { next, isEmpty };
 }
 
-const toShellWord = (word: string): string => (/^[\w./:@=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+const toShellWord = (word: string): string =>
+  /^[\w./:@=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
 /** `--after` replaces `--since`. A duration in `--until` becomes a time, so that the end does not move. */
 function toNextCommand({ flags, scope, format }: Request, { until }: AuditHeader, after: string): string {

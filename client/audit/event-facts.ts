@@ -38,7 +38,10 @@ export function describeStart({ userMetadata }: HistoryEvent): Fact {
 export function describeResult(payload: Payload): Fact {
   const { outcome, phase, reason, message } = fieldsOf(decode(payload));
   const result = outcome ?? phase;
-  return { type: 'End', message: `ended${typeof result === 'string' ? ` as ${result}` : ''}${because(message ?? reason)}` };
+  return {
+    type: 'End',
+    message: `ended${typeof result === 'string' ? ` as ${result}` : ''}${because(message ?? reason)}`,
+  };
 }
 
 export function describeReset({ workflowTaskFailedEventAttributes: reset }: HistoryEvent): Fact {

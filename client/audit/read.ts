@@ -5,7 +5,7 @@
 import { positionMs, toMs } from './position.ts';
 import { RunReader } from './run-reader.ts';
 import type { AuditSource } from './temporal-source.ts';
-import type { AuditEntry, AuditRange, Run } from './types.ts';
+import type { AuditEntry, AuditRange, Run, RunSelection } from './types.ts';
 
 const CONCURRENT_HISTORIES = 8;
 /** About 15 MB. With more runs, the list is read again for each batch. */
@@ -20,20 +20,19 @@ const compare = (left: string, right: string): number => Number(left > right) - 
 const byPosition = (left: AuditEntry, right: AuditEntry): number => compare(left.position, right.position);
 const byStart = (left: Run, right: Run): number => left.startMs - right.startMs || compare(left.runId, right.runId);
 
-/** `scopeQuery` is from `toScopeQuery`. */
 export async function* readAudit(
   source: AuditSource,
-  scopeQuery: string,
+  selection: RunSelection,
   { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY, after = '' }: AuditRange,
   runsPerBatch = RUNS_PER_BATCH,
 ): AsyncGenerator<AuditEntry> {
   const range = { sinceMs: Math.max(sinceMs, positionMs(after)), untilMs, after };
-  const terms = [scopeQuery];
+  const terms = [selection.query];
   if (range.sinceMs > 0)
     terms.push(`(ExecutionStatus = 'Running' OR CloseTime >= '${toTime(range.sinceMs - LIST_SLACK_MS)}')`);
   if (Number.isFinite(untilMs)) terms.push(`StartTime <= '${toTime(untilMs + LIST_SLACK_MS)}'`);
   let pending: AuditEntry[] = [];
-  for await (const batch of listInOrder(source, terms.join(' AND '), runsPerBatch)) {
+  for await (const batch of listInOrder(source, { ...selection, query: terms.join(' AND ') }, runsPerBatch)) {
     for (let index = 0; index < batch.length; index += CONCURRENT_HISTORIES) {
       const runs = batch.slice(index, index + CONCURRENT_HISTORIES);
       const finalBeforeMs = (runs[0]?.startMs ?? 0) - LIST_SLACK_MS;
@@ -47,13 +46,15 @@ export async function* readAudit(
 }
 
 /** Temporal's SQL stores have no ORDER BY, so each pass over the list keeps the earliest runs that are left. */
-async function* listInOrder(source: AuditSource, query: string, size: number): AsyncGenerator<Run[]> {
+async function* listInOrder(source: AuditSource, selection: RunSelection, size: number): AsyncGenerator<Run[]> {
   for (let last: Run | undefined; ; ) {
     const previous = last;
     const from = previous === undefined ? '' : ` AND StartTime >= '${toTime(previous.startMs)}'`;
     let batch: Run[] = [];
-    for await (const page of source.listRuns(`${query}${from}`)) {
-      const left = page.filter((run) => previous === undefined || byStart(run, previous) > 0);
+    for await (const page of source.listRuns(`${selection.query}${from}`)) {
+      const left = page.filter(
+        (run) => selection.includes(run) && (previous === undefined || byStart(run, previous) > 0),
+      );
       const sorted = batch.concat(left).sort(byStart);
       batch = sorted.filter((run, index) => run.runId !== sorted[index - 1]?.runId).slice(0, size);
     }

@@ -2,7 +2,13 @@
 import { NOTES_PATCH } from '../../core/audit/text.ts';
 import { fieldsOf } from '../../core/util/plain-json.ts';
 import { printable } from '../compute-node/status-text.ts';
-import { describeReceived, namesItsCommand, type ReceivedCommand, readCommand, readRejection } from './command-facts.ts';
+import {
+  describeReceived,
+  namesItsCommand,
+  type ReceivedCommand,
+  readCommand,
+  readRejection,
+} from './command-facts.ts';
 import { decode, describeEvent, describeReset, describeResult, describeStart } from './event-facts.ts';
 import { toMs, toPosition } from './position.ts';
 import { AUDITED_KINDS } from './scope.ts';

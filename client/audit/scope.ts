@@ -1,6 +1,7 @@
 /** Turns the objects of an audit into a visibility query that every store of Temporal accepts. */
 import { UserFacingError } from '../../core/errors.ts';
 import { computeNodeBackupId, computeNodeId, hookRunId, releaseId, workloadId } from '../../workflows/ids.ts';
+import type { Run, RunSelection } from './types.ts';
 
 export const AUDITED_KINDS = [
   'GameDeployment',
@@ -15,7 +16,7 @@ export type AuditedKind = (typeof AUDITED_KINDS)[number];
 
 export const isAuditedKind = (kind: string): kind is AuditedKind => AUDITED_KINDS.some((each) => each === kind);
 
-/** An absent field selects all. A name needs the two other fields. */
+/** An absent field selects all. A name needs a kind. */
 export interface AuditScope {
   namespace?: string;
   kind?: AuditedKind;
@@ -28,12 +29,21 @@ const NAMESPACE = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const NAME = /^[a-z0-9][a-z0-9.~-]{0,252}$/;
 
 /** @throws UserFacingError with exit code 2 if no object can have that name or namespace. */
-export function toScopeQuery({ namespace, kind, name }: AuditScope): string {
+export function selectRuns({ namespace, kind, name }: AuditScope): RunSelection {
   if (namespace !== undefined) requireMatch('namespace', namespace, NAMESPACE);
   if (name !== undefined) requireMatch('name', name, NAME);
   const types = `WorkflowType IN (${WORKFLOW_TYPES.map((type) => `'${type}'`).join(', ')})`;
   const terms = listTerms({ namespace, kind, name });
-  return terms.length === 0 ? types : `${types} AND (${terms.join(' OR ')})`;
+  return {
+    query: terms.length === 0 ? types : `${types} AND (${terms.join(' OR ')})`,
+    includes: (run) => kind === undefined || name === undefined || belongsTo(run, kind, name),
+  };
+}
+
+/** A query cannot find a name in all namespaces, because it matches only the start of an ID. */
+function belongsTo({ workflowId, owner }: Run, kind: AuditedKind, name: string): boolean {
+  const id = toWorkflowId(kind, workflowId.split('/')[1] ?? '', name);
+  return workflowId === id || workflowId === `${id}/rollout` || owner === id;
 }
 
 /** `HoldfastWorkload` adds the HookRuns that an object owns. */

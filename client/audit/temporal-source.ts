@@ -1,6 +1,7 @@
 /** The calls that an audit makes to Temporal. Each has a deadline, and reads one page. */
 import type { Client } from '@temporalio/client';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
+import { decode } from './event-facts.ts';
 import { toMs } from './position.ts';
 import type { HistoryEvent, Run } from './types.ts';
 
@@ -20,10 +21,16 @@ const GRPC_NOT_FOUND = 5;
 
 const codeOf = (error: unknown): unknown => (error as { code?: unknown } | undefined)?.code;
 
-export function createAuditSource({ connection, workflowService: service, options: { namespace } }: Client): AuditSource {
+export function createAuditSource({
+  connection,
+  workflowService: service,
+  options: { namespace },
+}: Client): AuditSource {
   const call = <T>(what: string, send: () => Promise<T>): Promise<T> =>
     connection.withDeadline(Date.now() + CALL_TIMEOUT_MS, send).catch((cause: unknown) => {
-      throw new UserFacingError(`Cannot ${what} in Temporal namespace ${namespace}: ${formatErrorLine(cause)}`, { cause });
+      throw new UserFacingError(`Cannot ${what} in Temporal namespace ${namespace}: ${formatErrorLine(cause)}`, {
+        cause,
+      });
     });
   const callAbout = <T>({ workflowId, runId }: Run, send: (request: object) => Promise<T>): Promise<T | undefined> =>
     call(`read the history of run ${runId}`, () =>
@@ -40,12 +47,13 @@ export function createAuditSource({ connection, workflowService: service, option
         ),
       );
       for await (const { executions } of pages)
-        yield executions.map(({ execution, type, startTime, closeTime }) => ({
+        yield executions.map(({ execution, type, startTime, closeTime, searchAttributes }) => ({
           workflowId: execution?.workflowId ?? '',
           runId: execution?.runId ?? '',
           type: type?.name ?? '',
           startMs: toMs(startTime),
           isOpen: !closeTime,
+          owner: decode(searchAttributes?.indexedFields?.HoldfastWorkload),
         }));
     },
     async *readHistory(run) {
@@ -62,7 +70,9 @@ export function createAuditSource({ connection, workflowService: service, option
       return times.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...times);
     },
     async readRetentionMs() {
-      const described = await call('read the retention', () => service.describeNamespace({ namespace })).catch(() => {});
+      const described = await call('read the retention', () => service.describeNamespace({ namespace })).catch(
+        () => {},
+      );
       return toMs(described?.config?.workflowExecutionRetentionTtl) || undefined;
     },
   };

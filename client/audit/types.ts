@@ -9,6 +9,14 @@ export interface Run {
   type: string;
   startMs: number;
   isOpen: boolean;
+  /** The search attribute `HoldfastWorkload`. */
+  owner?: unknown;
+}
+
+export interface RunSelection {
+  query: string;
+  /** Narrows the result of the query. */
+  includes(run: Run): boolean;
 }
 
 export type EntryType = 'Start' | 'Note' | 'Command' | 'Cancel' | 'Terminate' | 'Reset' | 'Failure' | 'End';

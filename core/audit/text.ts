@@ -4,6 +4,8 @@ import { truncateText } from '../util/truncate.ts';
 
 /** A note is a timer of this length. No other timer with a summary is as short, so `holdfast audit` finds notes by it. */
 export const NOTE_TIMER_MS = 1;
+/** The ID of the patch marker after which a history has notes. */
+export const NOTES_PATCH = '0.6.0';
 
 /** Temporal's limit for a summary is 400 bytes, including its encoding. */
 const MAX_SUMMARY_BYTES = 360;

@@ -25,12 +25,15 @@ export async function startCloudProxy(temporalAddress: string) {
   const rejectedPaths: string[] = [];
   /** Temporal's responses for these paths do not reach the caller. */
   const lostResponses = new Set<string>();
+  /** The API key lacks the permission for these paths. */
+  const deniedPaths = new Set<string>();
   const upstream = connect(`http://${temporalAddress}`).on('error', () => {});
   const server = createSecureServer({ cert, key, ca: authority.cert, requestCert: true });
   server.on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.on('error', () => {});
     const path = headers[':path'] ?? '';
     if (headers.authorization !== `Bearer ${apiKey}`) return reject(stream, UNAUTHENTICATED);
+    if (deniedPaths.has(path)) return reject(stream, PERMISSION_DENIED);
     if (!path.includes('.OperatorService/')) return forward(stream, headers, upstream, () => lostResponses.has(path));
     rejectedPaths.push(path);
     reject(stream, PERMISSION_DENIED);
@@ -43,6 +46,7 @@ export async function startCloudProxy(temporalAddress: string) {
     apiKey,
     rejectedPaths,
     lostResponses,
+    deniedPaths,
     close() {
       server.close();
       upstream.destroy();
