@@ -3,6 +3,7 @@
 import type { Migration } from '../../crds/compute/migration.ts';
 import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
 import { recordCommand } from './commands.ts';
+import { readFacts } from './facts.ts';
 import type { VmPorts } from './ports.ts';
 import { createStepActivities, heartbeating } from './step-runner.ts';
 import { createStepHandlers } from './steps.ts';
@@ -10,6 +11,10 @@ import { type Snapshot, sync } from './sync.ts';
 import type { VmActivities, VmProgress } from './types.ts';
 
 export function createVmActivities(ports: VmPorts): VmActivities {
+  const toProgress = async (snapshot: Snapshot | undefined): Promise<VmProgress> =>
+    snapshot === undefined
+      ? { phase: 'Deleted' }
+      : { ...describeVm(snapshot), facts: await readFacts(ports, snapshot) };
   return {
     ...createStepActivities(ports, { subject: 'VM', sync, handlers: createStepHandlers(ports), toProgress }),
     syncVm: (key) => heartbeating(async () => toProgress(await sync(ports, key))),
@@ -17,8 +22,7 @@ export function createVmActivities(ports: VmPorts): VmActivities {
   };
 }
 
-function toProgress(snapshot: Snapshot | undefined): VmProgress {
-  if (snapshot === undefined) return { phase: 'Deleted' };
+function describeVm(snapshot: Snapshot): VmProgress {
   const { phase = 'Pending', reason, bootCount, placement, migration } = snapshot.vm.status;
   return {
     phase,

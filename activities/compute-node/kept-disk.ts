@@ -1,10 +1,14 @@
 /** Tells where a disk is that no VM holds any more. */
-import { hasNoDiskYet, ownerOf, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
+import { isRootDiskTaken } from '../../core/compute-node/disks/conflicts.ts';
+import { hasNoDiskYet, indexHolders, ownerOf, rootDiskOf } from '../../core/compute-node/disks/disk.ts';
+import { chooseDiskOutcome, type DiskOutcome } from '../../core/compute-node/disks/release.ts';
 import { asPeer } from '../../core/compute-node/migration/peer.ts';
 import { isUndecided } from '../../core/compute-node/migration/record.ts';
 import { DISK_ROOT, instanceName } from '../../core/compute-node/names.ts';
-import type { PlacedVm } from '../../core/compute-node/observation.ts';
+import type { Instance, PlacedVm } from '../../core/compute-node/observation.ts';
+import { listOtherVms } from './inventory.ts';
 import type { VmPorts } from './ports.ts';
+import type { VmProvider } from './provider.ts';
 import { recordVmEvent } from './status.ts';
 
 export const UNDECIDED_COPY =
@@ -12,6 +16,16 @@ export const UNDECIDED_COPY =
 export const COPY_BEFORE_MOVE =
   'This copy is from before the move, and may be the only one, because the new node is not ready. Delete it if that node returns';
 export const EXPIRES_IN_A_DAY = 'It is erased in a day, or sooner if the node needs the space. See holdfast get disks';
+
+export function findDiskOutcome(
+  ports: VmPorts,
+  { storage }: VmProvider,
+  vm: PlacedVm,
+  instance: Instance,
+): DiskOutcome {
+  const isTaken = isRootDiskTaken({ vm, storage, findHolder: indexHolders(listOtherVms(ports, vm)) });
+  return chooseDiskOutcome(vm, instance, isTaken);
+}
 
 /** A VM that is abandoned during a migration leaves a disk on both sides. */
 export function reportAbandonedDisks(ports: VmPorts, vm: PlacedVm): void {
@@ -45,7 +59,7 @@ export function reportKeptDisk(
 }
 
 /** Undefined if the disk exists, or its cluster cannot tell. */
-function explainAbsence({ clusters }: VmPorts, vm: PlacedVm): string | undefined {
+export function explainAbsence({ clusters }: VmPorts, vm: PlacedVm): string | undefined {
   const { placement } = vm.status;
   const disk = rootDiskOf(vm, placement);
   if (disk.diskId !== undefined && placement.state === 'Reserved' && hasNoDiskYet(vm)) return 'it was never created';

@@ -19,7 +19,7 @@ interface Steps<Step extends string, Snapshot, Progress> {
     outcome?: { stepError?: Cause & { step: NoInfer<Step> } },
   ): Promise<Snapshot | undefined>;
   handlers: Record<Step, (snapshot: Snapshot, ports: VmPorts) => Promise<unknown>>;
-  toProgress(snapshot: Snapshot | undefined): Progress;
+  toProgress(snapshot: Snapshot | undefined): Progress | Promise<Progress>;
 }
 
 export const heartbeating = <T>(work: () => Promise<T>): Promise<T> => withHeartbeat(currentAttempt(), work);

@@ -3,9 +3,10 @@
 import pLimit from 'p-limit';
 import { findUnsavedBackup } from '../../core/compute-node/backup/last-backup.ts';
 import { listNamedDisks } from '../../core/compute-node/disks/aliases.ts';
-import { findRival, isRootDiskTaken } from '../../core/compute-node/disks/conflicts.ts';
-import { indexHolders, usesExistingDisk } from '../../core/compute-node/disks/disk.ts';
-import { deletesData, GRACE_PERIOD_MS, getsGracePeriod } from '../../core/compute-node/disks/expiry.ts';
+import { findRival } from '../../core/compute-node/disks/conflicts.ts';
+import { indexHolders } from '../../core/compute-node/disks/disk.ts';
+import { deletesData, GRACE_PERIOD_MS } from '../../core/compute-node/disks/expiry.ts';
+import { keepsDisk } from '../../core/compute-node/disks/release.ts';
 import { upcomingPlacement } from '../../core/compute-node/machine-change.ts';
 import { FINALIZER } from '../../core/compute-node/names.ts';
 import { type Instance, isPlaced, type PlacedVm, type Vm } from '../../core/compute-node/observation.ts';
@@ -16,7 +17,13 @@ import { mergePatch } from '../../kubernetes/patches.ts';
 import { computeNodes } from '../../kubernetes/resource-types.ts';
 import { checkInputs, readUserData } from './inputs.ts';
 import { listOtherVms } from './inventory.ts';
-import { EXPIRES_IN_A_DAY, reportAbandonedDisks, reportErasedDisk, reportKeptDisk } from './kept-disk.ts';
+import {
+  EXPIRES_IN_A_DAY,
+  findDiskOutcome,
+  reportAbandonedDisks,
+  reportErasedDisk,
+  reportKeptDisk,
+} from './kept-disk.ts';
 import { adoptTarget, createTarget, relay, releasePeer, releaseStandby, reserveTarget } from './migration.ts';
 import type { VmPorts } from './ports.ts';
 import { StepError, type VmProvider } from './provider.ts';
@@ -119,11 +126,10 @@ async function createPod(ports: VmPorts, provider: VmProvider, vm: PlacedVm, ins
 /** Deletes what belongs to the placement, and only then frees the reserved resources. */
 async function release(ports: VmPorts, provider: VmProvider, vm: PlacedVm, instance: Instance): Promise<void> {
   const { placement, nextPlacement: _next, refusedChange: _refused, ...status } = vm.status;
-  const isRetained = vm.spec.deletionPolicy === 'Retain' && placement.state === 'Bound';
-  const isTaken = isRootDiskTaken({ vm, storage: provider.storage, findHolder: indexHolders(listOtherVms(ports, vm)) });
+  const outcome = findDiskOutcome(ports, provider, vm, instance);
   const unsaved = findUnsavedBackup(vm, instance);
-  const keepDisk = isRetained || unsaved !== undefined || isTaken || usesExistingDisk(vm);
-  const isExpiring = !keepDisk && getsGracePeriod(vm, instance);
+  const keepDisk = keepsDisk(outcome);
+  const isExpiring = outcome === 'Expiring';
   const expiresAt = isExpiring ? formatRfc3339(ports.nowMs() + GRACE_PERIOD_MS) : undefined;
   await provider.destroy(vm, instance, { keepDisk, expiresAt });
   // The events come first: once the status is written, a restarted controller no longer knows of the disk.

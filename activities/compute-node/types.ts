@@ -1,5 +1,6 @@
-/** The payloads of the ComputeNode activities. They are stored in histories, so they hold no spec and no messages. */
+/** The payloads of the ComputeNode activities. They are stored in histories, so they hold no user data and no guest's message. */
 
+import type { VmFacts } from '../../core/compute-node/audit/facts.ts';
 import type { PowerCommandResult, VmCommand } from '../../core/compute-node/commands.ts';
 import type { Step } from '../../core/compute-node/steps.ts';
 import type { VmPhase } from '../../crds/compute/compute-node-status.ts';
@@ -21,6 +22,8 @@ export interface VmProgress {
     phases: MigrationPhase[];
   };
   next?: Step;
+  /** Absent if the VM is gone, and in the results of releases up to 0.5.0. */
+  facts?: VmFacts;
 }
 
 export type VmActivities = Record<Step | 'syncVm', (key: VmKey) => Promise<VmProgress>> & {

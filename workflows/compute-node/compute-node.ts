@@ -3,24 +3,53 @@
  * order. All state is in the object's status, so a new run continues where a terminated one stopped. A settled VM has no
  * timer and adds nothing to the history.
  */
-import { allHandlersFinished, condition, proxyActivities } from '@temporalio/workflow';
+import { allHandlersFinished, condition, proxyActivities, workflowInfo } from '@temporalio/workflow';
 import type { VmActivities, VmKey, VmProgress } from '../../activities/compute-node/types.ts';
+import { quote } from '../../core/audit/text.ts';
+import { type Noted, noteDeletion, noteFacts } from '../../core/compute-node/audit/notes.ts';
+import { continued, describeVerb, refused } from '../../core/compute-node/audit/sentences.ts';
 import { RESTORE_COMMANDS } from '../../core/compute-node/commands.ts';
+import { noteCommand } from '../audit/commands.ts';
+import { takesNotes, writeNote } from '../audit/notes.ts';
 import { type QueuedCommand, receiveCommands } from './handlers.ts';
 import { displayPhase, runSteps, STEP_OPTIONS } from './step-loop.ts';
+import { VM_SUMMARIES } from './summaries.ts';
 
 const activities = proxyActivities<VmActivities>(STEP_OPTIONS);
 
 const MAX_RETRY_MS = 300_000;
 
-export function computeNode(key: VmKey): Promise<VmProgress> {
-  return runSteps<VmProgress>(key, {
-    run: (step) => activities[step ?? 'syncVm'](key),
+type Deletion = ReturnType<typeof noteDeletion>;
+
+/** `carried` comes from the run that this one continues. */
+export async function computeNode(key: VmKey, carried?: Noted): Promise<VmProgress & Partial<Deletion>> {
+  let noted = carried;
+  let deletion: Deletion | undefined;
+  const takeNotes = ({ phase, facts }: VmProgress): void => {
+    if (facts !== undefined) {
+      const next = noteFacts(noted, facts);
+      [noted, deletion] = [next.noted, undefined];
+      for (const note of next.notes) writeNote(note);
+    } else if (phase === 'Deleted' && deletion === undefined) {
+      [noted, deletion] = [undefined, noteDeletion(noted)];
+      writeNote(deletion.summary);
+    }
+  };
+  const { continuedFromExecutionRunId: earlierRun } = workflowInfo();
+  if (earlierRun !== undefined && takesNotes()) writeNote(continued(earlierRun, carried?.facts));
+  const result = await runSteps<VmProgress>(key, {
+    async run(step) {
+      const name = step ?? 'syncVm';
+      const progress = await activities[name].executeWithOptions({ summary: VM_SUMMARIES[name] }, [key]);
+      if (takesNotes()) takeNotes(progress);
+      return progress;
+    },
     display,
     isDone: ({ phase }) => phase === 'Deleted',
     maxRetryMs: MAX_RETRY_MS,
+    carry: () => noted,
     openCommandQueue() {
-      // 0.4.0 cannot replay an update that it has no handler for, so a downgrade would leave the workflow stuck.
+      // 0.5.0 continued as new after these updates, and its histories must replay.
       let hasRestoreUpdate = false;
       const queue = receiveCommands((name) => {
         hasRestoreUpdate ||= RESTORE_COMMANDS.some((each) => each === name);
@@ -28,21 +57,32 @@ export function computeNode(key: VmKey): Promise<VmProgress> {
       return {
         hasPending: () => queue.length > 0,
         drain: () => recordCommands(key, queue),
-        needsNewRun: () => hasRestoreUpdate,
+        needsNewRun: () => hasRestoreUpdate && !takesNotes(),
       };
     },
   });
+  return { ...result, ...deletion };
 }
 
 async function recordCommands(key: VmKey, queue: QueuedCommand[]): Promise<void> {
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-    next.resolve(await activities.recordVmCommand(key, next.command));
+    const { command, sent } = next;
+    const verb = typeof command === 'string' ? `invalid signal ${quote(sent.verb, 64)}` : command.name;
+    const summary = `Check and store the command: ${verb}`;
+    const result = await activities.recordVmCommand.executeWithOptions({ summary }, [key, command]);
+    // Before the response, because a Command that is marked as rejected no longer proves its sender.
+    if (takesNotes()) {
+      await noteCommand(sent, typeof command === 'string' ? verb : describeVerb(command));
+      if (!result.accepted) writeNote(refused(verb, result.message));
+    }
+    next.resolve(result);
     await condition(() => queue.length > 0 || allHandlersFinished());
   }
 }
 
 function display(progress: VmProgress): void {
   const { location, migration } = progress;
-  const move = migration && `· move ${migration.sequence}: ${migration.phases.at(-1)} ${migration.reason ?? ''}`.trim();
-  displayPhase(progress, location && `on \`${location}\``, move);
+  const reason = migration?.reason === undefined ? '' : ` ${quote(migration.reason)}`;
+  const move = migration && `· move ${migration.sequence}: ${migration.phases.at(-1)}${reason}`;
+  displayPhase(progress, location && `on ${quote(location)}`, move);
 }

@@ -1,5 +1,6 @@
 /** Queues the commands that arrive as signals and updates. */
 import { setDefaultSignalHandler, setHandler } from '@temporalio/workflow';
+import type { SentCommand } from '../../core/audit/sender.ts';
 import {
   type PowerCommandResult,
   parseMigrationCommandInput,
@@ -10,6 +11,7 @@ import {
   type VmCommand,
 } from '../../core/compute-node/commands.ts';
 import { truncateText } from '../../core/util/truncate.ts';
+import { receiveCommand, withStringAsReason } from '../audit/commands.ts';
 import { commandUpdate } from './messages.ts';
 
 type Name = VmCommand['name'];
@@ -17,6 +19,7 @@ type Name = VmCommand['name'];
 export interface QueuedCommand {
   /** A string is the error for an invalid signal. */
   command: VmCommand | string;
+  sent: SentCommand;
   resolve(result: PowerCommandResult): void;
 }
 
@@ -25,7 +28,7 @@ export function receiveCommands(onUpdate: (name: Name) => void): QueuedCommand[]
   const queue: QueuedCommand[] = [];
   let atMs = 0;
   const parse = (name: Name, payload: unknown): VmCommand | string => {
-    const input = parseInput(name, payload);
+    const input = parseInput(name, withStringAsReason(payload));
     atMs = Math.max(atMs + 1, Date.now());
     return typeof input === 'string' ? `${name}: ${input}` : ({ ...input, name, atMs } as VmCommand);
   };
@@ -33,12 +36,14 @@ export function receiveCommands(onUpdate: (name: Name) => void): QueuedCommand[]
   setDefaultSignalHandler((signal, payload) => {
     const name = VM_COMMANDS.find((each) => each === signal);
     const unknown = `Unknown signal "${truncateText(signal, 64)}": use ${VM_COMMANDS.join(', ')}`;
-    queue.push({ command: name === undefined ? unknown : parse(name, payload), resolve: () => undefined });
+    const command = name === undefined ? unknown : parse(name, payload);
+    queue.push({ command, sent: receiveCommand(signal, payload), resolve: () => undefined });
   });
   for (const name of VM_COMMANDS) {
     const enqueue = (payload?: unknown): Promise<PowerCommandResult> => {
       onUpdate(name);
-      return new Promise((resolve) => queue.push({ command: parse(name, payload), resolve }));
+      const sent = receiveCommand(name, payload);
+      return new Promise((resolve) => queue.push({ command: parse(name, payload), sent, resolve }));
     };
     setHandler(commandUpdate(name), enqueue, { validator: (payload?: unknown) => validate(name, payload) });
   }
@@ -54,6 +59,6 @@ function parseInput(name: Name, payload: unknown): object | string {
 }
 
 function validate(name: Name, payload: unknown): void {
-  const input = parseInput(name, payload);
+  const input = parseInput(name, typeof payload === 'string' ? { reason: payload } : payload);
   if (typeof input === 'string') throw new Error(input);
 }

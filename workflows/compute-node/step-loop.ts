@@ -9,6 +9,7 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import type { VmKey } from '../../activities/compute-node/types.ts';
+import { quote } from '../../core/audit/text.ts';
 import { backoffMs } from '../../core/util/backoff.ts';
 import { wake } from '../messages.ts';
 import { VM_QUEUE } from '../queues.ts';
@@ -38,6 +39,8 @@ interface StepLoop<Step, Progress> {
   display(progress: Progress): void;
   isDone(progress: Progress): boolean;
   maxRetryMs: number;
+  /** The second argument of the next run. */
+  carry?(): unknown;
   /** Called once `wake` has its handler, so that a default signal handler does not take that signal. */
   openCommandQueue?(): CommandQueue;
 }
@@ -57,8 +60,9 @@ export async function runSteps<Progress extends { next?: string }>(
   let retries = 0;
   for (;;) {
     if (commands !== undefined) await commands.drain();
-    // No command is pending here, and the next run starts with a sync, so nothing needs to be carried over.
-    if (workflowInfo().historyLength > MAX_HISTORY_EVENTS || commands?.needsNewRun()) await continueAsNew(key);
+    // No command is pending here, and the next run starts with a sync, so no work needs to be carried over.
+    if (workflowInfo().historyLength > MAX_HISTORY_EVENTS || commands?.needsNewRun())
+      await continueAsNew(key, ...(loop.carry ? [loop.carry()] : []));
     needsReconcile = false;
     const progress = await loop.run(step);
     loop.display(progress);
@@ -76,7 +80,7 @@ export function displayPhase(
   { phase, reason }: { phase: string; reason?: string },
   ...details: (string | undefined)[]
 ): void {
-  setCurrentDetails([`**${phase}**`, reason && `(${reason})`, ...details].filter(Boolean).join(' '));
+  setCurrentDetails([`**${phase}**`, reason && `(${quote(reason)})`, ...details].filter(Boolean).join(' '));
   if (workflowInfo().typedSearchAttributes.get(phaseAttribute) !== phase)
     upsertSearchAttributes([{ key: phaseAttribute, value: phase }]);
 }

@@ -2,7 +2,7 @@
 
 import { listUnwantedVolumeClaims } from '../../../core/compute-node/backup/claim/steps.ts';
 import { BACKUP_FINALIZER } from '../../../core/compute-node/backup/names.ts';
-import { type Backup, findTransferVm, isComplete } from '../../../core/compute-node/backup/observation.ts';
+import { type Backup, findTransferVm, isComplete, isOpen } from '../../../core/compute-node/backup/observation.ts';
 import { isSettled } from '../../../core/compute-node/backup/plan.ts';
 import type { BackupStep } from '../../../core/compute-node/backup/steps.ts';
 import { isPlaced } from '../../../core/compute-node/observation.ts';
@@ -64,7 +64,8 @@ export function createBackupActivities(ports: VmPorts): BackupActivities {
 function toProgress(snapshot: BackupSnapshot | undefined): BackupProgress {
   if (snapshot === undefined) return { phase: 'Deleted', isSettled: true };
   const { backup, step } = snapshot;
-  const { phase = 'Pending', reason, transfer } = backup.status;
+  const { phase = 'Pending', reason, transfer, computeNodeUid: uid } = backup.status;
   const restoring = isComplete(backup) ? transfer?.computeNode : undefined;
-  return { phase, reason, restoring, isSettled: step === undefined && isSettled(backup), next: step };
+  const source = isOpen(backup) && uid !== undefined ? { name: backup.spec.computeNode, uid } : undefined;
+  return { phase, reason, source, restoring, isSettled: step === undefined && isSettled(backup), next: step };
 }

@@ -10,6 +10,8 @@ export interface BackupKey {
 export interface BackupProgress {
   phase: BackupPhase | 'Deleted';
   reason?: string;
+  /** The ComputeNode that is being backed up, until the backup has ended. */
+  source?: { name: string; uid: string };
   /** The ComputeNode that is being restored. */
   restoring?: string;
   /** True if nothing is under way that the workflow must wait for. */

@@ -49,6 +49,12 @@ export function renderCleanupPod(
   return renderPod(metadata, { nodeName: node }, command, image);
 }
 
+/** The `expiresAt` of a pod from `renderCleanupPod`. */
+export function expiryOf({ spec }: Pod): string | undefined {
+  const command = spec.containers[0]?.command;
+  return Array.isArray(command) && command.includes(KEEP_SCRIPT) ? command.at(-1) : undefined;
+}
+
 /** The pod cannot start until its scheduling gate is removed. */
 export function renderErasePod(
   { diskId, node, expiresAt }: DiskOnNode & { expiresAt: string },

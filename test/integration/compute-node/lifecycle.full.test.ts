@@ -37,7 +37,7 @@ test('a minimal VM runs, and deleting it leaves nothing', async () => {
   );
   await plane.deleteVms('minimal');
   expect(await objectsOf('minimal')).toEqual([]);
-  expect(await plane.workflow('minimal').result()).toEqual({ phase: 'Deleted' });
+  expect(await plane.workflow('minimal').result()).toMatchObject({ phase: 'Deleted' });
 });
 
 test('a VM starts from the backup of another, and deleting the backup leaves nothing', async () => {

@@ -9,6 +9,7 @@ import type {
   RepositoryProgress,
 } from '../../../activities/compute-node/repository/types.ts';
 import { displayPhase, runSteps, STEP_OPTIONS } from '../step-loop.ts';
+import { REPOSITORY_SUMMARIES } from '../summaries.ts';
 
 const activities = proxyActivities<RepositoryActivities>(STEP_OPTIONS);
 
@@ -16,7 +17,10 @@ const MAX_RETRY_MS = 30_000;
 
 export function computeBackupRepository(key: RepositoryKey): Promise<RepositoryProgress> {
   return runSteps<RepositoryProgress>(key, {
-    run: (step) => activities[step ?? 'syncRepository'](key),
+    run: (step) => {
+      const name = step ?? 'syncRepository';
+      return activities[name].executeWithOptions({ summary: REPOSITORY_SUMMARIES[name] }, [key]);
+    },
     display: ({ task, ...progress }) => displayPhase(progress, task && `\`${task.kind}\`: ${task.stage}`),
     isDone: ({ task, next }) => task === undefined && next === undefined,
     maxRetryMs: MAX_RETRY_MS,

@@ -6,5 +6,5 @@ import { STEP_OPTIONS } from '../step-loop.ts';
 const activities = proxyActivities<ScheduleActivities>(STEP_OPTIONS);
 
 export function computeBackupSchedule(key: ScheduleKey): Promise<RunReport> {
-  return activities.createScheduledBackups(key);
+  return activities.createScheduledBackups.executeWithOptions({ summary: 'Create the backups that are due' }, [key]);
 }
