@@ -21,8 +21,11 @@ export interface WorkflowSignaler {
 export interface SignalActivities {
   /** Signals a workflow. @throws like `WorkflowSignaler.signal`. */
   tell(request: SignalWorkflowRequest): Promise<void>;
+  /** The same for a rollout, because the UI's timeline shows only the name of a local activity. */
+  sendAllowance(request: SignalWorkflowRequest): Promise<void>;
 }
 
-export const createSignalActivities = ({ messenger }: { messenger: WorkflowSignaler }): SignalActivities => ({
-  tell: (request) => messenger.signal(request, currentAttempt().signal),
-});
+export function createSignalActivities({ messenger }: { messenger: WorkflowSignaler }): SignalActivities {
+  const tell = (request: SignalWorkflowRequest): Promise<void> => messenger.signal(request, currentAttempt().signal);
+  return { tell, sendAllowance: tell };
+}

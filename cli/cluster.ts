@@ -1,7 +1,7 @@
 /** Creates the Kubernetes client for a command and resolves its default namespace. */
 import type { KubeConfig } from '@kubernetes/client-node';
-import { CLI_FIELD_MANAGER } from '../client/workload/managed-fields.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
+import { CLI_FIELD_MANAGER } from '../core/well-known-keys.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import { importKubeConfigLibrary } from '../kubernetes/kubeconfig-library.ts';
 import type { ClusterFlags } from './options.ts';

@@ -25,6 +25,8 @@ export const REVISION_HASH_LABEL = 'controller.kubernetes.io/hash';
 export const LAST_APPLIED_ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration';
 /** On a workload: why its template was changed. It is copied to the revision of that template. */
 export const CHANGE_CAUSE_ANNOTATION = 'kubernetes.io/change-cause';
+/** A separate field manager attributes a command's writes to the user instead of the controller. */
+export const CLI_FIELD_MANAGER = 'holdfast-cli';
 export const HELM_RELEASE_ANNOTATION = 'meta.helm.sh/release-name';
 
 export const IN_PLACE_STATE_ANNOTATION = 'inplace-update-state';

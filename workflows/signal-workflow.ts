@@ -14,13 +14,13 @@ export function sendSignal<T>(
   workflowId: string,
   signal: SignalDefinition<[T]>,
   message: T,
-  { isLocal }: { isLocal: boolean },
+  { isLocal, activity = 'tell' }: { isLocal: boolean; activity?: keyof SignalActivities },
 ): Promise<void> {
   const remote = () => getExternalWorkflowHandle(workflowId).signal(signal, message);
   if (!isLocal) return remote();
   const request = { workflowId, signal: signal.name, message };
   return runLocalFirst(
-    () => localActivities.tell.executeWithOptions({ summary: `${signal.name} to ${workflowId}` }, [request]),
+    () => localActivities[activity].executeWithOptions({ summary: `${signal.name} to ${workflowId}` }, [request]),
     remote,
   );
 }

@@ -27,7 +27,7 @@ import type { SignalAction } from './writes.ts';
 type StartAction = Extract<SignalAction, { type: 'start-rollout' }>;
 
 interface Signals {
-  reached: Omit<Reached, 'counts'>;
+  podsReady: Omit<Reached, 'counts'>;
   deadlineExceeded: DeadlineExceeded;
   interrupted: Interrupted;
   revise: Revise;
@@ -69,7 +69,7 @@ export class RolloutClient {
     if (action.type === 'send-reached') {
       const { number, sequence } = record.last!;
       const message = { number, sequence, observedGeneration: deployment.metadata.generation ?? 0, partition: 0 };
-      const isSent = await this.#ports.signalRollout(this.#key, 'reached', message);
+      const isSent = await this.#ports.signalRollout(this.#key, 'podsReady', message);
       return await (isSent ? this.#store(deployment, { ...record, reached: sequence }) : this.repair(input));
     }
     if (action.type === 'send-interrupted') {

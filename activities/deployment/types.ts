@@ -1,5 +1,8 @@
 /** The contract between the deployment workflow and its activity. */
 
+import type { PodChange } from '../../core/rollout/pod-changes.ts';
+import type { PodCursor } from '../../core/rollout/types.ts';
+
 export interface DeploymentKey {
   namespace: string;
   name: string;
@@ -20,4 +23,21 @@ export interface SyncReport {
 export interface DeploymentActivities {
   /** Plans and applies until the Deployment is at rest, has not changed for 30 seconds, or for ten minutes. */
   syncDeployment(request: SyncRequest): Promise<SyncReport>;
+}
+
+export interface NewPodsRequest extends Pick<PodChange, 'step'> {
+  namespace: string;
+  /** The name of a ReplicaSet. */
+  revision: string;
+  since: PodCursor;
+}
+
+export interface NewPods {
+  pods: PodChange;
+  cursor: PodCursor;
+}
+
+/** A local activity of the rollout workflow. */
+export interface NewPodsActivities {
+  listNewPods(request: NewPodsRequest): Promise<NewPods>;
 }

@@ -1,6 +1,8 @@
 /** Temporal entry points of the rollout activities. */
 import { currentAttempt, withHeartbeat } from '../attempt.ts';
+import { listNewPods } from '../deployment/new-pods.ts';
 import { storeAllowance } from '../deployment/status.ts';
+import type { NewPodsActivities } from '../deployment/types.ts';
 import { closeRollout } from './close.ts';
 import type { StepHookPorts } from './create-hook-run.ts';
 import { type RolloutRuns, startRollout } from './start.ts';
@@ -14,7 +16,7 @@ export interface RolloutPorts extends StepHookPorts {
 }
 
 /** `startRollout` runs on the workflow task queue. The others run on the move task queue. */
-export function createRolloutActivities(ports: RolloutPorts): RolloutActivities {
+export function createRolloutActivities(ports: RolloutPorts): RolloutActivities & NewPodsActivities {
   return {
     async startRollout(request) {
       const attempt = currentAttempt();
@@ -37,6 +39,7 @@ export function createRolloutActivities(ports: RolloutPorts): RolloutActivities 
       await withHeartbeat(attempt, () => cancelStepHookRun(ports, request, attempt));
     },
     storeAllowance: (request) => storeAllowance(ports, request, currentAttempt().signal),
+    listNewPods: (request) => listNewPods(ports, request, currentAttempt().signal),
     async closeRollout(request) {
       const attempt = currentAttempt();
       await withHeartbeat(attempt, () => closeRollout(ports, request, attempt));

@@ -32,8 +32,8 @@ export interface RolloutRuns {
   waitForEnd(key: RolloutKey, runId: string, signal: AbortSignal): Promise<void>;
   /** For a superseded run that fails to close. Does nothing if the run has already closed. */
   terminate(key: RolloutKey, runId: string, reason: string): Promise<void>;
-  /** Returns null if a run is already open. */
-  start(request: StartRolloutRequest): Promise<Pick<StartedRollout, 'first'> | null>;
+  /** `previous` is the target revision of the workload's last rollout. Returns null if a run is already open. */
+  start(request: StartRolloutRequest, previous?: string): Promise<Pick<StartedRollout, 'first'> | null>;
 }
 
 /** A superseded run normally closes within seconds. One with a broken worker or hook must not block the workload. */
@@ -54,10 +54,11 @@ export async function startRollout(
   request: StartRolloutRequest,
   { signal, isLocal = false }: Attempt,
 ): Promise<StartedRollout> {
-  const { key, toRevision: revision, rolledBack } = request;
+  const { key, toRevision: revision, rolledBack, pods } = request;
   for (;;) {
     signal.throwIfAborted();
-    const choice = choose(request, await runs.newest(key));
+    const newest = await runs.newest(key);
+    const choice = choose(request, newest);
     if (isLocal && isForClosedRun(choice))
       throw new Error(
         `rollout ${choice.number} has closed, and its final signal may be buffered behind this workflow task`,
@@ -65,10 +66,11 @@ export async function startRollout(
     if (choice.act === 'keep') return { number: choice.number, restarted: false, isOver: choice.isOver, isNew: false };
     if (choice.act === 'start') {
       const { number, restarted } = choice;
-      const started = await runs.start({ ...request, number });
+      const previous = newest?.memo?.uid === request.uid ? newest.memo.toRevision : undefined;
+      const started = await runs.start({ ...request, number }, previous);
       if (started !== null) return { number, restarted, isOver: false, isNew: true, ...started };
     } else {
-      await runs.supersede(key, choice.runId, { number: choice.number, revision, rolledBack });
+      await runs.supersede(key, choice.runId, { number: choice.number, revision, rolledBack, ...(pods && { pods }) });
       await waitOrTerminate(runs, key, choice.runId, signal);
     }
   }

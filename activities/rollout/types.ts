@@ -2,6 +2,7 @@ import type { Permit } from '../../core/deployment/rollout-record.ts';
 import type { RolloutMemory } from '../../core/rollout/behind.ts';
 import type { FirstAllowance } from '../../core/rollout/initial-state.ts';
 import type { Finished } from '../../core/rollout/messages.ts';
+import type { PodChange } from '../../core/rollout/pod-changes.ts';
 import type { RolloutKind } from '../../core/rollout/target.ts';
 import type { ResumePoint, RolloutResult, SkipReason } from '../../core/rollout/types.ts';
 import type { RolloutSpec, WorkloadKey } from '../workload/types.ts';
@@ -90,6 +91,8 @@ export interface StartRolloutRequest {
   skipReason?: SkipReason;
   followsAbort?: true;
   hasPodsToReturn?: true;
+  /** For the run that this one supersedes: what was done to pods since it was last told. */
+  pods?: PodChange[];
   /** The step and pause state from which to continue a terminated workflow run. */
   resumeAt?: ResumePoint;
   /** The caller has just read its state from the status, so a running rollout may be behind it. */

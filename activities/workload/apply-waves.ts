@@ -4,9 +4,11 @@
  */
 
 import { isAborted } from '../../core/reasons.ts';
+import type { PodChange } from '../../core/rollout/pod-changes.ts';
 import { limitMessages } from '../../core/workload/plan/payload-size.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import { hasNewUrgentBlocker } from '../../core/workload/plan/wave.ts';
+import { addPodChanges } from '../../core/workload/pod-changes.ts';
 import { progressScore } from '../../core/workload/progress.ts';
 import { findRolloutBlocker, hasUnsignaledBlocker } from '../../core/workload/rollout-notifications.ts';
 import type { WriteState } from '../../core/workload/state.ts';
@@ -19,7 +21,13 @@ import {
   unknownOutcome,
   withMovesInFlight,
 } from '../../core/workload/state-updates.ts';
-import { addMovedPods, type MovedPods, rejectionEvents, successEvents } from '../../core/workload/wave-events.ts';
+import {
+  addMovedPods,
+  findAppliedMoves,
+  type MovedPods,
+  rejectionEvents,
+  successEvents,
+} from '../../core/workload/wave-events.ts';
 import type { Attempt } from '../attempt.ts';
 import type { CheckpointedAttempt } from '../checkpointed.ts';
 import { runMoves } from '../pods/moves.ts';
@@ -65,6 +73,7 @@ class WaveLoop {
   readonly #moved: MovedPods = {};
   /** The moves that have no event yet, and when the last events were queued. */
   #withoutEvent: MovedPods = {};
+  #pods: PodChange[] = [];
   #eventsAtMs: number;
   #moveCount = 0;
   #shown: ObserveRequest['shown'];
@@ -146,6 +155,7 @@ class WaveLoop {
     recordWave(this.#state, observation, results);
     addMovedPods(this.#moved, moves, results);
     addMovedPods(this.#withoutEvent, moves, results);
+    this.#pods = addPodChanges(this.#pods, findAppliedMoves(moves, results), this.#request.status.view);
     this.#state.events.push(...rejectionEvents(moves, results));
     this.#moveCount += moves.length;
     this.#hasUnreportedWave = true;
@@ -209,7 +219,7 @@ class WaveLoop {
 
   #checkpoint(state: WriteState): WavesCheckpoint {
     const events = [...state.events, ...successEvents(this.#withoutEvent)];
-    return { state: { ...state, events }, moved: this.#moved };
+    return { state: { ...state, events }, moved: this.#moved, ...(this.#pods.length > 0 && { pods: this.#pods }) };
   }
 
   #observeRequest(): ObserveRequest {

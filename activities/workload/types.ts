@@ -6,6 +6,7 @@
 import type { Attention } from '../../core/outcome/attention.ts';
 import type { Reason } from '../../core/reasons.ts';
 import type { Counts } from '../../core/rollout/messages.ts';
+import type { PodChange } from '../../core/rollout/pod-changes.ts';
 import type { ResumePoint, RolloutView, Safeguards, SkipReason, Step } from '../../core/rollout/types.ts';
 import type { EventNote } from '../../core/util/events.ts';
 import type { WorkloadMemory } from '../../core/workload/memory.ts';
@@ -202,6 +203,8 @@ export interface WavesCheckpoint {
   state: WriteState;
   /** The audit trail: the pods that the activity has changed. */
   moved: MovedPods;
+  /** The same for the notes of an open rollout. */
+  pods?: PodChange[];
 }
 
 export interface ApplyWavesResult extends WavesCheckpoint {

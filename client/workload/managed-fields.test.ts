@@ -23,24 +23,26 @@ const cli = (spec: Fields): ManagedFieldsEntry => ({ ...applier('holdfast-cli', 
 
 const APPLIED = helm(containers({ [WEB]: { ...ITEM, ...IMAGE } }));
 const EDITED = [helm(containers({ [WEB]: ITEM })), cli(containers({ [WEB]: IMAGE }))];
+const KEPT = { ...cli({}), fieldsV1: { 'f:metadata': { 'f:annotations': { 'f:holdfast.dev/edited': {} } } } };
 
 test('returns a changed field to its applier', () => {
-  expect(withoutOwnFields([APPLIED], EDITED)).toEqual([APPLIED]);
+  expect(withoutOwnFields([APPLIED], EDITED)).toEqual([APPLIED, KEPT]);
 });
 
 test('also returns a field that an earlier command has kept', () => {
-  expect(withoutOwnFields(EDITED, EDITED)).toEqual([APPLIED]);
+  expect(withoutOwnFields(EDITED, EDITED)).toEqual([APPLIED, KEPT]);
 });
 
 test('restores an applier that has lost its only field', () => {
   const before = [EDITED[0]!, applier('image-updater', containers({ [WEB]: IMAGE }))];
-  expect(withoutOwnFields(before, EDITED)).toEqual(before);
+  expect(withoutOwnFields(before, EDITED)).toEqual([...before, KEPT]);
 });
 
 test('gives added fields and list items to the applier of the manifest', () => {
   const added = { [WEB]: { 'f:args': {} }, [PROXY]: { ...ITEM, ...IMAGE } };
   expect(withoutOwnFields([APPLIED], [APPLIED, cli(containers(added))])).toEqual([
     helm(containers({ ...added, [WEB]: { ...ITEM, ...IMAGE, 'f:args': {} } })),
+    KEPT,
   ]);
 });
 
@@ -51,11 +53,12 @@ test.each([
     { 'f:template': { 'f:metadata': { 'f:annotations': { '.': {}, 'f:kubectl.kubernetes.io/restartedAt': {} } } } },
   ],
 ])('leaves %s without an owner', (_, fields) => {
-  expect(withoutOwnFields([APPLIED], [APPLIED, cli(fields)])).toEqual([APPLIED]);
+  expect(withoutOwnFields([APPLIED], [APPLIED, cli(fields)])).toEqual([APPLIED, KEPT]);
 });
 
 test('has nothing to write if the command owns nothing', () => {
   expect(withoutOwnFields([APPLIED], [APPLIED])).toBeUndefined();
+  expect(withoutOwnFields([APPLIED], [APPLIED, KEPT])).toBeUndefined();
 });
 
 test.each([

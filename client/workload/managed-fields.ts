@@ -5,15 +5,19 @@
 import { RESTARTED_AT } from '../../core/pods/in-place/diff.ts';
 import { findSelectorApplier, isApplier, type ManagedFieldsEntry } from '../../core/util/managed-fields.ts';
 import { type Fields, fieldsOf } from '../../core/util/plain-json.ts';
-
-/** A separate field manager attributes a command's writes to the user instead of the controller. */
-export const CLI_FIELD_MANAGER = 'holdfast-cli';
+import { CLI_FIELD_MANAGER } from '../../core/well-known-keys.ts';
 
 /** The keys that lead to a field in `fieldsV1`: `f:<name>` for a field, and `k:<key>` for a list item. */
 type FieldPath = readonly string[];
 
 /** Marks a node that is owned itself, besides its children. A node without children is always owned. */
 const SELF = '.';
+
+/**
+ * The API server drops an entry without fields, but a rollout needs its time to say who made the edit. So it keeps an
+ * annotation that no object has.
+ */
+const PLACEHOLDER: FieldPath = ['f:metadata', 'f:annotations', 'f:holdfast.dev/edited'];
 
 const isOurs = ({ manager, operation }: ManagedFieldsEntry): boolean =>
   manager === CLI_FIELD_MANAGER && operation === 'Update';
@@ -24,9 +28,10 @@ export function withoutOwnFields(
   current: ManagedFieldsEntry[],
 ): ManagedFieldsEntry[] | undefined {
   const ours = current.find(isOurs);
-  if (ours === undefined) return undefined;
+  const paths = listPaths(fieldsOf(ours?.fieldsV1)).filter((path) => path.at(-1) !== PLACEHOLDER.at(-1));
+  if (ours === undefined || paths.length === 0) return undefined;
   const entries = structuredClone(current.filter((entry) => entry !== ours));
-  for (const path of listPaths(fieldsOf(ours.fieldsV1))) {
+  for (const path of paths) {
     for (const owner of chooseOwners(path, before.filter(isApplier), ours)) {
       let entry = entries.find((each) => isApplier(each) && each.manager === owner.manager);
       // The API server drops an entry that has lost its last field.
@@ -37,7 +42,7 @@ export function withoutOwnFields(
       entry.fieldsV1 = withPath(fieldsOf(entry.fieldsV1), path);
     }
   }
-  return entries;
+  return [...entries, { ...ours, fieldsV1: withPath({}, PLACEHOLDER) }];
 }
 
 /**

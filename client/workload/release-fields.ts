@@ -4,12 +4,13 @@
  */
 import { formatErrorLine } from '../../core/errors.ts';
 import { isApplier, managedFieldsOf } from '../../core/util/managed-fields.ts';
+import { CLI_FIELD_MANAGER } from '../../core/well-known-keys.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
 import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
-import { CLI_FIELD_MANAGER, withoutOwnFields } from './managed-fields.ts';
+import { withoutOwnFields } from './managed-fields.ts';
 
 /** The edit starts a rollout, whose status writes compete with this one. */
 const MAX_ATTEMPTS = 10;

@@ -7,6 +7,7 @@ import { allowanceOf, isSameAllowance, resetReached, scheduleAllowSignal } from 
 import { backgroundHookOf, isBackgroundHookOpen, syncBackgroundHook } from './background-hook.ts';
 import { abortAtDeadline, abortRollout } from './exit-steps.ts';
 import { requestHookRun } from './hook-step.ts';
+import { addNote } from './notes.ts';
 import { resetClock, runClock } from './progress-deadline.ts';
 import { endReturn, isAwaitingConfirmation, logGateWait } from './release-gate.ts';
 import { currentStep, isHalted, type RolloutState, type StepHook, type StepPart } from './state.ts';
@@ -100,6 +101,7 @@ function repeatStep(state: RolloutState, nowMs: number): true {
   const reason = 'the canary lost its pods or its route';
   closeEntry(state, pauseEntry(state), 'superseded', nowMs, { reason });
   addNotice(state, `step ${state.stepIndex} starts again, because ${reason}`, nowMs);
+  addNote(state, `step ${state.stepIndex} starts again, because ${reason}`);
   enterPart(state, state.stepIndex, 'partition', nowMs);
   resetReached(state, nowMs);
   return true;
@@ -175,6 +177,7 @@ function finish(state: RolloutState, nowMs: number): false {
   if (!hasLoggedLastPods(state)) ensureEntry(state, partitionEntry(state), nowMs);
   if (state.reached?.partition === 0 && !isBackgroundHookOpen(state)) {
     closeAllEntries(state, 'done', nowMs);
+    addNote(state, `ended as Completed: all pods are at ${state.toRevision}`);
     state.closed = { outcome: 'Completed', atMs: nowMs };
   }
   return false;

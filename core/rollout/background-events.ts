@@ -1,12 +1,17 @@
 /** Reducers for the activities that create and read the background hook's HookRun. Each returns a new state. */
+
 import { advance } from './advance.ts';
-import { endBackgroundHook, failBackgroundHook, isReadyToComplete, recordBackgroundResult } from './background-hook.ts';
+import {
+  endBackgroundHook,
+  failBackgroundHook,
+  isReadyToComplete,
+  noteBackgroundResult,
+  recordBackgroundResult,
+} from './background-hook.ts';
+import type { Finished } from './messages.ts';
 import { copyState, type RolloutState } from './state.ts';
 
-interface RunStatus {
-  phase?: string;
-  message?: string;
-}
+type RunStatus = Partial<Finished>;
 
 export function applyBackgroundCall(state: RolloutState, call: 'create' | 'check'): RolloutState {
   const draft = copyState(state);
@@ -28,6 +33,7 @@ export function applyBackgroundRun(
   const { background } = draft;
   const isWanted = background?.call === 'create' && background.attempt === attempt;
   if ('blocked' in result) {
+    if (isWanted) noteBackgroundResult(draft, { phase: 'Error', ...result });
     if (isWanted) failBackgroundHook(draft, background, result.message, nowMs);
   } else if (isWanted) {
     draft.background = { attempt, status: 'running', hookRun: result.hookRun };
@@ -51,7 +57,10 @@ export function applyBackgroundCheck(
   if (draft.background?.hookRun === hookRun) {
     delete draft.background.call;
     recordBackgroundResult(draft, status, nowMs);
-    if (isFinal && isReadyToComplete(draft)) endBackgroundHook(draft, 'done', nowMs);
+    if (isFinal && isReadyToComplete(draft)) {
+      if (draft.background.status === 'running') noteBackgroundResult(draft, { ...status, phase: 'Running' });
+      endBackgroundHook(draft, 'done', nowMs);
+    }
   }
   advance(draft, nowMs);
   return draft;

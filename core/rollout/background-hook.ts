@@ -2,6 +2,8 @@
 
 import { ALL_OLD } from './allowance.ts';
 import { describeHookFailure } from './hook-step.ts';
+import type { Finished } from './messages.ts';
+import { noteHookResult } from './notes.ts';
 import { isAwaitingConfirmation } from './release-gate.ts';
 import {
   type BackgroundRun,
@@ -78,20 +80,21 @@ export function syncBackgroundHook(state: RolloutState, nowMs: number): void {
 }
 
 /** Ignores phases that are not terminal. */
-export function recordBackgroundResult(
-  state: RolloutState,
-  { phase, message }: { phase?: string; message?: string },
-  nowMs: number,
-): void {
+export function recordBackgroundResult(state: RolloutState, result: Partial<Finished>, nowMs: number): void {
   const { background } = state;
+  const { phase, message } = result;
   if (background?.status !== 'running' || phase === undefined) return;
   const failure = describeHookFailure(background.hookRun, phase, message);
+  if (failure !== undefined || phase === 'Successful') noteBackgroundResult(state, result);
   if (failure !== undefined) failBackgroundHook(state, background, failure, nowMs);
   if (phase !== 'Successful') return;
   ensureEntry(state, runEntry(state, background), nowMs);
   closeEntry(state, runEntry(state, background), 'done', nowMs);
   state.background = { attempt: background.attempt, status: 'ended' };
 }
+
+export const noteBackgroundResult = (state: RolloutState, result: Partial<Finished>): void =>
+  noteHookResult(state, 'background', state.safeguards?.backgroundHook?.templateName, result);
 
 /** The HookRun could not be created or did not succeed. */
 export function failBackgroundHook(state: RolloutState, run: BackgroundRun, cause: string, nowMs: number): void {

@@ -2,11 +2,13 @@
  * Applies the user commands: pause, resume, skip, retry, abort and promote. command-rejections.ts decides when each is
  * valid.
  */
+import { quote } from '../audit/text.ts';
 import { advance, enterPart, leavePart, pauseEntry } from './advance.ts';
 import { backgroundHookOf, endBackgroundHook, resetBackgroundHook } from './background-hook.ts';
 import { findRejection, hasFailedLifecycleHook } from './command-rejections.ts';
 import { abortRollout, leaveSteps } from './exit-steps.ts';
 import { dropHook, hookEntry, isHookWaitingForPods, requestHookRun } from './hook-step.ts';
+import { addNote } from './notes.ts';
 import { closeGateForRetry, isAtGate, moveGate } from './release-gate.ts';
 import { copyState, currentStep, isMemberReturn, type RolloutState, skipsSteps } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry, holdEntry, openEntry } from './step-log.ts';
@@ -36,6 +38,7 @@ export function recordIgnoredMessage(state: RolloutState, text: string, nowMs: n
   const draft = copyState(state);
   draft.messages += 1;
   addNotice(draft, text, nowMs);
+  addNote(draft, `ignored: ${quote(text, 300)}`);
   return draft;
 }
 

@@ -11,7 +11,7 @@ describe('current details', () => {
     expect(renderRolloutDetails(rollout.state)).toMatchInlineSnapshot(`
       "**gamedeployment/default/lobby** rollout 3: lobby-old → lobby-new
 
-      **Paused**: Step 1 is paused since 2026-01-01T00:00:00Z until someone resumes it; resume with \`holdfast resume gamedeployment/lobby -n default --revision lobby-new --step 1\`, with \`temporal workflow signal -w gamedeployment/default/lobby/rollout --name resume --input '{"revision":"lobby-new","step":1}'\`, or with the annotation holdfast.dev/resume: lobby-new/1.
+      **Paused**: \`Step 1 is paused since 2026-01-01T00:00:00Z until someone resumes it\`
 
       To resume: \`temporal workflow signal -w gamedeployment/default/lobby/rollout --name resume --input '{"revision":"lobby-new","step":1}'\`
 
@@ -19,13 +19,13 @@ describe('current details', () => {
       |---|---|---|
       | 0 | partition 3 | done |
       | 1 | pause | **now** (pause) |
-      | 2 | hook check, pause 60 s |  |
+      | 2 | hook \`check\`, pause 60 s |  |
       | 3 | all pods |  |
 
-      | step | action | started | ended | outcome | by (unverified) | reason |
+      | step | action | started | ended | outcome | by | reason |
       |---|---|---|---|---|---|---|
-      | 0 | partition 3 | 2026-01-01T00:00:00.000Z | 2026-01-01T00:00:00.000Z | done |  |  |
-      | 1 | pause until resumed | 2026-01-01T00:00:00.000Z |  | open |  |  |"
+      | 0 | \`partition 3\` | 2026-01-01T00:00:00.000Z | 2026-01-01T00:00:00.000Z | done |  |  |
+      | 1 | \`pause until resumed\` | 2026-01-01T00:00:00.000Z |  | open |  |  |"
     `);
   });
 
@@ -39,13 +39,13 @@ describe('current details', () => {
   test('show the blocker', () => {
     const rollout = new RolloutScenario(STEPS).block('PodsNotReady', 'lobby-7 is not ready');
     expect(renderRolloutDetails(rollout.state)).toContain(
-      'Blocked since 2026-01-01T00:00:00Z: lobby-7 is not ready (PodsNotReady).',
+      'Blocked since 2026-01-01T00:00:00Z: `lobby-7 is not ready` (`PodsNotReady`).',
     );
   });
 
-  test('list ignored messages with Markdown escaped', () => {
-    const state = recordIgnoredMessage(new RolloutScenario(STEPS).state, 'unknown signal a|b\n# c', 0);
-    expect(renderRolloutDetails(state)).toContain('- 1970-01-01T00:00:00Z unknown signal a\\|b # c');
+  test('list ignored messages as text', () => {
+    const state = recordIgnoredMessage(new RolloutScenario(STEPS).state, 'unknown signal `![a](b)\n# c', 0);
+    expect(renderRolloutDetails(state)).toContain("- 1970-01-01T00:00:00Z `unknown signal '![a](b) # c`");
   });
 });
 

@@ -1,31 +1,43 @@
 /** Renders the rollout's "current details" in the Temporal UI as Markdown. */
 
+import { quote } from '../audit/text.ts';
 import { rolloutSignal } from './command-text.ts';
+import { describePods } from './notes.ts';
 import { isAtGate } from './release-gate.ts';
 import { currentStep, isoSeconds, type RolloutState } from './state.ts';
 import { changesCanary, describeChange } from './step-parts.ts';
 import type { Step, StepLogEntry } from './types.ts';
-import { describeRollout, phaseOf } from './view.ts';
+import { phaseOf } from './view.ts';
 
+/** The server allows 20,000 bytes. */
+const MAX_DETAILS_LENGTH = 6_500;
 const MAX_LOG_ROWS = 40;
+const MAX_MESSAGE_LENGTH = 700;
+const MAX_CELL_LENGTH = 120;
 
 export function renderRolloutDetails(state: RolloutState): string {
-  return [
+  const blocks = [
     `**${state.workload}** rollout ${state.number}: ${state.fromRevision} → ${state.toRevision}`,
-    `**${phaseOf(state)}**: ${escapeCell(describeRollout(state))}.`,
+    `**${phaseOf(state)}**: ${quote(state.view.cause ?? state.view.summary ?? '', MAX_MESSAGE_LENGTH)}`,
     ...blockedLines(state),
     ...commandLines(state),
     stepTable(state),
+    ...podLines(state),
     ...noticeLines(state),
     logTable(state.log),
-  ].join('\n\n');
+  ];
+  // Whole lines are dropped, because the rest of a code span would be read as Markdown.
+  const text = `${blocks.join('\n\n')}\n`;
+  return text.slice(0, text.lastIndexOf('\n', MAX_DETAILS_LENGTH));
 }
 
 function blockedLines({ blocked, view }: RolloutState): string[] {
   const lines = blocked
-    ? [`Blocked since ${isoSeconds(blocked.sinceMs)}: ${escapeCell(blocked.message)} (${blocked.reason}).`]
+    ? [
+        `Blocked since ${isoSeconds(blocked.sinceMs)}: ${quote(blocked.message, MAX_MESSAGE_LENGTH)} (${quote(blocked.reason)}).`,
+      ]
     : [];
-  return view.blocked ? [...lines, `${escapeCell(view.blocked.message)} (${view.blocked.reason}).`] : lines;
+  return view.blocked ? [...lines, `${view.blocked.message} (${view.blocked.reason}).`] : lines;
 }
 
 /** Each command names the revision and the step, so that it is rejected once the rollout has moved on. */
@@ -49,7 +61,7 @@ function stepTable(state: RolloutState): string {
 function describeStep({ hook, pause, ...change }: Step): string {
   const parts = [];
   if (changesCanary(change)) parts.push(describeChange(change));
-  if (hook) parts.push(`hook ${escapeCell(hook.templateName)}`);
+  if (hook) parts.push(`hook ${quoteCell(hook.templateName)}`);
   if (pause) parts.push(pause.durationSeconds === undefined ? 'pause' : `pause ${pause.durationSeconds} s`);
   return parts.join(', ');
 }
@@ -64,25 +76,34 @@ function logTable(log: StepLogEntry[]): string {
   const rows = log.slice(-MAX_LOG_ROWS).map((entry) => {
     const fields = [
       entry.step,
-      entry.what,
+      quoteCell(entry.what),
       entry.startedAt,
       entry.endedAt ?? '',
       entry.outcome ?? 'open',
-      entry.by ?? '',
-      entry.reason ?? '',
+      entry.by ? quoteCell(entry.by) : '',
+      entry.reason ? quoteCell(entry.reason) : '',
     ];
-    return `| ${fields.map((field) => escapeCell(String(field)).slice(0, 120)).join(' | ')} |`;
+    return `| ${fields.join(' | ')} |`;
   });
-  return [
-    '| step | action | started | ended | outcome | by (unverified) | reason |',
-    '|---|---|---|---|---|---|---|',
-    ...rows,
-  ].join('\n');
+  return ['| step | action | started | ended | outcome | by | reason |', '|---|---|---|---|---|---|---|', ...rows].join(
+    '\n',
+  );
 }
+
+/** See `hasNotesToWrite`. */
+const podLines = (state: RolloutState): string[] =>
+  (state.notes ?? []).flatMap((note) => ('pods' in note ? `So far, ${describePods(state, note.pods)}.` : []));
+
+/** A pipe ends a cell even in a code span. */
+const quoteCell = (text: string): string => quote(text.replaceAll('|', '¦'), MAX_CELL_LENGTH);
 
 function noticeLines({ notices }: RolloutState): string[] {
   if (notices.length === 0) return [];
-  return [['Ignored:', ...notices.map(({ atMs, text }) => `- ${isoSeconds(atMs)} ${escapeCell(text)}`)].join('\n')];
+  return [
+    ['Ignored:', ...notices.map(({ atMs, text }) => `- ${isoSeconds(atMs)} ${quote(text, MAX_MESSAGE_LENGTH)}`)].join(
+      '\n',
+    ),
+  ];
 }
 
 /** Keeps user-supplied text from breaking the table or injecting HTML. */

@@ -12,9 +12,11 @@ import { endBackgroundHook, recordBackgroundResult } from './background-hook.ts'
 import { abortAtDeadline } from './exit-steps.ts';
 import { dropHook, failHook, isHookWaitingForPods, recordHookResult } from './hook-step.ts';
 import type { Blocked, DeadlineExceeded, Finished, Interrupted, Progressed, Reached, Supersede } from './messages.ts';
+import { addNote, noteNewPods, notePodChanges } from './notes.ts';
 import { resetClock } from './progress-deadline.ts';
 import { copyState, type RolloutState } from './state.ts';
 import { addNotice, closeAllEntries, closeEntry } from './step-log.ts';
+import type { RolloutResult } from './types.ts';
 
 /** The rollout ends after this many failures to signal the workload workflow (about ten minutes). */
 const MAX_DELIVERY_FAILURES = 14;
@@ -58,12 +60,15 @@ function resendIfSequenceUnknown(
 /** The workload has completed everything that the allowance permits. */
 export function applyReached(
   state: RolloutState,
-  reached: Pick<Reached, 'number' | 'sequence' | 'partition' | 'heldBy'>,
+  reached: Pick<Reached, 'number' | 'sequence' | 'partition' | 'heldBy' | 'pods'>,
   nowMs: number,
 ): RolloutState {
   return change(state, nowMs, (draft) => {
     draft.messages += 1;
+    if (reached.number === draft.number) notePodChanges(draft, reached.pods);
     if (resendIfSequenceUnknown(draft, reached, nowMs) || !isForCurrentAllowance(draft, reached)) return;
+    if (!draft.reached && (draft.part === 'partition' || draft.aborted)) noteNewPods(draft);
+    if (draft.aborted && !draft.reached) addNote(draft, `aborted: all pods are back at ${draft.fromRevision}`);
     draft.reached = { partition: reached.heldBy ?? reached.partition, atMs: nowMs };
     resetClock(draft);
     delete draft.blocked;
@@ -123,6 +128,7 @@ export function applyBlocked(
     // The blocker is sent only once, so it applies whatever its sequence number.
     resendIfSequenceUnknown(draft, blocked, nowMs);
     if (blocked.number !== draft.number) return;
+    notePodChanges(draft, blocked.pods);
     const { reason, message } = blocked;
     const sinceMs = draft.blocked?.reason === reason ? draft.blocked.sinceMs : nowMs;
     if (reason === '') delete draft.blocked;
@@ -134,11 +140,11 @@ export function applyBlocked(
 export function applyFinished(state: RolloutState, finished: Finished, nowMs: number): RolloutState {
   return change(state, nowMs, (draft) => {
     draft.messages += 1;
-    const { hookRun, phase, message } = finished;
-    if (draft.hook?.hookRun === hookRun) recordHookResult(draft, phase, message, nowMs);
+    const { hookRun, phase, message, measured } = finished;
+    if (draft.hook?.hookRun === hookRun) recordHookResult(draft, finished, nowMs);
     else if (draft.background?.hookRun === hookRun) recordBackgroundResult(draft, finished, nowMs);
     else if (draft.hook?.status === 'creating' && !isBackgroundRunName(hookRun))
-      draft.earlyVerdict = { hookRun, phase, ...(message ? { message } : {}) };
+      draft.earlyVerdict = { hookRun, phase, ...(message ? { message } : {}), ...(measured && { measured }) };
   });
 }
 
@@ -148,11 +154,18 @@ export function applySupersede(state: RolloutState, by: Supersede, nowMs: number
     draft.messages += 1;
     if (by.number <= draft.number) return;
     const outcome = by.rolledBack ? 'RolledBack' : draft.aborted ? 'Aborted' : 'Superseded';
-    closeAllEntries(draft, 'superseded', nowMs, { reason: supersedeReason(by) });
-    dropHook(draft);
-    endBackgroundHook(draft, 'superseded', nowMs);
-    draft.closed = { outcome, atMs: nowMs };
+    notePodChanges(draft, by.pods);
+    closeEarly(draft, outcome, supersedeReason(by), nowMs);
   });
+}
+
+function closeEarly(draft: RolloutState, outcome: RolloutResult['outcome'], reason: string, nowMs: number): void {
+  if (!draft.reached) noteNewPods(draft);
+  addNote(draft, `ended as ${outcome}: ${reason}`);
+  closeAllEntries(draft, 'superseded', nowMs, { reason });
+  dropHook(draft);
+  endBackgroundHook(draft, 'superseded', nowMs);
+  draft.closed = { outcome, atMs: nowMs };
 }
 
 /** An empty revision means that the workload was deleted or recreated. */
@@ -185,11 +198,7 @@ export function applyUndelivered(state: RolloutState, nowMs: number): RolloutSta
     const failures = (draft.delivery?.failures ?? 0) + 1;
     draft.delivery = { failures, retryAtMs: nowMs + backoffMs(failures - 1, 1000, DELIVERY_RETRY_MAX_MS) };
     if (failures < MAX_DELIVERY_FAILURES) return;
-    const reason = `workflow ${draft.workload} is not running`;
-    closeAllEntries(draft, 'superseded', nowMs, { reason });
-    dropHook(draft);
-    endBackgroundHook(draft, 'superseded', nowMs);
-    draft.closed = { outcome: draft.aborted ? 'Aborted' : 'Superseded', atMs: nowMs };
+    closeEarly(draft, draft.aborted ? 'Aborted' : 'Superseded', `workflow ${draft.workload} is not running`, nowMs);
   });
 }
 
@@ -204,7 +213,7 @@ export function applyHookRequested(state: RolloutState): RolloutState {
 export function applyHookRun(
   state: RolloutState,
   request: { stepIndex: number; attempt: number },
-  result: { hookRun: string; phase?: string; message?: string } | { blocked: string; message: string },
+  result: ({ hookRun: string } & Partial<Finished>) | { blocked: string; message: string },
   nowMs: number,
 ): RolloutState {
   const draft = copyState(state);
@@ -214,7 +223,7 @@ export function applyHookRun(
     draft.hook.attempt === request.attempt &&
     draft.stepIndex === request.stepIndex;
   if ('blocked' in result) {
-    if (isWanted) failHook(draft, result.message, nowMs);
+    if (isWanted) failHook(draft, { phase: 'Error', ...result }, result.message, nowMs);
   } else if (isWanted) {
     recordHookRun(draft, result, nowMs);
   } else {
@@ -224,16 +233,11 @@ export function applyHookRun(
   return draft;
 }
 
-function recordHookRun(
-  draft: RolloutState,
-  run: { hookRun: string; phase?: string; message?: string },
-  nowMs: number,
-): void {
+function recordHookRun(draft: RolloutState, run: { hookRun: string } & Partial<Finished>, nowMs: number): void {
   Object.assign(draft.hook!, { status: 'running', hookRun: run.hookRun });
   const early = draft.earlyVerdict;
   delete draft.earlyVerdict;
-  if (early?.hookRun === run.hookRun) recordHookResult(draft, early.phase, early.message, nowMs);
-  else if (run.phase !== undefined) recordHookResult(draft, run.phase, run.message, nowMs);
+  recordHookResult(draft, early?.hookRun === run.hookRun ? early : run, nowMs);
 }
 
 export function applyCancelRequested(state: RolloutState, hookRun: string): RolloutState {

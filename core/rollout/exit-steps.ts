@@ -1,7 +1,9 @@
 /** Leaves the steps early, on abort or promote. Mutates the draft. */
 
+import { quote } from '../audit/text.ts';
 import { endBackgroundHook } from './background-hook.ts';
 import { dropHook } from './hook-step.ts';
+import { addNote, noteNewPods } from './notes.ts';
 import { abortsAtDeadline } from './progress-deadline.ts';
 import type { RolloutState } from './state.ts';
 import { closeAllEntries, openEntry } from './step-log.ts';
@@ -14,6 +16,7 @@ export function leaveSteps(
   message: CommandInput,
   nowMs: number,
 ): void {
+  if (!draft.reached) noteNewPods(draft);
   closeAllEntries(draft, outcome, nowMs, message);
   dropHook(draft);
   endBackgroundHook(draft, outcome, nowMs);
@@ -23,6 +26,7 @@ export function leaveSteps(
 
 /** `because` is set if a failed hook or the progress deadline, not a user, aborts the rollout. */
 export function abortRollout(draft: RolloutState, message: CommandInput, nowMs: number, because?: string): void {
+  if (because !== undefined) addNote(draft, `aborted by ${quote(message.by ?? '')}, because ${quote(because, 280)}`);
   leaveSteps(draft, 'aborted', message, nowMs);
   draft.aborted = { atMs: nowMs, ...(because === undefined ? {} : { because }) };
   openEntry(draft, `back to ${draft.fromRevision}`, nowMs, message);

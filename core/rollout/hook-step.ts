@@ -1,6 +1,8 @@
 /** Tracks the hook of a canary step, with one HookRun per attempt. Mutates the state. */
 import { truncateText } from '../util/truncate.ts';
 import { ALL_OLD, resetReached } from './allowance.ts';
+import type { Finished } from './messages.ts';
+import { noteHookResult } from './notes.ts';
 import type { RolloutState, StepHook } from './state.ts';
 import { closeEntry, openEntry } from './step-log.ts';
 
@@ -50,17 +52,22 @@ export function dropHook(state: RolloutState): void {
 }
 
 /** Ignores phases that are not terminal. */
-export function recordHookResult(state: RolloutState, phase: string, message: string | undefined, nowMs: number): void {
+export function recordHookResult(state: RolloutState, result: Partial<Finished>, nowMs: number): void {
   const { hook } = state;
+  const { phase = '', message } = result;
   if (!hook || hook.status === 'successful' || hook.status === 'failed') return;
   if (phase === 'Successful') {
     hook.status = 'successful';
+    noteResult(state, result);
     closeEntry(state, hookEntry(state, hook.attempt), 'done', nowMs);
     return;
   }
   const failure = describeHookFailure(hook.hookRun, phase, message);
-  if (failure !== undefined) failHook(state, failure, nowMs);
+  if (failure !== undefined) failHook(state, result, failure, nowMs);
 }
+
+const noteResult = (state: RolloutState, result: Partial<Finished>): void =>
+  noteHookResult(state, `step ${state.stepIndex}`, state.steps[state.stepIndex]?.hook?.templateName, result);
 
 /** Starts with the cause, which the long name of a HookRun would push out of sight. Undefined unless the phase is a failure. */
 export function describeHookFailure(hookRun: string | undefined, phase: string, message?: string): string | undefined {
@@ -72,8 +79,9 @@ export function describeHookFailure(hookRun: string | undefined, phase: string, 
 }
 
 /** The HookRun could not be created or did not succeed. */
-export function failHook(state: RolloutState, message: string, nowMs: number): void {
+export function failHook(state: RolloutState, result: Partial<Finished>, message: string, nowMs: number): void {
   if (!state.hook) return;
+  noteResult(state, result);
   state.hook.status = 'failed';
   state.hook.message = message.slice(0, 500);
   closeEntry(state, hookEntry(state, state.hook.attempt), 'failed', nowMs, { reason: state.hook.message });

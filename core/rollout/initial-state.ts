@@ -33,7 +33,7 @@ export function createRolloutState(start: RolloutStart, nowMs: number): RolloutS
   return state;
 }
 
-const SKIP_REASONS: Record<SkipReason, string> = {
+export const SKIP_REASONS: Record<SkipReason, string> = {
   rollbackWindow: 'the revision completed recently',
   skipStepsOnRestart: 'the template differs only in the restart annotation',
 };

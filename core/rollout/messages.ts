@@ -2,6 +2,7 @@
 
 import type { FleetStatus } from '../../crds/fleet.ts';
 import type { IntOrString } from '../../crds/kubernetes.ts';
+import type { PodChange } from './pod-changes.ts';
 import type { Allowance, RolloutView, Safeguards, Step } from './types.ts';
 
 /** Dispatcher to workflow: a reconcile request. It carries no object state. */
@@ -31,6 +32,8 @@ export interface Reached {
   /** The partition in the spec, if it resolves to 0 but still keeps the rollout open. */
   heldBy?: IntOrString;
   counts: Counts;
+  /** What was done to pods since the last signal that had this field. */
+  pods?: PodChange[];
 }
 
 /** Workload to rollout: why pods cannot be updated. An empty reason clears it. */
@@ -40,6 +43,7 @@ export interface Blocked {
   observedGeneration: number;
   reason: string;
   message: string;
+  pods?: PodChange[];
 }
 
 /** Workload to rollout: more pods are updated or available, so the progress deadline restarts. */
@@ -83,6 +87,7 @@ export interface Supersede {
   revision: string;
   /** The template equals the stable revision again: the outcome is RolledBack. */
   rolledBack: boolean;
+  pods?: PodChange[];
 }
 
 /** HookRun to rollout: a step hook or the background hook finished. */

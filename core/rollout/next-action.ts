@@ -1,5 +1,6 @@
 /** Derives from the state the next action that the rollout workflow has to perform. */
 
+import { quote } from '../audit/text.ts';
 import { backgroundHookOf, isBackgroundCheckDue, isBackgroundRunDue, isReadyToComplete } from './background-hook.ts';
 import { isHookWaitingForPods } from './hook-step.ts';
 import { exceedsAtMs } from './progress-deadline.ts';
@@ -111,7 +112,7 @@ function timerSummary(state: RolloutState): string {
   if (state.aborted) return `aborted at step ${state.stepIndex}: back to ${state.fromRevision}`;
   if (state.background?.failure) return `${at}paused, the background hook failed`;
   if (state.hold?.isLoss) return `${at}held because its workflow run was lost`;
-  if (state.hold) return `${at}paused by ${state.hold.by ?? 'a command'}`.slice(0, 200);
+  if (state.hold) return `${at}paused by ${state.hold.by ? quote(state.hold.by) : 'a command'}`;
   if (isAtGate(state)) return `waiting for release/${state.release?.name}`;
   if (state.pause?.reason === 'PausedByStepBasedHook') return `${at}paused, its hook failed`;
   if (state.pause)

@@ -8,6 +8,7 @@ import type { ReleaseGate } from '../../crds/workload-status.ts';
 import { formatRfc3339 } from '../util/timestamps.ts';
 import { RELEASE_LABEL } from '../well-known-keys.ts';
 import { rolloutCommand } from './command-text.ts';
+import { addNote } from './notes.ts';
 import {
   currentStep,
   isAwaitingAdmission,
@@ -67,6 +68,7 @@ export function followReleaseLabel(state: RolloutState, nowMs: number): void {
     state.release = { name, gate: state.release?.gate ?? 'Passed', sinceMs: nowMs };
     return;
   }
+  addNote(state, `the rollout left its Release, because the label ${RELEASE_LABEL} was removed`);
   moveGate(state, 'Passed', 'skipped', { reason: `the label ${RELEASE_LABEL} was removed` }, nowMs);
   delete state.release;
 }

@@ -11,6 +11,7 @@ import { resumeToken } from './command-text.ts';
 import { applyCommand, type CommandResult } from './commands.ts';
 import { dropHook } from './hook-step.ts';
 import type { Revise } from './messages.ts';
+import { addNote } from './notes.ts';
 import { changeLimit } from './progress-deadline.ts';
 import { followReleaseLabel } from './release-gate.ts';
 import { copyState, type RolloutState, skipsSteps } from './state.ts';
@@ -44,8 +45,10 @@ export function applyRevise(state: RolloutState, change: Revise, nowMs: number):
 
 /** An edited background hook starts again, and a removed one ends. Both clear its failure. */
 function editSafeguards(draft: RolloutState, safeguards: Safeguards | undefined, nowMs: number): void {
-  if (safeguards?.backgroundHook?.hash !== draft.safeguards?.backgroundHook?.hash)
+  if (safeguards?.backgroundHook?.hash !== draft.safeguards?.backgroundHook?.hash) {
+    addNote(draft, 'the background hook was edited');
     resetBackgroundHook(draft, 'superseded', nowMs, { reason: 'the background hook was edited' });
+  }
   if (safeguards) draft.safeguards = safeguards;
   else delete draft.safeguards;
   followReleaseLabel(draft, nowMs);
@@ -59,6 +62,7 @@ function editSteps(draft: RolloutState, { steps = [], stepsHash = '' }: Revise, 
   const stepIndex = skipsSteps(draft) ? steps.length : Math.min(draft.stepIndex, differs);
   const isSameStep = stepIndex === draft.stepIndex && stepIndex < differs;
   draft.stepsHash = stepsHash;
+  addNote(draft, `the steps were edited, and the rollout goes on at step ${stepIndex}`);
   if (!isSameStep && !draft.aborted) abandonStep(draft, nowMs);
   draft.steps = steps;
   if (draft.aborted) draft.stepIndex = stepIndex;
@@ -82,6 +86,7 @@ function abandonStep(draft: RolloutState, nowMs: number): void {
 
 function setUserPause(draft: RolloutState, isPaused: boolean, nowMs: number): void {
   if (isPaused === (draft.userPausedSinceMs !== undefined)) return;
+  addNote(draft, `${targetOf(draft).paths.paused} was set to ${isPaused}`);
   if (isPaused) {
     draft.userPausedSinceMs = nowMs;
     openEntry(draft, userPauseEntry(draft), nowMs);
@@ -99,8 +104,14 @@ function isCurrentPause({ stepIndex, pause, hold, background }: RolloutState, li
 
 /** Ignores a rejection, because `paused` may change while the rollout is not at a pause. */
 function resumeBy(state: RolloutState, by: string, nowMs: number): RolloutState {
-  const applied = applyCommand(state, 'resume', { by, step: state.stepIndex }, nowMs);
+  const applied = resumeByEdit(state, by, nowMs);
   return 'state' in applied ? applied.state : state;
+}
+
+function resumeByEdit(state: RolloutState, by: string, nowMs: number): CommandResult {
+  const draft = { ...state };
+  addNote(draft, `resume by an edit of ${by}`);
+  return applyCommand(draft, 'resume', { by, step: state.stepIndex }, nowMs);
 }
 
 /**
@@ -120,7 +131,7 @@ function consumeResumeToken(state: RolloutState, token: string | undefined, nowM
 function resumeByToken(state: RolloutState, token: string, nowMs: number): CommandResult {
   const expected = resumeToken(state.toRevision, state.stepIndex);
   if (token !== expected) return { rejection: `the value for the current step is ${expected}` };
-  return applyCommand(state, 'resume', { by: 'annotation holdfast.dev/resume', step: state.stepIndex }, nowMs);
+  return resumeByEdit(state, 'annotation holdfast.dev/resume', nowMs);
 }
 
 function changeTokens(state: RolloutState, consumedTokens: string[], nowMs: number): RolloutState {

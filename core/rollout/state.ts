@@ -1,10 +1,14 @@
 /** The state of a rollout. It is plain JSON and is passed whole to continue-as-new, so field names must not change. */
 import type { IntOrString } from '../../crds/kubernetes.ts';
+import type { SentCommand } from '../audit/sender.ts';
+import type { Finished } from './messages.ts';
+import type { PodChange } from './pod-changes.ts';
 import type {
   Allowance,
   BackgroundRunView,
   CommandInput,
   PauseReason,
+  PodCursor,
   ReleaseView,
   ResumePoint,
   RolloutPhase,
@@ -19,9 +23,9 @@ import type {
  * The rollout workflow version, stored in each run as `rulesVersion`. A run keeps its version to the end. 6 is the
  * oldest released version. Since 7, a hook step waits for the canary pods. 8 adds `safeguards`, `skipReason` and
  * `release`, which an older worker would ignore. Since 9, a member's return to its stable revision can wait too,
- * and steps can have weights.
+ * and steps can have weights. 10 writes notes.
  */
-export const ROLLOUT_VERSION = 9;
+export const ROLLOUT_VERSION = 10;
 
 /** The parts of a step, in execution order. Only a step with traffic has `check`. After the last step there is only `partition`. */
 export type StepPart = 'partition' | 'hook' | 'pause' | 'check';
@@ -67,6 +71,14 @@ interface ProgressClock {
   runningSinceMs?: number;
   exceededAtMs?: number;
 }
+
+export type PendingNote =
+  | { text: string }
+  | { pods: PodChange }
+  /** `what` replaces the verb. */
+  | { command: SentCommand; what?: string }
+  /** The workflow first lists the pods that this revision has gained. */
+  | { newPods: Pick<PodChange, 'step'> & { revision: string } };
 
 export interface RolloutStart {
   /** When the workload's own `startRollout` computed the first allowance. Absent if the workload waits for the signal. */
@@ -155,7 +167,7 @@ export interface RolloutState {
   /** HookRuns to terminate. */
   unwantedHookRuns: string[];
   /** A HookRun result that arrived before the HookRun's name was known. */
-  earlyVerdict?: { hookRun: string; phase: string; message?: string };
+  earlyVerdict?: Finished;
   /** Running activities. The workflow waits for them before it closes or continues as new. */
   callsInFlight: number;
   /** Commands about lifecycle hooks that have yet to be forwarded to the workload. */
@@ -168,6 +180,10 @@ export interface RolloutState {
   log: StepLogEntry[];
   /** Ignored messages for the Temporal UI, newest last. */
   notices: { atMs: number; text: string }[];
+  /** Have yet to be written to the history. */
+  notes?: PendingNote[];
+  /** For a Deployment: how far its pods have been noted. */
+  podCursor?: PodCursor;
   /** Signals and updates received by this run. Triggers continue-as-new. */
   messages: number;
 }

@@ -9,6 +9,8 @@ export interface RolloutTarget {
   delivery: 'signal' | 'status';
   /** Pods can have lifecycle hooks, so `retry` and `skip` may be forwarded to the object's workflow. */
   hasPodHooks: boolean;
+  /** The object's signals name the pods that it has changed. */
+  reportsPods: boolean;
   /** The result of a rollout is stored on its revision. */
   storesSummary: boolean;
   /** Field paths for messages and the step log. `partition` is absent if the spec has no such field. */
@@ -18,6 +20,7 @@ export interface RolloutTarget {
 const gameWorkload = (partition: string): RolloutTarget => ({
   delivery: 'signal',
   hasPodHooks: true,
+  reportsPods: true,
   storesSummary: true,
   paths: {
     steps: 'spec.updateStrategy.canary.steps',
@@ -34,6 +37,7 @@ export const ROLLOUT_TARGETS: Readonly<Record<RolloutKind, RolloutTarget>> = {
     // A Deployment has no long-running workflow to signal.
     delivery: 'status',
     hasPodHooks: false,
+    reportsPods: false,
     // `kubectl rollout undo` would copy a summary from the ReplicaSet to the Deployment.
     storesSummary: false,
     paths: {

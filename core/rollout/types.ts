@@ -81,6 +81,8 @@ export interface CommandInput {
   waitingFor?: string;
   /** Rejects the command if it could pass a failure that its sender has not seen. */
   unlessFailed?: true;
+  /** From a rollout to its workload. */
+  isForwarded?: true;
 }
 
 /** `PausedByLostRun`: the workflow run was terminated during a step, and its replacement waits for `resume`. */
@@ -145,6 +147,12 @@ export interface RolloutText {
   cause?: string;
   /** How to continue. */
   hint?: string;
+}
+
+/** The last second in which a listed pod was created, and the names of the pods from that second. */
+export interface PodCursor {
+  atMs: number;
+  names: string[];
 }
 
 /** An entry of the step log, which is part of the workflow result. Times are ISO 8601. */

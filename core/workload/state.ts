@@ -4,6 +4,7 @@
  */
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { Sequences } from '../../crds/workload-status.ts';
+import type { PodChange } from '../rollout/pod-changes.ts';
 import type { Allowance, ResumePoint, RolloutView } from '../rollout/types.ts';
 import type { EventNote } from '../util/events.ts';
 import type { StartFailures } from './plan/failed-starts/types.ts';
@@ -24,6 +25,8 @@ export interface RolloutLink {
   view: RolloutView | null;
   /** Where the status had the rollout, for a run that is lost before it has sent a view. */
   recovered?: ResumePoint;
+  /** What was done to pods since the rollout was last told. */
+  pods?: PodChange[];
 }
 
 /** The highest progress under the allowance identified by `of`. */

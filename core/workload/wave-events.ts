@@ -130,11 +130,15 @@ const EVENT_RULES: readonly EventRule[] = [
   },
 ];
 
+export function findAppliedMoves(moves: Move[], results: WaveResult[]): Move[] {
+  if (!results.some(({ done }) => done > 0)) return [];
+  const failed = new Set(results.flatMap(({ unresolved, skipped = [] }) => [...unresolved.map(writeKey), ...skipped]));
+  return moves.filter((each) => !failed.has(writeKey(each)));
+}
+
 /** Adds the moves that took effect to `moved`. */
 export function addMovedPods(moved: MovedPods, moves: Move[], results: WaveResult[]): void {
-  if (!results.some(({ done }) => done > 0)) return;
-  const failed = new Set(results.flatMap(({ unresolved, skipped = [] }) => [...unresolved.map(writeKey), ...skipped]));
-  for (const move of moves.filter((each) => !failed.has(writeKey(each)))) {
+  for (const move of findAppliedMoves(moves, results)) {
     const rules: Pick<EventRule, 'name' | 'hasDetails'>[] = EVENT_RULES.filter(({ matches }) => matches(move));
     for (const { name, hasDetails } of rules.length === 0 ? [{ name: move.act }] : rules) {
       moved[name] ??= [];

@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Cluster } from '@kubernetes/client-node';
-import { CLI_FIELD_MANAGER } from '../../client/workload/managed-fields.ts';
+import { CLI_FIELD_MANAGER } from '../../core/well-known-keys.ts';
 import { createKubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import type { Environment } from '../../kubernetes/proxy.ts';

@@ -7,6 +7,7 @@ import { createDeploymentActivities } from '../../activities/deployment/activiti
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
 import type { RolloutClientPorts } from '../../activities/deployment/rollout-client.ts';
 import { controllerIndex, ownerIndexes, workloadIndexes } from '../../activities/ports.ts';
+import { createChangeReader, templatesOfReplicaSets } from '../../activities/rollout/read-change.ts';
 import { readRecord } from '../../core/deployment/rollout-record.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { REPLICA_SET_POLICY, UNPAUSE_POLICY } from '../../crds/api.ts';
@@ -77,7 +78,7 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
     workers: ({ client }) => [
       {
         taskQueue: DEPLOYMENT_QUEUE,
-        activities: createDeploymentActivities({ ...ports, ...createRolloutPorts(client) }),
+        activities: createDeploymentActivities({ ...ports, ...createRolloutPorts(ports, client) }),
         maxConcurrentActivityTaskExecutions: ACTIVITY_SLOTS,
       },
     ],
@@ -129,8 +130,11 @@ function exposeBlocked(registry: Registry, ports: DeploymentPorts): void {
   });
 }
 
-const createRolloutPorts = (temporal: Client): Pick<RolloutClientPorts, 'runs' | 'signalRollout'> => ({
-  runs: createRolloutRuns(temporal),
+const createRolloutPorts = (
+  ports: DeploymentPorts,
+  temporal: Client,
+): Pick<RolloutClientPorts, 'runs' | 'signalRollout'> => ({
+  runs: createRolloutRuns(temporal, createChangeReader(ports, templatesOfReplicaSets(ports.replicaSets))),
   async signalRollout(key, name, message) {
     try {
       await temporal.workflow.getHandle(rolloutId(key)).signal(name, message);

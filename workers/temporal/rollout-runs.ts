@@ -1,14 +1,16 @@
 /** Implements `RolloutRuns` with the Temporal client, for the `startRollout` activity. */
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/common';
+import type { ChangeReader } from '../../activities/rollout/read-change.ts';
 import type { RolloutMemo, RolloutRun, RolloutRuns } from '../../activities/rollout/start.ts';
+import { type Change, describeStart, summarizeRollout } from '../../core/rollout/change.ts';
 import { createRolloutState, firstAllowanceOf } from '../../core/rollout/initial-state.ts';
 import { rolloutId } from '../../workflows/ids.ts';
 import { commandSignal, supersede } from '../../workflows/messages.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
-import { type RolloutArgs, rolloutArgs, rolloutSummary } from '../../workflows/rollout/start.ts';
+import { type RolloutArgs, rolloutArgs } from '../../workflows/rollout/start.ts';
 
-export function createRolloutRuns({ workflow }: Pick<Client, 'workflow'>): RolloutRuns {
+export function createRolloutRuns({ workflow }: Pick<Client, 'workflow'>, readChange: ChangeReader): RolloutRuns {
   return {
     async newest(key) {
       const description = await ignoreNotFound(workflow.getHandle(rolloutId(key)).describe());
@@ -25,12 +27,16 @@ export function createRolloutRuns({ workflow }: Pick<Client, 'workflow'>): Rollo
     async terminate(key, runId, reason) {
       await ignoreNotFound(workflow.getHandle(rolloutId(key), runId).terminate(reason));
     },
-    async start(request) {
+    async start(request, previous) {
+      const { key, fromRevision, toRevision } = request;
+      // A return to the stable revision undoes the rollout before it.
+      const before = fromRevision === toRevision ? (previous ?? fromRevision) : fromRevision;
       const args = rolloutArgs(request);
+      const options = buildStartOptions(args, await readChange(key, before, toRevision));
       if (request.takesFirstAllowance) args.start.handedOverAtMs = Date.now();
       try {
-        if (wouldLosePause(args)) await startPaused(workflow, args);
-        else await workflow.start('rollout', buildStartOptions(args));
+        if (wouldLosePause(args)) await startPaused(workflow, options);
+        else await workflow.start('rollout', options);
         const first = firstAllowanceOf({ ...args.start, temporalNamespace: workflow.options.namespace });
         return first === undefined ? {} : { first };
       } catch (error) {
@@ -48,16 +54,16 @@ const wouldLosePause = ({ start }: RolloutArgs): boolean =>
   createRolloutState(start, Date.now()).view.pause?.reason === 'PausedByCanaryPauseStep';
 
 /** Earlier releases replay a signal the same way, which would not be so for a new field of the input. */
-async function startPaused(workflow: Client['workflow'], args: RolloutArgs): Promise<void> {
+async function startPaused(workflow: Client['workflow'], options: ReturnType<typeof buildStartOptions>): Promise<void> {
   await workflow.signalWithStart('rollout', {
-    ...buildStartOptions(args),
+    ...options,
     workflowIdConflictPolicy: 'USE_EXISTING',
     signal: commandSignal('pause'),
     signalArgs: [{ by: 'holdfast', reason: 'it was paused when its workflow run was lost' }],
   });
 }
 
-function buildStartOptions(args: RolloutArgs) {
+function buildStartOptions(args: RolloutArgs, change: Change | undefined) {
   const { number, toRevision } = args.start;
   const memo: RolloutMemo = { number, uid: args.uid, toRevision };
   return {
@@ -67,7 +73,8 @@ function buildStartOptions(args: RolloutArgs) {
     memo: { ...memo },
     workflowIdConflictPolicy: 'FAIL' as const,
     workflowIdReusePolicy: 'ALLOW_DUPLICATE' as const,
-    staticSummary: rolloutSummary(args),
+    staticSummary: summarizeRollout(args.start),
+    staticDetails: describeStart(args.start, change),
   };
 }
 

@@ -15,7 +15,7 @@ test('creates one worker per task queue, with the activities and sinks of every 
   const workers = buildWorkerOptions(options as TaskWorkersOptions, undefined as never);
   expect(workers.map(({ activities = {}, sinks = {} }) => [Object.keys(activities), Object.keys(sinks)])).toEqual([
     [
-      ['tell', 'first', 'second'],
+      ['tell', 'sendAllowance', 'first', 'second'],
       ['signals', 'runs', 'waves'],
     ],
     [['measure'], []],

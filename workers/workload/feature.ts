@@ -5,6 +5,7 @@ import type { CheckpointedActivities } from '../../activities/checkpointed.ts';
 import { createPodActivities } from '../../activities/pods/activities.ts';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { createRolloutActivities, type RolloutPorts } from '../../activities/rollout/activities.ts';
+import { createChangeReader, templatesOfRevisions } from '../../activities/rollout/read-change.ts';
 import { createBookkeepingActivities, createWaveActivities } from '../../activities/workload/activities.ts';
 import { listCachedWorkloads } from '../../activities/workload/kinds.ts';
 import { isHeldByEvictionWebhook } from '../../core/admission/eviction-webhook.ts';
@@ -49,7 +50,7 @@ export function setUpWorkloads({ config, ports, temporalHealth, isFallbackDue, i
     isClaimPolicyMissing: () => claimPolicy.isMissing,
     onBehind: createBehindHandler({ ...ports, temporal: client }),
     endUnlessCurrent: (key, attempt) => endUnlessCurrent({ ...ports, temporal: client }, key, attempt),
-    runs: createRolloutRuns(client),
+    runs: createRolloutRuns(client, createChangeReader(ports, templatesOfRevisions(ports))),
   });
   return {
     loops: [
@@ -84,12 +85,12 @@ function listQueues(
   checkpointed: CheckpointedActivities,
   { slots }: ControllerConfig,
 ): TaskQueueOptions[] {
-  const { startRollout, ...rollouts } = createRolloutActivities(ports);
+  const { startRollout, listNewPods, ...rollouts } = createRolloutActivities(ports);
   const { observe, lookNow, ...moves } = createPodActivities(ports);
   const bookkeeping = createBookkeepingActivities(ports);
   const { report, recordRevision } = bookkeeping;
   const { closeRollout, storeAllowance } = rollouts;
-  const localActivities = { report, recordRevision, lookNow, closeRollout, storeAllowance };
+  const localActivities = { report, recordRevision, lookNow, closeRollout, storeAllowance, listNewPods };
   const sinks: InjectedSinks<WaveSinks> = {
     waves: { interrupt: { fn: ({ runId }) => checkpointed.interrupt(runId) } },
   };

@@ -11,12 +11,12 @@ const { verifySender } = proxyLocalActivities<SenderActivities>(LOCAL_ACTIVITY_O
 export const receiveCommand = (verb: string, payload: unknown): SentCommand =>
   toSentCommand(verb, payload, currentUpdateInfo()?.id);
 
-/**
- * Takes a string as the reason. Releases up to 0.5.0 rejected a string, and their histories must replay that way. Call it
- * in a handler. A validator never replays, so it takes a string in any case.
- */
+/** Takes a string as the reason. For an update with a validator, which left no trace of a string that it rejected. */
+export const toReason = (payload: unknown): unknown => (typeof payload === 'string' ? { reason: payload } : payload);
+
+/** The same for other handlers. Releases up to 0.5.0 rejected a string, and their histories must replay that way. */
 export const withStringAsReason = (payload: unknown): unknown =>
-  typeof payload === 'string' && takesNotes() ? { reason: payload } : payload;
+  typeof payload === 'string' && takesNotes() ? toReason(payload) : payload;
 
 /**
  * Call it from the workflow's main loop, only if `takesNotes`, and after the command has taken effect, because it may wait

@@ -22,7 +22,7 @@ import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
 import { allow, commandSignal } from '../messages.ts';
 import { MOVE_QUEUE } from '../queues.ts';
 import { sendSignal } from '../signal-workflow.ts';
-import type { RolloutContext } from './handlers.ts';
+import type { RolloutContext } from './context.ts';
 import type { RolloutArgs } from './start.ts';
 
 /** Retried without limit, because the rollout cannot continue without these writes. */
@@ -59,9 +59,10 @@ export async function sendAllow(
   try {
     const message = { uid, number: context.state.number, sequence, allowance, view };
     const isLocal = maySignalLocally(context);
+    const activity = context.state.rulesVersion >= 10 ? 'sendAllowance' : 'tell';
     if (ROLLOUT_TARGETS[key.kind].delivery === 'status')
       await storeAllowance({ ...message, key, toRevision: start.toRevision, memory: memoryOf(context.state) }, isLocal);
-    else await sendSignal(workloadId(key), allow, message, { isLocal });
+    else await sendSignal(workloadId(key), allow, message, { isLocal, activity });
     context.state = applyDelivered(context.state);
   } catch (error) {
     log.warn('could not signal the workload', { sequence, error: rootCauseMessage(error) });
@@ -82,7 +83,7 @@ export async function forwardCommand(
 ): Promise<void> {
   context.state = applyForwarded(context.state);
   try {
-    await getExternalWorkflowHandle(workloadId(key)).signal(commandSignal(action.verb), withoutStep(action.message));
+    await getExternalWorkflowHandle(workloadId(key)).signal(commandSignal(action.verb), toForwarded(action.message));
   } catch (error) {
     log.warn(`could not forward ${action.verb} to the workload`, { error: rootCauseMessage(error) });
   }
@@ -181,7 +182,7 @@ export async function closeRollout({ key, uid }: RolloutArgs, result: RolloutRes
 }
 
 /** A workload has no steps. */
-const withoutStep = ({ step: _, ...message }: CommandInput): CommandInput => message;
+const toForwarded = ({ step: _, ...message }: CommandInput): CommandInput => ({ ...message, isForwarded: true });
 
 /** Temporal wraps the error that an activity threw. */
 function rootCauseMessage(error: unknown): string {

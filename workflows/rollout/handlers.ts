@@ -22,9 +22,11 @@ import {
   applySupersede,
 } from '../../core/rollout/events.ts';
 import { applyMemberCommand, type MemberVerb } from '../../core/rollout/member-commands.ts';
+import { withCommandNote } from '../../core/rollout/notes.ts';
 import { applyRevise } from '../../core/rollout/spec-changes.ts';
 import type { RolloutState } from '../../core/rollout/state.ts';
 import { type CommandInput, ROLLOUT_COMMANDS, type RolloutCommand } from '../../core/rollout/types.ts';
+import { receiveCommand, toReason } from '../audit/commands.ts';
 import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { answerMemoryQuery } from '../memory.ts';
 import {
@@ -45,20 +47,16 @@ import {
   deadlineExceeded,
   finished,
   interrupted,
+  podsReady,
   progressed,
   reached,
   rejectionFailure,
   revise,
   supersede,
 } from '../messages.ts';
+import type { RolloutContext } from './context.ts';
+import { hasNotes } from './notes.ts';
 import { reportOf, rolloutState } from './query.ts';
-
-/** `state` is replaced on every change, never mutated. */
-export interface RolloutContext {
-  state: RolloutState;
-  /** An update changed the state after the last allowance was sent. */
-  hasUnsentUpdate?: boolean;
-}
 
 const DESCRIPTIONS: Record<RolloutCommand, string> = {
   pause: 'Pauses the rollout; {by?, reason?, revision?, step?}',
@@ -113,13 +111,14 @@ function registerUpdate(context: RolloutContext, command: RolloutCommand | Membe
   setHandler(commandUpdate(command), (message) => onCommandUpdate(context, command, message), {
     description,
     validator: (message?: CommandInput) => {
-      evaluateCommand(context, command, message);
+      evaluateCommand(context, command, toReason(message));
     },
   });
 }
 
 function registerInternalSignals(context: RolloutContext): void {
-  setHandler(reached, (message: unknown) => applyIfValid(context, 'reached', message, isReached, applyReached));
+  for (const signal of [podsReady, reached])
+    setHandler(signal, (message: unknown) => applyIfValid(context, signal.name, message, isReached, applyReached));
   setHandler(progressed, (message: unknown) =>
     applyIfValid(context, 'progressed', message, isProgressed, applyProgressed),
   );
@@ -137,16 +136,18 @@ function registerInternalSignals(context: RolloutContext): void {
 
 /** A signal has no response, so a rejection goes to an event and the current details. */
 function onCommandSignal(context: RolloutContext, command: RolloutCommand, message: unknown): void {
+  const payload = typeof message === 'string' && hasNotes(context.state) ? toReason(message) : message;
   try {
-    context.state = evaluateCommand(context, command, message).state;
+    context.state = evaluateCommand(context, command, payload).state;
   } catch (error) {
     if (!(error instanceof ApplicationFailure)) throw error;
+    context.state = withCommandNote(context.state, receiveCommand(command, message), `rejected ${command}`);
     ignoreMessage(context, `signal ${command} was rejected: ${error.message}`);
   }
 }
 
 function onCommandUpdate(context: RolloutContext, command: RolloutCommand | MemberVerb, message: unknown): string {
-  const { state, response } = evaluateCommand(context, command, message);
+  const { state, response } = evaluateCommand(context, command, toReason(message));
   context.state = state;
   context.hasUnsentUpdate = true;
   return response;
@@ -160,9 +161,10 @@ function evaluateCommand(
 ): { state: RolloutState; response: string } {
   const input = parseCommandInput(message);
   if (typeof input === 'string') throw rejectionFailure(input);
+  const state = withCommandNote(context.state, receiveCommand(command, message));
   const applied = isMemberVerb(command)
-    ? applyMemberCommand(context.state, command, input, Date.now())
-    : applyCommand(context.state, command, input, Date.now());
+    ? applyMemberCommand(state, command, input, Date.now())
+    : applyCommand(state, command, input, Date.now());
   if ('rejection' in applied) throw rejectionFailure(applied.rejection);
   return applied;
 }

@@ -16,6 +16,7 @@ import { renderRolloutDetails } from '../../core/rollout/details.ts';
 import { applyTick } from '../../core/rollout/events.ts';
 import { createRolloutState, restoreRolloutState } from '../../core/rollout/initial-state.ts';
 import { nextAction, stepWait, type Wait } from '../../core/rollout/next-action.ts';
+import { addNote, hasNotesToWrite } from '../../core/rollout/notes.ts';
 import { ROLLOUT_VERSION, type RolloutState } from '../../core/rollout/state.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
 import { pausedAttribute, phaseAttribute, stepAttribute, workloadAttribute } from '../search-attributes.ts';
@@ -29,21 +30,21 @@ import {
   forwardCommand,
   sendAllow,
 } from './actions.ts';
-import { type RolloutContext, registerHandlers, turnCancelIntoAbort } from './handlers.ts';
+import type { RolloutContext } from './context.ts';
+import { registerHandlers, turnCancelIntoAbort } from './handlers.ts';
+import { writeNotes } from './notes.ts';
 import type { RolloutArgs } from './start.ts';
 
 /** Far below the server's limits, so that a full replay takes about a second. */
 const EVENTS_PER_RUN = 2_000;
 const MESSAGES_PER_RUN = 1_000;
-/** The server allows 20,000 bytes. Truncation drops the end of the step log. */
-const DETAILS_MAX_CHARS = 6_500;
 
 /** Workflow `<kind>/<namespace>/<name>/rollout`. Its result contains the step log and can be read without a worker. */
 export async function rollout(args: RolloutArgs): Promise<RolloutResult> {
   // A plain Error fails only the workflow task, which is retried until a newer worker picks it up.
   if (args.start.rulesVersion > ROLLOUT_VERSION)
     throw new Error(`this worker does not support workflow version ${args.start.rulesVersion}`);
-  const { namespace: temporalNamespace, runStartTime } = workflowInfo();
+  const { namespace: temporalNamespace, runStartTime, continuedFromExecutionRunId } = workflowInfo();
   const context: RolloutContext = {
     state: args.carried
       ? withKnownSequences(restoreRolloutState(args.carried), undefined)
@@ -52,6 +53,7 @@ export async function rollout(args: RolloutArgs): Promise<RolloutResult> {
           runStartTime.getTime(),
         ),
   };
+  if (args.carried) addNote(context.state, `continues run ${continuedFromExecutionRunId}, which says what changed`);
   registerHandlers(context);
   turnCancelIntoAbort(context);
   return await CancellationScope.nonCancellable(() => runSteps(context, args));
@@ -64,6 +66,10 @@ async function runSteps(context: RolloutContext, args: RolloutArgs): Promise<Rol
     if (shouldContinueAsNew(context))
       await continueAsNew<typeof rollout>({ ...args, carried: { ...context.state, messages: 0 } });
     context.state = applyTick(context.state, Date.now());
+    if (hasNotesToWrite(context.state)) {
+      await writeNotes(context, args);
+      continue;
+    }
     display.show(context.state);
     timers.step.set(stepWait(context.state));
     const action = nextAction(context.state, Date.now());
@@ -122,7 +128,7 @@ class RolloutDisplay {
   #lastAttributes = '';
 
   show(state: RolloutState): void {
-    setCurrentDetails(renderRolloutDetails(state).slice(0, DETAILS_MAX_CHARS));
+    setCurrentDetails(renderRolloutDetails(state));
     const { phase, stepIndex, pause } = state.view;
     const paused = pause !== undefined;
     const attributes = JSON.stringify([phase, stepIndex, paused]);

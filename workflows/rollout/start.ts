@@ -38,7 +38,3 @@ export function rolloutArgs({ key, uid, spec, ...request }: StartRolloutRequest)
     },
   };
 }
-
-/** The `staticSummary` shown in the Temporal UI. */
-export const rolloutSummary = ({ start }: RolloutArgs): string =>
-  `${start.workload}: ${start.fromRevision} → ${start.toRevision}, rollout ${start.number}`.slice(0, 390);

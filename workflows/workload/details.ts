@@ -1,7 +1,10 @@
 /** Renders the workload's "current details" in the Temporal UI as Markdown. */
 import type { WorkloadKey, WorkloadObservation } from '../../activities/workload/types.ts';
+import { quote } from '../../core/audit/text.ts';
 import type { WorkloadState } from '../../core/workload/state.ts';
 import { formatBlockedSince, withFirstSeenTime } from '../../core/workload/status/blocked-since.ts';
+
+const MAX_MESSAGE_LENGTH = 1_024;
 
 const revisionRows = (counts: WorkloadObservation['counts']): string =>
   Object.entries(counts.perRevision)
@@ -17,9 +20,12 @@ export function renderWorkloadDetails(
   const lines = [
     `**${key.kind} ${key.namespace}/${key.name}**: ${counts.available} of ${counts.replicas} pods available`,
     `| revision | pods |\n|---|---|\n${revisionRows(counts)}`,
-    ...(state.rollout?.view == null ? [] : [state.rollout.view.message]),
-    ...blockers.map((blocker) => `- ${formatBlockedSince(withFirstSeenTime(blocker, state.sent.since ?? {}, asOfMs))}`),
-    ...state.notices.map((text) => `- ${text}`),
+    ...(state.rollout?.view == null ? [] : [quote(state.rollout.view.message, MAX_MESSAGE_LENGTH)]),
+    ...blockers.map(
+      (blocker) =>
+        `- ${quote(formatBlockedSince(withFirstSeenTime(blocker, state.sent.since ?? {}, asOfMs)), MAX_MESSAGE_LENGTH)}`,
+    ),
+    ...state.notices.map((text) => `- ${quote(text, MAX_MESSAGE_LENGTH)}`),
   ];
   return lines.join('\n\n');
 }

@@ -1,6 +1,7 @@
 /** Signal and update handlers of the workload. They only change the state, and the reconcile loop acts on it. */
 import { setDefaultSignalHandler, setDefaultUpdateHandler, setHandler, workflowInfo } from '@temporalio/workflow';
 import type { CommandInput } from '../../core/rollout/types.ts';
+import { fieldsOf } from '../../core/util/plain-json.ts';
 import {
   findHookCommandRejection,
   findNoOpRejection,
@@ -11,6 +12,7 @@ import {
 import { memoryOf, recordSequence } from '../../core/workload/memory.ts';
 import { addWorkloadNotice } from '../../core/workload/state.ts';
 import { recordAllowance } from '../../core/workload/state-updates.ts';
+import { receiveCommand, toReason, withStringAsReason } from '../audit/commands.ts';
 import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { answerMemoryQuery } from '../memory.ts';
 import { isAllow, isWake, parseCommandInput } from '../message-validation.ts';
@@ -49,7 +51,7 @@ function registerCommand(context: WorkloadContext, command: HookCommand): void {
   setHandler(commandSignal(command), (message) => onCommandSignal(context, command, message), { description });
   setHandler(
     commandUpdate(command),
-    (message) => applyHookCommand(context, command, requireValidCommand(context, command, message)),
+    (message) => applyHookCommand(context, command, requireValidCommand(context, command, message), message),
     {
       description,
       validator: (message?: CommandInput) => {
@@ -69,19 +71,25 @@ function validateCommand({ state }: WorkloadContext, command: HookCommand, messa
 
 /** @throws ApplicationFailure if the command is rejected. */
 function requireValidCommand(context: WorkloadContext, command: HookCommand, message: unknown): CommandInput {
-  const input = validateCommand(context, command, message);
+  const input = validateCommand(context, command, toReason(message));
   if (typeof input === 'string') throw rejectionFailure(input);
   return input;
 }
 
 function onCommandSignal(context: WorkloadContext, command: HookCommand, message: unknown): void {
-  const input = validateCommand(context, command, message);
+  const input = validateCommand(context, command, withStringAsReason(message));
   if (typeof input === 'string') ignoreMessage(context, `signal ${command} was rejected: ${input}`);
-  else applyHookCommand(context, command, input);
+  else applyHookCommand(context, command, input, message);
 }
 
-function applyHookCommand(context: WorkloadContext, command: HookCommand, message: CommandInput): string {
-  const response = recordHookCommand(context.state, command, message, Date.now());
+function applyHookCommand(
+  context: WorkloadContext,
+  command: HookCommand,
+  input: CommandInput,
+  message: unknown,
+): string {
+  const response = recordHookCommand(context.state, command, input, Date.now());
+  context.commands.push({ ...receiveCommand(command, message), isForwarded: fieldsOf(message).isForwarded === true });
   recordSequence(context.state, 'command', Date.now());
   reconcileNow(context);
   return response;

@@ -110,7 +110,7 @@ describe('a status that is about to be superseded', () => {
   const reached = buildObservation({ reached: true });
 
   it('is skipped if the rollout responds to reached', async () => {
-    fixture.activities['signal reached'] = allow(6, { partition: 0 });
+    fixture.activities['signal podsReady'] = allow(6, { partition: 0 });
     await runWorkload([reached, buildObservation({ partition: 0 })], buildState());
     expect(statusWrites()).toHaveLength(1);
   });
@@ -122,9 +122,9 @@ describe('a status that is about to be superseded', () => {
   });
 
   it('is written if reached only repeats an earlier signal', async () => {
-    fixture.activities['signal reached'] = allow(6);
+    fixture.activities['signal podsReady'] = allow(6);
     await runWorkload([reached, reached], buildState());
-    expect(callsTo('signal reached')).toHaveLength(2);
+    expect(callsTo('signal podsReady')).toHaveLength(2);
     expect(statusWrites()).toHaveLength(1);
   });
 

@@ -124,14 +124,14 @@ describe('a signal to the rollout', () => {
   const recordTransports = () => {
     const transports: string[] = [];
     fixture.activities.tell = () => void transports.push('local');
-    fixture.activities['signal reached'] = () => void transports.push('external handle');
+    fixture.activities['signal podsReady'] = () => void transports.push('external handle');
     return transports;
   };
 
   it('is sent by a local activity', async () => {
     const transports = recordTransports();
     await runWorkload([reached], buildState());
-    expect([transports, callsTo('signal reached')]).toMatchObject([['local'], [{ number: 1, sequence: 5 }]]);
+    expect([transports, callsTo('signal podsReady')]).toMatchObject([['local'], [{ number: 1, sequence: 5 }]]);
   });
 
   it('falls back to an external workflow handle if the local activity fails', async () => {

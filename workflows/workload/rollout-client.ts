@@ -5,6 +5,7 @@ import type { RolloutActivities, StartRolloutRequest } from '../../activities/ro
 import type { WorkloadObservation } from '../../activities/workload/types.ts';
 import { resumePointOf } from '../../core/rollout/initial-state.ts';
 import { isUndoing } from '../../core/rollout/release-gate.ts';
+import { takePodChanges } from '../../core/workload/pod-changes.ts';
 import { recordProgress } from '../../core/workload/progress.ts';
 import type { RolloutChoice } from '../../core/workload/rollout-choice.ts';
 import {
@@ -19,7 +20,7 @@ import { addWorkloadNotice, type RolloutLink, type WorkloadState } from '../../c
 import { recordAllowance } from '../../core/workload/state-updates.ts';
 import { rolloutId } from '../ids.ts';
 import { LOCAL_ACTIVITY_OPTIONS, runLocalFirst } from '../local-activity.ts';
-import { blocked, progressed, reached, revise, supersede } from '../messages.ts';
+import { blocked, podsReady, progressed, revise, supersede } from '../messages.ts';
 import { WORKFLOW_QUEUE } from '../queues.ts';
 import { sendSignal } from '../signal-workflow.ts';
 import type { WorkloadContext } from './context.ts';
@@ -72,6 +73,7 @@ export async function beginRollout(
     ...(observation.spec.safeguards?.release && isUndoing(state.rollout?.view) && { followsAbort: true }),
     ...findPodsToReturn(choice, observation),
     ...resumeAt,
+    ...takePodChanges(state),
     ...(recovered && { isRecovery: true }),
     ...options,
   };
@@ -171,10 +173,14 @@ export async function signalProgress(
   const echo = { number: basis.number, sequence: basis.sequence, observedGeneration: observation.generation };
   const { reached: reachedFields, blocked: blocker } = signals;
   if (reachedFields !== undefined)
-    await signalRollout(context, (id) => sendSignal(id, reached, { ...echo, ...reachedFields }, { isLocal: true }));
+    await signalRollout(context, (id) =>
+      sendSignal(id, podsReady, { ...echo, ...reachedFields, ...takePodChanges(state) }, { isLocal: true }),
+    );
   else await signalProgressed(context, basis, observation);
   if (blocker !== undefined)
-    await signalRollout(context, (id) => getExternalWorkflowHandle(id).signal(blocked, { ...echo, ...blocker }));
+    await signalRollout(context, (id) =>
+      getExternalWorkflowHandle(id).signal(blocked, { ...echo, ...blocker, ...takePodChanges(state) }),
+    );
   return (
     reachedFields !== undefined && recordFirstReached(state, basis, reachedFields.heldBy ?? reachedFields.partition)
   );
@@ -195,6 +201,6 @@ async function signalProgressed(
 export async function endRollout(context: WorkloadContext): Promise<void> {
   const link = context.state.rollout;
   if (link === null || !link.isOpen) return;
-  const message = { number: link.number + 1, revision: '', rolledBack: false };
+  const message = { number: link.number + 1, revision: '', rolledBack: false, ...takePodChanges(context.state) };
   await signalRollout(context, (id) => getExternalWorkflowHandle(id).signal(supersede, message));
 }

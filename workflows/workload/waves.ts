@@ -21,8 +21,9 @@ import type {
   WorkloadActivities,
   WorkloadObservation,
 } from '../../activities/workload/types.ts';
+import { recordPodChanges } from '../../core/workload/pod-changes.ts';
 import { needsProgressBaseline } from '../../core/workload/progress.ts';
-import type { WorkloadState, WriteState } from '../../core/workload/state.ts';
+import type { WorkloadState } from '../../core/workload/state.ts';
 import { WORKFLOW_QUEUE } from '../queues.ts';
 import type { WorkloadContext } from './context.ts';
 import { waitForChanges } from './observer.ts';
@@ -83,7 +84,7 @@ async function applyWavesAndObserve(
     context.pending.requestStatusRepair();
     return undefined;
   }
-  restore(state, result.state);
+  restore(state, result);
   if (result.reported !== undefined) status.recordWaveReports(result.reported);
   if (scope.consideredCancelled) return undefined;
   if (result.error === undefined) return result.observation;
@@ -127,12 +128,13 @@ async function run(
 async function recover(state: WorkloadState, { cause }: ActivityFailure): Promise<void> {
   if (cause instanceof TimeoutFailure) {
     const checkpoint = cause.lastHeartbeatDetails as WavesCheckpoint | undefined;
-    if (checkpoint?.state !== undefined) restore(state, checkpoint.state);
+    if (checkpoint?.state !== undefined) restore(state, checkpoint);
   } else await waitOutWrites('wait for writes of the failed activity');
   state.needsConsistentRead = true;
 }
 
-function restore(state: WorkloadState, saved: WriteState): void {
+function restore(state: WorkloadState, { state: saved, pods }: WavesCheckpoint): void {
+  recordPodChanges(state, pods);
   delete state.hasNeverServed;
   delete state.startFailures;
   Object.assign(state, saved);

@@ -24,7 +24,7 @@ describe('an allowance that arrives between observing and applying', () => {
     fixture.activities['signal revise'] = allow(6, { partition: 0 });
     const edited = { ...spec, stepsHash: 'other' };
     await runWorkload([buildObservation({ reached: true, spec: edited })], buildState());
-    expect(callsTo('signal reached')).toMatchObject([{ number: 1, sequence: 5, partition: 1 }]);
+    expect(callsTo('signal podsReady')).toMatchObject([{ number: 1, sequence: 5, partition: 1 }]);
   });
 
   it('drops the planned wave if it is paused in version 5', async () => {

@@ -30,6 +30,8 @@ import {
   recordRestartWarning,
   resetBackoffs,
 } from '../../core/workload/state-updates.ts';
+import { noteCommand } from '../audit/commands.ts';
+import { takesNotes, writeNote } from '../audit/notes.ts';
 import { type CarriedState, fromCarriedState, toCarriedState } from './carried-state.ts';
 import type { WorkloadContext } from './context.ts';
 import { renderWorkloadDetails } from './details.ts';
@@ -69,7 +71,7 @@ export async function workload({ key, carried, isLeftBehind }: WorkloadArgs): Pr
   const { memo } = workflowInfo();
   assertSupportedVersion(memo);
   const state = carried ? fromCarriedState(carried) : newWorkloadState();
-  const context: WorkloadContext = { key, state, pending: new PendingWork(state) };
+  const context: WorkloadContext = { key, state, pending: new PendingWork(state), commands: [] };
   const status = new StatusReporter(context);
   const waves = (isVersion5(memo) ? createVersion5WaveRunner : createWaveRunner)(context, status);
   registerHandlers(context, waves);
@@ -103,6 +105,7 @@ class Reconciler {
 
   async run(): Promise<void> {
     for (;;) {
+      if (this.#context.commands.length > 0) await this.#noteCommands();
       await this.#continueAsNewIfFull();
 
       // Observe, after applying waves if pods are moving. The planner runs in the activity, so that pods never enter
@@ -121,6 +124,16 @@ class Reconciler {
       await this.#waves.applyAndReport(basis, plan, (writeStatus) => this.#report(basis, plan, writeStatus));
 
       await this.#waitForNextPass(plan);
+    }
+  }
+
+  async #noteCommands(): Promise<void> {
+    const { commands } = this.#context;
+    for (let next = commands.shift(); next !== undefined; next = commands.shift()) {
+      if (!takesNotes()) continue;
+      // Only the run that got the update can verify its sender.
+      if (next.isForwarded) writeNote(`${next.verb} of lifecycle hooks, forwarded by the rollout`);
+      else await noteCommand(next, `${next.verb} of lifecycle hooks`);
     }
   }
 

@@ -4,7 +4,7 @@
 import { condition, defineQuery, defineSignal, getExternalWorkflowHandle, setHandler } from '@temporalio/workflow';
 import type { Allow } from '../../../core/rollout/messages.ts';
 import type { CommandInput, RolloutCommand } from '../../../core/rollout/types.ts';
-import { allow, commandSignal, reached } from '../../../workflows/messages.ts';
+import { allow, commandSignal, podsReady } from '../../../workflows/messages.ts';
 
 export { rollout } from '../../../workflows/rollout/rollout.ts';
 
@@ -60,6 +60,6 @@ async function signalReached(
   };
   const message = { number, sequence, observedGeneration: 1, partition, counts };
   await getExternalWorkflowHandle(rolloutId)
-    .signal(reached, message)
+    .signal(podsReady, message)
     .catch(() => undefined);
 }

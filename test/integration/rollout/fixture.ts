@@ -9,13 +9,14 @@ import type {
   StepHookRequest,
 } from '../../../activities/rollout/types.ts';
 import { createSignalActivities } from '../../../activities/signal-workflow.ts';
+import { summarizeRollout } from '../../../core/rollout/change.ts';
 import type { CommandInput, RolloutCommand, Step } from '../../../core/rollout/types.ts';
 import { createSignalSender } from '../../../workers/temporal/task-workers.ts';
 import { rolloutId, workloadId } from '../../../workflows/ids.ts';
 import { MOVE_QUEUE, WORKFLOW_QUEUE } from '../../../workflows/queues.ts';
 import { type RolloutReport, rolloutState } from '../../../workflows/rollout/query.ts';
 import type { rollout } from '../../../workflows/rollout/rollout.ts';
-import { rolloutArgs, rolloutSummary } from '../../../workflows/rollout/start.ts';
+import { rolloutArgs } from '../../../workflows/rollout/start.ts';
 import { saveHistory } from '../../replay/save-history.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startTemporal, TEST_IDENTITY, type TemporalServer } from '../../support/temporal.ts';
@@ -80,8 +81,8 @@ export class RolloutFixture {
       cancelStepHookRun: async ({ hookRun }) => void this.terminated.push(hookRun),
       closeRollout: async (request) => void this.closed.push(request),
     };
-    const { tell } = createSignalActivities({ messenger: createSignalSender(this.client) });
-    const localActivities = { closeRollout: activities.closeRollout, tell };
+    const signals = createSignalActivities({ messenger: createSignalSender(this.client) });
+    const localActivities = { closeRollout: activities.closeRollout, verifySender: async () => false, ...signals };
     const bundle = { workflowBundle: this.#bundle, activities: localActivities };
     const sinks = { signals: { ignored: { fn: () => undefined } } };
     const workflows = { ...shared, ...bundle, sinks, taskQueue: WORKFLOW_QUEUE };
@@ -138,7 +139,7 @@ export class RolloutFixture {
     if (!alone) await testRollout.startWorkload();
     await this.client.workflow.start<typeof rollout>('rollout', {
       ...{ workflowId: rolloutId(key), taskQueue: WORKFLOW_QUEUE, args: [args], memo: { number: 1 } },
-      ...{ workflowIdConflictPolicy: 'FAIL', staticSummary: rolloutSummary(args) },
+      ...{ workflowIdConflictPolicy: 'FAIL', staticSummary: summarizeRollout(args.start) },
     });
     return testRollout;
   }

@@ -1,0 +1,49 @@
+/** Reads the templates and field managers that say what a rollout changes. */
+import { withoutHash } from '../../core/deployment/replica-sets.ts';
+import { templateOf } from '../../core/revisions/revisions.ts';
+import { type Change, type ChangeSources, findChange } from '../../core/rollout/change.ts';
+import type { ReplicaSet } from '../../crds/deployment.ts';
+import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { COMMAND_TARGETS, type ObjectRef, type ResourceType } from '../../kubernetes/resource-types.ts';
+import type { StoreReader } from '../../kubernetes/store-reader.ts';
+import type { Ports } from '../ports.ts';
+import type { RolloutKey } from './types.ts';
+
+/** The rollout waits for this read, and can do without it. */
+const READ_TIMEOUT_MS = 2_000;
+
+/** `before` and `after` are revisions. Returns undefined instead of throwing. */
+export type ChangeReader = (key: RolloutKey, before: string, after: string) => Promise<Change | undefined>;
+
+type FindTemplate = (revision: ObjectRef) => PodTemplateSpec | undefined;
+
+export const templatesOfRevisions =
+  ({ stores }: Pick<Ports, 'stores'>): FindTemplate =>
+  (ref) => {
+    const revision = stores.controllerRevisions.get(ref);
+    return (revision && templateOf(revision)) ?? undefined;
+  };
+
+export const templatesOfReplicaSets =
+  (store: StoreReader<ReplicaSet>): FindTemplate =>
+  (ref) => {
+    const template = store.get(ref)?.spec?.template;
+    return template && withoutHash(template);
+  };
+
+export const createChangeReader =
+  ({ client, log, nowMs }: Pick<Ports, 'client' | 'log' | 'nowMs'>, findTemplate: FindTemplate): ChangeReader =>
+  async (key, beforeRevision, afterRevision) => {
+    try {
+      const type = COMMAND_TARGETS[key.kind] as ResourceType<ChangeSources['live']>;
+      const live = await client.get(type, key, { signal: AbortSignal.timeout(READ_TIMEOUT_MS) });
+      const { namespace } = key;
+      const before = beforeRevision === afterRevision ? undefined : findTemplate({ namespace, name: beforeRevision });
+      // A Deployment's rollout starts before its ReplicaSet exists.
+      const after = findTemplate({ namespace, name: afterRevision }) ?? live.spec.template;
+      return findChange({ live, before, after, nowMs: nowMs() });
+    } catch (err) {
+      log.warn({ err, workload: key }, 'failed to read what the rollout changes');
+      return undefined;
+    }
+  };

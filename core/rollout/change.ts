@@ -1,0 +1,108 @@
+/** Describes the edit that started a rollout, for the summary and details of its run. They outlive the workload. */
+import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { describeEditors, type FieldPath, findEditors } from '../audit/editors.ts';
+import { findChangedFields, formatPath } from '../audit/field-changes.ts';
+import { quote, toSummary } from '../audit/text.ts';
+import { equalTemplates, normalizeTemplate } from '../pods/normalize-template.ts';
+import { managedFieldsOf } from '../util/managed-fields.ts';
+import { truncateList } from '../util/truncate.ts';
+import { CHANGE_CAUSE_ANNOTATION, CLI_FIELD_MANAGER } from '../well-known-keys.ts';
+import { SKIP_REASONS } from './initial-state.ts';
+import type { RolloutStart } from './state.ts';
+
+/** The details are part of every rollout's history, and are stored again when a run is replaced. */
+const MAX_IMAGES = 5;
+const MAX_PATHS = 10;
+const MAX_PATH_LENGTH = 100;
+/** How long after an edit its rollout normally starts. */
+const RECENT_MS = 60_000;
+
+interface ImageChange {
+  container: string;
+  before?: string;
+  after?: string;
+}
+
+export interface Change {
+  images: ImageChange[];
+  /** Of the other changed fields, below `spec.template`. Absent if there is no earlier template. */
+  paths?: string[];
+  cause?: string;
+  editors: string[];
+}
+
+export interface ChangeSources {
+  /** From the API server, with its `managedFields`. */
+  live: KubernetesObject & { spec: { template: PodTemplateSpec } };
+  before: PodTemplateSpec | undefined;
+  after: PodTemplateSpec;
+  nowMs: number;
+}
+
+export function findChange({ live, before, after, nowMs }: ChangeSources): Change {
+  const changed = before ? findChangedFields(normalizeTemplate(before), normalizeTemplate(after)) : [[]];
+  const change = {
+    images: findImageChanges(before, after),
+    paths: before && changed.filter((path) => !isImage(path)).map(formatPath),
+  };
+  // The annotation and the field managers may already be those of the next edit.
+  if (!equalTemplates(live.spec.template, after)) return { ...change, editors: [] };
+  const cause = live.metadata.annotations?.[CHANGE_CAUSE_ANNOTATION];
+  return { ...change, cause, editors: findTemplateEditors(live, changed, nowMs) };
+}
+
+const isImage = (path: FieldPath): boolean =>
+  path.length === 4 && path[3] === 'image' && (path[1] === 'containers' || path[1] === 'initContainers');
+
+function findImageChanges(before: PodTemplateSpec | undefined, after: PodTemplateSpec): ImageChange[] {
+  const [old, now] = [before, after].map((template) => {
+    const { containers = [], initContainers = [] } = template?.spec ?? {};
+    return new Map([...containers, ...initContainers].map(({ name, image }) => [name, image]));
+  });
+  return [...new Set([...now!.keys(), ...old!.keys()])]
+    .map((container) => ({ container, before: old!.get(container), after: now!.get(container) }))
+    .filter((each) => each.before !== each.after);
+}
+
+/** The CLI returns the fields of its edits to their earlier owners, and keeps only an entry with the time of the edit. */
+function findTemplateEditors(live: KubernetesObject, changed: FieldPath[], nowMs: number): string[] {
+  const paths = changed.map((path) => ['spec', 'template', ...path]);
+  const editors = findEditors(live, paths);
+  const timeOf = (name: string): number =>
+    Math.max(...managedFieldsOf(live).map(({ manager, time = '' }) => (manager === name && Date.parse(time)) || 0), 0);
+  const othersMs = editors[0] === undefined ? nowMs - RECENT_MS : timeOf(editors[0]);
+  return timeOf(CLI_FIELD_MANAGER) >= Math.max(1, othersMs) ? [CLI_FIELD_MANAGER] : editors;
+}
+
+type Start = Pick<RolloutStart, 'workload' | 'number' | 'fromRevision' | 'toRevision'>;
+
+export function summarizeRollout({ workload, number, fromRevision, toRevision }: Start): string {
+  return toSummary(`${workload}: ${fromRevision} → ${toRevision}, rollout ${number}`);
+}
+
+/** A Markdown list with one fact on each line. `change` is undefined if the templates could not be read. */
+export function describeStart(start: RolloutStart, change: Change | undefined): string {
+  const { rolledBack, skipReason, resumeAt, safeguards, workload } = start;
+  const lines = [
+    ...(change ? describeChange(change) : ['What changed is unknown, because the templates could not be read']),
+    rolledBack && 'The template is the stable one again, so there are no steps',
+    skipReason && `The steps are skipped, because ${SKIP_REASONS[skipReason]}`,
+    safeguards?.release && `Member of the Release ${quote(safeguards.release)}`,
+    resumeAt && `Replaces a run of ${workload}/rollout that was terminated or lost at step ${resumeAt.stepIndex}`,
+  ];
+  return lines.flatMap((line) => (line ? `- ${line}` : [])).join('\n');
+}
+
+function describeChange({ images, paths, cause, editors }: Change): string[] {
+  const toImage = (image: string | undefined): string => (image === undefined ? 'none' : quote(image));
+  const fields = truncateList(paths ?? [], MAX_PATHS, (path) => quote(path, MAX_PATH_LENGTH));
+  return [
+    ...images
+      .slice(0, MAX_IMAGES)
+      .map(({ container, before, after }) => `Image of ${quote(container)}: ${toImage(before)} → ${toImage(after)}`),
+    ...(images.length > MAX_IMAGES ? [`${images.length - MAX_IMAGES} more images changed`] : []),
+    paths === undefined ? 'There is no earlier template to compare with' : `Other changed fields: ${fields || 'none'}`,
+    `Change cause: ${cause === undefined ? 'none' : quote(cause)}`,
+    `Edited by ${describeEditors(editors)}`,
+  ];
+}

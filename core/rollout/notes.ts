@@ -1,0 +1,60 @@
+/** Queues the notes of a rollout, which the workflow writes to its history (docs/adr/0053). Mutates the state. */
+import type { SentCommand } from '../audit/sender.ts';
+import { quote } from '../audit/text.ts';
+import { itemsOf } from '../util/plain-json.ts';
+import type { Finished } from './messages.ts';
+import { describePodChange, isPodChange, mergePodChanges, type PodChange } from './pod-changes.ts';
+import type { PendingNote, RolloutState } from './state.ts';
+import { targetOf } from './target.ts';
+
+/** The workflow takes the notes after each task, so only a flood of signals reaches this limit. */
+const MAX_PENDING_NOTES = 200;
+const MAX_MEASURED = 10;
+
+export function addNote(state: RolloutState, note: PendingNote | string): void {
+  state.notes = [...(state.notes ?? []), typeof note === 'string' ? { text: note } : note].slice(-MAX_PENDING_NOTES);
+}
+
+/** Returns a state in which the command precedes the notes of its effects. */
+export function withCommandNote(state: RolloutState, command: SentCommand, what?: string): RolloutState {
+  const draft = { ...state };
+  addNote(draft, { command, what });
+  return draft;
+}
+
+/** A note costs a workflow task unless the run is closing, so a rollout without steps keeps those about pods until then. */
+export const hasNotesToWrite = ({ notes = [], steps, closed }: RolloutState): boolean =>
+  notes.some((note) => steps.length > 0 || closed !== undefined || !('pods' in note || 'newPods' in note));
+
+/** `changes` come from a game workload, which knows its moves. */
+export function notePodChanges(state: RolloutState, changes: unknown): void {
+  for (const pods of mergePodChanges(itemsOf(changes).filter(isPodChange))) addNote(state, { pods });
+}
+
+/** A Deployment's pods are created by its ReplicaSets, so they have to be listed. Call it before the allowance changes. */
+export function noteNewPods(state: RolloutState): void {
+  if (targetOf(state).reportsPods) return;
+  const { revision } = state.allowance;
+  const step = revision === state.toRevision && !state.aborted ? state.stepIndex : 'return';
+  addNote(state, { newPods: { step, revision } });
+}
+
+export function describePods({ steps }: Pick<RolloutState, 'steps'>, pods: PodChange): string {
+  if (pods.step === 'return') return `the return ${describePodChange(pods)}`;
+  return `${steps.length === 0 ? 'the rollout' : `step ${pods.step}`} ${describePodChange(pods)}`;
+}
+
+/** `subject` is `step 2` or `background`. */
+export function noteHookResult(
+  state: RolloutState,
+  subject: string,
+  template: string | undefined,
+  { phase = '', message, measured }: Partial<Finished>,
+): void {
+  const sentences = itemsOf(measured).filter((each) => typeof each === 'string');
+  const outcome = phase === 'Running' ? 'had not failed by the end' : `is ${quote(phase, 20)}`;
+  // The message of a failure repeats what was measured.
+  const cause = sentences.length === 0 && typeof message === 'string' && message !== '' ? `: ${quote(message)}` : '';
+  addNote(state, `${subject} hook ${quote(template ?? '')} ${outcome}${cause}`);
+  for (const sentence of sentences.slice(0, MAX_MEASURED)) addNote(state, sentence);
+}
