@@ -1,7 +1,7 @@
 /** Reads the templates and field managers that say what a rollout changes. */
 import { withoutHash } from '../../core/deployment/replica-sets.ts';
 import { templateOf } from '../../core/revisions/revisions.ts';
-import { type Change, type ChangeSources, findChange } from '../../core/rollout/change.ts';
+import { type Change, type ChangeSources, findChange, readChangeCause } from '../../core/rollout/change.ts';
 import type { ReplicaSet } from '../../crds/deployment.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { COMMAND_TARGETS, type ObjectRef, type ResourceType } from '../../kubernetes/resource-types.ts';
@@ -15,20 +15,20 @@ const READ_TIMEOUT_MS = 2_000;
 /** `before` and `after` are revisions. Returns undefined instead of throwing. */
 export type ChangeReader = (key: RolloutKey, before: string, after: string) => Promise<Change | undefined>;
 
-type FindTemplate = (revision: ObjectRef) => PodTemplateSpec | undefined;
+type FindTemplate = (revision: ObjectRef) => { template?: PodTemplateSpec; cause?: string } | undefined;
 
 export const templatesOfRevisions =
   ({ stores }: Pick<Ports, 'stores'>): FindTemplate =>
   (ref) => {
     const revision = stores.controllerRevisions.get(ref);
-    return (revision && templateOf(revision)) ?? undefined;
+    return revision && { template: templateOf(revision) ?? undefined, cause: readChangeCause(revision) };
   };
 
 export const templatesOfReplicaSets =
   (store: StoreReader<ReplicaSet>): FindTemplate =>
   (ref) => {
-    const template = store.get(ref)?.spec?.template;
-    return template && withoutHash(template);
+    const set = store.get(ref);
+    return set?.spec && { template: withoutHash(set.spec.template), cause: readChangeCause(set) };
   };
 
 export const createChangeReader =
@@ -40,8 +40,8 @@ export const createChangeReader =
       const { namespace } = key;
       const before = beforeRevision === afterRevision ? undefined : findTemplate({ namespace, name: beforeRevision });
       // A Deployment's rollout starts before its ReplicaSet exists.
-      const after = findTemplate({ namespace, name: afterRevision }) ?? live.spec.template;
-      return findChange({ live, before, after, nowMs: nowMs() });
+      const after = findTemplate({ namespace, name: afterRevision })?.template ?? live.spec.template;
+      return findChange({ live, before: before?.template, beforeCause: before?.cause, after, nowMs: nowMs() });
     } catch (err) {
       log.warn({ err, workload: key }, 'failed to read what the rollout changes');
       return undefined;

@@ -86,7 +86,7 @@ export interface StartRolloutRequest {
   rolledBack: boolean;
   spec: Pick<
     RolloutSpec,
-    'steps' | 'stepsHash' | 'pausedByUser' | 'resumeToken' | 'progressDeadlineSeconds' | 'safeguards'
+    'steps' | 'stepsHash' | 'pausedByUser' | 'resumeToken' | 'progressDeadlineSeconds' | 'safeguards' | 'changeCause'
   >;
   skipReason?: SkipReason;
   followsAbort?: true;

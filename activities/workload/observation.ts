@@ -1,5 +1,6 @@
 /** Builds the `Observation` that the observe activities return to the workflow. */
 import { createHash } from 'node:crypto';
+import { readChangeCause } from '../../core/rollout/change.ts';
 import { deadlineSecondsOf } from '../../core/rollout/progress-deadline.ts';
 import { toSafeguards } from '../../core/rollout/safeguards.ts';
 import { hashSteps, stepsOf, toSteps } from '../../core/rollout/steps-hash.ts';
@@ -50,7 +51,9 @@ const LIFECYCLE_HOOK_FIELDS = [
   'postInplaceUpdateStrategy',
 ] as const;
 
-function buildRolloutSpec({ spec, metadata }: GameWorkload): RolloutSpec {
+function buildRolloutSpec(workload: GameWorkload): RolloutSpec {
+  const { spec, metadata } = workload;
+  const changeCause = readChangeCause(workload);
   const { annotations = {} } = metadata;
   const pausedAt = annotations[PAUSED_AT_ANNOTATION];
   const retried = LIFECYCLE_HOOK_FIELDS.filter((field) => spec[field]?.retry === true);
@@ -63,6 +66,7 @@ function buildRolloutSpec({ spec, metadata }: GameWorkload): RolloutSpec {
     resumeToken: annotations[RESUME_ANNOTATION],
     progressDeadlineSeconds: deadlineSecondsOf(spec),
     ...toSafeguards(spec.updateStrategy?.canary, metadata),
+    ...(changeCause && { changeCause }),
     retryGates: retried.length > 0,
     retried,
   };

@@ -85,6 +85,7 @@ export interface RolloutSpec {
   resumeToken?: string;
   progressDeadlineSeconds?: number;
   safeguards?: Safeguards;
+  changeCause?: string;
   /** Whether any lifecycle hook in the spec has `retry: true`. */
   retryGates: boolean;
   /** The spec field names of the lifecycle hooks that have `retry: true`. */

@@ -1,6 +1,7 @@
 /** What a Deployment's rollout workflow is told about the Deployment. */
 import type { CanarySettings } from '../../crds/canary-annotation.ts';
 import type { Deployment } from '../../crds/deployment.ts';
+import { readChangeCause } from '../rollout/change.ts';
 import { toSafeguards } from '../rollout/safeguards.ts';
 import { hashSteps, toStep } from '../rollout/steps-hash.ts';
 import type { Safeguards, SkipReason, Step } from '../rollout/types.ts';
@@ -17,6 +18,7 @@ export interface DeploymentRolloutSpec {
   pausedByUser: boolean;
   resumeToken?: string;
   safeguards?: Safeguards;
+  changeCause?: string;
 }
 
 export type RolloutSignal =
@@ -33,11 +35,13 @@ export function buildRolloutSpec(
   record: RolloutRecord | undefined,
 ): DeploymentRolloutSpec {
   const steps = record?.from === record?.to ? [] : (settings?.steps ?? []);
+  const changeCause = readChangeCause(deployment);
   return {
     steps: steps.map(toStep),
     stepsHash: hashSteps(steps),
     pausedByUser: isPausedByUser(deployment),
     resumeToken: deployment.metadata.annotations?.[RESUME_ANNOTATION],
     ...toSafeguards(settings, deployment.metadata),
+    ...(changeCause && { changeCause }),
   };
 }

@@ -3,15 +3,17 @@ import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts
 import { describeEditors, type FieldPath, findEditors } from '../audit/editors.ts';
 import { findChangedFields, formatPath } from '../audit/field-changes.ts';
 import { quote, toSummary } from '../audit/text.ts';
-import { equalTemplates, normalizeTemplate } from '../pods/normalize-template.ts';
+import { equalTemplates, withoutUnset } from '../pods/normalize-template.ts';
 import { managedFieldsOf } from '../util/managed-fields.ts';
-import { truncateList } from '../util/truncate.ts';
+import { fieldsOf } from '../util/plain-json.ts';
+import { truncateList, truncateText } from '../util/truncate.ts';
 import { CHANGE_CAUSE_ANNOTATION, CLI_FIELD_MANAGER } from '../well-known-keys.ts';
 import { SKIP_REASONS } from './initial-state.ts';
 import type { RolloutStart } from './state.ts';
 
 /** The details are part of every rollout's history, and are stored again when a run is replaced. */
 const MAX_IMAGES = 5;
+const MAX_CAUSE_LENGTH = 200;
 const MAX_PATHS = 10;
 const MAX_PATH_LENGTH = 100;
 /** How long after an edit its rollout normally starts. */
@@ -28,6 +30,8 @@ export interface Change {
   /** Of the other changed fields, below `spec.template`. Absent if there is no earlier template. */
   paths?: string[];
   cause?: string;
+  /** An annotation that nobody updates passes to every later revision. */
+  isOldCause?: boolean;
   editors: string[];
 }
 
@@ -35,20 +39,27 @@ export interface ChangeSources {
   /** From the API server, with its `managedFields`. */
   live: KubernetesObject & { spec: { template: PodTemplateSpec } };
   before: PodTemplateSpec | undefined;
+  beforeCause?: string;
   after: PodTemplateSpec;
   nowMs: number;
 }
 
-export function findChange({ live, before, after, nowMs }: ChangeSources): Change {
-  const changed = before ? findChangedFields(normalizeTemplate(before), normalizeTemplate(after)) : [[]];
+export function readChangeCause({ metadata }: KubernetesObject): string | undefined {
+  const cause = metadata.annotations?.[CHANGE_CAUSE_ANNOTATION];
+  return cause ? truncateText(cause, MAX_CAUSE_LENGTH) : undefined;
+}
+
+export function findChange({ live, before, beforeCause, after, nowMs }: ChangeSources): Change {
+  const changed = before ? findChangedFields(withoutUnset(fieldsOf(before)), withoutUnset(fieldsOf(after))) : [[]];
   const change = {
     images: findImageChanges(before, after),
     paths: before && changed.filter((path) => !isImage(path)).map(formatPath),
   };
   // The annotation and the field managers may already be those of the next edit.
   if (!equalTemplates(live.spec.template, after)) return { ...change, editors: [] };
-  const cause = live.metadata.annotations?.[CHANGE_CAUSE_ANNOTATION];
-  return { ...change, cause, editors: findTemplateEditors(live, changed, nowMs) };
+  const cause = readChangeCause(live);
+  const isOldCause = cause !== undefined && cause === beforeCause;
+  return { ...change, cause, isOldCause, editors: findTemplateEditors(live, changed, nowMs) };
 }
 
 const isImage = (path: FieldPath): boolean =>
@@ -93,7 +104,7 @@ export function describeStart(start: RolloutStart, change: Change | undefined): 
   return lines.flatMap((line) => (line ? `- ${line}` : [])).join('\n');
 }
 
-function describeChange({ images, paths, cause, editors }: Change): string[] {
+function describeChange({ images, paths, cause, isOldCause, editors }: Change): string[] {
   const toImage = (image: string | undefined): string => (image === undefined ? 'none' : quote(image));
   const fields = truncateList(paths ?? [], MAX_PATHS, (path) => quote(path, MAX_PATH_LENGTH));
   return [
@@ -101,8 +112,10 @@ function describeChange({ images, paths, cause, editors }: Change): string[] {
       .slice(0, MAX_IMAGES)
       .map(({ container, before, after }) => `Image of ${quote(container)}: ${toImage(before)} → ${toImage(after)}`),
     ...(images.length > MAX_IMAGES ? [`${images.length - MAX_IMAGES} more images changed`] : []),
-    paths === undefined ? 'There is no earlier template to compare with' : `Other changed fields: ${fields || 'none'}`,
-    `Change cause: ${cause === undefined ? 'none' : quote(cause)}`,
+    paths === undefined
+      ? 'There is no earlier template to compare with'
+      : `Other changed fields of the template: ${fields || 'none'}`,
+    `Change cause: ${cause === undefined ? 'none' : quote(cause)}${isOldCause ? ', the same as before this edit' : ''}`,
     `Edited by ${describeEditors(editors)}`,
   ];
 }

@@ -38,7 +38,7 @@ export function recordIgnoredMessage(state: RolloutState, text: string, nowMs: n
   const draft = copyState(state);
   draft.messages += 1;
   addNotice(draft, text, nowMs);
-  addNote(draft, `ignored: ${quote(text, 300)}`);
+  addNote(draft, `ignored: ${quote(text, 120)}`);
   return draft;
 }
 

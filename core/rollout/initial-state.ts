@@ -71,7 +71,7 @@ export function firstAllowanceOf(start: RolloutStart): FirstAllowance | undefine
 
 function emptyState(start: RolloutStart, nowMs: number): RolloutState {
   const { rulesVersion, workload, number, fromRevision, toRevision, rolledBack, steps, stepsHash } = start;
-  const { safeguards, resumeAt } = start;
+  const { safeguards, changeCause, resumeAt } = start;
   // A replacement run keeps the decision of the run that it replaces.
   const skipReason = start.skipReason ?? resumeAt?.skipReason;
   const stepIndex = skipsSteps({ rolledBack, skipReason })
@@ -87,6 +87,7 @@ function emptyState(start: RolloutStart, nowMs: number): RolloutState {
     steps,
     stepsHash,
     ...(safeguards ? { safeguards } : {}),
+    ...(changeCause ? { changeCause } : {}),
     ...(skipReason ? { skipReason } : {}),
     stepIndex,
     ...nonDefaultNamespace(start.temporalNamespace),

@@ -78,6 +78,7 @@ export interface Revise {
   progressDeadlineSeconds?: number | null;
   /** Absent if the spec has none. */
   safeguards?: Safeguards;
+  changeCause?: string;
 }
 
 /** Workload to rollout: the template changed again. */

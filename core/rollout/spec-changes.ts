@@ -3,6 +3,7 @@
  * progress deadline.
  */
 
+import { quote } from '../audit/text.ts';
 import { canonicalJson } from '../util/canonical-json.ts';
 import { advance, enterPart } from './advance.ts';
 import { scheduleAllowSignal } from './allowance.ts';
@@ -30,6 +31,7 @@ export function applyRevise(state: RolloutState, change: Revise, nowMs: number):
   const draft = copyState(state);
   draft.messages += 1;
   if (draft.closed) return draft;
+  editChangeCause(draft, change.changeCause);
   editSafeguards(draft, change.safeguards, nowMs);
   if (change.steps && change.stepsHash !== draft.stepsHash) editSteps(draft, change, nowMs);
   setUserPause(draft, change.pausedByUser, nowMs);
@@ -41,6 +43,13 @@ export function applyRevise(state: RolloutState, change: Revise, nowMs: number):
     (change.pauseLifted === true && !draft.background?.failure) || isCurrentPause(draft, change.liftedPause);
   const lifted = isLifted ? resumeBy(draft, 'spec.updateStrategy.paused', nowMs) : draft;
   return consumeResumeToken(lifted, change.resumeToken, nowMs);
+}
+
+/** `kubectl annotate` usually follows `kubectl set image`, when the run's details are already written. */
+function editChangeCause(draft: RolloutState, cause: string | undefined): void {
+  if (typeof cause !== 'string' || cause === draft.changeCause) return;
+  draft.changeCause = cause;
+  addNote(draft, `the change cause is now ${quote(cause)}`);
 }
 
 /** An edited background hook starts again, and a removed one ends. Both clear its failure. */

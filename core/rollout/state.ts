@@ -97,6 +97,7 @@ export interface RolloutStart {
   resumeToken?: string;
   progressDeadlineSeconds?: number;
   safeguards?: Safeguards;
+  changeCause?: string;
   skipReason?: SkipReason;
   /** A member's rollout supersedes an aborted one, whose pods must not stay while it waits for admission. */
   followsAbort?: true;
@@ -123,6 +124,7 @@ export interface RolloutState {
   steps: Step[];
   stepsHash: string;
   safeguards?: Safeguards;
+  changeCause?: string;
   skipReason?: SkipReason;
   /** Equals the number of steps once all are done. */
   stepIndex: number;

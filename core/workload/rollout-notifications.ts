@@ -198,6 +198,7 @@ interface ObservedSpec {
   resumeToken?: string;
   progressDeadlineSeconds?: number;
   safeguards?: Safeguards;
+  changeCause?: string;
 }
 
 /** Carried through continue-as-new and compared, so the format must not change. */
@@ -207,6 +208,7 @@ const specKey = ({
   resumeToken = '',
   progressDeadlineSeconds: seconds,
   safeguards,
+  changeCause,
 }: ObservedSpec): string =>
   JSON.stringify([
     stepsHash,
@@ -214,6 +216,7 @@ const specKey = ({
     resumeToken,
     ...(seconds === undefined ? [] : [seconds]),
     ...(safeguards ? [safeguards] : []),
+    ...(changeCause ? [changeCause] : []),
   ]);
 
 /** A rollout that was just started with this spec does not need a `revise` signal. */
@@ -240,5 +243,6 @@ export function collectSpecChange(state: WorkloadState, spec: ObservedSpec): Rev
     ...(spec.resumeToken === undefined ? {} : { resumeToken: spec.resumeToken }),
     progressDeadlineSeconds: spec.progressDeadlineSeconds ?? null,
     ...(spec.safeguards === undefined ? {} : { safeguards: spec.safeguards }),
+    ...(spec.changeCause === undefined ? {} : { changeCause: spec.changeCause }),
   };
 }

@@ -30,7 +30,11 @@ beforeAll(async () => {
 const read = (file: string) => readFileSync(new URL(file, HISTORIES), 'utf8');
 
 /** A replay calls no sink, but logs an error for each use of one that is not registered. */
-const sinks = { signals: { ignored: { fn: () => {} } }, waves: { interrupt: { fn: () => {} } } };
+const sinks = {
+  signals: { ignored: { fn: () => {} } },
+  waves: { interrupt: { fn: () => {} } },
+  runs: { tookTask: { fn: () => {} } },
+};
 
 /** Uses one worker, because starting one takes longer than a replay. */
 async function replay(texts: string[]): Promise<ReplayResult[]> {

@@ -14,7 +14,7 @@ export interface RolloutArgs {
 
 export function rolloutArgs({ key, uid, spec, ...request }: StartRolloutRequest): RolloutArgs {
   const { number, fromRevision, toRevision, rolledBack, skipReason, followsAbort, hasPodsToReturn, resumeAt } = request;
-  const { steps, stepsHash, pausedByUser, resumeToken, progressDeadlineSeconds, safeguards } = spec;
+  const { steps, stepsHash, pausedByUser, resumeToken, progressDeadlineSeconds, safeguards, changeCause } = spec;
   return {
     key,
     uid,
@@ -31,6 +31,7 @@ export function rolloutArgs({ key, uid, spec, ...request }: StartRolloutRequest)
       resumeToken,
       progressDeadlineSeconds,
       safeguards,
+      changeCause,
       skipReason,
       followsAbort,
       hasPodsToReturn,

@@ -73,6 +73,7 @@ export async function runCanary(operator: SharedOperator, kind: Kind) {
 
   await exec('temporal', ['workflow', 'signal', '-w', app.rolloutId, '--name=resume', '--input="approved by QA"']);
   await app.isAtStep(3);
+  await operator.kubectl('annotate', app.target, '--overwrite', 'kubernetes.io/change-cause=TICKET-8');
   await commandsFor({ ...stack.env, KUBECONFIG: user.kubeconfig }, namespace).holdfast(
     'resume',
     app.target,
@@ -102,7 +103,7 @@ export async function expectAnswers(browser: Browser, story: Awaited<ReturnType<
   expect(text.split('\n').filter(Boolean)).toEqual([
     expect.stringMatching(new RegExp(`/${app.name}: ${app.name}-\\w+ → ${app.name}-\\w+, rollout \\d$`)),
     'Image of game: game:1 → game:2',
-    'Other changed fields: metadata.annotations["example.org/key"], spec.containers[game].args, spec.containers[game].env[PASSWORD]',
+    'Other changed fields of the template: metadata.annotations["example.org/key"], spec.containers[game].args, spec.containers[game].env[PASSWORD]',
     `Change cause: ${CAUSE.replaceAll('`', "'")}`,
     'Edited by field manager pipeline',
   ]);
@@ -114,6 +115,7 @@ export async function expectAnswers(browser: Browser, story: Awaited<ReturnType<
     `step 0 created 1 pod: ${canary}`,
     'step 1 hook `errors` is `Successful`',
     expect.stringMatching(/`error-rate`.*`0.02`.*`asFloat\(result\) < 0.05`/),
+    'the change cause is now `TICKET-8`',
     `resume by \`${user}\` (verified): \`metrics are fine\``,
     `resume by \`${user}\` (not verified)`,
     "rejected pause by `ben' (verified)` (not verified)",

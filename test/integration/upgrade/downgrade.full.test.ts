@@ -1,5 +1,6 @@
-/** The latest release continues this checkout's workflows after nothing but its installation, as after `helm rollback`. */
+/** The latest release rebuilds this checkout's workflows, after its installation and the manual's one command. */
 
+import { readFileSync } from 'node:fs';
 import { KubeConfig } from '@kubernetes/client-node';
 import { expect, onTestFinished, test } from 'vitest';
 import { Matchmaker } from '../../../examples/arena/matchmaker.ts';
@@ -15,7 +16,6 @@ import { aManifest } from '../plan/fixture.ts';
 import { aMember, aRelease, listOf, readImages, ringStage, untilRelease } from '../release/fixture.ts';
 import { switchToRelease } from './control-plane.ts';
 import { OPT_IN_FLAGS } from './release.ts';
-import { runIdsOf } from './workflows.ts';
 
 type Holdfast = (...args: string[]) => Promise<string>;
 
@@ -39,19 +39,19 @@ const pausedCanary =
     await plane.apply(aManifest(name, { kind, ...shape }));
     await plane.holdfast('status', target);
     await plane.setImage(target, 'game:2');
-    const isPaused = async () =>
-      (await plane.temporal.workflow.getHandle(rolloutId).describe()).typedSearchAttributes.get(pausedAttribute);
+    const isPaused = async () => {
+      const { status, typedSearchAttributes } = await plane.temporal.workflow.getHandle(rolloutId).describe();
+      return status.name === 'RUNNING' && typedSearchAttributes.get(pausedAttribute);
+    };
     await eventually(`${target} is paused`, isPaused);
-    const runIds = await runIdsOf(plane.temporal, [rolloutId]);
     return async (holdfast) => {
-      expect(await isPaused()).toBe(true);
+      await eventually(`${target} is paused again`, isPaused);
       expect((await readImages(plane))[name]).toBe('game:1,game:2');
       await holdfast('resume', target);
       expect(await plane.temporal.workflow.result(rolloutId)).toMatchObject({
         outcome: 'Completed',
-        steps: [{ outcome: 'done' }, { outcome: 'resumed' }, { outcome: 'done' }],
+        steps: [{ outcome: 'resumed' }, { outcome: 'done' }],
       });
-      expect(await runIdsOf(plane.temporal, [rolloutId])).toEqual(runIds);
     };
   };
 
@@ -122,7 +122,7 @@ const vmRestoredInPlace: Scenario = async (plane) => {
   };
 };
 
-test(`${LATEST_RELEASE.version} replays every open workflow, and finishes the work`, async () => {
+test(`${LATEST_RELEASE.version} rebuilds every open workflow, and finishes the work`, async () => {
   const plane = await startControlPlane({ nodes: 2, flags: OPT_IN_FLAGS });
   onTestFinished(() => plane.stop());
   await plane.holdfast('install', ...OPT_IN_FLAGS);
@@ -136,11 +136,12 @@ test(`${LATEST_RELEASE.version} replays every open workflow, and finishes the wo
 
   const { holdfast } = await switchToRelease(plane, LATEST_RELEASE, OPT_IN_FLAGS);
 
-  // A worker must replay a history to answer a query.
-  const withWorker = "ExecutionStatus='Running' AND WorkflowType!='writeCheck'";
-  for await (const { workflowId } of plane.temporal.workflow.list({ query: withWorker })) {
-    const query = plane.temporal.workflow.getHandle(workflowId).query('__temporal_workflow_metadata');
-    await expect(query, workflowId).resolves.toBeDefined();
-  }
+  const guide = readFileSync(new URL('../../../docs/guides/operating.md', import.meta.url), 'utf8');
+  const [command = '', query] = /temporal workflow terminate[^"]+"(.*)"/.exec(guide) ?? [];
+  const open = [];
+  for await (const { workflowId, runId } of plane.temporal.workflow.list({ query }))
+    open.push(plane.temporal.workflow.getHandle(workflowId, runId));
+  await plane.exec('sh', ['-c', command]);
+  for (const run of open) await expect.poll(async () => (await run.describe()).status.name).not.toBe('RUNNING');
   await Promise.all(checks.map((check) => check(holdfast)));
 });
