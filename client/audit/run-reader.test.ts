@@ -58,6 +58,13 @@ test('in a run that was open at the upgrade, only the earlier commands lack note
   ]);
 });
 
+test('a new rollout has notes without a marker, and a run with a marker but no note keeps its outcome', () => {
+  const input = { payloads: [{ data: Buffer.from('{"start":{"rulesVersion":10}}') }] };
+  const history = [started('', '', { input }), signal('resume', 'cli', 'fine'), task];
+  expect(messages(history)).toEqual(['started', 'signal resume from client `cli`']);
+  expect(messages([task, marker, completed])).toEqual(['ended']);
+});
+
 test('a command that was accepted and then refused says so', () => {
   const outcome = { failure: { message: 'not paused' } };
   const refused = { workflowExecutionUpdateCompletedEventAttributes: { meta: { updateId: 'id' }, outcome } };

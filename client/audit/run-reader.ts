@@ -1,5 +1,5 @@
 /** Collects the entries of one run. It takes the events one by one, so that no history is held in memory. */
-import { NOTES_PATCH } from '../../core/audit/text.ts';
+import { NOTES_PATCH, NOTES_ROLLOUT_VERSION } from '../../core/audit/text.ts';
 import { fieldsOf } from '../../core/util/plain-json.ts';
 import { printable } from '../compute-node/status-text.ts';
 import {
@@ -18,6 +18,13 @@ interface PendingCommand extends ReceivedCommand {
   event: HistoryEvent;
   /** The number of the workflow task that handles it. */
   task: number;
+}
+
+function beginsNotes(event: HistoryEvent): boolean {
+  const patch = event.markerRecordedEventAttributes?.details?.['patch-data']?.payloads?.[0];
+  if (patch) return fieldsOf(decode(patch)).id === NOTES_PATCH;
+  const input = event.workflowExecutionStartedEventAttributes?.input?.payloads?.[0];
+  return input !== undefined && Number(fieldsOf(fieldsOf(decode(input)).start).rulesVersion) >= NOTES_ROLLOUT_VERSION;
 }
 
 export class RunReader {
@@ -68,8 +75,7 @@ export class RunReader {
     const signal = event.workflowExecutionSignaledEventAttributes;
     const controller = (started ?? completed ?? (signal?.signalName === 'wake' ? signal : undefined))?.identity;
     if (controller) this.#controllers.add(controller);
-    const patch = event.markerRecordedEventAttributes?.details?.['patch-data']?.payloads?.[0];
-    if (patch && fieldsOf(decode(patch)).id === NOTES_PATCH) this.#firstTaskWithNotes = this.#completedTasks;
+    if (beginsNotes(event)) this.#firstTaskWithNotes = Math.min(this.#firstTaskWithNotes, this.#completedTasks);
   }
 
   /** The workflow `workload` starts and ends with its object, and also whenever it is rebuilt. */
@@ -78,7 +84,7 @@ export class RunReader {
     const started = event.workflowExecutionStartedEventAttributes;
     if (started) return started.continuedExecutionRunId ? undefined : describeStart(event);
     const completed = event.workflowExecutionCompletedEventAttributes;
-    const hasNotes = Number.isFinite(this.#firstTaskWithNotes);
+    const hasNotes = this.#entries.some(({ type }) => type === 'Note');
     return completed && !hasNotes ? describeResult(completed.result?.payloads?.[0]) : undefined;
   }
 

@@ -1,6 +1,8 @@
 /** Writes the notes that core/rollout has queued. */
+
 import { proxyLocalActivities } from '@temporalio/workflow';
 import type { NewPodsActivities } from '../../activities/deployment/types.ts';
+import { NOTES_ROLLOUT_VERSION } from '../../core/audit/text.ts';
 import { describePods } from '../../core/rollout/notes.ts';
 import type { PendingNote, RolloutState } from '../../core/rollout/state.ts';
 import { noteCommand } from '../audit/commands.ts';
@@ -12,7 +14,8 @@ import type { RolloutArgs } from './start.ts';
 const { listNewPods } = proxyLocalActivities<NewPodsActivities>(LOCAL_ACTIVITY_OPTIONS);
 
 /** Version 10 has notes from its start, and so needs no marker in its timeline. */
-export const hasNotes = ({ rulesVersion }: RolloutState): boolean => rulesVersion >= 10 || takesNotes();
+export const hasNotes = ({ rulesVersion }: RolloutState): boolean =>
+  rulesVersion >= NOTES_ROLLOUT_VERSION || takesNotes();
 
 export async function writeNotes(context: RolloutContext, args: RolloutArgs): Promise<void> {
   const { notes = [], ...state } = context.state;
