@@ -47,6 +47,8 @@ export interface ControllerConfig {
   admissionSecret: string;
   /** The chart has installed the eviction webhook with its default namespaceSelector. Only the chart sets this, so it has no flag. */
   hasEvictionWebhook: boolean;
+  /** The size of the trial Temporal's volume, as a quantity. Empty with any other Temporal. Only the chart sets this. */
+  trialVolumeSize: string;
   /** Absent unless VMs are enabled. */
   vms?: VmConfig;
   /** Absent unless Deployments are managed. */
@@ -211,6 +213,7 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
     hasBuiltInTemporal: read<boolean>(BUILT_IN_TEMPORAL),
     admissionSecret: read<string>(ADMISSION_SECRET),
     hasEvictionWebhook: env.HOLDFAST_EVICTION_WEBHOOK === 'true',
+    trialVolumeSize: env.HOLDFAST_TRIAL_VOLUME_SIZE ?? '',
     vms: readVmConfig(read),
     deployments: readDeploymentConfig(read),
     admission: readAdmissionConfig(read),

@@ -61,6 +61,7 @@ trialTemporal:
     pullPolicy: IfNotPresent
   # Cannot be changed by an upgrade.
   storage:
+    # A new installation keeps finished workflows for one day per 150Mi, and at most 30 days.
     size: 5Gi
     # Defaults to the cluster's default StorageClass.
     className: ""

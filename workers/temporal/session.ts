@@ -7,6 +7,7 @@ import type { ControllerConfig } from '../config.ts';
 import type { Feature, FeaturePorts, Temporal } from '../feature.ts';
 import { temporalLogger } from '../log.ts';
 import type { Shutdown } from '../shutdown.ts';
+import { setTrialRetention } from './built-in/trial-retention.ts';
 import { claimCluster, ensureIdentityWorkflow } from './cluster-identity.ts';
 import { connectTemporal, connectWorkers, type TemporalConnections, type TemporalTarget } from './connection.ts';
 import { DatabaseError, doubtMissingNamespace } from './errors.ts';
@@ -130,6 +131,7 @@ async function openConnections(config: ControllerConfig & TemporalTarget, cluste
     await writeCheck.run();
     if (config.registerSearchAttributes) await registerSearchAttributesWithJitter(temporal);
     else await checkSearchAttributes(temporal);
+    if (config.trialVolumeSize !== '') await setTrialRetention(temporal, config.trialVolumeSize);
     await claimCluster(temporal.client, clusterUid);
     const native = await connectWorkers(config);
     const close = () => Promise.all([closeUnlessHeld(connections.native), temporal.close()]).then(() => undefined);

@@ -114,6 +114,10 @@ spec:
             - name: HOLDFAST_BUILT_IN_TEMPORAL
               {{- eq . "stored" | ternary (include "holdfast.storedDefault" "safeDefaults") `value: "true"` | nindent 14 }}
             {{- end }}
+            {{- if eq $temporalKind "trial" }}
+            - name: HOLDFAST_TRIAL_VOLUME_SIZE
+              value: {{ quote .Values.trialTemporal.storage.size }}
+            {{- end }}
             {{- /* The controller may not read the labels of namespaces, so it cannot evaluate a custom selector. */}}
             {{- with and (not (.Values.admission).namespaceSelector) (include "holdfast.removalScope" .) }}
             - name: HOLDFAST_EVICTION_WEBHOOK
