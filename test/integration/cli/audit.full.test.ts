@@ -137,7 +137,6 @@ describeWith([onPath('jq', 'the commands of the guide')], 'an audit', () => {
     await cluster.controller.stop();
 
     const table = await runBlock('holdfast audit gamedeployment/arena');
-    console.log(table, await cluster.holdfast('audit', 'gd/broken'), await cluster.holdfast('audit', 'gd/lobby'));
     expect(table).toMatch(
       /game:1.*game:2.*signal resume from client `temporal-cli:.*\(not verified\): `approved by QA`/s,
     );

@@ -10,6 +10,7 @@ const MAIN_PATHS = [
   'e2e/vm/migration/faults',
   'integration/argocd/claims',
   'integration/bcs-migration/migration',
+  'integration/cli/audit',
   'integration/cli/change-causes.shared',
   'integration/compute-node/clusters',
   'integration/compute-node/drain',
