@@ -61,8 +61,8 @@ export class RunReader {
       const hasNote = command.task >= this.#firstTaskWithNotes;
       // The client of a Command is a controller, which says nothing about the user.
       const isDelivered = namesItsCommand(command) || this.#controllers.has(command.client);
-      if (hasNote && isDelivered && command.rejection === undefined) return [];
-      return [this.#toEntry(command.event, describeReceived(command, hasNote && !isDelivered))];
+      if (hasNote && isDelivered) return [];
+      return [this.#toEntry(command.event, describeReceived(command, hasNote))];
     });
     return [...this.#entries, ...commands];
   }

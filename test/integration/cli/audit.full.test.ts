@@ -128,6 +128,23 @@ describeWith([onPath('jq', 'the commands of the guide')], 'an audit', () => {
     expect(entries.filter(({ runId, time }) => runId === reset.runId && time < reset.time)).toEqual([]);
   });
 
+  test('lists a namespace that has been deleted', async () => {
+    const inGames = (image: string) => ({
+      ...gameDeployment('arena', image),
+      metadata: { name: 'duel', namespace: 'games' },
+    });
+    await cluster.kubectl('create', 'namespace', 'games');
+    for (const image of ['game:1', 'game:2']) {
+      await cluster.apply(inGames(image));
+      await cluster.holdfast('status', 'gd/duel', '-n', 'games');
+    }
+    await cluster.kubectl('delete', 'namespace', 'games');
+    const entries = await entriesOf('-n', 'games');
+    expect(entries[0]).toMatchObject({ type: 'Start', namespace: 'games', kind: 'GameDeployment', name: 'duel' });
+    expect(await entriesOf('gd/duel', '-A')).toEqual(entries);
+    expect(await entriesOf('-n', 'game')).toEqual([]);
+  });
+
   test('tells the story of a deleted workload while no controller runs', async () => {
     await cluster.apply(gameDeployment('arena', 'game:3', { canary: { steps: PAUSE } }));
     await eventually('resume is accepted', () => cluster.holdfast('resume', 'gd/arena', '--reason', 'looks good'));
@@ -145,14 +162,14 @@ describeWith([onPath('jq', 'the commands of the guide')], 'an audit', () => {
     expect(table.match(/ended as Completed/g)).toHaveLength(2);
     expect(await entriesOf('gd/arena', '-A')).toEqual(await entriesOf('gd', 'arena'));
     expect(await entriesOf('gd/arena', '-n', 'other')).toEqual([]);
-    expect(await entriesOf('gd')).toEqual(await entriesOf('-A'));
+    expect(await entriesOf('gd')).toEqual(await entriesOf());
   });
 
   test('pages and ranges neither skip nor repeat an entry', async () => {
     await runBlock('> audit.json');
     const all: AuditEntry[] = JSON.parse(readFileSync(join(cluster.stack.dir, 'audit.json'), 'utf8')).entries;
     expect(all.length).toBeGreaterThan(30);
-    expect(parse(await cluster.holdfast('audit', '-o', 'yaml')).entries).toEqual(all);
+    expect(parse(await cluster.holdfast('audit', '-A', '-o', 'yaml')).entries).toEqual(all);
     const paged: AuditEntry[] = [];
     for (let command = 'holdfast audit -A --since 1h --until 0s --limit 7 -o json'; command; ) {
       const { entries, next } = JSON.parse(await cluster.holdfast(...command.split(' ').slice(1)));
@@ -161,7 +178,7 @@ describeWith([onPath('jq', 'the commands of the guide')], 'an audit', () => {
     }
     expect(paged).toEqual(all);
     const { time } = all[15]!;
-    expect([...(await entriesOf('--until', time)), ...(await entriesOf('--since', time))]).toEqual(all);
+    expect([...(await entriesOf('-A', '--until', time)), ...(await entriesOf('-A', '--since', time))]).toEqual(all);
     const { stderr } = await cluster.tryHoldfast('audit', '--limit', '2');
     expect(stderr).toContain(`holdfast audit -n default --limit 2 --after ${all[1]!.position}\n`);
     expect(stderr).toContain('Temporal keeps closed runs for 30 days');

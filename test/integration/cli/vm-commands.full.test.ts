@@ -2,6 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { stopNode } from '../../../devstack/nodes.ts';
+import { commandsFor } from '../../support/commands.ts';
+import { eventually } from '../../support/eventually.ts';
 import { type ControlPlane, startControlPlane } from '../compute-node/fixture.ts';
 
 let plane: ControlPlane;
@@ -30,6 +32,16 @@ test('stop, start and restart return once they are carried out', async () => {
   await holdfast('vm restart first-vm --hard');
   expect(await status()).toMatchObject({ phase: 'Running', bootCount: 3, power: { restart: { mode: 'Hard' } } });
   expect(await holdfast('get vm first-vm')).toMatch(/VERIFIED USER.*^stop +\S+ +\S+ +backup$.*^restart /ms);
+});
+
+test('the audit has those commands, and a canceled workflow leaves the VM running', async () => {
+  await commandsFor(plane.stack.env).exec('temporal', ['workflow', 'cancel', '-w', 'computenode/default/first-vm']);
+  const audit = await eventually('a new run has started', () => holdfast('audit vm/first-vm'), {
+    until: (text) => /run canceled.*started: /s.test(text),
+  });
+  expect(audit).toMatch(/stop.* by `\S+` \(verified\): `backup`.*restart.*\(verified\).*cancel requested/s);
+  expect(audit).not.toMatch(/update (stop|start|restart)/);
+  expect(await status()).toMatchObject({ phase: 'Running', bootCount: 3 });
 });
 
 test('a start that fails reports the status message', async () => {
