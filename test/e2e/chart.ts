@@ -60,6 +60,20 @@ export async function startPausedCanary(cluster: ChartFixture) {
   return matches;
 }
 
+interface ShownEvent {
+  timerStartedEventAttributes?: { startToFireTimeout: string };
+  userMetadata: { summary: { data: string } };
+}
+
+export async function showNotes(cluster: ChartFixture, id: string): Promise<string[]> {
+  const { events }: { events: ShownEvent[] } = JSON.parse(
+    await runWorkflowCommand(cluster, id, 'show', '--output=json'),
+  );
+  return events
+    .filter(({ timerStartedEventAttributes: timer }) => timer?.startToFireTimeout === '0.001s')
+    .map(({ userMetadata }) => JSON.parse(Buffer.from(userMetadata.summary.data, 'base64').toString()));
+}
+
 /** Runs `temporal workflow <subcommand>` as a pipeline would: through Temporal's Service, with the client certificate. */
 export async function runWorkflowCommand(cluster: ChartFixture, id: string, subcommand: string, ...args: string[]) {
   const env = await readPipelineEnvironment(cluster);

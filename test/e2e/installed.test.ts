@@ -14,7 +14,7 @@ import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { useS3 } from '../support/s3.ts';
 import { IS_FULL } from '../support/tier.ts';
-import { ARENA, readMatches, runWorkflowCommand, SYSTEM, startPausedCanary, useChart } from './chart.ts';
+import { ARENA, readMatches, runWorkflowCommand, SYSTEM, showNotes, startPausedCanary, useChart } from './chart.ts';
 import { podsOf } from './fixture.ts';
 import { arenaFleet, claimAndJoin, waitForOffers, waitForRemoval } from './fleet.ts';
 import { Shop } from './shop.ts';
@@ -115,6 +115,17 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
       metadata: { uid: metadata.uid },
       status: { podIP: status?.podIP, containerStatuses: [{ restartCount: 0 }] },
     });
+    const notes = [
+      /^Created by/,
+      /^Started \(boot 1/,
+      /^stop by field manager/,
+      /^Stopped as requested$/,
+      /^start by field manager/,
+      /^Started as requested \(boot 2/,
+    ];
+    await expect
+      .poll(() => showNotes(cluster, vm.workflowId))
+      .toEqual(notes.map((note) => expect.stringMatching(note)));
   });
 
   if (IS_FULL)
@@ -154,6 +165,10 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
   test('a VM migrates live, without a reboot or a lost write', async () => {
     const vm = await sharedVm();
     await expectMigration(vm, 'Live', () => runWorkflowCommand(cluster, vm.workflowId, 'signal', '--name=migrate'));
+    const readLatest = async () => (await showNotes(cluster, vm.workflowId)).slice(-2);
+    await expect
+      .poll(readLatest)
+      .toEqual(['migrate by an unnamed sender (not verified)', expect.stringMatching(/^Migrated live from node/)]);
   });
 
   test("the chart's roles allowed every write", () => expectNoForbiddenWrites(cluster.stack));

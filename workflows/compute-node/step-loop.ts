@@ -24,6 +24,7 @@ export const STEP_OPTIONS: ActivityOptions = {
 
 const MAX_HISTORY_EVENTS = 2_000;
 const FIRST_RETRY_MS = 1_000;
+const RETRY_TIMER = { summary: 'Wait to repeat the step' };
 
 interface CommandQueue {
   hasPending(): boolean;
@@ -69,7 +70,8 @@ export async function runSteps<Progress extends { next?: string }>(
     // A pending reconcile request can be for a new object with the same name.
     if (loop.isDone(progress) && !hasWork()) return progress;
     if (step === undefined || progress.next !== step) retries = 0;
-    else if (!(await condition(hasWork, backoffMs(retries, FIRST_RETRY_MS, loop.maxRetryMs)))) retries += 1;
+    else if (!(await condition(hasWork, backoffMs(retries, FIRST_RETRY_MS, loop.maxRetryMs), RETRY_TIMER)))
+      retries += 1;
     step = progress.next;
     if (step === undefined) await condition(hasWork);
   }

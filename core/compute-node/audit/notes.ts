@@ -194,7 +194,8 @@ const hasProblem = ({ phase, reason }: VmFacts): boolean =>
 
 /** The agent names a cause only until the next boot, so it is remembered. */
 function findBootCause({ facts: before, bootCause, isOn }: Noted, after: VmFacts): text.BootCause | undefined {
-  if (isUnderWay(before.recovery, after.recovery)) return after.recovery?.cause;
+  if (isUnderWay(before.recovery, after.recovery))
+    return after.recovery?.state === 'Cancelled' ? 'PodLost' : after.recovery?.cause;
   if (after.power.sequence > before.power.sequence) return 'Request';
   if (isMigrating(before, after) && after.migration?.mode === 'Restart') return 'Migration';
   if (bootCause !== undefined || !isOn) return bootCause;

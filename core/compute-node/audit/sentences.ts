@@ -172,9 +172,9 @@ export function backupEnded({ name: backup, state, repository, reason }: BackupF
 }
 
 export const backupDropped = ({ name: backup }: BackupFacts): string =>
-  `Backup deleted while under way: ${name(backup)}`;
+  `Backup ended without a result, as by its deletion: ${name(backup)}`;
 
-export const DELETION_REQUESTED = 'delete through the Kubernetes API, which does not record by whom';
+export const DELETION_REQUESTED = 'delete in Kubernetes; only its audit log names the user';
 
 const DISK_OUTCOMES: Record<DiskFacts['outcome'], string> = {
   Retain: 'is kept, by deletionPolicy: Retain',

@@ -78,7 +78,7 @@ test('one run notes each request and its outcome once, also across a restart of 
   await plane.deleteVms('db');
   const diskExpiresAt = disks.find(root)?.expiresAt;
   const summary = `Deleted. The root disk expires at ${diskExpiresAt} (\`${root}\` on node \`node-2\`)`;
-  await expectNotes(like('delete through'), summary);
+  await expectNotes(like('delete in Kubernetes'), summary);
   expect(await plane.workflow('db').result()).toEqual({ phase: 'Deleted', summary, diskExpiresAt });
   expect(historyText(await plane.workflow('db').fetchHistory())).not.toMatch(`confidential|${btoa('confidential')}`);
 });
@@ -113,7 +113,10 @@ test('a restore and its undoing stay in one run', async () => {
   await plane.workflow('files').executeUpdate('undoRestore', { args: ['wrong day'] });
   await expectNotes(like('`wrong day`'), like('Restore undone'), like('Restarted after the undo (boot 3'));
   await plane.deleteVms('files');
-  await expectNotes(like('delete through'), like('The root disk is kept, by deletionPolicy: Retain (claim `vm-files-'));
+  await expectNotes(
+    like('delete in Kubernetes'),
+    like('The root disk is kept, by deletionPolicy: Retain (claim `vm-files-'),
+  );
 });
 
 test('a lost pod, a guest that shuts down, a bad signal and a new run are noted', async () => {

@@ -19,6 +19,7 @@ import { computeNodeBackups, computeNodes, pods, secrets } from '../../../kubern
 import { UNTIL_HUNG } from '../../support/hang-limit.ts';
 import { createBackup, createVolume, SIZED, whenBackup, whenBackupHas } from './backup-fixture.ts';
 import { type ControlPlane, historyText, startControlPlane } from './fixture.ts';
+import { readNotes } from './notes.ts';
 import { BEHAVIOR_LABEL } from './simulated-transfer.ts';
 
 let plane: ControlPlane;
@@ -146,6 +147,9 @@ test('a backup records the VM as it runs, frees it for the upload, and leaves no
     expect(historyText([status, history])).not.toContain(secret);
   await expect.poll(async () => (await plane.get('computenodebackup', 'monday')).metadata.finalizers).toBeUndefined();
   await whenBackupHas(plane, 'monday', []);
+  await expect
+    .poll(() => readNotes(plane.workflow('db')))
+    .toContain('Backup completed: `monday`, in repository `offsite`');
 });
 
 test('four backups run at once', async () => {

@@ -3,6 +3,7 @@ import { INSTANCE_LABEL, OUT_OF_SERVICE_TAINT } from '../../../core/compute-node
 import { snapshotId } from '../../support/fixtures/repository-listings.ts';
 import { whenBackup } from './backup-fixture.ts';
 import { type ControlPlane, startControlPlane } from './fixture.ts';
+import { readNotes } from './notes.ts';
 import {
   addBackup,
   createClaim,
@@ -128,6 +129,16 @@ test('the new node dies too, and one run then brings back all that can be', asyn
     ...having('ClaimReplaced', 'instead of local'),
   });
   expect(await readUserData(plane, 'db')).toBe('hello');
+  await expect
+    .poll(() => readNotes(plane.workflow('db')))
+    .toEqual(
+      expect.arrayContaining([
+        "The VM's state is unknown: node `node-1` is unreachable",
+        expect.stringMatching(/^recover from dead node `node-1` with backup `db-1` by /),
+        'Recovered from dead node `node-1` to `node-3`, with backup `db-1`',
+        'Restarted after the recovery (boot 2 on node `node-3`)',
+      ]),
+    );
   expect(
     await plane.kubectl(
       'get',

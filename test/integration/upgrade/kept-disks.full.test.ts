@@ -7,6 +7,7 @@ import { releasesSince } from '../../replay/releases.ts';
 import { NodeDisks } from '../../support/node-disks.ts';
 import { createBackup, createVolume as createBackupVolume, whenBackup } from '../compute-node/backup-fixture.ts';
 import { type ControlPlane, startControlPlane } from '../compute-node/fixture.ts';
+import { readNotes } from '../compute-node/notes.ts';
 import { createVolume } from '../compute-node/restore-fixture.ts';
 import { switchToRelease } from './control-plane.ts';
 import { backupIdOf } from './vm-release.ts';
@@ -75,6 +76,16 @@ test.each(releasesSince('0.5.0'))('a restore of $version is undone, and a delete
   expect(await runIdsOf(temporal, [earlier.run.workflowId])).toEqual(runIds);
   await plane.holdfast('vm', 'undo-restore', 'db');
   await plane.whenStatus('db', { ...RUNNING, placement: { instanceId: earlier.instanceId } });
+  expect(await runIdsOf(temporal, [earlier.run.workflowId])).toEqual(runIds);
+  const readOutcomes = async () => (await readNotes(plane.workflow('db'))).filter((note) => /^[A-Z]/.test(note));
+  if (release.version === '0.5.0')
+    await expect
+      .poll(readOutcomes)
+      .toEqual(
+        [/^Notes begin here/, /^Restarted as requested \(boot 3/, /^Restore undone/, /^Restarted after the undo/].map(
+          (text) => expect.stringMatching(text),
+        ),
+      );
 
   expect(await plane.holdfast('get', 'disks')).toContain(`It is erased at ${expiresAt}`);
   await plane.createVm('back', { image: undefined, root: { disk } });

@@ -12,6 +12,7 @@ const MAIN_PATHS = [
   'integration/bcs-migration/migration',
   'integration/cli/audit',
   'integration/cli/change-causes.shared',
+  'integration/compute-node/audit',
   'integration/compute-node/clusters',
   'integration/compute-node/drain',
   'integration/compute-node/recover',
