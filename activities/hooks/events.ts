@@ -35,6 +35,7 @@ export function buildHookRunResult(run: HookRun): FinishedHookRun {
     ...(owner !== undefined && { workload: { kind: owner.kind, name: owner.name } }),
     metrics: buildMetricProgress(run),
     measured: describeMeasured(run),
+    ...(status?.finishedAt && { finishedAtMs: Date.parse(status.finishedAt) }),
     ...(expiresAt !== undefined && { deleteAt: new Date(expiresAt).toISOString() }),
   };
 }

@@ -140,7 +140,10 @@ describe('the run of a canary step', () => {
 
 describe('other runs', () => {
   it('does not delete a run with a different UID', async () => {
-    expect(await expireAfter(9999, 'u0')).toEqual({ state: 'ended', outcome: { phase: 'Gone', liveUid: 'u1' } });
+    expect(await expireAfter(9999, 'u0')).toEqual({
+      state: 'ended',
+      outcome: { phase: 'Gone', liveUid: 'u1', occasion: { subject: 'HookRun `drain`' } },
+    });
     expect(api.run).toBeDefined();
   });
 

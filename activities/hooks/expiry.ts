@@ -26,7 +26,7 @@ export async function expireRun(
   signal?: AbortSignal,
 ): Promise<ExpiryResult> {
   const found = await findRun(client, request, signal);
-  if (!('run' in found)) return { state: 'ended', outcome: { phase: 'Gone', liveUid: found.liveUid } };
+  if (!('run' in found)) return { state: 'ended', outcome: { phase: 'Gone', ...found } };
   const expiresAt = expiresAtMs(found.run);
   if (expiresAt === undefined) return { state: 'ended', outcome: { phase: 'Kept' } };
   const againInMs = expiresAt - nowMs();

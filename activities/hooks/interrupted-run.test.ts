@@ -105,7 +105,10 @@ describe('concurrent changes', () => {
 
   it('reports a recreated run without modifying it', async () => {
     fixture.given([{}]);
-    expect(await fixture.measure({ uid: 'u0' })).toEqual({ state: 'ended', outcome: { phase: 'Gone', liveUid: 'u1' } });
+    expect(await fixture.measure({ uid: 'u0' })).toEqual({
+      state: 'ended',
+      outcome: { phase: 'Gone', liveUid: 'u1', occasion: { subject: 'hook at step 1 of `lobby`' } },
+    });
     expect(fixture.api.writes).toEqual([]);
   });
 

@@ -70,7 +70,7 @@ export async function measureRun(
   attempt: HookAttempt,
 ): Promise<HookAttemptResult> {
   const found = await findRun(ports.client, request, attempt.signal);
-  if (!('run' in found)) return ended({ phase: 'Gone', liveUid: found.liveUid });
+  if (!('run' in found)) return ended({ phase: 'Gone', ...found });
   const isAbandoned = await isAbandonedBackgroundRun(ports.client, found.run, ports.nowMs(), attempt.signal);
   const run = isAbandoned ? { ...found.run, spec: { ...found.run.spec, terminate: true } } : found.run;
   const result = isTerminal(run.status?.phase)

@@ -3,6 +3,7 @@
  * regardless of which worker wrote it.
  */
 import { keptMeasurementsOf } from '../../core/hooks/kept-measurements.ts';
+import { describeOccasion } from '../../core/hooks/occasion.ts';
 import { beginRun, isNewerRunStatus, mergeHeartbeatStatus } from '../../core/hooks/run-status.ts';
 import type { HookRun, HookRunStatus } from '../../crds/hook-run.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -10,7 +11,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { hookRuns, type ResourceType } from '../../kubernetes/resource-types.ts';
 import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
-import type { HookRunRequest } from './types.ts';
+import type { HookRunGone, HookRunRequest } from './types.ts';
 
 export type HookRunClient = Pick<KubernetesClient, 'get' | 'replaceStatus'>;
 
@@ -18,7 +19,7 @@ const HOOK_RUNS = hookRuns as ResourceType<HookRun>;
 const MAX_WRITE_ATTEMPTS = 4;
 
 /** The requested run, or else the UID of another run with its name. A terminating run counts as absent. */
-export type FoundRun = { run: HookRun } | { liveUid: string | undefined };
+export type FoundRun = { run: HookRun } | Omit<HookRunGone, 'phase'>;
 
 /** @throws ApiError for any error except NotFound. */
 export async function findRun(
@@ -28,7 +29,7 @@ export async function findRun(
 ): Promise<FoundRun> {
   const run = await findObject(client, HOOK_RUNS, { namespace, name }, { signal });
   if (run === undefined || run.metadata.deletionTimestamp !== undefined) return { liveUid: undefined };
-  return run.metadata.uid === uid ? { run } : { liveUid: run.metadata.uid };
+  return run.metadata.uid === uid ? { run } : { liveUid: run.metadata.uid, occasion: describeOccasion(run) };
 }
 
 /** The run after a write. `won` is false if another writer's more advanced status was kept. */

@@ -1,4 +1,5 @@
 /** Payloads between the HookRun workflow and its activities. They hold only what core/hooks/recorded-status.ts lets through. */
+import type { HookOccasion } from '../../core/hooks/occasion.ts';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 
 export interface HookRunRequest {
@@ -25,6 +26,8 @@ export type HookRunOutcome = HookRunGone | HookRunProgress | FinishedHookRun;
 export interface HookRunGone {
   phase: 'Gone';
   liveUid?: string;
+  /** That of the other run. */
+  occasion?: HookOccasion;
 }
 
 /** A progress report for an unfinished run. The workflow passes `shown` back in its next request. */
@@ -60,6 +63,7 @@ export interface FinishedHookRun {
   metrics?: MetricProgress[];
   /** From `describeMeasured`. Absent in the histories of 0.5.0 and earlier. */
   measured?: string[];
+  finishedAtMs?: number;
   /** When the run's TTL expires, in ISO 8601. */
   deleteAt?: string;
 }

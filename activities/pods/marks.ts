@@ -65,7 +65,9 @@ function buildRunForMark(
   { workload, input }: MoveSources,
 ): { hookRun: HookRun } | { message: string } {
   const template = input.hookTemplates[item.template];
-  const built = template && buildHookRunForMark(pod, item.mark, { workload, template, revisions: input.revisions });
+  const built =
+    template &&
+    buildHookRunForMark(pod, item.mark, { workload, template, revisions: input.revisions, reason: item.reason });
   return built ?? { message: `HookTemplate ${item.template} does not exist.` };
 }
 

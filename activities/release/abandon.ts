@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { planCommands } from '../../core/release/member-commands.ts';
 import type { ClusterState, Member, ReleaseKey } from '../../core/release/types.ts';
 import { formatRfc3339 } from '../../core/util/timestamps.ts';
+import { truncateText } from '../../core/util/truncate.ts';
 import type { ReleaseCluster } from '../../crds/release/release.ts';
 import { sendCommands } from './apply-plan.ts';
 import { connect, type ReleasePorts, readMembers } from './ports.ts';
@@ -27,8 +28,11 @@ export async function abandonMembers(
   specClusters: ReleaseCluster[],
   signal: AbortSignal,
 ): Promise<string[]> {
-  const reason = `release ${namespace}/${name} was deleted at ${formatRfc3339(ports.nowMs())}`;
-  const isUntold = (member: Member): boolean => needsNotice(member, reason);
+  const time = formatRfc3339(ports.nowMs());
+  // The Release is gone, so the version is the one that the member waits with.
+  const reasonOf = ({ version }: Member): string =>
+    `release ${namespace}/${name}${version === undefined ? '' : `, version ${truncateText(version, 64)},`} was deleted at ${time}`;
+  const isUntold = (member: Member): boolean => needsNotice(member, reasonOf(member));
   let fewest = { count: Number.POSITIVE_INFINITY, atMs: ports.nowMs() };
   for (;;) {
     const nowMs = ports.nowMs();
@@ -43,7 +47,10 @@ export async function abandonMembers(
     if (left.length < fewest.count) fewest = { count: left.length, atMs: nowMs };
     if (left.length === 0 || nowMs - fewest.atMs > NO_PROGRESS_MS) return left.slice(0, MAX_LISTED);
     const orders = members.filter(isUntold).map((member) => ({ member, verb: 'abandon' as const }));
-    await sendCommands(clusters, planCommands(orders, { release: name, reason, nowMs }), signal);
+    const commands = [...Map.groupBy(orders, ({ member }) => reasonOf(member))].flatMap(([reason, each]) =>
+      planCommands(each, { release: name, reason, nowMs }),
+    );
+    await sendCommands(clusters, commands, signal);
     await delay(POLL_MS, undefined, { signal });
     const successor = ports.releases.get({ namespace, name });
     if (successor !== undefined && successor.metadata.deletionTimestamp === undefined) return [];

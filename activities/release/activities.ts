@@ -11,7 +11,7 @@ function heartbeating<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> 
 }
 
 export const createReleaseActivities = (ports: ReleasePorts): ReleaseActivities => ({
-  syncRelease: (key) => heartbeating((signal) => syncRelease(ports, key, signal)),
+  syncRelease: (key, cursor) => heartbeating((signal) => syncRelease(ports, key, signal, cursor)),
   applyReleaseCommand: (key, command) => heartbeating((signal) => storeCommand(ports, key, command, signal)),
   abandonMembers: (key, clusters) => heartbeating((signal) => abandonMembers(ports, key, clusters, signal)),
 });

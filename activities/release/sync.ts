@@ -1,11 +1,13 @@
 /** Implements `syncRelease` and `applyReleaseCommand`. Both read the Release from the API server, and members from caches. */
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { restoreBareFields } from '../../core/release/bare-fields.ts';
 import { applyReleaseCommand, type ReleaseCommand } from '../../core/release/commands.ts';
 import { renderReleaseDetails } from '../../core/release/details.ts';
+import { listReleaseNotes } from '../../core/release/notes.ts';
 import { planRelease, type ReleasePlan } from '../../core/release/planner.ts';
-import type { ReleaseKey } from '../../core/release/types.ts';
+import type { NoteCursor, ReleaseKey } from '../../core/release/types.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
 import { releases } from '../../kubernetes/resource-types.ts';
@@ -21,11 +23,20 @@ const UNDECIDED_TIMEOUT_MS = 3_000;
 const POLL_MS = 100;
 
 /** @throws ApiError (retryable). */
-export function syncRelease(ports: ReleasePorts, key: ReleaseKey, signal: AbortSignal): Promise<ReleaseReport | null> {
+export function syncRelease(
+  ports: ReleasePorts,
+  key: ReleaseKey,
+  signal: AbortSignal,
+  cursor?: NoteCursor,
+): Promise<ReleaseReport | null> {
   return withRelease(ports, key, signal, async (release) => {
-    const plan = planRelease(readInput(ports, release));
+    const input = readInput(ports, release);
+    const plan = planRelease(input);
     const stored = await performActions(ports, await storeStatus(ports, release, plan, signal), plan, signal);
-    return toReport(stored, plan);
+    if (cursor === undefined) return toReport(stored, plan);
+    const next = listReleaseNotes(stored, input.clusters, cursor);
+    const isMoved = !isDeepStrictEqual(next.cursor, cursor);
+    return { ...toReport(stored, plan), notes: next.notes, ...(isMoved && { cursor: next.cursor }) };
   });
 }
 

@@ -1,5 +1,5 @@
 import type { ReleaseCommand } from '../../core/release/commands.ts';
-import type { ReleaseKey } from '../../core/release/types.ts';
+import type { NoteCursor, ReleaseKey } from '../../core/release/types.ts';
 import type { ReleaseCluster } from '../../crds/release/release.ts';
 import type { ReleaseStatus } from '../../crds/release/status.ts';
 
@@ -7,9 +7,11 @@ export interface ReleaseArgs {
   key: ReleaseKey;
   /** Those of the spec. A deleted Release no longer tells where its members are. */
   clusters: ReleaseCluster[];
+  /** Absent if 0.5.0 or an earlier release started the run. */
+  cursor?: NoteCursor;
 }
 
-/** What the workflow shows and waits for. It has no member lists, so its size does not depend on their number. */
+/** What the workflow shows and waits for. Its lists are bounded, whatever the number of members. */
 export interface ReleaseReport extends Pick<ReleaseStatus, 'version' | 'phase'> {
   reason: string;
   message: string;
@@ -20,12 +22,16 @@ export interface ReleaseReport extends Pick<ReleaseStatus, 'version' | 'phase'> 
   changes: string[];
   /** Markdown for the Temporal UI. */
   details: string;
+  /** What happened after the sync's cursor. Absent in the histories of 0.5.0 and earlier. */
+  notes?: string[];
+  /** Absent if it is unchanged. */
+  cursor?: NoteCursor;
   clusters: ReleaseCluster[];
 }
 
 export interface ReleaseActivities {
   /** Returns null if the Release is gone. */
-  syncRelease(key: ReleaseKey): Promise<ReleaseReport | null>;
+  syncRelease(key: ReleaseKey, cursor?: NoteCursor): Promise<ReleaseReport | null>;
   applyReleaseCommand(key: ReleaseKey, command: ReleaseCommand): Promise<{ response: string } | { rejection: string }>;
   /** Tells the members that have an open rollout. Returns what could not be told. */
   abandonMembers(key: ReleaseKey, clusters: ReleaseCluster[]): Promise<string[]>;

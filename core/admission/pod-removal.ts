@@ -23,6 +23,8 @@ export interface RemovalInput {
   workloadRun?: HookRun;
   /** The run that `removalRunName` names. */
   removalRun?: HookRun;
+  /** The request and its user, in words. */
+  cause?: string;
   /** How long a result counts. Players may have joined since an older one. */
   resultValidMs: number;
   nowMs: number;
@@ -79,7 +81,7 @@ function startRun(input: RemovalInput, failed?: HookRun): RemovalDecision {
   const { pod, workload, hook, template } = input;
   const fix = `Fix ${workload.kind} ${workload.metadata.name}, ${getHookPath('predelete')}`;
   if (template === undefined) return refuse(`${fix}.templateName: HookTemplate "${hook.templateName}" does not exist.`);
-  const built = buildRemovalRun(pod, hook, template);
+  const built = buildRemovalRun(pod, hook, template, input.cause);
   if ('unresolved' in built) return refuse(`${fix}.args: ${built.message}`);
   const { hookRun } = built;
   const again = failed === undefined ? '' : ` again, after it ended as ${failed.status?.phase}`;

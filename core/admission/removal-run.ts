@@ -31,12 +31,13 @@ export const removalRunName = (pod: Pod, { templateName }: HookStep): string =>
   lifecycleRunName({ ...purposeOf(pod), templateName });
 
 /** The pod owns the run. It is therefore deleted with the pod, and the workload's own cleanup does not see it. */
-export function buildRemovalRun(pod: Pod, hook: HookStep, template: HookTemplate): BuiltHookRun {
+export function buildRemovalRun(pod: Pod, hook: HookStep, template: HookTemplate, cause?: string): BuiltHookRun {
   const built = buildHookRun({
     template,
     step: { ...hook, ttlSecondsAfterFinished: REMOVAL_RUN_TTL_SECONDS },
     owner: pod,
     purpose: purposeOf(pod),
+    cause,
     builtIns: podArguments(pod),
   });
   if ('unresolved' in built) return built;

@@ -34,6 +34,9 @@ import {
 /** Comma-separated arguments that the template does not declare. The run reports them in its status message. */
 export const DROPPED_ARGUMENTS_ANNOTATION = 'holdfast.dev/dropped-arguments';
 
+/** What asked for the run, in words, for its page in Temporal's UI. */
+export const CAUSE_ANNOTATION = 'holdfast.dev/cause';
+
 /** Values of the label `hookrun-type`. */
 export type HookRunType =
   | 'canary-step'
@@ -63,6 +66,8 @@ export interface BuildHookRunOptions {
   /** The workload. It is set as the controller owner, so its runs are garbage collected with it. */
   owner: KubernetesObject & { metadata: { uid?: string } };
   purpose: HookRunPurpose;
+  /** Such as `scale-in`. Absent where the labels say it all. */
+  cause?: string;
   /** From `podArguments`. Absent for a canary step. */
   builtIns?: readonly GivenArgument[];
   /** From `rolloutArguments`. Absent for a lifecycle hook. */
@@ -121,13 +126,17 @@ function hookRunName(purpose: HookRunPurpose, templateName: string): string {
 }
 
 function assemble(
-  { template, step, owner, purpose }: BuildHookRunOptions,
+  { template, step, owner, purpose, cause }: BuildHookRunOptions,
   args: GivenArgument[],
   dropped: string[],
 ): HookRun {
   const { metrics, policy } = template.spec;
   const activeDeadlineSeconds = step.activeDeadlineSeconds ?? template.spec.activeDeadlineSeconds;
   const ttlSecondsAfterFinished = step.ttlSecondsAfterFinished ?? template.spec.ttlSecondsAfterFinished;
+  const annotations = {
+    ...(cause !== undefined && { [CAUSE_ANNOTATION]: cause }),
+    ...(dropped.length > 0 && { [DROPPED_ARGUMENTS_ANNOTATION]: dropped.join(',') }),
+  };
   return {
     apiVersion: API_VERSION,
     kind: HOOK_RUN.kind,
@@ -135,7 +144,7 @@ function assemble(
       name: hookRunName(purpose, template.metadata.name),
       namespace: owner.metadata.namespace,
       labels: buildLabels(purpose),
-      ...(dropped.length > 0 && { annotations: { [DROPPED_ARGUMENTS_ANNOTATION]: dropped.join(',') } }),
+      ...(Object.keys(annotations).length > 0 && { annotations }),
       ownerReferences: [controllerReferenceTo(owner)],
     },
     spec: {

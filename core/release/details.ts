@@ -1,6 +1,6 @@
 /** Renders the stages and commands of a Release as Markdown, for the "current details" in the Temporal UI. */
 import type { Release } from '../../crds/release/release.ts';
-import { escapeCell } from '../rollout/details.ts';
+import { quote } from '../audit/text.ts';
 
 const MAX_COMMAND_ROWS = 5;
 
@@ -12,9 +12,9 @@ export function renderReleaseDetails({ status = {} }: Release): string {
   const commands = (status.log ?? [])
     .filter(({ by }) => by !== undefined)
     .slice(-MAX_COMMAND_ROWS)
-    .map(({ time, reason, by = '' }) => `- ${time} ${reason} by ${escapeCell(by)}`);
+    .map(({ time, reason, by = '' }) => `- ${time} ${reason} by ${quote(by)}`);
   return [
-    `**${status.phase}**, version ${status.version}: ${escapeCell(status.conditions?.[0]?.message ?? '')}`,
+    `**${status.phase}**, version ${quote(status.version ?? '')}: ${quote(status.conditions?.[0]?.message ?? '', 1024)}`,
     ['| step | stage | part | updated | failed |', '|---|---|---|---|---|', ...stages].join('\n'),
     commands.join('\n'),
   ].join('\n\n');

@@ -107,7 +107,7 @@ export const skipsChecks = ({ status }: Draft): boolean => status.promoted === t
 export const hasVersion = ({ release }: Draft, { version }: Member): boolean => version === release.spec.version;
 
 /** The `spec.reason` of the Commands of this version. */
-export const commandReasonOf = ({ release: { metadata, spec } }: Draft): string =>
+export const commandReasonOf = ({ release: { metadata, spec } }: Pick<Draft, 'release'>): string =>
   `release ${metadata.namespace}/${metadata.name}, version ${spec.version}`;
 
 export const timeOf = ({ nowMs }: Pick<Draft, 'nowMs'>): string => formatRfc3339(nowMs);

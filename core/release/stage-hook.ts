@@ -41,7 +41,8 @@ function build(draft: Draft, { index, spec }: StageDraft, step: HookStep, name: 
     StageName: spec.name,
   });
   const purpose = { type: 'release', name, attempt: status.hookRuns ?? 0 } as const;
-  const built = buildHookRun({ template, step, owner, purpose, defaults });
+  const cause = `stage ${spec.name} of version ${owner.spec.version}`;
+  const built = buildHookRun({ template, step, owner, purpose, cause, defaults });
   return 'unresolved' in built ? `${field}.args: ${built.message}` : built.hookRun;
 }
 

@@ -124,3 +124,24 @@ export interface MemberCommand {
   release: string;
   spec: Omit<CommandSpec, 'user'> & { notAfter: string };
 }
+
+/** What the workflow of a Release has noted so far. */
+export interface NoteCursor {
+  /** When it began to take notes. */
+  sinceMs: number;
+  /** The last entry of `status.log`: its time, and how many entries had that time. */
+  log?: { time: string; count: number };
+  /** The version that `members` and `isFull` are about. */
+  version?: string;
+  members?: NotedMember[];
+  /** A note has said that members are left out. */
+  isFull?: boolean;
+}
+
+export interface NotedMember {
+  member: string;
+  /** Hashes that identify its run, and the revision that this run rolls out. A VM has no revision. */
+  run: string;
+  revision?: string;
+  outcome?: 'Completed' | 'Aborted' | 'Superseded' | 'Gone' | 'Failed';
+}

@@ -1,6 +1,9 @@
 /** The interface between the admission server and its plugins. */
 import { z } from 'zod';
 import { DOCTOR_PROBE } from '../../core/admission/doctor-probe.ts';
+import { truncateText } from '../../core/util/truncate.ts';
+
+const MAX_USER_LENGTH = 150;
 
 /** The fields of an admission.k8s.io/v1 AdmissionRequest that plugins use. */
 export const admissionRequestSchema = z.object({
@@ -9,6 +12,7 @@ export const admissionRequestSchema = z.object({
   subResource: z.string().optional(),
   namespace: z.string().optional(),
   dryRun: z.boolean().optional(),
+  userInfo: z.object({ username: z.string().optional() }).optional(),
   object: z.looseObject({}).nullish(),
   oldObject: z.looseObject({}).nullish(),
 });
@@ -26,6 +30,13 @@ export type AdmissionPlugin = (request: AdmissionRequest, signal: AbortSignal) =
 export const ALLOWED: Verdict = { allowed: true };
 
 export const isEviction = ({ subResource }: AdmissionRequest): boolean => subResource === 'eviction';
+
+/** The server does not authenticate its caller, so it cannot tell that the API server has named the user. */
+export function describeRemoval(request: AdmissionRequest): string {
+  const what = isEviction(request) ? 'an eviction' : 'a deletion';
+  const user = request.userInfo?.username;
+  return user ? `${what} by ${truncateText(user, MAX_USER_LENGTH)} (not verified)` : what;
+}
 
 /** An Eviction, or the pod of a deletion. The request itself has no name if it deletes a collection. */
 const targetSchema = z.object({

@@ -29,7 +29,15 @@ import type { PatchBody } from '../../kubernetes/patches.ts';
 import { hookRuns, hookTemplates, leases, namespaces, nodes, pods } from '../../kubernetes/resource-types.ts';
 import type { AdmissionConfig } from './config.ts';
 import { findPodOnDrainingNode, findTargetPod, NodeUnknownError } from './draining-node.ts';
-import { type AdmissionPlugin, ALLOWED, isEviction, readTarget, type Target, type Verdict } from './plugin.ts';
+import {
+  type AdmissionPlugin,
+  ALLOWED,
+  describeRemoval,
+  isEviction,
+  readTarget,
+  type Target,
+  type Verdict,
+} from './plugin.ts';
 import { ReviewTimeoutError, runWithTimeout } from './timeout.ts';
 
 export interface PodRemovalPorts
@@ -50,7 +58,7 @@ export function createPodRemovalPlugin(ports: PodRemovalPorts): AdmissionPlugin 
   let failing: { sinceMs: number; lastMs: number } | undefined;
   return async (request) => {
     if (!ports.isEnforcing || (ports.removalScope === 'drains' && !isEviction(request))) return ALLOWED;
-    const target = readTarget(request);
+    const target = { ...readTarget(request), cause: describeRemoval(request) };
     try {
       const verdict = await runWithTimeout((signal) => decide(ports, target, signal), DECISION_MS);
       failing = undefined;
@@ -70,15 +78,21 @@ export function createPodRemovalPlugin(ports: PodRemovalPorts): AdmissionPlugin 
 
 interface Review {
   isDryRun: boolean;
+  cause: string;
   signal: AbortSignal;
 }
 
 /** Starts over if the pod changes before it is retired, because that change may be a claim. */
-async function decide(ports: PodRemovalPorts, target: Target, signal: AbortSignal, attempt = 1): Promise<Verdict> {
+async function decide(
+  ports: PodRemovalPorts,
+  target: Target & Pick<Review, 'cause'>,
+  signal: AbortSignal,
+  attempt = 1,
+): Promise<Verdict> {
   const { pod, node } = (await findPodInScope(ports, target, signal)) ?? {};
   const protection = pod && (await findProtection(ports, pod, node, signal));
   if (pod === undefined || protection === undefined) return ALLOWED;
-  const review = { isDryRun: target.isDryRun, signal };
+  const review = { isDryRun: target.isDryRun, cause: target.cause, signal };
   const { workload, hook } = protection;
   if (protection.isHeldByClaim) return await judgeClaim(ports, pod, review);
   if (protection.mustRetire && !review.isDryRun) {
@@ -168,7 +182,7 @@ async function judgeClaim(ports: PodRemovalPorts, pod: Pod, { isDryRun, signal }
 async function judgeHook(
   ports: PodRemovalPorts,
   protection: Pick<RemovalInput, 'pod' | 'workload' | 'hook'>,
-  { isDryRun, signal }: Review,
+  { isDryRun, cause, signal }: Review,
 ): Promise<Verdict> {
   const { client, nowMs, resultValidMs, temporalNamespace } = ports;
   const { pod, hook } = protection;
@@ -187,7 +201,7 @@ async function judgeHook(
   // The run of a scale-in or an update waits for Temporal, which may wait for this drain. A removal run does not.
   const workloadRun = outage === 'temporal' && markedRun?.status?.phase !== 'Successful' ? undefined : markedRun;
   const settings = { resultValidMs, temporalNamespace, nowMs: nowMs() };
-  const decision = decideRemoval({ ...protection, template, workloadRun, removalRun, ...settings });
+  const decision = decideRemoval({ ...protection, template, workloadRun, removalRun, cause, ...settings });
   if (decision.action === 'allow' || (await isNamespaceTerminating(ports, namespace, signal))) return ALLOWED;
   if (isDryRun)
     return { allowed: true, warning: `Pod ${pod.metadata.name} would have to pass its pre-delete hook first.` };

@@ -1,6 +1,7 @@
 /** A HookRun has a workflow until it has a result, or until it expires. */
 import type { Ports, Stores } from '../../activities/ports.ts';
 import { expiresAtMs } from '../../core/hooks/expiry.ts';
+import { describeOccasion } from '../../core/hooks/occasion.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { isHookRunUnattended } from '../../core/hooks/schedule.ts';
 import { restoreName } from '../../core/util/workflow-id.ts';
@@ -8,12 +9,13 @@ import { HOOK_RUN } from '../../crds/api.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { StoreChange } from '../../kubernetes/store-reader.ts';
 import { HOOK_RUN_WORKFLOW, hookRunStart } from '../../workflows/hooks/start.ts';
-import { hookRunId, type ObjectKey } from '../../workflows/ids.ts';
+import { hookRunId, type ObjectKey, workloadId } from '../../workflows/ids.ts';
 import { buildWake, type Controller, type StartDecision } from '../dispatch/controller.ts';
 import { hasChanged } from '../dispatch/predicates.ts';
 import type { EventQueue } from '../dispatch/work-queue.ts';
 import { WorkflowIds } from '../dispatch/workflow-ids.ts';
 import { workloadProjection } from '../workload/projections.ts';
+import { findHookOwner, renderHookDetails } from './details.ts';
 import { findAwaitingWorkload, findUnreportedStepRuns, getStepOwner, listAwaitedRuns } from './step-runs.ts';
 
 const IDS = new WorkflowIds([HOOK_RUN.kind], ({ namespace, name }) => hookRunId(namespace, name));
@@ -59,8 +61,22 @@ function decideStart(stores: Stores, key: ObjectKey, reason: string): StartDecis
     if (isFinishedWithoutTtl(run)) return 'skip';
   }
   const { uid = '', generation } = run?.metadata ?? {};
-  const { args, staticSummary } = hookRunStart({ ...ref, uid, generation, step: awaiting ?? getStepOwner(run) });
-  return { args, wake: buildWake(run, reason), summary: staticSummary };
+  const step = awaiting ?? getStepOwner(run);
+  const { args, staticSummary } = hookRunStart({
+    ...ref,
+    uid,
+    generation,
+    step,
+    occasion: run && describeOccasion(run),
+  });
+  const owner = run ? findHookOwner(stores, run) : step && { ...step, namespace: ref.namespace };
+  return {
+    args,
+    wake: buildWake(run, reason),
+    summary: staticSummary,
+    details: run && renderHookDetails(run, owner),
+    workload: owner && workloadId(owner),
+  };
 }
 
 /** A finished HookRun with a TTL still needs its workflow, which deletes the HookRun when it expires. */

@@ -3,6 +3,7 @@ import { NAMESPACE_INDEX } from '../../activities/ports.ts';
 import { keyOf, type ReleasePorts, readInput } from '../../activities/release/ports.ts';
 import type { ReleaseArgs } from '../../activities/release/types.ts';
 import { formatErrorLine } from '../../core/errors.ts';
+import { startCursor } from '../../core/release/notes.ts';
 import { hasActions, planRelease } from '../../core/release/planner.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
 import { RELEASE } from '../../crds/api.ts';
@@ -36,7 +37,8 @@ export function createReleaseController(ports: ReleasePorts): Controller {
       start({ namespace, name }, { key, reason }) {
         const release = ports.releases.get({ namespace, name });
         const clusters = (release ? release.spec.clusters : deleted.get(key)) ?? [];
-        const args: ReleaseArgs = { key: { namespace, name }, clusters };
+        const cursor = release && startCursor(release.status ?? {}, ports.nowMs());
+        const args: ReleaseArgs = { key: { namespace, name }, clusters, cursor };
         const summary = `Release ${namespace}/${name}`;
         return { args: [args], wake: buildWake(release, reason), summary, workload: key };
       },

@@ -23,10 +23,13 @@ import type {
   MetricProgress,
   ReportedHookProgress,
 } from '../../activities/hooks/types.ts';
+import { quote } from '../../core/audit/text.ts';
 import type { Finished, Wake } from '../../core/rollout/messages.ts';
+import { takesNotes, writeNote } from '../audit/notes.ts';
 import { type ObjectKey, rolloutId } from '../ids.ts';
 import { finished, wake } from '../messages.ts';
 import { HOOK_QUEUE } from '../queues.ts';
+import { listDeletionNotes, listResultNotes } from './notes.ts';
 import type { HookRunInput } from './start.ts';
 
 /** An attempt ends by itself after 30 minutes. The heartbeat timeout detects a dead worker. */
@@ -57,13 +60,16 @@ export async function hookRun(input: HookRunInput): Promise<HookRunGone | Finish
     if (outcome === undefined) continue;
     if (outcome.phase === 'Running') runner.showProgress(outcome);
     else if (outcome.phase === 'Gone') {
+      if (outcome.liveUid !== undefined) runner.noteEnd(outcome);
       await continueIfRecreated(input, outcome);
       if (runner.result === undefined) await signalGone(input, 'it was deleted before it finished');
+      runner.noteEnd(outcome);
       setCurrentDetails(describeGone(input));
       if (!runner.hasChanged) return runner.result ?? outcome;
     } else {
       await signalResult(input, outcome);
       setCurrentDetails(describeResult(input, outcome));
+      runner.noteEnd(outcome);
       runner.result = outcome;
       if (!runner.hasChanged && outcome.deleteAt !== undefined) await expire(input, runner);
       if (!runner.hasChanged) return outcome;
@@ -77,8 +83,9 @@ async function expire(input: HookRunInput, runner: HookRunner): Promise<void> {
 }
 
 /** A new HookRun with the same name has the same workflow id, so it becomes the next run. */
-async function continueIfRecreated(input: HookRunInput, { liveUid }: HookRunGone): Promise<void> {
-  if (liveUid !== undefined) await continueAsNew<typeof hookRun>({ ...input, uid: liveUid, generation: undefined });
+async function continueIfRecreated(input: HookRunInput, { liveUid, occasion }: HookRunGone): Promise<void> {
+  if (liveUid !== undefined)
+    await continueAsNew<typeof hookRun>({ ...input, uid: liveUid, generation: undefined, occasion });
 }
 
 /** Runs the activities and cancels them when the HookRun changes. */
@@ -88,6 +95,8 @@ class HookRunner {
   #generation: number;
   #scope: CancellationScope | undefined;
   #reported: ReportedHookProgress = { state: '', untilMs: 0 };
+  #measured: string[] = [];
+  #isNoted = false;
   result: FinishedHookRun | undefined;
   /** The object changed after the current activity started. */
   hasChanged = false;
@@ -115,10 +124,23 @@ class HookRunner {
   }
 
   /** Updates the UI. The next activity gets `shown`, so that it returns only for new progress. */
-  showProgress({ metrics, shown }: HookRunProgress): void {
+  showProgress({ metrics, measured = [], shown }: HookRunProgress): void {
+    this.#measured = measured;
     this.#reported = shown;
     setCurrentDetails(describeMeasuring(this.#input, metrics));
     this.#checkHistoryLength();
+  }
+
+  /** Only the first end counts: a HookRun with a result is read again when it changes, and is deleted later. */
+  noteEnd(end: HookRunGone | FinishedHookRun): void {
+    if (this.#isNoted) return;
+    this.#isNoted = true;
+    if (!takesNotes()) return;
+    const notes =
+      end.phase === 'Gone'
+        ? listDeletionNotes(this.#input, this.#measured, Date.now())
+        : listResultNotes(this.#input, end);
+    for (const note of notes) writeNote(note);
   }
 
   /** Returns the history length. If it is too long, requests continue-as-new for when the activity returns. */
@@ -195,7 +217,7 @@ function describeMeasuring({ namespace, name }: HookRunInput, metrics: readonly 
 function describeResult({ namespace, name }: HookRunInput, result: FinishedHookRun): string {
   const { phase, message, metrics = [], deleteAt } = result;
   return [
-    `HookRun \`${namespace}/${name}\`: **${phase}**${message === '' ? '' : `, ${message}`}`,
+    `HookRun \`${namespace}/${name}\`: **${phase}**${message === '' ? '' : `, ${quote(message, 1024)}`}`,
     ...tableOf(metrics),
     ...(deleteAt === undefined ? [] : [`The object will be deleted at ${deleteAt}, unless it is still in use.`]),
   ].join('\n\n');
@@ -208,7 +230,14 @@ function describeGone({ namespace, name }: HookRunInput): string {
 function tableOf(metrics: readonly MetricProgress[]): string[] {
   if (metrics.length === 0) return [];
   const rows = metrics.map(({ name, phase, measured, last }) => {
-    const cells = [name, phase, String(measured), last?.phase ?? '', last?.at ?? '', last?.message ?? ''];
+    const cells = [
+      quote(name),
+      phase,
+      String(measured),
+      last?.phase ?? '',
+      last?.at ?? '',
+      last?.message ? quote(last.message) : '',
+    ];
     return `| ${cells.map(escapeCell).join(' | ')} |`;
   });
   return [['| metric | phase | measured | last | at | |', '| --- | --- | --- | --- | --- | --- |', ...rows].join('\n')];

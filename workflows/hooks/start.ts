@@ -1,4 +1,5 @@
 /** Start options of the hookRun workflow. The dispatcher starts it with signal-with-start. */
+import type { HookOccasion } from '../../core/hooks/occasion.ts';
 import { hookRunId } from '../ids.ts';
 import { WORKFLOW_QUEUE } from '../queues.ts';
 
@@ -9,6 +10,8 @@ export interface HookRunInput {
   uid: string;
   /** The workload whose canary step waits for this HookRun, if any. */
   step?: { kind: string; name: string };
+  /** Absent if the HookRun was gone at the start, or if 0.5.0 or an earlier release started the workflow. */
+  occasion?: HookOccasion;
   /** The generation already known. A `wake` for a higher one restarts the activity. */
   generation?: number;
   /** The history length that triggers continue-as-new. Only tests set it. */

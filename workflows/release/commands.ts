@@ -7,17 +7,22 @@ import {
   uuid4,
 } from '@temporalio/workflow';
 import type { ReleaseActivities } from '../../activities/release/types.ts';
+import type { SentCommand } from '../../core/audit/sender.ts';
 import type { ReleaseCommand } from '../../core/release/commands.ts';
 import { ROLLOUT_COMMANDS, type RolloutCommand } from '../../core/rollout/types.ts';
+import { receiveCommand, withStringAsReason } from '../audit/commands.ts';
+import { takesNotes } from '../audit/notes.ts';
 import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { parseCommandInput } from '../message-validation.ts';
 import { commandSignal, commandUpdate, rejectionFailure } from '../messages.ts';
 
-type Result = Awaited<ReturnType<ReleaseActivities['applyReleaseCommand']>>;
+export type CommandResult = Awaited<ReturnType<ReleaseActivities['applyReleaseCommand']>>;
 
 export interface QueuedCommand {
-  command: ReleaseCommand;
-  resolve(result: Result): void;
+  /** A string says why the message is malformed. Such a command is queued only for its note. */
+  command: ReleaseCommand | string;
+  sent: SentCommand;
+  resolve(result: CommandResult): void;
 }
 
 interface Queue {
@@ -41,7 +46,7 @@ const KNOWN_COMMANDS = ROLLOUT_COMMANDS.join(', ');
 export function registerCommands(commands: QueuedCommand[]): void {
   const queue: Queue = { commands, lastAtMs: 0 };
   for (const verb of ROLLOUT_COMMANDS) {
-    const description = `${DESCRIPTIONS[verb]}; {by?, reason?, version?, stage?, step?, waitingFor?}, where stage is a name and step its index`;
+    const description = `${DESCRIPTIONS[verb]}; a reason as a string, or {by?, reason?, version?, stage?, step?, waitingFor?}, where stage is a name and step its index`;
     setHandler(commandSignal(verb), (message) => onSignal(queue, verb, message), { description });
     setHandler(commandUpdate(verb), (message) => onUpdate(queue, verb, message), { description });
   }
@@ -57,12 +62,14 @@ export function registerCommands(commands: QueuedCommand[]): void {
   );
 }
 
-function enqueue(queue: Queue, verb: RolloutCommand, message: unknown): Promise<Result> {
-  const input = parseCommandInput(message);
-  if (typeof input === 'string') return Promise.resolve({ rejection: input });
+function enqueue(queue: Queue, verb: RolloutCommand, message: unknown): Promise<CommandResult> {
+  const sent = receiveCommand(verb, message);
+  const input = parseCommandInput(withStringAsReason(message));
+  if (typeof input === 'string' && !takesNotes()) return Promise.resolve({ rejection: input });
   return new Promise((resolve) => {
+    if (typeof input === 'string') return void queue.commands.push({ command: input, sent, resolve });
     queue.lastAtMs = Math.max(queue.lastAtMs + 1, Date.now());
-    queue.commands.push({ command: { id: uuid4(), atMs: queue.lastAtMs, verb, input }, resolve });
+    queue.commands.push({ command: { id: uuid4(), atMs: queue.lastAtMs, verb, input }, sent, resolve });
   });
 }
 

@@ -15,13 +15,17 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import type { ReleaseActivities, ReleaseArgs, ReleaseReport } from '../../activities/release/types.ts';
+import type { SentCommand } from '../../core/audit/sender.ts';
+import { quote } from '../../core/audit/text.ts';
 import type { ReleaseKey } from '../../core/release/types.ts';
 import type { Wait } from '../../core/rollout/next-action.ts';
+import { noteCommand } from '../audit/commands.ts';
+import { takesNotes, writeNote } from '../audit/notes.ts';
 import { wake } from '../messages.ts';
 import { RELEASE_QUEUE } from '../queues.ts';
 import { pausedAttribute, phaseAttribute, stepAttribute } from '../search-attributes.ts';
 import { StepTimer } from '../step-timer.ts';
-import { type QueuedCommand, registerCommands } from './commands.ts';
+import { type CommandResult, type QueuedCommand, registerCommands } from './commands.ts';
 
 const activities = proxyActivities<ReleaseActivities>({
   taskQueue: RELEASE_QUEUE,
@@ -45,12 +49,15 @@ class ReleaseLoop {
   readonly #commands: QueuedCommand[] = [];
   readonly #timer = new StepTimer();
   #clusters: ReleaseArgs['clusters'];
+  #cursor: ReleaseArgs['cursor'];
+  #isDeleted = false;
   #needsSync = false;
   #attributes = '';
 
-  constructor({ key, clusters }: ReleaseArgs) {
+  constructor({ key, clusters, cursor }: ReleaseArgs) {
     this.#key = key;
     this.#clusters = clusters;
+    this.#cursor = cursor;
     setHandler(wake, () => {
       this.#needsSync = true;
     });
@@ -61,9 +68,9 @@ class ReleaseLoop {
     for (;;) {
       await this.#applyCommands();
       if (workflowInfo().historyLength > EVENTS_PER_RUN && (await this.#isQuiet()))
-        await continueAsNew<typeof release>({ key: this.#key, clusters: this.#clusters });
+        await continueAsNew<typeof release>({ key: this.#key, clusters: this.#clusters, cursor: this.#cursor });
       this.#needsSync = false;
-      const report = await activities.syncRelease(this.#key);
+      const report = await this.#sync();
       this.#timer.set(report ? timerFor(report) : undefined);
       if (report === null) {
         await this.#abandonMembers();
@@ -78,10 +85,28 @@ class ReleaseLoop {
 
   async #applyCommands(): Promise<void> {
     for (let next = this.#commands.shift(); next !== undefined; next = this.#commands.shift()) {
-      const { verb, input } = next.command;
-      const summary = `${verb} by ${input.by ?? 'a command'}`.slice(0, 90);
-      next.resolve(await activities.applyReleaseCommand.executeWithOptions({ summary }, [this.#key, next.command]));
+      const { command, sent } = next;
+      const summary = `store the command ${sent.verb}`;
+      const result =
+        typeof command === 'string'
+          ? { rejection: command }
+          : await activities.applyReleaseCommand.executeWithOptions({ summary }, [this.#key, command]);
+      // Before the response, because a Command that is marked as rejected no longer proves its sender.
+      if (takesNotes()) await noteOutcome(sent, result);
+      next.resolve(result);
     }
+  }
+
+  async #sync(): Promise<ReleaseReport | null> {
+    const cursor = this.#cursor ?? { sinceMs: Date.now() };
+    const report = await activities.syncRelease(this.#key, cursor);
+    // Only a report with notes is from a release that has read the cursor.
+    if (report?.notes !== undefined) this.#cursor = report.cursor ?? cursor;
+    const isNewlyDeleted = report === null && !this.#isDeleted;
+    this.#isDeleted = report === null;
+    const notes = isNewlyDeleted ? ['the Release was deleted'] : (report?.notes ?? []);
+    if (notes.length > 0 && takesNotes()) for (const note of notes) writeNote(note);
+    return report;
   }
 
   /** Waits until every command has its response. Returns false if another one arrives first. */
@@ -109,9 +134,23 @@ class ReleaseLoop {
   }
 }
 
+async function noteOutcome(sent: SentCommand, result: CommandResult): Promise<void> {
+  if ('response' in result) {
+    await noteCommand(sent);
+    writeNote(`result of ${sent.verb}: ${quote(result.response)}`);
+    return;
+  }
+  await noteCommand(sent, `rejected ${sent.verb}`);
+  writeNote(`${sent.verb} was rejected: ${quote(result.rejection)}`);
+}
+
 /** A timer also runs for a wait without an end, because it draws a bar in the UI timeline. */
 function timerFor({ version, phase, reason, stageIndex, untilMs }: ReleaseReport): Wait | undefined {
   if (phase === 'Completed') return undefined;
-  const summary = `${version}, stage ${stageIndex}: ${reason}`;
-  return { key: summary, summary, untilMs: untilMs && Math.max(untilMs, Date.now() + MIN_TIMER_MS) };
+  const summary = `version ${quote(version ?? '')}, stage ${stageIndex}: ${reason}`;
+  return {
+    key: `${version}, stage ${stageIndex}: ${reason}`,
+    summary,
+    untilMs: untilMs && Math.max(untilMs, Date.now() + MIN_TIMER_MS),
+  };
 }

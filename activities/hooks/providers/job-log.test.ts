@@ -12,7 +12,11 @@ fixture.secrets.game = { token: SECRET };
 const reference = { name: 'TOKEN', valueFrom: { secretKeyRef: { name: 'game', key: 'token' } } };
 const job = {
   metadata: { name: 'migrate', namespace: 'default' },
-  spec: { template: { spec: { containers: [{ name: 'c', image: 'i', env: [reference] }] } } },
+  spec: {
+    template: {
+      spec: { containers: [{ name: 'c', image: 'i', env: [reference, { name: 'DB', value: 'db.internal' }] }] },
+    },
+  },
 } as unknown as Job;
 
 /** Truncates the log at `limitBytes` like a kubelet, even in the middle of a character. */
@@ -41,6 +45,10 @@ it.each<[string, string]>([
 it('includes the last line of an untruncated log', async () => {
   expect(await describeLog(`a\n${SECRET}\n\nlast`)).toBe('log: a | *** | last');
   expect(await describeLog(`${'ä'.repeat(8_100)}\nlast`)).toMatch(/^log: …ä+ \| last$/);
+});
+
+it("puts a variable's name in place of its value", async () => {
+  expect(await describeLog('db.internal refused the connection')).toBe('log: $DB refused the connection');
 });
 
 it('distinguishes a single truncated line from an empty log', async () => {

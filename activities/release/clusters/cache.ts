@@ -132,6 +132,5 @@ function trimCommand(command: Command): Command {
   return {
     ...command,
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp, labels },
-    status: command.status && { ...command.status, deliveries: undefined },
   };
 }

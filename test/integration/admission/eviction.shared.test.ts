@@ -1,7 +1,9 @@
 /** The main paths of the admission server. The full tier has the other plugins, the exemptions and the outages. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { STATE_LABEL } from '../../../crds/api.ts';
+import { workloadAttribute } from '../../../workflows/search-attributes.ts';
 import { eventually } from '../../support/eventually.ts';
+import { readNotes } from '../../support/notes.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { CORDONED_NODES } from '../../support/shared-stack.ts';
 import { HookTarget } from '../hooks/hook-target.ts';
@@ -51,7 +53,17 @@ test('an eviction waits for the pre-delete hook', async () => {
   const game = await createGame(installation, target, cluster.namespace);
   expect(await game.evict()).toMatchObject({ status: 429 });
   game.setPlayers(0);
-  await game.untilRun('Successful');
+  const { metadata } = await game.untilRun('Successful');
+  const workflow = cluster.temporal.workflow.getHandle(`hookrun/${cluster.namespace}/${metadata.name}`);
+  await expect
+    .poll(() => readNotes(workflow))
+    .toEqual([
+      expect.stringMatching(/^asked for by `an eviction by \S+ \(not verified\)`$/),
+      expect.stringContaining('metric `players` Successful: measured `0`'),
+      expect.stringContaining(`, pre-delete hook of pod \`${game.name}\``),
+    ]);
+  const { typedSearchAttributes } = await workflow.describe();
+  expect(typedSearchAttributes.get(workloadAttribute)).toBe(`gamedeployment/${cluster.namespace}/game`);
   expect(await game.evict()).toMatchObject({ status: 201 });
 });
 

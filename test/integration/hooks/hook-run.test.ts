@@ -5,6 +5,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Metric } from '../../../crds/metric.ts';
 import { eventually } from '../../support/eventually.ts';
+import { readNotes } from '../../support/notes.ts';
 import { NAMESPACE } from '../../support/test-cluster.ts';
 import { HookFixture } from './fixture.ts';
 import { extractHistoryText } from './history-text.ts';
@@ -67,6 +68,13 @@ describe('the result of a HookRun', () => {
       message: 'webtest is 12, must be above 30',
     });
     expect((await fixture.read('fails')).status?.metricResults?.[0]?.measurements?.[0]?.value).toBe('12');
+    expect(await readNotes(handle)).toEqual([
+      'metric `webtest` Failed: measured `12`, against successCondition `asInt(result) > 30`',
+      'Failed, HookRun `fails`: `webtest is 12, must be above 30`',
+    ]);
+    // The notes are written in the task that closes the run, so they add no task.
+    const events = (await handle.fetchHistory()).events ?? [];
+    expect(events.filter((event) => event.workflowTaskCompletedEventAttributes)).toHaveLength(2);
     await fixture.replay(handle);
   });
 
@@ -128,7 +136,7 @@ describe('user actions', () => {
     );
     expect(described).toContain('webtest is 12, must be above 30; measured once so far');
     expect(await fixture.temporal('workflow', 'metadata', '-w', handle.workflowId)).toContain(
-      '| webtest | Running | 1 |',
+      '| `webtest` | Running | 1 |',
     );
     const line = /hour\s+Running\s+webtest\s+12\s+(\S+)/.exec(await fixture.kubectl('get', 'hookruns', 'hour'));
     expect(Date.parse(line?.[1] ?? '')).toBeGreaterThan(Date.parse(status?.startedAt ?? '') + 3_000_000);
@@ -147,6 +155,7 @@ describe('user actions', () => {
     await fixture.kubectl('delete', 'hookrun', 'deleted');
     await fixture.wake('deleted', 'deleted', run);
     expect(await handle.result()).toEqual({ phase: 'Gone' });
+    expect((await readNotes(handle)).at(-1)).toBe('Deleted without a result, HookRun `deleted`');
   });
 
   test('signals the rollout when the HookRun of a canary step is deleted', async () => {
@@ -191,6 +200,7 @@ describe('user actions', () => {
     await fixture.create('twice', { metrics: [metric('/second')] });
     await fixture.wake('twice', 'added');
     expect(await first.result()).toMatchObject({ phase: 'Successful', name: 'twice' });
+    expect((await readNotes(first)).at(-1)).toMatch(/^Successful after \d+[sm], HookRun `twice`$/);
     expect((await fixture.read('twice')).metadata.uid).not.toBe(old.metadata.uid);
     expect(fixture.target.requestCount('/second')).toBe(1);
   });

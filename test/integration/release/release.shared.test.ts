@@ -1,6 +1,7 @@
 /** The main path of a Release, with the controller's own permissions. The full tier has the order, faults and clusters. */
 import { expect, test } from 'vitest';
 import { eventually } from '../../support/eventually.ts';
+import { readNotes } from '../../support/notes.ts';
 import { useSharedOperator } from '../../support/shared-operator.ts';
 import { aMember, aRelease, listOf, readImages, ringStage, serveCheck, untilRelease } from './fixture.ts';
 
@@ -56,4 +57,32 @@ test('a bad version is undone in the first stage, and a good one passes all stag
     /world.*was deleted/.test(await cluster.kubectl('get', 'events', '--field-selector=reason=ReleaseDeleted')),
   );
   await untilImages('3', '3');
+  await expectNotes();
 });
+
+async function expectNotes(): Promise<void> {
+  const { namespace, temporal } = cluster;
+  const workflowId = `release/${namespace}/shards`;
+  const notes = await readNotes(temporal.workflow.getHandle(workflowId));
+  const versions = notes.filter((note) => note.startsWith('version')).map((note) => note.replace(/(, \w+): .*/, '$1'));
+  const stages = (version: string, ...parts: string[]) =>
+    parts.map((part) => `version \`${version}\`: \`Stage ${part}\``);
+  const began = (version: string) => `version \`${version}\` began, set by field manager \`kubectl-client-side-apply\``;
+  expect(versions.slice(versions.indexOf(began('2'))).filter((note) => !note.endsWith('BarePause'))).toEqual([
+    ...[began('2'), ...stages('2', 'test begins'), 'version `2`, ReleaseAborted'],
+    ...[began('3'), ...stages('3', 'test begins'), 'version `3`, PausedByStage'],
+    ...[...stages('3', 'test has passed', 'live begins', 'live has passed'), 'version `3`, ReleaseCompleted'],
+  ]);
+  expect(notes.filter((note) => /^member `/.test(note)).sort()).toEqual([
+    'member `deployment/web` completed',
+    'member `gamedeployment/lobby` completed',
+    'member `gamedeployment/lobby` was aborted',
+    'member `gamestatefulset/world` completed',
+  ]);
+  const rollout = await temporal.workflow.getHandle(`gamedeployment/${namespace}/lobby/rollout`).describe();
+  expect(notes).toContain(`member run \`${rollout.workflowId}\`, run ID \`${rollout.runId}\``);
+  expect(notes).toContainEqual(expect.stringMatching(/^resume by `.+` \(verified\)$/));
+  expect(notes.at(-1)).toBe('the Release was deleted');
+  const query = `WorkflowType = 'hookRun' AND HoldfastWorkload = '${workflowId}'`;
+  await expect.poll(async () => (await temporal.workflow.count(query)).count).toBeGreaterThanOrEqual(2);
+}

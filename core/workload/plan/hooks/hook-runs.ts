@@ -3,7 +3,7 @@ import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { type BuiltHookRun, buildHookRun } from '../../../hooks/new-hook-run.ts';
-import type { Mark } from '../../../pods/marks.ts';
+import { getMoveMark, type Mark } from '../../../pods/marks.ts';
 import type { Revision } from '../../../pods/new-pod.ts';
 import { instanceIdOf, revisionOf } from '../../../pods/predicates.ts';
 import { getBuiltInHookArguments, getHookTypeForMark, getLifecycleHook } from './pod-hooks.ts';
@@ -12,6 +12,15 @@ interface HookRunSources {
   workload: GameWorkload;
   template: HookTemplate;
   revisions: readonly Revision[];
+  /** That of the move which marks the pod. */
+  reason?: string;
+}
+
+function describeCause(pod: Pod, { kind, revision, containers, hookRun }: Mark, reason: string | undefined): string {
+  if (kind === 'update') return revision === undefined ? 'an update' : `the update to revision ${revision}`;
+  if (kind === 'updated') return containers ? 'a canceled update' : `the update to revision ${revisionOf(pod)}`;
+  // A move that only creates the missing run of an existing mark has that as its reason.
+  return reason === undefined || getMoveMark(pod)?.hookRun === hookRun ? 'scale-in' : `scale-in: ${reason}`;
 }
 
 /**
@@ -35,6 +44,7 @@ export function buildHookRunForMark(pod: Pod, mark: Mark, sources: HookRunSource
       podUid: pod.metadata.uid ?? '',
       attempt: mark.attempt,
     },
+    cause: describeCause(pod, mark, sources.reason),
     builtIns: getBuiltInHookArguments(pod, mark, revisions),
   });
   if ('unresolved' in built) return built;
