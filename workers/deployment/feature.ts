@@ -1,7 +1,6 @@
 /** Registers apps/v1 Deployments. */
 
 import type { Client } from '@temporalio/client';
-import { WorkflowNotFoundError } from '@temporalio/common';
 import { Gauge, type Registry } from 'prom-client';
 import { createDeploymentActivities } from '../../activities/deployment/activities.ts';
 import type { DeploymentPorts } from '../../activities/deployment/ports.ts';
@@ -20,6 +19,7 @@ import type { Feature, FeatureContext } from '../feature.ts';
 import { PolicyCheck } from '../policy-check.ts';
 import { scanDeploymentRollouts } from '../rebuild/deployment-scan.ts';
 import { runLoop } from '../reconcile-loop.ts';
+import { ignoreNotFound } from '../temporal/errors.ts';
 import { createRolloutRuns } from '../temporal/rollout-runs.ts';
 import { controllerKey, trimReplicaSet } from '../trim.ts';
 import { bootstrapDeployments } from './bootstrap.ts';
@@ -136,13 +136,7 @@ const createRolloutPorts = (
 ): Pick<RolloutClientPorts, 'runs' | 'signalRollout'> => ({
   runs: createRolloutRuns(temporal, createChangeReader(ports, templatesOfReplicaSets(ports.replicaSets))),
   async signalRollout(key, name, message) {
-    try {
-      await temporal.workflow.getHandle(rolloutId(key)).signal(name, message);
-      return true;
-    } catch (error) {
-      if (error instanceof WorkflowNotFoundError) return false;
-      throw error;
-    }
+    return (await ignoreNotFound(temporal.workflow.getHandle(rolloutId(key)).signal(name, message))) !== null;
   },
 });
 

@@ -1,9 +1,11 @@
 /** Sends a reconcile request as a `wake` signal, starting the object's workflow if needed. */
+
 import type { Client } from '@temporalio/client';
-import { TypedSearchAttributes, WorkflowNotFoundError } from '@temporalio/common';
+import { TypedSearchAttributes } from '@temporalio/common';
 import { wake } from '../../workflows/messages.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import { workloadAttribute } from '../../workflows/search-attributes.ts';
+import { ignoreNotFound } from '../temporal/errors.ts';
 import { buildWake, type Controller } from './controller.ts';
 import type { ReconcileRequest } from './work-queue.ts';
 
@@ -37,9 +39,5 @@ export async function sendRequest(
 
 /** Never starts a workflow, because there is nothing to clean up if none is running. */
 async function signalDeleted({ workflow }: Workflows, { key, reason }: ReconcileRequest): Promise<void> {
-  try {
-    await workflow.getHandle(key).signal(wake, buildWake(undefined, reason));
-  } catch (error) {
-    if (!(error instanceof WorkflowNotFoundError)) throw error;
-  }
+  await ignoreNotFound(workflow.getHandle(key).signal(wake, buildWake(undefined, reason)));
 }

@@ -3,7 +3,6 @@
  * suspect that, because it may be a late attempt from a workflow that has moved on. So the workflow itself is asked.
  */
 
-import { WorkflowNotFoundError } from '@temporalio/client';
 import { CONTROLLER_INDEX, type Ports } from '../../activities/ports.ts';
 import { findStoredDecision } from '../../activities/rollout/behind.ts';
 import type { RolloutKey } from '../../activities/rollout/types.ts';
@@ -21,6 +20,7 @@ import { findObject } from '../../kubernetes/find-object.ts';
 import { controllerRevisions, deployments } from '../../kubernetes/resource-types.ts';
 import { rolloutId, workloadId } from '../../workflows/ids.ts';
 import { MEMORY_QUERY } from '../../workflows/memory.ts';
+import { ignoreNotFound } from '../temporal/errors.ts';
 import { formatTemporalError } from '../temporal/format-error.ts';
 import { type RebuildPorts, type Run, replaceRun, terminateRun } from './replace-run.ts';
 
@@ -130,17 +130,8 @@ const readObject = ({ client }: RebuildPorts, key: RolloutKey): Promise<GameWork
   key.kind === 'Deployment' ? findObject(client, deployments, key) : findObject(client, workloadTypeOf(key.kind), key);
 
 async function findOpenRun({ temporal }: RebuildPorts, workflowId: string): Promise<OpenRun | undefined> {
-  try {
-    const {
-      runId,
-      status,
-      memo = {},
-    } = await withDeadline(temporal, () => temporal.workflow.getHandle(workflowId).describe());
-    return status.name === 'RUNNING' ? { workflowId, runId, memo } : undefined;
-  } catch (error) {
-    if (error instanceof WorkflowNotFoundError) return undefined;
-    throw error;
-  }
+  const run = await ignoreNotFound(withDeadline(temporal, () => temporal.workflow.getHandle(workflowId).describe()));
+  return run?.status.name === 'RUNNING' ? { workflowId, runId: run.runId, memo: run.memo ?? {} } : undefined;
 }
 
 const queryMemory = <Memory>({ temporal }: RebuildPorts, { workflowId, runId }: Run): Promise<Memory | undefined> =>

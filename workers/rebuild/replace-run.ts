@@ -1,7 +1,9 @@
 /** Ends a run whose state is out of date. The run that replaces it takes its state from Kubernetes, as after a lost database. */
-import { type Client, WorkflowNotFoundError } from '@temporalio/client';
+
+import type { Client } from '@temporalio/client';
 import type { RecorderPorts } from '../../activities/ports.ts';
 import { sendRequest } from '../dispatch/reconcile-sender.ts';
+import { ignoreNotFound } from '../temporal/errors.ts';
 import { warnOnWorkflowObject } from '../temporal/workflow-events.ts';
 import { WORKLOAD_IDS } from '../workload/queue-keys.ts';
 import { describeWorkloadWorkflow } from '../workload/workflow.ts';
@@ -15,13 +17,7 @@ export interface Run {
 
 /** Returns false if the run has already closed. */
 export async function terminateRun({ temporal }: RebuildPorts, run: Run, reason: string): Promise<boolean> {
-  try {
-    await temporal.workflow.getHandle(run.workflowId, run.runId).terminate(reason);
-    return true;
-  } catch (error) {
-    if (error instanceof WorkflowNotFoundError) return false;
-    throw error;
-  }
+  return (await ignoreNotFound(temporal.workflow.getHandle(run.workflowId, run.runId).terminate(reason))) !== null;
 }
 
 /** `cause` completes a sentence about the workflow. Does nothing if the run has already closed. */

@@ -1,9 +1,10 @@
 /** A Temporal namespace serves one cluster. The memo of the cluster identity workflow records the UID of that cluster. */
-import { type Client, WorkflowNotFoundError } from '@temporalio/client';
+
+import type { Client } from '@temporalio/client';
 import { temporalCommand } from '../../core/rollout/command-text.ts';
 import { CLUSTER_IDENTITY_WORKFLOW_ID } from '../../workflows/cluster-identity/start.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
-import { OtherClusterError } from './errors.ts';
+import { ignoreNotFound, OtherClusterError } from './errors.ts';
 
 type Workflows = Pick<Client, 'workflow'>;
 
@@ -40,11 +41,6 @@ export async function ensureIdentityWorkflow(client: Workflows, clusterUid: stri
 }
 
 async function isRunning({ workflow }: Workflows): Promise<boolean> {
-  try {
-    const { status } = await workflow.getHandle(CLUSTER_IDENTITY_WORKFLOW_ID).describe();
-    return status.name === 'RUNNING';
-  } catch (error) {
-    if (error instanceof WorkflowNotFoundError) return false;
-    throw error;
-  }
+  const run = await ignoreNotFound(workflow.getHandle(CLUSTER_IDENTITY_WORKFLOW_ID).describe());
+  return run?.status.name === 'RUNNING';
 }

@@ -4,7 +4,7 @@ import { type ClientConnectConfig, loadClientConnectConfig } from '@temporalio/e
 import type { NativeConnection } from '@temporalio/worker';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { diagnoseConnection, type TemporalEndpoint } from './diagnose-connection.ts';
-import { grpcErrorOf } from './errors.ts';
+import { GRPC, grpcErrorOf } from './errors.ts';
 import { readNamespace, retryInterceptor } from './ping.ts';
 import { isNeverProxied } from './proxy.ts';
 import { ReplaceableChannel } from './replaceable-channel.ts';
@@ -46,10 +46,9 @@ const CONNECT_TIMEOUT_MS = 10_000;
  */
 const RECONNECT_SOON = { 'grpc.max_reconnect_backoff_ms': 2_000 };
 
-const NOT_FOUND = 5;
 const PERMISSION_DENIED = 7;
 /** gRPC status codes that a retry cannot fix: wrong namespace, wrong credentials or wrong server. */
-const PERMANENT_CODES: ReadonlySet<number> = new Set([3, NOT_FOUND, PERMISSION_DENIED, 12, 16]);
+const PERMANENT_CODES: ReadonlySet<number> = new Set([3, GRPC.notFound, PERMISSION_DENIED, 12, 16]);
 
 const isPermanent = (error: unknown): boolean => PERMANENT_CODES.has(grpcErrorOf(error)?.code ?? 0);
 
@@ -109,7 +108,7 @@ export async function connectTemporal(target: TemporalTarget): Promise<TemporalC
 }
 
 function getMissingNamespaceHint(cause: unknown, namespace: string): string {
-  if (!isGrpcServiceError(cause) || cause.code !== NOT_FOUND) return '';
+  if (!isGrpcServiceError(cause) || cause.code !== GRPC.notFound) return '';
   const create = `temporal operator namespace create --namespace ${namespace} --retention 720h`;
   return `; create it with \`${create}\`, or name another one (TEMPORAL_NAMESPACE)`;
 }

@@ -1,6 +1,6 @@
 /** Tells the failures of calls to Temporal apart. */
 import { isGrpcServiceError, ServiceError } from '@temporalio/client';
-import { NamespaceNotFoundError } from '@temporalio/common';
+import { NamespaceNotFoundError, WorkflowNotFoundError } from '@temporalio/common';
 import { UserFacingError } from '../../core/errors.ts';
 
 export const GRPC = {
@@ -38,4 +38,14 @@ export const doubtMissingNamespace = (error: unknown): unknown =>
 export function grpcErrorOf(error: unknown): (Error & { code: number }) | undefined {
   const inner = error instanceof ServiceError ? error.cause : error;
   return isGrpcServiceError(inner) ? inner : undefined;
+}
+
+/** Returns null if the workflow does not exist, or has closed and the call needs it open. */
+export async function ignoreNotFound<T>(call: Promise<T>): Promise<T | null> {
+  try {
+    return await call;
+  } catch (error) {
+    if (error instanceof WorkflowNotFoundError) return null;
+    throw error;
+  }
 }

@@ -1,6 +1,6 @@
 /** Implements `RolloutRuns` with the Temporal client, for the `startRollout` activity. */
 import type { Client, WorkflowHandle } from '@temporalio/client';
-import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/common';
+import { WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
 import type { ChangeReader } from '../../activities/rollout/read-change.ts';
 import type { RolloutMemo, RolloutRun, RolloutRuns } from '../../activities/rollout/start.ts';
 import { type Change, describeStart, summarizeRollout } from '../../core/rollout/change.ts';
@@ -9,6 +9,7 @@ import { rolloutId } from '../../workflows/ids.ts';
 import { commandSignal, supersede } from '../../workflows/messages.ts';
 import { WORKFLOW_QUEUE } from '../../workflows/queues.ts';
 import { type RolloutArgs, rolloutArgs } from '../../workflows/rollout/start.ts';
+import { ignoreNotFound } from './errors.ts';
 
 export function createRolloutRuns({ workflow }: Pick<Client, 'workflow'>, readChange: ChangeReader): RolloutRuns {
   return {
@@ -87,15 +88,6 @@ function parseMemo(memo: Record<string, unknown> | undefined): RolloutMemo | und
   const { number, uid, toRevision } = memo ?? {};
   const isValid = typeof number === 'number' && typeof uid === 'string' && typeof toRevision === 'string';
   return isValid ? { number, uid, toRevision } : undefined;
-}
-
-async function ignoreNotFound<T>(call: Promise<T>): Promise<T | null> {
-  try {
-    return await call;
-  } catch (error) {
-    if (error instanceof WorkflowNotFoundError) return null;
-    throw error;
-  }
 }
 
 /**

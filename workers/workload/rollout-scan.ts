@@ -1,9 +1,11 @@
 /** Compares the running rollout workflows with the workloads, with one query. */
-import { type Client, type WorkflowHandle, WorkflowNotFoundError } from '@temporalio/client';
+
+import type { Client, WorkflowHandle } from '@temporalio/client';
 import type { Ports } from '../../activities/ports.ts';
 import { listCachedWorkloads, workloadStoreOf } from '../../activities/workload/kinds.ts';
 import { readWorkload } from '../../activities/workload/sources.ts';
 import { supersede } from '../../workflows/messages.ts';
+import { ignoreNotFound } from '../temporal/errors.ts';
 import { WORKLOAD_IDS, workloadKey } from './queue-keys.ts';
 import { isWaitingForRelease } from './staleness.ts';
 
@@ -38,9 +40,5 @@ async function isOrphaned(ports: Ports, parentId: string): Promise<boolean> {
 }
 
 async function endRollout(rollout: WorkflowHandle): Promise<void> {
-  try {
-    await rollout.signal(supersede, DELETION);
-  } catch (error) {
-    if (!(error instanceof WorkflowNotFoundError)) throw error;
-  }
+  await ignoreNotFound(rollout.signal(supersede, DELETION));
 }

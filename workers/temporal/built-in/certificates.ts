@@ -44,7 +44,7 @@ async function keepAuthority(client: Client, ref: ObjectRef, nowMs: number): Pro
     if (Object.keys(files).length === 0) return toFiles(await createAuthority(ref.name, lifetime));
     const authority = toKeyPair(files);
     const expiryMs = readExpiryMs(authority, authority);
-    // An administrator may be able to mend it, and a new authority would lock out the pipelines' certificates.
+    // An administrator may be able to fix it, and a new authority would lock out the pipelines' certificates.
     if (expiryMs === undefined)
       throw new UserFacingError(`secret/${ref.name} has no self-signed tls.crt with its tls.key: restore or delete it`);
     return expiryMs - nowMs > AUTHORITY_MS / 2 ? undefined : toFiles(await extendAuthority(authority, lifetime));
