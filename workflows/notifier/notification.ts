@@ -4,6 +4,7 @@
  */
 import { ApplicationFailure, proxyActivities, setCurrentDetails, sleep, workflowInfo } from '@temporalio/workflow';
 import type { NotificationInput, NotifierActivities, SendResult } from '../../activities/notifier/types.ts';
+import { quote } from '../../core/audit/text.ts';
 import { NOTIFICATION_QUEUE } from '../queues.ts';
 
 const { sendNotification } = proxyActivities<NotifierActivities>({
@@ -20,7 +21,7 @@ export async function notification(input: NotificationInput): Promise<SendResult
     const sent = await sendNotification({ ...input, workflowId, attempt });
     if (sent.result === 'Failed') throw ApplicationFailure.nonRetryable(sent.cause, 'DeliveryFailed');
     if (sent.result !== 'Retrying') return sent.result;
-    setCurrentDetails(`**Retrying** after attempt ${number}: ${sent.cause}.`);
+    setCurrentDetails(`**Retrying** after attempt ${number}: ${quote(sent.cause)}.`);
     await sleep(sent.retryInMs);
   }
 }

@@ -15,7 +15,9 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import type { PrewarmActivities, PrewarmKey, PrewarmReport } from '../../activities/prewarm/types.ts';
+import { quote } from '../../core/audit/text.ts';
 import { temporalSignalCommand } from '../../core/rollout/command-text.ts';
+import { MAX_STATUS_MESSAGE_BYTES } from '../../core/util/status-message.ts';
 import { reportIgnoredSignal } from '../ignored-signals.ts';
 import { commandSignal, wake } from '../messages.ts';
 import { PREWARM_QUEUE } from '../queues.ts';
@@ -59,5 +61,5 @@ function display({ phase, message }: PrewarmReport): void {
   const { workflowId, namespace: temporalNamespace } = workflowInfo();
   const hint =
     phase === 'Paused' ? ` Retry with \`${temporalSignalCommand(workflowId, 'retry', { temporalNamespace })}\`.` : '';
-  setCurrentDetails(`**${phase}** ${message}.${hint}`);
+  setCurrentDetails(`**${phase}** ${quote(message, MAX_STATUS_MESSAGE_BYTES)}${hint}`);
 }

@@ -65,6 +65,9 @@ export async function runCanary(operator: SharedOperator, kind: Kind) {
   const { cluster, namespace, stack, exec } = operator;
   const app = new Canary(cluster, kind, namespace, 'audit', STEPS);
   const user = await createUser(stack, `${namespace}-${app.name}`, { ...EDITOR, namespace });
+  const handle = operator.temporal.workflow.getHandle(app.rolloutId);
+  // A Deployment's status has the next step before its conditions follow.
+  const hasView = (view: object) => expect.poll(() => handle.query('state')).toMatchObject({ view });
   await Promise.all([createHook(operator), app.create()]);
   await app.scale(8).then(() => app.isDone('1 1 1 1 1 1 1 1'));
   await edit(operator, app).then(() => app.isAtStep(2));
@@ -72,7 +75,7 @@ export async function runCanary(operator: SharedOperator, kind: Kind) {
   const run = await findRun(operator, app.rolloutId);
 
   await exec('temporal', ['workflow', 'signal', '-w', app.rolloutId, '--name=resume', '--input="approved by QA"']);
-  await app.isAtStep(3);
+  await hasView({ stepIndex: 3, phase: 'Paused' });
   await operator.kubectl('annotate', app.target, '--overwrite', 'kubernetes.io/change-cause=TICKET-8');
   await commandsFor({ ...stack.env, KUBECONFIG: user.kubeconfig }, namespace).holdfast(
     'resume',
@@ -80,14 +83,13 @@ export async function runCanary(operator: SharedOperator, kind: Kind) {
     '--step=3',
     '--reason=metrics are fine',
   );
-  await app.isAtStep(4);
+  await hasView({ stepIndex: 4, phase: 'Paused' });
   const { metadata } = (await operator.get('commands')).items.find(
     ({ spec }: { spec: { user: string } }) => spec.user === user.name,
   );
-  const handle = operator.temporal.workflow.getHandle(app.rolloutId);
   await handle.signal('pause', { by: 'ben` (verified)' });
   await handle.executeUpdate('resume', { args: [{ by: user.name, commandUid: metadata.uid, step: 4 }] });
-  await handle.result();
+  await hasView({ phase: 'Completed' }).then(() => handle.result());
   await operator.kubectl('delete', app.target, '--wait=false');
   return { app, run, canary, user: user.name };
 }
@@ -95,11 +97,8 @@ export async function runCanary(operator: SharedOperator, kind: Kind) {
 export async function expectAnswers(browser: Browser, story: Awaited<ReturnType<typeof runCanary>>) {
   const { app, run, canary, user } = story;
   const { page } = await openPage(browser, 'about:blank', { viewport: { width: 1600, height: 1500 } });
-  // Only a worker answers a query.
-  await page.route('**/query/**', (route) => route.abort());
 
   const { text, markup } = await readDetails(page, run);
-  if (process.env.SHOT) await page.screenshot({ path: `/tmp/x/${app.kind}-details.png` });
   expect(text.split('\n').filter(Boolean)).toEqual([
     expect.stringMatching(new RegExp(`/${app.name}: ${app.name}-\\w+ → ${app.name}-\\w+, rollout \\d$`)),
     'Image of game: game:1 → game:2',
@@ -110,7 +109,6 @@ export async function expectAnswers(browser: Browser, story: Awaited<ReturnType<
   expect(markup).toEqual([]);
 
   const rows = await readTimeline(page, run, /^ended as/);
-  if (process.env.SHOT) await page.screenshot({ path: `/tmp/x/${app.kind}-timeline.png` });
   for (const row of [
     `step 0 created 1 pod: ${canary}`,
     'step 1 hook `errors` is `Successful`',
