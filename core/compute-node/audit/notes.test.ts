@@ -265,6 +265,8 @@ test("the facts have nothing of the config drive, the image's URL or a guest's m
 test('the facts have only the recent backups that were taken of this VM', () => {
   const backup = (name: string, status: object, spec: object = {}) =>
     ({
+      apiVersion: 'compute.holdfast.dev/v1alpha1',
+      kind: 'ComputeNodeBackup',
       metadata: { name, labels: { [SCHEDULE_LABEL]: 'nightly' } },
       spec: { computeNode: 'db', ...spec },
       status,
