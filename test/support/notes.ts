@@ -11,3 +11,13 @@ export async function readNotes(handle: Pick<WorkflowHandle, 'fetchHistory'>): P
     return isNote ? (JSON.parse(Buffer.from(summary).toString()) as string) : [];
   });
 }
+
+/** A note's timer can take a second to fire, and then adds events to a run that looked idle. */
+export async function hasPendingNote(handle: Pick<WorkflowHandle, 'fetchHistory'>): Promise<boolean> {
+  const events = (await handle.fetchHistory()).events ?? [];
+  const fired = new Set(events.map((event) => event.timerFiredEventAttributes?.timerId));
+  return events.some(
+    ({ timerStartedEventAttributes: timer }) =>
+      timer && tsToMs(timer.startToFireTimeout) === NOTE_TIMER_MS && !fired.has(timer.timerId),
+  );
+}

@@ -38,6 +38,8 @@ const activities = proxyActivities<ReleaseActivities>({
 const EVENTS_PER_RUN = 2_000;
 /** The worker's clock may be behind Temporal's, and would then report the same time again. */
 const MIN_TIMER_MS = 1_000;
+/** A response goes on with hints, which would push its beginning out of the timeline. */
+const MAX_RESULT_LENGTH = 80;
 
 export async function release(args: ReleaseArgs): Promise<void> {
   const loop = new ReleaseLoop(args);
@@ -137,11 +139,11 @@ class ReleaseLoop {
 async function noteOutcome(sent: SentCommand, result: CommandResult): Promise<void> {
   if ('response' in result) {
     await noteCommand(sent);
-    writeNote(`result of ${sent.verb}: ${quote(result.response)}`);
+    writeNote(`result of ${sent.verb}: ${quote(result.response, MAX_RESULT_LENGTH)}`);
     return;
   }
   await noteCommand(sent, `rejected ${sent.verb}`);
-  writeNote(`${sent.verb} was rejected: ${quote(result.rejection)}`);
+  writeNote(`${sent.verb} was rejected: ${quote(result.rejection, MAX_RESULT_LENGTH)}`);
 }
 
 /** A timer also runs for a wait without an end, because it draws a bar in the UI timeline. */

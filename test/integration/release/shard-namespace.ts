@@ -14,6 +14,7 @@ import { releaseId } from '../../../workflows/ids.ts';
 import { readAuditLog } from '../../support/audit/audit-log.ts';
 import { findUpdateStarts, type UpdateStart } from '../../support/audit/release-order.ts';
 import { eventually } from '../../support/eventually.ts';
+import { hasPendingNote } from '../../support/notes.ts';
 import { RELEASE_NAME, Shard, type ShardOptions } from './shard.ts';
 
 export interface Servers {
@@ -159,10 +160,12 @@ export class ShardNamespace {
     return eventually(`${this.name}/${name} has the event ${reason}`, first);
   }
 
-  /** Returns the run and the length of its history, once it has no task in progress. */
+  /** Returns the run and the length of its history, once it has no task in progress and no note whose timer has yet to fire. */
   waitUntilIdle(workflowId: string): Promise<string> {
     return eventually(`${workflowId} is idle`, async () => {
-      const { runId, historyLength, raw } = await this.#servers.temporal.workflow.getHandle(workflowId).describe();
+      const handle = this.#servers.temporal.workflow.getHandle(workflowId);
+      const { runId, historyLength, raw } = await handle.describe();
+      if ((await hasPendingNote(handle)) || (await handle.describe()).historyLength !== historyLength) return false;
       return !raw.pendingWorkflowTask && !raw.pendingActivities?.length && `${runId}: ${historyLength} events`;
     });
   }
