@@ -30,7 +30,8 @@ describe('ttlSecondsAfterFinished', () => {
     const { metadata, status } = await fixture.read('brief');
     const secondsOf = (time = '') => Math.floor(Date.parse(time) / 1_000);
     expect(secondsOf(metadata.deletionTimestamp)).toBeGreaterThanOrEqual(secondsOf(status?.finishedAt) + 5);
-    expect(await fixture.replay(handle)).toBeLessThanOrEqual(20);
+    // The run stays open, so the timers of its two notes fire, in one workflow task or two.
+    expect(await fixture.replay(handle)).toBeLessThanOrEqual(30);
   });
 
   test('keeps the result if a user deletes the HookRun before the TTL expires', async () => {
