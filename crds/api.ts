@@ -68,6 +68,12 @@ export const CLAIM_DATA_ANNOTATION = 'holdfast.dev/claim-data';
 export const MAX_CLAIM_DATA_BYTES = 16_384;
 /** "true" on a free pod whose node is cordoned or about to be removed. Claimants take such a pod last. */
 export const LEAVING_LABEL = 'holdfast.dev/leaving';
+/** What a pod's game has last said about its players. See `PlayerState`. */
+export const PLAYERS_LABEL = 'holdfast.dev/players';
+/** When the game began or ceased to answer. */
+export const PLAYERS_SINCE_ANNOTATION = 'holdfast.dev/players-since';
+/** The ID of the claim that Holdfast itself holds on a fleet's server, while that may have players whom no matchmaker sent. */
+export const PLAYERS_CLAIM = 'holdfast.players';
 /** On a pod: the annotations for node autoscalers that Holdfast maintains, as JSON, with the values that a claim gives them. */
 export const AUTOSCALER_ANNOTATIONS = 'holdfast.dev/autoscaler-annotations';
 /** The ValidatingAdmissionPolicy, and its binding, that check claims. */

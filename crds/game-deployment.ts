@@ -5,6 +5,7 @@ import { API_GROUP, GAME_DEPLOYMENT } from './api.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { fleetRules, fleetSchema, fleetStatusSchema } from './fleet.ts';
 import { hostPorts } from './host-ports.ts';
+import { players } from './players.ts';
 import { count, intOrCappedPercent, podsOrPercent } from './primitives.ts';
 import { type Rule, withRules } from './rule.ts';
 import { selectorMatchesTemplate } from './selector.ts';
@@ -74,6 +75,7 @@ const gameDeploymentSpecSchema = withRules(
     ...replicaFields,
     fleet: fleetSchema,
     hostPorts,
+    players,
     scaleStrategy: gameDeploymentScaleStrategySchema
       .optional()
       .describe('Controls the initial creation of pods and the deletion of specific pods.'),

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { API_GROUP, GAME_STATEFUL_SET } from './api.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { hostPorts } from './host-ports.ts';
+import { players } from './players.ts';
 import { count, intOrCappedPercent, isDnsLabel, isDnsLabelInCel, podsOrPercent } from './primitives.ts';
 import { withRules } from './rule.ts';
 import { selectorMatchesTemplate } from './selector.ts';
@@ -72,6 +73,7 @@ const gameStatefulSetSpecSchema = withRules(
   z.object({
     ...replicaFields,
     hostPorts,
+    players,
     volumeClaimTemplates: volumeClaimTemplatesSchema
       .optional()
       .describe(

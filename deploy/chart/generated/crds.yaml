@@ -344,6 +344,42 @@ spec:
                       passthrough:
                         description: If true, the pod's number also replaces the `containerPort`, in the container's probes too. The server must listen on the number in the variable `CONTAINER_PORT_<NAME>`. The range must not include another port of the pod. Defaults to false.
                         type: boolean
+                players:
+                  description: How to ask a server for its players. A pod is then available only while its game answers. Updates, scale-ins and drains take empty servers first and wait for the others, and a fleet offers only empty servers.
+                  type: object
+                  required:
+                    - protocol
+                    - port
+                  x-kubernetes-validations:
+                    - rule: self.protocol == 'HTTP' || !(has(self.path) || has(self.jsonPath))
+                      message: path and jsonPath need the protocol HTTP.
+                      reason: FieldValueInvalid
+                  properties:
+                    protocol:
+                      type: string
+                      enum:
+                        - A2S
+                        - Minecraft
+                        - Quake3
+                        - Teeworlds
+                        - HTTP
+                      description: The query that the game answers. `Minecraft` and `HTTP` use TCP, and the others UDP.
+                    port:
+                      description: Name or number of a port that a container of the template declares.
+                      minimum: 1
+                      maximum: 65535
+                      minLength: 1
+                      maxLength: 15
+                      x-kubernetes-int-or-string: true
+                    path:
+                      description: "For `HTTP`: the path of the GET request. Defaults to `/players`."
+                      type: string
+                      maxLength: 1024
+                      pattern: ^\/[!-~]*$
+                    jsonPath:
+                      description: "For `HTTP`: where the count is in the response, such as `{.online}`. By default the response is a number, or an object with the field `players` or `count`."
+                      type: string
+                      maxLength: 256
                 scaleStrategy:
                   description: Controls the initial creation of pods and the deletion of specific pods.
                   type: object
@@ -1570,6 +1606,42 @@ spec:
                       passthrough:
                         description: If true, the pod's number also replaces the `containerPort`, in the container's probes too. The server must listen on the number in the variable `CONTAINER_PORT_<NAME>`. The range must not include another port of the pod. Defaults to false.
                         type: boolean
+                players:
+                  description: How to ask a server for its players. A pod is then available only while its game answers. Updates, scale-ins and drains take empty servers first and wait for the others, and a fleet offers only empty servers.
+                  type: object
+                  required:
+                    - protocol
+                    - port
+                  x-kubernetes-validations:
+                    - rule: self.protocol == 'HTTP' || !(has(self.path) || has(self.jsonPath))
+                      message: path and jsonPath need the protocol HTTP.
+                      reason: FieldValueInvalid
+                  properties:
+                    protocol:
+                      type: string
+                      enum:
+                        - A2S
+                        - Minecraft
+                        - Quake3
+                        - Teeworlds
+                        - HTTP
+                      description: The query that the game answers. `Minecraft` and `HTTP` use TCP, and the others UDP.
+                    port:
+                      description: Name or number of a port that a container of the template declares.
+                      minimum: 1
+                      maximum: 65535
+                      minLength: 1
+                      maxLength: 15
+                      x-kubernetes-int-or-string: true
+                    path:
+                      description: "For `HTTP`: the path of the GET request. Defaults to `/players`."
+                      type: string
+                      maxLength: 1024
+                      pattern: ^\/[!-~]*$
+                    jsonPath:
+                      description: "For `HTTP`: where the count is in the response, such as `{.online}`. By default the response is a number, or an object with the field `players` or `count`."
+                      type: string
+                      maxLength: 256
                 volumeClaimTemplates:
                   description: Templates for each pod's PersistentVolumeClaims, which are named `<template>-<workload>-<ordinal>` and created before the pod. The controller never changes or deletes a claim. A template can be added or edited, which affects only new claims, but not renamed or removed.
                   maxItems: 64

@@ -1,0 +1,18 @@
+/** Reads what a pod's label says about its players. See docs/adr/0054-player-counts.md. */
+import { PLAYERS_LABEL } from '../../crds/api.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+
+/** A `starting` game has not answered since it started. A `silent` one has stopped answering. */
+export const PLAYER_STATES = ['starting', 'empty', 'occupied', 'silent'] as const;
+export type PlayerState = (typeof PLAYER_STATES)[number];
+
+/** Undefined without `spec.players`, and for a pod that is older than that field and has not been asked yet. */
+export function playerStateOf({ metadata }: Pod): PlayerState | undefined {
+  const label = metadata.labels?.[PLAYERS_LABEL];
+  return label === undefined ? undefined : PLAYER_STATES.find((state) => state === label);
+}
+
+export const isUnanswered = (state: PlayerState | undefined): boolean => state === 'starting' || state === 'silent';
+
+/** Silence never means empty. */
+export const mayBeOccupied = (state: PlayerState | undefined): boolean => state === 'occupied' || state === 'silent';

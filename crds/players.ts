@@ -1,0 +1,43 @@
+/** `spec.players`, which both workload kinds have. */
+import { z } from 'zod';
+import { withRules } from './rule.ts';
+
+/** The name or the `containerPort` of a port that a container declares. */
+export const declaredPort = z.union([z.int32().min(1).max(65_535), z.string().min(1).max(15)]);
+
+const playersShape = z.object({
+  protocol: z
+    .enum(['A2S', 'Minecraft', 'Quake3', 'Teeworlds', 'HTTP'])
+    .describe('The query that the game answers. `Minecraft` and `HTTP` use TCP, and the others UDP.'),
+  port: declaredPort.describe('Name or number of a port that a container of the template declares.'),
+  path: z
+    .string()
+    .max(1024)
+    .regex(/^\/[!-~]*$/)
+    .optional()
+    .describe('For `HTTP`: the path of the GET request. Defaults to `/players`.'),
+  jsonPath: z
+    .string()
+    .max(256)
+    .optional()
+    .describe(
+      'For `HTTP`: where the count is in the response, such as `{.online}`. By default the response is a number, or ' +
+        'an object with the field `players` or `count`.',
+    ),
+});
+
+export type PlayersSpec = z.infer<typeof playersShape>;
+
+export const players = withRules(playersShape, [
+  {
+    cel: "self.protocol == 'HTTP' || !(has(self.path) || has(self.jsonPath))",
+    message: 'path and jsonPath need the protocol HTTP.',
+    reason: 'FieldValueInvalid',
+    isValid: ({ protocol, path, jsonPath }) => protocol === 'HTTP' || (path ?? jsonPath) === undefined,
+  },
+])
+  .optional()
+  .describe(
+    'How to ask a server for its players. A pod is then available only while its game answers. Updates, scale-ins and ' +
+      'drains take empty servers first and wait for the others, and a fleet offers only empty servers.',
+  );
