@@ -10,21 +10,14 @@ import {
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Container, Node, Pod } from '../../crds/kubernetes.ts';
+import { isPastStart, planAddress } from '../pods/address.ts';
 import { containerStatusOf } from '../pods/containers.ts';
-import { ADDRESS_ANNOTATION, formatAddress } from '../pods/host-ports.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
 import { getResizeProgress, resizeRecordOf } from '../pods/in-place/resize.ts';
 import { inPlaceStageOf } from '../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark } from '../pods/marks.ts';
 import { findLeavingTaints } from '../pods/node-taints.ts';
-import {
-  getReadinessGateState,
-  hasStarted,
-  isActive,
-  isAvailable,
-  isNodeReady,
-  isTerminating,
-} from '../pods/predicates.ts';
+import { isActive, isAvailable, isNodeReady, isTerminating } from '../pods/predicates.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { type Occupancy, planAutoscalerAnnotations } from './autoscalers.ts';
 import { claimedAtMs, isClaimed, isOffered, isRetired } from './claim.ts';
@@ -51,16 +44,6 @@ interface Changes {
 }
 
 const WITHDRAWAL = { labels: { [STATE_LABEL]: null }, annotations: { [OFFER_ANNOTATION]: null } } as const;
-
-/** Whether the scheduler, the kubelet and the first patch of the readiness gate are done with the pod (docs/adr/0020). */
-const isPastStart = (pod: Pod): boolean => hasStarted(pod) && getReadinessGateState(pod) !== 'absent';
-
-function planAddress({ pod, node }: OfferInput): Keys | undefined {
-  if (node === undefined || !isActive(pod) || !isPastStart(pod)) return undefined;
-  const address = formatAddress(pod, node);
-  const isCurrent = address === undefined || address === pod.metadata.annotations?.[ADDRESS_ANNOTATION];
-  return isCurrent ? undefined : { [ADDRESS_ANNOTATION]: address };
-}
 
 /** Errs on the side of the match, for the reasons in docs/adr/0044. */
 function hasRestartedSinceClaim(pod: Pod): boolean {
