@@ -14,6 +14,12 @@ export const containerStatusOf = ({ status }: Pod, name: string): ContainerStatu
   status?.containerStatuses?.find((each) => each.name === name) ??
   status?.initContainerStatuses?.find((each) => each.name === name);
 
+const DEFAULT_TERMINATION_GRACE_SECONDS = 30;
+
+/** How long the kubelet waits for a container to stop. */
+export const terminationGraceSecondsOf = (spec: PodSpec): number =>
+  Number(spec.terminationGracePeriodSeconds ?? DEFAULT_TERMINATION_GRACE_SECONDS);
+
 /** The `spec` of a strategic merge patch, with each change in the list that has its container. */
 export const buildContainersPatch = ({ spec }: Pod, changes: Container[]): Partial<PodSpec> => ({
   ...Object.groupBy(changes, ({ name }) =>

@@ -31,6 +31,7 @@ import { createRolloutRuns } from '../temporal/rollout-runs.ts';
 import { copyChangeCauses } from './change-causes.ts';
 import { createWorkloadController, isFleet } from './controller.ts';
 import { watchWorkloadDoubts } from './doubts.ts';
+import { reportKilledServers } from './killed-servers.ts';
 import { openLeftoverGates } from './readiness-gates.ts';
 import { protectVolumeClaims } from './volume-claim-protection.ts';
 
@@ -61,6 +62,7 @@ export function setUpWorkloads({ config, ports, temporalHealth, isFallbackDue, i
       warnAboutBareSelectors(ports.recorder, ports.stores.gameDeployments),
       warnAboutBareSelectors(ports.recorder, ports.stores.gameStatefulSets),
       () => copyChangeCauses(ports),
+      () => reportKilledServers(ports),
       () => protectVolumeClaims(ports),
       () => offerPods({ ...ports, evictionWaits }),
       () => reportClaimEnds(ports, ports.metrics.claims),

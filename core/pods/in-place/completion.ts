@@ -6,12 +6,11 @@
  */
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
-import { containerStatusOf, findContainer } from '../containers.ts';
+import { containerStatusOf, findContainer, terminationGraceSecondsOf } from '../containers.ts';
 import { digestOf, IMAGE_FAILURE_REASONS, sameImage } from '../images.ts';
 
 /** How long a kubelet may take to receive a pod update and report the result, including clock skew. */
 export const KUBELET_MARGIN_MS = 30_000;
-const DEFAULT_TERMINATION_GRACE_SECONDS = 30;
 /** Exit codes of a process that handled SIGTERM or was terminated by it. */
 const GRACEFUL_EXIT_CODES: ReadonlySet<number | undefined> = new Set([0, 143]);
 
@@ -138,8 +137,7 @@ function isPatchObserved({ metadata: { generation }, status }: Pod, patch: Recor
 
 /** The kubelet stops changed containers one at a time, and each may use the whole grace period. */
 function stopTimeMs({ spec }: Pod, patch: RecordedPatch, recorded: RecordedContainer): number {
-  const graceSeconds = Number(spec.terminationGracePeriodSeconds ?? DEFAULT_TERMINATION_GRACE_SECONDS);
-  return graceSeconds * 1000 * patchedTogether(patch, recorded).length;
+  return terminationGraceSecondsOf(spec) * 1000 * patchedTogether(patch, recorded).length;
 }
 
 /** The names of the containers that were patched in the same write, including this one. */

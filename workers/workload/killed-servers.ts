@@ -1,0 +1,39 @@
+/**
+ * The leader warns about servers that were killed at the end of their grace period. It needs no Temporal, and stores
+ * nothing: a kill while there is no leader is missed.
+ */
+import type { RecorderPorts } from '../../activities/ports.ts';
+import { getCachedOwner } from '../../activities/workload/kinds.ts';
+import { describeKill, findKill, type Kill } from '../../core/pods/killed.ts';
+import { isTerminating } from '../../core/pods/predicates.ts';
+import { controllerOf } from '../../core/util/ownership.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
+
+/** A rollout kills every pod in the same way. After a Warning, a workload's kills are collected for this long. */
+const QUIET_MS = 60_000;
+
+/** Returns the function that ends the leader's term. */
+export function reportKilledServers({ stores, recorder }: Pick<RecorderPorts, 'stores' | 'recorder'>): () => void {
+  const collected = new Map<string | undefined, Kill[]>();
+  const warn = (workload: GameWorkload, [first, ...others]: Kill[]): void => {
+    const { uid } = workload.metadata;
+    collected.delete(uid);
+    if (first === undefined) return;
+    recordWarning(recorder, workload, 'Stop', describeKill(first, others.length));
+    const next: Kill[] = [];
+    collected.set(uid, next);
+    // The timer outlasts the term, because the next leader does not know these kills.
+    setTimeout(() => warn(workload, next), QUIET_MS).unref();
+  };
+  return stores.pods.onChange((change) => {
+    const kill = change.kind === 'modified' ? findKill(change.previous, change.object) : undefined;
+    if (kill === undefined) return;
+    const workload = getCachedOwner(stores, change.object);
+    if (workload === undefined || isTerminating(workload) || workload.metadata.uid !== controllerOf(change.object)?.uid)
+      return;
+    const waiting = collected.get(workload.metadata.uid);
+    if (waiting === undefined) warn(workload, [kill]);
+    else if (!waiting.some(({ pod }) => pod === kill.pod)) waiting.push(kill);
+  });
+}
