@@ -256,6 +256,13 @@ const providerShape = z.object({
       "Runs a command in the pod named by the `PodName` argument, in the HookRun's namespace. A non-zero exit code " +
         'is Failed; otherwise `result` is the trimmed standard output. Requires `--exec-hooks`.',
     ),
+  players: z
+    .object({})
+    .optional()
+    .describe(
+      'Counts the people on the pod named by the `PodName` argument, as `spec.players` of its workload says. ' +
+        '`result` is a number. A server that does not answer is an Error.',
+    ),
 });
 
 const PROVIDER_NAMES = providerShape.keyof().options;

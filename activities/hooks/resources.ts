@@ -2,6 +2,7 @@
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { type Environment, ProxySettings } from '../../kubernetes/proxy.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
+import { createPlayerQuerier } from '../players/query.ts';
 import { AddressPolicy, type AddressRules } from './http/addresses.ts';
 import { HookAgents } from './http/agents.ts';
 import type { Endpoint } from './http/endpoints.ts';
@@ -19,12 +20,14 @@ interface HookAccessPolicy {
 
 export function createHookResources(client: KubernetesClient, access: HookAccessPolicy = {}) {
   const { addresses, deniedEndpoints, kinds = [], env = {} } = access;
+  const agents = new HookAgents({
+    policy: new AddressPolicy(addresses),
+    deniedEndpoints,
+    proxies: new ProxySettings(env),
+  });
   return {
-    agents: new HookAgents({
-      policy: new AddressPolicy(addresses),
-      deniedEndpoints,
-      proxies: new ProxySettings(env),
-    }),
+    agents,
+    players: createPlayerQuerier(agents.guard),
     kinds: new Map(kinds.map((type) => [`${type.group}/${type.version}/${type.kind}`, type])),
     secrets: new SecretReader(client, Date.now),
   };

@@ -4,8 +4,11 @@ import type { Metric } from '../../crds/metric.ts';
 import type { JobProvider, MetricProvider } from '../../crds/provider.ts';
 import type { ReportHookProblem } from './field-errors.ts';
 
-/** The providers that `--hook-providers` selects. `exec` has its own flag, because it needs more RBAC permissions. */
-export type SelectableProvider = Exclude<keyof MetricProvider, 'exec'>;
+/**
+ * The providers that `--hook-providers` selects. `exec` has its own flag, because it needs more RBAC permissions.
+ * `players` is always permitted, because it sends only the query that `spec.players` sends anyway.
+ */
+export type SelectableProvider = Exclude<keyof MetricProvider, 'exec' | 'players'>;
 const SELECTABLE: Record<SelectableProvider, true> = { web: true, prometheus: true, kubernetes: true, job: true };
 export const SELECTABLE_PROVIDERS = Object.keys(SELECTABLE) as readonly SelectableProvider[];
 

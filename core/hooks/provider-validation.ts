@@ -38,6 +38,7 @@ const CHECKS: { [Name in keyof MetricProvider]-?: Check<NonNullable<MetricProvid
   kubernetes: checkKubernetes,
   job: checkJob,
   exec: checkExec,
+  players: (_players, context) => checkPodName(context),
 };
 
 /** `path` is the field path of `metric.provider`. */

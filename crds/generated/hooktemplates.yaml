@@ -173,8 +173,8 @@ spec:
                       provider:
                         type: object
                         x-kubernetes-validations:
-                          - rule: "[has(self.web), has(self.prometheus), has(self.kubernetes), has(self.job), has(self.exec)].exists_one(given, given)"
-                            message: A provider needs exactly one of web, prometheus, kubernetes, job and exec.
+                          - rule: "[has(self.web), has(self.prometheus), has(self.kubernetes), has(self.job), has(self.exec), has(self.players)].exists_one(given, given)"
+                            message: A provider needs exactly one of web, prometheus, kubernetes, job, exec and players.
                             reason: FieldValueInvalid
                         description: Source of the measurements. Exactly one provider must be set.
                         properties:
@@ -628,6 +628,9 @@ spec:
                                 minimum: 0
                                 maximum: 2147483647
                                 format: int32
+                          players:
+                            description: Counts the people on the pod named by the `PodName` argument, as `spec.players` of its workload says. `result` is a number. A server that does not answer is an Error.
+                            type: object
                 policy:
                   description: "`Parallel` (the default) measures all metrics concurrently. `Ordered` starts each metric after the previous one has succeeded."
                   type: string

@@ -63,7 +63,7 @@ const HOOK_PROVIDERS = setting(
     (item) => SELECTABLE_PROVIDERS.find((name) => name === item),
     `is not one of ${SELECTABLE_PROVIDERS.join(', ')} (exec is enabled by --exec-hooks)`,
   ),
-  'comma-separated providers that hooks may use, besides exec',
+  'comma-separated providers that hooks may use, besides exec and players',
 );
 const JOB_SERVICE_ACCOUNTS = setting(
   '--hook-job-service-accounts',

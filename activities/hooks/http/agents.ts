@@ -34,19 +34,19 @@ const POOL_OPTIONS = { allowH2: false, keepAliveTimeout: 10_000, connections: nu
 const MAX_AGENTS = 32;
 
 export class HookAgents {
-  readonly #guard: ConnectionGuard;
+  readonly guard: ConnectionGuard;
   readonly #proxies: ProxySettings;
   readonly #agents = new Map<string, Dispatcher>();
 
   constructor({ policy = new AddressPolicy(), deniedEndpoints = [], proxies, lookUp }: HookAgentOptions = {}) {
-    this.#guard = new ConnectionGuard(policy, deniedEndpoints, lookUp);
+    this.guard = new ConnectionGuard(policy, deniedEndpoints, lookUp);
     this.#proxies = proxies ?? new ProxySettings({});
   }
 
   /** Returns the dispatcher for one request. @throws AddressDenied, or a DNS error. */
   async route(url: URL, { ca, insecure = false }: TlsTrust = {}): Promise<Dispatcher> {
     const proxy = this.#proxies.for(url);
-    if (proxy !== undefined) await this.#guard.checkProxied(url);
+    if (proxy !== undefined) await this.guard.checkProxied(url);
     const key = JSON.stringify([ca, insecure, proxy]);
     const tls = { ...(ca !== undefined && { ca }), rejectUnauthorized: !insecure };
     const agent = this.#agents.get(key) ?? this.#createAgent(tls, proxy);
@@ -63,8 +63,8 @@ export class HookAgents {
 
   /** Applies the rules of a request without sending one. @throws AddressDenied, or a DNS error. */
   async check(url: URL): Promise<void> {
-    if (this.#proxies.for(url) === undefined) await this.#guard.resolve(url);
-    else await this.#guard.checkProxied(url);
+    if (this.#proxies.for(url) === undefined) await this.guard.resolve(url);
+    else await this.guard.checkProxied(url);
   }
 
   /** Closes all connections, including those in use. */
@@ -85,12 +85,12 @@ export class HookAgents {
   }
 
   #createConnector(origin: URL, tls: TlsOptions): buildConnector.connector {
-    const lookup = this.#guard.lookupFor(origin);
+    const lookup = this.guard.lookupFor(origin);
     const connect = buildConnector({ ...tls, timeout: CONNECT_TIMEOUT_MS, allowH2: false, lookup });
     if (isIP(hostOf(origin)) === 0) return connect;
     // Node does not call `lookup` for an IP address.
     return (options, callback) => {
-      this.#guard
+      this.guard
         .resolve(origin)
         .then(() => connect(options, callback))
         .catch((error: Error) => callback(error, null));

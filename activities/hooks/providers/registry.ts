@@ -3,6 +3,7 @@ import type { MetricProvider } from '../../../crds/provider.ts';
 import { measureExec } from './exec.ts';
 import { measureJob } from './job.ts';
 import { measureKubernetes } from './kubernetes.ts';
+import { measurePlayers } from './players.ts';
 import { measurePrometheus } from './prometheus.ts';
 import { type MeasureProvider, type ProviderContext, ProviderError, type ProviderResult } from './types.ts';
 import { measureWeb } from './web.ts';
@@ -13,6 +14,7 @@ const PROVIDERS: { [Name in keyof MetricProvider]-?: MeasureProvider<NonNullable
   kubernetes: measureKubernetes,
   job: measureJob,
   exec: measureExec,
+  players: measurePlayers,
 };
 
 /** Calls the metric's provider. @throws ProviderError, the abort reason, or an internal error. */

@@ -1,8 +1,11 @@
-/** Finds the object that a `kubernetes` or `exec` hook acts on. It is always in the HookRun's namespace. */
+/** Finds the object that a hook acts on. It is always in the HookRun's namespace. */
 import { isObjectName } from '../../../core/hooks/object-name.ts';
-import type { KubernetesObject } from '../../../crds/kubernetes.ts';
+import { controllerOf } from '../../../core/util/ownership.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { KubernetesObject, Pod } from '../../../crds/kubernetes.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { pods, type ResourceType } from '../../../kubernetes/resource-types.ts';
+import { getCachedOwner } from '../../workload/kinds.ts';
 import { type ProviderContext, ProviderError } from './types.ts';
 
 interface Target<T extends KubernetesObject = KubernetesObject> {
@@ -38,6 +41,18 @@ export async function readTarget<T extends KubernetesObject>(context: ProviderCo
   const object = await translateErrors(context, target, read);
   assertSamePod(context, target, object);
   return object;
+}
+
+/** Asks the API server only if the cache lacks the pod, or has another of that name. */
+export async function readCachedPod(context: ProviderContext, target: Target<Pod>): Promise<Pod> {
+  const pod = context.ports.stores?.pods.get(target.ref);
+  const { podUid = pod?.metadata.uid } = context.run;
+  return pod !== undefined && pod.metadata.uid === podUid ? pod : await readTarget(context, target);
+}
+
+export function findOwner({ ports }: ProviderContext, pod: Pod): GameWorkload | undefined {
+  const workload = ports.stores && getCachedOwner(ports.stores, pod);
+  return workload?.metadata.uid === controllerOf(pod)?.uid ? workload : undefined;
 }
 
 /** @throws ProviderError in place of an ApiError. */

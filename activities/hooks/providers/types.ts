@@ -6,7 +6,8 @@ import type { Dialect } from '../../../crds/metric.ts';
 import type { JobProvider, SecretKey } from '../../../crds/provider.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import type { ResourceType } from '../../../kubernetes/resource-types.ts';
-import type { Logger } from '../../ports.ts';
+import type { PlayerQuerier } from '../../players/query.ts';
+import type { Logger, Stores } from '../../ports.ts';
 import type { HookAgents } from '../http/agents.ts';
 
 /**
@@ -66,6 +67,9 @@ export interface ProviderPorts {
   nowMs: () => number;
   log: Pick<Logger, 'warn'>;
   agents: HookAgents;
+  players: Pick<PlayerQuerier, 'query'>;
+  /** Without them, no pod has a workload. */
+  stores?: Pick<Stores, 'pods' | 'gameDeployments' | 'gameStatefulSets'>;
   client: Pick<KubernetesClient, 'get' | 'list' | 'create' | 'patch' | 'delete' | 'readLog' | 'exec'>;
   /** Kinds other than Pod that the `kubernetes` provider may read and patch, keyed by `group/version/Kind`. */
   kinds: ReadonlyMap<string, ResourceType>;

@@ -1,0 +1,94 @@
+/** One conversation with a game, over UDP or TCP. The game faces the internet, so all that it sends is bounded. */
+import { createSocket, type SocketOptions } from 'node:dgram';
+import { connect, type Socket } from 'node:net';
+import { ExchangeError } from '../http/exchange.ts';
+
+export interface LinkTarget {
+  /** An IP address. */
+  host: string;
+  port: number;
+  transport: 'udp' | 'tcp';
+  /** For all replies together. */
+  maxBytes: number;
+}
+
+/** Bounds the work for a flood of tiny packets, which `maxBytes` would not. */
+const MAX_CHUNKS = 2048;
+const skipLookup: SocketOptions['lookup'] = (address, _options, callback) => callback(null, address, 0);
+
+export class Link {
+  readonly #inbox: Buffer[] = [];
+  readonly #maxBytes: number;
+  readonly #close: () => void;
+  #bytes = 0;
+  #chunks = 0;
+  #wake: (() => void) | undefined;
+  #isOver = false;
+  readonly send: (data: Buffer) => void;
+  /** The socket of a TCP link, for a protocol that Node speaks itself. */
+  readonly stream: Socket | undefined;
+
+  /** `onError` must close the link. */
+  constructor({ host, port, transport, maxBytes }: LinkTarget, onOpen: () => void, onError: (error: Error) => void) {
+    this.#maxBytes = maxBytes;
+    const onData = (data: Buffer): void => this.#receive(data, onError);
+    if (transport === 'tcp') {
+      const stream = connect({ host, port, noDelay: true }).on('data', onData).on('error', onError);
+      // A reset only ends the replies: a game may exit right after its answer.
+      stream.once('connect', () => stream.off('error', onError).on('error', () => this.close()));
+      this.stream = stream.once('connect', onOpen).on('close', () => this.close());
+      this.send = (data) => stream.write(data);
+      this.#close = () => stream.destroy();
+      return;
+    }
+    // A connected socket gets packets only from its peer, and its new port keeps out late replies to earlier links.
+    const socket = createSocket({ type: host.includes(':') ? 'udp6' : 'udp4', lookup: skipLookup }, onData);
+    socket.on('error', onError).on('connect', onOpen).connect(port, host);
+    this.send = (data) => socket.send(data);
+    this.#close = () => socket.close();
+  }
+
+  /** The next packet or part of the stream. Undefined after `waitMs` of silence, or once the link is closed. */
+  async poll(waitMs?: number): Promise<Buffer | undefined> {
+    if (this.#inbox.length === 0 && !this.#isOver) {
+      let timer: NodeJS.Timeout | undefined;
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+        // After a stall, timers run before the packets that arrived during it are read.
+        if (waitMs !== undefined) timer = setTimeout(() => setImmediate(resolve), waitMs);
+      });
+      clearTimeout(timer);
+    }
+    return this.#inbox.shift();
+  }
+
+  /** @throws ExchangeError once the link is closed. */
+  async read(): Promise<Buffer> {
+    const data = await this.poll();
+    if (data === undefined) throw new ExchangeError('the connection was closed before the reply was complete');
+    return data;
+  }
+
+  get isClosed(): boolean {
+    return this.#isOver;
+  }
+
+  close(): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#close();
+    this.#wake?.();
+  }
+
+  #receive(data: Buffer, onError: (error: Error) => void): void {
+    this.#bytes += data.length;
+    this.#chunks += 1;
+    if (this.#bytes > this.#maxBytes) onError(new ExchangeError(`the reply is larger than ${this.#maxBytes} bytes`));
+    else if (this.#chunks > MAX_CHUNKS) onError(new ExchangeError(`the reply has more than ${MAX_CHUNKS} packets`));
+    else this.#inbox.push(data);
+    this.#wake?.();
+  }
+}
+
+/** What a protocol needs of a link. */
+export type Wire = Pick<Link, 'send' | 'poll' | 'read' | 'isClosed' | 'stream'>;
