@@ -1,14 +1,31 @@
 /** Decides when the leader writes a pod's address. */
 import type { Node, Pod } from '../../crds/kubernetes.ts';
+import { fieldsOf } from '../util/plain-json.ts';
 import { ADDRESS_ANNOTATION, formatAddress } from './host-ports.ts';
 import { getReadinessGateState, hasStarted, isActive } from './predicates.ts';
 
 /** Whether the scheduler, the kubelet and the first patch of the readiness gate are done with the pod (docs/adr/0020). */
 export const isPastStart = (pod: Pod): boolean => hasStarted(pod) && getReadinessGateState(pod) !== 'absent';
 
+const FIELD_PATHS: unknown[] = ['metadata.annotations', `metadata.annotations['${ADDRESS_ANNOTATION}']`];
+
+const itemsOf = (list: unknown) => (Array.isArray(list) ? list.map(fieldsOf) : []);
+
+/** Whether a file or a variable of the downward API has the annotation. */
+function readsAddress({ spec }: Pod): boolean {
+  const files = itemsOf(spec.volumes)
+    .flatMap((volume) => [volume, ...itemsOf(fieldsOf(volume.projected).sources)])
+    .flatMap(({ downwardAPI }) => itemsOf(fieldsOf(downwardAPI).items));
+  const variables = [...(spec.initContainers ?? []), ...spec.containers]
+    .flatMap(({ env }) => itemsOf(env))
+    .map(({ valueFrom }) => fieldsOf(valueFrom));
+  return [...files, ...variables].some(({ fieldRef }) => FIELD_PATHS.includes(fieldsOf(fieldRef).fieldPath));
+}
+
+/** A write to a starting pod often conflicts, so only a pod that may be waiting for its address gets it that early. */
 export function planAddress({ pod, node }: { pod: Pod; node?: Node }): Record<string, string> | undefined {
-  if (node === undefined || !isActive(pod) || !isPastStart(pod)) return undefined;
+  if (node === undefined || !isActive(pod)) return undefined;
   const address = formatAddress(pod, node);
   const isCurrent = address === undefined || address === pod.metadata.annotations?.[ADDRESS_ANNOTATION];
-  return isCurrent ? undefined : { [ADDRESS_ANNOTATION]: address };
+  return !isCurrent && (isPastStart(pod) || readsAddress(pod)) ? { [ADDRESS_ANNOTATION]: address } : undefined;
 }

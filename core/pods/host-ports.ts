@@ -10,7 +10,7 @@ import { listProbedPorts, mapProbedPorts } from './probed-ports.ts';
 export const HOST_PORTS_ANNOTATION = 'holdfast.dev/host-ports';
 /** On a pod with passthrough ports: the `containerPort` that each has in the template, as JSON. */
 const TEMPLATE_PORTS_ANNOTATION = 'holdfast.dev/template-ports';
-/** On a running pod that has host ports: its `Address` as JSON. */
+/** On a pod that has host ports and a node: its `Address` as JSON. */
 export const ADDRESS_ANNOTATION = 'holdfast.dev/address';
 
 /** Numbers by the name of the container port. */
