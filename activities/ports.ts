@@ -8,7 +8,7 @@ import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
 import type { HookRun } from '../crds/hook-run.ts';
 import type { HookTemplate } from '../crds/hook-template.ts';
-import type { ControllerRevision, KubernetesObject, Node, Pod } from '../crds/kubernetes.ts';
+import type { ControllerRevision, KubernetesObject, Node, PersistentVolumeClaim, Pod } from '../crds/kubernetes.ts';
 import type { KubernetesClient } from '../kubernetes/client.ts';
 import type { EventRecorder } from '../kubernetes/event-recorder.ts';
 import { hookRuns, type ResourceType } from '../kubernetes/resource-types.ts';
@@ -71,8 +71,7 @@ export interface Stores {
   controllerRevisions: StoreReader<ControllerRevision>;
   hookRuns: StoreReader<HookRun>;
   hookTemplates: StoreReader<HookTemplate>;
-  /** Only names and deletion timestamps are used. */
-  persistentVolumeClaims: StoreReader<KubernetesObject>;
+  persistentVolumeClaims: StoreReader<PersistentVolumeClaim>;
   nodes: StoreReader<Node>;
 }
 

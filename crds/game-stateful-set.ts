@@ -78,8 +78,8 @@ const gameStatefulSetSpecSchema = withRules(
       .optional()
       .describe(
         "Templates for each pod's PersistentVolumeClaims, which are named `<template>-<workload>-<ordinal>` and " +
-          'created before the pod. The controller never changes or deletes a claim. A template can be added or ' +
-          'edited, which affects only new claims, but not renamed or removed.',
+          'created before the pod. The controller never shrinks or deletes a claim. A larger size grows the ' +
+          'existing claims, and other edits affect only new ones. A template can be added, but not renamed or removed.',
       ),
     serviceName: serviceName.describe(
       'Name of the headless Service that gives each pod the DNS name `<pod>.<serviceName>`. You must create the ' +

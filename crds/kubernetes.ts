@@ -162,7 +162,13 @@ export interface PersistentVolumeClaim extends KubernetesObject {
     storageClassName?: string;
     resources?: { requests?: { storage?: string } };
   };
-  status?: { capacity?: { storage?: string } };
+  status?: {
+    phase?: 'Pending' | 'Bound' | 'Lost';
+    capacity?: { storage?: string };
+    conditions?: Condition[];
+    /** How far a resize has come, such as `NodeResizePending`. */
+    allocatedResourceStatuses?: { storage?: string };
+  };
 }
 
 export interface NodeSelectorTerm {

@@ -197,7 +197,8 @@ export const workloadStatusFields = {
     .optional()
     .describe(
       'The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only ' +
-        'if user action is required, and `OutageMode` only while pods are replaced without Temporal.',
+        'if user action is required, and `OutageMode` only while pods are replaced without Temporal. A GameStatefulSet ' +
+        "has `VolumeSizeMismatch` while a claim lacks its template's size.",
     ),
   ...waitingFields,
   pauseConditions: z

@@ -69,7 +69,7 @@ export const RULES: PolicyRule[] = [
   ),
   rule('', ['pods'], [...WATCH, 'create', 'patch', 'delete']),
   rule('', ['pods/status', 'pods/resize'], ['patch']),
-  // The controller never deletes a claim. It patches only the annotations that keep Argo CD from pruning one.
+  // The controller never deletes a claim. It patches only its size, and the annotations that keep Argo CD from pruning one.
   rule('', ['persistentvolumeclaims'], [...WATCH, 'create', 'patch']),
   // For hooks: the Jobs of the job provider, their logs, and the Secrets that a HookTemplate references.
   rule('batch', ['jobs'], ['get', 'list', 'create', 'patch', 'delete']),

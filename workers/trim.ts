@@ -10,7 +10,14 @@ import { controllerOf } from '../core/util/ownership.ts';
 import { NODE_DELETION_COST_ANNOTATION, REVISION_LABEL } from '../core/well-known-keys.ts';
 import { API_GROUP } from '../crds/api.ts';
 import type { ReplicaSet } from '../crds/deployment.ts';
-import type { ControllerRevision, KubernetesObject, Node, ObjectMeta, Pod } from '../crds/kubernetes.ts';
+import type {
+  ControllerRevision,
+  KubernetesObject,
+  Node,
+  ObjectMeta,
+  PersistentVolumeClaim,
+  Pod,
+} from '../crds/kubernetes.ts';
 
 const NO_CONTAINERS: Pod['spec'] = { containers: [] };
 
@@ -53,9 +60,15 @@ export function trimReplicaSet(set: ReplicaSet): ReplicaSet {
   return owner === undefined || owner.kind === 'Deployment' ? set : ({ metadata: ownedIdentityOf(set) } as ReplicaSet);
 }
 
-export function trimClaim(claim: KubernetesObject): KubernetesObject {
+export function trimClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim {
   const kept = Object.entries(claim.metadata.annotations ?? {}).filter(([key]) => key.startsWith(ARGO_CD_PREFIX));
-  return { metadata: { ...identityOf(claim), ...(kept.length > 0 && { annotations: Object.fromEntries(kept) }) } };
+  const { storageClassName, resources } = claim.spec ?? {};
+  const { phase, capacity, conditions, allocatedResourceStatuses } = claim.status ?? {};
+  return {
+    metadata: { ...identityOf(claim), ...(kept.length > 0 && { annotations: Object.fromEntries(kept) }) },
+    spec: { storageClassName, resources },
+    status: { phase, capacity, conditions, allocatedResourceStatuses },
+  };
 }
 
 /** Keeps all labels and taints, because an ImageLoader can select and tolerate any of them. */

@@ -20,7 +20,7 @@ interface Volume {
 }
 
 /** `<claim>-<set>-<ordinal>`. */
-const claimName = ({ metadata }: VolumeClaimTemplate, pod: string): string => `${metadata.name}-${pod}`;
+export const claimName = ({ metadata }: VolumeClaimTemplate, pod: string): string => `${metadata.name}-${pod}`;
 
 const templatesOf = ({ spec }: GameStatefulSet): VolumeClaimTemplate[] => spec.volumeClaimTemplates ?? [];
 

@@ -312,3 +312,15 @@ describe('a fleet', () => {
     expect(fast).toEqual(exact);
   });
 });
+
+test.each([
+  ['5Gi', [/data grow from 2Gi to 5Gi.*cannot be undone/]],
+  ['1Gi', [/cannot shrink/]],
+  ['2048Mi', []],
+])('a claim template that changes from 2Gi to %s touches no pod', (size, expected) => {
+  const sized = (storage: string) => ({
+    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: { resources: { requests: { storage } } } }],
+  });
+  const { warnings, untouched } = preview({ kind: 'GameStatefulSet', spec: sized('2Gi'), edit: sized(size) });
+  expect([warnings, untouched]).toEqual([expected.map((text) => expect.stringMatching(text)), 4]);
+});

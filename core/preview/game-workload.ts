@@ -33,6 +33,7 @@ import { countActions, groupEvents, hasContent } from './pod-groups.ts';
 import { SIMULATED_NODE, withoutAnnotations } from './simulated-pods.ts';
 import { Simulation, type SimulationOptions } from './simulation.ts';
 import { type PreviewStep, toFinding, type WorkloadPreview } from './types.ts';
+import { warnAboutVolumes } from './volumes.ts';
 
 export interface GameWorkloadState extends Pick<SimulationOptions, 'exactPodVisits'> {
   /** Absent for a new object. */
@@ -94,6 +95,7 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     ],
     warnings: [
       ...(totals.resize > 0 ? [describeResizeRisk(workload)] : []),
+      ...warnAboutVolumes(live, workload),
       ...warnAboutClaims(live, observed, plan!),
       ...warnAboutHostPorts(live, workload, simulation.countKeptPods()),
     ],

@@ -24,6 +24,12 @@ export function canonicalQuantity(value: unknown): unknown {
   return `${sign === '-' && nanos !== 0n ? '-' : ''}${nanos}n`;
 }
 
+/** Negative if `left` is less, and NaN if either is no quantity. */
+export function compareQuantities(left: unknown, right: unknown): number {
+  const [a, b] = [left, right].map((each) => /^(-?\d+)n$/.exec(String(canonicalQuantity(each)))?.[1]);
+  return a === undefined || b === undefined ? Number.NaN : Number(BigInt(a) - BigInt(b));
+}
+
 function scaleRoundingUp(mantissa: bigint, exponent: number): bigint {
   if (exponent >= 0) return mantissa * 10n ** BigInt(exponent);
   const divisor = 10n ** BigInt(-exponent);

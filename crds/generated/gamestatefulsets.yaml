@@ -337,7 +337,7 @@ spec:
                       type: string
                       maxLength: 256
                 volumeClaimTemplates:
-                  description: Templates for each pod's PersistentVolumeClaims, which are named `<template>-<workload>-<ordinal>` and created before the pod. The controller never changes or deletes a claim. A template can be added or edited, which affects only new claims, but not renamed or removed.
+                  description: Templates for each pod's PersistentVolumeClaims, which are named `<template>-<workload>-<ordinal>` and created before the pod. The controller never shrinks or deletes a claim. A larger size grows the existing claims, and other edits affect only new ones. A template can be added, but not renamed or removed.
                   maxItems: 64
                   type: array
                   x-kubernetes-validations:
@@ -970,7 +970,7 @@ spec:
                   type: string
                   maxLength: 1048576
                 conditions:
-                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, and `OutageMode` only while pods are replaced without Temporal.
+                  description: The `Ready`, `Available`, `Progressing`, `Paused` and `Degraded` conditions. `Stalled` is present only if user action is required, and `OutageMode` only while pods are replaced without Temporal. A GameStatefulSet has `VolumeSizeMismatch` while a claim lacks its template's size.
                   maxItems: 64
                   type: array
                   x-kubernetes-list-type: map

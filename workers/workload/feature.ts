@@ -34,6 +34,7 @@ import { watchWorkloadDoubts } from './doubts.ts';
 import { reportKilledServers } from './killed-servers.ts';
 import { openLeftoverGates } from './readiness-gates.ts';
 import { protectVolumeClaims } from './volume-claim-protection.ts';
+import { growVolumeClaims } from './volume-growth.ts';
 
 /** Time for a wave of writes to finish at shutdown. An unfinished wave is retried on another worker. */
 const WRITE_GRACE_TIME = '10 seconds';
@@ -64,6 +65,7 @@ export function setUpWorkloads({ config, ports, temporalHealth, isFallbackDue, i
       () => copyChangeCauses(ports),
       () => reportKilledServers(ports),
       () => protectVolumeClaims(ports),
+      () => growVolumeClaims({ ...ports, isStandby }),
       () => offerPods({ ...ports, evictionWaits }),
       () => reportClaimEnds(ports, ports.metrics.claims),
       () => reportUnansweredClaims(ports),

@@ -20,6 +20,7 @@ import { assessWorkload, isOpenView, isRolloutDue, type StatusInput } from './as
 import { withAttention } from './attention.ts';
 import { computeConditions, computeWaitDetails } from './conditions.ts';
 import { hookConditions } from './hook-conditions.ts';
+import { findVolumeCondition } from './volume-condition.ts';
 import { withWaiting } from './waiting.ts';
 
 const MAX_CONSUMED_RESUMES = 20;
@@ -36,9 +37,10 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
   const generation = workload.metadata.generation ?? 0;
   const assessment = assessWorkload(input);
   const conditions = computeConditions(assessment, previous.conditions ?? [], generation, nowMs);
-  // Only the leader removes this condition.
-  const outage = findOutageCondition(workload);
-  if (outage !== undefined) conditions.push(outage);
+  // Only the leader removes these conditions.
+  conditions.push(
+    ...[findVolumeCondition(workload), findOutageCondition(workload)].filter((each) => each !== undefined),
+  );
   const status = omitEmptyFields({
     observedGeneration: generation,
     ...countsOf(input),

@@ -9,6 +9,7 @@ import { rejectedFirstTemplate } from './rejected-first-template.ts';
 import { rolloutActions } from './rollout-actions.ts';
 import { sameName } from './same-name.ts';
 import { updates } from './updates.ts';
+import { volumeGrowth } from './volume-growth.ts';
 
 let fixture: GameFixture;
 beforeAll(async () => {
@@ -17,7 +18,7 @@ beforeAll(async () => {
 afterAll(() => fixture?.close());
 
 /** The first scenario of each is a feature's main path. */
-const FEATURES = { rolloutActions, ordinals, updates };
+const FEATURES = { rolloutActions, ordinals, updates, volumeGrowth };
 const DETAILS = { inPlaceHooks, sameName, lifecycle, rejectedFirstTemplate };
 const SUITES = { ...FEATURES, ...(IS_FULL && DETAILS) };
 

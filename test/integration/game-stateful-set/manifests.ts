@@ -27,6 +27,7 @@ export function gameStatefulSet(name: string, overrides: StatefulSetOverrides = 
 /** Gives each pod a `data` volume whose storage class is named after the namespace. */
 export const withDataVolume = (
   ns: GameNamespace,
+  storage = '1Gi',
 ): Pick<StatefulSetOverrides, 'volumeClaimTemplates' | 'container'> => ({
   container: { volumeMounts: [{ name: 'data', mountPath: '/data' }] },
   volumeClaimTemplates: [
@@ -35,7 +36,7 @@ export const withDataVolume = (
       spec: {
         accessModes: ['ReadWriteOnce'],
         storageClassName: ns.name,
-        resources: { requests: { storage: '1Gi' } },
+        resources: { requests: { storage } },
       },
     },
   ],
