@@ -1,6 +1,7 @@
 /** Schemas of the metric providers. See docs/reference/hook-providers.md. */
 import { z } from 'zod';
 import { labelMap } from './label.ts';
+import { declaredPort } from './players.ts';
 import { podTemplateSchema } from './pod-template.ts';
 import { count, objectName } from './primitives.ts';
 import { withRules } from './rule.ts';
@@ -205,6 +206,26 @@ const execProviderSchema = z.object({
     .describe('How long to wait for the command, in seconds, at most 600. Defaults to 30 if 0 or unset.'),
 });
 
+const rconProviderSchema = z.object({
+  protocol: z
+    .enum(['Source', 'Quake3', 'Teeworlds'])
+    .optional()
+    .describe('Defaults to `Source`, which Minecraft speaks too. `Teeworlds` is the console on `ec_port`.'),
+  port: declaredPort.describe('Name or number of a port that a container of the pod declares.'),
+  passwordSecretRef: secretKeySchema.describe("Secret key that holds the console's password."),
+  command: z
+    .string()
+    .min(1)
+    .max(4096)
+    .describe(
+      'One line, of at most 900 bytes when it is sent. May contain `{{ args.NAME }}`, whose value must have no ' +
+        'semicolon, double quote or backslash.',
+    ),
+  timeoutSeconds: count
+    .optional()
+    .describe('How long to wait for the output, in seconds, at most 600. Defaults to 30 if 0 or unset.'),
+});
+
 const jobProviderSchema = z.object({
   metadata: z
     .object({
@@ -263,6 +284,12 @@ const providerShape = z.object({
       'Counts the people on the pod named by the `PodName` argument, as `spec.players` of its workload says. ' +
         '`result` is a number. A server that does not answer is an Error.',
     ),
+  rcon: rconProviderSchema
+    .optional()
+    .describe(
+      "Sends a command to the remote console of the pod named by the `PodName` argument, in the HookRun's " +
+        'namespace. `result` is the trimmed output.',
+    ),
 });
 
 const PROVIDER_NAMES = providerShape.keyof().options;
@@ -283,5 +310,6 @@ export type WebProvider = z.infer<typeof webShape>;
 export type PrometheusProvider = z.infer<typeof prometheusShape>;
 export type KubernetesProvider = z.infer<typeof kubernetesProviderSchema>;
 export type ExecProvider = z.infer<typeof execProviderSchema>;
+export type RconProvider = z.infer<typeof rconProviderSchema>;
 export type JobProvider = z.infer<typeof jobProviderSchema>;
 export type MetricProvider = z.infer<typeof metricProviderSchema>;

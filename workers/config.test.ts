@@ -60,7 +60,7 @@ describe('hook access rules', () => {
     expect(readConfig({}, {}).hooks).toMatchObject({
       endpointRules: ['temporal'],
       providerPolicy: {
-        providers: ['web', 'prometheus', 'kubernetes', 'job'],
+        providers: ['web', 'prometheus', 'kubernetes', 'rcon', 'job'],
         execHooks: false,
         jobServiceAccounts: ['*'],
       },

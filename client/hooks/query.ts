@@ -24,7 +24,7 @@ export function describeQuery({ spec }: Pick<HookRun, 'spec'>, { provider }: Pic
 }
 
 function describeProvider(provider: MetricProvider, render: Renderer, args: ReadonlyMap<string, string>): string {
-  const { web, prometheus, kubernetes, exec, job, players } = provider;
+  const { web, prometheus, kubernetes, exec, job, players, rcon } = provider;
   const name = args.get('PodName') ?? '';
   const [program = '', ...rest] = exec?.command ?? [];
   const texts: Record<keyof MetricProvider, string | undefined> = {
@@ -38,6 +38,7 @@ function describeProvider(provider: MetricProvider, render: Renderer, args: Read
       `${kubernetes.function} ${kubernetes.fields.map(({ path }) => path).join(', ')} of ${args.get('Kind') || 'Pod'} ${name}`,
     exec: exec && `exec ${render(program)}${rest.length === 0 ? '' : ' …'} in Pod ${name}`,
     players: players && `the players of Pod ${name}`,
+    rcon: rcon && `rcon ${render(rcon.command).trim().replace(/\s.*/s, ' …')} at port ${rcon.port} of Pod ${name}`,
     job: job && `a Job that runs ${job.spec.template.spec?.containers?.map(({ image }) => image).join(', ')}`,
   };
   return Object.values(texts).find(Boolean) ?? 'a provider that this version of the CLI does not know';

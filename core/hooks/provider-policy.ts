@@ -9,7 +9,13 @@ import type { ReportHookProblem } from './field-errors.ts';
  * `players` is always permitted, because it sends only the query that `spec.players` sends anyway.
  */
 export type SelectableProvider = Exclude<keyof MetricProvider, 'exec' | 'players'>;
-const SELECTABLE: Record<SelectableProvider, true> = { web: true, prometheus: true, kubernetes: true, job: true };
+const SELECTABLE: Record<SelectableProvider, true> = {
+  web: true,
+  prometheus: true,
+  kubernetes: true,
+  rcon: true,
+  job: true,
+};
 export const SELECTABLE_PROVIDERS = Object.keys(SELECTABLE) as readonly SelectableProvider[];
 
 export interface ProviderPolicy {

@@ -8,15 +8,18 @@ import type {
   MetricProvider,
   PrometheusProvider,
   ProviderTls,
+  RconProvider,
   SecretKey,
   WebHeader,
   WebProvider,
 } from '../../crds/provider.ts';
+import { countBytes } from './expression/utf8.ts';
 import { type ArgumentContext, type ReportHookProblem, reportParseError } from './field-errors.ts';
 import { parseFieldPath, parsePatchPath } from './field-path.ts';
 import { mapJobTexts } from './job-spec.ts';
 import { parseJsonPath } from './json-path.ts';
 import { isObjectName } from './object-name.ts';
+import { argumentNames } from './template.ts';
 
 interface ValidationContext extends ArgumentContext {
   path: string;
@@ -28,6 +31,10 @@ type Check<P> = (provider: P, context: ValidationContext) => void;
 const MAX_TIMEOUT_SECONDS = 600;
 /** The command is sent in a URL. Percent-encoded, this length stays below the API server's limit of 1 MiB. */
 const MAX_COMMAND_LENGTH = 65_536;
+/** Quake 3 silently cuts a line at 1,024 bytes, which include the password. */
+const MAX_RCON_BYTES = 900;
+/** In a game's console, these end a command or change where its quotes end. */
+const CONSOLE_SYNTAX = /[;"\\]/;
 const HTTP_URL = /^https?:\/\/[^/?#]/i;
 const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 const CONTROL = /[^\t\P{Cc}]/u;
@@ -39,6 +46,7 @@ const CHECKS: { [Name in keyof MetricProvider]-?: Check<NonNullable<MetricProvid
   job: checkJob,
   exec: checkExec,
   players: (_players, context) => checkPodName(context),
+  rcon: checkRcon,
 };
 
 /** `path` is the field path of `metric.provider`. */
@@ -138,6 +146,29 @@ function checkExec({ container = '', command = [], timeoutSeconds }: ExecProvide
     if (text?.includes('\0')) report(`${path}.command[${index}]`, 'A command cannot hold a NUL character.');
   }
   checkTemplate(container, { ...context, path: `${path}.container` });
+  checkPodName(context);
+  checkTimeout(timeoutSeconds, path, report);
+}
+
+function checkRcon(
+  { command = '', passwordSecretRef, timeoutSeconds }: RconProvider,
+  context: ValidationContext,
+): void {
+  const { path, report, args } = context;
+  const field = `${path}.command`;
+  const rendered = checkTemplate(command, { ...context, path: field });
+  const line = rendered ?? command;
+  if (line.trim() === '') report(field, 'A command is needed.');
+  if (CONTROL.test(line)) report(field, 'A command cannot hold line breaks or other control characters.');
+  if (countBytes(line) > MAX_RCON_BYTES) report(field, `Must not be longer than ${MAX_RCON_BYTES} bytes.`);
+  for (const name of new Set(rendered === undefined ? [] : argumentNames(command))) {
+    if (!CONSOLE_SYNTAX.test(args?.get(name) ?? '')) continue;
+    report(
+      field,
+      `The argument ${name} has a semicolon, a double quote or a backslash, which could start another command.`,
+    );
+  }
+  checkSecret(passwordSecretRef, `${path}.passwordSecretRef`, report);
   checkPodName(context);
   checkTimeout(timeoutSeconds, path, report);
 }

@@ -193,8 +193,8 @@ spec:
                       provider:
                         type: object
                         x-kubernetes-validations:
-                          - rule: "[has(self.web), has(self.prometheus), has(self.kubernetes), has(self.job), has(self.exec), has(self.players)].exists_one(given, given)"
-                            message: A provider needs exactly one of web, prometheus, kubernetes, job, exec and players.
+                          - rule: "[has(self.web), has(self.prometheus), has(self.kubernetes), has(self.job), has(self.exec), has(self.players), has(self.rcon)].exists_one(given, given)"
+                            message: A provider needs exactly one of web, prometheus, kubernetes, job, exec, players and rcon.
                             reason: FieldValueInvalid
                         description: Source of the measurements. Exactly one provider must be set.
                         properties:
@@ -651,6 +651,56 @@ spec:
                           players:
                             description: Counts the people on the pod named by the `PodName` argument, as `spec.players` of its workload says. `result` is a number. A server that does not answer is an Error.
                             type: object
+                          rcon:
+                            description: Sends a command to the remote console of the pod named by the `PodName` argument, in the HookRun's namespace. `result` is the trimmed output.
+                            type: object
+                            required:
+                              - port
+                              - passwordSecretRef
+                              - command
+                            properties:
+                              protocol:
+                                description: Defaults to `Source`, which Minecraft speaks too. `Teeworlds` is the console on `ec_port`.
+                                type: string
+                                enum:
+                                  - Source
+                                  - Quake3
+                                  - Teeworlds
+                              port:
+                                description: Name or number of a port that a container of the pod declares.
+                                minimum: 1
+                                maximum: 65535
+                                minLength: 1
+                                maxLength: 15
+                                x-kubernetes-int-or-string: true
+                              passwordSecretRef:
+                                type: object
+                                required:
+                                  - name
+                                  - key
+                                description: Secret key that holds the console's password.
+                                properties:
+                                  name:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                    description: Name of a Secret in the HookRun's namespace. Its values are cached for 10 seconds.
+                                  key:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 253
+                                    description: Key in the Secret's data.
+                              command:
+                                type: string
+                                minLength: 1
+                                maxLength: 4096
+                                description: One line, of at most 900 bytes when it is sent. May contain `{{ args.NAME }}`, whose value must have no semicolon, double quote or backslash.
+                              timeoutSeconds:
+                                description: How long to wait for the output, in seconds, at most 600. Defaults to 30 if 0 or unset.
+                                type: integer
+                                minimum: 0
+                                maximum: 2147483647
+                                format: int32
                 policy:
                   description: "`Parallel` (the default) measures all metrics concurrently. `Ordered` starts each metric after the previous one has succeeded. Any other value ends the run with phase Error."
                   type: string

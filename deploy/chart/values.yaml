@@ -74,7 +74,7 @@ crds:
 # What the authors of HookTemplates and HookRuns may do. See docs/security.md.
 hooks:
   # Add `job` to let them run any pod that the namespace admits.
-  providers: [web, prometheus, kubernetes]
+  providers: [web, prometheus, kubernetes, rcon]
   # The ServiceAccounts that those Jobs may use, as name or namespace/name. The name "*" means any.
   jobServiceAccounts: [default]
   # `temporal` covers the host of Temporal's address. The two wildcards also cover the addresses of its pods.

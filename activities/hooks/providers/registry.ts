@@ -5,6 +5,7 @@ import { measureJob } from './job.ts';
 import { measureKubernetes } from './kubernetes.ts';
 import { measurePlayers } from './players.ts';
 import { measurePrometheus } from './prometheus.ts';
+import { measureRcon } from './rcon.ts';
 import { type MeasureProvider, type ProviderContext, ProviderError, type ProviderResult } from './types.ts';
 import { measureWeb } from './web.ts';
 
@@ -15,6 +16,7 @@ const PROVIDERS: { [Name in keyof MetricProvider]-?: MeasureProvider<NonNullable
   job: measureJob,
   exec: measureExec,
   players: measurePlayers,
+  rcon: measureRcon,
 };
 
 /** Calls the metric's provider. @throws ProviderError, the abort reason, or an internal error. */

@@ -37,8 +37,7 @@ function select(jsonPath: string, document: unknown): string | undefined {
   try {
     const path = parseJsonPath(jsonPath);
     isParsed = true;
-    // A path without braces is literal text, which would be the same count for every response.
-    return jsonPath.includes('{') ? readJsonPath(path, document) : undefined;
+    return readJsonPath(path, document);
   } catch (error) {
     if (!(error instanceof JsonPathError)) throw error;
     // Only a syntax error is sure to quote nothing of the response.

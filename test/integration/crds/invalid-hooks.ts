@@ -3,7 +3,7 @@ import type { InvalidCase } from './invalid.ts';
 import { type Changes, makeHookRun, makeHookTemplate } from './objects.ts';
 
 const METRIC = 'spec.metrics[0]';
-const ONE_PROVIDER = 'exactly one of web, prometheus, kubernetes, job, exec and players';
+const ONE_PROVIDER = 'exactly one of web, prometheus, kubernetes, job, exec, players and rcon';
 const WITH_UNIT = 'a number with a unit';
 
 /** Sets `values` on the only metric of a HookTemplate. The error must point to `field`. */

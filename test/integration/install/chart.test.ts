@@ -42,7 +42,7 @@ describe('rendering', () => {
         '--hook-deny-endpoints=temporal,*:7233,*:7243',
         '--hook-dialect=Holdfast',
         '--hook-job-service-accounts=default',
-        '--hook-providers=web,prometheus,kubernetes',
+        '--hook-providers=web,prometheus,kubernetes,rcon',
       ],
       ports: [{ containerPort: readConfig({}, {}).listen.port }],
       livenessProbe: { httpGet: { path: '/healthz' } },

@@ -1,0 +1,52 @@
+/** The `rcon` provider: sends one command to the remote console of the hook's pod. Its output is the result. */
+import { templateRenderer } from '../../../core/hooks/template.ts';
+import type { RconProvider } from '../../../crds/provider.ts';
+import { untilAborted } from '../../../kubernetes/deadline.ts';
+import { pods } from '../../../kubernetes/resource-types.ts';
+import { locateGame } from '../../players/ask-pod.ts';
+import { describeTransportError } from '../http/transport-errors.ts';
+import { PasswordRefused, type RemoteConsole } from '../rcon/console.ts';
+import { quake3 } from '../rcon/quake3.ts';
+import { source } from '../rcon/source.ts';
+import { teeworlds } from '../rcon/teeworlds.ts';
+import { converse, formatAddress } from '../sockets/converse.ts';
+import { findOwner, readTarget, resolveTarget } from './target.ts';
+import { type MeasureProvider, ProviderError } from './types.ts';
+
+const FIELD = 'provider.rcon';
+const PASSWORD_FIELD = `${FIELD}.passwordSecretRef`;
+const DEFAULT_TIMEOUT_SECONDS = 30;
+/** Equals the response size limit of the HTTP providers. */
+const MAX_OUTPUT_BYTES = 1_048_576;
+
+const CONSOLES: Record<NonNullable<RconProvider['protocol']>, RemoteConsole> = {
+  Source: source,
+  Quake3: quake3,
+  Teeworlds: teeworlds,
+};
+
+export const measureRcon: MeasureProvider<RconProvider> = async (rcon, context) => {
+  const { ports, secrets, signal, args } = context;
+  const { protocol = 'Source' } = rcon;
+  const remote = CONSOLES[protocol];
+  const password = await secrets.read(PASSWORD_FIELD, rcon.passwordSecretRef);
+  if (remote.forbiddenInPassword.test(password)) {
+    throw new ProviderError(PASSWORD_FIELD, `the password has a character that the protocol ${protocol} cannot send`);
+  }
+  // Not from the cache: a stale address could give the password to another pod.
+  const pod = await readTarget(context, resolveTarget(context, pods, FIELD));
+  const address = locateGame(pod, 'port', rcon.port, findOwner(context, pod)?.spec.template.spec);
+  if ('problem' in address) throw new ProviderError(FIELD, address.problem);
+  const command = templateRenderer(args)(rcon.command);
+  const timeoutMs = (rcon.timeoutSeconds || DEFAULT_TIMEOUT_SECONDS) * 1000;
+  const target = { ...address, transport: remote.transport, maxBytes: MAX_OUTPUT_BYTES, timeoutMs };
+  const conversation = converse(ports.agents.guard, target, (wire) => remote.run(wire, password, command));
+  try {
+    return { value: (await untilAborted(conversation.result, signal)).trim() };
+  } catch (error) {
+    conversation.cancel();
+    signal.throwIfAborted();
+    const field = error instanceof PasswordRefused ? PASSWORD_FIELD : FIELD;
+    throw new ProviderError(field, `${describeTransportError(error)} (${protocol} at ${formatAddress(address)})`);
+  }
+};
