@@ -14,6 +14,7 @@ import type { EventRecorder } from '../kubernetes/event-recorder.ts';
 import { hookRuns, type ResourceType } from '../kubernetes/resource-types.ts';
 import type { StoreOptions } from '../kubernetes/store.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
+import type { QueryPlayers } from './players/types.ts';
 import type { WriteLimiter } from './pods/write-limiter.ts';
 import type { WriteOutcome } from './pods/write-outcome.ts';
 import type { RolloutKey } from './rollout/types.ts';
@@ -102,6 +103,8 @@ export interface Ports {
   newSeed: () => string;
   /** Shared by all activities of the process. */
   limiter: WriteLimiter;
+  /** Without it, no server counts as empty. */
+  queryPlayers?: QueryPlayers;
   /** Whether the admission policy for claims was missing at the last check. */
   isClaimPolicyMissing?: () => boolean;
   /** Has a workflow rebuilt, if it proves to be behind its object. Returns at once. */

@@ -102,6 +102,7 @@ export const REASONS = {
   ...READY_REASONS,
   // Only in the verdict.
   PodsFailing: RETRIED,
+  ServerSilent: RETRIED,
   PodsUnschedulable: { ...RETRIED, label: 'Unschedulable' },
   /** `skip` is not suggested, because the Release may have been aborted before it was deleted. */
   ReleaseDeleted: { ...FAILURE, hasOwnEvent: true },

@@ -44,6 +44,7 @@ interface FleetFields {
   fleet?: z.infer<typeof fleetSchema>;
   template: PodTemplateSpec;
   scaleStrategy?: { createBatch?: IntOrString };
+  players?: unknown;
   preDeleteUpdateStrategy?: { hook?: unknown };
   updateStrategy?: { partition?: IntOrString; canary?: { steps?: { partition?: IntOrString }[] } };
 }
@@ -53,11 +54,12 @@ const NO_STRATEGY = '!has(self.fleet) || !has(self.updateStrategy)';
 
 export const fleetRules: Rule<FleetFields>[] = [
   {
-    cel: '!has(self.fleet) || !has(self.fleet.claimSeconds) || (has(self.preDeleteUpdateStrategy) && has(self.preDeleteUpdateStrategy.hook))',
-    message: 'claimSeconds needs preDeleteUpdateStrategy.hook, which tells whether the match is over.',
+    cel: '!has(self.fleet) || !has(self.fleet.claimSeconds) || has(self.players) || (has(self.preDeleteUpdateStrategy) && has(self.preDeleteUpdateStrategy.hook))',
+    message: 'claimSeconds needs preDeleteUpdateStrategy.hook or players, which tells whether the match is over.',
     reason: 'FieldValueInvalid',
     fieldPath: '.fleet.claimSeconds',
-    isValid: (spec) => spec.fleet?.claimSeconds === undefined || spec.preDeleteUpdateStrategy?.hook !== undefined,
+    isValid: (spec) =>
+      spec.fleet?.claimSeconds === undefined || (spec.players ?? spec.preDeleteUpdateStrategy?.hook) !== undefined,
   },
   {
     cel: `${NO_STRATEGY} || !has(self.updateStrategy.partition) || type(self.updateStrategy.partition) == string || self.updateStrategy.partition == 0`,

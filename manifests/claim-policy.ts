@@ -9,6 +9,7 @@ import {
   CLAIMED_AT_ANNOTATION,
   GAME_DEPLOYMENT,
   MAX_CLAIM_DATA_BYTES,
+  PLAYERS_CLAIM,
   STATE_LABEL,
 } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
@@ -60,13 +61,15 @@ const VARIABLES = {
   isClaimed: hasState('object', 'claimed'),
   isNewClaim: `variables.isClaimed && !(${isUnchanged(state)} && ${isUnchanged(id)})`,
   isClaimant: `${hasVerb(CLAIM_VERB)} && !${hasVerb('update')}`,
+  // Players do not wait for an offer.
+  isForPlayers: `${id('object')}.orValue("") == "${PLAYERS_CLAIM}" && !(${hasState('oldObject', 'claimed')}) && !variables.isClaimant`,
   labels: changedKeys('labels', [STATE_LABEL, CLAIM_LABEL]),
   annotations: changedKeys('annotations', [CLAIMED_AT_ANNOTATION, CLAIM_DATA_ANNOTATION, ...Object.keys(KEEP_NODE)]),
 };
 
 /** `Invalid` lets a client tell a pod that cannot be claimed from a lack of permission. */
 const forNewClaims = (expression: string, message: string): object => ({
-  expression: `!variables.isNewClaim || ${expression}`,
+  expression: `!variables.isNewClaim || variables.isForPlayers || ${expression}`,
   message,
   reason: 'Invalid',
 });

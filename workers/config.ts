@@ -11,7 +11,7 @@ import { isDnsLabel } from '../crds/primitives.ts';
 import { ADMISSION_SETTINGS, type AdmissionConfig, readAdmissionConfig } from './admission/config.ts';
 import { readVmConfig, VM_SETTINGS } from './compute-node/config.ts';
 import { DEPLOYMENT_SETTINGS, type DeploymentConfig, readDeploymentConfig } from './deployment/config.ts';
-import { HOOK_SETTINGS, type HookConfig, readHookConfig } from './hooks/config.ts';
+import { GUARD_SETTINGS, HOOK_SETTINGS, type HookConfig, readHookConfig } from './hooks/config.ts';
 import { METRICS_MODES, type MetricsMode } from './metrics/mode.ts';
 import { booleanValue, integerBetween, listenAddress, type Setting, setting } from './settings.ts';
 
@@ -223,7 +223,14 @@ export function readConfig(flags: Flags, env: Environment): ControllerConfig {
 export interface AdmissionProcessConfig
   extends Pick<
     ControllerConfig,
-    'kubeconfigPath' | 'context' | 'temporalNamespace' | 'listen' | 'identity' | 'logLevel' | 'leaderElectionNamespace'
+    | 'kubeconfigPath'
+    | 'context'
+    | 'temporalNamespace'
+    | 'listen'
+    | 'identity'
+    | 'logLevel'
+    | 'leaderElectionNamespace'
+    | 'hooks'
   > {
   admission: AdmissionConfig;
 }
@@ -233,6 +240,7 @@ export const ADMISSION_PROCESS_SETTINGS: readonly Setting[] = [
   LEADER_ELECTION_NAMESPACE,
   LOG_LEVEL,
   ...ADMISSION_SETTINGS,
+  ...GUARD_SETTINGS,
 ];
 
 /** @throws UserFacingError with exit code 2 that names the invalid or missing flag. */

@@ -28,6 +28,7 @@ import {
   type Metrics,
 } from './metrics/registry.ts';
 import { withWriteTimer } from './metrics/write-timer.ts';
+import { openPlayerQuerier } from './players/querier.ts';
 import { Shutdown } from './shutdown.ts';
 import { retryTransientErrors } from './startup-retry.ts';
 import { readTemporalOptions } from './temporal/connection.ts';
@@ -119,10 +120,11 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
 
 /** The ports that need no Temporal connection. */
 function createPorts(
-  { identity, busyboxImage }: ControllerConfig,
+  config: ControllerConfig,
   parts: Pick<FeaturePorts, 'client' | 'stores' | 'log' | 'metrics'>,
   shutdown: Shutdown,
 ): FeaturePorts {
+  const { identity, busyboxImage, hooks } = config;
   const { client, log } = parts;
   const onWriteError = (error: unknown): void =>
     log.warn({ problem: formatErrorLine(error) }, 'failed to write an event');
@@ -132,6 +134,7 @@ function createPorts(
     ...parts,
     recorder,
     busyboxImage,
+    queryPlayers: openPlayerQuerier(hooks, readTemporalOptions(config).address, shutdown),
     nowMs: Date.now,
     monotonicMs: () => performance.now(),
     newSeed: randomUUID,

@@ -4,6 +4,7 @@ import type { Client } from '@temporalio/client';
 import type { WorkerOptions } from '@temporalio/worker';
 import type { Logger } from 'pino';
 import type { CheckpointedActivities } from '../activities/checkpointed.ts';
+import type { QueryPlayers } from '../activities/players/types.ts';
 import type { RecorderPorts } from '../activities/ports.ts';
 import type { Doubt } from '../core/outcome/doubts.ts';
 import type { MemberObject } from '../core/release/types.ts';
@@ -26,6 +27,7 @@ export type FeatureSetup = (context: FeatureContext) => Promise<Feature | undefi
 export interface FeaturePorts extends RecorderPorts {
   log: Logger;
   metrics: Metrics;
+  queryPlayers: QueryPlayers;
 }
 
 export interface FeatureContext {

@@ -3,6 +3,7 @@ import { setUpCommands } from './commands/feature.ts';
 import type { FeatureSetup } from './feature.ts';
 import { setUpHooks } from './hooks/feature.ts';
 import { setUpNotifiers } from './notifier/feature.ts';
+import { setUpPlayers } from './players/feature.ts';
 import { setUpPrewarming } from './prewarm/feature.ts';
 import { setUpReleases } from './release/feature.ts';
 import { setUpWorkloads } from './workload/feature.ts';
@@ -16,6 +17,7 @@ const setUpComputeNodes: FeatureSetup = async (context) =>
 export const FEATURES: readonly FeatureSetup[] = [
   setUpWorkloads,
   setUpHooks,
+  setUpPlayers,
   setUpPrewarming,
   setUpDeployments,
   setUpComputeNodes,

@@ -72,6 +72,7 @@ async function measure(
     startedAt: ('startedAt' in result && result.startedAt) || calledAt,
     finishedAt: new Date(nowMs).toISOString(),
     ...(message !== undefined && { message: truncateText(secrets.redact(message), MAX_MESSAGE_LENGTH) }),
+    ...('exitCode' in result && { exitCode: result.exitCode }),
     ...(redactedValue !== undefined && { value: truncateText(redactedValue, MAX_VALUE_LENGTH) }),
   };
 }

@@ -4,6 +4,7 @@
  */
 
 import { isTerminal } from '../../core/hooks/phases.ts';
+import { PLAYERS_TEMPLATE } from '../../core/players/wait.ts';
 import { getMarkedHookRunNames } from '../../core/pods/marks.ts';
 import { ATTEMPT_LABEL, POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import { buildHookRunForMark } from '../../core/workload/plan/hooks/hook-runs.ts';
@@ -64,7 +65,7 @@ function buildRunForMark(
   item: MarkMove,
   { workload, input }: MoveSources,
 ): { hookRun: HookRun } | { message: string } {
-  const template = input.hookTemplates[item.template];
+  const template = item.mark.onlyWaits ? PLAYERS_TEMPLATE : input.hookTemplates[item.template];
   const built =
     template &&
     buildHookRunForMark(pod, item.mark, { workload, template, revisions: input.revisions, reason: item.reason });

@@ -14,6 +14,7 @@ import {
 import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../core/pods/marks.ts';
 import { ownerReference, type Revision } from '../../core/pods/new-pod.ts';
+import { asStarting } from '../../core/pods/player-state.ts';
 import { conditionOf, getReadinessGateState, revisionOf } from '../../core/pods/predicates.ts';
 import { isControlledBy } from '../../core/util/ownership.ts';
 import {
@@ -113,7 +114,8 @@ function patchImages({ revision, spends, isHot }: MoveOf<'patch-images'>, contex
     body: (pod) => {
       const from = templateOf(revisions, revisionOf(pod));
       const to = { name: revision, template: templateOf(revisions, revision) };
-      return buildImagePatch(pod, { from, to, policy, isHot, isLoadOnly, hookAfter }, nowMs());
+      const patch = buildImagePatch(pod, { from, to, policy, isHot, isLoadOnly, hookAfter }, nowMs());
+      return isHot ? patch : asStarting(patch, workload);
     },
     // The revision label can change before all images do: in a BCS operator's grace period, and in ordered container
     // updates.

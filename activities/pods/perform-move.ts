@@ -4,6 +4,7 @@ import { isGameStatefulSet } from '../../core/kinds.ts';
 import { withAvoidedNodes } from '../../core/pods/avoided-nodes.ts';
 import { withHostPorts } from '../../core/pods/host-ports.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
+import { asStarting } from '../../core/pods/player-state.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
 import { isNodeReady, isTerminating } from '../../core/pods/predicates.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
@@ -17,6 +18,7 @@ import { nodes, pods as podType } from '../../kubernetes/resource-types.ts';
 import type { Ports } from '../ports.ts';
 import type { MoveSources } from '../workload/plan-input.ts';
 import { injectLoader } from './hot-patch/inject-loader.ts';
+import { passesLastCheck } from './last-check.ts';
 import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
 import type { MoveResultCollector } from './move-results.ts';
 import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing } from './patches.ts';
@@ -58,6 +60,7 @@ export async function tryPerform(item: Move, context: MoveContext): Promise<Move
 
 async function perform(item: Move, context: MoveContext): Promise<MoveOutcome> {
   if (item.act === 'create') return { item, outcome: await performCreate(item, context) };
+  if (item.mustBeEmpty && !(await passesLastCheck(item, context))) return { item, outcome: { result: 'moved' } };
   if (item.act === 'delete') return { item, outcome: await performDelete(item, context) };
   if (!context.tools.fence.isOpen(false)) return { item, outcome: { result: 'moved' } };
   if (item.act === 'end-hook') {
@@ -86,7 +89,7 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
     workload.spec.hostPorts,
   );
   const pod = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports);
-  const outcome = claimFailure ?? (await createPod(context.tools, pod));
+  const outcome = claimFailure ?? (await createPod(context.tools, asStarting(pod, workload)));
   if (outcome.result === 'done' && outcome.pod !== undefined) await finishCreate(outcome.pod, context);
   return outcome.result === 'taken' ? resolveNameConflict(workload, outcome.pod) : outcome;
 }

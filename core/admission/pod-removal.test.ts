@@ -2,7 +2,9 @@ import { assert, expect, test } from 'vitest';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
+import { aCountingRun } from '../../test/support/fixtures/game-pods.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { PLAYERS_HOOK } from '../players/wait.ts';
 import type { Mark } from '../pods/marks.ts';
 import { HOOK_RUN_TYPE_LABEL, POD_UID_LABEL } from '../well-known-keys.ts';
 import { buildHookRunForMark } from '../workload/plan/hooks/hook-runs.ts';
@@ -63,4 +65,19 @@ test.each<[string, Partial<RemovalInput>]>([
   ['spec.preDeleteUpdateStrategy.hook.args: ', { hook: { templateName: 'drain' } }],
 ])('refuses with: %s', (reason, input) => {
   expect(decide(input)).toEqual({ action: 'refuse', reason: expect.stringContaining(reason) });
+});
+
+test('with spec.players, a success counts only while the server is empty', () => {
+  const input = {
+    workload: aWorkload({ players: { protocol: 'A2S', port: 1 } }),
+    hook: PLAYERS_HOOK,
+    template: undefined,
+  };
+  const { spec, status } = aCountingRun(0, 'Successful', { value: '0' });
+  const removalRun = { ...run('Successful'), spec, status };
+  expect(decide({ ...input, removalRun })).toEqual({ action: 'allow', mustBeEmpty: true });
+  expect(decide({ ...input, removalRun, hasFailedLastCheck: true })).toMatchObject({
+    action: 'start',
+    hookRun: { spec: { metrics: [{ provider: { players: {} } }] } },
+  });
 });

@@ -6,6 +6,7 @@ import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { getLifecycleHookType } from '../hooks/new-hook-run.ts';
 import { isTerminal } from '../hooks/phases.ts';
+import { needsLastCheck, PLAYERS_HOOK, PLAYERS_TEMPLATE, withPlayerWait } from '../players/wait.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { POD_UID_LABEL } from '../well-known-keys.ts';
@@ -23,6 +24,8 @@ export interface RemovalInput {
   workloadRun?: HookRun;
   /** The run that `removalRunName` names. */
   removalRun?: HookRun;
+  /** The server has just been asked, and has players or is silent. */
+  hasFailedLastCheck?: true;
   /** The request and its user, in words. */
   cause?: string;
   /** How long a result counts. Players may have joined since an older one. */
@@ -32,7 +35,8 @@ export interface RemovalInput {
 }
 
 export type RemovalDecision =
-  | { action: 'allow' }
+  /** With `mustBeEmpty`, only if the server has no players when it is asked now. */
+  | { action: 'allow'; mustBeEmpty?: true }
   | { action: 'refuse'; reason: string }
   /** Refuse, and create `hookRun` in place of any earlier removal run. */
   | { action: 'start'; reason: string; hookRun: HookRun };
@@ -42,7 +46,9 @@ export function decideRemoval(input: RemovalInput): RemovalDecision {
   const { pod, workloadRun, resultValidMs, nowMs } = input;
   const runs = [workloadRun, input.removalRun].filter((run) => run !== undefined).filter((run) => guards(run, pod));
   const remainingMs = ({ status }: HookRun) => parseTimestampMs(status?.finishedAt) + resultValidMs - nowMs;
-  if (runs.some((run) => run.status?.phase === 'Successful' && remainingMs(run) > 0)) return { action: 'allow' };
+  const passed = runs.filter((run) => run.status?.phase === 'Successful' && remainingMs(run) > 0);
+  if (passed.some((run) => !needsLastCheck(run, input.workload))) return { action: 'allow' };
+  if (passed.length > 0 && !input.hasFailedLastCheck) return { action: 'allow', mustBeEmpty: true };
 
   const running = runs.find(({ status }) => !isTerminal(status?.phase));
   if (running !== undefined) return refuse(`HookRun ${running.metadata.name} is running. ${describeNextStep(input)}`);
@@ -78,13 +84,15 @@ const retryCommand = ({ workload, pod, temporalNamespace }: RemovalInput): strin
   holdfastCommand('retry', workload, ...temporalNamespaceFlags(temporalNamespace), `--pod ${pod.metadata.name}`);
 
 function startRun(input: RemovalInput, failed?: HookRun): RemovalDecision {
-  const { pod, workload, hook, template } = input;
+  const { pod, workload, hook } = input;
+  const template = hook === PLAYERS_HOOK ? PLAYERS_TEMPLATE : input.template;
   const fix = `Fix ${workload.kind} ${workload.metadata.name}, ${getHookPath('predelete')}`;
   if (template === undefined) return refuse(`${fix}.templateName: HookTemplate "${hook.templateName}" does not exist.`);
-  const built = buildRemovalRun(pod, hook, template, input.cause);
+  const built = buildRemovalRun(pod, hook, withPlayerWait(template, workload), input.cause);
   if ('unresolved' in built) return refuse(`${fix}.args: ${built.message}`);
   const { hookRun } = built;
   const again = failed === undefined ? '' : ` again, after it ended as ${failed.status?.phase}`;
-  const reason = `HookRun ${hookRun.metadata.name} has started${again}. ${describeNextStep(input)}`;
+  const check = input.hasFailedLastCheck ? 'Its game has players again, or does not answer the admission server. ' : '';
+  const reason = `${check}HookRun ${hookRun.metadata.name} has started${again}. ${describeNextStep(input)}`;
   return { action: 'start', hookRun, reason };
 }

@@ -4,6 +4,7 @@ import type { HookStep } from '../../crds/hook-step.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { claimExpiresAtMs, fleetOf, isClaimed, isOffered, isRetired } from '../claims/claim.ts';
 import { hasGameExited } from '../claims/exit.ts';
+import { gameCannotStart } from '../players/game.ts';
 import { isSkippedByKarpenter } from '../pods/autoscaler-annotations.ts';
 import {
   conditionOf,
@@ -54,7 +55,7 @@ export const isRemovalAllowed = (pod: Pod): boolean => pod.metadata.annotations?
 
 /** Whether a removal could end a match, whether or not anything can make that removal wait. */
 export function mayHavePlayers(pod: Pod, workload: GameWorkload, node: Node | undefined): boolean {
-  if (isTerminating(pod) || !isRunning(pod) || hasGameExited(pod)) return false;
+  if (isTerminating(pod) || !isRunning(pod) || hasGameExited(pod) || gameCannotStart(pod, workload)) return false;
   if (node === undefined || !isNodeReady(node)) return false;
   return !isTerminating(workload) && workload.metadata.uid === controllerOf(pod)?.uid;
 }

@@ -1,5 +1,11 @@
 /** Reads and writes the claim of a pod. See docs/adr/0044-claims.md. */
-import { CLAIM_DATA_ANNOTATION, CLAIM_LABEL, CLAIMED_AT_ANNOTATION, STATE_LABEL } from '../../crds/api.ts';
+import {
+  CLAIM_DATA_ANNOTATION,
+  CLAIM_LABEL,
+  CLAIMED_AT_ANNOTATION,
+  PLAYERS_CLAIM,
+  STATE_LABEL,
+} from '../../crds/api.ts';
 import type { GameDeploymentSpec } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -18,6 +24,10 @@ export const stateOf = ({ metadata }: Pod): string | undefined => metadata.label
 /** Only the label decides, so a claim outlasts the removal of `spec.fleet`. */
 export const isClaimed = (pod: Pod): boolean => stateOf(pod) === 'claimed';
 
+/** Whether Holdfast holds the claim, for players who have joined by themselves. */
+export const isClaimedForPlayers = (pod: Pod): boolean =>
+  isClaimed(pod) && pod.metadata.labels?.[CLAIM_LABEL] === PLAYERS_CLAIM;
+
 /** Whether the pod has the label that matchmakers watch. It can lag behind the pod's state. */
 export const isOffered = (pod: Pod): boolean => stateOf(pod) === 'free';
 
@@ -31,9 +41,11 @@ export const isRetired = (pod: Pod): boolean => stateOf(pod) === 'retired';
 export const claimedAtMs = ({ metadata }: Pod): number =>
   parseTimestampMs(metadata.annotations?.[CLAIMED_AT_ANNOTATION]) || parseTimestampMs(metadata.creationTimestamp) || 0;
 
-/** When the pre-delete hook may end the claim. Infinite without `claimSeconds`. */
+/** When the pre-delete hook may end the claim. Infinite without `claimSeconds`, and if the claim ends with its last player. */
 export const claimExpiresAtMs = (pod: Pod, fleet: Fleet | undefined): number =>
-  claimedAtMs(pod) + (fleet?.claimSeconds ?? Number.POSITIVE_INFINITY) * 1000;
+  fleet?.claimSeconds === undefined || isClaimedForPlayers(pod)
+    ? Number.POSITIVE_INFINITY
+    : claimedAtMs(pod) + fleet.claimSeconds * 1000;
 
 /** Text that only the claimant and the server interpret. */
 export const claimDataOf = ({ metadata }: Pod): string | undefined => metadata.annotations?.[CLAIM_DATA_ANNOTATION];

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { CLAIM_LABEL, PLAYERS_CLAIM, PLAYERS_LABEL } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { aClaimedPod, aFreePod, aReleasedPod, withExited } from '../../test/support/fixtures/claims.ts';
@@ -122,5 +123,32 @@ describe('a claim', () => {
     ['the pod is unready', aClaimedPod('r1').notReady()],
   ])('lasts if %s', (_, pod) => {
     expect(patchOf(pod)).toBeUndefined();
+  });
+});
+
+describe('players who join by themselves', () => {
+  const labeled = (pod: ReturnType<typeof aPod>, state: string, id?: string) =>
+    pod.with(({ metadata }) =>
+      Object.assign(metadata.labels!, { [PLAYERS_LABEL]: state }, id && { [CLAIM_LABEL]: id }),
+    );
+
+  it.each(['occupied', 'silent'])('a server that is %s is claimed, and keeps its node', (state) => {
+    for (const pod of [aFreePod('r2'), aReleasedPod('r1'), aPod('r2').notReady()])
+      expect(patchOf(labeled(pod, state))).toMatchObject({
+        metadata: {
+          labels: { 'holdfast.dev/state': 'claimed', [CLAIM_LABEL]: PLAYERS_CLAIM },
+          annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' },
+        },
+      });
+  });
+
+  it("the claim ends with the last player, but a matchmaker's does not", () => {
+    expect(patchOf(labeled(aClaimedPod('r2'), 'empty', PLAYERS_CLAIM))).toMatchObject(labeling(null));
+    for (const pod of [labeled(aClaimedPod('r2'), 'occupied', PLAYERS_CLAIM), labeled(aClaimedPod('r2'), 'empty')])
+      expect(patchOf(pod) ?? {}).not.toHaveProperty('metadata.labels');
+  });
+
+  it('a server is not offered before it has answered', () => {
+    expect(patchOf(labeled(aPod('r2'), 'starting'))).toBeUndefined();
   });
 });

@@ -5,6 +5,7 @@ import {
   CLAIM_LABEL,
   CLAIMED_AT_ANNOTATION,
   LEAVING_LABEL,
+  PLAYERS_CLAIM,
   STATE_LABEL,
 } from '../../crds/api.ts';
 import type { GameDeployment } from '../../crds/game-deployment.ts';
@@ -17,10 +18,11 @@ import { getResizeProgress, resizeRecordOf } from '../pods/in-place/resize.ts';
 import { inPlaceStageOf } from '../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark } from '../pods/marks.ts';
 import { findLeavingTaints } from '../pods/node-taints.ts';
-import { isActive, isAvailable, isNodeReady, isTerminating } from '../pods/predicates.ts';
-import { parseTimestampMs } from '../util/timestamps.ts';
+import { mayBeOccupied, playerStateOf } from '../pods/player-state.ts';
+import { getReadinessGateState, isActive, isAvailable, isNodeReady, isTerminating } from '../pods/predicates.ts';
+import { formatRfc3339, parseTimestampMs } from '../util/timestamps.ts';
 import { type Occupancy, planAutoscalerAnnotations } from './autoscalers.ts';
-import { claimedAtMs, isClaimed, isOffered, isRetired } from './claim.ts';
+import { claimedAtMs, isClaimed, isClaimedForPlayers, isOffered, isRetired } from './claim.ts';
 import { findGameContainers } from './exit.ts';
 import { findAbortedRevision, findWhySpent, formatRestartCounts, OFFER_ANNOTATION } from './spent.ts';
 
@@ -75,7 +77,8 @@ export const offersPods = (workload: GameWorkload | undefined): workload is Game
 function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
   if (!offersPods(workload) || node === undefined || !isNodeReady(node)) return false;
   const { minReadySeconds = 0, scaleStrategy } = workload.spec;
-  if (!isAvailable(pod, minReadySeconds, nowMs) || isBeingMoved(pod, nowMs)) return false;
+  if (!isAvailable(pod, minReadySeconds, nowMs) || isBeingMoved(pod, nowMs) || mayBeOccupied(playerStateOf(pod)))
+    return false;
   const whySpent = findWhySpent(pod, {
     workload,
     abortedRevision: findAbortedRevision(workload),
@@ -84,12 +87,34 @@ function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
   return whySpent === undefined;
 }
 
+const needsClaimForPlayers = ({ pod, workload }: OfferInput): boolean =>
+  offersPods(workload) && mayBeOccupied(playerStateOf(pod));
+
+/** The planner would leave a claimed pod in the middle of its update, so until that ends its hook protects it. */
+function planClaimForPlayers(input: OfferInput): Changes | undefined {
+  const { pod, node, nowMs } = input;
+  if (!needsClaimForPlayers(input) || !isActive(pod) || node === undefined || !isNodeReady(node)) return undefined;
+  if (getReadinessGateState(pod) === 'closed' || inPlaceStageOf(pod, nowMs).stage === 'next') return undefined;
+  return {
+    labels: { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: PLAYERS_CLAIM },
+    annotations: {
+      [OFFER_ANNOTATION]: pod.metadata.annotations?.[OFFER_ANNOTATION] ?? formatRestartCounts(pod),
+      [CLAIMED_AT_ANNOTATION]: formatRfc3339(nowMs),
+    },
+  };
+}
+
+const hasClaimEnded = (input: OfferInput): boolean =>
+  isClaimedForPlayers(input.pod)
+    ? isActive(input.pod) && !needsClaimForPlayers(input)
+    : hasRestartedSinceClaim(input.pod);
+
 function planState(input: OfferInput): Changes | undefined {
   const { pod, node } = input;
   if (isRetired(pod)) return undefined;
   if (isClaimed(pod))
-    return hasRestartedSinceClaim(pod) ? { labels: { [STATE_LABEL]: null, [CLAIM_LABEL]: null } } : undefined;
-  if (!mayOffer(input)) return isOffered(pod) ? WITHDRAWAL : undefined;
+    return hasClaimEnded(input) ? { labels: { [STATE_LABEL]: null, [CLAIM_LABEL]: null } } : undefined;
+  if (!mayOffer(input)) return planClaimForPlayers(input) ?? (isOffered(pod) ? WITHDRAWAL : undefined);
   const { labels = {}, annotations = {} } = pod.metadata;
   const restartCounts = formatRestartCounts(pod);
   const isLeaving = node !== undefined && findLeavingTaints(node).length > 0;
@@ -113,9 +138,11 @@ function findOccupancy(
   state: Changes | undefined,
 ): Occupancy | undefined {
   if (isAnnotationRefused) return undefined;
-  if (isClaimed(pod) && state === undefined) return 'claimed';
+  if (state === undefined ? isClaimed(pod) : state.labels?.[STATE_LABEL] === 'claimed') return 'claimed';
   if (!offersPods(workload))
-    return workload?.spec?.preDeleteUpdateStrategy?.hook && isPastStart(pod) ? 'hooked' : undefined;
+    return (workload?.spec?.preDeleteUpdateStrategy?.hook ?? workload?.spec?.players) && isPastStart(pod)
+      ? 'hooked'
+      : undefined;
   const { annotations = {} } = pod.metadata;
   return state !== undefined || OFFER_ANNOTATION in annotations || AUTOSCALER_ANNOTATIONS in annotations
     ? 'idle'

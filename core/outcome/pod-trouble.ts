@@ -1,7 +1,14 @@
 /** Decides when pods that are not ready need a person. Game workloads and Deployments use the same rules. */
 import type { Condition, Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
 import { imagePatchOf } from '../pods/in-place/state.ts';
-import { conditionOf, FAILURE_WAITING_REASONS, isActive, isReady, isScheduled } from '../pods/predicates.ts';
+import {
+  conditionOf,
+  FAILURE_WAITING_REASONS,
+  isActive,
+  isReady,
+  isScheduled,
+  readyConditionOf,
+} from '../pods/predicates.ts';
 import type { Reason } from '../reasons.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
@@ -103,7 +110,7 @@ const compare = (left: Suspect, right: Suspect): number =>
 /** Says what is wrong with a pod that is not ready, and when that will need a person. */
 export function examinePod(pod: Pod, previous?: ReturnType<typeof readAttention>): Omit<Suspect, 'name'> {
   const { name, creationTimestamp } = pod.metadata;
-  const condition = conditionOf(pod, isScheduled(pod) ? 'Ready' : 'PodScheduled');
+  const condition = isScheduled(pod) ? readyConditionOf(pod) : conditionOf(pod, 'PodScheduled');
   const sinceMs = Math.max(parseTimestampMs(condition?.lastTransitionTime ?? creationTimestamp) || 0, updatedAtMs(pod));
   if (!isScheduled(pod)) {
     const message = withDetail(`Pod ${name} cannot be scheduled`, condition?.message);
@@ -150,7 +157,7 @@ function examineUnready(pod: Pod, sinceMs: number): Pick<Suspect, 'message' | 'd
   const startsMs = containers.map(({ state }) => parseTimestampMs(state?.running?.startedAt) || 0);
   const allowedMs = 1000 * Math.max(0, ...pod.spec.containers.map(startupSecondsOf));
   return {
-    message: withDetail(`Pod ${name} is not ready`, conditionOf(pod, 'Ready')?.message),
+    message: withDetail(`Pod ${name} is not ready`, readyConditionOf(pod)?.message),
     dueAtMs: Math.max(sinceMs, Math.max(0, ...startsMs) + allowedMs) + STUCK_AFTER_MS,
   };
 }

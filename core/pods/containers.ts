@@ -26,3 +26,10 @@ export const buildContainersPatch = ({ spec }: Pod, changes: Container[]): Parti
     spec.containers.some((container) => container.name === name) ? 'containers' : 'initContainers',
   ),
 });
+
+/** The container that `kubectl exec` and `kubectl logs` choose. */
+export function defaultContainerOf({ metadata, spec }: Pod): string {
+  const names = [...spec.containers, ...(spec.initContainers ?? [])].map(({ name }) => name);
+  const wanted = metadata.annotations?.['kubectl.kubernetes.io/default-container'];
+  return names.find((name) => name === wanted) ?? names[0] ?? '';
+}

@@ -18,6 +18,10 @@ export interface Mark {
   gate?: 'preinplace';
   /** The previous run failed and the user requested a retry. */
   isRetry?: true;
+  /** The hook is only the wait of `spec.players`, so the pod serves as before. */
+  onlyWaits?: true;
+  /** The hook has passed before the grace period, and now repeats what it polled. */
+  isRecheck?: true;
   /** On an `updated` mark that no image patch wrote: the values of the `ModifiedContainer` arguments. */
   containers?: string[];
   /** A canceled HookRun that must end before this mark's run starts. */

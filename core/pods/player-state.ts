@@ -1,5 +1,6 @@
 /** Reads what a pod's label says about its players. See docs/adr/0054-player-counts.md. */
 import { PLAYERS_LABEL } from '../../crds/api.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 
 /** A `starting` game has not answered since it started. A `silent` one has stopped answering. */
@@ -16,3 +17,9 @@ export const isUnanswered = (state: PlayerState | undefined): boolean => state =
 
 /** Silence never means empty. */
 export const mayBeOccupied = (state: PlayerState | undefined): boolean => state === 'occupied' || state === 'silent';
+
+/** For a new pod, or the patch that restarts one: the answers of an earlier process must not count for the next. */
+export function asStarting<T extends { metadata?: { labels?: object } }>(body: T, { spec }: GameWorkload): T {
+  if (spec.players === undefined) return body;
+  return { ...body, metadata: { ...body.metadata, labels: { ...body.metadata?.labels, [PLAYERS_LABEL]: 'starting' } } };
+}

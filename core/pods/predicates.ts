@@ -1,9 +1,12 @@
 /** Pod predicates and accessors shared by the planners. */
+
+import { PLAYERS_SINCE_ANNOTATION } from '../../crds/api.ts';
 import type { Condition, ContainerStatus, KubernetesObject, Node, Pod } from '../../crds/kubernetes.ts';
 import { findCondition } from '../util/conditions.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { INSTANCE_ID_LABEL, READINESS_GATE, REVISION_LABEL } from '../well-known-keys.ts';
 import { IMAGE_FAILURE_REASONS } from './images.ts';
+import { isUnanswered, playerStateOf } from './player-state.ts';
 
 /** A pod counts as broken after it has been unready for this long on a Ready node. */
 export const BROKEN_AFTER_MS = 10_000;
@@ -30,7 +33,19 @@ export const isActive = (pod: Pod): boolean => !isTerminating(pod) && !isTermina
 
 export const isScheduled = (pod: Pod): boolean => pod.spec.nodeName !== undefined && pod.spec.nodeName !== '';
 
-export const isReady = (pod: Pod): boolean => conditionOf(pod, 'Ready')?.status === 'True';
+/** The pod's condition Ready, as it would be if `spec.players` were one more readiness probe. */
+export function readyConditionOf(pod: Pod): Condition | undefined {
+  const ready = conditionOf(pod, 'Ready');
+  const state = playerStateOf(pod);
+  if (state === undefined || ready?.status !== 'True') return ready;
+  const since = pod.metadata.annotations?.[PLAYERS_SINCE_ANNOTATION];
+  const isLater = parseTimestampMs(since) > parseTimestampMs(ready.lastTransitionTime);
+  const timed = isLater ? { ...ready, lastTransitionTime: since } : ready;
+  if (!isUnanswered(state)) return timed;
+  return { ...timed, status: 'False', message: 'its game does not answer the query of spec.players' };
+}
+
+export const isReady = (pod: Pod): boolean => readyConditionOf(pod)?.status === 'True';
 
 export const isNodeReady = (node: Node): boolean =>
   node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false;
@@ -56,7 +71,7 @@ export function getReadinessGateState(pod: Pod): 'none' | 'absent' | 'open' | 'c
 export const hasStarted = (pod: Pod): boolean => pod.status?.phase === 'Running';
 
 /** When the pod became Ready, in epoch milliseconds. Undefined if it is not Ready. */
-export function readySinceMs(pod: Pod, ready = conditionOf(pod, 'Ready')): number | undefined {
+export function readySinceMs(pod: Pod, ready = readyConditionOf(pod)): number | undefined {
   if (ready?.status !== 'True') return undefined;
   return parseTimestampMs(ready.lastTransitionTime ?? pod.metadata.creationTimestamp) || 0;
 }
@@ -96,13 +111,9 @@ export function describeContainerFailure(pod: Pod): string | undefined {
   return undefined;
 }
 
-/** Whether every container is down and keeps failing to start. After a first crash, the kubelet restarts it at once. */
-export function cannotStart({ status }: Pod): boolean {
-  const isFailing = (each: ContainerStatus): boolean =>
-    getFailureReason(each) !== undefined && (each.state?.waiting !== undefined || (each.restartCount ?? 0) > 0);
-  const containers = status?.containerStatuses ?? [];
-  return containers.length > 0 && containers.every(isFailing);
-}
+/** Whether the container is down and keeps failing to start. After a first crash, the kubelet restarts it at once. */
+export const keepsFailingToStart = (status: ContainerStatus): boolean =>
+  getFailureReason(status) !== undefined && (status.state?.waiting !== undefined || (status.restartCount ?? 0) > 0);
 
 /** Like `describeContainerFailure`, for init containers and native sidecars. Having exited is no failure for these. */
 export function describeInitContainerFailure({ status }: Pod): string | undefined {
@@ -116,7 +127,7 @@ export function describeInitContainerFailure({ status }: Pod): string | undefine
  * Whether the pod itself is failing, so that disrupting it does not count against maxUnavailable. A pod on a node that
  * is not Ready never counts as broken.
  */
-export function isBroken(pod: Pod, isNodeReady: boolean, nowMs: number, ready = conditionOf(pod, 'Ready')): boolean {
+export function isBroken(pod: Pod, isNodeReady: boolean, nowMs: number, ready = readyConditionOf(pod)): boolean {
   if (!isScheduled(pod)) return true;
   if (!isNodeReady) return false;
   if (pod.status?.phase === undefined || pod.status.phase === 'Pending' || describeContainerFailure(pod) !== undefined)

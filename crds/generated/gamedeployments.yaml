@@ -114,8 +114,8 @@ spec:
                   message: progressDeadlineSeconds must be greater than minReadySeconds, or every update would exceed it.
                   reason: FieldValueInvalid
                   fieldPath: .progressDeadlineSeconds
-                - rule: "!has(self.fleet) || !has(self.fleet.claimSeconds) || (has(self.preDeleteUpdateStrategy) && has(self.preDeleteUpdateStrategy.hook))"
-                  message: claimSeconds needs preDeleteUpdateStrategy.hook, which tells whether the match is over.
+                - rule: "!has(self.fleet) || !has(self.fleet.claimSeconds) || has(self.players) || (has(self.preDeleteUpdateStrategy) && has(self.preDeleteUpdateStrategy.hook))"
+                  message: claimSeconds needs preDeleteUpdateStrategy.hook or players, which tells whether the match is over.
                   reason: FieldValueInvalid
                   fieldPath: .fleet.claimSeconds
                 - rule: "!has(self.fleet) || !has(self.updateStrategy) || !has(self.updateStrategy.partition) || type(self.updateStrategy.partition) == string || self.updateStrategy.partition == 0"

@@ -829,6 +829,11 @@ spec:
                               type: string
                               maxLength: 64
                               format: date-time
+                            exitCode:
+                              description: Exit code of an `exec` command, unless it was 0.
+                              type: integer
+                              maximum: 2147483647
+                              format: int32
                             value:
                               description: The measured value, truncated to 1024 characters in the latest measurement and to 64 in earlier ones.
                               type: string

@@ -217,6 +217,7 @@ networkPolicy:
   # NetworkPolicy peers that may call the dashboard: your login proxy. If empty, all may.
   dashboardFrom: []
   # Egress rules for the controller, the admission server and the dashboard. If empty, egress is open. They must cover DNS, the API server, Temporal and hook targets.
+  # The controller and the admission server may also reach the pods of game workloads, to count their players.
   egress: []
 
 # Virtual machines (ComputeNodes). They need Kubernetes 1.30.

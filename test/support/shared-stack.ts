@@ -21,6 +21,7 @@ export const CORDONED_NODES = {
   logs: 'node-6',
   deletionCost: 'node-7',
   drain: 'node-8',
+  players: 'node-9',
 };
 
 export const locate = ({ dir, env, ports, auditLogPath }: Devstack): StackLocation => ({

@@ -3,6 +3,7 @@
  * from Kubernetes components never arrive here: see the matchConditions in deploy/chart/templates/admission-webhooks.yaml.
  */
 
+import { isEmptyNow } from '../../activities/pods/last-check.ts';
 import type { Ports } from '../../activities/ports.ts';
 import { ownerKeyOf, workloadTypeOf } from '../../activities/workload/kinds.ts';
 import { RECOVERY_MS } from '../../core/admission/drains.ts';
@@ -11,6 +12,7 @@ import {
   describeClaimRefusal,
   describeRefusal,
   overrideCommand,
+  type RemovalDecision,
   type RemovalInput,
 } from '../../core/admission/pod-removal.ts';
 import { getProtection, type Protection } from '../../core/admission/protection.ts';
@@ -41,7 +43,7 @@ import {
 import { ReviewTimeoutError, runWithTimeout } from './timeout.ts';
 
 export interface PodRemovalPorts
-  extends Pick<Ports, 'client' | 'log' | 'nowMs' | 'temporalNamespace'>,
+  extends Pick<Ports, 'client' | 'log' | 'nowMs' | 'temporalNamespace' | 'queryPlayers'>,
     Pick<AdmissionConfig, 'resultValidMs' | 'removalScope' | 'isEnforcing'> {
   /** The namespace of Holdfast's pods and of the leader's Lease. */
   ownNamespace: string;
@@ -201,12 +203,26 @@ async function judgeHook(
   // The run of a scale-in or an update waits for Temporal, which may wait for this drain. A removal run does not.
   const workloadRun = outage === 'temporal' && markedRun?.status?.phase !== 'Successful' ? undefined : markedRun;
   const settings = { resultValidMs, temporalNamespace, nowMs: nowMs() };
-  const decision = decideRemoval({ ...protection, template, workloadRun, removalRun, cause, ...settings });
+  const decision = await decideWithLastCheck(ports, {
+    ...protection,
+    template,
+    workloadRun,
+    removalRun,
+    cause,
+    ...settings,
+  });
   if (decision.action === 'allow' || (await isNamespaceTerminating(ports, namespace, signal))) return ALLOWED;
   if (isDryRun)
     return { allowed: true, warning: `Pod ${pod.metadata.name} would have to pass its pre-delete hook first.` };
   if (decision.action === 'start') await replaceRun(ports, removalRun, decision.hookRun, signal);
   return { allowed: false, message: describeRefusal(pod, decision.reason) };
+}
+
+async function decideWithLastCheck(ports: PodRemovalPorts, input: RemovalInput): Promise<RemovalDecision> {
+  const decision = decideRemoval(input);
+  if (decision.action !== 'allow' || !decision.mustBeEmpty) return decision;
+  const isEmpty = await isEmptyNow(ports, input.pod, input.workload);
+  return isEmpty ? decision : decideRemoval({ ...input, hasFailedLastCheck: true });
 }
 
 /** Reads the leader's Lease. A server that was set up by hand for the scope `all` may lack the permission. */

@@ -4,6 +4,7 @@ import { Registry } from 'prom-client';
 import { createKubernetesClient } from '../../kubernetes/client.ts';
 import type { AdmissionProcessConfig } from '../config.ts';
 import { startHealthServer } from '../health-server.ts';
+import { openPlayerQuerier } from '../players/querier.ts';
 import type { Shutdown } from '../shutdown.ts';
 import { readVersion } from '../version.ts';
 import { startAdmission } from './start.ts';
@@ -24,7 +25,15 @@ export async function startAdmissionProcess(
   });
   shutdown.add(() => client.close());
   const registry = new Registry();
-  const ports = { client, log, nowMs: Date.now, temporalNamespace, ownNamespace: config.leaderElectionNamespace };
+  const queryPlayers = openPlayerQuerier(config.hooks, process.env.TEMPORAL_ADDRESS ?? 'localhost', shutdown);
+  const ports = {
+    client,
+    log,
+    queryPlayers,
+    nowMs: Date.now,
+    temporalNamespace,
+    ownNamespace: config.leaderElectionNamespace,
+  };
   const server = await startAdmission(config.admission, ports, registry);
   shutdown.add(() => server.stop());
   // Started last, so a probe passes only once the webhooks are served.

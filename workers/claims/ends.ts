@@ -3,7 +3,7 @@
  * and stores nothing: a claim that ends while there is no leader is missed, and a new leader reports the crashes of open claims again.
  */
 import type { RecorderPorts } from '../../activities/ports.ts';
-import { isClaimed } from '../../core/claims/claim.ts';
+import { isClaimed, isClaimedForPlayers } from '../../core/claims/claim.ts';
 import {
   type ClaimEnd,
   describeFailedMatch,
@@ -58,7 +58,7 @@ class OpenClaims {
       return;
     }
     if (claim !== undefined && !(isSameClaim(claim.pod, pod) && hasOpenClaim(pod))) this.#end(claim, pod);
-    if (isClaimed(pod) && (kind === 'added' || !isSameClaim(change.previous, pod))) {
+    if (isClaimed(pod) && !isClaimedForPlayers(pod) && (kind === 'added' || !isSameClaim(change.previous, pod))) {
       const workload = findFleet(this.#ports.stores, pod);
       if (workload !== undefined) this.#counters.countClaim(workload);
     }
@@ -66,7 +66,7 @@ class OpenClaims {
   }
 
   track(pod: Pod): void {
-    if (!hasOpenClaim(pod)) return;
+    if (!hasOpenClaim(pod) || isClaimedForPlayers(pod)) return;
     const wasReported = this.#byUid.get(pod.metadata.uid)?.hasCrashed === true;
     const crash = wasReported ? undefined : findCrash(pod);
     this.#byUid.set(pod.metadata.uid, { pod, hasCrashed: wasReported || crash !== undefined });

@@ -92,3 +92,14 @@ test("warns again for the pod's next claim, and not in between", async () => {
   match.write(claim('match-2'));
   expect(await countAfter(20_000)).toBe(2);
 });
+
+test.each([
+  ['asInt(result) == 0', 1],
+  [undefined, 0],
+])('with the condition %s, a command that exits with code 1 gives %i Warnings', async (successCondition, count) => {
+  const { match, countAfter } = startMatch();
+  const metric = { ...POLLING, successCondition };
+  const result = applyMeasurement(metric, undefined, { phase: 'Failed', startedAt: '', finishedAt: '', exitCode: 1 });
+  match.putHookRun({ phase: 'Running', metricResults: [result] }, 'drain', [metric]);
+  expect(await countAfter(60_000)).toBe(count);
+});

@@ -80,8 +80,12 @@ const HOOK_DIALECT = setting(
   'Holdfast or BCS: how conditions are evaluated for metrics that do not set `dialect`',
 );
 
+/** The admission server has these too, because it asks game servers for their players. */
+export const GUARD_SETTINGS: readonly Setting[] = [HOOK_DENY, HOOK_ALLOW, HOOK_DENY_ENDPOINTS];
+
 export const HOOK_SETTINGS: readonly Setting[] = [
-  ...[HOOK_DENY, HOOK_ALLOW, HOOK_DENY_ENDPOINTS, HOOK_KINDS],
+  ...GUARD_SETTINGS,
+  HOOK_KINDS,
   ...[HOOK_PROVIDERS, JOB_SERVICE_ACCOUNTS, EXEC_HOOKS, HOOK_DIALECT],
 ];
 

@@ -10,6 +10,7 @@ import { readTemporalOptions } from '../temporal/connection.ts';
 import { createHookRunController } from './controller.ts';
 import { reportEarlyRemovals } from './early-removals.ts';
 import { measureDuringOutages } from './outage.ts';
+import { reportUnansweredHooks } from './unanswered.ts';
 
 export function setUpHooks({ config, ports, isFallbackDue, onStop }: FeatureContext): Feature {
   const { hooks, slots } = config;
@@ -28,6 +29,7 @@ export function setUpHooks({ config, ports, isFallbackDue, onStop }: FeatureCont
     leaderTasks: [
       () => measureDuringOutages(hookPorts, { isOutage, slots: slots.hooks }),
       () => reportEarlyRemovals(ports),
+      () => reportUnansweredHooks(ports),
     ],
     workers: () => [
       {

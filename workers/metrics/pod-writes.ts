@@ -89,7 +89,7 @@ function classifyPodWrite(write: TimedWrite): PodWrite | undefined {
 /** The `grace` label is true if a lifecycle hook is configured to run before this type of write. */
 function getActionLabels(write: TimedWrite, kind: PodWrite, workload: GameWorkload, pod: Pod): Labels {
   const { spec } = workload;
-  const preDeleteHook = spec.preDeleteUpdateStrategy?.hook;
+  const preDeleteHook = spec.preDeleteUpdateStrategy?.hook ?? spec.players;
   if (kind === 'create') return {};
   if (kind === 'delete')
     return { grace: String(preDeleteHook !== undefined), action: getDeleteAction(write, workload, pod) };

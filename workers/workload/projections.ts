@@ -2,6 +2,8 @@
  * A projection serializes the fields of an object that workflows depend on. Updates that leave it unchanged are
  * ignored.
  */
+
+import { findUnansweredMetric } from '../../core/hooks/unanswered.ts';
 import { getResizeProgress, resizeRecordOf } from '../../core/pods/in-place/resize.ts';
 import { patchStageOf } from '../../core/pods/in-place/state.ts';
 import { findLeavingTaints } from '../../core/pods/node-taints.ts';
@@ -104,8 +106,13 @@ export function progressProjection({ status = {} }: GameWorkload): string {
 }
 
 /** Covers the fields that the owning workload waits on. */
-export const hookRunProjection = ({ metadata, status }: HookRun): string =>
-  JSON.stringify([metadata.uid, metadata.deletionTimestamp, status?.phase]);
+export const hookRunProjection = (run: HookRun): string =>
+  JSON.stringify([
+    run.metadata.uid,
+    run.metadata.deletionTimestamp,
+    run.status?.phase,
+    findUnansweredMetric(run)?.name,
+  ]);
 
 /** Covers only whether the node is Ready and whether it is being emptied, so that heartbeats are ignored. */
 export const nodeProjection = (node: Node): string =>

@@ -3,6 +3,7 @@
  * conditions are evaluated against standard output.
  */
 import { templateRenderer } from '../../../core/hooks/template.ts';
+import { containerStatusOf, defaultContainerOf } from '../../../core/pods/containers.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { ExecProvider } from '../../../crds/provider.ts';
 import { type ApiError, isApiError } from '../../../kubernetes/errors.ts';
@@ -16,7 +17,6 @@ const FIELD = 'provider.exec';
 const DEFAULT_TIMEOUT_SECONDS = 30;
 /** Equals the response size limit of the HTTP providers. */
 const MAX_OUTPUT_BYTES = 1_048_576;
-const DEFAULT_CONTAINER_ANNOTATION = 'kubectl.kubernetes.io/default-container';
 
 export const measureExec: MeasureProvider<ExecProvider> = async (exec, context) => {
   const pod = await readTarget(context, resolveTarget(context, pods, FIELD));
@@ -27,15 +27,16 @@ export const measureExec: MeasureProvider<ExecProvider> = async (exec, context) 
   if (exitCode === 0) return { value };
   const tail = formatOutputTail(maskVariables(context.secrets.redact(stderr), pod.spec), false);
   const message = `the command exited with code ${exitCode}${tail === '' ? '' : `; stderr: ${tail}`}`;
-  return { phase: 'Failed', message, displayValue: value };
+  return { phase: 'Failed', message, displayValue: value, exitCode };
 };
 
 async function runInPod(exec: ExecProvider, pod: Pod, { args, ports, signal }: ProviderContext): Promise<ExecResult> {
   const render = templateRenderer(args);
   const timeoutSeconds = exec.timeoutSeconds || DEFAULT_TIMEOUT_SECONDS;
+  const container = selectContainer(pod, render(exec.container ?? ''));
   try {
     return await ports.client.exec(pod.metadata, {
-      container: selectContainer(pod, render(exec.container ?? '')),
+      container,
       command: (exec.command ?? []).map(render),
       timeoutMs: timeoutSeconds * 1000,
       maxOutputBytes: MAX_OUTPUT_BYTES,
@@ -43,16 +44,25 @@ async function runInPod(exec: ExecProvider, pod: Pod, { args, ports, signal }: P
     });
   } catch (error) {
     signal.throwIfAborted();
-    throw isApiError(error) ? toProviderError(error, pod, timeoutSeconds) : error;
+    if (!isApiError(error)) throw error;
+    throw explainStopped(pod, container) ?? toProviderError(error, pod, timeoutSeconds);
   }
 }
 
-/** An empty `name` selects the same container as `kubectl exec` does. */
-function selectContainer({ metadata, spec }: Pod, name: string): string {
-  const names = [...spec.containers, ...(spec.initContainers ?? [])].map((container) => container.name);
-  const wanted = name || (metadata.annotations?.[DEFAULT_CONTAINER_ANNOTATION] ?? '');
-  if (names.includes(wanted)) return wanted;
-  if (name === '') return names[0] ?? '';
+/** The API server reports only a status of 500. */
+function explainStopped(pod: Pod, container: string): ProviderError | undefined {
+  const { waiting, terminated } = containerStatusOf(pod, container)?.state ?? {};
+  const stopped = waiting ?? terminated;
+  const reason = stopped?.reason ? ` (${stopped.reason})` : '';
+  return (
+    stopped && new ProviderError(FIELD, `container ${container} of pod ${pod.metadata.name} is not running${reason}`)
+  );
+}
+
+function selectContainer(pod: Pod, name: string): string {
+  const { metadata, spec } = pod;
+  if (name === '') return defaultContainerOf(pod);
+  if ([...spec.containers, ...(spec.initContainers ?? [])].some((container) => container.name === name)) return name;
   throw new ProviderError(`${FIELD}.container`, `pod ${metadata.name} has no container ${JSON.stringify(name)}`);
 }
 

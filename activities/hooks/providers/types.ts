@@ -21,6 +21,7 @@ export type ProviderResult =
       phase: 'Successful' | 'Failed' | 'Inconclusive' | 'Error';
       message?: string;
       displayValue?: string;
+      exitCode?: number;
       startedAt?: string;
     }
   | { pending: string; againInMs: number; startedAt?: string };

@@ -1,7 +1,12 @@
 /** Builds the blockers that explain to the user why a plan is waiting. */
 
 import { completionDeadlineMs } from '../../pods/in-place/state.ts';
-import { conditionOf, describeContainerFailure, describeInitContainerFailure } from '../../pods/predicates.ts';
+import {
+  conditionOf,
+  describeContainerFailure,
+  describeInitContainerFailure,
+  readyConditionOf,
+} from '../../pods/predicates.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
@@ -35,11 +40,11 @@ function describeUnavailability(view: PodView): string {
   if (view.stage.stage === 'restarting' || view.stage.stage === 'next')
     return describeCompletionWait(view) ?? 'its containers are restarting';
   if (view.isReady) return 'it is ready, but not yet for minReadySeconds';
-  return conditionOf(pod, 'Ready')?.message || 'it is not ready';
+  return readyConditionOf(pod)?.message || 'it is not ready';
 }
 
 const unreadySinceMs = ({ pod }: PodView): number =>
-  parseTimestampMs(conditionOf(pod, 'Ready')?.lastTransitionTime ?? pod.metadata.creationTimestamp) || 0;
+  parseTimestampMs(readyConditionOf(pod)?.lastTransitionTime ?? pod.metadata.creationTimestamp) || 0;
 
 /** Reports the pod that has been unavailable the longest. */
 export function getUnavailableBlockers({ unavailable }: PlanSnapshot): Blocker[] {

@@ -1,6 +1,11 @@
 /** Enforces maxUnavailable: tracks how many available pods one plan may still disrupt. */
+
+import { isOnlyWaiting } from './occupied-pods.ts';
 import type { PodView } from './pod-view.ts';
 import { isAwaitingPostUpdateHook, isRestartPending, isUndisrupted } from './pod-view.ts';
+
+/** Each wait polls and writes its status. A pod without one loses nothing, because its label shows when it is empty. */
+const MAX_WAITS = 10;
 
 /** Missing and unavailable pods count against the budget, so it can be negative. */
 export class Budget {
@@ -8,6 +13,8 @@ export class Budget {
   free: number;
   /** The slots held by marked pods, which are waiting for the hook before their move. */
   #reserved: number;
+  /** The pods that only wait for their players. They hold no slot. */
+  #waits: number;
   /** The slots held by pods that are available, but have yet to pass their post-update hook. */
   #awaitingHook: number;
   /** Those of them that are being drained for their next move. */
@@ -21,7 +28,8 @@ export class Budget {
     const inService = undisrupted.filter((view) => !isAwaitingPostUpdateHook(view));
     this.#awaitingHook = undisrupted.length - inService.length;
     this.#drainingAgain = undisrupted.filter((view) => isAwaitingPostUpdateHook(view) && view.mark).length;
-    this.#reserved = inService.filter(({ mark }) => mark !== undefined).length;
+    this.#waits = inService.filter(isOnlyWaiting).length;
+    this.#reserved = inService.filter(({ mark }) => mark !== undefined).length - this.#waits;
     this.free = inService.length - minAvailable - this.#reserved;
   }
 
@@ -40,8 +48,16 @@ export class Budget {
     return true;
   }
 
+  /** Whether one more occupied pod may start to wait. No more wait than could move if all of them emptied. */
+  takeWait(): boolean {
+    if (this.#waits >= Math.min(this.free, MAX_WAITS)) return false;
+    this.#waits += 1;
+    return true;
+  }
+
   /** Like `take`, for a marked pod: uses the slot that its mark reserved. */
   takeReserved(view: PodView): boolean {
+    if (isOnlyWaiting(view)) return this.take(view);
     if (this.#isWithdrawn(view)) return true;
     if (!view.isServing) return view.isBroken || !this.#isOverdrawn();
     if (isRestartPending(view)) return !this.#isOverdrawn();

@@ -7,7 +7,9 @@ import { patchStageOf } from '../../pods/in-place/state.ts';
 import { conditionOf, getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
-import { buildMoveBase } from './hooks/lifecycle-hooks.ts';
+import { mustReturnToService, planAfterRecheck } from './hooks/last-check.ts';
+import { buildMoveBase, collectDecisions, type PodDecision } from './hooks/lifecycle-hooks.ts';
+import type { PartialPlan } from './kind-planner.ts';
 import type { PodView } from './pod-view.ts';
 import { planResizeReverts } from './resize.ts';
 import type { PlanSnapshot } from './snapshot.ts';
@@ -39,11 +41,12 @@ export function getGracePeriodEndMs({ limits }: PlanSnapshot, { stage, pod }: Po
   return startMs + TIMESTAMP_RESOLUTION_MS + limits.gracePeriodSeconds * 1000;
 }
 
-function planImagePatch(snapshot: PlanSnapshot, view: PodView): Move[] {
+function planImagePatch(snapshot: PlanSnapshot, view: PodView): PodDecision {
   const isOver = getGracePeriodEndMs(snapshot, view) <= snapshot.input.nowMs;
-  if (!isOver || (hasReadinessGate(view.pod) && isReady(view.pod)) || view.stage.stage !== 'grace') return [];
+  if (!isOver || (hasReadinessGate(view.pod) && isReady(view.pod)) || view.stage.stage !== 'grace') return {};
   const item = buildMoveBase(view, 'its grace period has ended');
-  return [{ act: 'patch-images', ...item, revision: view.stage.revision, spends: isReady(view.pod) }];
+  const patch: Move = { act: 'patch-images', ...item, revision: view.stage.revision, spends: isReady(view.pod) };
+  return view.stage.revision === view.revision ? { move: patch } : planAfterRecheck(snapshot, view, patch);
 }
 
 /**
@@ -80,7 +83,7 @@ function planNextContainer(snapshot: PlanSnapshot, view: PodView): Move[] {
 }
 
 /** Returns the pod to service without a restart. If an earlier image patch is pending, that finishes first. */
-function cancelUpdate(snapshot: PlanSnapshot, view: PodView, unwanted: string): Move[] {
+function cancelUpdate(snapshot: PlanSnapshot, view: PodView, reason: string): Move[] {
   switch (patchStageOf(view.pod, snapshot.input.nowMs).stage) {
     case 'next':
       return planNextContainer(snapshot, view);
@@ -90,7 +93,7 @@ function cancelUpdate(snapshot: PlanSnapshot, view: PodView, unwanted: string): 
       // BCS operators record the grace period in an annotation. It remains if the revision is gone, so the readiness
       // gate may already be True.
       if (getReadinessGateState(view.pod) === 'open' || getReadinessGateState(view.pod) === 'none') return [];
-      return [{ act: 'open-gate', ...buildMoveBase(view, `${unwanted} is no longer wanted`) }];
+      return [{ act: 'open-gate', ...buildMoveBase(view, reason) }];
   }
 }
 
@@ -102,23 +105,28 @@ export function planNextContainers(snapshot: PlanSnapshot, toDelete: PodView[]):
     .flatMap((view) => planNextContainer(snapshot, view));
 }
 
-export function planInPlaceProgress(snapshot: PlanSnapshot, chosen: Set<string>, moving: Set<string>): Move[] {
-  const moves = snapshot.updating.flatMap((view): Move[] => {
-    if (moving.has(view.uid)) return [];
-    switch (view.stage.stage) {
-      case 'grace':
-        return shouldFinishUpdate(snapshot, view, chosen)
-          ? planImagePatch(snapshot, view)
-          : cancelUpdate(snapshot, view, view.stage.revision);
-      case 'next':
-        return planNextContainer(snapshot, view);
-      case 'restarted':
-        return [{ act: 'open-gate', ...buildMoveBase(view, 'its restart is confirmed') }];
-      default:
-        return [];
-    }
-  });
+function advanceUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<string>): PodDecision {
+  const { stage } = view;
+  const cancel = (reason: string): PodDecision => ({ move: cancelUpdate(snapshot, view, reason)[0] });
+  switch (stage.stage) {
+    case 'grace':
+      if (!shouldFinishUpdate(snapshot, view, chosen)) return cancel(`${stage.revision} is no longer wanted`);
+      if (stage.revision !== view.revision && mustReturnToService(snapshot, view)) return cancel('it may have players');
+      return planImagePatch(snapshot, view);
+    case 'next':
+      return { move: planNextContainer(snapshot, view)[0] };
+    case 'restarted':
+      return { move: { act: 'open-gate', ...buildMoveBase(view, 'its restart is confirmed') } };
+    default:
+      return {};
+  }
+}
+
+export function planInPlaceProgress(snapshot: PlanSnapshot, chosen: Set<string>, moving: Set<string>): PartialPlan {
+  const { moves, blockers } = collectDecisions(
+    snapshot.updating.filter(({ uid }) => !moving.has(uid)).map((view) => advanceUpdate(snapshot, view, chosen)),
+  );
   const advanced = new Set(moves.map(({ pod }) => pod));
   const isLeftAlone = ({ uid, name }: PodView) => !chosen.has(uid) && !moving.has(uid) && !advanced.has(name);
-  return [...moves, ...planResizeReverts(snapshot, snapshot.resizing.filter(isLeftAlone))];
+  return { moves: [...moves, ...planResizeReverts(snapshot, snapshot.resizing.filter(isLeftAlone))], blockers };
 }

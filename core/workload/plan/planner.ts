@@ -9,7 +9,7 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
 import { completionDeadlineMs, patchStageOf } from '../../pods/in-place/state.ts';
-import { availableAtMs, BROKEN_AFTER_MS, conditionOf } from '../../pods/predicates.ts';
+import { availableAtMs, BROKEN_AFTER_MS, readyConditionOf } from '../../pods/predicates.ts';
 import { hasOutageCondition } from '../outage/status.ts';
 import {
   getOnDeleteBlockers,
@@ -23,7 +23,9 @@ import { checkCreationDeadline } from './creation-deadline.ts';
 import { addAvoidedNodes, reportFailingNodes } from './failed-starts/failing-nodes.ts';
 import { isEmpty } from './failed-starts/history.ts';
 import { planReplacements, type Replacements } from './failed-starts/replace.ts';
+import { getHookDeadlinesMs } from './hooks/crashed-games.ts';
 import { addPostUpdateMarks } from './hooks/drained-pods.ts';
+import { addLastChecks } from './hooks/last-check.ts';
 import { planFrozenPostUpdateHooks, planPostUpdateHooks } from './hooks/post-update.ts';
 import { planFences, planFrozenUnmarks, planUnmarks } from './hooks/stale-marks.ts';
 import { addHostPorts, checkHostPorts, getHostPortBlockers } from './host-ports.ts';
@@ -133,6 +135,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       ...failingNodes.deadlinesMs,
       ...kind.getCreateRetryTimesMs(snapshot),
       ...creation.endsMs,
+      ...getHookDeadlinesMs(snapshot),
       ...getResizeDeadlinesMs(snapshot),
       ...getHotPatchDeadlinesMs(snapshot),
       ...(snapshot.isFrozen ? [] : snapshot.prewarm.deadlinesMs),
@@ -155,6 +158,8 @@ function markIfRoutine<W extends GameWorkload, S extends PlanSnapshot>(
 ): Plan {
   const { omitted } = snapshot.input;
   if (omitted === undefined || toDelete === undefined) return plan;
+  // The order of moves changes with each server that empties.
+  if (snapshot.input.workload.spec.players && snapshot.old.length + toDelete.length > 0) return plan;
   if (!kind.canOmitPods(snapshot, toDelete) || !isRoutine(snapshot, plan, omitted)) return plan;
   const omitPods = (sampleSize: number) => omitPodsAtRest(snapshot, plan, kind.groupPods(snapshot), sampleSize);
   return { ...plan, routine: { omitPods } };
@@ -231,7 +236,8 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   // Advance the in-place updates in progress, except on pods that are about to be deleted.
   const busyUids = uidsOf(withExtras);
   for (const { uid } of toDelete.now) busyUids.add(uid);
-  const withProgress = [...withExtras, ...planInPlaceProgress(snapshot, update.chosen, busyUids)];
+  const progress = planInPlaceProgress(snapshot, update.chosen, busyUids);
+  const withProgress = addLastChecks(snapshot, [...withExtras, ...progress.moves]);
 
   // Remove stale marks, run post-update hooks, release unselected pods and fence unresolved writes.
   const unmarks = planUnmarks(snapshot, {
@@ -245,7 +251,9 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   const existingPodMoves = [...withUnmarks, ...postUpdate.moves, ...planReleases(snapshot.input)];
   const fences = planFences(snapshot, uidsOf(existingPodMoves));
 
-  const blockers = [scaleIn, update, creates, extras, postUpdate, snapshot.prewarm].flatMap((part) => part.blockers);
+  const blockers = [scaleIn, update, progress, creates, extras, postUpdate, snapshot.prewarm].flatMap(
+    (part) => part.blockers,
+  );
   return {
     moves: [...existingPodMoves, ...fences, ...creates.moves],
     blockers: [...blockers, ...getRejectedWriteBlockers(snapshot), ...getAbandonedUpdateBlockers(snapshot, busyUids)],
@@ -262,7 +270,7 @@ function getPodDeadlinesMs(snapshot: PlanSnapshot, view: PodView): number[] {
   if (view.stage.stage === 'grace') return [getGracePeriodEndMs(snapshot, view)];
   if (view.isReady && !view.isAvailable) return [availableAtMs(view.pod, minReadySeconds) ?? 0];
   if (view.isReady || view.isBroken || view.revision === snapshot.target) return [];
-  const unreadySinceMs = Date.parse(conditionOf(view.pod, 'Ready')?.lastTransitionTime ?? '');
+  const unreadySinceMs = Date.parse(readyConditionOf(view.pod)?.lastTransitionTime ?? '');
   return Number.isNaN(unreadySinceMs) ? [] : [unreadySinceMs + BROKEN_AFTER_MS];
 }
 

@@ -6,9 +6,9 @@ import { isClaimed } from '../../claims/claim.ts';
 import { type ResizeRecord, resizeRecordOf } from '../../pods/in-place/resize.ts';
 import { type InPlaceStage, inPlaceStageOf } from '../../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../pods/marks.ts';
+import { mayBeOccupied, playerStateOf } from '../../pods/player-state.ts';
 import {
   BROKEN_AFTER_MS,
-  conditionOf,
   describeContainerFailure,
   isActive,
   isBroken,
@@ -16,6 +16,7 @@ import {
   isTerminal,
   isTerminating,
   meetsMinReadySeconds,
+  readyConditionOf,
   readySinceMs,
   revisionOf,
   servingSinceMs,
@@ -46,6 +47,8 @@ export interface PodView {
   /** The pod itself is failing, as opposed to its node, so moving it needs no budget. */
   isBroken: boolean;
   isNodeReady: boolean;
+  /** Its game has players, or has gone silent. Always false without `spec.players`. */
+  mayBeOccupied: boolean;
   /** Epoch milliseconds, parsed once because sorting compares it repeatedly. */
   createdAtMs: number;
   /** Epoch milliseconds, or 0 if the pod is not ready. */
@@ -96,7 +99,7 @@ function buildPodView(
 ): PodView {
   const node = input.nodes[pod.spec.nodeName ?? ''];
   const isNodeReady = node?.ready ?? false;
-  const ready = conditionOf(pod, 'Ready');
+  const ready = readyConditionOf(pod);
   const readySince = readySinceMs(pod, ready);
   const servingSince = servingSinceMs(pod, readySince);
   return {
@@ -115,6 +118,7 @@ function buildPodView(
     isServing: servingSince !== undefined,
     isBroken: isBroken(pod, isNodeReady, input.nowMs, ready),
     isNodeReady,
+    mayBeOccupied: mayBeOccupied(playerStateOf(pod)),
     createdAtMs: parseTimestampMs(pod.metadata.creationTimestamp) || 0,
     readySinceMs: readySince ?? 0,
     stage: inPlaceStageOf(pod, input.nowMs),

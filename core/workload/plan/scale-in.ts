@@ -8,10 +8,12 @@ import {
   evaluatePodHook,
   type GuardedOperation,
   type MarkPurpose,
+  onlyWaits,
   type PodDecision,
   planPendingHook,
 } from './hooks/lifecycle-hooks.ts';
 import type { PartialPlan, PodSelection } from './kind-planner.ts';
+import { isOnlyWaiting, yieldsToEmptyPods } from './occupied-pods.ts';
 import { isAwaitingPostUpdateHook, isRestartPending, isUndisrupted, type PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Move } from './types.ts';
@@ -27,6 +29,13 @@ interface GuardedMove extends GuardedOperation {
   move: () => Move;
 }
 
+function takeSlotForHook(snapshot: PlanSnapshot, view: PodView, purpose: MarkPurpose): boolean {
+  const { budget } = snapshot;
+  const isWait = onlyWaits(snapshot, purpose);
+  if (view.mark !== undefined) return isWait || !isOnlyWaiting(view) || budget.take(view);
+  return isWait && view.isAvailable && yieldsToEmptyPods(view) ? budget.takeWait() : budget.take(view);
+}
+
 /** Returns the move if the hook and the budget allow it. Otherwise starts the hook or waits. */
 export function planGuardedMove(snapshot: PlanSnapshot, view: PodView, guarded: GuardedMove): PodDecision {
   const { purpose, markReason, isFree, isSpare = false, move } = guarded;
@@ -39,7 +48,7 @@ export function planGuardedMove(snapshot: PlanSnapshot, view: PodView, guarded: 
       return granted ? { move: move() } : {};
     }
     case 'unmarked':
-      return view.mark !== undefined || isSpare || budget.take(view)
+      return isSpare || takeSlotForHook(snapshot, view, purpose)
         ? { move: buildMarkMove(snapshot, view, purpose, markReason) }
         : {};
     case 'waiting':

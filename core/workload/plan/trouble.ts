@@ -2,6 +2,8 @@
 import { readAttention } from '../../outcome/attention.ts';
 import { examinePod, findPodTrouble, type PodTrouble, STUCK_AFTER_MS } from '../../outcome/pod-trouble.ts';
 import { toSummary } from '../../outcome/waiting.ts';
+import { isGameRunning } from '../../players/game.ts';
+import { playerStateOf } from '../../pods/player-state.ts';
 import { factsOf } from '../../reasons.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { getSuccessMs, keepsFailing } from './failed-starts/history.ts';
@@ -16,7 +18,12 @@ export function findTrouble(snapshot: PlanSnapshot, blockers: readonly Blocker[]
   const streaks = snapshot.startFailures.streaks
     .filter(keepsFailing)
     .map((each) => checkStreak(snapshot, each, isReached));
-  const found = [...checkDeletions(snapshot, blockers), ...streaks, checkPods(snapshot, isReached)];
+  const found = [
+    ...checkDeletions(snapshot, blockers),
+    ...streaks,
+    ...checkSilence(snapshot),
+    checkPods(snapshot, isReached),
+  ];
   const times = found.flatMap(({ recheckAtMs }) => recheckAtMs ?? []);
   return found.find(({ trouble }) => trouble) ?? (times.length > 0 ? { recheckAtMs: Math.min(...times) } : {});
 }
@@ -34,6 +41,22 @@ function checkDeletions({ views, input }: PlanSnapshot, blockers: readonly Block
     const dueAtMs = (deletedAtMs ?? parseTimestampMs(deadline)) + STUCK_AFTER_MS;
     if (Number.isNaN(dueAtMs)) return [];
     return [dueAtMs <= input.nowMs ? { trouble: { reason, message } } : { recheckAtMs: dueAtMs }];
+  });
+}
+
+/** A pod that has never answered is an ordinary unready one, until a move waits for it. */
+function checkSilence({ input, unavailable, setAside }: PlanSnapshot): PodTrouble[] {
+  const { workload, nowMs } = input;
+  if (workload.spec.players === undefined) return [];
+  const isSilent = ({ pod, mark, isNodeReady }: PodView): boolean =>
+    isNodeReady &&
+    (playerStateOf(pod) === 'silent' || (playerStateOf(pod) === 'starting' && mark !== undefined)) &&
+    isGameRunning(pod, workload);
+  const silent = [...unavailable, ...setAside].filter(isSilent).sort((a, b) => (a.name < b.name ? -1 : 1));
+  return silent.map(({ pod, name, mayBeOccupied }) => {
+    const dueAtMs = mayBeOccupied ? 0 : examinePod(pod).dueAtMs;
+    const message = `Pod ${name} does not answer the query of spec.players, so it may have players and is kept. If its game hangs, delete the pod`;
+    return dueAtMs <= nowMs ? { trouble: { reason: 'ServerSilent', message } } : { recheckAtMs: dueAtMs };
   });
 }
 

@@ -39,6 +39,8 @@ interface PodItem {
   postUpdateMark?: Mark;
   /** The scale-in takes this pod, which has a positive deletion cost, and keeps one that has none. */
   isCostly?: true;
+  /** The write is sent only if the server still has no players. See hooks/last-check.ts. */
+  mustBeEmpty?: true;
 }
 
 /**

@@ -15,7 +15,7 @@ import {
   type MarkPurpose,
   type PodDecision,
 } from './hooks/lifecycle-hooks.ts';
-import { getLifecycleHook, getPreUpdateHookType } from './hooks/pod-hooks.ts';
+import { getPreUpdateHookType } from './hooks/pod-hooks.ts';
 import { isBlockedByPostUpdateHook } from './hooks/post-update.ts';
 import { isHotPatch, isPatchedByLoader, planHotPatch } from './hot-patch.ts';
 import type { DiffLookup, PartialPlan, PodSelection } from './kind-planner.ts';
@@ -107,7 +107,7 @@ function buildInPlaceMove(snapshot: PlanSnapshot, view: PodView): Move {
   return { act: 'close-gate', ...item, thenPatch };
 }
 
-function getInPlaceOperation({ input, target }: PlanSnapshot): GuardedOperation {
+export function getInPlaceOperation({ input, target }: PlanSnapshot): GuardedOperation {
   const hookField = getPreUpdateHookType(input.workload) === 'preinplace' ? ({ gate: 'preinplace' } as const) : {};
   return { purpose: { kind: 'update', revision: target, ...hookField }, isInPlace: true };
 }
@@ -129,7 +129,7 @@ function isWaitingForHook(snapshot: PlanSnapshot, view: PodView, diff: RevisionD
 function deleteInsteadOfRestart(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): PodDecision | undefined {
   if (!isInPlaceStrategy(snapshot) || diff.kind !== 'images' || isHotPatch(snapshot, view, diff)) return undefined;
   const { input, target: revision } = snapshot;
-  const purpose: MarkPurpose = getLifecycleHook(input.workload, 'predelete')
+  const purpose: MarkPurpose = input.workload.spec.preDeleteUpdateStrategy?.hook
     ? { kind: 'update', revision }
     : getInPlaceOperation(snapshot).purpose;
   return planPodDeletion(snapshot, view, purpose, `${view.revision} becomes ${revision}`);

@@ -116,8 +116,8 @@ spec:
                   message: progressDeadlineSeconds must be greater than minReadySeconds, or every update would exceed it.
                   reason: FieldValueInvalid
                   fieldPath: .progressDeadlineSeconds
-                - rule: "!has(self.fleet) || !has(self.fleet.claimSeconds) || (has(self.preDeleteUpdateStrategy) && has(self.preDeleteUpdateStrategy.hook))"
-                  message: claimSeconds needs preDeleteUpdateStrategy.hook, which tells whether the match is over.
+                - rule: "!has(self.fleet) || !has(self.fleet.claimSeconds) || has(self.players) || (has(self.preDeleteUpdateStrategy) && has(self.preDeleteUpdateStrategy.hook))"
+                  message: claimSeconds needs preDeleteUpdateStrategy.hook or players, which tells whether the match is over.
                   reason: FieldValueInvalid
                   fieldPath: .fleet.claimSeconds
                 - rule: "!has(self.fleet) || !has(self.updateStrategy) || !has(self.updateStrategy.partition) || type(self.updateStrategy.partition) == string || self.updateStrategy.partition == 0"
@@ -4127,6 +4127,11 @@ spec:
                               type: string
                               maxLength: 64
                               format: date-time
+                            exitCode:
+                              description: Exit code of an `exec` command, unless it was 0.
+                              type: integer
+                              maximum: 2147483647
+                              format: int32
                             value:
                               description: The measured value, truncated to 1024 characters in the latest measurement and to 64 in earlier ones.
                               type: string

@@ -76,7 +76,19 @@ spec:
             {{- with ($admission.podRemoval).resultSeconds }}
             - --admission-result-seconds={{ . }}
             {{- end }}
+            {{- /* Its queries for players obey the controller's address rules. */}}
+            {{- if hasKey (.Values.hooks | default dict) "denyEndpoints" }}
+            - {{ printf "--hook-deny-endpoints=%s" (join "," .Values.hooks.denyEndpoints) | quote }}
+            {{- end }}
+            {{- range regexFindAll "--hook-(allow|deny|deny-endpoints)[=\n].*" (join "\n" .Values.extraArgs) -1 }}
+            - {{ replace "\n" "=" . | quote }}
+            {{- end }}
           env:
+            {{- range .Values.extraEnv }}
+            {{- if regexMatch "^HOLDFAST_HOOK_(ALLOW|DENY)" .name }}
+            - {{ toJson . }}
+            {{- end }}
+            {{- end }}
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             {{- if eq $scope "stored" }}

@@ -1,4 +1,13 @@
 {{- if and (include "holdfast.hasController" .) .Values.networkPolicy.enabled }}
+{{- $egress := list dict }}
+{{- with .Values.networkPolicy.egress }}
+{{- $egress = . }}
+{{- /* For spec.players and rcon. Every pod of a game workload has one of these labels. */}}
+{{- range list "tkex.bkbcs.tencent.com/gamedeployment-instance-id" "gamestatefulset.kubernetes.io/pod-name" }}
+{{- $games := dict "matchExpressions" (list (dict "key" . "operator" "Exists")) }}
+{{- $egress = append $egress (dict "to" (list (dict "namespaceSelector" (dict) "podSelector" $games))) }}
+{{- end }}
+{{- end }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -14,7 +23,7 @@ spec:
       {{- with .Values.networkPolicy.metricsFrom }}
       from: {{ toJson . }}
       {{- end }}
-  egress: {{ .Values.networkPolicy.egress | default (list dict) | toJson }}
+  egress: {{ toJson $egress }}
 {{- if include "holdfast.admissionPlugins" . }}
 ---
 apiVersion: networking.k8s.io/v1
@@ -36,7 +45,7 @@ spec:
       {{- with .Values.networkPolicy.admissionFrom }}
       from: {{ toJson . }}
       {{- end }}
-  egress: {{ .Values.networkPolicy.egress | default (list dict) | toJson }}
+  egress: {{ toJson $egress }}
 {{- end }}
 {{- if include "holdfast.hasDashboard" . }}
 ---

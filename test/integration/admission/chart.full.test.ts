@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { findCertificateFault } from '../../../client/doctor/certificate.ts';
 import type { Webhook } from '../../../client/doctor/webhook.ts';
+import { INSTANCE_ID_LABEL, POD_NAME_LABEL } from '../../../core/well-known-keys.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
 import { repairCertificate } from '../../../workers/admission/repair-certificate.ts';
@@ -171,4 +172,20 @@ test.each([
   [{ podRemoval: { resultSeconds: 5 } }, '/admission/podRemoval/resultSeconds'],
 ])('%j is rejected', async (values, message) => {
   await expect(render(values)).rejects.toThrow(message);
+});
+
+test("lets the controller and the admission server query game pods, within the hooks' address rules", async () => {
+  const egress = [{ ports: [{ port: 443 }] }];
+  const extraArgs = ['--hook-allow', '127.0.0.0/8', '--log-level=debug', '--hook-deny=127.0.0.9'];
+  const objects = await render({}, { extraArgs, networkPolicy: { enabled: true, egress } });
+  const games = [INSTANCE_ID_LABEL, POD_NAME_LABEL].map((key) => ({
+    to: [{ namespaceSelector: {}, podSelector: { matchExpressions: [{ key, operator: 'Exists' }] } }],
+  }));
+  for (const name of ['holdfast', 'holdfast-admission'])
+    expect(objects[`NetworkPolicy/${name}`].spec.egress).toEqual([...egress, ...games]);
+  expect(objects['Deployment/holdfast-admission'].spec.template.spec.containers[0].args.slice(-3)).toEqual([
+    '--hook-deny-endpoints=temporal,*:7233,*:7243',
+    '--hook-allow=127.0.0.0/8',
+    '--hook-deny=127.0.0.9',
+  ]);
 });

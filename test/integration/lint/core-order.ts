@@ -12,6 +12,7 @@ const ORDER = [
   'hooks',
   'pods',
   'claims',
+  'players',
   'rollout',
   'outcome',
   'revisions',

@@ -1,6 +1,7 @@
 import { findExitedContainers } from '../../../claims/exit.ts';
 import { isGameStatefulSet } from '../../../kinds.ts';
 import { describeFailedPods, examinePod, FAILING_AFTER_MS, STARTING_AFTER_MS } from '../../../outcome/pod-trouble.ts';
+import { mayHaveVisitors } from '../../../players/game.ts';
 import { getHostPorts } from '../../../pods/host-ports.ts';
 import { conditionOf } from '../../../pods/predicates.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
@@ -77,7 +78,9 @@ function findUnreadyServers(snapshot: PlanSnapshot): FailedStart[] {
   if (isGameStatefulSet(input.workload) || input.workload.spec.fleet === undefined) return [];
   const isUpdating = ({ stage, postUpdateMark }: PodView): boolean =>
     stage.stage !== 'none' || postUpdateMark !== undefined;
-  const unready = unavailable.filter((view) => view.isNodeReady && !view.isReady && !isUpdating(view));
+  const unready = unavailable.filter(
+    (view) => view.isNodeReady && !view.isReady && !isUpdating(view) && !mayHaveVisitors(view.pod, input.workload),
+  );
   if (unready.length === 0) return [];
   const known = new Set([stable, target].filter((revision) => isKnownToStart(snapshot, revision)));
   return unready.map((view) => {

@@ -5,6 +5,7 @@
 
 import type { IntOrString, Pod } from '../../../../crds/kubernetes.ts';
 import { claimExpiresAtMs, claimedAtMs, fleetOf, isClaimed, isOffered } from '../../../claims/claim.ts';
+import { isUnanswered, playerStateOf } from '../../../pods/player-state.ts';
 import { describeContainerFailure, revisionOf } from '../../../pods/predicates.ts';
 import { factsOf } from '../../../reasons.ts';
 import { findCondition } from '../../../util/conditions.ts';
@@ -45,7 +46,10 @@ export const claimedViewsOf = ({ setAside }: PlanSnapshot): PodView[] => setAsid
 
 /** A claimed pod may be unready because it is full, so only a failure counts against it. */
 export const isServingMatch = (view: PodView): boolean =>
-  isClaimed(view.pod) && !isOnUnreachableNode(view) && describeContainerFailure(view.pod) === undefined;
+  isClaimed(view.pod) &&
+  !isOnUnreachableNode(view) &&
+  !isUnanswered(playerStateOf(view.pod)) &&
+  describeContainerFailure(view.pod) === undefined;
 
 /**
  * Claims replace pods whatever the budget says. Until a pod of the target revision serves, the partition therefore keeps

@@ -3,6 +3,7 @@
 import { hasReleaseLabel } from '../../../release-label.ts';
 import { findCostlyPods } from '../deletion-cost.ts';
 import type { PodSelection } from '../kind-planner.ts';
+import { isOnlyWaiting } from '../occupied-pods.ts';
 import { isDown, isStuck, type PodView } from '../pod-view.ts';
 import { sortForScaleIn } from '../scale-in-order.ts';
 import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
@@ -56,6 +57,21 @@ function countStuckDeletes(snapshot: DeploymentSnapshot, { old, updated }: Candi
   return kept <= 0 ? 0 : Math.min(kept, updated.filter((view) => isStuck(view, snapshot.input.nowMs)).length);
 }
 
+/** Whether the pod is empty, or a hook is already draining it for a scale-in. */
+const goesFirst = (view: PodView): boolean =>
+  !view.mayBeOccupied || (view.mark?.kind === 'scale-in' && !isOnlyWaiting(view));
+
+/** Counts the empty updated pods to delete in place of occupied old ones. A canary's pods stay. */
+function countEmptyDeletes(
+  { isPaused, limits }: DeploymentSnapshot,
+  { old, updated }: Candidates,
+  fromOld: number,
+  fromNew: number,
+): number {
+  if (fromOld === 0 || isPaused || limits.partition > 0) return 0;
+  return Math.max(0, Math.min(fromOld - old.filter(goesFirst).length, updated.filter(goesFirst).length - fromNew));
+}
+
 /**
  * Splits the surplus by revision. Old pods beyond the partition go first. A paused rollout keeps one canary if
  * possible.
@@ -67,13 +83,14 @@ function splitSurplus(snapshot: DeploymentSnapshot, candidates: Candidates): { f
   const partition = keepsCanary ? Math.min(limits.partition, limits.replicas - 1) : limits.partition;
   const fromSurge = countPausedSurgeDeletes(snapshot, candidates, surplus);
   const beyond = Math.min(surplus - fromSurge, Math.max(0, candidates.old.length - partition));
-  const fromOld = beyond - countStuckDeletes(snapshot, candidates, beyond);
+  const planned = beyond - countStuckDeletes(snapshot, candidates, beyond);
+  const fromOld = planned - countEmptyDeletes(snapshot, candidates, planned, surplus - planned);
   return { fromOld, fromNew: surplus - fromOld };
 }
 
 /**
- * Prefers pods that are already marked, then pods chosen by a BCS operator, so that the choice survives a restart or a
- * migration. Pods without a unique index come next.
+ * Prefers empty pods. Among them it prefers those that are already marked, then pods chosen by a BCS operator, so that
+ * the choice survives a restart or a migration. Pods without a unique index come next.
  */
 function choose(snapshot: DeploymentSnapshot, candidates: PodView[], count: number, earlier: PodView[]): PodView[] {
   if (count === 0) return [];
@@ -81,7 +98,8 @@ function choose(snapshot: DeploymentSnapshot, candidates: PodView[], count: numb
   const withoutIndex = findPodsWithoutUniqueIndex(snapshot);
   const earlierChoiceRank = ({ mark, isChosenByBcs }: PodView) =>
     mark?.kind === 'scale-in' ? 4 : isChosenByBcs ? 2 : 0;
-  const rank = (view: PodView) => earlierChoiceRank(view) + Number(withoutIndex.has(view));
+  const rank = (view: PodView) =>
+    8 * Number(goesFirst(view)) + earlierChoiceRank(view) + Number(withoutIndex.has(view));
   const leaving = new Set(earlier);
   const remaining = snapshot.active.filter((view) => !leaving.has(view));
   const claimed = workload.spec.fleet && claimedViewsOf(snapshot);

@@ -10,6 +10,7 @@ import { findExitedContainers, hasGameExited } from '../../../claims/exit.ts';
 import { isBeingMoved } from '../../../claims/offer.ts';
 import { findAbortedRevision, findWhySpent } from '../../../claims/spent.ts';
 import { resolveReplicas } from '../../../kinds.ts';
+import { mayHaveVisitors } from '../../../players/game.ts';
 import { keepsAway, tolerates } from '../../../pods/node-taints.ts';
 import { isActive, isScheduled, revisionOf } from '../../../pods/predicates.ts';
 import { buildMoveBase } from '../hooks/lifecycle-hooks.ts';
@@ -67,6 +68,9 @@ const LOST_TAINTS = ['not-ready', 'unreachable'].map((name) => ({
   effect: 'NoSchedule',
 }));
 
+const isBeyondHooks = (pod: Pod, { workload }: PlanInput): boolean =>
+  findExitedContainers(pod).length > 0 && !mayHaveVisitors(pod, workload);
+
 const LEAVING = 'it is idle on a node that is cordoned or about to be removed';
 
 function classify(input: PlanInput): SetAside {
@@ -81,7 +85,7 @@ function classify(input: PlanInput): SetAside {
       if (unwanted === undefined) aside.lost.add(pod);
       else aside.dead.set(pod, unwanted);
     } else if (unwanted !== undefined || mustLeave) {
-      if (findExitedContainers(pod).length > 0) aside.dead.set(pod, unwanted ?? LEAVING);
+      if (isBeyondHooks(pod, input)) aside.dead.set(pod, unwanted ?? LEAVING);
       else if (unwanted !== undefined || isBeingMoved(pod, nowMs)) aside.spent.set(pod, unwanted ?? LEAVING);
       else aside.leaving.add(pod);
     }

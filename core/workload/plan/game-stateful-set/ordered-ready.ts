@@ -2,6 +2,7 @@
 import { ordinalOf } from '../../../pods/ordinals.ts';
 import { getPodCost } from '../deletion-cost.ts';
 import type { DiffLookup, PodSelection } from '../kind-planner.ts';
+import { sortEmptyFirst } from '../occupied-pods.ts';
 import { isAwaitingPostUpdateHook, isDown, isOnUnreachableNode, isRestartPending, type PodView } from '../pod-view.ts';
 import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
 import { createDiffLookup, isInGracePeriodFor, isRecreated, isRestartedOrRecreated, isUpdatable } from '../updates.ts';
@@ -75,7 +76,8 @@ function buildUpdateQueue(snapshot: StatefulSetSnapshot, diffOf: DiffLookup) {
     cost: isOrdered ? 0 : getPodCost(view, input.workload),
   }));
   keyed.sort((a, b) => b.rank - a.rank || a.cost - b.cost);
-  return { queue: keyed.map(({ view }) => view), count };
+  const queue = keyed.map(({ view }) => view);
+  return { queue: sortEmptyFirst(queue, input.workload), count };
 }
 
 /**
@@ -145,7 +147,8 @@ function findNextInOrder(snapshot: StatefulSetSnapshot, chosen: PodView[]): PodV
   const awaitingHook = chosen.find(isAwaitingPostUpdateHook);
   if (awaitingHook !== undefined) return [awaitingHook];
   const movable = new Set(chosen);
-  const first = getOldPodsBeyondPartition(snapshot).find((view) => isOnUnreachableNode(view) || movable.has(view));
+  const inOrder = sortEmptyFirst(getOldPodsBeyondPartition(snapshot), snapshot.input.workload);
+  const first = inOrder.find((view) => isOnUnreachableNode(view) || movable.has(view));
   return first === undefined || isOnUnreachableNode(first) ? [] : [first];
 }
 

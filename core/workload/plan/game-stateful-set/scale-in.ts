@@ -6,8 +6,9 @@
  * and waits for another surplus pod only if it is terminating. The budget still limits what is deleted.
  */
 import { ordinalOf } from '../../../pods/ordinals.ts';
-import { BROKEN_AFTER_MS, conditionOf } from '../../../pods/predicates.ts';
+import { BROKEN_AFTER_MS, readyConditionOf } from '../../../pods/predicates.ts';
 import type { PodSelection } from '../kind-planner.ts';
+import { sortEmptyFirst } from '../occupied-pods.ts';
 import { isStuck, type PodView } from '../pod-view.ts';
 import type { Slot } from './slots.ts';
 import { getTerminationDeadlineMs, type StatefulSetSnapshot } from './snapshot.ts';
@@ -18,7 +19,8 @@ const isOverdue = (view: PodView, nowMs: number): boolean =>
 
 /** Empty slots do not block scale-in, because their creates may be waiting for this very delete. */
 export function chooseCondemnedPods(snapshot: StatefulSetSnapshot, isBlocking: (slot: Slot) => boolean): PodSelection {
-  const { condemned: chosen, leftOver, slots, input } = snapshot;
+  const { condemned, leftOver, slots, input } = snapshot;
+  const chosen = sortEmptyFirst(condemned, input.workload);
   if (!snapshot.isOrdered) return { chosen, now: chosen };
   const first = chosen[0];
   const isAnyTerminating = [...leftOver].some(({ isTerminating }) => isTerminating);
@@ -36,7 +38,7 @@ export function getScaleInDeadlinesMs({ isOrdered, condemned, slots }: StatefulS
   if (!isOrdered || condemned.length === 0) return [];
   const waitedFor = slots.flatMap(({ view }) => (view?.isActive === true && !view.isAvailable ? [view] : []));
   return waitedFor.flatMap(({ createdAtMs, pod }) => {
-    const unreadyMs = Date.parse(conditionOf(pod, 'Ready')?.lastTransitionTime ?? '') || 0;
+    const unreadyMs = Date.parse(readyConditionOf(pod)?.lastTransitionTime ?? '') || 0;
     return [createdAtMs + BROKEN_AFTER_MS, unreadyMs + BROKEN_AFTER_MS];
   });
 }

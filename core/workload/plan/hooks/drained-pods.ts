@@ -14,13 +14,13 @@ import { getContainersToModify, getLifecycleHook, getModifiedContainers, getPreU
 
 /** Includes a pre-delete hook that stands in for the pre-update hook. */
 function isPreUpdateMark(snapshot: PlanSnapshot, mark: Mark | undefined): mark is Mark {
-  if (mark?.kind !== 'update') return false;
+  if (mark?.kind !== 'update' || mark.onlyWaits) return false;
   if (mark.gate === 'preinplace') return true;
   return isInPlaceStrategy(snapshot) && getPreUpdateHookType(snapshot.input.workload) === 'predelete';
 }
 
 function needsNewMark(snapshot: PlanSnapshot, view: PodView, move: Move): boolean {
-  const isDrained = view.mark !== undefined;
+  const isDrained = view.mark !== undefined && !view.mark.onlyWaits;
   const isHookPending = view.postUpdateMark !== undefined;
   switch (move.act) {
     case 'unmark':

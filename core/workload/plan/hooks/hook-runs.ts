@@ -2,7 +2,10 @@
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
+import type { Metric } from '../../../../crds/metric.ts';
+import { resolveMetricRules } from '../../../hooks/metric-defaults.ts';
 import { type BuiltHookRun, buildHookRun } from '../../../hooks/new-hook-run.ts';
+import { withPlayerWait } from '../../../players/wait.ts';
 import { getMoveMark, type Mark } from '../../../pods/marks.ts';
 import type { Revision } from '../../../pods/new-pod.ts';
 import { instanceIdOf, revisionOf } from '../../../pods/predicates.ts';
@@ -23,17 +26,34 @@ function describeCause(pod: Pod, { kind, revision, containers, hookRun }: Mark, 
   return reason === undefined || getMoveMark(pod)?.hookRun === hookRun ? 'scale-in' : `scale-in: ${reason}`;
 }
 
+/** The polls that end a hook. They can be repeated, which a one-time action cannot, nor a poll that such an action follows. */
+export function listFinalPolls({ spec: { metrics, policy } }: HookTemplate): Metric[] {
+  const polls = (policy === 'Ordered' ? metrics.slice(-1) : metrics).filter(
+    (metric) => resolveMetricRules(metric).mode === 'poll',
+  );
+  return polls.map(({ initialDelay: _, ...metric }) => metric);
+}
+
+function adaptTemplate({ kind, isRecheck }: Mark, { template, workload }: HookRunSources): HookTemplate {
+  if (kind === 'updated') return template;
+  const metrics = isRecheck ? listFinalPolls(template) : [];
+  return withPlayerWait(
+    metrics.length === 0 ? template : { ...template, spec: { ...template.spec, metrics } },
+    workload,
+  );
+}
+
 /**
  * Returns undefined if the workload has no such hook. The run takes its name from the mark, even if the spec has
  * changed since.
  */
 export function buildHookRunForMark(pod: Pod, mark: Mark, sources: HookRunSources): BuiltHookRun | undefined {
-  const { workload, template, revisions } = sources;
+  const { workload, revisions } = sources;
   const hookType = getHookTypeForMark(mark);
   const step = getLifecycleHook(workload, hookType);
   if (step === undefined) return undefined;
   const built = buildHookRun({
-    template,
+    template: adaptTemplate(mark, sources),
     step,
     owner: workload,
     purpose: {

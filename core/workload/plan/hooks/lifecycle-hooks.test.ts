@@ -68,17 +68,6 @@ describe('lifecycle hooks', () => {
     it('holds a pod after its first crash', () => {
       expect(outcomeOf(down({ state: exited, restartCount: 0 }))).toBe('GateFailed');
     });
-    it('holds a pod in which another container runs, which may be the game', () => {
-      const pod = down(CRASH_LOOP);
-      pod.status!.containerStatuses!.push({ ...aReadyPod('r1').status!.containerStatuses![0]!, name: 'other' });
-      expect(outcomeOf(pod)).toBe('GateFailed');
-    });
-    it('differs from one that is running or has refused, which holds a crashing pod too', () => {
-      expect(['Running', 'Failed'].map((phase) => outcomeOf(down(CRASH_LOOP), phase))).toEqual([
-        'GateWaiting',
-        'GateFailed',
-      ]);
-    });
   });
   it('reserves a budget slot while the hook runs', () => {
     const pod = marked();

@@ -9,15 +9,25 @@ import { type LifecycleHookType, lifecycleRunName } from '../../../hooks/names.t
 import { getLifecycleHookType } from '../../../hooks/new-hook-run.ts';
 import { isTerminal } from '../../../hooks/phases.ts';
 import { recordedMessage } from '../../../hooks/recorded-status.ts';
+import { findUnansweredMetric } from '../../../hooks/unanswered.ts';
+import { PLAYERS_HOOK } from '../../../players/wait.ts';
 import type { Mark } from '../../../pods/marks.ts';
-import { cannotStart, instanceIdOf } from '../../../pods/predicates.ts';
+import { playerStateOf } from '../../../pods/player-state.ts';
+import { instanceIdOf } from '../../../pods/predicates.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../../../rollout/command-text.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
 import { ATTEMPT_LABEL } from '../../../well-known-keys.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Blocker, HookCommandState, HookCommandTimes, Move } from '../types.ts';
-import { getBuiltInHookArguments, getHookPath, getHookTypeForMark, getLifecycleHook } from './pod-hooks.ts';
+import { isHookMoot } from './crashed-games.ts';
+import {
+  findHookTemplate,
+  getBuiltInHookArguments,
+  getHookPath,
+  getHookTypeForMark,
+  getLifecycleHook,
+} from './pod-hooks.ts';
 
 export type LifecycleHookStatus =
   /** No hook is configured, or the pod is not running. */
@@ -26,7 +36,7 @@ export type LifecycleHookStatus =
   /** The hook needs a new run, either its first or a retry. */
   | { state: 'unmarked' }
   /** `isAborted`: the user aborted the hook, so the run must be terminated. */
-  | { state: 'waiting'; runMissing: boolean; isAborted?: boolean; sinceMs?: number }
+  | { state: 'waiting'; runMissing: boolean; isAborted?: boolean; isUnanswered?: boolean; sinceMs?: number }
   | { state: 'failed'; phase: string; message: string; sinceMs?: number }
   /** The hook cannot be run at all. */
   | { state: 'blocked'; blocker: Blocker };
@@ -48,9 +58,9 @@ export function collectDecisions(decisions: readonly PodDecision[]): { moves: Mo
 }
 
 /** The part of a mark that records why the pod was chosen. */
-export type MarkPurpose = Pick<Mark, 'kind' | 'gate' | 'revision' | 'isRetry' | 'containers'>;
+export type MarkPurpose = Pick<Mark, 'kind' | 'gate' | 'revision' | 'isRetry' | 'isRecheck' | 'containers'>;
 
-const findHookRun = ({ hookRunsByPodUid }: PlanSnapshot, { uid }: PodView, mark: Mark): HookRun | undefined =>
+export const findHookRun = ({ hookRunsByPodUid }: PlanSnapshot, { uid }: PodView, mark: Mark): HookRun | undefined =>
   hookRunsByPodUid
     .get(uid)
     ?.find(({ metadata }) => metadata.name === mark.hookRun && metadata.labels?.[ATTEMPT_LABEL] === mark.attempt);
@@ -67,7 +77,7 @@ function findConfigurationError(
   hook: HookStep,
 ): Blocker | undefined {
   const path = getHookPath(getHookTypeForMark(purpose));
-  const template = input.hookTemplates[hook.templateName];
+  const template = findHookTemplate(hook, input.hookTemplates);
   if (template === undefined) {
     const message = `${path}.templateName: HookTemplate "${hook.templateName}" does not exist in this namespace.`;
     return { reason: 'HookTemplateMissing', message, pod: view.name };
@@ -111,7 +121,13 @@ export function evaluateLifecycleHookRun(
   if (phase === undefined || !isTerminal(phase)) {
     const sinceMs = parseTimestampMs(run.metadata.creationTimestamp) || 0;
     const isAborted = sinceMs > 0 && sinceMs <= abortedAtMs && run.spec.terminate !== true;
-    return { state: 'waiting', runMissing: false, isAborted, sinceMs };
+    return {
+      state: 'waiting',
+      runMissing: false,
+      isAborted,
+      isUnanswered: findUnansweredMetric(run) !== undefined,
+      sinceMs,
+    };
   }
   // A command applies only to runs that had failed by the time it was issued (activities/hooks/server-clock.ts).
   const failedMs = Date.parse(run.status?.finishedAt ?? run.metadata.creationTimestamp ?? '') || 0;
@@ -148,14 +164,20 @@ export interface GuardedOperation {
   isInPlace: boolean;
 }
 
+/** Whether the hook is only the wait of `spec.players`. */
+export const onlyWaits = ({ input }: PlanSnapshot, purpose: MarkPurpose): boolean =>
+  getLifecycleHook(input.workload, getHookTypeForMark(purpose)) === PLAYERS_HOOK;
+
 /**
  * Whether the mark's hook result is valid for the operation. Approval to delete a pod covers both a scale-in and a
  * recreation at the current target revision. A mark without a revision comes from an earlier release and is accepted.
  */
-function isMarkValidFor({ target }: PlanSnapshot, mark: Mark, { purpose, isInPlace }: GuardedOperation): boolean {
+function isMarkValidFor(snapshot: PlanSnapshot, mark: Mark, { purpose, isInPlace }: GuardedOperation): boolean {
   if (getHookTypeForMark(mark) !== getHookTypeForMark(purpose)) return false;
+  // Adding a hook with a deadline is how a user ends a wait that takes too long.
+  if (Boolean(mark.onlyWaits) !== onlyWaits(snapshot, purpose) || (purpose.isRecheck && !mark.isRecheck)) return false;
   if (mark.kind === 'scale-in') return !isInPlace;
-  return mark.revision === undefined || mark.revision === (purpose.revision ?? target);
+  return mark.revision === undefined || mark.revision === (purpose.revision ?? snapshot.target);
 }
 
 /** Returns the status of the hook that guards the operation. A mark made for a different operation is ignored. */
@@ -168,9 +190,10 @@ export function evaluatePodHook(
   const { mark } = view;
   const isValid = mark !== undefined && isMarkValidFor(snapshot, mark, operation);
   const status = evaluateMark(snapshot, view, isValid ? mark : undefined, operation.purpose);
-  // Such a pod has no players, and no retry can reach it. Its hook still runs, because it may call another service.
-  const isUnanswerable = status.state === 'failed' && status.phase === 'Error' && cannotStart(view.pod);
-  return isUnanswerable ? { state: 'passed' } : status;
+  if (view.isReady || status.state === 'exempt' || status.state === 'passed') return status;
+  const run = isValid ? findHookRun(snapshot, view, mark) : undefined;
+  const hook = { run, isBlocked: status.state === 'blocked', isInPlace: operation.isInPlace };
+  return isHookMoot(snapshot, view, hook) ? { state: 'passed' } : status;
 }
 
 /** The name depends on the resourceVersion at which the pod is marked, so each attempt gets its own run. */
@@ -188,6 +211,7 @@ export function buildMarkMove(snapshot: PlanSnapshot, view: PodView, purpose: Ma
   const hookType = getHookTypeForMark(purpose);
   const template = getLifecycleHook(snapshot.input.workload, hookType)?.templateName ?? '';
   const mark: Mark = { ...purpose, attempt: view.resourceVersion, hookRun: buildRunName(view, hookType, template) };
+  if (onlyWaits(snapshot, purpose)) mark.onlyWaits = true;
   return { act: 'mark', ...buildMoveBase(view, reason), template, mark };
 }
 
@@ -211,12 +235,13 @@ export function planPendingHook(
   snapshot: PlanSnapshot,
   view: PodView,
   mark: Mark,
-  { runMissing, isAborted, sinceMs }: WaitingHook,
+  { runMissing, isAborted, isUnanswered, sinceMs }: WaitingHook,
 ): PodDecision {
   if (runMissing) return { move: buildRepeatMarkMove(snapshot, view, mark) };
   const { hookRun } = mark;
   if (isAborted) return { move: { act: 'end-hook', ...buildMoveBase(view, 'the user aborted its hook'), hookRun } };
-  const message = `Pod ${view.name} waits for HookRun ${hookRun}.`;
+  const players = playerStateOf(view.pod) === 'occupied' && mark.kind !== 'updated' ? ' has players, and' : '';
+  const message = `Pod ${view.name}${players} waits for HookRun ${hookRun}${isUnanswered ? ', which gets no answer' : ''}.`;
   return { blocker: { reason: 'GateWaiting', message, pod: view.name, sinceMs } };
 }
 

@@ -1,9 +1,11 @@
 /** Maps marks to the lifecycle hooks in a workload's spec, and computes the hooks' built-in arguments. */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { HookStep } from '../../../../crds/hook-step.ts';
+import type { HookTemplate } from '../../../../crds/hook-template.ts';
 import type { Pod } from '../../../../crds/kubernetes.ts';
 import { type GivenArgument, podArguments } from '../../../hooks/arguments.ts';
 import type { LifecycleHookType } from '../../../hooks/names.ts';
+import { PLAYERS_HOOK, PLAYERS_TEMPLATE } from '../../../players/wait.ts';
 import { runningContainers } from '../../../pods/containers.ts';
 import { LOADER_CONTAINER } from '../../../pods/hot-patch/loader-status.ts';
 import { diffRevisions } from '../../../pods/in-place/diff.ts';
@@ -24,7 +26,13 @@ export const getHookTypeForField = (field: string): LifecycleHookType | undefine
 export const getLifecycleHook = (
   { spec }: Pick<GameWorkload, 'spec'>,
   hookType: LifecycleHookType,
-): HookStep | undefined => spec[STRATEGIES[hookType]]?.hook;
+): HookStep | undefined =>
+  spec[STRATEGIES[hookType]]?.hook ?? (hookType === 'predelete' && spec.players ? PLAYERS_HOOK : undefined);
+
+export const findHookTemplate = (
+  hook: HookStep | undefined,
+  templates: Record<string, HookTemplate>,
+): HookTemplate | undefined => (hook === PLAYERS_HOOK ? PLAYERS_TEMPLATE : hook && templates[hook.templateName]);
 
 /** Returns the hook's field path, for use in messages. */
 export const getHookPath = (hookType: LifecycleHookType): string => `spec.${STRATEGIES[hookType]}.hook`;

@@ -7,6 +7,7 @@
  */
 
 import { isTerminal } from '../../../hooks/phases.ts';
+import { playerStateOf } from '../../../pods/player-state.ts';
 import type { PartialPlan } from '../kind-planner.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
@@ -32,7 +33,8 @@ type UpdatedPod = PlanSnapshot['awaitingPostUpdateHook'][number];
  * The hook may start only when the new containers are running and the pod is back in service. A later crash makes this
  * false again, but does not discard the hook's result.
  */
-const isCompleted = ({ stage }: UpdatedPod): boolean => stage.stage === 'none';
+const isCompleted = ({ stage, pod }: UpdatedPod): boolean =>
+  stage.stage === 'none' && playerStateOf(pod) !== 'starting';
 
 const evaluateHook = (snapshot: PlanSnapshot, view: UpdatedPod): LifecycleHookStatus =>
   evaluateMark(snapshot, view, view.postUpdateMark, { kind: 'updated', containers: view.postUpdateMark.containers });

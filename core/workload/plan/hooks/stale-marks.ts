@@ -1,6 +1,7 @@
 /** Removes marks that are no longer needed, and fences unresolved writes (docs/write-protocol.md). */
 import type { GameWorkload } from '../../../../crds/game-workload.ts';
 import type { PodSelection } from '../kind-planner.ts';
+import { isOnlyWaiting } from '../occupied-pods.ts';
 import { isOnUnreachableNode, isServingMidUpdate, isStuck, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Move, PlanInput } from '../types.ts';
@@ -42,7 +43,7 @@ function filterIdle({ toDelete, update }: PlanSoFar, views: PodView[]): PodView[
  */
 function findPodsYieldingBudget(snapshot: PlanSnapshot, plan: PlanSoFar): PodView[] {
   const { budget } = snapshot;
-  const marked = filterIdle(plan, snapshot.marked).filter(({ isAvailable }) => isAvailable);
+  const marked = filterIdle(plan, snapshot.marked).filter((view) => view.isAvailable && !isOnlyWaiting(view));
   if (marked.length === 0 || marked.length + budget.free < 1) return [];
   const waitingForBudget = plan.waitingForBudget + countWaitingContainers(snapshot, plan);
   return waitingForBudget === 0 ? [] : marked.slice(0, Math.max(0, waitingForBudget - budget.free));

@@ -1,0 +1,36 @@
+/** Tells a hook that gets no answer from one whose answer is "not yet". */
+import type { HookRun, Measurement, MetricResult } from '../../crds/hook-run.ts';
+import type { Metric } from '../../crds/metric.ts';
+import { finishedMeasurements } from './metric-result.ts';
+
+/**
+ * A refused connection, a timeout and an unexpected HTTP status are errors. A command's exit code is a failed measurement,
+ * but it is the answer only if no condition expects one in the output.
+ */
+const isUnanswered = ({ phase, exitCode }: Measurement, metric: Metric | undefined): boolean =>
+  phase === 'Error' || (exitCode !== undefined && Boolean(metric?.successCondition || metric?.failureCondition));
+
+/** One miss among answers means little, and with a long interval it stays the latest result for a long time. */
+function getsNoAnswer(result: MetricResult, metric: Metric | undefined): boolean {
+  const { phase, count = 0, consecutiveError = 0 } = result;
+  if (phase === 'Successful') return false;
+  if (phase === 'Error' || consecutiveError > (count === 0 ? 0 : 1)) return true;
+  const latest = finishedMeasurements(result).slice(-2);
+  return latest.some(({ exitCode }) => exitCode !== undefined) && latest.every((each) => isUnanswered(each, metric));
+}
+
+export const findUnansweredMetric = ({ spec, status }: HookRun): MetricResult | undefined =>
+  status?.metricResults?.find((result) =>
+    getsNoAnswer(
+      result,
+      spec.metrics.find(({ name }) => name === result.name),
+    ),
+  );
+
+/** Undefined if the run gets answers. The text can have a pod's output, so it must not enter a workflow history. */
+export function describeUnanswered(run: HookRun): string | undefined {
+  const result = findUnansweredMetric(run);
+  if (result === undefined) return undefined;
+  const cause = result.measurements?.findLast(({ phase, exitCode }) => phase === 'Error' || exitCode)?.message;
+  return `HookRun ${run.metadata.name} cannot measure ${result.name}${cause ? `: ${cause.replace(/\.$/, '')}` : ''}`;
+}

@@ -1,0 +1,38 @@
+/** A game that cannot start has no players, so its hook must not hold up a revert or a fix. */
+import type { HookRun } from '../../../../crds/hook-run.ts';
+import { isTerminal } from '../../../hooks/phases.ts';
+import { findUnansweredMetric } from '../../../hooks/unanswered.ts';
+import { cannotStart, gameCannotStart } from '../../../players/game.ts';
+import { defaultContainerOf } from '../../../pods/containers.ts';
+import { parseTimestampMs } from '../../../util/timestamps.ts';
+import type { PodView } from '../pod-view.ts';
+import type { PlanSnapshot } from '../snapshot.ts';
+import { getContainersToModify } from './pod-hooks.ts';
+
+/** The hook still gets this long, because it may call another service. */
+const HOOK_TIME_MS = 30_000;
+
+const getEndMs = ({ metadata }: HookRun): number => parseTimestampMs(metadata.creationTimestamp) + HOOK_TIME_MS;
+
+interface PendingHook {
+  run: HookRun | undefined;
+  /** Its configuration lets no run start. */
+  isBlocked: boolean;
+  isInPlace: boolean;
+}
+
+/** Whether the pod may be moved although its hook has not passed. */
+export function isHookMoot({ input, target }: PlanSnapshot, { pod, revision }: PodView, hook: PendingHook): boolean {
+  const { run } = hook;
+  const isUnanswered = run !== undefined && (run.status?.phase === 'Error' || findUnansweredMetric(run) !== undefined);
+  // If no port identifies the game, a hook without an answer confirms that it is the main container.
+  const isGameDown = gameCannotStart(pod, input.workload, isUnanswered ? defaultContainerOf(pod) : undefined);
+  const stopsNothing = hook.isInPlace && cannotStart(pod, getContainersToModify(pod, target, input.revisions));
+  if (!isGameDown && !stopsNothing) return false;
+  // A plain scale-in fixes nothing, so it waits for a hook that works, such as a Job that copies the volume.
+  if (isUnanswered || revision === target) return isUnanswered;
+  return hook.isBlocked || (run !== undefined && (isTerminal(run.status?.phase) || getEndMs(run) <= input.nowMs));
+}
+
+export const getHookDeadlinesMs = ({ marked, hookRunsByPodUid }: PlanSnapshot): number[] =>
+  marked.filter(({ isBroken }) => isBroken).flatMap(({ uid }) => hookRunsByPodUid.get(uid)?.map(getEndMs) ?? []);

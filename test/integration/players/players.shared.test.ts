@@ -1,0 +1,29 @@
+import { beforeAll, expect, test } from 'vitest';
+import { useSharedOperator } from '../../support/shared-operator.ts';
+import { CORDONED_NODES } from '../../support/shared-stack.ts';
+import { type GameNode, openGameNode } from './fixture.ts';
+
+const cluster = useSharedOperator('gamedeployments,pods,hookruns');
+let node: GameNode;
+
+beforeAll(async () => {
+  node = await openGameNode(cluster, CORDONED_NODES.players);
+  return async () => {
+    await cluster.kubectl('delete', 'gamedeployments', '--all');
+    await node.close();
+  };
+});
+
+test('an update and a scale-in take the empty servers, and the occupied one follows when its player leaves', async () => {
+  const updateStrategy = { type: 'InplaceUpdate', maxUnavailable: 1, maxSurge: 0 };
+  const busy = (await node.create('GameDeployment', 'lobby', { replicas: 3, updateStrategy }))[0]!;
+  await node.join(busy);
+  await cluster.setImage('gamedeployment/lobby', 'game:2');
+  await node.untilRun(busy, 'Running');
+  expect(await node.imagesOf('lobby')).toEqual(['game:1', 'game:2', 'game:2']);
+  await cluster.kubectl('scale', 'gamedeployment/lobby', '--replicas=2');
+  await expect.poll(() => node.imagesOf('lobby')).toEqual(['game:1', 'game:2']);
+  node.serverOf(busy).players = 0;
+  await cluster.waitFor('gamedeployment/lobby', 'Ready');
+  expect((await node.read(busy)).spec.containers[0]?.image).toBe('game:2');
+});

@@ -1,0 +1,91 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import type { PlayerAnswer } from '../../activities/players/types.ts';
+import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
+import { controllerReferenceTo } from '../../core/util/ownership.ts';
+import { IN_PLACE_STATE_ANNOTATION } from '../../core/well-known-keys.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
+import { aGamePod, PLAYERS } from '../../test/support/fixtures/game-pods.ts';
+import { aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
+import { PlayerPoller } from './poller.ts';
+
+useTestClock('manual');
+
+function start(state?: PlayerState, players?: number, annotations = {}) {
+  vi.setSystemTime(NOW);
+  const [cluster, record, log] = [new FakeCluster(), vi.fn(), { info: vi.fn(), warn: vi.fn() }];
+  const workload = cluster.put('gamedeployments', aWorkload({ players: PLAYERS }));
+  const pod = aGamePod(0, state).annotated(annotations).build();
+  cluster.put('pods', { ...pod, metadata: { ...pod.metadata, ownerReferences: [controllerReferenceTo(workload)] } });
+  let count = players;
+  const queryPlayers = async (): Promise<PlayerAnswer> =>
+    count === undefined ? { problem: 'timed out' } : { players: count };
+  const poller = new PlayerPoller({
+    client: cluster,
+    stores: cluster.stores,
+    recorder: { record },
+    log,
+    nowMs: Date.now,
+    queryPlayers,
+  });
+  onTestFinished(poller.lead());
+  /** The label after the server has had these players, or has been silent, for that long. */
+  const after = async (seconds: number, next?: number) => {
+    count = next;
+    await vi.advanceTimersByTimeAsync(seconds * 1000);
+    return playerStateOf(cluster.pod('lobby-0')!);
+  };
+  return { cluster, record, poller, after };
+}
+
+const restart = ({ status }: Pod) =>
+  Object.assign(status!.containerStatuses![0]!, {
+    containerID: 'next',
+    imageID: 'next',
+    restartCount: 1,
+    state: { running: { startedAt: iso(Date.now()) } },
+  });
+
+test('writes only when a server becomes empty or occupied', async () => {
+  const { cluster, poller, after } = start('starting');
+  expect([await after(60), await after(2, 0), await after(11, 1)]).toEqual(['starting', 'empty', 'occupied']);
+  for (const players of [5, 2, 9]) await after(11, players);
+  expect(poller.totals()).toMatchObject([{ players: 9, servers: { occupied: 1, empty: 0 } }]);
+  expect(cluster.requests).toHaveLength(2);
+});
+
+test.each([undefined, 'empty', 'occupied'] as const)(
+  'a server that was %s is silent after 30 s, with one Warning',
+  async (state) => {
+    const { record, after } = start(state);
+    expect([await after(29), await after(200), await after(11, 0)]).toEqual([state, 'silent', 'empty']);
+    expect(record.mock.calls).toMatchObject([
+      [{ reason: 'PlayerQueryFailed', note: expect.stringContaining('timed out') }],
+    ]);
+  },
+);
+
+test('a game that has crashed must answer again', async () => {
+  const { cluster, after } = start('occupied', 3);
+  await after(1, 3);
+  await after(0);
+  cluster.touch('lobby-0', restart);
+  expect([await after(0), await after(2, 0)]).toEqual(['starting', 'empty']);
+});
+
+test('the answer of a process that an update is about to stop does not count', async () => {
+  const game = { imageID: 'sha256:r1', containerID: 'containerd://lobby-0-0', restartCount: 0 };
+  const patch = { revision: 'r1', updateTimestamp: iso(NOW), lastContainerStatuses: { game } };
+  const { cluster, after } = start('starting', 0, { [IN_PLACE_STATE_ANNOTATION]: JSON.stringify(patch) });
+  expect(await after(5, 0)).toBe('starting');
+  cluster.touch('lobby-0', restart);
+  expect(await after(60, 0)).toBe('empty');
+});
+
+test('the label goes with the field, and with the owner', async () => {
+  const [edited, orphaned] = [start('silent'), start('silent')];
+  edited.cluster.put('gamedeployments', aWorkload());
+  orphaned.cluster.touch('lobby-0', ({ metadata }) => delete metadata.ownerReferences);
+  expect([await edited.after(1), await orphaned.after(1)]).toEqual([undefined, undefined]);
+});

@@ -1,0 +1,205 @@
+/**
+ * The leader asks each server for its players. The counts stay in memory, and a pod is written only when its label must
+ * change. It needs no Temporal. See docs/adr/0054-player-counts.md.
+ */
+import pLimit from 'p-limit';
+import { askPod } from '../../activities/players/ask-pod.ts';
+import type { PlayerAnswer, QueryPlayers } from '../../activities/players/types.ts';
+import { CONTROLLER_INDEX, type RecorderPorts } from '../../activities/ports.ts';
+import { getCachedOwner, listCachedWorkloads } from '../../activities/workload/kinds.ts';
+import { STUCK_AFTER_MS } from '../../core/outcome/pod-trouble.ts';
+import { listGameProcesses } from '../../core/players/game.ts';
+import { buildPlayerStatePatch, nextPlayerState } from '../../core/players/label.ts';
+import { isPatchPending } from '../../core/pods/in-place/state.ts';
+import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
+import { isActive } from '../../core/pods/predicates.ts';
+import { hasController, isControlledBy } from '../../core/util/ownership.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
+import type { PatchBody } from '../../kubernetes/patches.ts';
+import { pods as podType } from '../../kubernetes/resource-types.ts';
+import type { StoreChange } from '../../kubernetes/store-reader.ts';
+import { hasChanged } from '../dispatch/predicates.ts';
+import { type Key, type Requeue, startLoop } from '../reconcile-loop.ts';
+
+const INTERVAL_MS = 10_000;
+/** A rollout waits for the first answer. */
+const STARTING_INTERVAL_MS = 1_000;
+/** A silent server takes a socket for 2 s. */
+const MAX_CONCURRENT_QUERIES = 512;
+/** Adding `spec.players` labels every pod, which must leave connections for the moves. */
+const MAX_CONCURRENT_PATCHES = 8;
+const WARNING_INTERVAL_MS = 300_000;
+
+export type PollerPorts = Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'log' | 'nowMs'> & {
+  queryPlayers: QueryPlayers;
+};
+
+export interface PlayerTotal {
+  workload: GameWorkload;
+  players: number;
+  servers: Record<PlayerState, number>;
+}
+
+/** What is known about one run of a pod's game. */
+interface Server {
+  processes: string[];
+  /** From the last answer. */
+  players?: number;
+  unansweredSinceMs?: number;
+  /** It has not answered since it took the place of another run. */
+  isRestarted: boolean;
+}
+
+/** The changes of a pod that must not wait for its next query. */
+const podProjection = (pod: Pod): string =>
+  JSON.stringify([
+    playerStateOf(pod) === 'starting',
+    pod.metadata.ownerReferences,
+    pod.status?.containerStatuses?.map(({ containerID, state }) => state?.running && containerID),
+  ]);
+
+export class PlayerPoller {
+  readonly #ports: PollerPorts;
+  readonly #limitPatches = pLimit(MAX_CONCURRENT_PATCHES);
+  /** By the UIDs of pods. */
+  readonly #servers = new Map<string | undefined, Server>();
+  /** By the UIDs of workloads. */
+  readonly #warnedAtMs = new Map<string | undefined, number>();
+  #isLeading = false;
+
+  constructor(ports: PollerPorts) {
+    this.#ports = ports;
+  }
+
+  /** Returns the function that ends the leader's term. */
+  lead(): () => void {
+    const { stores, log } = this.#ports;
+    const keysOf = (pods: readonly Pod[]): Key[] => pods.filter((pod) => this.#isConcerned(pod)).map(toKey);
+    this.#isLeading = true;
+    const stop = startLoop({
+      log,
+      failureMessage: 'failed to label a pod with its players; retrying',
+      concurrency: MAX_CONCURRENT_QUERIES,
+      list: () => keysOf(stores.pods.list()),
+      watch: ({ add }) => [
+        stores.pods.onChange((change) => {
+          if (change.kind === 'deleted') this.#servers.delete(change.object.metadata.uid);
+          else if (this.#isConcerned(change.object) && hasChanged(change, podProjection)) add(toKey(change.object));
+        }),
+        ...[stores.gameDeployments, stores.gameStatefulSets].map((workloads) =>
+          workloads.onChange((change: StoreChange<GameWorkload>) => {
+            if (change.kind === 'deleted') this.#warnedAtMs.delete(change.object.metadata.uid);
+            else if (hasChanged(change, ({ spec }) => JSON.stringify(spec?.players)))
+              keysOf(this.#podsOf(change.object)).forEach(add);
+          }),
+        ),
+      ],
+      reconcile: ({ uid = '' }, signal) => this.#reconcile(uid, signal),
+    });
+    return () => {
+      stop();
+      this.#isLeading = false;
+      this.#servers.clear();
+      this.#warnedAtMs.clear();
+    };
+  }
+
+  /** Empty on a replica that does not lead. */
+  totals(): PlayerTotal[] {
+    const workloads = this.#isLeading ? listCachedWorkloads(this.#ports.stores) : [];
+    return workloads
+      .filter(({ spec }) => spec?.players !== undefined)
+      .map((workload) => {
+        const total = { workload, players: 0, servers: { starting: 0, empty: 0, occupied: 0, silent: 0 } };
+        for (const pod of this.#podsOf(workload).filter(isActive)) {
+          const state = playerStateOf(pod) ?? 'starting';
+          total.servers[state] += 1;
+          if (state === 'occupied') total.players += this.#servers.get(pod.metadata.uid)?.players ?? 1;
+        }
+        return total;
+      });
+  }
+
+  #podsOf({ metadata }: GameWorkload): readonly Pod[] {
+    return this.#ports.stores.pods.byIndex(CONTROLLER_INDEX, metadata.uid ?? '');
+  }
+
+  #ownerOf(pod: Pod): GameWorkload | undefined {
+    const owner = getCachedOwner(this.#ports.stores, pod);
+    return isControlledBy(pod, owner?.metadata.uid) ? owner : undefined;
+  }
+
+  #isConcerned(pod: Pod): boolean {
+    return isActive(pod) && (playerStateOf(pod) ?? this.#ownerOf(pod)?.spec?.players) !== undefined;
+  }
+
+  async #reconcile(uid: string, signal: AbortSignal): Promise<Requeue> {
+    const pod = this.#ports.stores.pods.getByUid(uid);
+    if (pod === undefined || !isActive(pod)) return undefined;
+    const workload = this.#ownerOf(pod);
+    if (workload?.spec?.players !== undefined) return await this.#poll(pod, workload, signal);
+    this.#servers.delete(uid);
+    // The cache may only lack the workload so far.
+    if (workload !== undefined || !hasController(pod)) await this.#label(pod, undefined, signal);
+    return undefined;
+  }
+
+  async #poll(pod: Pod, workload: GameWorkload, signal: AbortSignal): Promise<Requeue> {
+    const { queryPlayers, nowMs } = this.#ports;
+    const current = playerStateOf(pod);
+    // The process that an update is about to stop would still answer.
+    if (current === 'starting' && isPatchPending(pod, nowMs())) return { afterMs: STARTING_INTERVAL_MS };
+    const server = this.#track(pod, listGameProcesses(pod, workload));
+    if (server.processes.length === 0) return await this.#label(pod, 'starting', signal);
+    const answer = await askPod(queryPlayers, pod, workload);
+    const unansweredMs = recordAnswer(server, answer, nowMs());
+    const state = nextPlayerState(current, { ...answer, hasStopped: server.isRestarted, unansweredMs });
+    await this.#label(pod, state, signal);
+    const isOverdue = state === 'silent' || unansweredMs >= STUCK_AFTER_MS;
+    if ('problem' in answer && isOverdue && !signal.aborted) this.#warn(pod, workload, answer.problem);
+    // The jitter spreads the queries that a new leader starts together.
+    const intervalMs = state === 'starting' && !isOverdue ? STARTING_INTERVAL_MS : INTERVAL_MS;
+    return { afterMs: Math.round(intervalMs * (0.9 + 0.2 * Math.random())) };
+  }
+
+  #track({ metadata: { uid } }: Pod, processes: string[]): Server {
+    const known = this.#servers.get(uid);
+    if (known?.processes.some((id) => processes.includes(id))) return Object.assign(known, { processes });
+    const server = { processes, isRestarted: known !== undefined };
+    this.#servers.set(uid, server);
+    return server;
+  }
+
+  /** The precondition is the version from before the query, so an answer never outlives a restart. */
+  async #label(pod: Pod, state: PlayerState | undefined, signal: AbortSignal): Promise<undefined> {
+    const { client, nowMs } = this.#ports;
+    const body = buildPlayerStatePatch(pod, state, nowMs()) as PatchBody | undefined;
+    if (body !== undefined)
+      await this.#limitPatches(() => client.patch(podType, pod.metadata, { kind: 'merge', body }, { signal }));
+  }
+
+  #warn(pod: Pod, workload: GameWorkload, problem: string): void {
+    const { recorder, nowMs } = this.#ports;
+    const { uid } = workload.metadata;
+    if (nowMs() < (this.#warnedAtMs.get(uid) ?? Number.NEGATIVE_INFINITY) + WARNING_INTERVAL_MS) return;
+    this.#warnedAtMs.set(uid, nowMs());
+    const advice = "If its game runs, check spec.players, and that no NetworkPolicy keeps out Holdfast's namespace";
+    const message = `Pod ${pod.metadata.name} does not answer: ${problem}. ${advice}.`;
+    recordWarning(recorder, workload, 'Query', { reason: 'PlayerQueryFailed', message });
+  }
+}
+
+/** A key lives as long as its pod, so it must not keep an old version's metadata. */
+const toKey = ({ metadata: { namespace, name, uid } }: Pod): Key => ({ namespace, name, uid });
+
+/** Returns for how long the server has not answered. */
+function recordAnswer(server: Server, answer: PlayerAnswer, nowMs: number): number {
+  if ('players' in answer) {
+    Object.assign(server, { players: answer.players, unansweredSinceMs: undefined, isRestarted: false });
+    return 0;
+  }
+  server.unansweredSinceMs ??= nowMs;
+  return nowMs - server.unansweredSinceMs;
+}

@@ -1,0 +1,15 @@
+/** Puts the queries of `spec.players` behind the same address guard as hooks. */
+import { AddressPolicy } from '../../activities/hooks/http/addresses.ts';
+import { expandEndpointRules } from '../../activities/hooks/http/endpoints.ts';
+import { ConnectionGuard } from '../../activities/hooks/http/guard.ts';
+import { createPlayerQuerier } from '../../activities/players/query.ts';
+import type { QueryPlayers } from '../../activities/players/types.ts';
+import type { HookConfig } from '../hooks/config.ts';
+import type { Shutdown } from '../shutdown.ts';
+
+export function openPlayerQuerier(hooks: HookConfig, temporalAddress: string, shutdown: Shutdown): QueryPlayers {
+  const deniedEndpoints = expandEndpointRules(hooks.endpointRules, temporalAddress);
+  const querier = createPlayerQuerier(new ConnectionGuard(new AddressPolicy(hooks.addresses), deniedEndpoints));
+  shutdown.add(() => querier.close());
+  return querier.query;
+}
