@@ -27,6 +27,17 @@ test.each<[MetricProvider, string]>([
     { kubernetes: { function: 'get', fields: [{ path: 'status.phase', value: 'hunter2' }] } },
     'get status.phase of Pod lobby-0',
   ],
+  [{ players: {} }, 'the players of Pod lobby-0'],
+  [
+    {
+      rcon: {
+        port: 25575,
+        passwordSecretRef: { name: 'rcon', key: 'password' },
+        command: 'sv_password {{ args.token }}',
+      },
+    },
+    'rcon sv_password … at port 25575 of Pod lobby-0',
+  ],
   [{ exec: { command: ['rcon', '--password', 'hunter2'] } }, 'exec rcon … in Pod lobby-0'],
   [{ job: { spec: { template: { spec: { containers: [container] } } } } }, 'a Job that runs smoke:2'],
 ])('%j', (provider, want) => {

@@ -27,6 +27,7 @@ export function describeTransportError(error: unknown): string {
   if (error instanceof errors.HTTPParserError) return 'the response is not HTTP';
   const code = findErrorCode(error);
   if (code === undefined) return 'the request failed';
+  if (code.startsWith('HPE_')) return 'the response is not HTTP';
   if (Object.hasOwn(MESSAGE_BY_CODE, code)) return MESSAGE_BY_CODE[code] as string;
   if (/CERT|SIGNATURE|ISSUER/.test(code)) return `the certificate is not trusted (${code})`;
   return `the request failed (${code})`;

@@ -43,7 +43,9 @@ export class Link {
     }
     // A connected socket gets packets only from its peer, and its new port keeps out late replies to earlier links.
     const socket = createSocket({ type: host.includes(':') ? 'udp6' : 'udp4', lookup: skipLookup }, onData);
-    socket.on('error', onError).on('connect', onOpen).connect(port, host);
+    socket.on('error', onError).on('connect', onOpen);
+    // If `connect` did the binding and that failed, the socket could never be closed.
+    socket.bind(0, () => socket.connect(port, host));
     this.send = (data) => socket.send(data);
     this.#close = () => socket.close();
   }

@@ -22,7 +22,7 @@ export const http: Protocol = {
 
 export function parseHttpCount(body: string, jsonPath: string | undefined): number {
   const document = parseObject(body);
-  const byDefault = document === undefined ? body.trim() : 'players' in document ? document.players : document.count;
+  const byDefault = document === undefined ? body.trim() : (parseCount(document.players) ?? document.count);
   const count = parseCount(jsonPath ? select(jsonPath, document ?? body.trim()) : byDefault);
   if (count !== undefined) return count;
   throw new ExchangeError(
