@@ -9,7 +9,7 @@ import { addDistributionFiles, licensePath } from './licenses.ts';
 
 export interface ProgramSelection {
   packages: readonly string[];
-  /** Names of dynamically linked programs in the packages, or absolute paths of programs on this machine. */
+  /** Names or relative paths of dynamically linked programs in the packages, or absolute paths of programs on this machine. */
   programs: readonly string[];
   /** Glob patterns of other files in the packages. */
   files: readonly string[];
@@ -73,7 +73,9 @@ function listRecordsAndLicenses(unpacked: string, used: readonly string[]): stri
 }
 
 function findProgram(unpacked: string, name: string): string {
-  const path = ['usr/bin', 'usr/sbin'].map((folder) => join(unpacked, folder, name)).find((each) => existsSync(each));
+  const path = ['usr/bin', 'usr/sbin', '.']
+    .map((folder) => join(unpacked, folder, name))
+    .find((each) => existsSync(each));
   if (path === undefined) throw new Error(`none of the Debian packages has the program ${name}`);
   return path;
 }
