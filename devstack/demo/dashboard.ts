@@ -23,7 +23,10 @@ export async function withDashboard(
 export const formatDashboardLine = ({ url }: Dashboard): string => `Dashboard: ${url}`;
 
 /** Keeps the result on screen in the browser. Returns at once if standard input has ended. */
-export async function waitForEnter(dashboard: Dashboard): Promise<void> {
-  console.log(`${formatDashboardLine(dashboard)}\nPress Enter to stop everything.`);
-  await createInterface(process.stdin)[Symbol.asyncIterator]().next();
+export async function waitForEnter(dashboard: Dashboard, purpose = 'stop everything'): Promise<void> {
+  console.log(`${formatDashboardLine(dashboard)}\nPress Enter to ${purpose}.`);
+  if (process.stdin.readableEnded) return;
+  const lines = createInterface(process.stdin);
+  await lines[Symbol.asyncIterator]().next();
+  lines.close();
 }

@@ -7,6 +7,7 @@ import { waitForEnter, withDashboard } from './dashboard.ts';
 import { runDeploymentDemo } from './deployment.ts';
 import type { DemoOperator } from './environment.ts';
 import { runFleetDemo, withArenaOperator } from './fleet.ts';
+import { runGameDemo, withDdnetOperator } from './game.ts';
 import { runMigrationDemo } from './migration.ts';
 import { runRecoveryDemo } from './recovery.ts';
 import { runReleaseDemo } from './release/scenario.ts';
@@ -14,7 +15,7 @@ import { runLobbyDemo } from './scenario.ts';
 import { runTrafficDemo, withShopOperator } from './traffic.ts';
 import { runVmDemo } from './vm.ts';
 
-const HELP = `Usage: npm run demo -- [deployment | traffic | release | fleet | vm | migration | recovery] [options]
+const HELP = `Usage: npm run demo -- [deployment | traffic | release | fleet | game | vm | migration | recovery] [options]
 
 Starts real servers and the operator, deploys a lobby of 20 pods, changes its image and shows the rollout. At the pause it
 waits for you to resume, in the dashboard or with a command. The first run downloads or builds the servers, which takes a few
@@ -31,6 +32,9 @@ undone there. The good one passes all three stages, with a pause that waits for 
 
 With "fleet", a matchmaker claims game servers on two real nodes, and players stay connected through a canary rollout. It
 counts the matches that were cut off. That needs root, Go and some packages, which it lists if they are missing.
+
+With "game", four of Debian's DDNet servers get a new image on a real node while a client plays. The empty ones go first, and
+the last one follows when you make the player leave. That has the same needs, and downloads the game with apt.
 
 With "vm", it boots a virtual machine on a real node instead, writes to its disk, stops and starts it, and reads the file
 back. That needs root, Debian on x86-64 and some packages, which it lists if they are missing.
@@ -66,6 +70,7 @@ const DEMOS = new Map<string, Demo>([
   ['traffic', { start: (options, use) => withShopOperator({ ...options, prepare: optIn }, use), run: runTrafficDemo }],
   ['release', { start: withOperator, run: runReleaseDemo }],
   ['fleet', { start: withArenaOperator, run: runFleetDemo }],
+  ['game', { start: withDdnetOperator, run: runGameDemo }],
   ['vm', { start: withVmOperator, run: runVmDemo }],
   ['migration', { start: withTwoNodes, run: runMigrationDemo }],
   ['recovery', { start: withTwoNodes, run: runRecoveryDemo }],
@@ -82,7 +87,7 @@ async function main(): Promise<void> {
   const demo = DEMOS.get(name);
   if (demo === undefined)
     throw new Error(
-      `there is no demo "${name}": use "deployment", "traffic", "release", "fleet", "vm", "migration", "recovery", or no name for the rollout demo`,
+      `there is no demo "${name}": use "deployment", "traffic", "release", "fleet", "game", "vm", "migration", "recovery", or no name for the rollout demo`,
     );
   const signal = abortOnInterrupt();
   await demo.start({ log, signal, userAgent: 'holdfast-demo' }, async (operator) => {

@@ -1,0 +1,93 @@
+/** The game demo: Debian's DDNet servers get a new image on a real node, while a client plays on one of them. */
+import { playerStateOf } from '../../core/pods/player-state.ts';
+import { isReady } from '../../core/pods/predicates.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { hookRuns, pods } from '../../kubernetes/resource-types.ts';
+import { ddnetImage } from '../games/images.ts';
+import { DdnetPlayer } from '../games/player.ts';
+import { publishCachedImages } from '../images/cached.ts';
+import { type Operator, type OperatorFlags, type OperatorOptions, withOperator } from '../operator.ts';
+import type { Devstack } from '../stack.ts';
+import { StopWaitingError, waitFor } from '../wait.ts';
+import { waitForEnter } from './dashboard.ts';
+import { createCommandRunner, type DemoOperator, runHoldfast } from './environment.ts';
+
+const SCOPE = { namespace: 'default' };
+const TARGET = 'gd/ddnet';
+const NEW_IMAGE = ddnetImage(2);
+
+export function withDdnetOperator(options: OperatorOptions, use: (operator: Operator) => Promise<void>): Promise<void> {
+  const prepare = async ({ env }: Devstack): Promise<OperatorFlags> => {
+    await publishCachedImages(env.DEVSTACK_REGISTRY, [ddnetImage(1), NEW_IMAGE], options);
+    return {};
+  };
+  const setup = { realNodes: 1, components: ['temporal'], useServiceAccount: true, useClusterNetwork: true } as const;
+  return withOperator({ ...options, ...setup, prepare }, use);
+}
+
+/** @throws Error if the player is cut off, or the rollout does not complete. */
+export async function runGameDemo(operator: DemoOperator, isUnattended: boolean): Promise<void> {
+  const { stack, dashboard } = operator;
+  const runCommand = createCommandRunner(stack);
+  await runCommand('kubectl', 'apply', '-f', 'examples/ddnet/gamedeployment.yaml');
+  await runCommand('kubectl', 'wait', TARGET, '--for=condition=Ready', '--timeout=5m');
+  const [server] = await listServers(operator);
+  if (server === undefined) throw new Error(`${TARGET} has no pods`);
+  const player = await join(stack, server);
+  const showUntil = createServerLog(operator, player);
+  await showUntil('the count of the player', (all) => all.some((pod) => playerStateOf(pod) === 'occupied'));
+
+  await runHoldfast(stack, ['set', 'image', TARGET, `game=${NEW_IMAGE.name}`]);
+  await showUntil('the update of the empty servers', (all) => all.filter(isUpdated).length === all.length - 1);
+  await showUntil('the wait for the player', () => isHookWaiting(operator));
+  await runHoldfast(stack, ['get', TARGET]);
+  console.log(`\nThe empty servers are updated, and ${server.metadata.name} waits for its player.`);
+  if (!isUnattended) await waitForEnter(dashboard, 'make the player leave');
+  await player.leave();
+  checkConnection(player);
+  console.log('\nThe player has left, and was never cut off.');
+
+  await showUntil('the update of the last server', (all) => all.every(isUpdated));
+  await runCommand('kubectl', 'wait', TARGET, '--for=condition=Ready', '--timeout=5m');
+  await (await join(stack, server)).leave();
+}
+
+async function join(stack: Devstack, server: Pod): Promise<DdnetPlayer> {
+  const player = await DdnetPlayer.join(stack, server);
+  console.log(`\nA player has joined ${server.metadata.name}, which runs version ${player.version}.`);
+  return player;
+}
+
+function checkConnection({ cutOff }: DdnetPlayer): void {
+  if (cutOff !== undefined) throw new StopWaitingError(`the player was cut off: ${cutOff}`);
+}
+
+const listServers = async ({ cluster }: Operator): Promise<Pod[]> => (await cluster.list(pods, SCOPE)).items;
+
+const runningImageOf = ({ status }: Pod): string => status?.containerStatuses?.[0]?.image ?? '';
+const isUpdated = (pod: Pod): boolean => isReady(pod) && runningImageOf(pod).endsWith(NEW_IMAGE.name);
+
+async function isHookWaiting({ cluster }: Operator): Promise<boolean> {
+  const { items } = await cluster.list(hookRuns, SCOPE);
+  return items.some(({ status }) => status?.phase === 'Running' && (status.metricResults?.[0]?.count ?? 0) > 1);
+}
+
+const formatServer = (pod: Pod): string =>
+  `${pod.metadata.name} v${runningImageOf(pod).split(':').at(-1)} ${(playerStateOf(pod) ?? '').padEnd('occupied'.length)}`;
+
+type ShowUntil = (what: string, isDone: (servers: Pod[]) => boolean | Promise<boolean>) => Promise<unknown>;
+
+/** The result prints a line whenever a server changes its version or state. */
+function createServerLog(operator: Operator, player: DdnetPlayer): ShowUntil {
+  const startedAt = performance.now();
+  let lastLine = '';
+  const show = async (): Promise<Pod[]> => {
+    checkConnection(player);
+    const servers = await listServers(operator);
+    const line = servers.map(formatServer).join(' | ').trimEnd();
+    if (line !== lastLine) console.log(`${((performance.now() - startedAt) / 1000).toFixed(1).padStart(6)} s  ${line}`);
+    lastLine = line;
+    return servers;
+  };
+  return (what, isDone) => waitFor(async () => isDone(await show()), { what, intervalMs: 500 });
+}
