@@ -1,13 +1,17 @@
-/** The three applications that the developer ships, each as a Helm release of its own. */
+/** The applications that the developer ships, each as a Helm release of its own. */
 import { join } from 'node:path';
 import { publishGameServer } from '../devstack/arena/image.ts';
+import { ddnetImage } from '../devstack/games/images.ts';
 import { publishShop } from '../devstack/gateway/shop.ts';
+import { publishCachedImages } from '../devstack/images/cached.ts';
 import { writeItemsChart } from '../test/support/developer.ts';
 import type { Cluster } from './cluster.ts';
-import { buildFleet, buildShards, buildShop, FLEET, RELEASE, SHOP } from './manifests.ts';
+import { buildDdnet, buildFleet, buildShards, buildShop, DDNET, FLEET, RELEASE, SHOP } from './manifests.ts';
 
 /** The bad game server crashes when it starts. The bad shop passes its hook, and a person finds it wrong at the pause. */
 export const VERSIONS = { first: 1, good: 2, bad: 3, aborted: 4 } as const;
+
+type Build = (version: number) => object[] | Promise<object[]>;
 
 export class Application {
   /** As `holdfast` names it. */
@@ -16,9 +20,9 @@ export class Application {
   version: number = VERSIONS.first;
   readonly #cluster: Cluster;
   readonly #name: string;
-  readonly #build: (version: number) => object[];
+  readonly #build: Build;
 
-  constructor(cluster: Cluster, kind: string, name: string, build: (version: number) => object[]) {
+  constructor(cluster: Cluster, kind: string, name: string, build: Build) {
     this.target = `${kind}/${name}`;
     this.#cluster = cluster;
     this.#name = name;
@@ -28,11 +32,11 @@ export class Application {
   async deploy(version: number, ...flags: string[]): Promise<void> {
     this.version = version;
     const args = ['upgrade', '--install', this.#name, chartOf(this.#cluster), ...flags];
-    await this.#cluster.developer.helm(args, { items: this.#build(version) });
+    await this.#cluster.developer.helm(args, { items: await this.#build(version) });
   }
 }
 
-export type Applications = Record<'fleet' | 'shards' | 'shop', Application>;
+export type Applications = Record<'fleet' | 'shards' | 'ddnet' | 'shop', Application>;
 
 const chartOf = ({ stack }: Cluster): string => join(stack.dir, 'chart');
 
@@ -42,9 +46,19 @@ export async function prepareApplications(cluster: Cluster): Promise<Application
   await publishShop(cluster.stack, Object.values(VERSIONS).map(String));
   for (const version of Object.values(VERSIONS))
     await publishGameServer(cluster.stack, version, version === VERSIONS.bad ? { rules: 'invalid' } : {});
+  await publishCachedImages(cluster.stack.env.DEVSTACK_REGISTRY, [VERSIONS.first, VERSIONS.good].map(ddnetImage));
   return {
     fleet: new Application(cluster, 'gamedeployment', FLEET, buildFleet),
     shards: new Application(cluster, 'release', RELEASE, buildShards),
+    ddnet: new Application(cluster, 'gamedeployment', DDNET, async (version) =>
+      buildDdnet(version, await hasPlayersField(cluster)),
+    ),
     shop: new Application(cluster, 'deployment', SHOP, buildShop),
   };
+}
+
+/** Releases up to 0.5.0 refuse `spec.players`. */
+async function hasPlayersField({ admin }: Cluster): Promise<boolean> {
+  const { spec } = await admin.get('crd/gamedeployments.tkex.tencent.com');
+  return 'players' in spec.versions[0].schema.openAPIV3Schema.properties.spec.properties;
 }

@@ -5,6 +5,7 @@ export const COUNTERS = {
   claims: 'claims refused',
   players: 'players dropped',
   joins: 'failed joins',
+  ddnet: 'DDNet players cut off',
   requests: 'failed requests',
   writes: 'writes lost',
   disks: 'disks lost',

@@ -7,7 +7,7 @@ import { controllerOf } from '../core/util/ownership.ts';
 import type { HookRun } from '../crds/hook-run.ts';
 import type { Node, Pod } from '../crds/kubernetes.ts';
 import type { Problems } from './clients/client.ts';
-import { FLEET, SHARDS, SHOP } from './manifests.ts';
+import { DDNET, FLEET, SHARDS, SHOP } from './manifests.ts';
 
 export interface ClusterState {
   pods: Pod[];
@@ -29,6 +29,7 @@ export function findKnownFaults({ pods, nodes, hookRuns }: ClusterState): Proble
   return {
     [`GameDeployment/${FLEET}`]: judge('app', FLEET, (pod) => isReady(pod) && isOffered(pod)),
     ...Object.fromEntries(SHARDS.map((shard) => [`GameStatefulSet/${shard}`, judge('app', shard)])),
+    [`GameDeployment/${DDNET}`]: judge('app', DDNET),
     [`Deployment/${SHOP}`]: judge('app', SHOP),
     'ComputeNode/db': judge(NAME_LABEL, 'db'),
   };

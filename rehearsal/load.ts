@@ -11,5 +11,10 @@ export const JOIN_INTERVAL_MS = 3_000;
 /** Sessions overlap, so a shard is empty only after its hook has drained it. */
 export const SESSION_MS = 12_000;
 
+export const DDNET_JOIN_INTERVAL_MS = 10_000;
+export const DDNET_SESSION_MS = 15_000;
+/** Longer than `admission.podRemoval.resultSeconds`. Shorter than the long match, so that a drain must wait for that too. */
+export const LONG_SESSION_MS = 90_000;
+
 export const REQUEST_INTERVAL_MS = 50;
 export const WRITE_INTERVAL_MS = 500;

@@ -10,11 +10,13 @@ import { API_VERSION, COMPUTE_API_VERSION } from '../crds/api.ts';
 import { DEPLOYMENT_LABEL } from '../crds/gateway.ts';
 import { GAME_PORTS } from '../devstack/arena/client.ts';
 import { gameImage } from '../devstack/arena/image.ts';
+import { ddnetImage } from '../devstack/games/images.ts';
 import { shopImage } from '../devstack/gateway/shop.ts';
 import { REPOSITORY } from '../devstack/vm/backups.ts';
 import { ROOT } from '../test/support/commands.ts';
 
 export const FLEET = 'arena-match';
+export const DDNET = 'ddnet';
 export const SHOP = 'shop';
 export const LOBBY = 'lobby';
 export const RELEASE = 'shards';
@@ -36,6 +38,11 @@ export const buildFleet = (version: number): object[] =>
   parse(read('examples/arena/fleet.yaml').replace(gameImage(1), gameImage(version))).filter(
     ({ kind }) => kind !== 'PodDisruptionBudget',
   );
+
+export function buildDdnet(version: number, hasPlayersField: boolean): object[] {
+  const text = read('examples/ddnet/gamedeployment.yaml').replace(ddnetImage(1).name, ddnetImage(version).name);
+  return parse(hasPlayersField ? text : text.replace(/^ +players:.*\n/m, ''));
+}
 
 export function buildShop(version: number): object[] {
   const texts = ['deployment', 'hooktemplates', 'route'].map((name) => read(`examples/traffic/${name}.yaml`));

@@ -16,6 +16,8 @@ export function findLowTotals(totals: Totals, durationMs: number, harms: readonl
     claims: share(claims),
     players: share(joins - sumCounts(harms, 'joins')),
     joins: share(joins),
+    // Nobody joins while every server is due to go.
+    ddnet: 1,
     requests: share(durationMs / REQUEST_INTERVAL_MS),
     writes: share((durationMs - 1000 * sumCounts(harms, 'downtime')) / WRITE_INTERVAL_MS),
     disks: 1,

@@ -9,6 +9,7 @@ import type { Devstack } from '../devstack/stack.ts';
 import { BUCKET_PATH, backupManifest, repositoryManifest, secretManifest } from '../devstack/vm/backups.ts';
 import { waitFor } from '../devstack/wait.ts';
 import { type Applications, prepareApplications, VERSIONS } from './applications.ts';
+import { DdnetPlayers } from './clients/ddnet-players.ts';
 import { Guests } from './clients/guests.ts';
 import { Matches } from './clients/matches.ts';
 import { Players } from './clients/players.ts';
@@ -24,6 +25,7 @@ export interface World extends Cluster {
   s3: S3Server;
   guests: Guests;
   matches: Matches;
+  ddnetPlayers: DdnetPlayers;
   requests: Requests;
   ledger: Ledger;
   observer: Observer;
@@ -69,10 +71,16 @@ export async function createWorld(stack: Devstack, options: WorldOptions): Promi
   await guests.watchUptime();
   const matches = new Matches(stack, await startMatchmaker(stack, FLEET), applications.fleet, ledger);
   const requests = new Requests(url, accessLog, applications.shop, ledger);
-  const clients = [matches, ...SHARDS.map((shard) => new Players(stack, shard, applications.shards, ledger)), requests];
+  const ddnetPlayers = new DdnetPlayers(cluster, applications.ddnet, ledger);
+  const clients = [
+    matches,
+    ddnetPlayers,
+    ...SHARDS.map((shard) => new Players(stack, shard, applications.shards, ledger)),
+    requests,
+  ];
   const observer = new Observer(cluster, [...clients, guests]);
   for (const part of [...clients, observer]) onStarted(part);
-  return { ...cluster, applications, s3, guests, matches, requests, ledger, observer, log, signal };
+  return { ...cluster, applications, s3, guests, matches, ddnetPlayers, requests, ledger, observer, log, signal };
 }
 
 async function startApplications({ admin }: Cluster, applications: Applications, url: string): Promise<void> {

@@ -6,6 +6,7 @@ import { waitForNode } from '../../devstack/nodes.ts';
 import { waitForNodeAgent } from '../../devstack/vm/operator.ts';
 import type { HeldMatch } from '../clients/matches.ts';
 import { SYSTEM } from '../installation.ts';
+import { LONG_SESSION_MS } from '../load.ts';
 import type { World } from '../world.ts';
 import { drainAndDelete } from './drain.ts';
 import type { RehearsalEvent } from './event.ts';
@@ -83,11 +84,17 @@ async function arrangeWorstOrder(world: World): Promise<string[]> {
   return [...new Set([...first, temporalNode, ...others])];
 }
 
-/** Keeps a match running on the node, at most until the action ends. */
+/** Keeps a match and a DDNet player on the node, at most until the action ends. The player leaves no later than the match ends. */
 async function withMatchOn(world: World, node: string, action: (match: HeldMatch) => Promise<void>): Promise<void> {
-  const match = await withoutNodes(world, listOtherNodes(world, node), () => world.matches.hold(node));
-  world.log(`the long match runs in ${match.pod} on ${node}`);
-  await action(match).finally(() => match.endIn(0));
+  const [match, session] = await withoutNodes(world, listOtherNodes(world, node), () =>
+    Promise.all([world.matches.hold(node), world.ddnetPlayers.hold(node)]),
+  );
+  world.log(`on ${node}, the long match runs in ${match.pod}, and a player stays in ${session.pod}`);
+  const endIn = (milliseconds: number): void => {
+    match.endIn(milliseconds);
+    session.endIn(Math.min(milliseconds, LONG_SESSION_MS));
+  };
+  await action({ ...match, endIn }).finally(() => endIn(0));
 }
 
 async function findNodeOfDb({ guests }: World): Promise<string> {

@@ -52,6 +52,9 @@ export const SABOTAGE: readonly RehearsalEvent[] = [
     await developer.kubectl('delete', pod);
     if (!isCounted) throw new Error('no join failed while the shard was running and admitted nobody');
   }),
+  sabotage('ddnet', 'a DDNet server is deleted while somebody plays', async ({ developer, ddnetPlayers }) => {
+    await developer.kubectl('delete', `pod/${(await ddnetPlayers.hold()).pod}`);
+  }),
   sabotage('requests', 'the route is missing for a while', async ({ developer, applications: { shop } }) => {
     await developer.kubectl('delete', `httproute/${SHOP}`);
     await delay(PATIENCE_MS);

@@ -1,11 +1,11 @@
-/** The developer ships new versions of all three applications at once, with Helm. */
+/** The developer ships new versions of several applications at once, with Helm. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { gameImage } from '../../devstack/arena/image.ts';
 import { waitFor } from '../../devstack/wait.ts';
 import { type Application, VERSIONS } from '../applications.ts';
-import { LONG_MATCH_MS } from '../load.ts';
+import { LONG_MATCH_MS, LONG_SESSION_MS } from '../load.ts';
 import type { World } from '../world.ts';
 import type { EventContext, RehearsalEvent } from './event.ts';
 
@@ -19,7 +19,7 @@ export const goodVersion: RehearsalEvent = {
   name: 'good-version',
   summary: 'a good version is shipped, and approved at each pause',
   async run(context) {
-    const { fleet, shards, shop } = context.applications;
+    const { fleet, shards, ddnet, shop } = context.applications;
     const shipCanary = async (application: Application): Promise<void> => {
       await application.deploy(VERSIONS.good);
       await waitForPause(context, application);
@@ -27,7 +27,8 @@ export const goodVersion: RehearsalEvent = {
     };
     // It outlasts this rollout, and so meets the next event too.
     (await context.matches.hold()).endIn(LONG_MATCH_MS);
-    await Promise.all([shipCanary(fleet), shipCanary(shop), shards.deploy(VERSIONS.good)]);
+    (await context.ddnetPlayers.hold()).endIn(LONG_SESSION_MS);
+    await Promise.all([shipCanary(fleet), shipCanary(shop), shards.deploy(VERSIONS.good), ddnet.deploy(VERSIONS.good)]);
   },
 };
 
