@@ -1,16 +1,20 @@
 /** The claims on a workload's page, and the columns that count them by revision. */
 import { type Claim, listAddress } from '../client/claims/describe.ts';
 import type { RevisionCount } from '../client/workload/view.ts';
+import { PLAYERS_CLAIM } from '../crds/api.ts';
 import { formatTable, formatTimeSince } from './table.ts';
 
 const MAX_SHOWN = 10;
+
+/** Holdfast's own claim is no match that someone could look up or release. */
+const describeId = ({ id = '' }: Claim): string => (id === PLAYERS_CLAIM ? '(until empty)' : id);
 
 export function renderClaims(claims: readonly Claim[], nowMs: number, width: number): string {
   if (claims.length === 0) return '';
   const rows = claims
     .slice(0, MAX_SHOWN)
     .map((claim) => [
-      ...[claim.id ?? '', claim.pod, claim.revision, formatTimeSince(claim.claimedAt, nowMs)],
+      ...[describeId(claim), claim.pod, claim.revision, formatTimeSince(claim.claimedAt, nowMs)],
       listAddress(claim).join(', '),
     ]);
   const headings = ['CLAIM', 'POD', 'REVISION', 'AGE', 'ADDRESS'];

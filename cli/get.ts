@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { TemporalOrError } from '../client/connections.ts';
 import { findNamespacesOf } from '../client/objects.ts';
-import { findStaleness, readFreshness } from '../client/overview/freshness.ts';
+import { findPlayers, findStaleness, readFreshness } from '../client/overview/freshness.ts';
 import { readOverview } from '../client/overview/read.ts';
 import { TARGET_KINDS } from '../client/overview/types.ts';
 import { findMembership } from '../client/release/membership.ts';
@@ -164,13 +164,14 @@ async function readRolloutPage(
   flags: GetFlags,
 ): Promise<CliOutput> {
   const [loaded, freshness] = await Promise.all([readRolloutOverview(client, temporal, key), readFreshness(client)]);
-  const overview = { ...loaded, temporalNamespace: loaded.temporalNamespace ?? flags.temporalNamespace };
+  const players = findPlayers(freshness, loaded.workload);
+  const overview = { ...loaded, players, temporalNamespace: loaded.temporalNamespace ?? flags.temporalNamespace };
   const { metadata, spec, status } = overview.workload;
   const identity = { ...key, generation: metadata.generation, replicas: spec.replicas };
-  const { rollout, revisions, commands, claims } = overview;
+  const { rollout, revisions, commands, claims, servers } = overview;
   const release = findMembership(overview.workload, rollout);
   const stale = findStaleness(freshness, overview.workload);
-  const data = { ...identity, rollout, revisions, commands, claims, release, status, stale };
+  const data = { ...identity, rollout, revisions, commands, claims, players, servers, release, status, stale };
   return {
     text: warnIfStale(renderRollout(overview, Date.now(), terminalWidth()), overview.workload, freshness),
     data,

@@ -5,7 +5,13 @@ import { listAppliedCommands } from '../client/commands/applied.ts';
 import { listBackups, listDisks, listRepositories, listSchedules, listVms } from '../client/compute-node/read.ts';
 import { printable } from '../client/compute-node/status-text.ts';
 import { listHookRuns, listImageLoaders, type ObjectQuery } from '../client/objects.ts';
-import { describeStaleness, type Freshness, findStaleness, readFreshness } from '../client/overview/freshness.ts';
+import {
+  describeStaleness,
+  type Freshness,
+  findPlayers,
+  findStaleness,
+  readFreshness,
+} from '../client/overview/freshness.ts';
 import { listReleases } from '../client/release/read.ts';
 import { listWorkloads } from '../client/workload/adapters.ts';
 import type { WorkloadStatusView, WorkloadView } from '../client/workload/view.ts';
@@ -38,6 +44,7 @@ import { diskColumns, renderDisk } from './compute-node/disk-page.ts';
 import { computeNodeColumns, renderComputeNode } from './compute-node/page.ts';
 import { renderHookRun } from './hook-page.ts';
 import type { CliOutput } from './output.ts';
+import { formatPlayerCount } from './players.ts';
 import { releaseColumns } from './release/page.ts';
 import { warnIfStale } from './staleness.ts';
 import { type Columns, formatTable, formatTimeSince, formatTimeUntil } from './table.ts';
@@ -128,9 +135,16 @@ const workloadColumns: Columns<WorkloadView> = {
 
 function renderWorkloads(workloads: WorkloadView[], namespace: string | undefined, freshness: Freshness): CliOutput {
   const claimColumns: Columns<WorkloadView> = { CLAIMS: (workload) => describeClaims(workload) ?? '' };
+  const playerColumns: Columns<WorkloadView> = {
+    PLAYERS: (workload) => (workload.spec.players ? formatPlayerCount(findPlayers(freshness, workload)) : ''),
+  };
   return renderList(
     workloads,
-    { ...workloadColumns, ...(workloads.some(describeClaims) && claimColumns) },
+    {
+      ...workloadColumns,
+      ...(workloads.some(({ spec }) => spec.players) && playerColumns),
+      ...(workloads.some(describeClaims) && claimColumns),
+    },
     namespace,
     freshness,
   );

@@ -1,7 +1,7 @@
 /** Renders the overview for `holdfast get`. */
 
 import type { Overview } from '../client/overview/read.ts';
-import type { Row } from '../client/overview/types.ts';
+import { describePlayers, type Row } from '../client/overview/types.ts';
 import { needsPerson } from '../client/overview/verdict.ts';
 import type { CliOutput } from './output.ts';
 import { describeUnverified, STALE_ADVICE } from './staleness.ts';
@@ -12,8 +12,10 @@ const COLUMNS: Columns<Row> = {
   NAME: ({ kind, name }) => `${kind.toLowerCase()}/${name}`,
   STATE: ({ status }) => status.label,
   SINCE: ({ status }, nowMs) => formatTimeSince(status.since, nowMs),
-  PROGRESS: ({ progress, position, claims }) =>
-    [position, progress && formatProgress(progress), claims].filter(Boolean).join(', '),
+  PROGRESS: ({ progress, position, claims, players }) =>
+    [position, progress && formatProgress(progress), claims, players && describePlayers(players)]
+      .filter(Boolean)
+      .join(', '),
   DETAIL: ({ detail }) => detail,
   MESSAGE: ({ status }) => (status.tone === 'healthy' || status.tone === 'idle' ? '' : status.message),
 };
@@ -46,8 +48,8 @@ export function renderOverview(
 }
 
 /** Printed by `-o json`, so the names must not change. */
-function toItem({ kind, namespace, name, status, images, release, stale }: Row): object {
+function toItem({ kind, namespace, name, status, images, release, stale, players }: Row): object {
   const { label: state, reason, message, since } = status;
   const needsAttention = needsPerson(status);
-  return { kind, namespace, name, needsAttention, state, reason, message, since, images, release, stale };
+  return { kind, namespace, name, needsAttention, state, reason, message, since, images, release, stale, players };
 }

@@ -24,6 +24,7 @@ import type { RolloutReport } from '../workflows/rollout/query.ts';
 import { renderAppliedCommands, SHOWN_COMMANDS } from './applied-commands.ts';
 import { getCountColumns, renderClaims } from './claims-table.ts';
 import { formatUpdatedReplicas } from './lists.ts';
+import { renderPlayers } from './players.ts';
 import { getSummaryHeadings, SUMMARY_OVERFLOW, toSummaryCells } from './revision-columns.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
 import { formatTable, formatTimeSince } from './table.ts';
@@ -45,7 +46,7 @@ export function renderRollout(overview: RolloutOverview, nowMs: number, width: n
   const wrap = (...lines: string[]): string =>
     lines.map((line) => wrapText(printable(line), width, '', '  ')).join('\n');
   return [
-    wrap(...renderWorkloadHeader(overview), ...renderMembership(overview)),
+    wrap(...renderWorkloadHeader(overview), ...renderPlayers(overview), ...renderMembership(overview)),
     wrap(describeTrouble(overview.workload.status?.conditions)),
     wrap(overview.deprecation ?? ''),
     wrap(...renderRolloutHeader(overview, nowMs)),

@@ -113,6 +113,8 @@ export type TemporalCause = 'Database' | 'OtherCluster';
 export const LEADER_VERSION_ANNOTATION = 'holdfast.dev/leader-version';
 /** The objects whose statuses miss something. `core/outcome/doubts.ts` has the format. */
 export const DOUBTS_ANNOTATION = 'holdfast.dev/doubts';
+/** The players of each workload. `core/outcome/player-totals.ts` has the format. */
+export const PLAYER_TOTALS_ANNOTATION = 'holdfast.dev/player-totals';
 /** The hash of the pod template of the last holder, if the chart runs it. */
 export const LEADER_POD_REVISION_ANNOTATION = 'holdfast.dev/leader-pod-revision';
 

@@ -87,12 +87,13 @@ async function start(config: ControllerConfig, log: Logger, shutdown: Shutdown):
     ...ports,
     temporalHealth,
     doubtTracker,
+    countPlayers: () => manager.countPlayers(),
   });
   shutdown.add(() => election.stop());
 
   const connect = (needsTemporal: () => boolean) =>
     openSession({ config, clusterUid, ports, temporalHealth, needsTemporal, shutdown });
-  const manager = new Manager({ config, ports, temporalHealth, sharedCaches, election, connect, shutdown });
+  const manager: Manager = new Manager({ config, ports, temporalHealth, sharedCaches, election, connect, shutdown });
   shutdown.add(doubtTracker.start(() => manager.findDoubts(), log));
   exposeTemporal(metrics.registry, () => state.workers !== undefined && !isTemporalDown());
   exposeTemporalDatabase(metrics.registry, () => temporalHealth.isDatabaseFailing);

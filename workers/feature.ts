@@ -7,6 +7,7 @@ import type { CheckpointedActivities } from '../activities/checkpointed.ts';
 import type { QueryPlayers } from '../activities/players/types.ts';
 import type { RecorderPorts } from '../activities/ports.ts';
 import type { Doubt } from '../core/outcome/doubts.ts';
+import type { PlayerTotal } from '../core/outcome/player-totals.ts';
 import type { MemberObject } from '../core/release/types.ts';
 import type { StoreReader } from '../kubernetes/store-reader.ts';
 import type { Caches } from './caches.ts';
@@ -68,6 +69,8 @@ export interface Feature {
   hasWork?(): boolean;
   /** The objects whose statuses miss something. Called every 2 s on every replica, so it must only read caches. */
   findDoubts?(): Doubt[];
+  /** Called for each renewal of the Lease, so it must only read memory, and never throw. */
+  countPlayers?(): PlayerTotal[];
 }
 
 export interface Temporal {

@@ -5,6 +5,7 @@
  * 3. a dispatcher for each controller, while this process leads.
  */
 import type { Doubt } from '../core/outcome/doubts.ts';
+import type { PlayerTotal } from '../core/outcome/player-totals.ts';
 import type { Unsubscribe } from '../kubernetes/listeners.ts';
 import { Caches } from './caches.ts';
 import { Dispatchers } from './dispatch/dispatchers.ts';
@@ -37,6 +38,10 @@ export class Manager {
 
   isInOutageMode(): boolean {
     return this.#features.some((feature) => feature.isInOutageMode?.());
+  }
+
+  countPlayers(): PlayerTotal[] {
+    return this.#features.flatMap((feature) => feature.countPlayers?.() ?? []);
   }
 
   findDoubts(): Doubt[] {

@@ -115,3 +115,16 @@ test('sums up 300 shards by stage, and names those that differ', () => {
   expect(withoutRelease).toContain('stage live of release/eu: gamedeployment/s2, gamedeployment/s3 and 296 more');
   expect(withoutRelease.split('\n').length).toBeLessThan(24);
 });
+
+test('names the servers that are waited for, also in the sum of many workloads', () => {
+  const plan = aWorkload([
+    { pods: [{ action: 'restart', count: 2, pods: ['a', 'b'], hookBefore: 'holdfast-players' }] },
+  ]);
+  plan.workload!.waitsForPlayers = { occupied: ['a'], silent: ['b'] };
+  expect(formatPlan({ ...EMPTY, objects: [plan] }, 100)).toContain(`
+  hooks    a check for players before each restart
+  players  waits for 1 occupied server (a)
+           waits for 1 silent server (b), which may have players`);
+  const objects = Array.from({ length: 30 }, (_, index) => ({ ...plan, name: `shard-${index}` }));
+  expect(formatPlan({ ...EMPTY, objects }, 100)).toContain('waits for 30 occupied servers');
+});

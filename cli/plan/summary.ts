@@ -3,7 +3,7 @@ import type { ObjectPlan } from '../../client/plan/types.ts';
 import { POD_ACTIONS, type PodAction } from '../../core/preview/types.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import { count, describeChecks, describeField, objectName, type Row } from './text.ts';
-import { describeTotals } from './workload-section.ts';
+import { describePlayerWaits, describeTotals } from './workload-section.ts';
 
 const MAX_LINES = 3;
 const MAX_NAMES = 2;
@@ -46,7 +46,7 @@ export function summarizeEffects(plans: ObjectPlan[]): string[] {
     const all = workload?.steps.flatMap(describeChecks) ?? [];
     return all.length === 0 ? [] : [`each rollout ${all.join(', ')}`];
   });
-  return [...pods, ...vms, ...checks];
+  return [...pods, ...describePlayerWaits(plans.flatMap(({ workload }) => workload ?? [])), ...vms, ...checks];
 }
 
 /** Metadata, such as the version annotation, changes with every release and would crowd out the rest. */

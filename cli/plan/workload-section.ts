@@ -1,5 +1,6 @@
 /** The text of a workload's plan. */
 import type { ObjectPlan } from '../../client/plan/types.ts';
+import { PLAYERS_HOOK } from '../../core/players/wait.ts';
 import {
   POD_ACTIONS,
   type PodAction,
@@ -52,6 +53,7 @@ export function describeWorkload(plan: ObjectPlan, workload: Workload): Section 
         earlierScaleIn ? [`the scale-in of ${count(earlierScaleIn, 'pod')} began before this edit`] : [],
       ),
       ...underLabel('hooks', describePodHooks(groups)),
+      ...underLabel('players', describePlayerWaits([workload])),
       ...underLabel('pace', describePace(workload)),
       ...describeRest(workload, effects.length > 0 || outdated !== undefined),
     ],
@@ -67,13 +69,22 @@ function chooseExplained(groups: PodGroup[]): PodGroup[] {
 }
 
 function describePodHooks(groups: PodGroup[]): string[] {
+  const nameOf = (hook: string): string => (hook === PLAYERS_HOOK.templateName ? 'a check for players' : hook);
   const occasionOf = ({ action }: PodGroup): string => (action === 'restart' ? 'restart' : 'deletion');
   const describe = (field: 'hookBefore' | 'hookAfter', when: string): string[] =>
     [...Map.groupBy(groups, (group) => group[field])].flatMap(([hook, all]) =>
-      hook === undefined ? [] : `${hook} ${when} each ${[...new Set(all.map(occasionOf))].join(' and ')}`,
+      hook === undefined ? [] : `${nameOf(hook)} ${when} each ${[...new Set(all.map(occasionOf))].join(' and ')}`,
     );
   return [...describe('hookBefore', 'before'), ...describe('hookAfter', 'after')];
 }
+
+export const describePlayerWaits = (workloads: Workload[]): string[] =>
+  (['occupied', 'silent'] as const).flatMap((state) => {
+    const pods = workloads.flatMap(({ waitsForPlayers }) => waitsForPlayers?.[state] ?? []);
+    if (pods.length === 0) return [];
+    const servers = `${count(pods.length, `${state} server`)} (${truncateList(pods, MAX_NAMED_PODS)})`;
+    return `waits for ${servers}${state === 'silent' ? ', which may have players' : ''}`;
+  });
 
 function describeHeadline({ change, affectedBy }: ObjectPlan, summary: string): string {
   if (change === 'create') return `new, ${summary || 'without pods'}`;

@@ -1,11 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import { type Doubt, formatDoubts, MAX_DOUBTS } from '../../core/outcome/doubts.ts';
-import { DOUBTS_ANNOTATION, LEADER_VERSION_ANNOTATION, WITHOUT_TEMPORAL_ANNOTATION } from '../../crds/api.ts';
+import { formatPlayerTotals, MAX_TOTALS, type PlayerTotal } from '../../core/outcome/player-totals.ts';
+import {
+  DOUBTS_ANNOTATION,
+  LEADER_VERSION_ANNOTATION,
+  PLAYER_TOTALS_ANNOTATION,
+  WITHOUT_TEMPORAL_ANNOTATION,
+} from '../../crds/api.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { ApiError } from '../../kubernetes/errors.ts';
 import type { Lease } from '../../kubernetes/resource-types.ts';
 import { iso, NOW } from '../../test/support/fixtures/pods.ts';
-import { findStaleness, judgeLeases, readFreshness } from './freshness.ts';
+import { findPlayers, findStaleness, judgeLeases, readFreshness } from './freshness.ts';
 import { withFreshness } from './stale-row.ts';
 import type { Row, Status } from './types.ts';
 
@@ -82,5 +88,32 @@ describe('a row', () => {
   test('is not healthy while a pod drains for an eviction', () => {
     const { status } = correct(HEALTHY, aLease(2, doubting([{ reason: 'Draining', object: LOBBY }])));
     expect(status).toMatchObject({ tone: 'progressing', label: 'Draining' });
+  });
+});
+
+describe('the players in the Lease', () => {
+  const aTotal = (players: number, workload = LOBBY) => ({ workload, players, servers: { silent: 1 } }) as PlayerTotal;
+  const counting = (totals = [aTotal(7)], holder = 'a') => ({
+    [PLAYER_TOTALS_ANNOTATION]: formatPlayerTotals(totals, holder),
+  });
+  const others = Array.from({ length: MAX_TOTALS }, (_, index) => aTotal(3, anObject(String(index))));
+
+  test.each([
+    ['a leader that counts', aLease(2, counting()), 7],
+    ['nobody playing', aLease(2, counting([aTotal(0)])), 0],
+    ['a busy one of too many workloads', aLease(2, counting([...others, aTotal(7)])), 7],
+    ['a quiet one of too many workloads', aLease(2, counting([aTotal(1), ...others])), undefined],
+    ['no leader', aLease(16, counting()), undefined],
+    ['a count from before a downgrade', aLease(2, counting(undefined, 'b')), undefined],
+    ['a contradicted status', aLease(2, { ...counting(), ...doubting([contradicted()]) }), undefined],
+    ['a malformed entry', aLease(2, { [PLAYER_TOTALS_ANNOTATION]: '1234abcd:many:0 a' }), undefined],
+  ])('%s', (_, lease, count) => {
+    expect(findPlayers(judgeLeases([lease], NOW), LOBBY)).toEqual(
+      count === undefined ? undefined : { count, silentServers: 1 },
+    );
+  });
+
+  test('there is no annotation without spec.players, or in a released Lease', () => {
+    expect([formatPlayerTotals([], 'a'), formatPlayerTotals([aTotal(7)], '')]).toEqual([undefined, undefined]);
   });
 });

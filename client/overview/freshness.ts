@@ -2,12 +2,14 @@
 
 import { formatErrorLine } from '../../core/errors.ts';
 import { doubtKeyOf, NO_DOUBTS, type PublishedDoubts, parseDoubts } from '../../core/outcome/doubts.ts';
+import { type PublishedTotals, parsePlayerTotals } from '../../core/outcome/player-totals.ts';
 import { formatRfc3339 } from '../../core/util/timestamps.ts';
 import { OUTAGE_FINDING } from '../../core/workload/outage/status.ts';
 import {
   DOUBTS_ANNOTATION,
   LEADER_VERSION_ANNOTATION,
   LEASE_NAME,
+  PLAYER_TOTALS_ANNOTATION,
   WITHOUT_TEMPORAL_ANNOTATION,
 } from '../../crds/api.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
@@ -15,13 +17,14 @@ import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { type Lease, leases } from '../../kubernetes/resource-types.ts';
 import { isInOverview } from './rows.ts';
-import type { Staleness } from './types.ts';
+import type { PlayerCount, Staleness } from './types.ts';
 
 export interface Freshness extends PublishedDoubts {
   /** Applies to every object. */
   outage?: Staleness;
   /** Why nothing is known. The statuses are then shown as they are stored. */
   unknown?: string;
+  players?: PublishedTotals;
 }
 
 /** A follower takes the Lease of a killed leader within 13 s, and one that is released within 5 s. */
@@ -68,8 +71,10 @@ export function judgeLeases(found: readonly Lease[], serverNowMs: number): Fresh
     return { ...NO_DOUBTS, outage: { reason: 'NoLeader', message: 'No controller is leading', since } };
   }
   const { annotations = {} } = lease.metadata;
-  const doubts = parseDoubts(annotations[DOUBTS_ANNOTATION], lease.spec?.holderIdentity ?? '');
-  return annotations[WITHOUT_TEMPORAL_ANNOTATION] === 'true' ? { ...doubts, outage: WITHOUT_TEMPORAL } : doubts;
+  const holder = lease.spec?.holderIdentity ?? '';
+  const doubts = parseDoubts(annotations[DOUBTS_ANNOTATION], holder);
+  if (annotations[WITHOUT_TEMPORAL_ANNOTATION] === 'true') return { ...doubts, outage: WITHOUT_TEMPORAL };
+  return { ...doubts, players: parsePlayerTotals(annotations[PLAYER_TOTALS_ANNOTATION], holder) };
 }
 
 /** The API server stamps the managed fields with its own clock. `renewTime` is from the leader's. */
@@ -88,5 +93,9 @@ export function findStaleness(freshness: Freshness, object: KubernetesObject): S
   if (!contradicted.has(doubtKeyOf(object))) return outage;
   return outage ? { ...CONTRADICTED, message: `${outage.message}. ${CONTRADICTED.message}` } : CONTRADICTED;
 }
+
+/** Undefined without `spec.players`, and while the count is unknown or the status stale. */
+export const findPlayers = (freshness: Freshness, object: KubernetesObject): PlayerCount | undefined =>
+  findStaleness(freshness, object) === undefined ? freshness.players?.get(doubtKeyOf(object)) : undefined;
 
 export const describeStaleness = ({ message }: Staleness): string => `The status is stale. ${message}`;

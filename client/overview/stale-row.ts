@@ -1,7 +1,7 @@
-/** Corrects a row with what the leader's Lease says about its object. */
+/** Corrects and completes a row with what the leader's Lease says about its object. */
 import { doubtKeyOf } from '../../core/outcome/doubts.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
-import { describeStaleness, type Freshness, findStaleness } from './freshness.ts';
+import { describeStaleness, type Freshness, findPlayers, findStaleness } from './freshness.ts';
 import type { Row, Status } from './types.ts';
 import { needsPerson } from './verdict.ts';
 
@@ -11,12 +11,16 @@ const DRAINING: Status = {
   message: 'A pod is to be evicted or deleted, and its pre-delete hook has started',
 };
 
-/** Returns `row` itself if there is nothing to correct. */
+/** Returns `row` itself if there is nothing to change. */
 export function withFreshness<R extends Row>(row: R, object: KubernetesObject, freshness: Freshness): R {
   const { status } = row;
   const stale = findStaleness(freshness, object);
-  if (stale === undefined)
-    return status.tone === 'healthy' && freshness.draining.has(doubtKeyOf(object)) ? { ...row, status: DRAINING } : row;
+  if (stale === undefined) {
+    const players = findPlayers(freshness, object);
+    const counted = players === undefined ? row : { ...row, players };
+    const isDraining = status.tone === 'healthy' && freshness.draining.has(doubtKeyOf(object));
+    return isDraining ? { ...counted, status: DRAINING } : counted;
+  }
   // In outage mode, the leader counts the pods itself.
   if (status.reason === stale.reason) return { ...row, stale };
   const withoutCounts = { ...row, stale, progress: undefined, claims: undefined };

@@ -44,6 +44,20 @@ export interface ProgressCount {
   unit: string;
 }
 
+/** Printed by `holdfast get -o json`, so the names must not change. */
+export interface PlayerCount {
+  count: number;
+  /** Their players are not in `count`. */
+  silentServers: number;
+}
+
+export function describePlayers({ count, silentServers }: PlayerCount): string {
+  const players = `${count} ${count === 1 ? 'player' : 'players'}`;
+  return silentServers === 0
+    ? players
+    : `${players}, ${silentServers} silent ${silentServers === 1 ? 'server' : 'servers'}`;
+}
+
 export interface Row extends TargetKey {
   status: Status;
   stale?: Staleness;
@@ -52,6 +66,7 @@ export interface Row extends TargetKey {
   progress?: ProgressCount;
   /** The free and claimed pods of a workload that takes claims. */
   claims?: string;
+  players?: PlayerCount;
   /** The images of a workload, the version of a Release or the size of a VM. */
   detail: string;
   /** Those of a workload's pods, which differ from its template's during a rollout and after an abort. */

@@ -13,9 +13,10 @@ import type { Claim } from '../claims/describe.ts';
 import { type AppliedCommand, listAppliedCommands } from '../commands/applied.ts';
 import { findOtherCluster } from '../commands/other-cluster.ts';
 import type { TemporalOrError } from '../connections.ts';
+import type { PlayerCount } from '../overview/types.ts';
 import { type RevisionSummary, summarizeRevision } from '../revisions/summary.ts';
 import { readWorkload } from '../workload/adapters.ts';
-import type { HistoryEntry, RevisionCount, WorkloadKey, WorkloadView } from '../workload/view.ts';
+import type { HistoryEntry, RevisionCount, Servers, WorkloadKey, WorkloadView } from '../workload/view.ts';
 
 /** The rollout state, tagged with its source. Printed as is by `holdfast get -o json`, so the names must not change. */
 export type RolloutLookup =
@@ -39,6 +40,10 @@ export interface RolloutOverview {
   commands?: AppliedCommand[];
   /** Oldest first. Absent for a workload that takes no claims. */
   claims?: Claim[];
+  /** Absent without `spec.players`. */
+  servers?: Servers;
+  /** The caller adds this from the leader's Lease. */
+  players?: PlayerCount;
   /** Absent if the namespace is `default` or unknown. */
   temporalNamespace?: string;
 }
@@ -55,7 +60,7 @@ export async function readRolloutOverview(
   temporal: TemporalOrError,
   key: WorkloadKey,
 ): Promise<RolloutOverview> {
-  const { workload, deprecation, countPods, listClaims, listRevisions } = await readWorkload(client, key);
+  const { workload, deprecation, countPods, listClaims, listServers, listRevisions } = await readWorkload(client, key);
   const [counts, entries, commands, rollout] = await Promise.all([
     countPods(),
     listRevisions().catch((error: unknown): HistoryEntry[] => {
@@ -77,7 +82,18 @@ export async function readRolloutOverview(
   const revisionWithoutPods = lacksPods ? describe({ name, pods: 0, ready: 0 }) : undefined;
   const revisions = counts.map(describe);
   const claims = workload.status?.fleet && (await listClaims?.());
-  return { workload, deprecation, revisions, revisionWithoutPods, rollout, commands, claims, temporalNamespace };
+  const servers = workload.spec.players && (await listServers?.());
+  return {
+    workload,
+    deprecation,
+    revisions,
+    revisionWithoutPods,
+    rollout,
+    commands,
+    claims,
+    servers,
+    temporalNamespace,
+  };
 }
 
 /** Reads the latest run of the rollout workflow: its state if it is running, its result if it has completed. */

@@ -1,6 +1,7 @@
 /** The adapter of GameDeployments and GameStatefulSets. Their revisions are ControllerRevisions. */
 
 import { isClaimed, isFree } from '../../core/claims/claim.ts';
+import { playerStateOf } from '../../core/pods/player-state.ts';
 import { isActive, isReady, revisionOf } from '../../core/pods/predicates.ts';
 import { toRevisions } from '../../core/revisions/revisions.ts';
 import { restoreBarePauses } from '../../core/rollout/bare-pauses.ts';
@@ -15,7 +16,7 @@ import { controllerRevisions, pods as podType, type ResourceType } from '../../k
 import { toClaim } from '../claims/describe.ts';
 import { readChangeCause } from '../revisions/change-cause.ts';
 import type { WorkloadAdapter } from './adapter.ts';
-import type { HistoryEntry, RevisionCount } from './view.ts';
+import type { HistoryEntry, RevisionCount, Servers } from './view.ts';
 
 export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): WorkloadAdapter {
   return {
@@ -34,6 +35,7 @@ export function createGameWorkloadAdapter(type: ResourceType<GameWorkload>): Wor
           const claims = (await listOnce()).filter((pod) => isClaimed(pod) && isActive(pod)).map(toClaim);
           return claims.sort((left, right) => left.claimedAt.localeCompare(right.claimedAt));
         },
+        listServers: async () => toServers(await listOnce()),
         listRevisions: async () => toHistoryEntries(await listRevisions(client, workload), await countPods()),
       };
     },
@@ -44,6 +46,15 @@ async function listPods(client: KubernetesClient, { metadata }: GameWorkload): P
   const { namespace, uid } = metadata;
   const { items } = await client.list(podType, { namespace, labelSelector: REVISION_LABEL });
   return items.filter((each) => isControlledBy(each, uid));
+}
+
+function toServers(pods: Pod[]): Servers {
+  const servers: Servers = { occupied: [], silent: [], starting: [], empty: [] };
+  for (const pod of pods.filter(isActive)) {
+    const state = playerStateOf(pod);
+    if (state !== undefined) servers[state].push(pod.metadata.name);
+  }
+  return servers;
 }
 
 /** Counts the active pods of each revision. The result is sorted by revision name. */

@@ -1,5 +1,6 @@
 /** What operations and pages read of a workload, whatever its kind. */
 
+import type { PlayerState } from '../../core/pods/player-state.ts';
 import type { RecordedRevision } from '../../core/revisions/revisions.ts';
 import type { RolloutKind } from '../../core/rollout/target.ts';
 import type { RolloutResult } from '../../core/rollout/types.ts';
@@ -21,7 +22,7 @@ export interface WorkloadKey {
  */
 export interface WorkloadView extends KubernetesObject {
   kind: WorkloadKind;
-  spec: Pick<GameWorkload['spec'], 'replicas' | 'selector' | 'template' | 'updateStrategy'>;
+  spec: Pick<GameWorkload['spec'], 'replicas' | 'selector' | 'template' | 'updateStrategy' | 'players'>;
   status?: WorkloadStatusView;
 }
 
@@ -65,6 +66,9 @@ export interface RevisionCount {
   free?: number;
   claimed?: number;
 }
+
+/** The names of the pods in each state. Pods that have not been asked yet are left out. */
+export type Servers = Record<PlayerState, string[]>;
 
 export interface HistoryEntry extends RecordedRevision, RevisionCount {
   /** From the annotation `kubernetes.io/change-cause`, as one line of at most 200 characters. */

@@ -44,7 +44,7 @@ export function warnAboutClaims(live: GameWorkload | undefined, input: Input, pl
   const warnings = plan.blockers.filter(({ reason }) => reason === 'FleetFull').map(({ message }) => message);
   if (before !== undefined && after === undefined)
     warnings.push('Without spec.fleet, no more pods can be claimed. Claimed pods stay until their claims end.');
-  if (before === undefined && after !== undefined && pods.length > 0)
+  if (before === undefined && after !== undefined && pods.length > 0 && workload.spec.players === undefined)
     warnings.push('With spec.fleet, each ready pod is offered as free, even if it has players now.');
   const expires = (pod: Pod): boolean => claimExpiresAtMs(pod, after) <= nowMs && claimExpiresAtMs(pod, before) > nowMs;
   const expired = pods.filter(isClaimed).filter(expires).length;

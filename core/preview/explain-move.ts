@@ -44,7 +44,7 @@ export function explainMove(move: Move, moved: MovedPod): PodChange | undefined 
   return { ...change, revision, hookBefore: before?.templateName, hookAfter: after?.templateName };
 }
 
-const isRestartInPlace = (move: Move): boolean =>
+export const isRestartInPlace = (move: Move): boolean =>
   move.act === 'close-gate' || (move.act === 'patch-images' && move.isHot !== true);
 
 function classify(move: Move, moved: MovedPod): PodChange | undefined {

@@ -1,14 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { STATE_LABEL } from '../../crds/api.ts';
+import { CLAIM_LABEL, PLAYERS_CLAIM, STATE_LABEL } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { Random } from '../../test/model/random.ts';
 import { deepFreeze } from '../../test/support/deep-freeze.ts';
 import { aWorkload, NOW, templateOf } from '../../test/support/fixtures/pods.ts';
+import { seeds } from '../../test/support/tier.ts';
+import { PLAYER_STATES, type PlayerState } from '../pods/player-state.ts';
 import { newControllerRevision } from '../revisions/revisions.ts';
 import { REVISION_LABEL } from '../well-known-keys.ts';
 import { type GameWorkloadState, previewGameWorkload } from './game-workload.ts';
-import { createPod } from './simulated-pods.ts';
+import { createPod, withPlayerState } from './simulated-pods.ts';
 import type { WorkloadPreview } from './types.ts';
 
 interface Edit {
@@ -323,4 +325,84 @@ test.each([
   });
   const { warnings, untouched } = preview({ kind: 'GameStatefulSet', spec: sized('2Gi'), edit: sized(size) });
   expect([warnings, untouched]).toEqual([expected.map((text) => expect.stringMatching(text)), 4]);
+});
+
+describe('spec.players', () => {
+  const players = { protocol: 'A2S', port: 27_015 };
+  const ports = [{ containerPort: 27_015, protocol: 'UDP' }];
+  const from = withContainer({ ports });
+  const template = withContainer({ ports, image: 'game:2' });
+  const FLEET = { fleet: { maxPods: 9 } };
+  const served = (
+    spec: object = {},
+    edit: object = { template },
+    states: PlayerState[] = ['occupied', 'silent', 'starting', 'empty'],
+  ): Edit => ({
+    ...{ from, edit, spec: { players, ...spec }, pods: states.length },
+    mapPod: (pod, index) => withPlayerState(pod, states[index]),
+  });
+
+  test.for<[string, Edit, object]>([
+    ['a recreation', served(), { recreate: 4 }],
+    ['an update in place', served(IN_PLACE), { restart: 4 }],
+    ['an ordered update', { ...served(IN_PLACE), kind: 'GameStatefulSet' }, { restart: 4 }],
+    ['a scale to zero', served({}, { replicas: 0 }), { scaleIn: 4 }],
+  ])('%s waits for occupied and silent servers, and needs no HookTemplate', ([, edit, totals]) => {
+    const waitsForPlayers = { occupied: ['lobby-0'], silent: ['lobby-1'] };
+    expect(preview(edit)).toMatchObject({ totals, waitsForPlayers, blockers: [], warnings: [], outdated: undefined });
+  });
+
+  test.for<[string, Edit, object]>([
+    ['no edit', served({}, {}), { untouched: 4 }],
+    ['a scale-in that finds empty servers', served({}, { replicas: 2 }), { totals: { scaleIn: 2 } }],
+    [
+      'a new label',
+      served(IN_PLACE, { template: { ...from, metadata: { labels: { app: 'lobby', a: 'b' } } } }),
+      { totals: { relabel: 4 } },
+    ],
+    ['a new fleet', served({}, FLEET), { claimed: 2, totals: { recreate: 0, create: 2 }, warnings: [] }],
+    [
+      'adding the field',
+      { from, edit: { players, template } },
+      { totals: { recreate: 4 }, warnings: [expect.stringContaining('not yet asked 4')] },
+    ],
+    [
+      'removing it',
+      served({}, { players: undefined, template }),
+      { totals: { recreate: 4 }, warnings: [expect.stringContaining('players on lobby-0, lobby-1')] },
+    ],
+  ])('%s names no server to wait for', ([, edit, expected]) => {
+    expect(preview(edit)).toMatchObject({ ...expected, waitsForPlayers: undefined, blockers: [] });
+  });
+
+  test("removing the field from a fleet ends Holdfast's own claims", () => {
+    const mapPod = (pod: Pod): Pod => {
+      Object.assign(pod.metadata.labels!, { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: PLAYERS_CLAIM });
+      return withPlayerState(pod, 'occupied');
+    };
+    expect(preview({ ...served(FLEET), mapPod })).toMatchObject({ claimed: 4, waitsForPlayers: undefined });
+    expect(totalsOf({ ...served(FLEET, { players: undefined, template }), mapPod })).toEqual({ recreate: 4 });
+  });
+
+  test('any mix of servers is updated to the end', () => {
+    for (const seed of seeds(1_000)) {
+      const random = new Random(seed);
+      const kind = random.pick(['GameDeployment', 'GameStatefulSet'] as const);
+      const budget = { maxUnavailable: random.pick([0, 1, 2]), maxSurge: random.pick([0, 1]) };
+      const type = random.pick(['InplaceUpdate', 'RollingUpdate']);
+      const spec = {
+        updateStrategy: {
+          type,
+          ...budget,
+          rollingUpdate: budget,
+          ...random.pick([{}, { canary: { steps: [{ partition: 2 }] } }]),
+        },
+        ...random.pick([{}, kind === 'GameDeployment' ? FLEET : { podManagementPolicy: 'Parallel' }]),
+        ...random.pick([{}, { preDeleteUpdateStrategy: { hook: { templateName: 'save' } } }]),
+      };
+      const states = Array.from({ length: 4 }, () => random.pick(PLAYER_STATES)!);
+      const edit = served(spec, { template, replicas: random.pick([2, 4, 5]) }, states);
+      expect(preview({ ...edit, kind }).outdated, `seed ${seed}`).toBeUndefined();
+    }
+  });
 });

@@ -1,12 +1,12 @@
 /** Previews an apply of a GameDeployment or a GameStatefulSet. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
-import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
 import { isClaimed } from '../claims/claim.ts';
 import { OFFER_ANNOTATION } from '../claims/spent.ts';
 import { UserFacingError } from '../errors.ts';
 import { isGameStatefulSet, resolveReplicas } from '../kinds.ts';
+import { PLAYERS_HOOK } from '../players/wait.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, isHotPatchMisplaced } from '../pods/hot-patch/config.ts';
 import { isActive, revisionOf } from '../pods/predicates.ts';
 import { parsePrewarmSettings } from '../prewarm/settings.ts';
@@ -29,6 +29,7 @@ import { countWantedPods, unclaimedOf, warnAboutClaims, warnAboutHostPorts, with
 import { outlineGameRollout } from './game-rollout.ts';
 import { checkHooks, filterUsedHooks, type HookTemplates } from './hooks.ts';
 import { listPhases } from './phases.ts';
+import { findAwaitedServers, warnAboutPlayers, withPlayerLabels } from './players.ts';
 import { countActions, groupEvents, hasContent } from './pod-groups.ts';
 import { SIMULATED_NODE, withoutAnnotations } from './simulated-pods.ts';
 import { Simulation, type SimulationOptions } from './simulation.ts';
@@ -54,7 +55,7 @@ const LASTING_BLOCKERS: readonly Blocker['reason'][] = ['InPlaceNotPossible', 'F
 
 export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
   const live = state.live && restoreBarePauses(state.live);
-  const observed = buildInput(state);
+  const observed = withPlayerLabels(buildInput(state));
   const { workload, pods } = observed;
   const { hasNeverServed, ...outline } = outlineGameRollout(live, observed);
   const { rollout, stableRevision } = outline;
@@ -87,6 +88,7 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     untouched: pods.length - touched.size,
     claimed: pods.filter((pod) => isClaimed(pod) && !touched.has(pod.metadata.name)).length || undefined,
     outdated: outdated === 0 ? undefined : { count: outdated, reason: explainOutdated(workload, stall) },
+    waitsForPlayers: findAwaitedServers(observed, steps),
     steps,
     blockers: [
       ...checkHooks(filterUsedHooks(listHooks(workload), steps, rollout), state.hookTemplates),
@@ -96,6 +98,7 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     warnings: [
       ...(totals.resize > 0 ? [describeResizeRisk(workload)] : []),
       ...warnAboutVolumes(live, workload),
+      ...warnAboutPlayers(workload, state.pods),
       ...warnAboutClaims(live, observed, plan!),
       ...warnAboutHostPorts(live, workload, simulation.countKeptPods()),
     ],
@@ -117,7 +120,7 @@ function buildInput({ live, applied, nodes, nowMs, ...state }: GameWorkloadState
     .filter(isActive)
     .map((pod) => withoutAnnotations(pod, [UPDATED_ANNOTATION, OFFER_ANNOTATION]));
   // Hooks are checked apart from the simulation, so that a missing template does not hide what follows its fix.
-  const passing = listHooks(workload).map(({ templateName }) => [templateName, { spec: {} } as HookTemplate]);
+  const passing = listHooks(workload).map(({ templateName }) => [templateName, { spec: { metrics: [] } }]);
   return {
     workload,
     revisions,
@@ -154,12 +157,13 @@ function withoutWaits({ workload, ...input }: Input): Input {
   return { ...input, workload: withoutExpiry(running), controllerRevisions: undefined };
 }
 
+/** The hooks that need a HookTemplate. */
 export const listHooks = (workload: GameWorkload): HookStep[] =>
   [
     ...(['predelete', 'preinplace', 'postinplace'] as const).map((type) => getLifecycleHook(workload, type)),
     ...stepsOf(workload.spec).map(({ hook }) => hook),
     workload.spec.updateStrategy?.canary?.backgroundHook,
-  ].filter((hook) => hook !== undefined);
+  ].filter((hook): hook is HookStep => hook !== undefined && hook !== PLAYERS_HOOK);
 
 const isOnDelete = ({ spec }: GameWorkload): boolean => spec.updateStrategy?.type === 'OnDelete';
 

@@ -1,4 +1,6 @@
 /** What a pod looks like once a move has succeeded and the kubelet has caught up. No function changes its input. */
+
+import { PLAYERS_LABEL } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
@@ -9,6 +11,7 @@ import { buildResizeRecord, RESIZE_ANNOTATION } from '../pods/in-place/resize.ts
 import { quantityOf, type ResourceValue, withValues } from '../pods/in-place/resources.ts';
 import { getMoveMark } from '../pods/marks.ts';
 import { newPod, type Revision } from '../pods/new-pod.ts';
+import { asStarting, mayBeOccupied, type PlayerState, playerStateOf } from '../pods/player-state.ts';
 import { withIndex } from '../pods/pod-index.ts';
 import { revisionOf } from '../pods/predicates.ts';
 import { canonicalQuantity } from '../util/quantity.ts';
@@ -40,6 +43,18 @@ export function withoutAnnotations<T extends Pick<Pod, 'metadata'>>(object: T, k
   return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(entries) } };
 }
 
+export function withPlayerState(pod: Pod, state: PlayerState | undefined): Pod {
+  if (playerStateOf(pod) === state) return pod;
+  const { [PLAYERS_LABEL]: _, ...labels } = pod.metadata.labels ?? {};
+  return { ...pod, metadata: { ...pod.metadata, labels: { ...labels, ...(state && { [PLAYERS_LABEL]: state }) } } };
+}
+
+export const withoutPlayers = (pod: Pod): Pod => withPlayerState(pod, playerStateOf(pod) && 'empty');
+
+/** Silence never means empty. */
+const withAnswer = (pod: Pod): Pod =>
+  mayBeOccupied(playerStateOf(pod)) ? withPlayerState(pod, 'occupied') : withoutPlayers(pod);
+
 const runningStatus = ({ name, image = '' }: Container, resources: unknown): ContainerStatus => ({
   name,
   image,
@@ -60,7 +75,7 @@ export function toReadyPod(pod: Pod, nowMs: number): Pod {
     runningStatus(each, canResize ? (each.resources ?? {}) : undefined),
   );
   return {
-    ...withoutAnnotations(pod, UPDATE_STATE),
+    ...withoutAnnotations(withAnswer(pod), UPDATE_STATE),
     spec: { ...spec, nodeName: spec.nodeName || SIMULATED_NODE },
     status: { ...status, phase: 'Running', conditions, containerStatuses },
   };
@@ -80,7 +95,7 @@ export function createPod(
   const config = hotPatchConfigOf(revision.template);
   const pod = config === undefined ? plain : withLoader(plain, config, { script: '' });
   const identity = { uid: `${move.pod}/${nowMs}`, resourceVersion: '1', creationTimestamp: formatRfc3339(nowMs) };
-  return toReadyPod({ ...pod, metadata: { ...pod.metadata, ...identity } }, nowMs);
+  return toReadyPod(asStarting({ ...pod, metadata: { ...pod.metadata, ...identity } }, workload), nowMs);
 }
 
 export function withRevision(pod: Pod, revision: string): Pod {

@@ -91,6 +91,8 @@ export interface WorkloadPreview extends Findings {
   claimed?: number;
   /** The unclaimed pods that end at an old revision. */
   outdated?: { count: number; reason: string };
+  /** The pods of `steps` whose hook waits for players, or for a game that has stopped answering. */
+  waitsForPlayers?: { occupied: string[]; silent: string[] };
   steps: PreviewStep[];
 }
 

@@ -2,7 +2,7 @@
 import type { Badge, ProgressCount, Row, Status, TargetKey, TargetKind, Tone } from '../../client/overview/types.ts';
 import type { CommandSpec } from '../../crds/command.ts';
 
-export { TARGET_KINDS, TONES } from '../../client/overview/types.ts';
+export { describePlayers, TARGET_KINDS, TONES } from '../../client/overview/types.ts';
 export type { Badge, ProgressCount, Row, Status, TargetKey, TargetKind, Tone };
 
 export interface PageState {
@@ -145,6 +145,7 @@ export const POD_STATES = [
   'Updating',
   'Not ready',
   'Terminating',
+  'Occupied',
   'Ready',
   'Claimed',
   'Free',
@@ -161,7 +162,9 @@ export interface PodRow {
   /** Of its running containers. */
   images: string[];
   node?: string;
-  /** The ID of its claim. */
+  /** What its game last said, unless `state` tells. */
+  players?: string;
+  /** The ID of its claim, unless Holdfast holds that itself. */
   claim?: string;
   /** Its host ports and the addresses of its node. A free or claimed pod without host ports has its own IPs. */
   address?: string[];

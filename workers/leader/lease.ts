@@ -2,11 +2,13 @@
 
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import { type Doubt, formatDoubts } from '../../core/outcome/doubts.ts';
+import { formatPlayerTotals, type PlayerTotal } from '../../core/outcome/player-totals.ts';
 import {
   DOUBTS_ANNOTATION,
   LEADER_POD_REVISION_ANNOTATION,
   LEADER_VERSION_ANNOTATION,
   LEASE_NAME,
+  PLAYER_TOTALS_ANNOTATION,
   TEMPORAL_PROBLEM_ANNOTATION,
   type TemporalCause,
   WITHOUT_TEMPORAL_ANNOTATION,
@@ -48,6 +50,7 @@ export function createLeaseLock(
   namespace: string,
   podRevision = '',
   listDoubts: () => readonly Doubt[] = () => [],
+  countPlayers: () => readonly PlayerTotal[] = () => [],
 ): LeaseLock {
   const ref = { namespace, name: LEASE_NAME };
   return {
@@ -73,6 +76,7 @@ export function createLeaseLock(
         [LEADER_VERSION_ANNOTATION]: describeHolder(holder),
         [LEADER_POD_REVISION_ANNOTATION]: podRevision || null,
         [DOUBTS_ANNOTATION]: formatDoubts(listDoubts(), holder) ?? null,
+        [PLAYER_TOTALS_ANNOTATION]: formatPlayerTotals(countPlayers(), holder) ?? null,
       };
       const body = {
         metadata: { annotations },

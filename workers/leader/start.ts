@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Logger, Stores } from '../../activities/ports.ts';
+import type { PlayerTotal } from '../../core/outcome/player-totals.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import type { ControllerConfig } from '../config.ts';
 import type { Metrics } from '../metrics/registry.ts';
@@ -17,6 +18,7 @@ interface Dependencies {
   log: Logger;
   temporalHealth: TemporalHealthCheck;
   doubtTracker: DoubtTracker;
+  countPlayers: () => PlayerTotal[];
 }
 
 const areWorkloadStoresFresh = ({ gameDeployments, gameStatefulSets, pods }: Stores): boolean =>
@@ -26,10 +28,10 @@ const areWorkloadStoresFresh = ({ gameDeployments, gameStatefulSets, pods }: Sto
 export function startLeaderElection(
   client: KubernetesClient,
   { identity, leaderElectionNamespace, podRevision }: ControllerConfig,
-  { stores, metrics, log, temporalHealth, doubtTracker }: Dependencies,
+  { stores, metrics, log, temporalHealth, doubtTracker, countPlayers }: Dependencies,
 ): LeaderElection {
   return new LeaderElection({
-    lock: createLeaseLock(client, leaderElectionNamespace, podRevision, () => doubtTracker.doubts),
+    lock: createLeaseLock(client, leaderElectionNamespace, podRevision, () => doubtTracker.doubts, countPlayers),
     // Two processes may have been given the same identity.
     holder: `${identity}_${randomBytes(4).toString('hex')}`,
     temporal: temporalHealth,

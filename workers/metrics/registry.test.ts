@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
 import { exposeVmMetrics } from '../compute-node/metrics.ts';
+import { exposePlayers } from './players.ts';
 import { createMetrics, exposeTemporal } from './registry.ts';
 
 const PAGE = readFileSync(new URL('../../docs/reference/metrics.md', import.meta.url), 'utf8');
@@ -17,6 +18,7 @@ test('the metrics reference lists every metric and label', async () => {
   const metrics = createMetrics('full');
   metrics.watchStores(new PodActivityFixture().cluster.stores);
   exposeTemporal(metrics.registry, () => true);
+  exposePlayers(metrics, () => []);
   exposeVmMetrics(metrics.registry, 'full', {} as never);
   const exported = metrics.registry.getMetricsAsArray().filter(({ name }) => /^(bkbcs|holdfast)_/.test(name));
   expect(exported.length).toBeGreaterThan(30);

@@ -7,6 +7,7 @@ import { askPod } from '../../activities/players/ask-pod.ts';
 import type { PlayerAnswer, QueryPlayers } from '../../activities/players/types.ts';
 import { CONTROLLER_INDEX, type RecorderPorts } from '../../activities/ports.ts';
 import { getCachedOwner, listCachedWorkloads } from '../../activities/workload/kinds.ts';
+import type { PlayerTotal } from '../../core/outcome/player-totals.ts';
 import { STUCK_AFTER_MS } from '../../core/outcome/pod-trouble.ts';
 import { listGameProcesses } from '../../core/players/game.ts';
 import { buildPlayerStatePatch, nextPlayerState } from '../../core/players/label.ts';
@@ -35,12 +36,6 @@ const WARNING_INTERVAL_MS = 300_000;
 export type PollerPorts = Pick<RecorderPorts, 'client' | 'stores' | 'recorder' | 'log' | 'nowMs'> & {
   queryPlayers: QueryPlayers;
 };
-
-export interface PlayerTotal {
-  workload: GameWorkload;
-  players: number;
-  servers: Record<PlayerState, number>;
-}
 
 /** What is known about one run of a pod's game. */
 interface Server {

@@ -2,7 +2,13 @@
 import { printable } from '../../../client/compute-node/status-text.ts';
 import { isClaimed } from '../../../core/claims/claim.ts';
 import { findLastExit } from '../../../core/outcome/pod-trouble.ts';
-import { conditionOf, FAILURE_WAITING_REASONS, isReady, isTerminal } from '../../../core/pods/predicates.ts';
+import {
+  conditionOf,
+  FAILURE_WAITING_REASONS,
+  isReady,
+  isTerminal,
+  readyConditionOf,
+} from '../../../core/pods/predicates.ts';
 import { truncateText } from '../../../core/util/truncate.ts';
 import type { ContainerStatus, Pod } from '../../../crds/kubernetes.ts';
 
@@ -47,7 +53,7 @@ function judge(pod: Pod, nowMs: number): Finding | undefined {
     return { reason: scheduled.reason ?? 'Unschedulable', message: scheduled.message ?? '' };
   const [failure] = containers.flatMap((container) => judgeContainer(pod, container, nowMs) ?? []);
   if (failure !== undefined) return failure;
-  const ready = conditionOf(pod, 'Ready');
+  const ready = readyConditionOf(pod);
   if (isReady(pod) || !isLong(ready?.lastTransitionTime ?? metadata.creationTimestamp)) return undefined;
   const container = containers.find((each) => !each.ready);
   const waiting = container?.state?.waiting;

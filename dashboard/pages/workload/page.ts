@@ -3,8 +3,10 @@
 import { describeClaims } from '../../../client/claims/describe.ts';
 import { filterApplied } from '../../../client/commands/applied.ts';
 import { describeDeprecation } from '../../../client/deployment/convert.ts';
+import { findPlayers } from '../../../client/overview/freshness.ts';
 import { fromDeployment, fromGameWorkload, type Rollout } from '../../../client/overview/rollout.ts';
 import { withFreshness } from '../../../client/overview/stale-row.ts';
+import { describePlayers, type PlayerCount } from '../../../client/overview/types.ts';
 import { toWorkloadRow } from '../../../client/overview/workload-row.ts';
 import { listTemplateImages } from '../../../client/revisions/summary.ts';
 import { toHistoryEntry } from '../../../client/workload/deployment.ts';
@@ -99,7 +101,7 @@ export async function buildWorkloadPage(
     ...(entries.state !== 'loading' &&
       offerActions(sources, key, listActions(rollout), listWorkloadEdits(rollout, itemsOf(entries), row.status.tone))),
     subject: describeSubject(rollout, itemsOf(entries)),
-    facts: listFacts(loaded, podSection),
+    facts: listFacts(loaded, podSection, findPlayers(freshness, rollout.workload)),
     warnings: listWarnings(sources, key.namespace, [rollout.workload, ...loaded.sets, ...itemsOf(ownPods)]),
     conditions: toConditionRows(status.conditions),
     activity: mapSection(applied, (all) => all.toReversed().map(toActivity)),
@@ -113,7 +115,7 @@ export async function buildWorkloadPage(
   };
 }
 
-function listFacts({ rollout, entries, facts }: Loaded, podSection: Section<Pods>): Fact[] {
+function listFacts({ rollout, entries, facts }: Loaded, podSection: Section<Pods>, players?: PlayerCount): Fact[] {
   const { metadata, spec, status = {} } = rollout.workload;
   const running = podSection.state === 'ready' ? podSection.data.revisions.flatMap(({ images }) => images) : undefined;
   return toFacts({
@@ -122,6 +124,7 @@ function listFacts({ rollout, entries, facts }: Loaded, podSection: Section<Pods
     'Change cause': itemsOf(entries).find(({ name }) => name === status.updateRevision)?.changeCause,
     Replicas: `${status.readyReplicas ?? 0} ready of ${spec.replicas ?? 1}`,
     Traffic: status.traffic && describeTraffic(status.traffic),
+    Online: spec.players && (players ? describePlayers(players) : 'Unknown'),
     Claims: describeClaims(rollout.workload),
     ...facts,
     Version: metadata.annotations?.[MEMBER_VERSION_ANNOTATION],

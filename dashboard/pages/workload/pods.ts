@@ -1,13 +1,15 @@
 /** Counts the pods of a workload by revision and state, and picks those to list. */
 import { addressOf, listAddress } from '../../../client/claims/describe.ts';
 import { printable } from '../../../client/compute-node/status-text.ts';
-import { isClaimed, isOffered, stateOf } from '../../../core/claims/claim.ts';
+import { isClaimed, isClaimedForPlayers, isOffered, stateOf } from '../../../core/claims/claim.ts';
 import { readAddress } from '../../../core/pods/host-ports.ts';
 import { inPlaceStageOf } from '../../../core/pods/in-place/state.ts';
+import { type PlayerState, playerStateOf } from '../../../core/pods/player-state.ts';
 import {
   conditionOf,
   describeContainerFailure,
   describeInitContainerFailure,
+  isActive,
   isReady,
   isTerminal,
   isTerminating,
@@ -40,13 +42,15 @@ export function toPods(all: readonly Pod[], { findRevision, roleOf, status, nowM
     if (revision === undefined) return [];
     const { name, creationTimestamp: createdAt } = pod.metadata;
     const restarts = (pod.status?.containerStatuses ?? []).reduce((sum, each) => sum + (each.restartCount ?? 0), 0);
+    const standing = judgePod(pod, hooks.get(name), nowMs);
     return {
       name,
       revision,
-      ...judgePod(pod, hooks.get(name), nowMs),
+      ...standing,
+      players: describeGame(pod, standing),
       images: listRunningImages(pod),
       node: pod.spec.nodeName,
-      claim: isClaimed(pod) ? pod.metadata.labels?.[CLAIM_LABEL] : undefined,
+      claim: hasClaimant(pod) ? pod.metadata.labels?.[CLAIM_LABEL] : undefined,
       address: describeAddress(pod),
       restarts,
       createdAt,
@@ -79,6 +83,21 @@ function describeAddress(pod: Pod): string[] | undefined {
 
 type PodStanding = Pick<PodRow, 'state' | 'detail'>;
 
+const hasClaimant = (pod: Pod): boolean => isClaimed(pod) && !isClaimedForPlayers(pod);
+
+const GAME_TEXTS: Readonly<Record<PlayerState, string>> = {
+  starting: 'Its game has not answered yet',
+  empty: 'No players',
+  occupied: 'Has players',
+  silent: 'Its game is silent, and may have players',
+};
+
+/** Nobody asks a pod that is ending, so its label is out of date. */
+function describeGame(pod: Pod, { state }: PodStanding): string | undefined {
+  const game = playerStateOf(pod);
+  return game === undefined || state === 'Occupied' || !isActive(pod) ? undefined : GAME_TEXTS[game];
+}
+
 function describeHooks(status: Partial<GameWorkloadStatus>): Map<string, PodStanding> {
   const describe = (name: string, conditions: PodHookCondition[] = []): [string, PodStanding][] =>
     conditions.map(({ podName, phase = 'Pending' }) => {
@@ -100,7 +119,8 @@ function judgePod(pod: Pod, hook: PodStanding | undefined, nowMs: number): PodSt
   if (failure !== undefined) return { state: 'Failing', detail: printable(failure) };
   if (hook !== undefined) return hook;
   if (inPlaceStageOf(pod, nowMs).stage !== 'none') return { state: 'Updating', detail: 'In place' };
-  if (isReady(pod) && isClaimed(pod)) return { state: 'Claimed' };
+  if (isReady(pod) && hasClaimant(pod)) return { state: 'Claimed' };
+  if (isReady(pod) && playerStateOf(pod) === 'occupied') return { state: 'Occupied' };
   if (isReady(pod)) return { state: isOffered(pod) ? 'Free' : 'Ready' };
   const scheduled = conditionOf(pod, 'PodScheduled');
   return { state: 'Not ready', detail: scheduled?.status === 'False' ? printable(scheduled.reason) : undefined };

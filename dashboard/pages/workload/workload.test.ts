@@ -4,6 +4,7 @@ import { toWorkloadRow } from '../../../client/overview/workload-row.ts';
 import { revisionOf } from '../../../core/pods/predicates.ts';
 import type { StatusInput } from '../../../core/workload/status/assessment.ts';
 import { computeStatus } from '../../../core/workload/status/status.ts';
+import { CLAIM_LABEL, PLAYERS_CLAIM, PLAYERS_LABEL, STATE_LABEL } from '../../../crds/api.ts';
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import { pods as podType } from '../../../kubernetes/resource-types.ts';
@@ -145,4 +146,21 @@ test('shows free and claimed pods, and takes a finished match for no failure', (
   expect(revisions.map(({ counts }) => counts)).toEqual([{ Claimed: 1, Terminating: 1 }, { Free: 1 }]);
   expect(pods[1]).toMatchObject({ claim: 'match-of-lobby-a', address: ['PodIP 192.0.2.1'] });
   expect(explainPod(ended, NOW)).toBeUndefined();
+});
+
+test.each<[string, string | undefined, object]>([
+  ['empty', undefined, { state: 'Ready', players: 'No players' }],
+  ['occupied', undefined, { state: 'Occupied' }],
+  ['occupied', PLAYERS_CLAIM, { state: 'Occupied' }],
+  ['occupied', 'm-1', { state: 'Claimed', players: 'Has players', claim: 'm-1' }],
+  ['silent', PLAYERS_CLAIM, { state: 'Not ready', players: 'Its game is silent, and may have players' }],
+])('a server that is %s, with the claim %s', (label, id, expected) => {
+  const pod = aPod('r1').build();
+  Object.assign(
+    pod.metadata.labels!,
+    { [PLAYERS_LABEL]: label },
+    id && { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: id },
+  );
+  const { pods } = toPods([pod], { findRevision: revisionOf, roleOf: () => 'stable', status: {}, nowMs: NOW });
+  expect(pods.map(({ state, players, claim }) => ({ state, players, claim }))).toEqual([expected]);
 });

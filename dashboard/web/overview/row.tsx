@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { Row } from '../../protocol/pages.ts';
+import { describePlayers, type Row } from '../../protocol/pages.ts';
 import { ProgressBar, StateBadge } from '../parts/badge.tsx';
 import { Message } from '../parts/message.tsx';
 import { shortenImage } from '../parts/shorten-image.ts';
@@ -11,7 +11,7 @@ import { objectUrl } from '../routes.ts';
 export const OverviewRow = ({ row }: { row: Row }): JSX.Element => useMemo(() => <Cells row={row} />, [row]);
 
 function Cells({ row }: { row: Row }): JSX.Element {
-  const { kind, namespace, name, status, position, progress, claims, detail, images, release } = row;
+  const { kind, namespace, name, status, position, progress, claims, players, detail, images, release } = row;
   const isSteady = status.tone === 'healthy' || status.tone === 'idle';
   return (
     <tr class={`tone-${status.tone}`}>
@@ -36,6 +36,7 @@ function Cells({ row }: { row: Row }): JSX.Element {
           </span>
         )}
         <span class="secondary row-detail">
+          {players && `${describePlayers(players)} · `}
           {claims && `${claims} · `}
           {images?.map(shortenImage).join(', ') ?? detail}
           {release && ` · Release ${release}`}

@@ -13,12 +13,13 @@ const TONES: Readonly<Record<PodState, Tone>> = {
   Updating: 'progressing',
   'Not ready': 'queued',
   Terminating: 'idle',
+  Occupied: 'progressing',
   Ready: 'healthy',
   Claimed: 'progressing',
   Free: 'healthy',
 };
 
-const iconOf = (state: PodState): IconName => (state === 'Claimed' ? 'claimed' : TONES[state]);
+const iconOf = (state: PodState): IconName => (state === 'Claimed' || state === 'Occupied' ? 'claimed' : TONES[state]);
 
 /** Up to this many pods, each gets a tile of its own. */
 const MAX_TILES = 120;
@@ -91,12 +92,13 @@ const PodTable = ({ pods: { pods, total } }: { pods: Pods }): JSX.Element => (
   <details class="fold" open={pods[0]?.state === 'Failing'}>
     <summary>{pods.length < total ? `The ${pods.length} pods that most need a look` : 'All pods'}</summary>
     <Table label="Pod list" headings={['Pod', 'State', 'Runs', 'Restarts', 'Node', 'Age']}>
-      {pods.map(({ name, state, detail, images, revision, restarts, node, claim, address, createdAt }) => (
+      {pods.map(({ name, state, detail, images, revision, restarts, node, players, claim, address, createdAt }) => (
         <tr key={name}>
           <th scope="row">{name}</th>
           <td>
             <StateBadge badge={{ tone: TONES[state], label: state }} icon={iconOf(state)} />
             {detail && <span class="secondary">{detail}</span>}
+            {players && <span class="secondary">{players}</span>}
             {claim && <span class="secondary">Claim {claim}</span>}
           </td>
           <td>

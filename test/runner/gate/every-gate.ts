@@ -22,6 +22,7 @@ const MAIN_PATHS = [
   'integration/crds/delete-protection',
   'integration/dashboard/claims.shared',
   'integration/dashboard/on-call.shared',
+  'integration/dashboard/players',
   'integration/dashboard/stale',
   'integration/demo/demo',
   'integration/examples/first-canary.shared',
