@@ -4,6 +4,7 @@
  */
 
 import { isTerminal } from '../../core/hooks/phases.ts';
+import { PLAYERS_HOOK } from '../../core/players/wait.ts';
 import { getMarkedHookRunNames, getMoveMark, type Mark } from '../../core/pods/marks.ts';
 import { isActive, revisionOf } from '../../core/pods/predicates.ts';
 import { POD_UID_LABEL } from '../../core/well-known-keys.ts';
@@ -186,7 +187,9 @@ export class RandomHooks {
     if (!(isDelete || isUpdate) || isInProgress || !isActive(pod) || pod.status?.phase !== 'Running') return false;
     const hookType = isDelete ? 'predelete' : getPreUpdateHookType(workload);
     const mark = getMoveMark(pod);
-    const isSameHook = mark !== undefined && getHookTypeForMark(mark) === hookType;
+    // Every hook before a move includes the wait for players.
+    const isOnlyWait = getLifecycleHook(workload, hookType) === PLAYERS_HOOK;
+    const isSameHook = mark !== undefined && (isOnlyWait || getHookTypeForMark(mark) === hookType);
     const hasPassed = isSameHook && this.hasPassed(this.findRun(pod, mark), pod.metadata.name);
     return getLifecycleHook(workload, hookType) !== undefined && !hasPassed;
   }

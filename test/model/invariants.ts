@@ -167,7 +167,7 @@ export class InvariantChecker {
 
   /** A pod that loses the mark of its pre-update hook must get its post-update hook. */
   checkDrainedPod(before: Pod, after: Pod): void {
-    const isDrained = (pod: Pod) => getMoveMark(pod) !== undefined;
+    const isDrained = (pod: Pod) => getMoveMark(pod) !== undefined && !getMoveMark(pod)?.onlyWaits;
     if (isDrained(before) && !isDrained(after) && !awaitsPostUpdateHook(after))
       this.report(`${before.metadata.name} is left drained, without a post-update hook`);
   }

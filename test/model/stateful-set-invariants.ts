@@ -41,6 +41,8 @@ export class StatefulSetChecker extends InvariantChecker {
    */
   readonly #nextContainers: number[] = [];
   #wasClaimDeleted = false;
+  /** False with `spec.players`. Pods then still move one at a time. */
+  isHighestFirst = true;
 
   constructor(api: ModelApi, issued: () => readonly { pod: string }[]) {
     super(api);
@@ -154,7 +156,8 @@ export class StatefulSetChecker extends InvariantChecker {
       recent.every((spec) => getPosition(spec, podOrdinal(other)) < 0) && !this.retiredNames.has(other.metadata.name);
     const others = [...this.api.pods.values()].filter((other) => other !== pod && isUnwanted(other));
     const before = others.filter(
-      (other) => isTerminating(other) || (isActive(other) && podOrdinal(other) > podOrdinal(pod)),
+      (other) =>
+        isTerminating(other) || (this.isHighestFirst && isActive(other) && podOrdinal(other) > podOrdinal(pod)),
     );
     if (before.length > this.countDisruptionsSince(sentMs))
       this.report(`delete of ${pod.metadata.name} before ${before.length} others`);
@@ -180,7 +183,7 @@ export class StatefulSetChecker extends InvariantChecker {
         this.isAvailable(other) &&
         recent.every(({ target }) => target !== revisionOf(other)),
     );
-    const count = blocking.length + higher.length;
+    const count = blocking.length + (this.isHighestFirst ? higher.length : 0);
     if (count > this.#tolerance(sentMs, this.#ownMoves))
       this.report(`${action} of ${pod.metadata.name} is out of order, ${count} pods come first`);
   }
