@@ -2,7 +2,7 @@
 import { playerStateOf } from '../../core/pods/player-state.ts';
 import { isReady } from '../../core/pods/predicates.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
-import { hookRuns, pods } from '../../kubernetes/resource-types.ts';
+import { gameDeployments, pods } from '../../kubernetes/resource-types.ts';
 import { ddnetImage } from '../games/images.ts';
 import { DdnetPlayer } from '../games/player.ts';
 import { publishCachedImages } from '../images/cached.ts';
@@ -13,7 +13,8 @@ import { waitForEnter } from './dashboard.ts';
 import { createCommandRunner, type DemoOperator, runHoldfast } from './environment.ts';
 
 const SCOPE = { namespace: 'default' };
-const TARGET = 'gd/ddnet';
+const NAME = 'ddnet';
+const TARGET = `gd/${NAME}`;
 const NEW_IMAGE = ddnetImage(2);
 
 export function withDdnetOperator(options: OperatorOptions, use: (operator: Operator) => Promise<void>): Promise<void> {
@@ -39,7 +40,7 @@ export async function runGameDemo(operator: DemoOperator, isUnattended: boolean)
 
   await runHoldfast(stack, ['set', 'image', TARGET, `game=${NEW_IMAGE.name}`]);
   await showUntil('the update of the empty servers', (all) => all.filter(isUpdated).length === all.length - 1);
-  await showUntil('the wait for the player', () => isHookWaiting(operator));
+  await showUntil('the wait for the player', () => isWaitInStatus(operator));
   await runHoldfast(stack, ['get', TARGET]);
   console.log(`\nThe empty servers are updated, and ${server.metadata.name} waits for its player.`);
   if (!isUnattended) await waitForEnter(dashboard, 'make the player leave');
@@ -67,9 +68,11 @@ const listServers = async ({ cluster }: Operator): Promise<Pod[]> => (await clus
 const runningImageOf = ({ status }: Pod): string => status?.containerStatuses?.[0]?.image ?? '';
 const isUpdated = (pod: Pod): boolean => isReady(pod) && runningImageOf(pod).endsWith(NEW_IMAGE.name);
 
-async function isHookWaiting({ cluster }: Operator): Promise<boolean> {
-  const { items } = await cluster.list(hookRuns, SCOPE);
-  return items.some(({ status }) => status?.phase === 'Running' && (status.metricResults?.[0]?.count ?? 0) > 1);
+/** During a rollout the status is written at growing intervals, so it follows the pods with a delay. */
+async function isWaitInStatus({ cluster }: Operator): Promise<boolean> {
+  const { status } = await cluster.get(gameDeployments, { ...SCOPE, name: NAME });
+  const isWaiting = status?.conditions?.some(({ reason }) => reason === 'GateWaiting') ?? false;
+  return isWaiting && status?.updatedReadyReplicas === (status?.replicas ?? 0) - 1;
 }
 
 const formatServer = (pod: Pod): string =>

@@ -12,6 +12,7 @@ describeWith(REAL_NODE_PREREQUISITES, 'the game demo', () => {
     const [whilePlaying, afterwards] = output.split('The player has left, and was never cut off.');
     expect(whilePlaying).toContain('which runs version 1.');
     expect(whilePlaying).toMatch(/v1 occupied( +\| \S+ v2 empty){3}$/m);
+    expect(whilePlaying).toContain('Players: 1');
     expect(afterwards).toContain('which runs version 2.');
   });
 });
