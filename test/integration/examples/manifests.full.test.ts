@@ -17,7 +17,10 @@ const EXAMPLES = readExamples();
 /** Fields that no example uses, with the reason. */
 const EXCEPTIONS: Readonly<Record<string, string>> = {
   'GameDeployment.spec.hostPorts[].passthrough': 'examples/world shows the same field of a GameStatefulSet',
+  'GameDeployment.spec.players.path': 'only for HTTP, which the game in examples/ddnet does not speak',
+  'GameDeployment.spec.players.jsonPath': 'only for HTTP, like path',
   'GameDeployment.status': 'written by Holdfast; test/integration/crds/manifests covers it',
+  'GameStatefulSet.spec.players': 'examples/ddnet shows the same field of a GameDeployment',
   'GameStatefulSet.status': 'written by Holdfast; test/integration/crds/manifests covers it',
 };
 
