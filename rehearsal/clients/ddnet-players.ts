@@ -1,7 +1,6 @@
 /** Real clients of DDNet, a game that has no hook and cannot refuse players. Only `spec.players` protects them. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { formatErrorLine } from '../../core/errors.ts';
-import { playerStateOf } from '../../core/pods/player-state.ts';
 import { isActive, isReady } from '../../core/pods/predicates.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { ddnetImage } from '../../devstack/games/images.ts';
@@ -25,8 +24,6 @@ export class DdnetPlayers implements Client {
   readonly #ledger: Ledger;
   readonly #load: SteadyLoad;
   readonly #players = new Set<DdnetPlayer>();
-  /** The pod that `hold` replaces. */
-  #closed: string | undefined;
   #servers: Pod[] = [];
   #version: string | undefined;
   #problem: string | undefined = 'no player has joined';
@@ -47,7 +44,7 @@ export class DdnetPlayers implements Client {
     await Promise.all([...this.#players].map((player) => player.leave()));
   }
 
-  /** Starts a session that lasts until it is ended. If `node` has no server, new pods must be able to start only there. */
+  /** Starts a session that lasts until it is ended. With `node`, all other nodes must be tainted, so that a server can move there. */
   async hold(node?: string): Promise<HeldSession> {
     const find = async (): Promise<Pod | undefined> =>
       (await this.#listServers()).find(({ spec }) => node === undefined || spec.nodeName === node);
@@ -58,10 +55,9 @@ export class DdnetPlayers implements Client {
   async #replaceServer(): Promise<void> {
     const { developer } = this.#cluster;
     const { items }: { items: Pod[] } = await developer.get('pods', `--selector=app=${DDNET}`);
-    this.#closed = items.find((pod) => playerStateOf(pod) === 'empty')?.metadata.name;
-    // A player may have joined since the last count.
+    // Nobody joins on a tainted node, so the last session there is over by then.
     await delay(PATIENCE_MS + DDNET_SESSION_MS);
-    await developer.kubectl('delete', `pod/${this.#closed}`);
+    await developer.kubectl('delete', `pod/${items[0]?.metadata.name}`);
   }
 
   async #joinInTurn(number: number): Promise<void> {
@@ -99,7 +95,7 @@ export class DdnetPlayers implements Client {
     const [{ items: pods }, { items: nodes }]: [{ items: Pod[] }, { items: Node[] }] = lists;
     const staying = nodes.filter(({ spec }) => !spec?.taints?.length).map(({ metadata }) => metadata.name);
     this.#servers = pods
-      .filter((pod) => isActive(pod) && isReady(pod) && pod.metadata.name !== this.#closed)
+      .filter((pod) => isActive(pod) && isReady(pod))
       .filter(({ spec }) => staying.includes(spec.nodeName ?? ''))
       .filter(({ spec }) => spec.containers[0]?.image === ddnetImage(this.#game.version).name);
     return this.#servers;
