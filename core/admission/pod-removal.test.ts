@@ -3,6 +3,7 @@ import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import { aCountingRun } from '../../test/support/fixtures/game-pods.ts';
+import { backOff, claim, MatchFixture } from '../../test/support/fixtures/matches.ts';
 import { aPod, aWorkload, iso, NOW } from '../../test/support/fixtures/pods.ts';
 import { PLAYERS_HOOK } from '../players/wait.ts';
 import type { Mark } from '../pods/marks.ts';
@@ -80,4 +81,13 @@ test('with spec.players, a success counts only while the server is empty', () =>
     action: 'start',
     hookRun: { spec: { metrics: [{ provider: { players: {} } }] } },
   });
+});
+
+test('a game that cannot start goes once its hook gets no answer, unless a match may have survived in the helper', () => {
+  const match = new MatchFixture({ hasHelper: true });
+  match.write(backOff('game'));
+  const actionOf = (removalRun?: HookRun) => decide({ pod: match.cluster.pod('lobby-a')!, removalRun }).action;
+  expect([actionOf(), actionOf(run('Running')), actionOf(run('Error'))]).toEqual(['start', 'refuse', 'allow']);
+  match.write(claim('match-1'));
+  expect(actionOf(run('Error'))).toBe('refuse');
 });

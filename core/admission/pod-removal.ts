@@ -6,7 +6,15 @@ import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { getLifecycleHookType } from '../hooks/new-hook-run.ts';
 import { isTerminal } from '../hooks/phases.ts';
-import { needsLastCheck, PLAYERS_HOOK, PLAYERS_TEMPLATE, withPlayerWait } from '../players/wait.ts';
+import { getsNoAnswers } from '../hooks/unanswered.ts';
+import { gameCannotStart } from '../players/game.ts';
+import {
+  needsLastCheck,
+  PLAYERS_HOOK,
+  PLAYERS_TEMPLATE,
+  wasOutlastedByPlayers,
+  withPlayerWait,
+} from '../players/wait.ts';
 import { holdfastCommand, temporalNamespaceFlags } from '../rollout/command-text.ts';
 import { parseTimestampMs } from '../util/timestamps.ts';
 import { POD_UID_LABEL } from '../well-known-keys.ts';
@@ -46,9 +54,12 @@ export function decideRemoval(input: RemovalInput): RemovalDecision {
   const { pod, workloadRun, resultValidMs, nowMs } = input;
   const runs = [workloadRun, input.removalRun].filter((run) => run !== undefined).filter((run) => guards(run, pod));
   const remainingMs = ({ status }: HookRun) => parseTimestampMs(status?.finishedAt) + resultValidMs - nowMs;
-  const passed = runs.filter((run) => run.status?.phase === 'Successful' && remainingMs(run) > 0);
+  const passed = runs.filter(
+    (run) => run.status?.phase === 'Successful' && remainingMs(run) > 0 && !wasOutlastedByPlayers(run),
+  );
   if (passed.some((run) => !needsLastCheck(run, input.workload))) return { action: 'allow' };
   if (passed.length > 0 && !input.hasFailedLastCheck) return { action: 'allow', mustBeEmpty: true };
+  if (runs.some(getsNoAnswers) && gameCannotStart(pod, input.workload, true)) return { action: 'allow' };
 
   const running = runs.find(({ status }) => !isTerminal(status?.phase));
   if (running !== undefined) return refuse(`HookRun ${running.metadata.name} is running. ${describeNextStep(input)}`);

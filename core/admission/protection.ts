@@ -2,7 +2,7 @@
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
-import { claimExpiresAtMs, fleetOf, isClaimed, isOffered, isRetired } from '../claims/claim.ts';
+import { claimExpiresAtMs, fleetOf, isClaimed, isClaimedForPlayers, isOffered, isRetired } from '../claims/claim.ts';
 import { hasGameExited } from '../claims/exit.ts';
 import { gameCannotStart } from '../players/game.ts';
 import { isSkippedByKarpenter } from '../pods/autoscaler-annotations.ts';
@@ -34,7 +34,8 @@ export function getProtection(pod: Pod, workload: GameWorkload, node: Node | und
   if (isRemovalAllowed(pod) || isDisruptedInvoluntarily(pod) || !mayHavePlayers(pod, workload, node)) return {};
   const hook = getLifecycleHook(workload, 'predelete');
   const fleet = fleetOf(workload);
-  if (isClaimed(pod))
+  // No match has to end for Holdfast's own claim, so the hook decides, and may have a deadline.
+  if (isClaimed(pod) && !isClaimedForPlayers(pod))
     return hook !== undefined && nowMs >= claimExpiresAtMs(pod, fleet) ? { hook } : { isHeldByClaim: true };
   // An offer outlasts `spec.fleet` until the leader withdraws it.
   const isClaimable = isOffered(pod) || (fleet !== undefined && !isRetired(pod));
@@ -55,7 +56,7 @@ export const isRemovalAllowed = (pod: Pod): boolean => pod.metadata.annotations?
 
 /** Whether a removal could end a match, whether or not anything can make that removal wait. */
 export function mayHavePlayers(pod: Pod, workload: GameWorkload, node: Node | undefined): boolean {
-  if (isTerminating(pod) || !isRunning(pod) || hasGameExited(pod) || gameCannotStart(pod, workload)) return false;
+  if (isTerminating(pod) || !isRunning(pod) || hasGameExited(pod)) return false;
   if (node === undefined || !isNodeReady(node)) return false;
   return !isTerminating(workload) && workload.metadata.uid === controllerOf(pod)?.uid;
 }
@@ -91,6 +92,7 @@ export function describeEarlyRemoval(
   // `podsToDelete` ends a claim on purpose.
   const isListed = workload.kind === 'GameDeployment' && workload.spec.scaleStrategy?.podsToDelete?.includes(name);
   if (isClaimed(pod) && !isListed) return describe('RemovedWhileClaimed', 'while it was claimed');
+  if (gameCannotStart(pod, workload, true)) return undefined;
   // Holdfast itself replaces the idle servers that do not become ready, without their hook.
   if (fleetOf(workload) !== undefined && !isClaimed(pod) && !isReady(pod)) return undefined;
   return (

@@ -132,9 +132,14 @@ describe('players who join by themselves', () => {
       Object.assign(metadata.labels!, { [PLAYERS_LABEL]: state }, id && { [CLAIM_LABEL]: id }),
     );
 
-  it.each(['occupied', 'silent'])('a server that is %s is claimed, and keeps its node', (state) => {
+  it('silence keeps the claim, and only withdraws an offer', () => {
+    expect(patchOf(labeled(aFreePod('r2'), 'silent'))).toMatchObject(labeling(null));
+    expect(patchOf(labeled(aClaimedPod('r2'), 'silent', PLAYERS_CLAIM)) ?? {}).not.toHaveProperty('metadata.labels');
+  });
+
+  it('an occupied server is claimed, and keeps its node', () => {
     for (const pod of [aFreePod('r2'), aReleasedPod('r1'), aPod('r2').notReady()])
-      expect(patchOf(labeled(pod, state))).toMatchObject({
+      expect(patchOf(labeled(pod, 'occupied'))).toMatchObject({
         metadata: {
           labels: { 'holdfast.dev/state': 'claimed', [CLAIM_LABEL]: PLAYERS_CLAIM },
           annotations: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' },

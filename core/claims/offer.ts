@@ -87,8 +87,9 @@ function mayOffer({ pod, workload, node, nowMs }: OfferInput): boolean {
   return whySpent === undefined;
 }
 
+/** An idle server that hangs keeps its place in the buffer, or a bad version would fill the fleet with claims. */
 const needsClaimForPlayers = ({ pod, workload }: OfferInput): boolean =>
-  offersPods(workload) && mayBeOccupied(playerStateOf(pod));
+  offersPods(workload) && (isClaimed(pod) ? mayBeOccupied(playerStateOf(pod)) : playerStateOf(pod) === 'occupied');
 
 /** The planner would leave a claimed pod in the middle of its update, so until that ends its hook protects it. */
 function planClaimForPlayers(input: OfferInput): Changes | undefined {

@@ -2,6 +2,8 @@
 import type { HookRun, Measurement, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { finishedMeasurements } from './metric-result.ts';
+import { isTerminal } from './phases.ts';
+import { findMetricResult } from './schedule.ts';
 
 /**
  * A refused connection, a timeout and an unexpected HTTP status are errors. A command's exit code is a failed measurement,
@@ -11,7 +13,7 @@ const isUnanswered = ({ phase, exitCode }: Measurement, metric: Metric | undefin
   phase === 'Error' || (exitCode !== undefined && Boolean(metric?.successCondition || metric?.failureCondition));
 
 /** One miss among answers means little, and with a long interval it stays the latest result for a long time. */
-function getsNoAnswer(result: MetricResult, metric: Metric | undefined): boolean {
+function lacksAnswer(result: MetricResult, metric: Metric | undefined): boolean {
   const { phase, count = 0, consecutiveError = 0 } = result;
   if (phase === 'Successful') return false;
   if (phase === 'Error' || consecutiveError > (count === 0 ? 0 : 1)) return true;
@@ -21,11 +23,23 @@ function getsNoAnswer(result: MetricResult, metric: Metric | undefined): boolean
 
 export const findUnansweredMetric = ({ spec, status }: HookRun): MetricResult | undefined =>
   status?.metricResults?.find((result) =>
-    getsNoAnswer(
+    lacksAnswer(
       result,
       spec.metrics.find(({ name }) => name === result.name),
     ),
   );
+
+/** Whether none of the run's metrics is getting anywhere. A Job beside a failing poll is. */
+export function getsNoAnswers(run: HookRun): boolean {
+  const { spec, status = {} } = run;
+  if (status.phase === 'Error') return true;
+  if (findUnansweredMetric(run) === undefined) return false;
+  const isOverOrUnanswered = (metric: Metric): boolean => {
+    const result = findMetricResult(status, metric.name);
+    return result !== undefined && (isTerminal(result.phase) || lacksAnswer(result, metric));
+  };
+  return spec.policy === 'Ordered' || spec.metrics.every(isOverOrUnanswered);
+}
 
 /** Undefined if the run gets answers. The text can have a pod's output, so it must not enter a workflow history. */
 export function describeUnanswered(run: HookRun): string | undefined {

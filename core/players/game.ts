@@ -1,30 +1,33 @@
 /** Tells the game's containers from its helpers, and whether they run. */
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { isClaimed } from '../claims/claim.ts';
 import { findExitedContainers } from '../claims/exit.ts';
-import { containerStatusOf } from '../pods/containers.ts';
-import { type DeclaredPort, findDeclaredPort, listDeclaredPorts } from '../pods/declared-ports.ts';
+import { containerStatusOf, DEFAULT_CONTAINER_ANNOTATION, defaultContainerOf } from '../pods/containers.ts';
+import { findDeclaredPort, listDeclaredPorts } from '../pods/declared-ports.ts';
 import { getHostPorts } from '../pods/host-ports.ts';
 import { playerStateOf } from '../pods/player-state.ts';
 import { keepsFailingToStart } from '../pods/predicates.ts';
 
-/** A port of `spec.hostPorts` or `spec.players` identifies the game. Without one, it is `presumed`, or else all containers. */
-function listGameContainers(pod: Pod, { spec }: GameWorkload, presumed?: string): string[] {
-  const all = pod.spec.containers.map(({ name }) => name);
-  const ports = listDeclaredPorts(pod.spec);
+const namesOf = ({ spec }: Pod): string[] => spec.containers.map(({ name }) => name);
+
+/** The containers with a port of `spec.hostPorts` or `spec.players`. Undefined if there is none. */
+function identifyGameContainers(pod: Pod, { spec: { players, template } }: GameWorkload): string[] | undefined {
   const numbers = getHostPorts(pod);
-  // Any helper can serve HTTP, or have a fixed host port for its metrics.
+  const exposed = listDeclaredPorts(pod.spec).filter(({ name = '' }) => Object.hasOwn(numbers, name));
+  // Any helper can serve HTTP.
   const queried =
-    spec.players && spec.players.protocol !== 'HTTP'
-      ? findDeclaredPort(pod.spec, spec.players.port, spec.template?.spec)
-      : undefined;
-  const certain = [...ports.filter(({ name = '' }) => Object.hasOwn(numbers, name)), ...(queried ? [queried] : [])];
-  const ownersOf = (some: DeclaredPort[]): string[] =>
-    all.filter((name) => some.some(({ container }) => container === name));
-  const exposed = ownersOf(ports.filter(({ hasHostPort }) => hasHostPort));
-  const known = ownersOf(certain);
-  if (known.length === 0 && presumed === undefined) return all;
-  return all.filter((name) => exposed.includes(name) || (known.length > 0 ? known.includes(name) : name === presumed));
+    players?.protocol === 'HTTP' ? undefined : players && findDeclaredPort(pod.spec, players.port, template?.spec);
+  const names = namesOf(pod).filter((name) => [...exposed, queried].some((port) => port?.container === name));
+  return names.length > 0 ? names : undefined;
+}
+
+/** The container that the user has named as the default. Otherwise any with a port may be the game, and so may the first. */
+function guessGameContainers(pod: Pod): string[] {
+  const main = defaultContainerOf(pod);
+  if (pod.metadata.annotations?.[DEFAULT_CONTAINER_ANNOTATION] === main) return [main];
+  const ports = listDeclaredPorts(pod.spec);
+  return namesOf(pod).filter((name) => name === main || ports.some(({ container }) => container === name));
 }
 
 /** Whether each of the containers keeps failing to start, or has exited for good. False for none. */
@@ -37,12 +40,17 @@ export function cannotStart(pod: Pod, containers: readonly string[]): boolean {
   return containers.length > 0 && containers.every(isDown);
 }
 
-export const gameCannotStart = (pod: Pod, workload: GameWorkload, presumed?: string): boolean =>
-  cannotStart(pod, listGameContainers(pod, workload, presumed));
+/** A hook that gets no answer confirms a guess at the game's container. */
+export function gameCannotStart(pod: Pod, workload: GameWorkload, isHookUnanswered: boolean): boolean {
+  // The container with the host port may be a proxy, whose crashes a match survives.
+  if (isClaimed(pod)) return cannotStart(pod, namesOf(pod));
+  const others = isHookUnanswered ? guessGameContainers(pod) : namesOf(pod);
+  return cannotStart(pod, identifyGameContainers(pod, workload) ?? others);
+}
 
 /** The IDs of the game's running containers. No player outlasts all of them. */
 export const listGameProcesses = (pod: Pod, workload: GameWorkload): string[] =>
-  listGameContainers(pod, workload).flatMap((name) => {
+  (identifyGameContainers(pod, workload) ?? namesOf(pod)).flatMap((name) => {
     const status = containerStatusOf(pod, name);
     return status?.state?.running === undefined ? [] : [status.containerID ?? name];
   });

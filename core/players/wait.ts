@@ -44,3 +44,11 @@ export function needsLastCheck({ spec, status }: HookRun, workload: GameWorkload
   const last = spec.metrics.findLast(countsPlayers);
   return last === undefined || findMetricResult(status, last.name)?.measurements?.at(-1)?.value === '0';
 }
+
+/** Whether people went on playing after the hook's own metrics, so that a save among those is out of date. It then runs again. */
+export const wasOutlastedByPlayers = ({ spec, status = {} }: HookRun): boolean =>
+  (findMetricResult(status, NAME)?.failed ?? 0) > 0 && spec.metrics.length > 1;
+
+/** Whether the template's runs get the wait that has no limit. */
+export const waitsUntilEmpty = (template: HookTemplate, workload: GameWorkload): boolean =>
+  workload.spec.players !== undefined && withPlayerWait(template, workload).spec.metrics.includes(WAIT);

@@ -27,9 +27,11 @@ export const buildContainersPatch = ({ spec }: Pod, changes: Container[]): Parti
   ),
 });
 
+export const DEFAULT_CONTAINER_ANNOTATION = 'kubectl.kubernetes.io/default-container';
+
 /** The container that `kubectl exec` and `kubectl logs` choose. */
 export function defaultContainerOf({ metadata, spec }: Pod): string {
   const names = [...spec.containers, ...(spec.initContainers ?? [])].map(({ name }) => name);
-  const wanted = metadata.annotations?.['kubectl.kubernetes.io/default-container'];
+  const wanted = metadata.annotations?.[DEFAULT_CONTAINER_ANNOTATION];
   return names.find((name) => name === wanted) ?? names[0] ?? '';
 }

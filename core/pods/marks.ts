@@ -18,7 +18,9 @@ export interface Mark {
   gate?: 'preinplace';
   /** The previous run failed and the user requested a retry. */
   isRetry?: true;
-  /** The hook is only the wait of `spec.players`, so the pod serves as before. */
+  /** The hook includes the wait of `spec.players`, which has no limit. */
+  untilEmpty?: true;
+  /** The hook is nothing but that wait, so the pod serves as before. */
   onlyWaits?: true;
   /** The hook has passed before the grace period, and now repeats what it polled. */
   isRecheck?: true;

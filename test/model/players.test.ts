@@ -59,12 +59,12 @@ class Visitors extends RandomHooks {
     }
   }
 
-  /** A user's own hook holds its slot of the budget, so the last player stays only without one. */
+  /** A pod that awaits its post-update hook holds a slot of the budget, so the last player stays only without that hook. */
   #close(pods: Pod[], isOnDelete: boolean): void {
     const old = pods.filter((pod) => revisionOf(pod) !== LAST_REVISION);
     const last = old.find((pod) => this.#occupied.has(pod.metadata.uid) && isReady(pod));
     this.#occupied.clear();
-    if (last && old.length > 1 && !isOnDelete && Object.keys(this.strategies).length === 0)
+    if (last && old.length > 1 && !isOnDelete && !this.strategies.postInplaceUpdateStrategy)
       this.#occupied.add(last.metadata.uid);
   }
 }

@@ -3,7 +3,7 @@
  * ignored.
  */
 
-import { findUnansweredMetric } from '../../core/hooks/unanswered.ts';
+import { findUnansweredMetric, getsNoAnswers } from '../../core/hooks/unanswered.ts';
 import { getResizeProgress, resizeRecordOf } from '../../core/pods/in-place/resize.ts';
 import { patchStageOf } from '../../core/pods/in-place/state.ts';
 import { findLeavingTaints } from '../../core/pods/node-taints.ts';
@@ -112,6 +112,7 @@ export const hookRunProjection = (run: HookRun): string =>
     run.metadata.deletionTimestamp,
     run.status?.phase,
     findUnansweredMetric(run)?.name,
+    getsNoAnswers(run),
   ]);
 
 /** Covers only whether the node is Ready and whether it is being emptied, so that heartbeats are ignored. */

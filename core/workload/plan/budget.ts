@@ -4,9 +4,6 @@ import { isOnlyWaiting } from './occupied-pods.ts';
 import type { PodView } from './pod-view.ts';
 import { isAwaitingPostUpdateHook, isRestartPending, isUndisrupted } from './pod-view.ts';
 
-/** Each wait polls and writes its status. A pod without one loses nothing, because its label shows when it is empty. */
-const MAX_WAITS = 10;
-
 /** Missing and unavailable pods count against the budget, so it can be negative. */
 export class Budget {
   /** The slots left for newly chosen pods. */
@@ -49,8 +46,8 @@ export class Budget {
   }
 
   /** Whether one more occupied pod may start to wait. No more wait than could move if all of them emptied. */
-  takeWait(): boolean {
-    if (this.#waits >= Math.min(this.free, MAX_WAITS)) return false;
+  takeWait(limit = this.free): boolean {
+    if (this.#waits >= Math.min(this.free, limit)) return false;
     this.#waits += 1;
     return true;
   }

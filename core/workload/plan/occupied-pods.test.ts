@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { PLAYERS_SINCE_ANNOTATION } from '../../../crds/api.ts';
-import { aCountingRun, aGamePod, PLAYERS, WAITING } from '../../../test/support/fixtures/game-pods.ts';
+import { CLAIM_LABEL, PLAYERS_CLAIM, PLAYERS_SINCE_ANNOTATION, STATE_LABEL } from '../../../crds/api.ts';
+import { aCountingRun, aGamePod, PLAYERS, UPDATE, WAITING } from '../../../test/support/fixtures/game-pods.ts';
 import { HOOKED_KINDS, type HookedOverrides, planWithHooks } from '../../../test/support/fixtures/hooked-pods.ts';
 import { iso, NOW } from '../../../test/support/fixtures/pods.ts';
 import { formatOrdinalMoves } from '../../../test/support/fixtures/stateful-sets.ts';
@@ -40,6 +40,19 @@ describe.each(HOOKED_KINDS)('%s', (kind) => {
       blockers: [{ reason: 'GateWaiting', message: 'Pod lobby-1 has players, and waits for HookRun run.' }],
     });
     expect(movesOf(kind, [aGamePod(0, 'empty'), aGamePod(1, 'occupied', WAITING)], {}, observed)).toMatch(/^mark 0/);
+  });
+
+  it("holds up no empty server with a user's hook either, and drains no more than the budget", () => {
+    const spec = { preInplaceUpdateStrategy: { hook: { templateName: 'leave' } } };
+    const draining = aGamePod(1, 'occupied', { ...UPDATE, gate: 'preinplace', untilEmpty: true });
+    const observed = { hookRuns: [aCountingRun(1, 'Running')] };
+    expect(movesOf(kind, [aGamePod(0, 'empty'), draining], spec, observed)).toMatch(/^mark 0/);
+    expect(movesOf(kind, [aGamePod(0, 'occupied'), draining], spec, observed)).toBe('');
+  });
+
+  it('updates empty servers beside a silent one, if the budget allows', () => {
+    const observed = { hookRuns: [aCountingRun(1, 'Running')], budget: { maxUnavailable: 2, maxSurge: 0 } };
+    expect(movesOf(kind, [aGamePod(0, 'empty'), aGamePod(1, 'silent', WAITING)], {}, observed)).toBe('mark 0');
   });
 
   it('scales in the empty server first', () => {
@@ -90,4 +103,19 @@ it('counts a pod as available once its game has answered for minReadySeconds', (
     reached: false,
     lookAgainAtMs: NOW + 6_000,
   });
+});
+
+it("a player on a fleet's new server does not shorten minReadySeconds", () => {
+  const planAfter = (ms: number) => {
+    const pod = updated(0, 'occupied')
+      .readyFor(ms)
+      .with(({ metadata }) =>
+        Object.assign(metadata.labels!, { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: PLAYERS_CLAIM }),
+      );
+    return planOf('GameDeployment', [pod], { fleet: { maxPods: 1 }, minReadySeconds: 60 });
+  };
+  expect([planAfter(2_000), planAfter(60_000)]).toMatchObject([
+    { reached: false, lookAgainAtMs: NOW + 58_000 },
+    { reached: true },
+  ]);
 });

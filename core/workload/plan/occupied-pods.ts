@@ -2,9 +2,12 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { PodView } from './pod-view.ts';
 
-/** Nothing has been done to such a pod, so it holds no slot of the budget, and gives way to an empty one. */
-export const isOnlyWaiting = (view: PodView): boolean =>
-  view.mark?.onlyWaits === true && view.mayBeOccupied && view.stage.stage === 'none';
+/**
+ * Such a wait can take days, so the pod holds no slot of the budget, and gives way to an empty one. That excludes a pod
+ * that its hook has taken out of service.
+ */
+export const isOnlyWaiting = ({ mark, mayBeOccupied, isAvailable, stage }: PodView): boolean =>
+  mayBeOccupied && mark?.untilEmpty === true && (isAvailable || mark.onlyWaits === true) && stage.stage === 'none';
 
 /** Whether the pod goes after the empty ones. One that holds a slot of the budget keeps its turn. */
 export const yieldsToEmptyPods = (view: PodView): boolean =>

@@ -2,7 +2,7 @@
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
-import { isClaimed } from '../../claims/claim.ts';
+import { isClaimed, isClaimedForPlayers } from '../../claims/claim.ts';
 import { type ResizeRecord, resizeRecordOf } from '../../pods/in-place/resize.ts';
 import { type InPlaceStage, inPlaceStageOf } from '../../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../pods/marks.ts';
@@ -143,8 +143,9 @@ export const isAwaitingPostUpdateHook = ({ postUpdateMark }: PodView): boolean =
 export const isUndisrupted = (view: PodView): boolean =>
   view.isAvailable && view.unresolved === undefined && !isRestartPending(view);
 
-/** Whether the pod shows that its revision can start. A claimed pod was available when it was claimed. */
-export const isAvailableOrClaimed = ({ isAvailable, pod }: PodView): boolean => isAvailable || isClaimed(pod);
+/** Whether the pod shows that its revision can start. It was available when a matchmaker claimed it, but players can come sooner. */
+export const isAvailableOrClaimed = ({ isAvailable, pod }: PodView): boolean =>
+  isAvailable || (isClaimed(pod) && !isClaimedForPlayers(pod));
 
 /** The actual state of such a pod is unknown. */
 export const isOnUnreachableNode = ({ pod, isNodeReady }: PodView): boolean =>

@@ -7,6 +7,7 @@ import {
   collectDecisions,
   evaluatePodHook,
   type GuardedOperation,
+  lastsUntilEmpty,
   type MarkPurpose,
   onlyWaits,
   type PodDecision,
@@ -29,11 +30,16 @@ interface GuardedMove extends GuardedOperation {
   move: () => Move;
 }
 
+/** Each wait polls and writes its status. A pod without one loses nothing, because its label shows when it is empty. */
+const MAX_WAITS = 10;
+
 function takeSlotForHook(snapshot: PlanSnapshot, view: PodView, purpose: MarkPurpose): boolean {
   const { budget } = snapshot;
-  const isWait = onlyWaits(snapshot, purpose);
+  const isWait = view.mayBeOccupied && lastsUntilEmpty(snapshot, purpose);
   if (view.mark !== undefined) return isWait || !isOnlyWaiting(view) || budget.take(view);
-  return isWait && view.isAvailable && yieldsToEmptyPods(view) ? budget.takeWait() : budget.take(view);
+  return isWait && view.isAvailable && yieldsToEmptyPods(view)
+    ? budget.takeWait(onlyWaits(snapshot, purpose) ? MAX_WAITS : undefined)
+    : budget.take(view);
 }
 
 /** Returns the move if the hook and the budget allow it. Otherwise starts the hook or waits. */

@@ -46,7 +46,7 @@ test.concurrent('a fleet refills its buffer, and its rollout does not wait for a
   expect,
 }) => {
   await node.create('GameDeployment', 'match', { replicas: 1, fleet: { maxPods: 4, claimSeconds: 3600 } });
-  await cluster.holdfast('claim', 'gamedeployment/match');
+  await cluster.holdfast('claim', 'gamedeployment/match', '--id=first');
   const pod = (await cluster.get('pods', '--selector=app=match,holdfast.dev/state=claimed')).items[0];
   await node.join(pod);
   // The matchmaker lets go of a server that still has a player.

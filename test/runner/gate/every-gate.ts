@@ -32,6 +32,7 @@ const MAIN_PATHS = [
   'integration/install/temporal-cloud',
   'integration/notifier/context.shared',
   'integration/other-tools/autoscaler.shared',
+  'integration/players/routine',
   'integration/release/vms',
   'integration/restore/cluster',
   'integration/restore/database',

@@ -2,8 +2,20 @@
 
 import { CLAIM_POLICY } from '../../../../crds/api.ts';
 import type { FleetStatus } from '../../../../crds/fleet.ts';
-import { claimExpiresAtMs, claimedAtMs, isClaimed, isFree, isOffered } from '../../../claims/claim.ts';
-import { conditionOf, describeContainerFailure, describeInitContainerFailure } from '../../../pods/predicates.ts';
+import {
+  claimExpiresAtMs,
+  claimedAtMs,
+  isClaimed,
+  isClaimedForPlayers,
+  isFree,
+  isOffered,
+} from '../../../claims/claim.ts';
+import {
+  availableAtMs,
+  conditionOf,
+  describeContainerFailure,
+  describeInitContainerFailure,
+} from '../../../pods/predicates.ts';
 import { summarizeBlockers } from '../blockers.ts';
 import { isAllowanceReached } from '../counts.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
@@ -132,7 +144,10 @@ export function withClaims(snapshot: DeploymentSnapshot, plan: Plan): Plan {
   const claimed = claimedViewsOf(snapshot);
   const waitEndMs = getWaitEndMs(claimed, nowMs);
   const expiriesMs = claimed.map(({ pod }) => claimExpiresAtMs(pod, workload.spec.fleet));
-  const nextMs = [...expiriesMs, waitEndMs, plan.lookAgainAtMs ?? 0]
+  const proofsMs = claimed.flatMap(({ pod }) =>
+    isClaimedForPlayers(pod) ? (availableAtMs(pod, snapshot.limits.minReadySeconds) ?? []) : [],
+  );
+  const nextMs = [...expiriesMs, ...proofsMs, waitEndMs, plan.lookAgainAtMs ?? 0]
     .filter((atMs) => atMs > nowMs)
     .reduce((first, atMs) => Math.min(first, atMs), Number.POSITIVE_INFINITY);
 

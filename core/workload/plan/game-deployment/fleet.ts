@@ -47,6 +47,7 @@ export const claimedViewsOf = ({ setAside }: PlanSnapshot): PodView[] => setAsid
 /** A claimed pod may be unready because it is full, so only a failure counts against it. */
 export const isServingMatch = (view: PodView): boolean =>
   isClaimed(view.pod) &&
+  isAvailableOrClaimed(view) &&
   !isOnUnreachableNode(view) &&
   !isUnanswered(playerStateOf(view.pod)) &&
   describeContainerFailure(view.pod) === undefined;

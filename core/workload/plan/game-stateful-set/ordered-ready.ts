@@ -2,7 +2,7 @@
 import { ordinalOf } from '../../../pods/ordinals.ts';
 import { getPodCost } from '../deletion-cost.ts';
 import type { DiffLookup, PodSelection } from '../kind-planner.ts';
-import { sortEmptyFirst } from '../occupied-pods.ts';
+import { sortEmptyFirst, yieldsToEmptyPods } from '../occupied-pods.ts';
 import { isAwaitingPostUpdateHook, isDown, isOnUnreachableNode, isRestartPending, type PodView } from '../pod-view.ts';
 import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
 import { createDiffLookup, isInGracePeriodFor, isRecreated, isRestartedOrRecreated, isUpdatable } from '../updates.ts';
@@ -162,7 +162,7 @@ function chooseOneAtATime(snapshot: StatefulSetSnapshot, movable: PodView[]): Po
     .filter(({ isBeyondPartition }) => isBeyondPartition)
     .every((slot) => isSettled(snapshot, slot) || oldPods.has(slot.view!));
   const isComplete = countOmittedBeyondPartition(snapshot, snapshot.slots) === 0;
-  const canProceed = areSlotsSettled && isComplete && broken.length === 0 && started.length === 0;
+  const canProceed = areSlotsSettled && isComplete && broken.every(yieldsToEmptyPods) && started.length === 0;
   const chosen = [...new Set([...started, ...broken, ...next])];
-  return { chosen, now: canProceed ? next : broken };
+  return { chosen, now: canProceed ? [...new Set([...next, ...broken])] : broken };
 }

@@ -17,10 +17,7 @@ const crashing = (name: string, hasHostPort = true, revision = 'r1'): Pod =>
     .notReady()
     .annotated(hasHostPort ? { [HOST_PORTS_ANNOTATION]: '{"game":7000}' } : {})
     .with(({ spec, status }) => {
-      spec.containers.push({
-        name: 'backup',
-        ports: [{ containerPort: 9100, ...(!hasHostPort && name === 'backup' && { hostPort: 9100 }) }],
-      });
+      spec.containers.push({ name: 'backup', ports: hasHostPort ? [{ containerPort: 9100, hostPort: 9100 }] : [] });
       const statuses = status!.containerStatuses!;
       statuses.push({ ...statuses[0]!, name: 'backup' });
       Object.assign(statuses.find((each) => each.name === name) ?? {}, CRASH_LOOP);
@@ -68,6 +65,17 @@ describe.each([
   it.each([true, false])('a running game is kept, silent or not, while its helper crashes (host port: %s)', (has) => {
     for (const run of [NO_ANSWER, BUSY]) expect(outcomeOf(crashing('backup', has), run)).toBe('GateWaiting');
     expect(planOf(crashing('none'), NO_ANSWER).blockers[0]?.message).toContain('which gets no answer');
+  });
+
+  it('a crashing helper that comes first is not taken for the game', () => {
+    const pod = crashing('backup', false);
+    pod.spec.containers.reverse();
+    expect(outcomeOf(pod, NO_ANSWER)).toBe('GateWaiting');
+  });
+
+  it('a Job goes on beside a poll that gets no answer', () => {
+    const run = { ...NO_ANSWER, spec: { metrics: [COUNT, { name: 'copy', provider: {} }] } };
+    expect(outcomeOf(crashing('game', true, 'r2'), run, 0)).toBe('GateWaiting');
   });
 
   it('a scale-in waits for a hook that works', () => {

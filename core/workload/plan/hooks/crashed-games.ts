@@ -1,9 +1,8 @@
 /** A game that cannot start has no players, so its hook must not hold up a revert or a fix. */
 import type { HookRun } from '../../../../crds/hook-run.ts';
 import { isTerminal } from '../../../hooks/phases.ts';
-import { findUnansweredMetric } from '../../../hooks/unanswered.ts';
+import { findUnansweredMetric, getsNoAnswers } from '../../../hooks/unanswered.ts';
 import { cannotStart, gameCannotStart } from '../../../players/game.ts';
-import { defaultContainerOf } from '../../../pods/containers.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
@@ -25,12 +24,12 @@ interface PendingHook {
 export function isHookMoot({ input, target }: PlanSnapshot, { pod, revision }: PodView, hook: PendingHook): boolean {
   const { run } = hook;
   const isUnanswered = run !== undefined && (run.status?.phase === 'Error' || findUnansweredMetric(run) !== undefined);
-  // If no port identifies the game, a hook without an answer confirms that it is the main container.
-  const isGameDown = gameCannotStart(pod, input.workload, isUnanswered ? defaultContainerOf(pod) : undefined);
+  const isGameDown = gameCannotStart(pod, input.workload, isUnanswered);
   const stopsNothing = hook.isInPlace && cannotStart(pod, getContainersToModify(pod, target, input.revisions));
   if (!isGameDown && !stopsNothing) return false;
+  if (run !== undefined && getsNoAnswers(run)) return true;
   // A plain scale-in fixes nothing, so it waits for a hook that works, such as a Job that copies the volume.
-  if (isUnanswered || revision === target) return isUnanswered;
+  if (revision === target) return false;
   return hook.isBlocked || (run !== undefined && (isTerminal(run.status?.phase) || getEndMs(run) <= input.nowMs));
 }
 

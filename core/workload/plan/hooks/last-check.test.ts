@@ -76,6 +76,31 @@ describe('with spec.players', () => {
     expect([afterGrace(WAITING), waiting()].flatMap((pod) => movesOf(pod, {}))).toEqual(['open-gate', 'mark']);
   });
 
+  it('a hook that has saved before the players left runs again', () => {
+    const withWait = (failed: number) => ({
+      hookTemplates: { drain: ordered(SAVE) },
+      hookRuns: [
+        {
+          ...EMPTY,
+          spec: { metrics: [SAVE, { ...COUNT, name: 'holdfast-players' }] },
+          status: {
+            phase: 'Successful',
+            metricResults: [{ name: 'holdfast-players', failed, measurements: [{ value: '0' }] }],
+          },
+        },
+      ],
+    });
+    const moves = [1, 0].flatMap((failed) =>
+      movesOf(aGamePod(0, 'empty', UPDATE).build(), withWait(failed), { preDeleteUpdateStrategy }),
+    );
+    expect(moves).toEqual(['mark', 'close-gate if empty']);
+  });
+
+  it("a pod keeps its hook's result in its grace period, although no other update may start", () => {
+    const allowance = { revision: 'r2', partition: 0, paused: true };
+    expect(movesOf(afterGrace(WAITING), { hookRuns: [EMPTY], allowance, nowMs: NOW - 15_000 })).toEqual([]);
+  });
+
   it('a new hook takes the place of the wait', () => {
     const observed = { hookRuns: [aCountingRun(0, 'Running')], hookTemplates: { drain: ordered(COUNT) } };
     expect([{}, { preDeleteUpdateStrategy }].map((spec) => movesOf(waiting(), observed, spec))).toEqual([[], ['mark']]);

@@ -10,7 +10,7 @@ import { getLifecycleHookType } from '../../../hooks/new-hook-run.ts';
 import { isTerminal } from '../../../hooks/phases.ts';
 import { recordedMessage } from '../../../hooks/recorded-status.ts';
 import { findUnansweredMetric } from '../../../hooks/unanswered.ts';
-import { PLAYERS_HOOK } from '../../../players/wait.ts';
+import { PLAYERS_HOOK, waitsUntilEmpty, wasOutlastedByPlayers } from '../../../players/wait.ts';
 import type { Mark } from '../../../pods/marks.ts';
 import { playerStateOf } from '../../../pods/player-state.ts';
 import { instanceIdOf } from '../../../pods/predicates.ts';
@@ -112,7 +112,7 @@ export function evaluateLifecycleHookRun(
 ): LifecycleHookStatus {
   const phase = run?.status?.phase;
   if (run === undefined) return { state: 'waiting', runMissing: true };
-  if (phase === 'Successful') return { state: 'passed' };
+  if (phase === 'Successful') return { state: wasOutlastedByPlayers(run) ? 'unmarked' : 'passed' };
   const { retriedAtMs, skippedAtMs, abortedAtMs } = getHookCommandTimes(
     snapshot.input.gates,
     pod,
@@ -164,6 +164,11 @@ export interface GuardedOperation {
   isInPlace: boolean;
 }
 
+export function lastsUntilEmpty({ input }: PlanSnapshot, purpose: MarkPurpose): boolean {
+  const template = findHookTemplate(getLifecycleHook(input.workload, getHookTypeForMark(purpose)), input.hookTemplates);
+  return purpose.kind !== 'updated' && template !== undefined && waitsUntilEmpty(template, input.workload);
+}
+
 /** Whether the hook is only the wait of `spec.players`. */
 export const onlyWaits = ({ input }: PlanSnapshot, purpose: MarkPurpose): boolean =>
   getLifecycleHook(input.workload, getHookTypeForMark(purpose)) === PLAYERS_HOOK;
@@ -211,6 +216,7 @@ export function buildMarkMove(snapshot: PlanSnapshot, view: PodView, purpose: Ma
   const hookType = getHookTypeForMark(purpose);
   const template = getLifecycleHook(snapshot.input.workload, hookType)?.templateName ?? '';
   const mark: Mark = { ...purpose, attempt: view.resourceVersion, hookRun: buildRunName(view, hookType, template) };
+  if (lastsUntilEmpty(snapshot, purpose)) mark.untilEmpty = true;
   if (onlyWaits(snapshot, purpose)) mark.onlyWaits = true;
   return { act: 'mark', ...buildMoveBase(view, reason), template, mark };
 }

@@ -5,7 +5,7 @@ import { isOnlyWaiting } from '../occupied-pods.ts';
 import { isOnUnreachableNode, isServingMidUpdate, isStuck, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import type { Move, PlanInput } from '../types.ts';
-import { areUpdatesHalted, type UpdatePlan } from '../updates.ts';
+import { areUpdatesHalted, isInGracePeriodFor, type UpdatePlan } from '../updates.ts';
 import { buildMoveBase, hasHookSucceeded } from './lifecycle-hooks.ts';
 
 /** After a workflow loses its state, it cannot tell which marks are valid until the rollout resends the allowance. */
@@ -62,7 +62,10 @@ function findStaleHookResults(snapshot: PlanSnapshot, { update, toDelete }: Plan
   if (!areUpdatesHalted(snapshot) && !snapshot.active.some(isBlocking)) return [];
   const idle = snapshot.marked.filter(({ uid, mark }) => mark.kind === 'update' && update.idle.has(uid));
   const deleting = new Set(toDelete.chosen);
-  return filterHookSucceeded(snapshot, idle).filter((view) => !deleting.has(view));
+  // Such an update is about to finish, and its last check needs the result.
+  const isFinishing = (view: PodView): boolean =>
+    snapshot.input.workload.spec.players !== undefined && isInGracePeriodFor(view, snapshot.target);
+  return filterHookSucceeded(snapshot, idle).filter((view) => !deleting.has(view) && !isFinishing(view));
 }
 
 /** Returns the pods that lose their mark although they are still chosen, each with the reason. */
