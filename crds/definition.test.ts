@@ -37,6 +37,7 @@ const STRUCTURAL_RULES: Record<string, (node: StructuralSchema) => boolean> = {
   'an object declares its fields or preserves unknown fields': (node) =>
     node.type !== 'object' ||
     preservesUnknownFields(node) ||
+    node.maxProperties === 0 ||
     (node.properties ?? node.additionalProperties) !== undefined,
   'its fields have descriptions': (node) => Object.values(node.properties ?? {}).every((field) => field.description),
   'required fields are declared': (node) => (node.required ?? []).every((name) => node.properties?.[name]),

@@ -279,6 +279,7 @@ const providerShape = z.object({
     ),
   players: z
     .object({})
+    .meta({ maxProperties: 0 })
     .optional()
     .describe(
       'Counts the people on the pod named by the `PodName` argument, as `spec.players` of its workload says. ' +

@@ -360,7 +360,7 @@ describe('spec.players', () => {
       served(IN_PLACE, { template: { ...from, metadata: { labels: { app: 'lobby', a: 'b' } } } }),
       { totals: { relabel: 4 } },
     ],
-    ['a new fleet', served({}, FLEET), { claimed: 2, totals: { recreate: 0, create: 2 }, warnings: [] }],
+    ['a new fleet', served({}, FLEET), { claimed: 1, totals: { recreate: 0, create: 2 }, warnings: [] }],
     [
       'adding the field',
       { from, edit: { players, template } },

@@ -3226,6 +3226,7 @@ spec:
                           players:
                             description: Counts the people on the pod named by the `PodName` argument, as `spec.players` of its workload says. `result` is a number. A server that does not answer is an Error.
                             type: object
+                            maxProperties: 0
                           rcon:
                             description: Sends a command to the remote console of the pod named by the `PodName` argument, in the HookRun's namespace. `result` is the trimmed output.
                             type: object
@@ -3949,6 +3950,7 @@ spec:
                           players:
                             description: Counts the people on the pod named by the `PodName` argument, as `spec.players` of its workload says. `result` is a number. A server that does not answer is an Error.
                             type: object
+                            maxProperties: 0
                           rcon:
                             description: Sends a command to the remote console of the pod named by the `PodName` argument, in the HookRun's namespace. `result` is the trimmed output.
                             type: object
