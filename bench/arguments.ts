@@ -31,6 +31,7 @@ export const PARTS = [
   'dashboard',
   'planner',
   'placement',
+  'players',
   'vm',
   'migration',
   'backup',
@@ -111,6 +112,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        dashboard  time to show pages and changes, memory; needs Chromium
                        planner    one plan of 10,000 pods                                  30 seconds
                        placement  one VM placement among 1,000 nodes                       10 seconds
+                       players    asking 5,000 servers for their players                   2 minutes
                        vm         a VM against bare qemu; needs root, else it is skipped    5 minutes
                        migration  a VM migration against bare qemu; needs root too          3 minutes
                        backup     a backup of a VM against bare restic                      3 minutes

@@ -36,6 +36,7 @@ import { formatMigrationReport } from './migration/report.ts';
 import { measurePairs } from './pairs.ts';
 import { formatPlacementTime, measurePlacement } from './placement.ts';
 import { measurePlanner } from './planner.ts';
+import { formatPlayerLoad, measurePlayers } from './players/measure.ts';
 import { measureRelease } from './release/measure.ts';
 import { formatReleaseReport } from './release/report.ts';
 import { measureReplicas } from './replicas/measure.ts';
@@ -189,6 +190,8 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
   if (planner) print(planner.map(formatPlannerTime).join('\n'));
   const placement = parts.includes('placement') ? measurePlacement() : undefined;
   if (placement) print(formatPlacementTime(placement));
+  const players = parts.includes('players') ? await measurePlayers(run.signal) : undefined;
+  if (players) print(formatPlayerLoad(players));
   return {
     speed,
     slow,
@@ -205,6 +208,7 @@ async function runParts(options: BenchArguments, run: RunOptions, print: Print):
     dashboard,
     planner,
     placement,
+    players,
     ...(await runPartsWithRealProcesses(options, run, print)),
   };
 }
