@@ -2,7 +2,7 @@
  * Dependencies injected into activities, which have no other access to the cluster, the clock or the log. workers/ and
  * tests construct them.
  */
-import { getHostPorts } from '../core/pods/host-ports.ts';
+import { getHostPorts, listNumbers } from '../core/pods/host-ports.ts';
 import { hasController } from '../core/util/ownership.ts';
 import type { GameDeployment } from '../crds/game-deployment.ts';
 import type { GameStatefulSet } from '../crds/game-stateful-set.ts';
@@ -50,7 +50,7 @@ export const ownerIndexes: Indexes = {
 export const podIndexes: NonNullable<StoreOptions<Pod>['indexes']> = {
   ...ownerIndexes,
   [NODE_INDEX]: ({ spec }) => (spec.nodeName ? [spec.nodeName] : []),
-  [HOST_PORT_INDEX]: (pod) => Object.values(getHostPorts(pod)).map(String),
+  [HOST_PORT_INDEX]: (pod) => listNumbers(getHostPorts(pod)).map(String),
 };
 
 /** For the HookTemplate and PersistentVolumeClaim stores. */

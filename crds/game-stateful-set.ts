@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { API_GROUP, GAME_STATEFUL_SET } from './api.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
-import { hostPorts } from './host-ports.ts';
+import { hostPorts, movedHostPorts } from './host-ports.ts';
 import { players } from './players.ts';
 import { count, intOrCappedPercent, isDnsLabel, isDnsLabelInCel, podsOrPercent } from './primitives.ts';
 import { withRules } from './rule.ts';
@@ -119,6 +119,7 @@ const gameStatefulSetSpecSchema = withRules(
 const gameStatefulSetStatusSchema = z.object({
   ...workloadStatusFields,
   currentReplicas: count.optional().describe('Number of active pods at `currentRevision`.'),
+  movedHostPorts,
 });
 
 export type GameStatefulSetSpec = z.infer<typeof gameStatefulSetSpecSchema>;

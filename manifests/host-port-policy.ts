@@ -1,5 +1,5 @@
 /**
- * The admission policy that compares `spec.hostPorts` with the template. Needs Kubernetes 1.30.
+ * The admission policy that compares `spec.hostPorts` and `spec.players.port` with the template. Needs Kubernetes 1.30.
  *
  * A CRD's rules see only the fields that its schema types, and need a limit on each list. Typing a container's `ports`
  * would reject stored objects, and on 1.29 a rule that runs on create cannot exempt a mistake that is already stored.
@@ -19,10 +19,18 @@ const ranges = (version: Version): string => `dyn(${version}).spec.?hostPorts.or
 const listOf = (field: string): string => `(has(${field}) && type(${field}) == list ? ${field} : [])`;
 const PORTS = listOf('container.ports');
 const isPassthrough = (range: string): string => `${range}.?passthrough.orValue(false)`;
+const companions = (range: string): string => `${range}.?with.orValue([])`;
+const isInGroup = (port: string, range: string): string =>
+  `${port}.?name.orValue("") in [${range}.name] + ${companions(range)}`;
+
+function runningContainers(version: Version): string {
+  const spec = podSpec(version);
+  return `(${spec}.containers + ${listOf(`${spec}.initContainers`)}.filter(each, each.?restartPolicy.orValue("") == "Always"))`;
+}
 
 /** Whether `number`, a port of `container`, is replaced by a host port. */
 const movesWithPassthrough = (version: Version): string =>
-  `${PORTS}.exists(sibling, sibling.containerPort == number && ${ranges(version)}.exists(other, ${isPassthrough('other')} && other.name == sibling.?name.orValue("")))`;
+  `${PORTS}.exists(sibling, sibling.containerPort == number && ${ranges(version)}.exists(other, ${isPassthrough('other')} && ${isInGroup('sibling', 'other')}))`;
 
 const anyPort = (version: Version, condition: string): string =>
   `${podSpec(version)}.containers.exists(container, ${PORTS}.exists(port, ${condition}))`;
@@ -32,12 +40,20 @@ const probedPort = (action: string): string => `probe.?${action}.?port.orValue("
 
 /** Covers the ports that the containers and sidecars declare, and those that their probes call by number. */
 function anyNumber(version: Version, condition: string): string {
-  const spec = podSpec(version);
-  const sidecars = `${listOf(`${spec}.initContainers`)}.filter(each, each.?restartPolicy.orValue("") == "Always")`;
   const probed = `[${['httpGet', 'tcpSocket', 'grpc'].map(probedPort).join(', ')}]`;
   const isDeclared = `${PORTS}.map(port, port.containerPort).exists(number, ${condition})`;
   const isProbed = `${PROBES}.exists(probe, ${probed}.exists(number, type(number) == int && ${condition}))`;
-  return `(${spec}.containers + ${sidecars}).exists(container, ${isDeclared} || ${isProbed})`;
+  return `${runningContainers(version)}.exists(container, ${isDeclared} || ${isProbed})`;
+}
+
+const missingCompanions = (version: Version): string =>
+  `${companions('range')}.filter(wanted, !${anyPort(version, 'port.?name.orValue("") == wanted')})`;
+
+/** Whether two ports of `range` are further apart than its ends. The list of one item gives the first port a name. */
+function isTooNarrow(version: Version): string {
+  const anyMember = (condition: string): string => anyPort(version, `${isInGroup('port', 'range')} && ${condition}`);
+  const isFar = anyMember('port.containerPort - lower > range.to - range.from');
+  return `has(range.with) && ${anyMember(`[port.containerPort].exists(lower, ${isFar})`)}`;
 }
 
 interface Check {
@@ -60,6 +76,18 @@ const CHECKS: Check[] = [
     isWrong: (version) => `!${anyPort(version, 'port.?name.orValue("") == range.name')}`,
     message: (path, name) =>
       `${path} + '.name: spec.template.spec.containers has no port named "' + ${name} + '". The kubelet maps no port of a sidecar.'`,
+  },
+  {
+    name: 'withoutCompanion',
+    isWrong: (version) => `size(${missingCompanions(version)}) > 0`,
+    message: (path, name) =>
+      `${path} + '.with: spec.template.spec.containers has no port named "' + string(${ranges('object')}.filter(range, range.name == ${name}).map(range, ${missingCompanions('object')})[0][0]) + '".'`,
+  },
+  {
+    name: 'tooNarrow',
+    isWrong: isTooNarrow,
+    message: (path) =>
+      `${path} + '.to: the range is too small to hold the ports in "with" at their distances in the template.'`,
   },
   {
     name: 'colliding',
@@ -86,6 +114,21 @@ function toValidation({ name, message }: Check): object {
   };
 }
 
+const playersPort = (version: Version): string => `string(dyn(${version}).spec.?players.?port.orValue(""))`;
+
+function declaresPlayersPort(version: Version): string {
+  const isWanted = `port.?name.orValue("") == variables.playersPort || string(port.containerPort) == variables.playersPort`;
+  return `${runningContainers(version)}.exists(container, ${PORTS}.exists(port, ${isWanted}))`;
+}
+
+const IS_STORED_MISTAKE = `oldObject != null && ${playersPort('oldObject')} == variables.playersPort && !${declaresPlayersPort('oldObject')}`;
+
+const PLAYERS_VALIDATION = {
+  expression: `variables.playersPort == "" || ${declaresPlayersPort('object')} || (${IS_STORED_MISTAKE})`,
+  messageExpression: `'spec.players.port: no container or sidecar of the template declares the port "' + variables.playersPort + '".'`,
+  reason: 'Invalid',
+};
+
 export const hostPortPolicyObjects = (): KubernetesObject[] =>
   policyObjects(HOST_PORT_POLICY, {
     // The expressions fail on a malformed template, which the controller reports with a better message.
@@ -100,6 +143,9 @@ export const hostPortPolicyObjects = (): KubernetesObject[] =>
         },
       ],
     },
-    variables: CHECKS.map((check) => ({ name: check.name, expression: listNewMistakes(check) })),
-    validations: CHECKS.map(toValidation),
+    variables: [
+      ...CHECKS.map((check) => ({ name: check.name, expression: listNewMistakes(check) })),
+      { name: 'playersPort', expression: playersPort('object') },
+    ],
+    validations: [...CHECKS.map(toValidation), PLAYERS_VALIDATION],
   });

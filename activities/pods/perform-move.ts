@@ -3,6 +3,7 @@
 import { isGameStatefulSet } from '../../core/kinds.ts';
 import { withAvoidedNodes } from '../../core/pods/avoided-nodes.ts';
 import { withHostPorts } from '../../core/pods/host-ports.ts';
+import { withMovedPorts } from '../../core/pods/moved-ports.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
 import { asStarting } from '../../core/pods/player-state.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
@@ -84,7 +85,7 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
   const claimFailure =
     item.claims === undefined ? undefined : await createVolumeClaims(item.claims, item.pod, { ...context, workload });
   const plain = withHostPorts(
-    withIndex(newPod(workload, revision, item.pod), item),
+    withMovedPorts(withIndex(newPod(workload, revision, item.pod), item), item.insteadOfPorts),
     item.hostPorts,
     workload.spec.hostPorts,
   );

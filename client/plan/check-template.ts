@@ -1,5 +1,6 @@
 /** Checks a new pod template as the controller does before it updates any pod. The CRDs accept most mistakes in one. */
 import { UserFacingError } from '../../core/errors.ts';
+import { findDeclaredPort } from '../../core/pods/declared-ports.ts';
 import { findHostPortProblem, withAnyHostPorts } from '../../core/pods/host-ports.ts';
 import { hotPatchConfigOf, validateHotPatch } from '../../core/pods/hot-patch/config.ts';
 import { withLoader } from '../../core/pods/hot-patch/loader-pod.ts';
@@ -22,10 +23,19 @@ const NEW_UID = 'new';
 /** The pod never runs, so it does not need the real script. */
 const LOADER = { script: 'exit' };
 
+/** A client dry run does not reach the admission policy that refuses this. */
+const findPlayersPortProblem = ({ spec: { players, template } }: GameWorkload): string | undefined =>
+  players === undefined || findDeclaredPort(template.spec, players.port) !== undefined
+    ? undefined
+    : `spec.players.port: no container or sidecar of the template declares the port "${players.port}"`;
+
 /** @throws UserFacingError if the controller would reject the template. */
 export function checkTemplate(workload: GameWorkload): void {
   const problem =
-    validateSelector(workload) ?? validateHotPatch(workload.spec.template) ?? findHostPortProblem(workload);
+    validateSelector(workload) ??
+    validateHotPatch(workload.spec.template) ??
+    findHostPortProblem(workload) ??
+    findPlayersPortProblem(workload);
   if (problem !== undefined) throw new UserFacingError(problem);
 }
 

@@ -65,6 +65,39 @@ describe('passthrough', () => {
   });
 });
 
+describe('the ports in `with`', () => {
+  const query = { name: 'query', containerPort: 7001, protocol: 'UDP' };
+  const ports = [udp, { name: 'tcp', containerPort: 7000 }, query, { containerPort: 7001 }];
+  const container = game({ ports, readinessProbe: { tcpSocket: { port: 7001 } } });
+  const range = { ...PLAYERS, with: ['tcp', 'query'] };
+  const numbers = [7042, 7042, 7043, 7043];
+  const variables = (prefix: string) =>
+    ['PLAYERS', 'TCP', 'QUERY'].map((name, index) => ({ name: `${prefix}_PORT_${name}`, value: `${numbers[index]}` }));
+
+  it('keep their distances, for both protocols', () => {
+    expect(build(container, { players: 7042 }, [{ ...range, passthrough: false }])).toMatchObject({
+      ports: ports.map((port, index) => ({ ...port, hostPort: numbers[index] })),
+      env: variables('HOST'),
+    });
+  });
+
+  it('follow passthrough', () => {
+    expect(findHostPortProblem(workloadOf({ containers: [container] }, [range]))).toBeUndefined();
+    expect(build(container, { players: 7042 }, [range])).toMatchObject({
+      ports: numbers.map((port) => ({ containerPort: port, hostPort: port })),
+      env: [...variables('HOST'), ...variables('CONTAINER')],
+      readinessProbe: { tcpSocket: { port: 7043 } },
+    });
+  });
+
+  it.each([
+    [{ with: ['typo'] }, 'spec.hostPorts[0].with'],
+    [{ to: 7000 }, 'spec.hostPorts[0].to: the range must reach 7001'],
+  ])('are refused with %j', (changes, text) => {
+    expect(findHostPortProblem(workloadOf({ containers: [container] }, [{ ...range, ...changes }]))).toContain(text);
+  });
+});
+
 describe('findHostPortProblem', () => {
   const other = { containerPort: 7050 };
   const voice = { name: 'voice', containerPort: 9000 };

@@ -4,6 +4,7 @@ import type { HostPortRange } from '../../crds/host-ports.ts';
 import type { Container, Node, NodeAddress, Pod, PodSpec } from '../../crds/kubernetes.ts';
 import { fieldsOf, isFields } from '../util/plain-json.ts';
 import { isSidecar, runningContainers } from './containers.ts';
+import { PortGroup, portNamesOf } from './port-group.ts';
 import { listProbedPorts, mapProbedPorts } from './probed-ports.ts';
 
 /** On a pod: its `HostPorts` as JSON, set at creation. */
@@ -45,15 +46,28 @@ export function findHostPortProblem({ spec: { hostPorts = [], template } }: Game
   // 0.4.0 accepted a sidecar's port. A workload that players reach at another port must keep getting pods.
   if (hostPorts.every(({ name }) => findPort(spec.containers, name) === undefined))
     return `spec.hostPorts[0].name: "${first.name}" is a port of a sidecar, and the kubelet maps only the ports of spec.template.spec.containers`;
-  return findPassthroughCollision(spec, hostPorts);
+  const problems = hostPorts.flatMap((range, at) => findGroupProblem(spec, range, `spec.hostPorts[${at}]`) ?? []);
+  return problems[0] ?? findPassthroughCollision(spec, hostPorts);
 }
+
+function findGroupProblem(spec: PodSpec, range: HostPortRange, path: string): string | undefined {
+  const missing = range.with?.find((name) => findPort(spec.containers, name) === undefined);
+  if (missing !== undefined) return `${path}.with: spec.template.spec.containers has no port named "${missing}"`;
+  const end = range.from + new PortGroup(range, spec).width - 1;
+  return end > range.to
+    ? `${path}.to: the range must reach ${end} to hold the ports in "with" at their distances`
+    : undefined;
+}
+
+const listPassedNames = (ranges: HostPortRange[]): string[] =>
+  ranges.filter(({ passthrough }) => passthrough).flatMap(portNamesOf);
 
 /** The containers of a pod share their ports, so the pod that gets such a number could not listen on it. */
 function findPassthroughCollision(spec: PodSpec, ranges: HostPortRange[]): string | undefined {
   if (!ranges.some(({ passthrough }) => passthrough)) return undefined;
   // No range includes 0.
-  const moved = Object.fromEntries(ranges.flatMap(({ name, passthrough }) => (passthrough ? [[name, 0]] : [])));
-  const names = ranges.map(({ name }) => name);
+  const moved = Object.fromEntries(listPassedNames(ranges).map((name) => [name, 0]));
+  const names = ranges.flatMap(portNamesOf);
   const fixed = runningContainers(spec)
     .map((container) => renumber(container, moved, names))
     .flatMap((each) => [...objectsOf(each.ports).map(({ containerPort }) => containerPort), ...listProbedPorts(each)])
@@ -117,9 +131,15 @@ function assignToContainer(container: Container, numbers: HostPorts, passed: Hos
 /** Skips the names that the pod lacks, because the stable revision may be older than the port. */
 export function withHostPorts(pod: Pod, chosen: HostPorts = {}, ranges: HostPortRange[] = []): Pod {
   const containers = runningContainers(pod.spec);
-  const numbers = Object.entries(chosen).filter(([name]) => findPort(containers, name) !== undefined);
+  // The pod's own distances count, because outage mode can change its revision after the plan.
+  const grouped = ranges
+    .filter(({ name }) => Object.hasOwn(chosen, name))
+    .flatMap((range) => new PortGroup(range, pod.spec).portsAt(chosen[range.name]!));
+  const numbers = Object.entries({ ...chosen, ...Object.fromEntries(grouped) }).filter(
+    ([name]) => findPort(containers, name) !== undefined,
+  );
   if (numbers.length === 0) return pod;
-  const passed = numbers.filter(([port]) => ranges.some(({ name, passthrough }) => name === port && passthrough));
+  const passed = numbers.filter(([port]) => listPassedNames(ranges).includes(port));
   const replaced = passed.map(([name]) => [name, findPort(containers, name)?.containerPort]);
   const annotations = {
     ...pod.metadata.annotations,
@@ -134,7 +154,11 @@ export function withHostPorts(pod: Pod, chosen: HostPorts = {}, ranges: HostPort
 
 /** For a dry run, in which a policy that forbids host ports must show. */
 export const withAnyHostPorts = (pod: Pod, { spec: { hostPorts = [] } }: GameWorkload): Pod =>
-  withHostPorts(pod, Object.fromEntries(hostPorts.map(({ name, from }) => [name, from])), hostPorts);
+  withHostPorts(
+    pod,
+    Object.fromEntries(hostPorts.map((range) => [range.name, new PortGroup(range, pod.spec).first])),
+    hostPorts,
+  );
 
 /** Undoes in `spec` what `withHostPorts` did to the pod, for a comparison with a template. */
 export function withoutHostPorts(spec: PodSpec, pod: Pod): PodSpec {
@@ -162,13 +186,16 @@ function parseAnnotation({ metadata }: Pod, key: string): Item {
   }
 }
 
-const readNumbers = (pod: Pod, key: string): HostPorts =>
+export const readNumbers = (pod: Pod, key: string): HostPorts =>
   Object.fromEntries(
     Object.entries(parseAnnotation(pod, key)).filter(([, number]) => Number.isInteger(number)),
   ) as HostPorts;
 
 /** Empty if the pod has none, or if the annotation is malformed. */
 export const getHostPorts = (pod: Pod): HostPorts => readNumbers(pod, HOST_PORTS_ANNOTATION);
+
+/** A number that two protocols share counts once. */
+export const listNumbers = (ports: HostPorts): number[] => [...new Set(Object.values(ports))];
 
 /** The value of `ADDRESS_ANNOTATION` that the pod should have. Undefined without host ports. */
 export function formatAddress(pod: Pod, node: Node): string | undefined {

@@ -51,6 +51,8 @@ function classify(move: Move, moved: MovedPod): PodChange | undefined {
   const { view, diff } = moved;
   switch (move.act) {
     case 'delete':
+      if (move.cause === 'stuck' && !view.isScheduled && !moved.isScalingIn)
+        return { action: 'recreate', reason: move.reason };
       return move.cause === 'update' ? explainRecreation(moved) : explainDeletion(move.reason, moved);
     case 'close-gate':
     case 'patch-images':

@@ -107,7 +107,8 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
 
 /** Records the template as the controller would. Pods that are ending already are left out. */
 function buildInput({ live, applied, nodes, nowMs, ...state }: GameWorkloadState): Input {
-  const workload = restoreBarePauses({ ...applied, status: undefined } as GameWorkload);
+  const movedHostPorts = live && isGameStatefulSet(live) ? live.status?.movedHostPorts : undefined;
+  const workload = restoreBarePauses({ ...applied, status: movedHostPorts && { movedHostPorts } } as GameWorkload);
   const { template } = workload.spec;
   const recorded = state.controllerRevisions;
   const equal = findEqualRevision(toRevisions(recorded), template, getReferencedRevisionNames(live?.status));

@@ -11,8 +11,9 @@ spec:
   progressDeadlineSeconds: 900
   hostPorts:
     - name: game
-      from: 8000 # world-N gets port 8000 + N of its node
+      from: 8000 # world-N gets port 8000 + 2N of its node
       to: 8099
+      with: [query] # gets the next number, as in the template
       passthrough: false # if true, the server must listen on that number, which is in CONTAINER_PORT_GAME
   selector:
     matchLabels: { app: world }
@@ -45,6 +46,7 @@ spec:
           image: example/world:1
           ports:
             - { name: game, containerPort: 7777, protocol: UDP }
+            - { name: query, containerPort: 7778, protocol: UDP }
           volumeMounts:
             - { name: saves, mountPath: /saves }
   volumeClaimTemplates:

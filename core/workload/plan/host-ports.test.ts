@@ -47,6 +47,17 @@ describe('the host ports of new pods', () => {
     expect(numbers(plan({ spec: specOf(1), findOtherPortUsers }))).toEqual([7002]);
   });
 
+  it('avoid a place of which only a port in `with` is taken', () => {
+    const result = plan({
+      spec: { ...specOf(2), hostPorts: [{ name: 'game-udp', from: 7000, to: 8082, with: ['admin'] }] },
+      revisions: [{ name: 'r2', number: 2, template }],
+      stableRevision: 'r2',
+      findOtherPortUsers: (port) => (port === 8081 ? [holding(port).build()] : []),
+    });
+    expect(numbers(result)).toEqual([7000, 7002]);
+    expect(result.moves).toContainEqual(expect.objectContaining({ hostPorts: { 'game-udp': 7002, admin: 8082 } }));
+  });
+
   it('stay the same in a retry', () => {
     const issued = [{ pod: 'lobby-x', revision: 'r2', hostPorts: { 'game-udp': 9 } }];
     const unresolved = [{ act: 'create', pod: 'lobby-x', outcome: 'unknown' } as const];
@@ -102,6 +113,11 @@ describe('an unschedulable pod', () => {
       nowMs: NOW + 200_000,
     });
     expect(result).toMatchObject({ moves: [], lookAgainAtMs: NOW + 300_000 });
+  });
+
+  it('follows a corrected range without waiting for the next round', () => {
+    const result = plan({ ...SETTLED, ...afterFailures('r2', 20), spec: specOf(1), pods: [waitingFor(6000)] });
+    expect(result.moves).toMatchObject([{ act: 'delete' }]);
   });
 
   it('leaves some numbers in use after a full cluster has refused them all', () => {

@@ -1,52 +1,31 @@
 /**
- * Chooses the host ports of new pods. Nothing is stored: numbers repeat across nodes, and the scheduler keeps two pods
+ * Chooses the host ports of new pods. Nothing is reserved: numbers repeat across nodes, and the scheduler keeps two pods
  * with the same number apart.
  */
 import type { GameWorkload } from '../../../crds/game-workload.ts';
-import type { HostPortRange } from '../../../crds/host-ports.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
 import { findHostPortProblem, getHostPorts, type HostPorts } from '../../pods/host-ports.ts';
-import { ordinalOf } from '../../pods/ordinals.ts';
-import { conditionOf, isScheduled, isTerminal } from '../../pods/predicates.ts';
+import { PortGroup, portNamesOf } from '../../pods/port-group.ts';
+import { conditionOf } from '../../pods/predicates.ts';
 import { fnv32 } from '../../util/hash.ts';
+import { OrdinalPorts } from './ordinal-ports.ts';
 import type { PodView } from './pod-view.ts';
+import { nodesOf, PortUsage } from './port-usage.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move, PlanInput } from './types.ts';
 
-type Input = PlanInput<GameWorkload>;
-
-/** Who has each number. Ranges of different workloads often overlap, so their pods count too. */
-class PortUsage {
-  readonly #input: Input;
-  readonly #own: ReadonlyMap<number, { port: number; pod?: Pod }[]>;
-
-  constructor(input: Input) {
-    this.#input = input;
-    const users = [
-      ...[...input.pods, ...(input.unselected ?? [])].flatMap((pod) =>
-        Object.values(getHostPorts(pod)).map((port) => ({ port, pod })),
-      ),
-      ...input.issued.flatMap(({ hostPorts = {} }) => Object.values(hostPorts).map((port) => ({ port }))),
-    ];
-    this.#own = Map.groupBy(users, ({ port }) => port);
-  }
-
-  count(port: number): number {
-    return this.countOwn(port) + (this.#input.findOtherPortUsers?.(port).length ?? 0);
-  }
-
-  /** A lower bound on `count` that is much cheaper. */
-  countOwn(port: number): number {
-    return (this.#own.get(port)?.length ?? 0) + (this.#input.omitted?.ports.count(port) ?? 0);
-  }
-
-  /** The nodes on which the number is taken. */
-  nodesOf(port: number): ReadonlySet<string | undefined> {
-    const own = (this.#own.get(port) ?? []).flatMap(({ pod }) => pod ?? []);
-    const pods = [...own, ...(this.#input.findOtherPortUsers?.(port) ?? [])];
-    return new Set(pods.filter((pod) => isScheduled(pod) && !isTerminal(pod)).map(({ spec }) => spec.nodeName));
-  }
+/** Finds the groups of a revision. Revisions with the same distances share them, and so share the choice of places. */
+export function createGroupLookup({ input, revisions }: PlanSnapshot): (revision: string) => PortGroup[] {
+  const { hostPorts = [], template } = input.workload.spec;
+  const known = new Map<string, PortGroup>();
+  return (revision) =>
+    hostPorts.map((range) => {
+      const group = new PortGroup(range, (revisions.get(revision)?.template ?? template).spec);
+      const key = group.distances.join();
+      if (!known.has(key)) known.set(key, group);
+      return known.get(key)!;
+    });
 }
 
 interface Refusals {
@@ -59,61 +38,61 @@ interface Refusals {
  * A refusal may only mean that the cluster was full, and the workload may not use all nodes yet. So once all other numbers
  * seem taken, the later rounds try those and the refused ones in turn.
  */
-function findRefusals({ from, to }: HostPortRange, { startFailures, input }: PlanSnapshot): Refusals {
-  const refused = startFailures.ports.map(({ port }) => port).filter((port) => from <= port && port <= to);
+function findRefusals(group: PortGroup, { startFailures, input }: PlanSnapshot): Refusals {
+  const refused = startFailures.ports.map(({ port }) => port).filter((port) => group.hasPlace(port));
   const triesTaken = startFailures.streaks.some(({ rounds }) => rounds > 1 && rounds % 2 === 1);
   return {
-    numbers: new Set(refused.length > to - from ? refused.slice(Math.ceil(refused.length / 2)) : refused),
+    numbers: new Set(refused.length >= group.size ? refused.slice(Math.ceil(refused.length / 2)) : refused),
     untilUsers: triesTaken ? Number.POSITIVE_INFINITY : Math.max(1, Object.keys(input.nodes).length),
   };
 }
 
 /**
- * Yields the least used numbers without end. It starts anywhere in the range, so that a new match is unlikely to get the
+ * Yields the least used places without end. It starts anywhere in the range, so that a new match is unlikely to get the
  * late packets of one that has just ended.
  */
-function* leastUsed(
-  range: HostPortRange,
-  usage: PortUsage,
-  seed: string,
-  refusals: Refusals,
-): Generator<number, never> {
-  const size = range.to - range.from + 1;
+function* leastUsed(group: PortGroup, usage: PortUsage, seed: string, refusals: Refusals): Generator<number, never> {
+  const { size } = group;
   const start = fnv32(seed) % size;
   const counts = new Map<number, number>();
   for (let level = 0; ; level += 1) {
-    if (level === refusals.untilUsers) yield* [...refusals.numbers].filter((port) => usage.count(port) < level);
+    if (level === refusals.untilUsers)
+      yield* [...refusals.numbers].filter((port) => usage.count(group.numbersAt(port)) < level);
     for (let step = 0; step < size; step += 1) {
-      const port = range.from + ((start + step) % size);
+      const port = group.placeAt(start + step);
       if (usage.countOwn(port) > level || (level < refusals.untilUsers && refusals.numbers.has(port))) continue;
-      if (!counts.has(port)) counts.set(port, usage.count(port));
+      if (!counts.has(port)) counts.set(port, usage.count(group.numbersAt(port)));
       if (counts.get(port)! <= level) yield port;
     }
   }
 }
 
-function createChooser(snapshot: PlanSnapshot, ranges: HostPortRange[]): (pod: string) => HostPorts {
-  const { input } = snapshot;
-  const { workload, seed } = input;
+function createChooser(snapshot: PlanSnapshot): (groups: PortGroup[], pod: string) => { hostPorts: HostPorts } {
+  const { workload, seed } = snapshot.input;
   if (isGameStatefulSet(workload)) {
-    const numberOf = ({ from, to }: HostPortRange, pod: string): number =>
-      from + ((ordinalOf(workload.metadata.name, pod) ?? 0) % (to - from + 1));
-    return (pod) => Object.fromEntries(ranges.map((range) => [range.name, numberOf(range, pod)]));
+    const ordinals = new OrdinalPorts(snapshot, workload);
+    return (groups, pod) => ordinals.choose(groups, pod);
   }
-  const usage = new PortUsage(input);
-  const sources = ranges.map(
-    (range) => [range.name, leastUsed(range, usage, seed, findRefusals(range, snapshot))] as const,
-  );
-  return () => Object.fromEntries(sources.map(([name, numbers]) => [name, numbers.next().value]));
+  const usage = new PortUsage(snapshot.input);
+  const sources = new Map<PortGroup, Generator<number, never>>();
+  const takePlace = (group: PortGroup): number => {
+    if (!sources.has(group)) {
+      // Revisions with different distances do not see each other's choices, so they start apart.
+      const ownSeed = `${seed}${group.distances.slice(1).join()}`;
+      sources.set(group, leastUsed(group, usage, ownSeed, findRefusals(group, snapshot)));
+    }
+    return sources.get(group)!.next().value;
+  };
+  return (groups) => ({ hostPorts: Object.fromEntries(groups.flatMap((group) => group.portsAt(takePlace(group)))) });
 }
 
 /** A retried create keeps its numbers, because its first attempt may still be committed. */
 export function addHostPorts(snapshot: PlanSnapshot, moves: Move[]): Move[] {
   const { hostPorts: ranges = [] } = snapshot.input.workload.spec;
   if (ranges.length === 0 || !moves.some(({ act }) => act === 'create')) return moves;
-  const choose = createChooser(snapshot, ranges);
+  const [choose, groupsOf] = [createChooser(snapshot), createGroupLookup(snapshot)];
   return moves.map((move) =>
-    move.act !== 'create' || move.hostPorts ? move : { ...move, hostPorts: choose(move.pod) },
+    move.act !== 'create' || move.hostPorts ? move : { ...move, ...choose(groupsOf(move.revision), move.pod) },
   );
 }
 
@@ -137,6 +116,14 @@ export const findUnschedulable = ({ unavailable, input }: PlanSnapshot): PodView
     ? []
     : unavailable.filter(({ pod }) => conditionOf(pod, 'PodScheduled')?.reason === 'Unschedulable');
 
+/** The first by name, so that the message does not depend on the order of a cache. */
+const nameHolder = (holders: Pod[], waiting: Pod): string =>
+  holders
+    .map(({ metadata: { namespace, name } }) =>
+      namespace === waiting.metadata.namespace ? name : `${namespace}/${name}`,
+    )
+    .sort()[0]!;
+
 /** Reports the unschedulable pods that lack a port on every node that has a pod of the workload. */
 export function getHostPortBlockers(snapshot: PlanSnapshot): Blocker[] {
   const waiting = findUnschedulable(snapshot);
@@ -144,14 +131,15 @@ export function getHostPortBlockers(snapshot: PlanSnapshot): Blocker[] {
   const usage = new PortUsage(snapshot.input);
   const nodes = Object.keys(snapshot.input.nodes);
   const isTaken = ([, port]: [string, number]): boolean => {
-    const taken = usage.nodesOf(port);
+    const taken = nodesOf(usage.findHolders([port]));
     return taken.size > 0 && nodes.every((node) => taken.has(node));
   };
   return waiting.flatMap(({ name, pod }): Blocker[] => {
-    const [portName, port] = Object.entries(getHostPorts(pod)).find(isTaken) ?? [];
+    const [portName = '', port] = Object.entries(getHostPorts(pod)).find(isTaken) ?? [];
     if (port === undefined) return [];
-    const problem = `Pod ${name} cannot be scheduled, and its host port ${port} is taken on every node that the workload uses`;
-    const message = `${problem}: widen the range "${portName}" in spec.hostPorts, or add nodes.`;
+    const range = snapshot.input.workload.spec.hostPorts?.find((each) => portNamesOf(each).includes(portName));
+    const problem = `Pod ${name} cannot be scheduled, and pod ${nameHolder(usage.findHolders([port]), pod)} has its host port ${port}`;
+    const message = `${problem}: change "from" or raise "to" of the range "${range?.name ?? portName}" in spec.hostPorts, or add nodes.`;
     return [{ reason: 'HostPortUnavailable', message, pod: name }];
   });
 }

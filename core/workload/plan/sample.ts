@@ -6,7 +6,7 @@
 import { claimedAtMs } from '../../claims/claim.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
 import { readAttention } from '../../outcome/attention.ts';
-import { getHostPorts } from '../../pods/host-ports.ts';
+import { getHostPorts, listNumbers } from '../../pods/host-ports.ts';
 import { ordinalOf } from '../../pods/ordinals.ts';
 import { getPodIndex, isUnnumbered } from '../../pods/pod-index.ts';
 import { getBatchLimit } from './create-batch.ts';
@@ -102,7 +102,7 @@ const toOmittedPod = (
   name,
   ordinal: isGameStatefulSet(workload) ? ordinalOf(workload.metadata.name, name) : undefined,
   index: getPodIndex(pod),
-  ports: Object.values(getHostPorts(pod)),
+  ports: listNumbers(getHostPorts(pod)),
   node: pod.spec.nodeName ?? '',
   zone: nodes[pod.spec.nodeName ?? '']?.zone ?? '',
   startedAtMs: Math.max(createdAtMs, claimedAtMs(pod)),

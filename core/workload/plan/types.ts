@@ -47,8 +47,14 @@ interface PodItem {
  * One planned write to one pod. `spends: true` identifies a disruptive move, the only kind that lowers availability.
  */
 export type Move =
-  /** `claims` lists the missing PersistentVolumeClaims to create before the pod. */
-  | ({ act: 'create'; reason: string; claims?: string[]; avoidedNodes?: string[] } & IssuedPod)
+  /** `claims` lists the missing PersistentVolumeClaims to create before the pod. For `insteadOfPorts`, see ordinal-ports.ts. */
+  | ({
+      act: 'create';
+      reason: string;
+      claims?: string[];
+      avoidedNodes?: string[];
+      insteadOfPorts?: HostPorts;
+    } & IssuedPod)
   /**
    * `spends` is false if the pod is not serving. `force` uses grace period 0 and does not wait for the kubelet. `cause`
    * is absent for scale-in, `update` for a recreation, `failed` for a pod that has ended, `stuck` for one that does not

@@ -7,6 +7,7 @@ import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
 import { listImages } from '../../pods/images.ts';
+import { listMovedPorts } from '../../pods/moved-ports.ts';
 import { isActive } from '../../pods/predicates.ts';
 import { toReleaseStatus } from '../../rollout/release-gate.ts';
 import { hashSteps, stepsOf } from '../../rollout/steps-hash.ts';
@@ -44,7 +45,7 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
   const status = omitEmptyFields({
     observedGeneration: generation,
     ...countsOf(input),
-    ...statefulSetCountsOf(input),
+    ...statefulSetFieldsOf(input),
     images: listImages(input.planInput.pods.filter(isActive)),
     moving: input.moving,
     updateStrategy: strategyOf(input),
@@ -84,10 +85,13 @@ function countsOf({ plan: { counts } }: StatusInput): GameWorkloadStatus {
   };
 }
 
-/** Only a GameStatefulSet has `currentReplicas`. */
-function statefulSetCountsOf({ planInput, plan: { counts } }: StatusInput): GameStatefulSetStatus {
+/** Only a GameStatefulSet has these fields. */
+function statefulSetFieldsOf({ planInput, plan: { counts } }: StatusInput): GameStatefulSetStatus {
   if (!isGameStatefulSet(planInput.workload)) return {};
-  return { currentReplicas: counts.perRevision[planInput.stableRevision] ?? 0 };
+  return {
+    currentReplicas: counts.perRevision[planInput.stableRevision] ?? 0,
+    movedHostPorts: listMovedPorts(planInput.workload, planInput.pods),
+  };
 }
 
 function strategyOf({ planInput, plan: { resolved } }: StatusInput): GameWorkloadStatus['updateStrategy'] {

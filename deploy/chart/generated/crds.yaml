@@ -298,7 +298,7 @@ spec:
                       maximum: 2147483647
                       format: int32
                 hostPorts:
-                  description: Container ports that get a port of their node. Each new pod gets a number from the range, as `hostPort` and in the variable `HOST_PORT_<NAME>`. The annotation `holdfast.dev/address` has the numbers and the addresses of the node. A change affects only new pods. Cannot be used with `hostNetwork`.
+                  description: Container ports that get a port of their node. Each new pod gets a number from the range, as `hostPort` and in the variable `HOST_PORT_<NAME>`. The annotation `holdfast.dev/address` has the numbers and the addresses of the node. A change affects no pod that has a node. Cannot be used with `hostNetwork`.
                   maxItems: 16
                   type: array
                   x-kubernetes-list-type: map
@@ -306,7 +306,10 @@ spec:
                     - name
                   x-kubernetes-validations:
                     - rule: self.all(a, self.all(b, a.name == b.name || a.to < b.from || b.to < a.from))
-                      message: The ranges must not overlap.
+                      message: The ranges must not overlap. To keep ports at a fixed distance, give one a range and list the others in its field "with".
+                      reason: FieldValueInvalid
+                    - rule: self.all(a, !has(a.with) || a.with.all(port, self.all(b, b.name != port && (a.name == b.name || !has(b.with) || !(port in b.with)))))
+                      message: A port in "with" cannot have a range of its own, or be in "with" of another range.
                       reason: FieldValueInvalid
                   items:
                     type: object
@@ -341,6 +344,18 @@ spec:
                         minimum: 1
                         maximum: 65535
                         format: int32
+                      with:
+                        description: Names of further ports that get their numbers from this range. Each keeps the distance from the port `name` that its `containerPort` has in the template. `passthrough` applies to them too.
+                        maxItems: 8
+                        type: array
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                              message: The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.
+                              reason: FieldValueInvalid
                       passthrough:
                         description: If true, the pod's number also replaces the `containerPort`, in the container's probes too. The server must listen on the number in the variable `CONTAINER_PORT_<NAME>`. The range must not include another port of the pod. Defaults to false.
                         type: boolean
@@ -1560,7 +1575,7 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                   x-kubernetes-preserve-unknown-fields: true
                 hostPorts:
-                  description: Container ports that get a port of their node. Each new pod gets a number from the range, as `hostPort` and in the variable `HOST_PORT_<NAME>`. The annotation `holdfast.dev/address` has the numbers and the addresses of the node. A change affects only new pods. Cannot be used with `hostNetwork`.
+                  description: Container ports that get a port of their node. Each new pod gets a number from the range, as `hostPort` and in the variable `HOST_PORT_<NAME>`. The annotation `holdfast.dev/address` has the numbers and the addresses of the node. A change affects no pod that has a node. Cannot be used with `hostNetwork`.
                   maxItems: 16
                   type: array
                   x-kubernetes-list-type: map
@@ -1568,7 +1583,10 @@ spec:
                     - name
                   x-kubernetes-validations:
                     - rule: self.all(a, self.all(b, a.name == b.name || a.to < b.from || b.to < a.from))
-                      message: The ranges must not overlap.
+                      message: The ranges must not overlap. To keep ports at a fixed distance, give one a range and list the others in its field "with".
+                      reason: FieldValueInvalid
+                    - rule: self.all(a, !has(a.with) || a.with.all(port, self.all(b, b.name != port && (a.name == b.name || !has(b.with) || !(port in b.with)))))
+                      message: A port in "with" cannot have a range of its own, or be in "with" of another range.
                       reason: FieldValueInvalid
                   items:
                     type: object
@@ -1603,6 +1621,18 @@ spec:
                         minimum: 1
                         maximum: 65535
                         format: int32
+                      with:
+                        description: Names of further ports that get their numbers from this range. Each keeps the distance from the port `name` that its `containerPort` has in the template. `passthrough` applies to them too.
+                        maxItems: 8
+                        type: array
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                              message: The name must contain only lower case letters, digits and -, and must start and end with a letter or digit.
+                              reason: FieldValueInvalid
                       passthrough:
                         description: If true, the pod's number also replaces the `containerPort`, in the container's probes too. The server must listen on the number in the variable `CONTAINER_PORT_<NAME>`. The range must not include another port of the pod. Defaults to false.
                         type: boolean
@@ -2591,6 +2621,39 @@ spec:
                   minimum: 0
                   maximum: 2147483647
                   format: int32
+                movedHostPorts:
+                  description: The pods that got another host port because that of their ordinal was taken. A pod's replacement gets it too.
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - pod
+                      - name
+                      - port
+                      - insteadOf
+                    properties:
+                      pod:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        description: Name of the pod.
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        description: Name of the range in `spec.hostPorts`.
+                      port:
+                        type: integer
+                        description: The number that the pod has.
+                        minimum: 1
+                        maximum: 65535
+                        format: int32
+                      insteadOf:
+                        type: integer
+                        description: The number of its ordinal. The entry has no effect once the range gives another one.
+                        minimum: 1
+                        maximum: 65535
+                        format: int32
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

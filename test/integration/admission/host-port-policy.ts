@@ -15,6 +15,8 @@ const range = { name: 'players', from: 7000, to: 7099 };
 const voiceRange = { name: 'voice', from: 7100, to: 7199 };
 const passed = { ...range, passthrough: true };
 const helper = { name: 'helper', image: 'helper:1' };
+const paired = { ...range, with: ['voice'] };
+const asking = (port: string | number) => ({ 'spec.players': { protocol: 'A2S', port } });
 const manyPorts = Array.from({ length: 1000 }, (_, index) => ({ containerPort: 10_000 + index }));
 
 const REFUSED: [string, Changes, string][] = [
@@ -55,6 +57,23 @@ const REFUSED: [string, Changes, string][] = [
     { [RANGES]: [passed], [`${POD}.containers[1]`]: { ...helper, ports: [{ containerPort: 7000 }] } },
     `${RANGES}[0]: with passthrough`,
   ],
+  [
+    'an unknown name in `with`',
+    { [RANGES]: [paired] },
+    `${RANGES}[0].with: ${POD}.containers has no port named "voice"`,
+  ],
+  [
+    'a range too small for `with`',
+    { [RANGES]: [{ ...paired, to: 7000 }], [PORTS]: [players, voice] },
+    `${RANGES}[0].to`,
+  ],
+  ['players at an unknown name', { ...asking('query'), [RANGES]: undefined }, 'spec.players.port: no container'],
+  ['players at an unknown number', asking(7001), 'declares the port "7001"'],
+  [
+    'players in an init container',
+    { ...asking('voice'), [`${POD}.initContainers`]: [{ ...helper, ports: [voice] }] },
+    'spec.players.port: no container',
+  ],
 ];
 
 const ACCEPTED: [string, Changes][] = [
@@ -69,6 +88,15 @@ const ACCEPTED: [string, Changes][] = [
   [
     'a probe of the port with passthrough',
     { [RANGES]: [passed], [`${POD}.containers[0].readinessProbe`]: { tcpSocket: { port: 7000 } } },
+  ],
+  [
+    'passthrough in a range that just holds `with`',
+    { [RANGES]: [{ ...passed, ...paired, to: 7001 }], [PORTS]: [players, voice] },
+  ],
+  ['players at a number', asking(7000)],
+  [
+    'players in a sidecar',
+    { ...asking('voice'), [`${POD}.initContainers`]: [{ ...helper, restartPolicy: 'Always', ports: [voice] }] },
   ],
   ['a thousand ports', { [RANGES]: [passed], [PORTS]: [...manyPorts, players] }],
   ['a port without a number, which the controller reports', { [RANGES]: [passed], [PORTS]: [{ name: 'players' }] }],

@@ -38,7 +38,24 @@ const hostPorts: InvalidCase[] = [makeGameDeployment, makeGameStatefulSet].flatM
     ports('host port 0', [range('a', 0, 9)], `${PORTS}[0].from`),
     ports('host port 65536', [range('a', 1, 65_536)], `${PORTS}[0].to`),
     ports('a reversed port range', [range('a', 9, 8)], `${PORTS}[0].to`, 'less than from'),
-    ports('port ranges that share a number', [range('a', 1, 5), range('b', 5, 9)], PORTS, 'overlap'),
+    ports(
+      'port ranges that share a number',
+      [range('a', 1, 5), range('b', 5, 9)],
+      PORTS,
+      'must not overlap. To keep ports',
+    ),
+    ports(
+      'a range for a port in `with`',
+      [{ ...range('a', 1, 4), with: ['b'] }, range('b', 5, 9)],
+      PORTS,
+      'of its own',
+    ),
+    ports(
+      'a port in `with` of two ranges',
+      [range('a', 1, 4), range('b', 5, 9)].map((each) => ({ ...each, with: ['c'] })),
+      PORTS,
+      'another range',
+    ),
     ports('two port ranges of one name', [range('a', 1, 4), range('a', 5, 9)], `${PORTS}[1]`),
   ];
 });

@@ -16,6 +16,7 @@ const EXAMPLES = readExamples();
 
 /** Fields that no example uses, with the reason. */
 const EXCEPTIONS: Readonly<Record<string, string>> = {
+  'GameDeployment.spec.hostPorts[].with': 'examples/world shows the same field of a GameStatefulSet',
   'GameDeployment.spec.hostPorts[].passthrough': 'examples/world shows the same field of a GameStatefulSet',
   'GameDeployment.spec.players.path': 'only for HTTP, which the game in examples/ddnet does not speak',
   'GameDeployment.spec.players.jsonPath': 'only for HTTP, like path',

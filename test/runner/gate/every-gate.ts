@@ -11,6 +11,7 @@ const MAIN_PATHS = [
   'e2e/vm/migration/faults',
   'integration/argocd/claims',
   'integration/bcs-migration/migration',
+  'integration/claims/host-ports',
   'integration/cli/audit',
   'integration/cli/change-causes.shared',
   'integration/compute-node/audit',

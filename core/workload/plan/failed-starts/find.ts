@@ -2,20 +2,22 @@ import { findExitedContainers } from '../../../claims/exit.ts';
 import { isGameStatefulSet } from '../../../kinds.ts';
 import { describeFailedPods, examinePod, FAILING_AFTER_MS, STARTING_AFTER_MS } from '../../../outcome/pod-trouble.ts';
 import { mayHaveVisitors } from '../../../players/game.ts';
-import { getHostPorts } from '../../../pods/host-ports.ts';
 import { conditionOf } from '../../../pods/predicates.ts';
 import { parseTimestampMs } from '../../../util/timestamps.ts';
-import { findUnschedulable } from '../host-ports.ts';
 import { isAvailableOrClaimed, type PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
 import { getMinServiceMs } from './history.ts';
+import { findRefusedPods } from './refused-ports.ts';
 import type { Failure } from './types.ts';
 
 /** A replica that is not expected to become available, although another pod in its place might. */
 export interface FailedStart extends Failure {
   view: PodView;
-  /** An `ended` pod never runs again. The scheduler keeps trying an `unschedulable` one, and the kubelet a `stuck` one. */
-  state: 'ended' | 'unschedulable' | 'stuck';
+  /**
+   * An `ended` pod never runs again. The scheduler keeps trying an `unschedulable` one, and the kubelet a `stuck` one.
+   * A `misnumbered` one is unschedulable with a host port that its replacement will not get.
+   */
+  state: 'ended' | 'unschedulable' | 'misnumbered' | 'stuck';
   /** How long the pod itself gets, unless its place is due for another revision. */
   patienceEndsMs: number;
 }
@@ -40,23 +42,11 @@ const toEnded = (view: PodView, nowMs: number): FailedStart => ({
   troubleAtMs: nowMs + FAILING_AFTER_MS,
 });
 
-/**
- * No field says why the scheduler has refused a pod, and Holdfast does not watch the pods of others. So it tries another
- * host port, if there is one that no pod is waiting with. A nominated pod is about to get its node by preemption.
- */
-function findRefused(snapshot: PlanSnapshot): FailedStart[] {
-  const { workload } = snapshot.input;
-  if (isGameStatefulSet(workload)) return [];
-  const waiting = findUnschedulable(snapshot).filter(({ pod }) => !pod.status?.nominatedNodeName);
-  const numbers = [...new Set(waiting.flatMap(({ pod }) => Object.values(getHostPorts(pod))))];
-  const hasOthers = workload.spec.hostPorts?.some(
-    ({ from, to }) => numbers.filter((port) => from <= port && port <= to).length <= to - from,
-  );
-  return (hasOthers && numbers.length > 0 ? waiting : []).map((view) => {
-    const { dueAtMs, ...trouble } = examinePod(view.pod);
-    return { view, state: 'unschedulable', patienceEndsMs: 0, trouble, troubleAtMs: dueAtMs };
+const findRefused = (snapshot: PlanSnapshot): FailedStart[] =>
+  findRefusedPods(snapshot).map((refused) => {
+    const { dueAtMs, ...trouble } = examinePod(refused.view.pod);
+    return { ...refused, trouble, troubleAtMs: dueAtMs };
   });
-}
 
 /** If no pod of the revision has ever served, a replacement is unlikely to do better, and would take the logs away. */
 function isKnownToStart({ views, stable, input }: PlanSnapshot, revision: string): boolean {

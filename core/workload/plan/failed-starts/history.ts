@@ -65,7 +65,10 @@ export function readFailures(snapshot: Observed): StartFailures {
       (node) =>
         isRecent(node) && isInService(snapshot.input, node.name) && !hasSucceededSince(snapshot, node, node.name),
     ),
-    ports: ports.filter(isRecent),
+    // The refusal of an ordinal concerns only its next pod.
+    ports: ports.filter(
+      (port) => isRecent(port) && !snapshot.views.some(({ name, isActive }) => isActive && name === port.pod),
+    ),
   };
 }
 
@@ -123,12 +126,15 @@ export function recordRound(
     const streak = { revision, rounds, atMs, trouble, troubleAtMs: earlier?.troubleAtMs ?? troubleAtMs };
     streaks = put(streaks, (other) => other.revision === revision, streak);
     const name = pod.spec.nodeName;
+    // With `nodeName` in the template, it is the kubelet that finds a host port taken.
+    const isRefused = !name || pod.status?.reason === 'NodePorts';
     if (name) {
       const isSame = (other: FailingNode): boolean => other.name === name && other.revision === revision;
       nodes = put(nodes, isSame, { name, revision, count: (nodes.find(isSame)?.count ?? 0) + 1, atMs });
-    } else {
+    }
+    if (isRefused) {
       for (const port of Object.values(getHostPorts(pod)))
-        ports = put(ports, (other) => other.port === port, { port, atMs });
+        ports = put(ports, (other) => other.port === port, { port, atMs, pod: view.name });
     }
     [nodes, ports] = [nodes.slice(-MAX_NODES), ports.slice(-MAX_PORTS)];
   }

@@ -38,6 +38,7 @@ function buildDelete({ view, state }: FailedStart): Move {
   const reason = {
     ended: `it will not run again (${detail})`,
     unschedulable: 'it cannot be scheduled, and its host port may be taken',
+    misnumbered: 'it cannot be scheduled, and is due for another host port',
     stuck: 'it does not become ready',
   }[state];
   return {
@@ -97,7 +98,10 @@ export function planReplacements(
   const repeats = failed.length === 0 ? new Set() : findRepeats(failed.map(({ view }) => view));
   // Only an attempt that is like the failed one has to wait.
   const isRepeat = ({ view, state }: FailedStart): boolean =>
-    repeats.has(view) && !isNodeOut(snapshot, view) && !(state === 'ended' && hasServed(snapshot, view));
+    repeats.has(view) &&
+    state !== 'misnumbered' &&
+    !isNodeOut(snapshot, view) &&
+    !(state === 'ended' && hasServed(snapshot, view));
   const due = failed.filter((each) => isRepeat(each) && each.patienceEndsMs <= input.nowMs);
 
   const round: FailedStart[] = [];

@@ -27,6 +27,6 @@ export interface FailingNode {
 export interface StartFailures {
   streaks: Streak[];
   nodes: FailingNode[];
-  /** The host ports of pods that the scheduler has refused. */
-  ports: { port: number; atMs: number }[];
+  /** The host ports of pods that the scheduler or a kubelet has refused. Up to 0.5.0, entries had no `pod`. */
+  ports: { port: number; atMs: number; pod?: string }[];
 }

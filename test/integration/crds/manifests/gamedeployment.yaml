@@ -145,7 +145,7 @@ spec:
   replicas: 2
   fleet: { maxPods: 10, claimSeconds: 600 }
   hostPorts:
-    - { name: players, from: 7000, to: 7999, passthrough: true }
+    - { name: players, from: 7000, to: 7999, passthrough: true, with: [query] }
   preDeleteUpdateStrategy:
     hook: { templateName: empty }
   selector:
@@ -159,6 +159,7 @@ spec:
           image: example/arena:1
           ports:
             - { name: players, containerPort: 7000 }
+            - { name: query, containerPort: 7001 }
 status:
   observedGeneration: 1
   fleet:

@@ -12,7 +12,7 @@ spec:
   disableReadinessGate: true
   reserveOrders: [1, 4]
   hostPorts:
-    - { name: players, from: 7000, to: 7099, passthrough: true }
+    - { name: players, from: 7000, to: 7099, passthrough: true, with: [query] }
   selector:
     matchLabels: { app: world }
     matchExpressions:
@@ -68,7 +68,7 @@ spec:
       containers:
         - name: game
           image: registry.example/world:1
-          ports: [{ name: players, containerPort: 7000 }]
+          ports: [{ name: players, containerPort: 7000 }, { name: query, containerPort: 7001 }]
           volumeMounts: [{ name: saves, mountPath: /saves }]
   volumeClaimTemplates:
     - apiVersion: v1
@@ -98,6 +98,8 @@ status:
   readyReplicas: 3
   availableReplicas: 3
   currentReplicas: 1
+  movedHostPorts:
+    - { pod: world-0, name: players, port: 7070, insteadOf: 7000 }
   updatedReplicas: 2
   updatedReadyReplicas: 2
   waitingReplicas: 0

@@ -1,0 +1,73 @@
+/** Finds the unschedulable pods that should have other host ports. None of them has ever run. */
+import { isGameStatefulSet } from '../../../kinds.ts';
+import { findHostPortProblem, getHostPorts } from '../../../pods/host-ports.ts';
+import type { PortGroup } from '../../../pods/port-group.ts';
+import { createGroupLookup, findUnschedulable } from '../host-ports.ts';
+import { OrdinalPorts } from '../ordinal-ports.ts';
+import type { PodView } from '../pod-view.ts';
+import type { PlanSnapshot } from '../snapshot.ts';
+
+/** The scheduler also refuses a pod for a moment, as while its volume is bound. That must not cost it its number. */
+const ORDINAL_PATIENCE_MS = 10_000;
+
+interface RefusedPod {
+  view: PodView;
+  state: 'unschedulable' | 'misnumbered';
+  patienceEndsMs: number;
+}
+
+interface PortRules {
+  /** Whether a new pod of this name could get the place. */
+  isCurrent(group: PortGroup, pod: string, place: number): boolean;
+  hasAlternative(group: PortGroup, pod: string): boolean;
+  getPatienceEndMs(view: PodView): number;
+}
+
+function getRules(snapshot: PlanSnapshot, waiting: PodView[]): PortRules {
+  const { workload } = snapshot.input;
+  if (isGameStatefulSet(workload)) {
+    const ordinals = new OrdinalPorts(snapshot, workload);
+    return {
+      // A spare place that is refused too shows that the port was not the cause, so the pod goes back to wait at home.
+      isCurrent: (group, pod, place) => place === ordinals.homeOf(group, pod),
+      hasAlternative: (group, pod) => ordinals.hasSpare(group, pod),
+      getPatienceEndMs: ({ createdAtMs }) => createdAtMs + ORDINAL_PATIENCE_MS,
+    };
+  }
+  // A GameDeployment tries any place that no pod is waiting with.
+  const byName = Map.groupBy(
+    waiting.flatMap(({ pod }) => Object.entries(getHostPorts(pod))),
+    ([name]) => name,
+  );
+  const counts = new Map([...byName].map(([name, ports]) => [name, new Set(ports.map(([, port]) => port)).size]));
+  return {
+    isCurrent: (group, _pod, place) => group.hasPlace(place),
+    hasAlternative: ({ name, size }) => (counts.get(name) ?? 0) < size,
+    getPatienceEndMs: () => 0,
+  };
+}
+
+/**
+ * No field says why the scheduler has refused a pod, and Holdfast does not watch the pods of others. So it tries another
+ * host port. A nominated pod is about to get its node by preemption.
+ */
+export function findRefusedPods(snapshot: PlanSnapshot): RefusedPod[] {
+  const waiting = findUnschedulable(snapshot).filter(
+    (view) => !view.isScheduled && !view.pod.status?.nominatedNodeName,
+  );
+  if (waiting.length === 0 || findHostPortProblem(snapshot.input.workload) !== undefined) return [];
+  const [rules, groupsOf] = [getRules(snapshot, waiting), createGroupLookup(snapshot)];
+  // During a rollout, outage mode can give each replacement the numbers that were planned for the other revision.
+  const mayRepeat = snapshot.input.isOutage === true && snapshot.stable !== snapshot.target;
+  return waiting.flatMap((view): RefusedPod[] => {
+    const ports = getHostPorts(view.pod);
+    const groups = groupsOf(view.revision).filter(({ name }) => Object.hasOwn(ports, name));
+    if (groups.some((group) => !rules.isCurrent(group, view.name, ports[group.name]!)))
+      return [{ view, state: mayRepeat ? 'unschedulable' : 'misnumbered', patienceEndsMs: 0 }];
+    const refused: RefusedPod = { view, state: 'unschedulable', patienceEndsMs: rules.getPatienceEndMs(view) };
+    // The pods of other workloads cause no plan, so this deadline is needed even while none of them has the number.
+    if (refused.patienceEndsMs > snapshot.input.nowMs) return [refused];
+    const hasRemovedPort = Object.keys(ports).length > groups.flatMap(({ distances }) => distances).length;
+    return hasRemovedPort || groups.some((group) => rules.hasAlternative(group, view.name)) ? [refused] : [];
+  });
+}
