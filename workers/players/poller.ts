@@ -27,6 +27,8 @@ import { type Key, type Requeue, startLoop } from '../reconcile-loop.ts';
 const INTERVAL_MS = 10_000;
 /** A rollout waits for the first answer. */
 const STARTING_INTERVAL_MS = 1_000;
+/** Queries are due together, at multiples of this. Waking the process costs more than a query does. */
+const TICK_MS = 250;
 /** A silent server takes a socket for 2 s. */
 const MAX_CONCURRENT_QUERIES = 512;
 /** Adding `spec.players` labels every pod, which must leave connections for the moves. */
@@ -156,7 +158,8 @@ export class PlayerPoller {
     if ('problem' in answer && isOverdue && !signal.aborted) this.#warn(pod, workload, answer.problem);
     // The jitter spreads the queries that a new leader starts together.
     const intervalMs = state === 'starting' && !isOverdue ? STARTING_INTERVAL_MS : INTERVAL_MS;
-    return { afterMs: Math.round(intervalMs * (0.9 + 0.2 * Math.random())) };
+    const afterMs = Math.round(intervalMs * (0.9 + 0.2 * Math.random()));
+    return { afterMs: afterMs - ((nowMs() + afterMs) % TICK_MS) };
   }
 
   #track({ metadata: { uid } }: Pod, processes: string[]): Server {
