@@ -128,10 +128,9 @@ function toResult(run: HookRun): StepHookResult {
   return { hookRun: run.metadata.name, ...(phase && { phase }), ...explainResult(run) };
 }
 
-/** Empty until the run has finished. */
+/** Only a finished run has a message. A background hook that passes is still measuring when its rollout ends. */
 export function explainResult(run: HookRun): Pick<Finished, 'message' | 'measured'> {
-  if (!isTerminal(run.status?.phase)) return {};
-  const message = recordedMessage(run);
+  const message = isTerminal(run.status?.phase) ? recordedMessage(run) : '';
   const measured = describeMeasured(run);
   return { ...(message !== '' && { message: formatStatusMessage(message) }), ...(measured.length > 0 && { measured }) };
 }

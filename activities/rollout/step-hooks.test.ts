@@ -7,7 +7,7 @@ import { ApiError } from '../../kubernetes/errors.ts';
 import { hookRuns, hookTemplates } from '../../kubernetes/resource-types.ts';
 import { expireRun } from '../hooks/expiry.ts';
 import type { StepHookPorts } from './create-hook-run.ts';
-import { createStepHookRun } from './step-hooks.ts';
+import { createStepHookRun, readHookResult } from './step-hooks.ts';
 import type { StepHookRequest } from './types.ts';
 
 const FINISHED = Date.parse('2026-01-01T00:00:00Z');
@@ -100,4 +100,29 @@ it('finds the finished HookRun again on a retry, even with a TTL of 0', async ()
   }
   expect(await create(2)).toEqual({ hookRun: name, phase: 'Successful' });
   expect(api.created).toBe(1);
+});
+
+it.each([
+  [{ phase: 'Successful', value: '0.02', finishedAt: '2026-01-01T00:00:00Z' }, 'measured `0.02`'],
+  [
+    { phase: 'Successful', value: 'a token', finishedAt: '2026-01-01T00:00:00Z' },
+    'measured a value that is not recorded',
+  ],
+  [{ phase: 'Running' }, 'its last measurement did not finish'],
+])('a hook that is still running reports its last measurement %j', async (measurement, words) => {
+  const result = { name: 'm', phase: 'Running', count: 3, successful: 3, measurements: [measurement] };
+  const run = {
+    metadata: { name: 'background' },
+    spec: { metrics: [{ ...METRIC, successCondition: 'result != 1' }] },
+    status: { phase: 'Running', message: 'measuring', metricResults: [result] },
+  };
+  const ports = { client: { get: async () => run } } as unknown as StepHookPorts;
+  expect(
+    await readHookResult(ports, { namespace: 'games', hookRun: 'background' }, new AbortController().signal),
+  ).toEqual({
+    phase: 'Running',
+    measured: [
+      `metric \`m\` Running: ${words}, against successCondition \`result != 1\` (all 3 measurements succeeded)`,
+    ],
+  });
 });

@@ -27,7 +27,8 @@ export function describeMeasured(run: HookRun): string[] {
 
 function describeMetric(metric: Metric, result: MetricResult): string {
   const last = result.measurements?.at(-1);
-  const what = last?.finishedAt === undefined ? 'no measurement finished' : describeMeasurement(metric, last);
+  const unfinished = countMeasurements(result) > 0 ? 'its last measurement did not finish' : 'no measurement finished';
+  const what = last?.finishedAt === undefined ? unfinished : describeMeasurement(metric, last);
   const { job, kubernetes } = metric.provider;
   // These two providers decide by themselves.
   const conditions = job || kubernetes ? '' : `, against ${describeConditions(metric)}`;
