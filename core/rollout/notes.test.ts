@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { RolloutScenario } from '../../test/support/fixtures/rollout.ts';
-import { applyReached, applySupersede } from './events.ts';
+import { applyFinished, applyReached, applySupersede } from './events.ts';
 import { describePods, hasNotesToWrite } from './notes.ts';
 import { mergePodChanges, toPodChange } from './pod-changes.ts';
 import type { RolloutState } from './state.ts';
@@ -27,6 +27,17 @@ test('takes no text for the name of a pod', () => {
   const { state, nowMs } = new RolloutScenario([{ partition: 1 }, { pause: {} }]);
   const pods = [toPodChange(0, 'created', ['[a](b)']), 'nonsense'] as never;
   expect(applyReached(state, { number: 3, sequence: state.sequence, partition: 1, pods }, nowMs).notes).toBeUndefined();
+});
+
+test("a hook's result cannot add the note of a verified command", () => {
+  const { state, nowMs } = new RolloutScenario([{ hook: { templateName: 'errors' } }, { pause: {} }]).reach();
+  const measured = ['metric `m` Successful: measured `1`', 'other metrics: 2 Successful'];
+  const finished = {
+    hookRun: state.hook!.hookRun!,
+    phase: 'Successful',
+    measured: [...measured, 'resume by `ana` (verified)'],
+  };
+  expect(textsOf(applyFinished(state, finished, nowMs))).toEqual(['step 0 hook `errors` is `Successful`', ...measured]);
 });
 
 test('long names leave room for the count', () => {

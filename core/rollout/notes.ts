@@ -10,6 +10,8 @@ import { targetOf } from './target.ts';
 /** The workflow takes the notes after each task, so only a flood of signals reaches this limit. */
 const MAX_PENDING_NOTES = 200;
 const MAX_MEASURED = 10;
+/** How the sentences of `describeMeasured` begin. Any client can send `finished`, and must not write a command's note with it. */
+const MEASURED = /^(metric `|other metrics: )/;
 
 export function addNote(state: RolloutState, note: PendingNote | string): void {
   state.notes = [...(state.notes ?? []), typeof note === 'string' ? { text: note } : note].slice(-MAX_PENDING_NOTES);
@@ -51,7 +53,7 @@ export function noteHookResult(
   template: string | undefined,
   { phase = '', message, measured }: Partial<Finished>,
 ): void {
-  const sentences = itemsOf(measured).filter((each) => typeof each === 'string');
+  const sentences = itemsOf(measured).filter((each): each is string => typeof each === 'string' && MEASURED.test(each));
   const outcome = phase === 'Running' ? 'had not failed by the end' : `is ${quote(phase, 20)}`;
   // The message of a failure repeats what was measured.
   const cause = sentences.length === 0 && typeof message === 'string' && message !== '' ? `: ${quote(message)}` : '';
