@@ -13,6 +13,7 @@ import { aManifest } from '../integration/plan/fixture.ts';
 import { timeLostPod } from '../integration/upgrade/replicas.ts';
 import { LATEST_RELEASE } from '../replay/releases.ts';
 import { commandsFor } from '../support/commands.ts';
+import { readDowngradeCommand } from '../support/downgrade.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import {
@@ -20,6 +21,7 @@ import {
   type ChartFixture,
   RELEASE,
   readMatches,
+  readPipelineEnvironment,
   runWorkflowCommand,
   SYSTEM,
   startPausedCanary,
@@ -131,6 +133,10 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
     await cluster.helm(['rollback', 'holdfast', '1', SYSTEM, ...WAIT]);
     await waitForControllers('release/');
     await expect.poll(readLeader).toContain(`${LATEST_RELEASE.version} `);
+    expect(await readTemporal(cluster)).toEqual(temporal);
+    const env = await readPipelineEnvironment(cluster);
+    await cluster.exec('in-cluster', ['env', ...env, 'sh', '-c', readDowngradeCommand().command]);
+    await expect.poll(async () => (await readTemporal(cluster)).runId).not.toBe(temporal.runId);
     await losePod();
     await eventually('the VM runs the released agent', () => vm.pod(), {
       until: ({ status }) =>
@@ -140,7 +146,6 @@ describeWith(VM_PREREQUISITES, `the chart of ${LATEST_RELEASE.version} on a real
     });
     await cluster.waitFor(ARENA, 'Paused');
     expect({ bootId: await vm.waitForBoot(), matches: await readMatches(cluster) }).toEqual(before);
-    expect(await readTemporal(cluster)).toEqual(temporal);
   });
 
   test('the release then finishes the canary, and restarts the VM', async () => {

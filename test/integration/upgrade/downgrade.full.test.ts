@@ -1,11 +1,11 @@
 /** The latest release rebuilds this checkout's workflows, after its installation and the manual's one command. */
 
-import { readFileSync } from 'node:fs';
 import { KubeConfig } from '@kubernetes/client-node';
 import { expect, onTestFinished, test } from 'vitest';
 import { Matchmaker } from '../../../examples/arena/matchmaker.ts';
 import { pausedAttribute } from '../../../workflows/search-attributes.ts';
 import { LATEST_RELEASE } from '../../replay/releases.ts';
+import { readDowngradeCommand } from '../../support/downgrade.ts';
 import { eventually } from '../../support/eventually.ts';
 import { HANG_LIMIT_MS } from '../../support/hang-limit.ts';
 import { aFleet, createMatchmaker } from '../cli/match-fleet.ts';
@@ -23,6 +23,8 @@ type Holdfast = (...args: string[]) => Promise<string>;
 type Scenario = (plane: ControlPlane) => Promise<(holdfast: Holdfast) => Promise<void>>;
 
 const STEPS = [{ partition: 1 }, { pause: {} }];
+/** The other workflows close when they have no work. */
+const LONG_LIVED = ['workload', 'rollout', 'release', 'computeNode'];
 
 const pausedCanary =
   (kind: 'GameDeployment' | 'GameStatefulSet' | 'Deployment', name: string): Scenario =>
@@ -136,12 +138,13 @@ test(`${LATEST_RELEASE.version} rebuilds every open workflow, and finishes the w
 
   const { holdfast } = await switchToRelease(plane, LATEST_RELEASE, OPT_IN_FLAGS);
 
-  const guide = readFileSync(new URL('../../../docs/guides/operating.md', import.meta.url), 'utf8');
-  const [command = '', query] = /temporal workflow terminate[^"]+"(.*)"/.exec(guide) ?? [];
+  const { command, query } = readDowngradeCommand();
   const open = [];
-  for await (const { workflowId, runId } of plane.temporal.workflow.list({ query }))
-    open.push(plane.temporal.workflow.getHandle(workflowId, runId));
+  for await (const run of plane.temporal.workflow.list({ query })) open.push(run);
   await plane.exec('sh', ['-c', command]);
-  for (const run of open) await expect.poll(async () => (await run.describe()).status.name).not.toBe('RUNNING');
+  for (const { workflowId, runId } of open.filter(({ type }) => LONG_LIVED.includes(type)))
+    await eventually(`${workflowId} is rebuilt`, () => plane.temporal.workflow.getHandle(workflowId).describe(), {
+      until: (run) => run.runId !== runId && run.status.name === 'RUNNING',
+    });
   await Promise.all(checks.map((check) => check(holdfast)));
 });
