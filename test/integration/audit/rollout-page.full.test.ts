@@ -1,7 +1,8 @@
 /** The pages of the other kinds and of other endings, read while no controller runs. */
 import { expect, onTestFinished, test } from 'vitest';
-import { launchChromium } from '../../../devstack/chromium.ts';
+import { CHROMIUM, launchChromium } from '../../../devstack/chromium.ts';
 import { useOperator } from '../../support/operator.ts';
+import { describeWith } from '../../support/prerequisites.ts';
 import { Canary, KINDS } from '../restore/canary.ts';
 import { timerSummaries } from '../rollout/rollout-history.ts';
 import { expectAnswers, findRun, PRIVATE, readHistories, runCanary } from './rollout-page.ts';
@@ -39,11 +40,13 @@ test.concurrent.each(KINDS)('a %s notes an abort by its hook, and a rollback by 
   expect(details).toContain('Edited by field manager `holdfast-cli`');
 });
 
-test('closed runs tell their stories without a controller', async () => {
-  const stories = [await runCanary(operator, 'GameStatefulSet'), await runCanary(operator, 'Deployment')];
-  await operator.controller.stop();
-  const browser = await launchChromium();
-  onTestFinished(() => browser.close());
-  for (const story of stories) await expectAnswers(browser, story);
-  expect(await readHistories(operator, ['workload', 'deployment', 'rollout', 'hookRun'])).not.toContain(PRIVATE);
+describeWith([CHROMIUM], "Temporal's UI", () => {
+  test('closed runs tell their stories without a controller', async () => {
+    const stories = [await runCanary(operator, 'GameStatefulSet'), await runCanary(operator, 'Deployment')];
+    await operator.controller.stop();
+    const browser = await launchChromium();
+    onTestFinished(() => browser.close());
+    for (const story of stories) await expectAnswers(browser, story);
+    expect(await readHistories(operator, ['workload', 'deployment', 'rollout', 'hookRun'])).not.toContain(PRIVATE);
+  });
 });

@@ -2,12 +2,13 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { POWER_STATUS_ANNOTATION } from '../../../core/compute-node/names.ts';
 import { CHROMIUM, launchChromium } from '../../../devstack/chromium.ts';
+import { openPage } from '../../support/browser.ts';
 import { NodeDisks } from '../../support/node-disks.ts';
+import { readNotes } from '../../support/notes.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { readTimeline } from '../../support/temporal-ui.ts';
 import { createBackup, createVolume as createBackupVolume, SIZED, whenBackup } from './backup-fixture.ts';
 import { type ControlPlane, historyText, startControlPlane } from './fixture.ts';
-import { readNotes } from './notes.ts';
 import { createUser, createVolume } from './restore-fixture.ts';
 
 const USER = '`system:serviceaccount:default:team` (verified)';
@@ -149,7 +150,7 @@ describeWith([CHROMIUM], "Temporal's UI", () => {
     await Promise.all(plane.controllers.map((controller) => controller.kill()));
     const browser = await launchChromium();
     onTestFinished(() => browser.close());
-    const page = await browser.newPage({ viewport: { width: 1600, height: 2600 } });
+    const { page } = await openPage(browser, 'about:blank', { viewport: { width: 1600, height: 2600 } });
     const { workflowId, runId } = await plane.workflow('db').describe();
     const labels = await readTimeline(page, { ui: plane.stack.env.TEMPORAL_UI ?? '', workflowId, runId }, /Deleted\./);
     for (const note of [...(await readNotes(plane.workflow('db'))), 'Choose a node'])

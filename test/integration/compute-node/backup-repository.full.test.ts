@@ -17,9 +17,9 @@ import { COMPUTE_API_VERSION } from '../../../crds/api.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { computeNodeBackups, computeNodes, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import { UNTIL_HUNG } from '../../support/hang-limit.ts';
+import { readNotes } from '../../support/notes.ts';
 import { createBackup, createVolume, SIZED, whenBackup, whenBackupHas } from './backup-fixture.ts';
 import { type ControlPlane, historyText, startControlPlane } from './fixture.ts';
-import { readNotes } from './notes.ts';
 import { BEHAVIOR_LABEL } from './simulated-transfer.ts';
 
 let plane: ControlPlane;

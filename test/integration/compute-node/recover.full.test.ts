@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { INSTANCE_LABEL, OUT_OF_SERVICE_TAINT } from '../../../core/compute-node/names.ts';
 import { snapshotId } from '../../support/fixtures/repository-listings.ts';
+import { readNotes } from '../../support/notes.ts';
 import { whenBackup } from './backup-fixture.ts';
 import { type ControlPlane, startControlPlane } from './fixture.ts';
-import { readNotes } from './notes.ts';
 import {
   addBackup,
   createClaim,

@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import type { WorkflowExecutionInfo } from '@temporalio/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { CHROMIUM, launchChromium } from '../../../devstack/chromium.ts';
+import { openPage } from '../../support/browser.ts';
 import { eventually } from '../../support/eventually.ts';
 import { listenForTest } from '../../support/loopback-server.ts';
 import { readNotes } from '../../support/notes.ts';
@@ -113,7 +114,7 @@ describeWith([CHROMIUM], "Temporal's UI", () => {
     await cluster.controller.kill();
     const browser = await launchChromium();
     onTestFinished(() => browser.close());
-    const page = await browser.newPage({ viewport: { width: 1600, height: 1000 } });
+    const { page } = await openPage(browser, 'about:blank', { viewport: { width: 1600, height: 1000 } });
     const ui = cluster.stack.env.TEMPORAL_UI ?? '';
     const hooks = await eventually(
       'the hooks are listed',
