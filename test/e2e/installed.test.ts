@@ -10,11 +10,21 @@ import { startTraefik } from '../../devstack/gateway/traefik.ts';
 import { S3_PREREQUISITES } from '../../devstack/s3.ts';
 import { GuestVm } from '../../devstack/vm/guest-vm.ts';
 import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
+import { createUser, EDITOR } from '../integration/dashboard/browser-fixture.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { useS3 } from '../support/s3.ts';
 import { IS_FULL } from '../support/tier.ts';
-import { ARENA, readMatches, runWorkflowCommand, SYSTEM, showNotes, startPausedCanary, useChart } from './chart.ts';
+import {
+  ARENA,
+  readMatches,
+  readPipelineEnvironment,
+  runWorkflowCommand,
+  SYSTEM,
+  showNotes,
+  startPausedCanary,
+  useChart,
+} from './chart.ts';
 import { podsOf } from './fixture.ts';
 import { arenaFleet, claimAndJoin, waitForOffers, waitForRemoval } from './fleet.ts';
 import { Shop } from './shop.ts';
@@ -51,15 +61,34 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
       expect(findings).toContainEqual(expect.objectContaining({ check, status: 'ok' }));
   });
 
-  test.concurrent('a canary updates game servers in place, and /dev/shm survives', async () => {
+  test.concurrent('a canary updates game servers in place, /dev/shm survives, and a developer audits it', async () => {
     const before = await startPausedCanary(cluster);
     expect(before).toMatchObject(Array(3).fill({ version: 1, saves: 0, score: 10 }));
     expect((await readMatches(cluster)).map(({ version }) => version).sort()).toEqual([1, 1, 2]);
-    await runWorkflowCommand(cluster, 'gamedeployment/default/arena/rollout', 'signal', '--name=resume');
+    const user = await createUser(cluster.stack, 'auditor', { ...EDITOR, namespace: 'default' });
+    const asUser = `--kubeconfig=${user.kubeconfig}`;
+    await cluster.holdfast('resume', ARENA, '--reason=approved by QA', asUser);
     await cluster.waitFor(ARENA, 'Ready');
     expect(await readMatches(cluster)).toEqual(
       before.map((match) => ({ ...match, version: 2, saves: 1, restarts: 1 })),
     );
+
+    const env = await readPipelineEnvironment(cluster);
+    const audit = () =>
+      cluster.exec('in-cluster', [
+        'env',
+        ...env,
+        process.execPath,
+        'cli/main.ts',
+        'audit',
+        ARENA,
+        '--output=json',
+        asUser,
+      ]);
+    const output = await eventually('the audit has the end', audit, { until: (text) => text.includes('ended as') });
+    expect(output).toContain('`example/arena:1` → `example/arena:2`');
+    expect(output).toContain(`resume by \`${user.name}\` (verified): \`approved by QA\``);
+    expect(JSON.parse(output).retention.seconds).toBe(30 * 86_400);
   });
 
   test.concurrent('a hot patch changes the rules under a connected player, and an exec hook finds the old program', async () => {
@@ -101,7 +130,7 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
     await waitForRemoval(cluster, pod);
   });
 
-  test.concurrent('a VM boots, and keeps its data, pod and address through a stop and a start', async () => {
+  test.concurrent('a VM boots, and keeps its data, pod and address through a stop and a start', async ({ expect }) => {
     const vm = await bootVm(cluster, 'db');
     const { metadata, status } = await vm.pod();
     const shutdown = await expectDataToSurvive(vm, async () => {

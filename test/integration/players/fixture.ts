@@ -59,7 +59,7 @@ export async function openGameNode(cluster: Commands, nodeName: string) {
     },
     async join(pod: Pod): Promise<void> {
       serverOf(pod).players = 1;
-      await expect.poll(async () => playerStateOf(await read(pod))).toBe('occupied');
+      await eventually('the pod is occupied', async () => playerStateOf(await read(pod)) === 'occupied');
     },
     untilRun: (pod: Pod, phase: string) =>
       eventually(`a run of ${pod.metadata.name} is ${phase}`, async () => {

@@ -70,7 +70,7 @@ describe('user commands', () => {
     await rollout.waitForStep(1);
     const update = ['workflow', 'update', 'execute', '-w', rollout.id, '--name', 'resume'];
     expect(await fixture.cli(...update, '--input', '{"step":0}')).toContain('The rollout is at step 1, not at step 0');
-    expect(await fixture.cli(...update, '--input', '"now"')).toContain('The message must be an object');
+    expect(await fixture.cli(...update, '--input', '7')).toContain('The message must be an object');
     expect(await fixture.cli('workflow', 'update', 'execute', '-w', rollout.id, '--name', 'go')).toContain(
       'unknown update go',
     );
