@@ -1,5 +1,6 @@
 /** `spec.hostPorts`, which both workload kinds have, and what a GameStatefulSet's status says about them. */
 import { z } from 'zod';
+import { MAX_REPLICAS } from './api.ts';
 import { dnsLabel, listByKey, objectName } from './primitives.ts';
 import { withRules } from './rule.ts';
 
@@ -80,6 +81,7 @@ export type MovedHostPort = z.infer<typeof movedPortSchema>;
 
 export const movedHostPorts = z
   .array(movedPortSchema)
+  .max(MAX_REPLICAS)
   .optional()
   .describe(
     "The pods that got another host port because that of their ordinal was taken. A pod's replacement gets it too.",

@@ -2623,6 +2623,7 @@ spec:
                   format: int32
                 movedHostPorts:
                   description: The pods that got another host port because that of their ordinal was taken. A pod's replacement gets it too.
+                  maxItems: 150000
                   type: array
                   items:
                     type: object

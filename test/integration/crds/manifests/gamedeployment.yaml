@@ -144,6 +144,7 @@ metadata:
 spec:
   replicas: 2
   fleet: { maxPods: 10, claimSeconds: 600 }
+  players: { protocol: HTTP, port: query, path: /status, jsonPath: "{.online}" }
   hostPorts:
     - { name: players, from: 7000, to: 7999, passthrough: true, with: [query] }
   preDeleteUpdateStrategy:

@@ -11,6 +11,7 @@ spec:
   progressDeadlineSeconds: 900
   disableReadinessGate: true
   reserveOrders: [1, 4]
+  players: { protocol: HTTP, port: query, path: /status, jsonPath: "{.online}" }
   hostPorts:
     - { name: players, from: 7000, to: 7099, passthrough: true, with: [query] }
   selector:

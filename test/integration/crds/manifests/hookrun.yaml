@@ -76,6 +76,18 @@ spec:
               spec:
                 containers:
                   - { name: migrate, image: "migrate:1" }
+    - name: announced
+      provider:
+        rcon:
+          protocol: Source
+          port: rcon
+          passwordSecretRef: { name: rcon, key: password }
+          command: say Restarting
+          timeoutSeconds: 5
+    - name: empty
+      successCondition: result == 0
+      provider:
+        players: {}
     - name: saved
       provider:
         exec: { container: game, command: [/bin/save], timeoutSeconds: 5 }
@@ -105,3 +117,4 @@ status:
           finishedAt: "2026-01-02T03:04:06Z"
           resumeAt: "2026-01-02T03:04:16Z"
           value: "0"
+          exitCode: 1

@@ -86,6 +86,18 @@ spec:
                 restartPolicy: Never
                 containers:
                   - { name: migrate, image: "migrate:1", args: [--port, "{{ args.port }}"] }
+    - name: announced
+      provider:
+        rcon:
+          protocol: Source
+          port: rcon
+          passwordSecretRef: { name: rcon, key: password }
+          command: say Restarting
+          timeoutSeconds: 5
+    - name: empty
+      successCondition: result == 0
+      provider:
+        players: {}
     - name: saved
       provider:
         exec:
