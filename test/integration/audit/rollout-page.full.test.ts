@@ -13,7 +13,7 @@ const operator = useOperator(
   'gamedeployments,gamestatefulsets,deployments,pods,hookruns,commands',
 );
 
-test.concurrent.each(KINDS)('a %s notes an abort by its hook, and a rollback by the CLI', async (kind) => {
+test.concurrent.for(KINDS)('a %s notes an abort by its hook, and a rollback by the CLI', async (kind, { expect }) => {
   const steps = [{ partition: 1 }, { hook: { templateName: 'missing' }, onFailure: 'abort' }];
   const app = new Canary(operator.cluster, kind, 'default', 'failing', steps);
   await app.create();
