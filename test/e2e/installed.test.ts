@@ -1,4 +1,5 @@
 /** The main path of each feature that needs a kubelet, on two real nodes with one Helm installation. */
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { API_VERSION } from '../../crds/api.ts';
@@ -11,6 +12,7 @@ import { S3_PREREQUISITES } from '../../devstack/s3.ts';
 import { GuestVm } from '../../devstack/vm/guest-vm.ts';
 import { VM_PREREQUISITES } from '../../devstack/vm/operator.ts';
 import { createUser, EDITOR } from '../integration/dashboard/browser-fixture.ts';
+import { ROOT } from '../support/commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { describeWith } from '../support/prerequisites.ts';
 import { useS3 } from '../support/s3.ts';
@@ -79,7 +81,7 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], 'Holdfast installed wit
         'env',
         ...env,
         process.execPath,
-        'cli/main.ts',
+        join(ROOT, 'cli/main.ts'),
         'audit',
         ARENA,
         '--output=json',
