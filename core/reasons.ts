@@ -83,6 +83,7 @@ export const BLOCKER_REASONS = {
 export const READY_REASONS = {
   ...BLOCKER_REASONS,
   RolloutInProgress: WAIT,
+  ConfigChanging: WAIT,
   PartitionReached: { needs: 'decision', isFromSpec: true },
   PausedByUser: RESUMABLE,
   PausedByCanaryPauseStep: RESUMABLE,

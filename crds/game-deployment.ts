@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { API_GROUP, GAME_DEPLOYMENT } from './api.ts';
+import { config } from './config.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { fleetRules, fleetSchema, fleetStatusSchema } from './fleet.ts';
 import { hostPorts } from './host-ports.ts';
@@ -76,6 +77,7 @@ const gameDeploymentSpecSchema = withRules(
     fleet: fleetSchema,
     hostPorts,
     players,
+    config,
     scaleStrategy: gameDeploymentScaleStrategySchema
       .optional()
       .describe('Controls the initial creation of pods and the deletion of specific pods.'),

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { API_GROUP, GAME_STATEFUL_SET } from './api.ts';
+import { config } from './config.ts';
 import type { CustomResource, KindDefinition } from './custom-resource.ts';
 import { hostPorts, movedHostPorts } from './host-ports.ts';
 import { players } from './players.ts';
@@ -74,6 +75,7 @@ const gameStatefulSetSpecSchema = withRules(
     ...replicaFields,
     hostPorts,
     players,
+    config,
     volumeClaimTemplates: volumeClaimTemplatesSchema
       .optional()
       .describe(

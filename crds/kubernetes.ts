@@ -180,6 +180,13 @@ export interface PersistentVolume extends KubernetesObject {
   spec?: { nodeAffinity?: { required?: { nodeSelectorTerms: NodeSelectorTerm[] } } };
 }
 
+export interface ConfigMap extends KubernetesObject {
+  data?: Record<string, string>;
+  /** Values are base64. */
+  binaryData?: Record<string, string>;
+  immutable?: boolean;
+}
+
 export interface Secret extends KubernetesObject {
   /** Values are base64. */
   data?: Record<string, string>;

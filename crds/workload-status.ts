@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { conditionSchema } from './condition.ts';
+import { configStatusSchema } from './config.ts';
 import type { PrinterColumn } from './custom-resource.ts';
 import { hookPhaseSchema } from './hook-phase.ts';
 import { count, listByKey, timestamp } from './primitives.ts';
@@ -218,6 +219,7 @@ export const workloadStatusFields = {
     .optional()
     .describe('Hash of the canary steps that `currentStepIndex` refers to.'),
   canary: canaryStatusSchema.optional().describe('State of the canary rollout.'),
+  config: configStatusSchema.optional().describe('The contents of the ConfigMaps in `spec.config`.'),
   prewarm: prewarmStatusSchema
     .optional()
     .describe('Progress of the image pulls for `updateRevision`. Present only during a rollout that prewarms.'),

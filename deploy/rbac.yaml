@@ -83,6 +83,17 @@ rules:
       - create
       - patch
   - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+      - patch
+      - delete
+  - apiGroups:
       - batch
     resources:
       - jobs

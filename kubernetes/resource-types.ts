@@ -37,6 +37,7 @@ import type { HookRun } from '../crds/hook-run.ts';
 import type { HookTemplate } from '../crds/hook-template.ts';
 import type { ImageLoader } from '../crds/image-loader.ts';
 import type {
+  ConfigMap,
   ControllerRevision,
   KubernetesObject,
   Node,
@@ -86,11 +87,7 @@ export const storageClasses: ResourceType = {
 };
 export const namespaces: ResourceType = core('namespaces', 'Namespace', false);
 export const secrets: ResourceType<Secret> = core('secrets', 'Secret', true);
-export const configMaps: ResourceType<KubernetesObject & { data?: Record<string, string> }> = core(
-  'configmaps',
-  'ConfigMap',
-  true,
-);
+export const configMaps: ResourceType<ConfigMap> = core('configmaps', 'ConfigMap', true);
 export const limitRanges: ResourceType<LimitRange> = core('limitranges', 'LimitRange', true);
 export const controllerRevisions: ResourceType<ControllerRevision> = {
   group: 'apps',

@@ -71,6 +71,8 @@ export const RULES: PolicyRule[] = [
   rule('', ['pods/status', 'pods/resize'], ['patch']),
   // The controller never deletes a claim. It patches only its size, and the annotations that keep Argo CD from pruning one.
   rule('', ['persistentvolumeclaims'], [...WATCH, 'create', 'patch']),
+  // For `spec.config`. The controller writes only its own copies, but RBAC cannot select by label.
+  rule('', ['configmaps'], [...WATCH, 'create', 'patch', 'delete']),
   // For hooks: the Jobs of the job provider, their logs, and the Secrets that a HookTemplate references.
   rule('batch', ['jobs'], ['get', 'list', 'create', 'patch', 'delete']),
   rule('', ['pods/log'], ['get']),

@@ -1,5 +1,6 @@
 /** Everything that the controller manages. Features are set up in this order and stopped in reverse. */
 import { setUpCommands } from './commands/feature.ts';
+import { setUpConfigMaps } from './config-maps/feature.ts';
 import type { FeatureSetup } from './feature.ts';
 import { setUpHooks } from './hooks/feature.ts';
 import { setUpNotifiers } from './notifier/feature.ts';
@@ -18,6 +19,7 @@ export const FEATURES: readonly FeatureSetup[] = [
   setUpWorkloads,
   setUpHooks,
   setUpPlayers,
+  setUpConfigMaps,
   setUpPrewarming,
   setUpDeployments,
   setUpComputeNodes,

@@ -1,5 +1,6 @@
 /** Asks a server for its players just before the write that would cut them off. */
 import { isGameRunning } from '../../core/players/game.ts';
+import { imagePatchOf } from '../../core/pods/in-place/state.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -9,15 +10,19 @@ import type { MoveSources } from '../workload/plan-input.ts';
 import { findPodHookRun, terminateAndDeleteHookRun } from './marks.ts';
 import type { WriteTools } from './writes.ts';
 
-export async function isEmptyNow(
+/** Undefined if the server does not answer. */
+async function countPlayers(
   { queryPlayers }: Pick<Ports, 'queryPlayers'>,
   pod: Pod,
   workload: GameWorkload,
-): Promise<boolean> {
-  if (!isGameRunning(pod, workload)) return true;
+): Promise<number | undefined> {
+  if (!isGameRunning(pod, workload)) return 0;
   const answer = queryPlayers && (await askPod(queryPlayers, pod, workload));
-  return answer !== undefined && 'players' in answer && answer.players === 0;
+  return answer !== undefined && 'players' in answer ? answer.players : undefined;
 }
+
+export const isEmptyNow = async (...question: Parameters<typeof countPlayers>): Promise<boolean> =>
+  (await countPlayers(...question)) === 0;
 
 /** If the server is not empty, its HookRun is deleted. The next plan then runs the hook again (docs/adr/0016). */
 export async function passesLastCheck(
@@ -26,6 +31,9 @@ export async function passesLastCheck(
 ): Promise<boolean> {
   const pod = ports.stores.pods.getByUid(uid);
   if (pod === undefined) return false;
+  // The hook is over, and a game may be silent until all of its containers are updated.
+  if (getMoveMark(pod) === undefined && imagePatchOf(pod)?.mustBeEmpty)
+    return !(await countPlayers(ports, pod, observed.workload));
   if (await isEmptyNow(ports, pod, observed.workload)) return true;
   const run = findPodHookRun(getMoveMark(pod)?.hookRun ?? '', uid, observed.input.hookRuns);
   if (run?.status?.phase !== 'Successful') return false;

@@ -4,14 +4,14 @@
  */
 
 import { withoutOffer } from '../../core/claims/offer.ts';
+import type { InPlacePolicy } from '../../core/pods/in-place/next-step.ts';
 import {
   buildImagePatch,
   buildMetadataPatch,
   buildReadinessGateOffPatch,
   buildReadinessGateOnPatch,
-  type InPlacePolicy,
 } from '../../core/pods/in-place/patches.ts';
-import { inPlaceStageOf } from '../../core/pods/in-place/state.ts';
+import { imagePatchOf, inPlaceStageOf } from '../../core/pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../core/pods/marks.ts';
 import { ownerReference, type Revision } from '../../core/pods/new-pod.ts';
 import { asStarting } from '../../core/pods/player-state.ts';
@@ -106,7 +106,10 @@ function closeGate({ revision, spends }: MoveOf<'close-gate'>, { nowMs }: PatchC
   };
 }
 
-function patchImages({ revision, spends, isHot }: MoveOf<'patch-images'>, context: PatchContext): BasePatch {
+function patchImages(
+  { revision, spends, isHot, mustBeEmpty }: MoveOf<'patch-images'>,
+  context: PatchContext,
+): BasePatch {
   const { revisions, policy, nowMs, workload } = context;
   const hookAfter = getLifecycleHook(workload, 'postinplace')?.templateName;
   const isLoadOnly = isHot || workload.spec.updateStrategy?.type === 'HotPatchUpdate';
@@ -114,8 +117,9 @@ function patchImages({ revision, spends, isHot }: MoveOf<'patch-images'>, contex
     body: (pod) => {
       const from = templateOf(revisions, revisionOf(pod));
       const to = { name: revision, template: templateOf(revisions, revision) };
-      const patch = buildImagePatch(pod, { from, to, policy, isHot, isLoadOnly, hookAfter }, nowMs());
-      return isHot ? patch : asStarting(patch, workload);
+      const patch = buildImagePatch(pod, { from, to, policy, isHot, isLoadOnly, hookAfter, mustBeEmpty }, nowMs());
+      const isLoad = revisionOf(pod) === revision && imagePatchOf(pod)?.delivery?.staysInService;
+      return isHot || isLoad || !('spec' in patch) ? patch : asStarting(patch as Partial<Pod>, workload);
     },
     // The revision label can change before all images do: in a BCS operator's grace period, and in ordered container
     // updates.

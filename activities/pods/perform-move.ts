@@ -1,13 +1,16 @@
 /** Turns one move into API writes. moves.ts runs the moves of a batch. */
 
+import { getsOwnCopies } from '../../core/config-maps/copies.ts';
 import { isGameStatefulSet } from '../../core/kinds.ts';
 import { withAvoidedNodes } from '../../core/pods/avoided-nodes.ts';
 import { withHostPorts } from '../../core/pods/host-ports.ts';
+import { listSlotsToWrite } from '../../core/pods/in-place/state.ts';
 import { withMovedPorts } from '../../core/pods/moved-ports.ts';
 import { newPod } from '../../core/pods/new-pod.ts';
 import { asStarting } from '../../core/pods/player-state.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
-import { isNodeReady, isTerminating } from '../../core/pods/predicates.ts';
+import { isNodeReady, isTerminating, revisionOf } from '../../core/pods/predicates.ts';
+import { shortHash } from '../../core/util/hash.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import { REVISION_LABEL } from '../../core/well-known-keys.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
@@ -16,13 +19,14 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { nodes, pods as podType } from '../../kubernetes/resource-types.ts';
+import { createOwnCopies, discardOwnCopies, rewriteOwnCopies } from '../config-maps/pod-copies.ts';
 import type { Ports } from '../ports.ts';
 import type { MoveSources } from '../workload/plan-input.ts';
 import { injectLoader } from './hot-patch/inject-loader.ts';
 import { passesLastCheck } from './last-check.ts';
 import { deleteConsumedHookRuns, findPodHookRun, markPod, terminateHookRun } from './marks.ts';
 import type { MoveResultCollector } from './move-results.ts';
-import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing } from './patches.ts';
+import { buildMovePatch, type PatchContext, type PatchMove, RevisionMissing, templateOf } from './patches.ts';
 import { applyFirstGate } from './readiness-gate.ts';
 import { resizePod } from './resize.ts';
 import { createVolumeClaims } from './volume-claims.ts';
@@ -84,13 +88,18 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
   if (revision === undefined) throw new RevisionMissing(`Revision ${item.revision} is not recorded.`);
   const claimFailure =
     item.claims === undefined ? undefined : await createVolumeClaims(item.claims, item.pod, { ...context, workload });
+  if (claimFailure !== undefined) return claimFailure;
+  const copyId = getsOwnCopies(workload, revision.template) ? shortHash(context.ports.newSeed()) : undefined;
   const plain = withHostPorts(
-    withMovedPorts(withIndex(newPod(workload, revision, item.pod), item), item.insteadOfPorts),
+    withMovedPorts(withIndex(newPod(workload, revision, item.pod, copyId), item), item.insteadOfPorts),
     item.hostPorts,
     workload.spec.hostPorts,
   );
   const pod = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports);
-  const outcome = claimFailure ?? (await createPod(context.tools, asStarting(pod, workload)));
+  const copyFailure =
+    copyId === undefined ? undefined : await createOwnCopies(context.tools, pod, revision.template, workload);
+  const outcome = copyFailure ?? (await createPod(context.tools, asStarting(pod, workload)));
+  if (copyId !== undefined && outcome.result === 'refused') await discardOwnCopies(context.tools, pod);
   if (outcome.result === 'done' && outcome.pod !== undefined) await finishCreate(outcome.pod, context);
   return outcome.result === 'taken' ? resolveNameConflict(workload, outcome.pod) : outcome;
 }
@@ -140,7 +149,12 @@ interface PodPatchContext extends MoveContext {
 }
 
 async function performPatch(item: PatchMove, context: PodPatchContext): Promise<WriteOutcome> {
-  const { tools, pod, patch } = context;
+  const { tools, pod, patch, observed } = context;
+  const slots = item.act === 'patch-images' ? listSlotsToWrite(pod, item.revision) : [];
+  if (slots.length > 0) {
+    const failure = await rewriteOwnCopies(tools, pod, templateOf(observed.input.revisions, revisionOf(pod)), slots);
+    if (failure !== undefined) return failure;
+  }
   const outcome = item.act === 'mark' ? await markPod({ ...context, item }) : await patchPod(tools, pod, patch);
   if (outcome.result === 'done') await deleteConsumedHookRuns(context, pod, outcome.pod);
   return outcome;
@@ -152,9 +166,18 @@ async function closeGate(item: Extract<Move, { act: 'close-gate' }>, context: Po
   const closed = await patchPod(tools, pod, patch);
   if (!item.thenPatch || closed.result !== 'done' || closed.pod === undefined) return { item, outcome: closed };
   results.recordVersion('pods', closed.pod);
-  const { uid, revision, reason } = item;
+  const { uid, revision, reason, mustBeEmpty } = item;
   const resourceVersion = closed.pod.metadata.resourceVersion ?? '';
-  const next: Move = { act: 'patch-images', pod: item.pod, uid, resourceVersion, reason, revision, spends: false };
+  const next: Move = {
+    act: 'patch-images',
+    pod: item.pod,
+    uid,
+    resourceVersion,
+    reason,
+    revision,
+    spends: false,
+    mustBeEmpty,
+  };
   return {
     item: next,
     outcome: await performPatch(next, {

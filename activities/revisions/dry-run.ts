@@ -3,6 +3,7 @@
  * accept a dry-run create of such a pod.
  */
 
+import { hasConfig } from '../../core/config-maps/template.ts';
 import { findHostPortProblem, withAnyHostPorts } from '../../core/pods/host-ports.ts';
 import { validateHotPatch } from '../../core/pods/hot-patch/config.ts';
 import { newPod, type Revision } from '../../core/pods/new-pod.ts';
@@ -63,7 +64,9 @@ export async function validatePodTemplate(
   revision: Revision,
   options: DryRunOptions,
 ): Promise<string | undefined> {
-  const problem = validateSelector(workload) ?? findHostPortProblem(workload) ?? validateHotPatch(revision.template);
+  const configProblem = hasConfig(workload) ? workload.status?.config?.problem : undefined;
+  const problem =
+    validateSelector(workload) ?? configProblem ?? findHostPortProblem(workload) ?? validateHotPatch(revision.template);
   if (problem !== undefined) return formatStatusMessage(problem);
   try {
     await dryRunCreate(ports, workload, revision, options);

@@ -3,6 +3,7 @@
  * truncates the history, and validates the template with a dry run. Changes no pods.
  */
 
+import { withRevisionTemplate } from '../../core/config-maps/template.ts';
 import type { Revision } from '../../core/pods/new-pod.ts';
 import {
   findEqualRevision,
@@ -76,9 +77,9 @@ export async function recordWorkloadRevision(
   request: RecordRevisionRequest,
   { signal }: Attempt,
 ): Promise<RecordRevisionResult> {
-  const { workload } = sources;
+  const workload = withRevisionTemplate(sources.workload);
   const namesInUse = getReferencedRevisionNames(workload.status, request.stableRevision);
-  const context = { ...sources, ports, namesInUse, signal };
+  const context = { ...sources, workload, ports, namesInUse, signal };
   // The revision's name is only a label of the dry-run pod, so the dry run need not wait for the final one.
   const { template } = workload.spec;
   const draft: Revision = { name: revisionName(workload.metadata.name, template, 0), number: 0, template };
@@ -138,7 +139,8 @@ async function create(context: RecordContext, owned: ControllerRevision[]): Prom
  */
 function* namesToTry({ metadata, spec, status = {} }: GameWorkload) {
   const { collisionCount: first = 0, updateRevision = '' } = status;
-  if (isRevisionName(updateRevision) && recordedGeneration(status) === metadata.generation)
+  // With `spec.config`, one generation can have several revisions.
+  if (isRevisionName(updateRevision) && recordedGeneration(status) === metadata.generation && !status.config)
     yield { name: updateRevision, collisions: first };
   for (let collisions = first; collisions < first + MAX_COLLISIONS; collisions += 1)
     yield { name: revisionName(metadata.name, spec.template, collisions), collisions };

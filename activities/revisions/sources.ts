@@ -1,4 +1,6 @@
 /** Reads the workload and the revisions from which `recordRevision` starts. */
+
+import { isConfigUnread } from '../../core/config-maps/template.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ControllerRevision } from '../../crds/kubernetes.ts';
 import type { Attempt } from '../attempt.ts';
@@ -7,6 +9,9 @@ import { workloadStoreOf } from '../workload/kinds.ts';
 import { isLiveWorkload, readWorkload } from '../workload/sources.ts';
 import { isFenceReached } from '../workload/store-fence.ts';
 import type { RecordRevisionRequest } from './types.ts';
+
+/** Less than the timeout of a local activity. */
+const CONFIG_WAIT_MS = 4_000;
 
 export interface RevisionSources {
   workload: GameWorkload;
@@ -19,11 +24,25 @@ export interface RevisionSources {
  * regular activity that follows its failure does not. If the stores lag, an update conflicts, and a create finds the
  * existing revision or repeats a number, which the next call corrects.
  * @throws ApiError if the API server is unreachable.
+ * @throws Error (retryable) if the leader does not read the workload's ConfigMaps in time.
  */
 export async function readRevisionSources(
   ports: Ports,
   request: RecordRevisionRequest,
-  { isLocal }: Attempt,
+  { isLocal, signal }: Attempt,
+): Promise<RevisionSources | undefined> {
+  const store = workloadStoreOf(ports.stores, request.key.kind);
+  const isRead = (workload = store.get(request.key)): boolean => workload === undefined || !isConfigUnread(workload);
+  if (!isRead()) await store.waitFor(() => isRead(), { timeoutMs: CONFIG_WAIT_MS, signal });
+  const sources = await readSources(ports, request, isLocal);
+  if (sources && !isRead(sources.workload)) throw new Error('The ConfigMaps of spec.config have not been read yet.');
+  return sources;
+}
+
+async function readSources(
+  ports: Ports,
+  request: RecordRevisionRequest,
+  isLocal = false,
 ): Promise<RevisionSources | undefined> {
   const sources = isLocal ? getCachedSources(ports.stores, request) : undefined;
   if (sources !== undefined) return sources;

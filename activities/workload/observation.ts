@@ -1,5 +1,6 @@
 /** Builds the `Observation` that the observe activities return to the workflow. */
 import { createHash } from 'node:crypto';
+import { hasConfig } from '../../core/config-maps/template.ts';
 import { readChangeCause } from '../../core/rollout/change.ts';
 import { deadlineSecondsOf } from '../../core/rollout/progress-deadline.ts';
 import { toSafeguards } from '../../core/rollout/safeguards.ts';
@@ -30,8 +31,8 @@ import { recoverRollout } from './recover-rollout.ts';
 import { buildStatusKeyInput } from './status-key.ts';
 import type { ObserveRequest, RolloutSpec, WorkloadObservation } from './types.ts';
 
-/** Hashes the annotations and the label through which users control the workload. */
-export function hashTriggerAnnotations({ metadata }: GameWorkload): string {
+/** Hashes the annotations and the label through which users control the workload, and its ConfigMaps. None raises the generation. */
+export function hashTriggerAnnotations({ metadata, status }: GameWorkload): string {
   const { annotations = {} } = metadata;
   const values = [RESUME_ANNOTATION, SUSPEND_ANNOTATION].map((key) => annotations[key] ?? null);
   // These are hashed only if present. Workflow state stores the digest, so its format must not change.
@@ -41,6 +42,7 @@ export function hashTriggerAnnotations({ metadata }: GameWorkload): string {
     ...values,
     ...optional.map((key) => [key, annotations[key]]),
     ...(release ? [[RELEASE_LABEL, release]] : []),
+    ...(status?.config ? [status.config] : []),
   ];
   return createHash('sha256').update(JSON.stringify(all)).digest('hex').slice(0, 16);
 }
@@ -79,7 +81,8 @@ function buildRolloutSpec(workload: GameWorkload): RolloutSpec {
 const isNewTemplate = ({ handled }: ObserveRequest, { workload, input }: ObservedState): boolean =>
   input.pods.length > 0 &&
   input.updateRevision !== input.stableRevision &&
-  workload.metadata.generation !== handled.generation;
+  (workload.metadata.generation !== handled.generation ||
+    (hasConfig(workload) && hashTriggerAnnotations(workload) !== handled.triggers));
 
 export function buildObservation(
   request: ObserveRequest,

@@ -6,7 +6,7 @@
 import { shouldReleasePod } from '../../core/pods/adoption.ts';
 import { isTerminating, revisionOf } from '../../core/pods/predicates.ts';
 import {
-  findEqualRevision,
+  findUpdateRevision,
   getReferencedRevisionNames,
   getTerminatingRevisionBlocker,
   isRecorded,
@@ -194,7 +194,7 @@ function buildObservedState(
   const { pods, orphans, unselected, controllerRevisions, hookRuns } = related;
   const revisions = toRevisions(controllerRevisions);
   const namesInUse = getReferencedRevisionNames(workload.status, context.stableRevision);
-  const update = findEqualRevision(revisions, workload.spec.template, namesInUse);
+  const update = findUpdateRevision(revisions, workload, namesInUse);
   const updateRevision = update?.name ?? '';
   const stableRevision = context.stableRevision ?? recoverStable(workload, pods, revisions, updateRevision);
   const terminating = getTerminatingRevisionBlocker(update, stableRevision);

@@ -1,5 +1,6 @@
 /** Compares and lists image references. The container runtime reports `redis:7` as `docker.io/library/redis:7`. */
 import type { Container } from '../../crds/kubernetes.ts';
+import { unpin } from './pinned-images.ts';
 
 function normalizeImage(image: string): string {
   let rest = image.replace(/^docker:\/\//, '').replace(/^docker-pullable:\/\//, '');
@@ -31,12 +32,16 @@ const MAX_LISTED_IMAGES = 32;
 const MAX_IMAGE_LENGTH = 1024;
 
 /** The distinct images of these pods or templates. Those of first containers come first, because sidecars matter less. */
-export function listImages(pods: readonly { spec?: { containers?: Container[] } }[]): string[] {
+export function listImages(
+  pods: readonly { metadata?: { annotations?: Record<string, string> }; spec?: { containers?: Container[] } }[],
+): string[] {
   const positions = new Map<string, number>();
-  for (const { spec } of pods)
-    for (const [index, { image }] of (spec?.containers ?? []).entries())
-      if (typeof image === 'string' && image.length <= MAX_IMAGE_LENGTH)
+  for (const pod of pods)
+    for (const [index, container] of (pod.spec?.containers ?? []).entries()) {
+      const image = typeof container.image === 'string' ? unpin(pod, container.image) : undefined;
+      if (image !== undefined && image.length <= MAX_IMAGE_LENGTH)
         positions.set(image, Math.min(index, positions.get(image) ?? index));
+    }
   const sorted = [...positions].sort(([left, leftAt], [right, rightAt]) => leftAt - rightAt || (left < right ? -1 : 1));
   return sorted.slice(0, MAX_LISTED_IMAGES).map(([image]) => image);
 }

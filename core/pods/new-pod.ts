@@ -6,6 +6,7 @@ import { API_VERSION } from '../../crds/api.ts';
 import type { GameStatefulSet } from '../../crds/game-stateful-set.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ObjectMeta, OwnerReference, Pod, PodSpec, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { ownCopyName, renameSlots, snapshotName } from '../config-maps/copies.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { INSTANCE_ID_LABEL, POD_NAME_LABEL, POD_ORDINAL_LABEL, REVISION_LABEL } from '../well-known-keys.ts';
 import { ordinalOf } from './ordinals.ts';
@@ -33,7 +34,8 @@ const labelsOf = (workload: GameWorkload, name: string): Record<string, string> 
     ? identityLabels(workload, name)
     : { [INSTANCE_ID_LABEL]: name.slice(name.lastIndexOf('-') + 1) };
 
-export function newPod(workload: GameWorkload, revision: Revision, name: string): Pod {
+/** With `copyId`, the pod uses its own copies of the revision's ConfigMaps, which the caller must create. */
+export function newPod(workload: GameWorkload, revision: Revision, name: string, copyId?: string): Pod {
   const { template } = revision;
   const metadata: PodMeta = {
     name,
@@ -48,7 +50,11 @@ export function newPod(workload: GameWorkload, revision: Revision, name: string)
   };
   const finalizers = template.metadata?.finalizers;
   if (Array.isArray(finalizers)) metadata.finalizers = finalizers.filter((item) => typeof item === 'string');
-  const spec = structuredClone(template.spec);
+  const spec = structuredClone(
+    renameSlots(template, ({ hash = '' }, slot) =>
+      copyId === undefined ? snapshotName(hash) : ownCopyName(name, copyId, slot),
+    ),
+  );
   return withReadinessGate(workload, {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -6,6 +6,7 @@
 
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { withSnapshots } from '../config-maps/copies.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { withEvictableVolumes } from '../pods/evictable-volumes.ts';
 import { getHostPorts, withHostPorts, withoutHostPorts } from '../pods/host-ports.ts';
@@ -17,6 +18,7 @@ import {
 } from '../pods/hot-patch/loader-status.ts';
 import { newPod, type Revision } from '../pods/new-pod.ts';
 import { withoutUnset } from '../pods/normalize-template.ts';
+import { withoutPins } from '../pods/pinned-images.ts';
 import { withPodDefaults } from '../pods/pod-defaults.ts';
 import { INDEX_VARIABLE } from '../pods/pod-index.ts';
 import { isVolumeClaimOf } from '../pods/volume-claims.ts';
@@ -63,7 +65,7 @@ const isSameItem = (expected: Fields, actual: unknown): boolean =>
 
 /** Removes the fields that differ between pods of the same template. */
 function toComparableSpec(workload: GameWorkload, pod: Pod): Fields {
-  const spec = withoutHostPorts(withoutLoaderProgram(withLoadedImage(pod).spec), pod);
+  const spec = withoutHostPorts(withoutLoaderProgram(withLoadedImage(withoutPins(withSnapshots(pod))).spec), pod);
   const templateFields = Object.fromEntries(
     Object.entries(withoutUnset(fieldsOf(spec))).filter(([key]) => !PER_POD_FIELDS.includes(key)),
   );

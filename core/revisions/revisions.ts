@@ -2,8 +2,9 @@
  * A workload's template history, stored as ControllerRevisions. A revision's name is generated once and never
  * recomputed. Templates are matched to revisions by content, using the running release's comparison.
  */
-import type { GameWorkloadStatus } from '../../crds/game-workload.ts';
+import type { GameWorkload, GameWorkloadStatus } from '../../crds/game-workload.ts';
 import type { ControllerRevision, KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { isConfigUnread, revisionTemplateOf } from '../config-maps/template.ts';
 import type { Attention } from '../outcome/attention.ts';
 import type { Revision } from '../pods/new-pod.ts';
 import { comparableTemplate } from '../pods/normalize-template.ts';
@@ -99,6 +100,16 @@ export function findEqualRevision<R extends RecordedRevision>(
     equal.find((revision) => revision === newest) ?? oldest ?? equal.find(({ name }) => referenced.has(name)) ?? null
   );
 }
+
+/** Until the ConfigMaps have been read for an edited spec, the workload stays with the revision that it had. */
+export const findUpdateRevision = (
+  revisions: RecordedRevision[],
+  workload: GameWorkload,
+  referenced: ReadonlySet<string>,
+): RecordedRevision | null =>
+  isConfigUnread(workload)
+    ? (findNewestActive(revisions) ?? null)
+    : findEqualRevision(revisions, revisionTemplateOf(workload), referenced);
 
 const isActive = ({ terminating }: RecordedRevision): boolean => terminating === undefined;
 

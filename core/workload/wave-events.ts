@@ -37,7 +37,8 @@ const isAct =
     move.act === act;
 const isDelete = (move: Move, cause?: Extract<Move, { act: 'delete' }>['cause']): boolean =>
   move.act === 'delete' && move.force !== true && move.cause === cause;
-const isHot = (move: Move): boolean => 'isHot' in move && move.isHot === true;
+const isReload = (move: Move): boolean => 'isReload' in move;
+const isHot = (move: Move): boolean => 'isHot' in move && move.isHot === true && !isReload(move);
 const startsPostUpdateHook = (move: Move): boolean => move.act === 'mark' && move.mark.kind === 'updated';
 
 const EVENT_RULES: readonly EventRule[] = [
@@ -93,6 +94,12 @@ const EVENT_RULES: readonly EventRule[] = [
     matches: isAct('close-gate'),
     reason: 'UpdatingPodInPlace',
     prefix: 'Started the in-place update of',
+  },
+  {
+    name: 'reload',
+    matches: isReload,
+    reason: 'UpdatingPodInPlace',
+    prefix: 'Started to change the configuration files of',
   },
   { name: 'hot-patch', matches: isHot, reason: 'SuccessfulUpdatePodHotPatch', prefix: 'Hot-patched the images of' },
   {

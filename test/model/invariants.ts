@@ -3,7 +3,7 @@
  * just before a write commits. `sentMs` is when the worker sent it.
  */
 
-import type { InPlacePolicy } from '../../core/pods/in-place/patches.ts';
+import type { InPlacePolicy } from '../../core/pods/in-place/next-step.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import { getPodIndex } from '../../core/pods/pod-index.ts';
 import { conditionOf, isActive, isAvailable, revisionOf } from '../../core/pods/predicates.ts';

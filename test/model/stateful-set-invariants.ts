@@ -1,6 +1,6 @@
 /** Additional GameStatefulSet invariants: ordinals, OrderedReady ordering, claims and force deletes. */
 
-import type { InPlacePolicy } from '../../core/pods/in-place/patches.ts';
+import type { InPlacePolicy } from '../../core/pods/in-place/next-step.ts';
 import { patchStageOf } from '../../core/pods/in-place/state.ts';
 import { firstOrdinals, ordinalOf, ordinalPodName } from '../../core/pods/ordinals.ts';
 import { isActive, isScheduled, isTerminating, revisionOf } from '../../core/pods/predicates.ts';

@@ -10,6 +10,7 @@ import {
   workloadStoreOf,
 } from '../../activities/workload/kinds.ts';
 import { offersPods } from '../../core/claims/offer.ts';
+import { isConfigChanging } from '../../core/config-maps/template.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { isAffectedByOrphan } from '../../core/pods/adoption.ts';
 import { conditionOf } from '../../core/pods/predicates.ts';
@@ -29,6 +30,7 @@ import { hasChanged } from '../dispatch/predicates.ts';
 import type { EventClass, EventQueue } from '../dispatch/work-queue.ts';
 import { changesMembership } from './pod-membership.ts';
 import {
+  configProjection,
   hasUnobservedGeneration,
   hookRunProjection,
   nodeProjection,
@@ -73,6 +75,9 @@ function onWorkloadChange(
   const key = workloadKey(object);
   // A resync also makes the workflow rewrite the pod counts that outage mode has changed.
   if (change.kind === 'modified' && hasOutageCondition(change.previous) && !hasOutageCondition(object))
+    queue.enqueue(key, 'resync', 'object');
+  // Only a resync validates a rejected template again, and replaces `ConfigChanging` if the revision stays the same.
+  if (change.kind === 'modified' && !isConfigChanging(object) && hasChanged(change, configProjection))
     queue.enqueue(key, 'resync', 'object');
   if (hasChanged(change, workloadProjection) || hasChanged(change, pausesProjection) || hasChanged(change, isOptedIn))
     queue.enqueue(key, change.kind, 'object');

@@ -3,6 +3,7 @@
  * ignored.
  */
 
+import { isConfigChanging } from '../../core/config-maps/template.ts';
 import { findUnansweredMetric, getsNoAnswers } from '../../core/hooks/unanswered.ts';
 import { getResizeProgress, resizeRecordOf } from '../../core/pods/in-place/resize.ts';
 import { patchStageOf } from '../../core/pods/in-place/state.ts';
@@ -48,6 +49,9 @@ export function workloadProjection({ metadata }: KubernetesObject): string {
   const relevant = Object.entries(annotations).filter(([key]) => isRelevant(key));
   return JSON.stringify([uid, generation, deletionTimestamp, relevant.sort(), metadata.labels?.[RELEASE_LABEL]]);
 }
+
+export const configProjection = (workload: GameWorkload): string =>
+  JSON.stringify([workload.status?.config, isConfigChanging(workload)]);
 
 /** Covers which steps pause. `restoreBarePauses` can change that without a new generation. */
 export const pausesProjection = ({ spec }: GameWorkload): string =>

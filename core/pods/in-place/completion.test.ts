@@ -4,7 +4,8 @@ import { filterMoves, plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW, templateOf } from '../../../test/support/fixtures/pods.ts';
 import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '../../well-known-keys.ts';
 import { APPLIED, appliedAtMs, KUBELET_MARGIN_MS } from './completion.ts';
-import { buildImagePatch, type ImageChange } from './patches.ts';
+import type { ImageChange } from './next-step.ts';
+import { buildImagePatch } from './patches.ts';
 import { canOpenReadinessGate, completionDeadlineMs, inPlaceStageOf } from './state.ts';
 
 const GRACE_SECONDS = 3_600;

@@ -32,6 +32,8 @@ export interface RecordedContainer {
   replacesPatch?: true;
   /** Set if the container's previous image could not be pulled, so that image is not about to start. */
   pullFailed?: true;
+  /** Set if the container has new inputs, which only a new process reads. It says whether the old one was running. */
+  mustRestart?: 'running' | 'down';
   /** On a record carried over from an earlier patch: the time of that patch. */
   updateTimestamp?: string;
   /** On a record carried over from a hot patch, which may keep the container ID. */
@@ -93,6 +95,11 @@ export function recordContainer(
 export function appliedAtMs(pod: Pod, name: string, patch: RecordedPatch): number {
   const evidence = collectEvidence(pod, name, patch);
   if (evidence === undefined) return NOT_APPLIED;
+  const { mustRestart, containerID } = evidence.recorded;
+  return mustRestart && containerID === evidence.status.containerID ? NOT_APPLIED : judgeEvidence(pod, patch, evidence);
+}
+
+function judgeEvidence(pod: Pod, patch: RecordedPatch, evidence: Evidence): number {
   const { recorded, image, replacesPatch, isObserved, patchedAtMs, startedAtMs, stopMs } = evidence;
   // Admission left the stored image as it was, so the kubelet has nothing to do.
   if (!replacesPatch && recorded.specImage === image) return APPLIED;
@@ -200,5 +207,8 @@ function wasStartedFromSpec(evidence: Evidence): boolean {
   if (recorded.pullFailed || startedAtMs > outdatedSpecUntilMs) return true;
   if (replacesPatch) return hasSpecContent(evidence);
   const exit = status.lastState?.terminated;
-  return GRACEFUL_EXIT_CODES.has(exit?.exitCode) && parseTimestampMs(exit?.finishedAt) >= patchedAtMs;
+  if (recorded.mustRestart === 'down') return startedAtMs >= patchedAtMs;
+  // A restart that keeps the image has no better evidence, and many games end with another code.
+  const wasStopped = recorded.mustRestart !== undefined || GRACEFUL_EXIT_CODES.has(exit?.exitCode);
+  return wasStopped && parseTimestampMs(exit?.finishedAt) >= patchedAtMs;
 }

@@ -10,7 +10,8 @@ import {
 } from '../../../test/support/fixtures/stateful-sets.ts';
 import { GATE_CLOSED_REASON, IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '../../well-known-keys.ts';
 import type { Revision } from '../new-pod.ts';
-import { buildImagePatch, type ImageChange, type InPlacePolicy } from './patches.ts';
+import type { ImageChange, InPlacePolicy } from './next-step.ts';
+import { buildImagePatch } from './patches.ts';
 import { inPlaceStageOf, isPatchPending } from './state.ts';
 
 const CONTAINERS = ['game', 'side', 'log'];

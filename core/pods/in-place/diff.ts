@@ -1,13 +1,18 @@
 /** Compares two revisions, to decide whether a pod can be updated in place. */
 import type { Container, PodSpec, PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import { renameSlots } from '../../config-maps/copies.ts';
+import { contentsOf } from '../../config-maps/template.ts';
 import { canonicalJson } from '../../util/canonical-json.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { findContainer, isSidecar } from '../containers.ts';
 import { HOT_PATCH_CONFIG_ANNOTATION, hotPatchConfigOf } from '../hot-patch/config.ts';
 import { normalizeTemplate } from '../normalize-template.ts';
+import { diffInputs, type InputChanges } from './inputs.ts';
 import { diffResources, type ResourceValue } from './resources.ts';
 
 export const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
+/** Like `RESTARTED_AT`, but the containers restart and the pod stays. */
+export const RESTARTED_IN_PLACE_AT = 'holdfast.dev/restarted-in-place-at';
 
 /** New CPU and memory values. `where` is the first such field, for pods that cannot be resized. */
 interface Resize {
@@ -17,17 +22,29 @@ interface Resize {
 
 /**
  * The difference between two revisions. `metadata` needs no restart. A `resize` is applied before the other changes.
+ * `images` is any change that reaches containers in place. Its `images` are empty if only their inputs differ.
  * `other` requires a new pod, and `where` is the first field that cannot change in place.
  * `restart` means that `kubectl.kubernetes.io/restartedAt` requests a new pod, whether or not images differ too.
  */
 export type RevisionDiff =
   | { kind: 'none' }
   | { kind: 'metadata'; resize?: Resize }
-  | { kind: 'images'; images: Record<string, string>; resize?: Resize }
-  | { kind: 'restart'; images: Record<string, string>; resize?: Resize }
+  | ({ kind: 'images' } & ContainerChanges)
+  | ({ kind: 'restart' } & ContainerChanges)
   | { kind: 'other'; where: string; cause?: string };
 
 export const resizeOf = (diff: RevisionDiff): Resize | undefined => ('resize' in diff ? diff.resize : undefined);
+
+/** The containers that get a new image, or restart with the one that they have. */
+export const listPatchedContainers = (diff: RevisionDiff): string[] =>
+  diff.kind === 'images' ? Object.keys({ ...diff.images, ...diff.restarts }) : [];
+
+/** Only files change, and every process keeps running. */
+export const isReload = (diff: RevisionDiff): boolean =>
+  diff.kind === 'images' && diff.slots !== undefined && listPatchedContainers(diff).length === 0;
+
+const reachesContainers = ({ images, restarts, slots }: ContainerChanges): boolean =>
+  Object.keys(images).length > 0 || (restarts ?? slots) !== undefined;
 
 const sameJson = (a: unknown, b: unknown): boolean => canonicalJson(a) === canonicalJson(b);
 
@@ -64,7 +81,7 @@ function pairContainers(from: PodSpec, to: PodSpec): ContainerPair[] | string {
   return pairs;
 }
 
-interface ContainerChanges {
+interface ContainerChanges extends InputChanges {
   images: Record<string, string>;
   resize?: Resize;
 }
@@ -99,33 +116,42 @@ export function diffRevisions(from: PodTemplateSpec, to: PodTemplateSpec): Revis
 }
 
 /** Removing the annotation, or setting an earlier or equivalent timestamp, does not request a restart. */
-function requestsRestart(from: PodTemplateSpec, to: PodTemplateSpec): boolean {
-  const before = from.metadata?.annotations?.[RESTARTED_AT];
-  const now = to.metadata?.annotations?.[RESTARTED_AT];
+function requestsRestart(from: PodTemplateSpec, to: PodTemplateSpec, key: string): boolean {
+  const before = from.metadata?.annotations?.[key];
+  const now = to.metadata?.annotations?.[key];
   return now !== undefined && now !== before && !(parseTimestampMs(now) <= parseTimestampMs(before));
 }
 
 /** Drops the restart request from a rollback's diff. The old revision's restartedAt is not a new request. */
 export function withoutRestart(diff: RevisionDiff): RevisionDiff {
   if (diff.kind !== 'restart') return diff;
-  const { images, ...rest } = diff;
-  return Object.keys(images).length > 0 ? { ...diff, kind: 'images' } : { ...rest, kind: 'metadata' };
+  const { images: _images, ...rest } = diff;
+  return reachesContainers(diff) ? { ...diff, kind: 'images' } : { ...rest, kind: 'metadata' };
 }
+
+const bySlot = (_content: unknown, slot: number): string => `slot ${slot}`;
 
 function compareTemplates(fromTemplate: PodTemplateSpec, toTemplate: PodTemplateSpec): RevisionDiff {
   const from = normalizeForDiff(fromTemplate);
   const to = normalizeForDiff(toTemplate);
-  const pairs = pairContainers(from.spec, to.spec);
-  const changes = typeof pairs === 'string' ? pairs : diffContainers(pairs, toTemplate.spec);
-  if (typeof changes === 'string') return { kind: 'other', where: changes };
-  const restFrom = { ...from.spec, containers: [], initContainers: [] };
-  const restTo = { ...to.spec, containers: [], initContainers: [] };
+  if (contentsOf(from).length !== contentsOf(to).length) return { kind: 'other', where: 'spec.config' };
+  // A pod's copies are named by slot, so a renamed ConfigMap changes nothing in its spec.
+  const [fromSpec, toSpec] = [renameSlots(from, bySlot), renameSlots(to, bySlot)];
+  const pairs = pairContainers(fromSpec, toSpec);
+  const own = typeof pairs === 'string' ? pairs : diffContainers(pairs, toTemplate.spec);
+  if (typeof own === 'string') return { kind: 'other', where: own };
+  const restFrom = { ...fromSpec, containers: [], initContainers: [] };
+  const restTo = { ...toSpec, containers: [], initContainers: [] };
   if (!sameJson(restFrom, restTo)) return { kind: 'other', where: firstDifference(restFrom, restTo, 'spec') };
   // This annotation decides the pod's volumes and sidecars.
   if (!sameJson(hotPatchConfigOf(fromTemplate), hotPatchConfigOf(toTemplate)))
     return { kind: 'other', where: `metadata.annotations["${HOT_PATCH_CONFIG_ANNOTATION}"]` };
-  if (requestsRestart(from, to)) return { kind: 'restart', ...changes };
-  if (Object.keys(changes.images).length > 0) return { kind: 'images', ...changes };
+  const isRequested = requestsRestart(from, to, RESTARTED_IN_PLACE_AT);
+  const inputs = diffInputs(from, to, isRequested ? `the annotation ${RESTARTED_IN_PLACE_AT}` : undefined);
+  if (typeof inputs === 'string') return { kind: 'other', where: inputs };
+  const changes = { ...own, ...inputs };
+  if (requestsRestart(from, to, RESTARTED_AT)) return { kind: 'restart', ...changes };
+  if (reachesContainers(changes)) return { kind: 'images', ...changes };
   if (changes.resize !== undefined) return { kind: 'metadata', resize: changes.resize };
   return sameJson(from.metadata, to.metadata) ? { kind: 'none' } : { kind: 'metadata' };
 }

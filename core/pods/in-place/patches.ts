@@ -3,8 +3,8 @@
  * See docs/write-protocol.md.
  */
 import type { KubernetesObject, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
-import type { InPlaceUpdateStrategy } from '../../../crds/update-strategy.ts';
 import { lifecycleRunName } from '../../hooks/names.ts';
+import { formatRfc3339 } from '../../util/timestamps.ts';
 import {
   GATE_CLOSED_REASON,
   HOT_PATCH_ANNOTATION,
@@ -18,20 +18,17 @@ import {
   UPDATED_ANNOTATION,
 } from '../../well-known-keys.ts';
 import { withManagedKeysReleased } from '../autoscaler-annotations.ts';
-import { buildContainersPatch, runningContainers } from '../containers.ts';
+import { buildContainersPatch } from '../containers.ts';
 import { withEvictableVolumes } from '../evictable-volumes.ts';
-import { type Images, routeToLoader } from '../hot-patch/load-request.ts';
-import { hasLoader, LOADER_LOCAL_VOLUMES, withLoadedImage } from '../hot-patch/loader-status.ts';
+import { hasLoader, LOADER_LOCAL_VOLUMES } from '../hot-patch/loader-status.ts';
 import { conditionOf, instanceIdOf, revisionOf } from '../predicates.ts';
-import { type RecordedContainer, recordContainer } from './completion.ts';
-import { diffRevisions } from './diff.ts';
+import { getPendingPatch, isInBcsGracePeriod } from './container-writes.ts';
+import { type ImageChange, planNextStep } from './next-step.ts';
 import { RESIZE_ANNOTATION } from './resize.ts';
-import { type ImagePatch, type InPlaceState, imagePatchOf, isPatchPending } from './state.ts';
+import type { InPlaceState } from './state.ts';
 
 /** Included in the metadata of every patch, so that the patch fails if the pod changed after it was read. */
 export const preconditions = (pod: Pod) => ({ uid: pod.metadata.uid, resourceVersion: pod.metadata.resourceVersion });
-
-const timestamp = (nowMs: number): string => new Date(nowMs).toISOString().replace(/\.\d{3}Z$/, 'Z');
 
 /**
  * The /status patch that sets the readiness gate False. The condition's message is the target revision, and its
@@ -43,7 +40,7 @@ export function buildReadinessGateOffPatch(pod: Pod, revision: string, nowMs: nu
     status: 'False',
     reason: GATE_CLOSED_REASON,
     message: revision,
-    lastTransitionTime: timestamp(nowMs),
+    lastTransitionTime: formatRfc3339(nowMs),
   };
   return { metadata: preconditions(pod), status: { conditions: [condition] } };
 }
@@ -51,7 +48,7 @@ export function buildReadinessGateOffPatch(pod: Pod, revision: string, nowMs: nu
 /** The /status patch that sets the readiness gate True. It resets reason and message to clear the target revision. */
 export function buildReadinessGateOnPatch(pod: Pod, nowMs: number): object {
   const isOpen = conditionOf(pod, READINESS_GATE)?.status === 'True';
-  const transition = isOpen ? {} : { lastTransitionTime: timestamp(nowMs) };
+  const transition = isOpen ? {} : { lastTransitionTime: formatRfc3339(nowMs) };
   const condition = { type: READINESS_GATE, status: 'True', reason: 'Ready', message: '', ...transition };
   return { metadata: preconditions(pod), status: { conditions: [condition] } };
 }
@@ -72,10 +69,6 @@ function changedKeys(
   return Object.fromEntries([...removed.map((key) => [key, null] as const), ...changed]);
 }
 
-/** During a grace period started by a BCS operator, the pod has the new revision label but still the old images. */
-const isInBcsGracePeriod = ({ metadata }: Pod): boolean =>
-  metadata.annotations?.[IN_PLACE_GRACE_ANNOTATION] !== undefined;
-
 /**
  * Returns only the labels and annotations that differ between the templates. This preserves keys that others, such as
  * the game server or an autoscaler, added or changed on the pod. In a BCS grace period the previous revision is
@@ -88,97 +81,6 @@ function metadataChanges(pod: Pod, from: PodTemplateSpec, to: PodTemplateSpec) {
   return {
     labels: changedKeys(before?.labels, to.metadata?.labels),
     annotations: withManagedKeysReleased(pod, changedKeys(annotationsOf(before), annotationsOf(to.metadata))),
-  };
-}
-
-/** The pod's last image patch, if it is not complete yet. */
-const getPendingPatch = (pod: Pod, nowMs: number): ImagePatch | undefined =>
-  isPatchPending(pod, nowMs) ? imagePatchOf(pod) : undefined;
-
-/** Carries over the records of an incomplete earlier patch, so that completion also waits for its containers. */
-function carryOverRecords(pod: Pod, nowMs: number): Record<string, RecordedContainer> {
-  const { isHot, updateTimestamp, lastContainerStatuses = {} } = getPendingPatch(pod, nowMs) ?? {};
-  const records = Object.entries(lastContainerStatuses);
-  return Object.fromEntries(
-    records.map(([name, record]) => [name, { updateTimestamp, ...record, ...(isHot && { isHot }) }]),
-  );
-}
-
-/** An in-place image update from one template to the revision `to`. */
-export interface ImageChange {
-  from: PodTemplateSpec;
-  to: { name: string; template: PodTemplateSpec };
-  /** The order in which containers are updated. By default, all at once. */
-  policy?: InPlacePolicy;
-  /** A hot patch: all images are replaced at once, and no hook follows. */
-  isHot?: boolean;
-  /** A container that has a loader gets the new image's files, and is not restarted. */
-  isLoadOnly?: boolean;
-  /** The HookTemplate name of the post-update hook, if any. */
-  hookAfter?: string;
-}
-
-export type InPlacePolicy = NonNullable<InPlaceUpdateStrategy['policy']>;
-
-/** The images to patch now, and the containers left for later patches. */
-interface ContainerBatch {
-  now: Images;
-  pending: string[];
-  policy: InPlacePolicy;
-  /** Set if this batch continues an update in progress. */
-  operation?: string;
-}
-
-const imagesOf = (to: PodTemplateSpec): Images =>
-  runningContainers(to.spec).flatMap(({ name, image }): Images => (image === undefined ? [] : [[name, image]]));
-
-/**
- * Returns the images that differ between the revisions, plus those that an unfinished update has not patched yet. A pod
- * in a BCS grace period already has the new revision label, so its own images are compared with the target instead.
- */
-function imagesToWrite(pod: Pod, { from, to }: ImageChange, nowMs: number): Images {
-  const diff = diffRevisions(from, to.template);
-  const differing = new Set('images' in diff ? Object.keys(diff.images) : []);
-  const unpatched = new Set(getPendingPatch(pod, nowMs)?.pending);
-  const isBcsGracePeriod = isInBcsGracePeriod(pod);
-  const current = new Map(runningContainers(withLoadedImage(pod).spec).map(({ name, image }) => [name, image]));
-  return imagesOf(to.template).filter(
-    ([name, image]) =>
-      (isBcsGracePeriod || differing.has(name) || unpatched.has(name)) &&
-      current.has(name) &&
-      current.get(name) !== image,
-  );
-}
-
-/** Ordered policies patch one container at a time, in template order. An update in progress keeps its policy. */
-function getNextBatch(pod: Pod, change: ImageChange, nowMs: number): ContainerBatch {
-  const images = imagesToWrite(pod, change, nowMs);
-  const before = getPendingPatch(pod, nowMs);
-  const isInProgress = before?.revision === change.to.name && before.pending !== undefined;
-  const policy = (isInProgress ? before.policy : change.policy) ?? 'DisOrdered';
-  if (policy === 'DisOrdered' || change.isHot) return { now: images, pending: [], policy };
-  const operation = isInProgress ? { operation: before.operation } : {};
-  return { now: images.slice(0, 1), pending: images.slice(1).map(([name]) => name), policy, ...operation };
-}
-
-function buildState(
-  pod: Pod,
-  revision: string,
-  { now, pending, policy, operation }: ContainerBatch,
-  nowMs: number,
-): InPlaceState {
-  const podGeneration = (pod.metadata.generation ?? 0) + (now.length > 0 ? 1 : 0);
-  // During its grace period BCS has written the state annotation, but no images.
-  const previous = isInBcsGracePeriod(pod) ? undefined : imagePatchOf(pod);
-  const records = now.map(([name]) => [name, recordContainer(pod, name, previous, nowMs)]);
-  const isPolicyKept = pending.length > 0 && policy !== 'DisOrdered';
-  return {
-    revision,
-    updateTimestamp: timestamp(nowMs),
-    operation: operation ?? `${revision}/${podGeneration}`,
-    lastContainerStatuses: { ...carryOverRecords(pod, nowMs), ...Object.fromEntries(records) },
-    podGeneration,
-    ...(isPolicyKept ? { pending, policy } : {}),
   };
 }
 
@@ -226,28 +128,24 @@ function buildPostUpdateMark(
  */
 export function buildImagePatch(pod: Pod, change: ImageChange, nowMs: number): object {
   const { from, to } = change;
-  const next = getNextBatch(pod, change, nowMs);
-  const load = routeToLoader(pod, next.now, change.isLoadOnly === true);
-  const batch = { ...next, now: load.images };
-  // A loader must restart, even on a kubelet that could replace its image without that.
-  const isLeftToKubelet = change.isHot && !hasLoader(pod);
+  const step = planNextStep(pod, change, nowMs);
   const { labels, annotations } = metadataChanges(pod, from, to.template);
   const bookkeeping = {
-    ...load.annotations,
+    ...step.annotations,
     ...(revisionOf(pod) === to.name ? {} : withoutAnnotation(pod, RESIZE_ANNOTATION)),
     [IN_PLACE_GRACE_ANNOTATION]: null,
     [MOVE_ANNOTATION]: null,
     [POD_DELETING_ANNOTATION]: null,
   };
-  const containers = batch.now.map(([name, image]) => ({ name, image }));
+  const containers = step.images.map(([name, image]) => ({ name, image }));
   return {
     metadata: {
       ...preconditions(pod),
       labels: { ...labels, [REVISION_LABEL]: to.name },
       annotations: {
-        ...buildStateAnnotations(pod, buildState(pod, to.name, batch, nowMs), isLeftToKubelet),
+        ...buildStateAnnotations(pod, step.state, step.isLeftToKubelet),
         ...annotations,
-        ...buildPostUpdateMark(pod, change, nowMs),
+        ...buildPostUpdateMark(pod, { ...change, isHot: change.isHot && !step.state.delivery }, nowMs),
         ...bookkeeping,
       },
     },

@@ -3,7 +3,7 @@
  * a controller crash at any point.
  */
 import type { Condition, Pod } from '../../../crds/kubernetes.ts';
-import { fieldsOf, parseObject } from '../../util/plain-json.ts';
+import { fieldsOf, isFields, parseObject } from '../../util/plain-json.ts';
 import {
   GATE_CLOSED_REASON,
   HOT_PATCH_STATE_ANNOTATION,
@@ -15,6 +15,7 @@ import { containerStatusOf } from '../containers.ts';
 import { getLoadFailure, LOADER_CONTAINER } from '../hot-patch/loader-status.ts';
 import { conditionOf, getReadinessGateState, revisionOf } from '../predicates.ts';
 import { APPLIED, appliedAtMs, NOT_APPLIED, type RecordedContainer } from './completion.ts';
+import { type Delivery, isDelivering, parseDelivery } from './delivery.ts';
 
 /** The JSON value of the `inplace-update-state` and `hotpatch-update-state` annotations. */
 export interface InPlaceState {
@@ -29,6 +30,13 @@ export interface InPlaceState {
   pending?: string[];
   /** Whether the next container waits for the previous one to be ready, or only to run its new image. */
   policy?: 'OrderedReady' | 'OrderedUpdated';
+  /** The pending containers that must restart for new inputs, each with its pin. That is empty if a new image restarts it. */
+  restarts?: Record<string, string>;
+  /** The containers whose files change under the running process. */
+  reloads?: string[];
+  delivery?: Delivery;
+  /** The server was empty when the update began, and the pending containers wait if a player has joined since. */
+  mustBeEmpty?: true;
 }
 
 /**
@@ -38,10 +46,14 @@ export interface InPlaceState {
 function parseState({ metadata }: Pod, annotation: string): InPlaceState | undefined {
   const state = parseObject(metadata.annotations?.[annotation]);
   if (typeof state?.revision !== 'string') return undefined;
-  const { pending, lastContainerStatuses } = state;
+  const { pending, lastContainerStatuses, restarts, reloads, delivery } = state;
   const sanitized = {
     pending: Array.isArray(pending) ? pending : undefined,
     lastContainerStatuses: parseRecords(lastContainerStatuses),
+    restarts:
+      isFields(restarts) && Object.values(restarts).every((pin) => typeof pin === 'string') ? restarts : undefined,
+    reloads: Array.isArray(reloads) ? reloads : undefined,
+    delivery: parseDelivery(delivery),
   };
   return { updateTimestamp: '', ...state, ...sanitized } as unknown as InPlaceState;
 }
@@ -76,8 +88,8 @@ export type InPlaceStage =
   | { stage: 'grace'; revision: string; sinceMs: number }
   /** Label and images are new; the restart is not confirmed. With `untilMs`, the stage ends then unless the pod changes. */
   | { stage: 'restarting'; revision: string; untilMs?: number }
-  /** In an ordered update, the next container can be patched now. */
-  | { stage: 'next'; revision: string }
+  /** The next patch is due: for the next container of an ordered update, or for the next step of `delivery`. */
+  | { stage: 'next'; revision: string; delivery?: Delivery }
   /** The restart is confirmed. The readiness gate, if the pod has one, is still False. */
   | { stage: 'restarted'; revision: string };
 
@@ -140,13 +152,26 @@ type StageOfPatch = Exclude<InPlaceStage, { stage: 'grace' }>;
 function stageOfPatch(pod: Pod, closed: Condition | undefined, nowMs: number): StageOfPatch {
   const patch = imagePatchOf(pod);
   if (patch !== undefined) {
-    const { revision } = patch;
+    const { revision, delivery } = patch;
+    // A container that an earlier update has broken waits for this delivery, so that must not wait for the container.
+    if (isDelivering(delivery)) return stageOfDelivery(revision, delivery, nowMs);
     const untilMs = completesAtMs(pod, patch);
     if (untilMs === NOT_APPLIED) return { stage: 'restarting', revision };
     if (untilMs > nowMs) return { stage: 'restarting', revision, untilMs };
     if (hasNextContainer(patch)) return { stage: 'next', revision };
   }
   return closed === undefined ? NO_STAGE : { stage: 'restarted', revision: revisionOf(pod) };
+}
+
+const stageOfDelivery = (revision: string, delivery: Delivery, nowMs: number): StageOfPatch =>
+  delivery.untilMs > nowMs
+    ? { stage: 'restarting', revision, untilMs: delivery.untilMs }
+    : { stage: 'next', revision, delivery };
+
+/** The slots of the copies that must be written before the pod's next patch for `revision`. */
+export function listSlotsToWrite(pod: Pod, revision: string): number[] {
+  const patch = imagePatchOf(pod);
+  return patch?.revision === revision && patch.delivery?.step === 'write' ? patch.delivery.slots : [];
 }
 
 /** Holdfast writes a revision name as the readiness gate's message. BCS operators leave it empty or write prose. */
@@ -158,12 +183,14 @@ const hasNextContainer = ({ pending = [] }: ImagePatch): boolean => pending.leng
 function completesAtMs(pod: Pod, patch: ImagePatch): number {
   const mustBeReady = !hasNextContainer(patch) || patch.policy !== 'OrderedUpdated';
   const times = Object.keys(patch.lastContainerStatuses).map((name) => {
+    // Its record is from an earlier update, which may have broken it.
+    if (patch.pending?.includes(name)) return APPLIED;
     if (name === LOADER_CONTAINER && getLoadFailure(pod) !== undefined) return NOT_APPLIED;
     const status = containerStatusOf(pod, name);
     const isUp = status?.state?.running !== undefined && (status.ready || !mustBeReady);
     return isUp ? appliedAtMs(pod, name, patch) : NOT_APPLIED;
   });
-  return Math.max(APPLIED, ...times);
+  return Math.max(patch.delivery?.untilMs ?? APPLIED, ...times);
 }
 
 /**

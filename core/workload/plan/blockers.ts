@@ -1,6 +1,6 @@
 /** Builds the blockers that explain to the user why a plan is waiting. */
 
-import { completionDeadlineMs } from '../../pods/in-place/state.ts';
+import { completionDeadlineMs, imagePatchOf } from '../../pods/in-place/state.ts';
 import {
   conditionOf,
   describeContainerFailure,
@@ -12,7 +12,13 @@ import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker } from './types.ts';
 
-function describeCompletionWait({ stage }: PodView): string | undefined {
+function describeCompletionWait({ stage, pod }: PodView): string | undefined {
+  if (
+    stage.stage === 'restarting' &&
+    stage.untilMs !== undefined &&
+    stage.untilMs === imagePatchOf(pod)?.delivery?.untilMs
+  )
+    return 'the kubelet is fetching its new configuration';
   const deadline = new Date(completionDeadlineMs(stage) ?? Number.NaN);
   if (Number.isNaN(deadline.getTime())) return undefined;
   return `waiting until ${deadline.toISOString().replace('.000Z', 'Z')} in case the kubelet still restarts a container`;

@@ -1,8 +1,8 @@
-/** Plans hot patches. A hot patch is a single write, with no readiness gate change and no hook. */
+/** Plans hot patches and reloads. They leave the readiness gate alone, and no hook precedes them. */
 
 import { containerStatusOf } from '../../pods/containers.ts';
 import { hasLoader, loadedContainerOf } from '../../pods/hot-patch/loader-status.ts';
-import type { RevisionDiff } from '../../pods/in-place/diff.ts';
+import { isReload, type RevisionDiff } from '../../pods/in-place/diff.ts';
 import { parseTimestampMs } from '../../util/timestamps.ts';
 import { buildMoveBase, type PodDecision } from './hooks/lifecycle-hooks.ts';
 import type { PodView } from './pod-view.ts';
@@ -16,14 +16,18 @@ export const STARTUP_WAIT_MS = 60_000;
  * does a new image with new resources in a pod without a loader, which earlier releases drained and recreated.
  */
 export function isHotPatch({ input }: PlanSnapshot, { pod }: PodView, diff: RevisionDiff): boolean {
-  if (input.workload.spec.updateStrategy?.type !== 'HotPatchUpdate' || diff.kind !== 'images') return false;
+  const type = input.workload.spec.updateStrategy?.type;
+  if (isReload(diff)) return type === 'InplaceUpdate' || type === 'HotPatchUpdate';
+  if (type !== 'HotPatchUpdate' || diff.kind !== 'images' || diff.restarts !== undefined) return false;
   const loaded = loadedContainerOf(pod);
-  return loaded === undefined ? diff.resize === undefined : Object.keys(diff.images).every((name) => name === loaded);
+  return loaded === undefined
+    ? (diff.resize ?? diff.slots) === undefined
+    : Object.keys(diff.images).every((name) => name === loaded);
 }
 
-/** Such a pod stays in service, so it needs no surge pod. */
-export const isPatchedByLoader = (snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): boolean =>
-  isHotPatch(snapshot, view, diff) && hasLoader(view.pod);
+/** Such a pod needs no surge pod. */
+export const staysInService = (snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): boolean =>
+  isHotPatch(snapshot, view, diff) && (hasLoader(view.pod) || isReload(diff));
 
 /** A starting server may have read the old files, and may not handle a reload yet. Returns 0 for any other. */
 function startsUntilMs({ pod }: PodView): number {
@@ -37,16 +41,26 @@ export const getHotPatchDeadlinesMs = ({ unavailable, target }: PlanSnapshot): n
   unavailable.flatMap((view) => (view.revision === target ? [] : startsUntilMs(view))).filter(Number.isFinite);
 
 /** If the pod has no loader, the kubelet either restarts the container or swaps its image. */
-export function planHotPatch(snapshot: PlanSnapshot, view: PodView): PodDecision {
-  if (startsUntilMs(view) > snapshot.input.nowMs || !takeBudget(snapshot, view)) return {};
+export function planHotPatch(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): PodDecision {
+  if (startsUntilMs(view) > snapshot.input.nowMs || !takeBudget(snapshot, view, staysInService(snapshot, view, diff)))
+    return {};
   const { target: revision } = snapshot;
   const base = buildMoveBase(view, `${view.revision} becomes ${revision}`);
-  return { move: { act: 'patch-images', ...base, revision, spends: view.isServing, isHot: true } };
+  return {
+    move: {
+      act: 'patch-images',
+      ...base,
+      revision,
+      spends: view.isServing,
+      isHot: true,
+      ...(isReload(diff) && { isReload: true }),
+    },
+  };
 }
 
-/** With `maxUnavailable: 0`, loaders get no surge pod to make room for them, so they run one at a time. */
-function takeBudget({ budget, limits }: PlanSnapshot, view: PodView): boolean {
-  const extraSlots = limits.maxUnavailable === 0 && hasLoader(view.pod) ? 1 : 0;
+/** With `maxUnavailable: 0`, loaders and reloads get no surge pod to make room for them, so they run one at a time. */
+function takeBudget({ budget, limits }: PlanSnapshot, view: PodView, hasNoSurge: boolean): boolean {
+  const extraSlots = limits.maxUnavailable === 0 && hasNoSurge ? 1 : 0;
   budget.free += extraSlots;
   const isGranted = view.mark === undefined ? budget.take(view) : budget.takeReserved(view);
   budget.free -= extraSlots;

@@ -3,7 +3,9 @@
  * readiness gate to True once the restart is confirmed.
  */
 
-import { patchStageOf } from '../../pods/in-place/state.ts';
+import { isDelivering } from '../../pods/in-place/delivery.ts';
+import { imagePatchOf, patchStageOf } from '../../pods/in-place/state.ts';
+import { playerStateOf } from '../../pods/player-state.ts';
 import { conditionOf, getReadinessGateState, hasReadinessGate, isReady } from '../../pods/predicates.ts';
 import { parseTimestampMs, TIMESTAMP_RESOLUTION_MS } from '../../util/timestamps.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
@@ -70,6 +72,15 @@ export const getAbandonedUpdateBlockers = (
       };
     });
 
+const isHeldByLatePlayer = ({ pod }: PodView): boolean =>
+  playerStateOf(pod) === 'occupied' && imagePatchOf(pod)?.mustBeEmpty === true;
+
+const describeLatePlayer = ({ name }: PodView): Blocker => ({
+  reason: 'GateWaiting',
+  message: `Pod ${name} waits for a player who joined during its update; delete the pod to go on regardless.`,
+  pod: name,
+});
+
 /**
  * Patches the next container of a pod whose containers are updated in sequence. This continues while paused, because
  * finishing is the fastest way back into service. A pod without a readiness gate may be serving again and then needs
@@ -77,9 +88,16 @@ export const getAbandonedUpdateBlockers = (
  */
 function planNextContainer(snapshot: PlanSnapshot, view: PodView): Move[] {
   if (!snapshot.revisions.has(view.revision)) return [];
-  if (view.isServing && !snapshot.budget.take(view)) return [];
-  const item = buildMoveBase(view, 'its next container is due for the update');
-  return [{ act: 'patch-images', ...item, revision: view.revision, spends: view.isServing }];
+  const { delivery, mustBeEmpty } = imagePatchOf(view.pod) ?? {};
+  const spends = view.isServing && !delivery?.staysInService;
+  if (isHeldByLatePlayer(view) || (spends && !snapshot.budget.take(view))) return [];
+  const isFollowUp = isDelivering(delivery);
+  const item = buildMoveBase(
+    view,
+    isFollowUp ? 'its new configuration is due' : 'its next container is due for the update',
+  );
+  const flags = { ...(isFollowUp && { isFollowUp }), ...(mustBeEmpty && { mustBeEmpty }) };
+  return [{ act: 'patch-images', ...item, revision: view.revision, spends, ...flags }];
 }
 
 /** Returns the pod to service without a restart. If an earlier image patch is pending, that finishes first. */
@@ -114,7 +132,9 @@ function advanceUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<string
       if (stage.revision !== view.revision && mustReturnToService(snapshot, view)) return cancel('it may have players');
       return planImagePatch(snapshot, view);
     case 'next':
-      return { move: planNextContainer(snapshot, view)[0] };
+      return isHeldByLatePlayer(view)
+        ? { blocker: describeLatePlayer(view) }
+        : { move: planNextContainer(snapshot, view)[0] };
     case 'restarted':
       return { move: { act: 'open-gate', ...buildMoveBase(view, 'its restart is confirmed') } };
     default:

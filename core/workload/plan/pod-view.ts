@@ -131,10 +131,12 @@ function buildPodView(
 }
 
 /** Whether a container restart is pending. The pod may still be serving if no readiness gate is False. */
-export const isRestartPending = ({ stage }: PodView): boolean => stage.stage === 'restarting';
+export const isRestartPending = ({ stage }: PodView): boolean =>
+  stage.stage === 'restarting' || (stage.stage === 'next' && stage.delivery !== undefined);
 
 /** Whether a partly updated pod is back in service, so that patching its next container disrupts it again. */
-export const isServingMidUpdate = ({ stage, isServing }: PodView): boolean => stage.stage === 'next' && isServing;
+export const isServingMidUpdate = ({ stage, isServing }: PodView): boolean =>
+  stage.stage === 'next' && isServing && !stage.delivery?.staysInService;
 
 /** Such a pod counts against maxUnavailable even if it is Ready, because the hook may be what gives it traffic. */
 export const isAwaitingPostUpdateHook = ({ postUpdateMark }: PodView): boolean => postUpdateMark !== undefined;

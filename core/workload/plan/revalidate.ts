@@ -6,7 +6,7 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isClaimed } from '../../claims/claim.ts';
-import { canOpenReadinessGate, inPlaceStageOf, patchStageOf } from '../../pods/in-place/state.ts';
+import { canOpenReadinessGate, inPlaceStageOf, listSlotsToWrite, patchStageOf } from '../../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark } from '../../pods/marks.ts';
 import { getReadinessGateState, hasStarted, isActive, isReady, revisionOf } from '../../pods/predicates.ts';
 import { getLifecycleHook, getPreUpdateHookType } from './hooks/pod-hooks.ts';
@@ -18,6 +18,8 @@ import type { Move } from './types.ts';
  */
 function isImagePatchValid(pod: Pod, revision: string, nowMs: number): boolean {
   if (getReadinessGateState(pod) !== 'closed') return false;
+  // Such a patch declares the copies written, which holds only for the version that they were written for.
+  if (listSlotsToWrite(pod, revision).length > 0) return false;
   const stage = inPlaceStageOf(pod, nowMs);
   if (stage.stage === 'grace' && stage.revision === revision) return true;
   const { stage: patched } = patchStageOf(pod, nowMs);

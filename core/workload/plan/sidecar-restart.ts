@@ -3,7 +3,7 @@
 import { containerStatusOf, findContainer, isSidecar } from '../../pods/containers.ts';
 import { hasRestartProbe, LOADER_CONTAINER, loadedContainerOf } from '../../pods/hot-patch/loader-status.ts';
 import { appliedAtMs, NOT_APPLIED } from '../../pods/in-place/completion.ts';
-import type { RevisionDiff } from '../../pods/in-place/diff.ts';
+import { listPatchedContainers, type RevisionDiff } from '../../pods/in-place/diff.ts';
 import { imagePatchOf } from '../../pods/in-place/state.ts';
 import { restartsSidecars, SIDECAR_RESTART } from '../../pods/kubelet-features.ts';
 import type { PodView } from './pod-view.ts';
@@ -38,12 +38,18 @@ export function withSidecarRequirement(snapshot: PlanSnapshot, view: PodView, di
   const cause = describeOldKubelet(snapshot, view);
   if (cause === undefined) return diff;
   const loaded = loadedContainerOf(view.pod);
-  const ignored = Object.keys(diff.images).find((name) =>
-    name === loaded ? !isLoadedByProbe(snapshot, view, name) : isSidecarOf(view, name),
+  const ignored = listPatchedContainers(diff).find((name) =>
+    name === loaded && name in diff.images
+      ? diff.restarts?.[name] !== undefined || !isLoadedByProbe(snapshot, view, name)
+      : isSidecarOf(view, name),
   );
   if (ignored === undefined) return diff;
   const sidecar = ignored === loaded ? LOADER_CONTAINER : ignored;
-  return { kind: 'other', where: `the image of sidecar ${sidecar}`, cause };
+  return {
+    kind: 'other',
+    where: `${ignored in diff.images ? 'the image' : diff.restarts?.[ignored]} of sidecar ${sidecar}`,
+    cause,
+  };
 }
 
 function findIgnoredSidecar(view: PodView): string | undefined {

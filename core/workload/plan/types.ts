@@ -68,9 +68,16 @@ export type Move =
   | (PodItem & { act: 'close-gate'; revision: string; thenPatch: boolean; spends: boolean })
   /**
    * Patches the images, revision label and state annotation in one write. Disruptive if the pod is still serving, as in
-   * a hot patch.
+   * a hot patch. A reload is hot too. New ConfigMap contents take further patches, which have `isFollowUp`.
    */
-  | (PodItem & { act: 'patch-images'; revision: string; spends: boolean; isHot?: true })
+  | (PodItem & {
+      act: 'patch-images';
+      revision: string;
+      spends: boolean;
+      isHot?: true;
+      isReload?: true;
+      isFollowUp?: true;
+    })
   /** Patches only the template metadata and the revision label. No container restarts. */
   | (PodItem & { act: 'patch-metadata'; revision: string })
   /** Changes CPU and memory to those of `revision`, without a restart. The pod's own revision undoes a resize. */

@@ -1,6 +1,7 @@
 /** Plans how each old pod reaches the target revision: in place, by recreation or by a metadata patch. */
 
 import { fleetOf } from '../../claims/claim.ts';
+import { isConfigChanging } from '../../config-maps/template.ts';
 import { isHotPatchMisplaced } from '../../pods/hot-patch/config.ts';
 import { diffRevisions, type RevisionDiff, resizeOf, withoutRestart } from '../../pods/in-place/diff.ts';
 import { isPatchPending } from '../../pods/in-place/state.ts';
@@ -17,8 +18,9 @@ import {
 } from './hooks/lifecycle-hooks.ts';
 import { getPreUpdateHookType } from './hooks/pod-hooks.ts';
 import { isBlockedByPostUpdateHook } from './hooks/post-update.ts';
-import { isHotPatch, isPatchedByLoader, planHotPatch } from './hot-patch.ts';
+import { isHotPatch, planHotPatch, staysInService } from './hot-patch.ts';
 import type { DiffLookup, PartialPlan, PodSelection } from './kind-planner.ts';
+import { isWaitingForDigest, withInputRequirements } from './new-inputs.ts';
 import { isOnUnreachableNode, type PodView } from './pod-view.ts';
 import { planResize, withResizeOutcome } from './resize.ts';
 import { planGuardedMove, planPodDeletion } from './scale-in.ts';
@@ -54,7 +56,7 @@ export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
     return diff;
   };
   return (view) => {
-    const diff = withSidecarRequirement(snapshot, view, compare(view.revision));
+    const diff = withInputRequirements(snapshot, view, withSidecarRequirement(snapshot, view, compare(view.revision)));
     return withGateRequirement(snapshot, view, withResizeOutcome(snapshot, view, diff));
   };
 }
@@ -156,7 +158,8 @@ function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): P
     case 'metadata':
       return relabel('only metadata differs');
     case 'images':
-      return isHotPatch(snapshot, view, diff) ? planHotPatch(snapshot, view) : updateInPlace(snapshot, view);
+      if (isWaitingForDigest(snapshot, view, diff)) return {};
+      return isHotPatch(snapshot, view, diff) ? planHotPatch(snapshot, view, diff) : updateInPlace(snapshot, view);
     case 'restart':
       return recreate();
     case 'other':
@@ -194,7 +197,7 @@ const isKept = (snapshot: PlanSnapshot, view: PodView, diffOf: DiffLookup): bool
 
 /**
  * Returns the pods that the update takes out of service, and that therefore need a surge. Excludes pods kept by
- * `fallback: Fail` or patched by their loader. Also excludes metadata-only updates, unless an earlier update of the
+ * `fallback: Fail`, patched by their loader or reloaded. Also excludes metadata-only updates, unless an earlier update of the
  * pod is unfinished. In a fleet a resize counts, because it withdraws the pod's offer.
  */
 export function filterDisruptedByUpdate(snapshot: PlanSnapshot, old: PodView[]): PodView[] {
@@ -205,7 +208,7 @@ export function filterDisruptedByUpdate(snapshot: PlanSnapshot, old: PodView[]):
     isRestartedOrRecreated(snapshot, diffOf(view)) ||
     (isFleet && resizeOf(diffOf(view)) !== undefined);
   return old.filter(
-    (view) => isDisrupted(view) && !isKept(snapshot, view, diffOf) && !isPatchedByLoader(snapshot, view, diffOf(view)),
+    (view) => isDisrupted(view) && !isKept(snapshot, view, diffOf) && !staysInService(snapshot, view, diffOf(view)),
   );
 }
 
@@ -214,6 +217,8 @@ const NO_UPDATES: UpdatePlan = { moves: [], blockers: [], chosen: new Set(), idl
 /** Whether no update may start until the user intervenes or a failed post-update hook succeeds. */
 export const areUpdatesHalted = (snapshot: PlanSnapshot): boolean =>
   snapshot.isPaused ||
+  // The edit may be the revert of the revision that is rolling out.
+  (snapshot.target !== snapshot.stable && isConfigChanging(snapshot.input.workload)) ||
   isBlockedByPostUpdateHook(snapshot) ||
   getIgnoredPatchBlockers(snapshot).length > 0 ||
   // Ignoring the annotation would restart the containers that the user meant to keep running.

@@ -46,8 +46,10 @@ export function computeConditions(
   });
 }
 
-export const computeWaitDetails = (assessment: WorkloadAssessment, { type }: Condition): WaitDetails | undefined =>
-  CONDITIONS[type]?.(assessment)?.wait;
+export const computeWaitDetails = (
+  assessment: WorkloadAssessment,
+  { type, reason }: Condition,
+): WaitDetails | undefined => (reason === 'ConfigChanging' ? undefined : CONDITIONS[type]?.(assessment)?.wait);
 
 /** Builds a condition, keeping its lastTransitionTime if the status is unchanged. */
 export function toCondition(

@@ -1,6 +1,7 @@
 /** Decides from a game workload's status how its rollout stands. */
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
+import { isConfigChanging } from '../../config-maps/template.ts';
 import { isResumePending, NOT_OBSERVED, type RolloutOutcome } from '../../outcome/outcome.ts';
 import { findWait, toSummary } from '../../outcome/waiting.ts';
 import { factsOf } from '../../reasons.ts';
@@ -15,7 +16,8 @@ export function judgeGameWorkload(workload: GameWorkload): RolloutOutcome {
   const current = status.conditions?.filter(({ observedGeneration }) => observedGeneration === metadata.generation);
   const stalled = current?.find(({ type, status: value }) => type === 'Stalled' && value === 'True');
   const condition = stalled ?? current?.find(({ type }) => type === 'Ready');
-  if (condition === undefined) return NOT_OBSERVED;
+  if (condition === undefined || condition.reason === 'ConfigChanging' || isConfigChanging(workload))
+    return NOT_OBSERVED;
   const { reason = '', message = '' } = condition;
   const { updatedReplicas: updated = 0, updatedReadyReplicas: updatedReady = 0 } = status;
   const pods = { desired: spec.replicas ?? 1, updated, updatedReady };

@@ -5,6 +5,7 @@
 import type { GameStatefulSetStatus } from '../../../crds/game-stateful-set.ts';
 import type { GameWorkloadStatus } from '../../../crds/game-workload.ts';
 import type { Condition } from '../../../crds/kubernetes.ts';
+import { hasConfig, isConfigChanging } from '../../config-maps/template.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
 import { listImages } from '../../pods/images.ts';
 import { listMovedPorts } from '../../pods/moved-ports.ts';
@@ -20,6 +21,7 @@ import { assessPrewarm } from '../plan/prewarm-hold.ts';
 import { assessWorkload, isOpenView, isRolloutDue, type StatusInput } from './assessment.ts';
 import { withAttention } from './attention.ts';
 import { computeConditions, computeWaitDetails } from './conditions.ts';
+import { withConfigChanging } from './config-changing.ts';
 import { hookConditions } from './hook-conditions.ts';
 import { findVolumeCondition } from './volume-condition.ts';
 import { withWaiting } from './waiting.ts';
@@ -37,7 +39,8 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
   const previous = workload.status ?? {};
   const generation = workload.metadata.generation ?? 0;
   const assessment = assessWorkload(input);
-  const conditions = computeConditions(assessment, previous.conditions ?? [], generation, nowMs);
+  const computed = computeConditions(assessment, previous.conditions ?? [], generation, nowMs);
+  const conditions = isConfigChanging(workload) ? withConfigChanging(computed, workload, nowMs) : computed;
   // Only the leader removes these conditions.
   conditions.push(
     ...[findVolumeCondition(workload), findOutageCondition(workload)].filter((each) => each !== undefined),
@@ -58,6 +61,7 @@ export function computeStatus(input: StatusInput): GameWorkloadStatus {
       ? preserveRolloutConditions(conditions, previous.conditions ?? [])
       : conditions,
     ...rolloutFields(input),
+    config: hasConfig(workload) ? previous.config : undefined,
     prewarm: assessPrewarm(input.planInput).status,
     sequences: input.sequences ?? previous.sequences,
     consumedResume: mergeConsumedResumes(input),

@@ -395,6 +395,46 @@ spec:
                       description: "For `HTTP`: where the count is in the response, such as `{.online}`. By default the response is a number, or an object with the field `players` or `count`."
                       type: string
                       maxLength: 256
+                config:
+                  description: ConfigMaps whose content belongs to the revision. An edit of one starts a rollout, and each pod gets a copy of its revision's content. Adding or removing an entry needs new pods.
+                  maxItems: 16
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - configMap
+                    properties:
+                      configMap:
+                        type: string
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        description: Name of a ConfigMap in the workload's namespace, which the template uses.
+                      reload:
+                        description: If true, an in-place update changes the mounted files under the running process. A container that gets variables or `subPath` files from the ConfigMap still restarts. Defaults to false.
+                        type: boolean
+                      rollback:
+                        description: Written by `holdfast rollback`. Pods get an earlier content until the ConfigMap is edited again.
+                        type: object
+                        required:
+                          - to
+                          - generation
+                        properties:
+                          to:
+                            type: string
+                            maxLength: 16
+                            pattern: ^[0-9a-f]{16}$
+                            description: Hash of the earlier content.
+                          from:
+                            description: Hash of the ConfigMap's content at the rollback. Absent if it did not exist.
+                            type: string
+                            maxLength: 16
+                            pattern: ^[0-9a-f]{16}$
+                          generation:
+                            type: integer
+                            description: The workload's generation before the rollback, which identifies it.
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
                 scaleStrategy:
                   description: Controls the initial creation of pods and the deletion of specific pods.
                   type: object
@@ -1128,6 +1168,61 @@ spec:
                       description: Name of the background hook's HookRun, while it runs or its failure pauses the rollout.
                       type: string
                       maxLength: 253
+                config:
+                  description: The contents of the ConfigMaps in `spec.config`.
+                  type: object
+                  required:
+                    - specHash
+                    - contents
+                  properties:
+                    specHash:
+                      type: string
+                      maxLength: 16
+                      description: Identifies the spec for which the ConfigMaps were read.
+                    contents:
+                      maxItems: 16
+                      type: array
+                      description: One entry for each of `spec.config`.
+                      items:
+                        type: object
+                        required:
+                          - configMap
+                        properties:
+                          configMap:
+                            type: string
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            description: Name of a ConfigMap in the workload's namespace, which the template uses.
+                          reload:
+                            description: If true, an in-place update changes the mounted files under the running process. A container that gets variables or `subPath` files from the ConfigMap still restarts. Defaults to false.
+                            type: boolean
+                          hash:
+                            description: Hash of the content that `updateRevision` gets. Absent if there is a problem.
+                            type: string
+                            maxLength: 16
+                            pattern: ^[0-9a-f]{16}$
+                          bytes:
+                            description: Size of that content.
+                            type: integer
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
+                          isRolledBack:
+                            description: True while that is an earlier content, and not the ConfigMap's.
+                            type: boolean
+                          endedRollback:
+                            description: The `generation` of the rollback that an edit of the ConfigMap has ended.
+                            type: integer
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
+                    problem:
+                      description: Why a ConfigMap cannot be used.
+                      type: string
+                      maxLength: 2048
+                    isChanging:
+                      description: True while Holdfast waits for the rest of an apply.
+                      type: boolean
                 prewarm:
                   description: Progress of the image pulls for `updateRevision`. Present only during a rollout that prewarms.
                   type: object
@@ -1672,6 +1767,46 @@ spec:
                       description: "For `HTTP`: where the count is in the response, such as `{.online}`. By default the response is a number, or an object with the field `players` or `count`."
                       type: string
                       maxLength: 256
+                config:
+                  description: ConfigMaps whose content belongs to the revision. An edit of one starts a rollout, and each pod gets a copy of its revision's content. Adding or removing an entry needs new pods.
+                  maxItems: 16
+                  type: array
+                  items:
+                    type: object
+                    required:
+                      - configMap
+                    properties:
+                      configMap:
+                        type: string
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        description: Name of a ConfigMap in the workload's namespace, which the template uses.
+                      reload:
+                        description: If true, an in-place update changes the mounted files under the running process. A container that gets variables or `subPath` files from the ConfigMap still restarts. Defaults to false.
+                        type: boolean
+                      rollback:
+                        description: Written by `holdfast rollback`. Pods get an earlier content until the ConfigMap is edited again.
+                        type: object
+                        required:
+                          - to
+                          - generation
+                        properties:
+                          to:
+                            type: string
+                            maxLength: 16
+                            pattern: ^[0-9a-f]{16}$
+                            description: Hash of the earlier content.
+                          from:
+                            description: Hash of the ConfigMap's content at the rollback. Absent if it did not exist.
+                            type: string
+                            maxLength: 16
+                            pattern: ^[0-9a-f]{16}$
+                          generation:
+                            type: integer
+                            description: The workload's generation before the rollback, which identifies it.
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
                 volumeClaimTemplates:
                   description: Templates for each pod's PersistentVolumeClaims, which are named `<template>-<workload>-<ordinal>` and created before the pod. The controller never shrinks or deletes a claim. A larger size grows the existing claims, and other edits affect only new ones. A template can be added, but not renamed or removed.
                   maxItems: 64
@@ -2472,6 +2607,61 @@ spec:
                       description: Name of the background hook's HookRun, while it runs or its failure pauses the rollout.
                       type: string
                       maxLength: 253
+                config:
+                  description: The contents of the ConfigMaps in `spec.config`.
+                  type: object
+                  required:
+                    - specHash
+                    - contents
+                  properties:
+                    specHash:
+                      type: string
+                      maxLength: 16
+                      description: Identifies the spec for which the ConfigMaps were read.
+                    contents:
+                      maxItems: 16
+                      type: array
+                      description: One entry for each of `spec.config`.
+                      items:
+                        type: object
+                        required:
+                          - configMap
+                        properties:
+                          configMap:
+                            type: string
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            description: Name of a ConfigMap in the workload's namespace, which the template uses.
+                          reload:
+                            description: If true, an in-place update changes the mounted files under the running process. A container that gets variables or `subPath` files from the ConfigMap still restarts. Defaults to false.
+                            type: boolean
+                          hash:
+                            description: Hash of the content that `updateRevision` gets. Absent if there is a problem.
+                            type: string
+                            maxLength: 16
+                            pattern: ^[0-9a-f]{16}$
+                          bytes:
+                            description: Size of that content.
+                            type: integer
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
+                          isRolledBack:
+                            description: True while that is an earlier content, and not the ConfigMap's.
+                            type: boolean
+                          endedRollback:
+                            description: The `generation` of the rollback that an edit of the ConfigMap has ended.
+                            type: integer
+                            minimum: 0
+                            maximum: 2147483647
+                            format: int32
+                    problem:
+                      description: Why a ConfigMap cannot be used.
+                      type: string
+                      maxLength: 2048
+                    isChanging:
+                      description: True while Holdfast waits for the rest of an apply.
+                      type: boolean
                 prewarm:
                   description: Progress of the image pulls for `updateRevision`. Present only during a rollout that prewarms.
                   type: object

@@ -68,6 +68,17 @@ controller:
       - create
       - patch
   - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    verbs:
+      - get
+      - list
+      - watch
+      - create
+      - patch
+      - delete
+  - apiGroups:
       - batch
     resources:
       - jobs

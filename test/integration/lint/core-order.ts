@@ -10,6 +10,7 @@ const ORDER = [
   'audit',
   'argocd',
   'hooks',
+  'config-maps',
   'pods',
   'claims',
   'players',

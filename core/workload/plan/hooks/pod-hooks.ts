@@ -8,7 +8,7 @@ import type { LifecycleHookType } from '../../../hooks/names.ts';
 import { PLAYERS_HOOK, PLAYERS_TEMPLATE } from '../../../players/wait.ts';
 import { runningContainers } from '../../../pods/containers.ts';
 import { LOADER_CONTAINER } from '../../../pods/hot-patch/loader-status.ts';
-import { diffRevisions } from '../../../pods/in-place/diff.ts';
+import { diffRevisions, listPatchedContainers } from '../../../pods/in-place/diff.ts';
 import { imagePatchOf } from '../../../pods/in-place/state.ts';
 import type { Mark } from '../../../pods/marks.ts';
 import type { Revision } from '../../../pods/new-pod.ts';
@@ -48,13 +48,13 @@ export const getPreUpdateHookType = (workload: Pick<GameWorkload, 'spec'>): Life
 const getContainerNames = ({ spec }: Pod): string[] =>
   runningContainers(spec).flatMap(({ name }) => (name === LOADER_CONTAINER ? [] : [name]));
 
-/** Returns the containers whose image the update will change, in template order. */
+/** Returns the containers that the update will restart or give a new image, in template order. */
 export function getContainersToModify(pod: Pod, target: string | undefined, revisions: readonly Revision[]): string[] {
   const templateOf = (name: string | undefined) => revisions.find((revision) => revision.name === name)?.template;
   const [from, to] = [templateOf(revisionOf(pod)), templateOf(target)];
   const diff = from === undefined || to === undefined ? undefined : diffRevisions(from, to);
-  const images = diff?.kind === 'images' ? diff.images : {};
-  return getContainerNames(pod).filter((name) => name in images);
+  const patched = diff === undefined ? [] : listPatchedContainers(diff);
+  return getContainerNames(pod).filter((name) => patched.includes(name));
 }
 
 /**
@@ -66,8 +66,8 @@ export function getModifiedContainers(pod: Pod, { containers }: Pick<Mark, 'cont
     const listed = getContainerNames(pod).filter((name) => containers.includes(name));
     return listed.length > 0 ? listed : getContainerNames(pod);
   }
-  const changed = imagePatchOf(pod)?.lastContainerStatuses ?? {};
-  return getContainerNames(pod).filter((name) => name in changed);
+  const { lastContainerStatuses: changed = {}, reloads = [] } = imagePatchOf(pod) ?? {};
+  return getContainerNames(pod).filter((name) => name in changed || reloads.includes(name));
 }
 
 /** Returns the built-in arguments for the mark's HookRun. */

@@ -1,0 +1,96 @@
+/** Creates and rewrites a pod's own copies of its ConfigMaps. See docs/write-protocol.md. */
+import { buildCopy, COPY_LABEL, listOwnCopies, snapshotName } from '../../core/config-maps/copies.ts';
+import { contentsOf } from '../../core/config-maps/template.ts';
+import { FENCE_ANNOTATION } from '../../core/well-known-keys.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { ConfigMap, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { isApiError } from '../../kubernetes/errors.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import { mergePatch } from '../../kubernetes/patches.ts';
+import { configMaps, pods } from '../../kubernetes/resource-types.ts';
+import { classifyWriteError, type WriteOutcome } from '../pods/write-outcome.ts';
+import type { WriteTools } from '../pods/writes.ts';
+import { findContent } from './snapshots.ts';
+
+/** The outcome of the pod's move, or undefined if that can go on. */
+type Failure = WriteOutcome | undefined;
+
+const UNSENT: WriteOutcome = { result: 'moved', isUnsent: true };
+
+/** A copy's write that commits late is harmless, so it is never an unknown outcome. */
+async function forEachCopy(
+  { client, fence }: WriteTools,
+  { pod, template, slots }: { pod: Pod; template: PodTemplateSpec; slots?: number[] },
+  write: (name: string, snapshot: ConfigMap) => Promise<Failure>,
+): Promise<Failure> {
+  const contents = contentsOf(template);
+  const copies = [...listOwnCopies(pod)].filter(([slot]) => slot in contents && (slots?.includes(slot) ?? true));
+  for (const [slot, name] of copies) {
+    const { configMap, hash = '' } = contents[slot]!;
+    const refuse = (cause: string): Failure => ({
+      result: 'refused',
+      message: `The copy of ConfigMap ${configMap} cannot be written: ${cause}`,
+    });
+    try {
+      const snapshot = await findContent(client, { ...pod.metadata, name: snapshotName(hash) }, hash);
+      if (snapshot === undefined) return refuse(`its snapshot ${snapshotName(hash)} was deleted`);
+      const failure = fence.isOpen(false) ? await write(name, snapshot) : UNSENT;
+      if (failure !== undefined) return failure;
+    } catch (error) {
+      const failure = classifyWriteError(error);
+      return 'message' in failure ? refuse(failure.message) : UNSENT;
+    }
+  }
+  return undefined;
+}
+
+export const createOwnCopies = (
+  tools: WriteTools,
+  pod: Pod,
+  template: PodTemplateSpec,
+  owner: GameWorkload,
+): Promise<Failure> =>
+  forEachCopy(tools, { pod, template }, async (name, snapshot) => {
+    await tools.client.create(configMaps, buildCopy('pod', name, snapshot, owner));
+    return undefined;
+  });
+
+/** For a pod that was not created. Left to the leader's sweep, the copies of repeated attempts could fill a quota. */
+export async function discardOwnCopies({ client }: WriteTools, pod: Pod): Promise<void> {
+  for (const name of listOwnCopies(pod).values())
+    await client.delete(configMaps, { namespace: pod.metadata.namespace, name }).catch((error: unknown) => {
+      if (!isApiError(error)) throw error;
+    });
+}
+
+const replacing = (old: object = {}, values: object = {}): object => ({
+  ...Object.fromEntries(Object.keys(old).map((key) => [key, null])),
+  ...values,
+});
+
+/**
+ * Writes the content of the pod's revision. The pod is read after the copy, and each update changes the copy's
+ * resourceVersion even if the content stays. So a slow or delayed write cannot undo that of a later update.
+ */
+export const rewriteOwnCopies = (
+  tools: WriteTools,
+  pod: Pod,
+  template: PodTemplateSpec,
+  slots: number[],
+): Promise<Failure> =>
+  forEachCopy(tools, { pod, template, slots }, async (name, snapshot) => {
+    const { client } = tools;
+    const { namespace, resourceVersion } = pod.metadata;
+    const copy = await findObject(client, configMaps, { namespace, name });
+    const current = await client.get(pods, pod.metadata);
+    if (current.metadata.resourceVersion !== resourceVersion) return { result: 'moved', pod: current };
+    if (copy?.metadata.labels?.[COPY_LABEL] !== 'pod')
+      return { result: 'refused', message: `ConfigMap ${name} is missing, or lacks the label ${COPY_LABEL}` };
+    const patch = mergePatch(copy.metadata, {
+      metadata: { annotations: { [FENCE_ANNOTATION]: resourceVersion } },
+      data: replacing(copy.data, snapshot.data),
+      binaryData: replacing(copy.binaryData, snapshot.binaryData),
+    });
+    await client.patch(configMaps, copy.metadata, patch);
+    return undefined;
+  });

@@ -1,0 +1,45 @@
+/** Finds and renames the references of a pod spec to ConfigMaps. A template is stored unvalidated, so any part may be malformed. */
+import type { Container, PodSpec } from '../../crds/kubernetes.ts';
+import { type Fields, fieldsOf, isFields, itemsOf } from '../util/plain-json.ts';
+
+const objectsOf = (list: unknown): Fields[] => itemsOf(list).map(fieldsOf);
+
+const volumeReferences = (volume: Fields): Fields[] =>
+  [volume, ...objectsOf(fieldsOf(volume.projected).sources)].map(({ configMap }) => configMap).filter(isFields);
+
+const variableReferences = ({ env, envFrom }: Fields): Fields[] =>
+  [
+    ...objectsOf(envFrom).map(({ configMapRef }) => configMapRef),
+    ...objectsOf(env).map(({ valueFrom }) => fieldsOf(valueFrom).configMapKeyRef),
+  ].filter(isFields);
+
+/** Revisions list their ConfigMaps in this order, so it must not change. */
+const allReferences = ({ volumes, initContainers, containers }: Fields): Fields[] => [
+  ...objectsOf(volumes).flatMap(volumeReferences),
+  ...[initContainers, containers].flatMap(objectsOf).flatMap(variableReferences),
+];
+
+export const listConfigMapNames = (spec: PodSpec): string[] => [
+  ...new Set(allReferences(fieldsOf(spec)).map(({ name }) => String(name))),
+];
+
+/** A name for which `rename` returns undefined stays. */
+export function renameConfigMaps(spec: PodSpec, rename: (name: string) => string | undefined): PodSpec {
+  // Unlike structuredClone, this separates two references that are one object.
+  const copy: PodSpec = JSON.parse(JSON.stringify(spec));
+  for (const reference of allReferences(copy)) reference.name = rename(String(reference.name)) ?? reference.name;
+  return copy;
+}
+
+/** The kubelet updates only `files` under a running process. */
+export type ConfigUse = 'variables' | 'subPath' | 'files';
+
+/** If the container uses the ConfigMap in several ways, one that needs a restart comes first. */
+export function findConfigUse(spec: PodSpec, container: Container, configMap: string): ConfigUse | undefined {
+  const isWanted = ({ name }: Fields): boolean => name === configMap;
+  if (variableReferences(container).some(isWanted)) return 'variables';
+  const volumes = objectsOf(spec.volumes).filter((volume) => volumeReferences(volume).some(isWanted));
+  const mounts = objectsOf(container.volumeMounts).filter((mount) => volumes.some(({ name }) => name === mount.name));
+  if (mounts.length === 0) return undefined;
+  return mounts.some(({ subPath, subPathExpr }) => subPath || subPathExpr) ? 'subPath' : 'files';
+}

@@ -1,0 +1,92 @@
+/**
+ * Makes the content of ConfigMaps a part of a revision. The recorded template has an annotation with their hashes, so
+ * whatever compares templates covers them. See docs/adr/0055-versioned-configuration.md.
+ */
+import type { ContentStatus } from '../../crds/config.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
+import { canonicalJson } from '../util/canonical-json.ts';
+import { shortHash } from '../util/hash.ts';
+import { fieldsOf, itemsOf, parseObject } from '../util/plain-json.ts';
+import { MEMBER_VERSION_ANNOTATION } from '../well-known-keys.ts';
+import { listConfigMapNames } from './references.ts';
+
+export const CONFIG_ANNOTATION = 'holdfast.dev/config';
+
+/** A revision in which one has no `hash` is invalid. */
+export type Content = Pick<ContentStatus, 'configMap' | 'reload' | 'hash' | 'bytes'>;
+
+/** A workload, or a client's view of one. */
+export interface Configured {
+  spec: Pick<GameWorkload['spec'], 'template' | 'config'>;
+  status?: Pick<NonNullable<GameWorkload['status']>, 'config'>;
+}
+
+export const hasConfig = ({ spec }: Configured): boolean => (spec?.config?.length ?? 0) > 0;
+
+/** The contents of a recorded template, or of a pod. The index of each is its slot. */
+export function contentsOf({ metadata }: { metadata?: { annotations?: Record<string, string> } }): Content[] {
+  const items = itemsOf(parseObject(metadata?.annotations?.[CONFIG_ANNOTATION])?.contents);
+  return items.filter((item): item is Content => typeof fieldsOf(item).configMap === 'string');
+}
+
+/** The template as its user wrote it. */
+export function withoutContents(template: PodTemplateSpec): PodTemplateSpec {
+  if (template.metadata?.annotations?.[CONFIG_ANNOTATION] === undefined) return template;
+  const { annotations: all, ...metadata } = template.metadata;
+  const { [CONFIG_ANNOTATION]: _contents, ...annotations } = all;
+  return { ...template, metadata: { ...(Object.keys(annotations).length > 0 && { annotations }), ...metadata } };
+}
+
+/** The API server sorts keys, and a revision whose data has another order could never be patched. */
+const sortKeys = <T extends object>(fields: T): T =>
+  Object.fromEntries(Object.entries(fields).sort(([left], [right]) => (left < right ? -1 : 1))) as T;
+
+/** Slots follow the template's references, so neither a new name nor a new order of `spec.config` moves one. */
+export function withContents(template: PodTemplateSpec, all: readonly Content[]): PodTemplateSpec {
+  const names = listConfigMapNames(template.spec);
+  const contents = all
+    .map(({ configMap, hash, bytes, reload }) => ({ configMap, hash, bytes, reload: reload || undefined }))
+    .sort((left, right) => names.indexOf(left.configMap) - names.indexOf(right.configMap));
+  const annotations = sortKeys({
+    ...template.metadata?.annotations,
+    [CONFIG_ANNOTATION]: JSON.stringify({ contents }),
+  });
+  return sortKeys({ ...template, metadata: sortKeys({ ...template.metadata, annotations }) });
+}
+
+/** Comparisons of templates are cached by identity. */
+const templateCache = new WeakMap<Configured, PodTemplateSpec>();
+
+/** The template that the workload's revision has. It is outdated while `isConfigUnread`. */
+export function revisionTemplateOf(workload: Configured): PodTemplateSpec {
+  const { spec, status } = workload;
+  if (!hasConfig(workload)) return withoutContents(spec.template);
+  const template = templateCache.get(workload) ?? withContents(spec.template, status?.config?.contents ?? []);
+  templateCache.set(workload, template);
+  return template;
+}
+
+export function withRevisionTemplate<W extends Configured>(workload: W): W {
+  const template = revisionTemplateOf(workload);
+  return template === workload.spec.template ? workload : { ...workload, spec: { ...workload.spec, template } };
+}
+
+const hashCache = new WeakMap<GameWorkload, string>();
+
+/** Covers the edits that a ConfigMap's edit may follow. A Release must not take the old revision for a new version's. */
+export function hashConfigSpec(workload: GameWorkload): string {
+  const { spec, metadata } = workload;
+  const version = metadata.annotations?.[MEMBER_VERSION_ANNOTATION] ?? '';
+  const hash = hashCache.get(workload) ?? shortHash(canonicalJson([spec.template, spec.config, version]));
+  hashCache.set(workload, hash);
+  return hash;
+}
+
+/** The leader has yet to read the ConfigMaps for this spec, so its revision is unknown. */
+export const isConfigUnread = (workload: GameWorkload): boolean =>
+  hasConfig(workload) && workload.status?.config?.specHash !== hashConfigSpec(workload);
+
+/** A new revision may be about to replace the one in the status. */
+export const isConfigChanging = (workload: GameWorkload): boolean =>
+  hasConfig(workload) && (workload.status?.config?.isChanging === true || isConfigUnread(workload));

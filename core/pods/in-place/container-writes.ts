@@ -1,0 +1,88 @@
+/** Decides which image reference each container gets in an update: a new image, or a pin that only restarts it. */
+import type { Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
+import { containerStatusOf, findContainer, runningContainers } from '../containers.ts';
+import { withLoadedImage } from '../hot-patch/loader-status.ts';
+import { digestOf, sameImage } from '../images.ts';
+import { nextPin, splitImage, withoutPins } from '../pinned-images.ts';
+import { appliedAtMs, type RecordedContainer } from './completion.ts';
+import { diffRevisions } from './diff.ts';
+import { type ImagePatch, imagePatchOf, isPatchPending } from './state.ts';
+
+export interface ContainerWrite {
+  name: string;
+  /** The template's image, if the container does not have it yet. */
+  image?: string;
+  /** The container has new inputs. */
+  mustRestart: boolean;
+  /** Restarts the container if `image` does not. */
+  pin?: string;
+  /** Why the container needs a pin and has none: an earlier image patch is under way, or the digest is unknown. */
+  obstacle?: 'busy' | 'noDigest';
+}
+
+/** During a grace period started by a BCS operator, the pod has the new revision label but still the old images. */
+export const isInBcsGracePeriod = ({ metadata }: Pod): boolean =>
+  metadata.annotations?.[IN_PLACE_GRACE_ANNOTATION] !== undefined;
+
+/** The pod's last image patch, if it is not complete yet. */
+export const getPendingPatch = (pod: Pod, nowMs: number): ImagePatch | undefined =>
+  isPatchPending(pod, nowMs) ? imagePatchOf(pod) : undefined;
+
+/** The container's record, if the kubelet may not have applied its last patch. */
+function findUnapplied(pod: Pod, name: string, nowMs: number): RecordedContainer | undefined {
+  const patch = imagePatchOf(pod);
+  return patch && appliedAtMs(pod, name, patch) > nowMs ? patch.lastContainerStatuses[name] : undefined;
+}
+
+/** An image that was imported, or pulled under another name, has a digest that this repository may not know. */
+function pinTo(image: string, imageID = ''): Pick<ContainerWrite, 'pin' | 'obstacle'> {
+  const isSameRepository = sameImage(splitImage(image).name, splitImage(imageID).name);
+  const digest = digestOf(image) ?? (isSameRepository ? digestOf(imageID) : undefined);
+  return digest === undefined ? { obstacle: 'noDigest' } : { pin: nextPin(image, digest) };
+}
+
+const STARTING_REASONS: ReadonlySet<string | undefined> = new Set([undefined, 'ContainerCreating', 'PodInitializing']);
+
+function planRestart(pod: Pod, name: string, image: string | undefined, nowMs: number): Partial<ContainerWrite> {
+  const current = findContainer(pod.spec, name)?.image ?? '';
+  const status = containerStatusOf(pod, name);
+  const unapplied = findUnapplied(pod, name, nowMs);
+  if (image !== undefined && image !== current) {
+    // A kubelet that has missed the patch which this one reverts would find nothing to do.
+    const mayBeMissed = unapplied?.specImage === image && unapplied.containerID === status?.containerID;
+    return mayBeMissed && status?.state?.running ? pinTo(image, unapplied.imageID) : {};
+  }
+  if (unapplied === undefined || digestOf(current) !== undefined) return pinTo(current, status?.imageID);
+  // The status may still have the digest of the previous image.
+  return { obstacle: STARTING_REASONS.has(status?.state?.waiting?.reason) ? 'busy' : 'noDigest' };
+}
+
+/**
+ * Returns the containers that differ between the revisions, plus those that an unfinished update has not patched yet, in
+ * template order. A pod in a BCS grace period already has the new revision label, so its own images are compared instead.
+ */
+export function listContainerWrites(
+  pod: Pod,
+  from: PodTemplateSpec,
+  to: PodTemplateSpec,
+  nowMs: number,
+): ContainerWrite[] {
+  const diff = diffRevisions(from, to);
+  const { images = {}, restarts = {} } = 'images' in diff ? diff : {};
+  const unfinished = getPendingPatch(pod, nowMs);
+  const owed = new Map(Object.entries(unfinished?.restarts ?? {}));
+  const comparable = withLoadedImage(withoutPins(pod)).spec;
+  return runningContainers(to.spec).flatMap(({ name, image: wanted }): ContainerWrite[] => {
+    const current = findContainer(comparable, name);
+    if (current === undefined) return [];
+    const isUnpatched = unfinished?.pending?.includes(name) && !owed.get(name);
+    const mayDiffer = isInBcsGracePeriod(pod) || Object.hasOwn(images, name) || isUnpatched;
+    const image = mayDiffer && current.image !== wanted ? wanted : undefined;
+    const isOwed = owed.has(name) || (image !== undefined && findUnapplied(pod, name, nowMs)?.mustRestart);
+    if (!Object.hasOwn(restarts, name) && !isOwed)
+      return image === undefined ? [] : [{ name, image, mustRestart: false }];
+    const pin = image === undefined ? owed.get(name) : undefined;
+    return [{ name, image, mustRestart: true, ...(pin ? { pin } : planRestart(pod, name, image, nowMs)) }];
+  });
+}

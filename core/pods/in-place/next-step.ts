@@ -1,0 +1,145 @@
+/** Decides what one patch of an in-place update writes, and what it leaves to later ones. */
+import type { Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import type { InPlaceUpdateStrategy } from '../../../crds/update-strategy.ts';
+import { formatRfc3339 } from '../../util/timestamps.ts';
+import { containerStatusOf, runningContainers } from '../containers.ts';
+import { type Images, routeToLoader } from '../hot-patch/load-request.ts';
+import { hasLoader, loadedContainerOf } from '../hot-patch/loader-status.ts';
+import { PINS_ANNOTATION, unpin } from '../pinned-images.ts';
+import { type RecordedContainer, recordContainer } from './completion.ts';
+import { type ContainerWrite, getPendingPatch, isInBcsGracePeriod, listContainerWrites } from './container-writes.ts';
+import { advanceDelivery, isDelivering, startDelivery } from './delivery.ts';
+import { diffRevisions } from './diff.ts';
+import { type ImagePatch, type InPlaceState, imagePatchOf } from './state.ts';
+
+export type InPlacePolicy = NonNullable<InPlaceUpdateStrategy['policy']>;
+
+/** An in-place update from one template to the revision `to`. */
+export interface ImageChange {
+  from: PodTemplateSpec;
+  to: { name: string; template: PodTemplateSpec };
+  /** The order in which containers are updated. By default, all at once. */
+  policy?: InPlacePolicy;
+  /** A hot patch or a reload: all images are replaced at once, and a hook follows only new files of a ConfigMap. */
+  isHot?: boolean;
+  /** A container that has a loader gets the new image's files, and is not restarted. */
+  isLoadOnly?: boolean;
+  /** The HookTemplate name of the post-update hook, if any. */
+  hookAfter?: string;
+  mustBeEmpty?: true;
+}
+
+interface Step {
+  images: Images;
+  annotations: Record<string, string>;
+  state: InPlaceState;
+  /** A kubelet with hot patch support may replace the images without a restart. */
+  isLeftToKubelet: boolean;
+}
+
+/** What all patches of one update have in common, as of this one. */
+type Course = Pick<InPlaceState, 'operation' | 'delivery' | 'reloads' | 'mustBeEmpty'> & { policy?: InPlacePolicy };
+
+function startCourse(change: ImageChange, unfinished: ImagePatch | undefined): Course {
+  const { from, to, isHot = false, policy, mustBeEmpty } = change;
+  const diff = diffRevisions(from, to.template);
+  const { slots = [], reloads = [] } = 'images' in diff ? diff : {};
+  const owesRestart = unfinished?.pending !== undefined && !unfinished.delivery?.staysInService;
+  const delivery = startDelivery(slots, unfinished?.delivery, isHot && !owesRestart);
+  const all = [...new Set([...reloads, ...(unfinished?.reloads ?? [])])];
+  return {
+    delivery,
+    reloads: all.length > 0 ? all : undefined,
+    policy: isHot ? undefined : policy,
+    mustBeEmpty: isHot ? unfinished?.mustBeEmpty : mustBeEmpty,
+  };
+}
+
+/** An update in progress keeps its policy. */
+function findCourse(change: ImageChange, unfinished: ImagePatch | undefined, nowMs: number): Course {
+  if (unfinished?.revision !== change.to.name || !(unfinished.pending ?? unfinished.delivery))
+    return startCourse(change, unfinished);
+  return { ...unfinished, delivery: advanceDelivery(unfinished.delivery, unfinished.reloads !== undefined, nowMs) };
+}
+
+/** Carries over the records of an incomplete earlier patch, so that completion also waits for its containers. */
+function carryOverRecords(unfinished: ImagePatch | undefined): Record<string, RecordedContainer> {
+  const { isHot, updateTimestamp, lastContainerStatuses = {} } = unfinished ?? {};
+  const records = Object.entries(lastContainerStatuses);
+  return Object.fromEntries(
+    records.map(([name, record]) => [name, { updateTimestamp, ...record, ...(isHot && { isHot }) }]),
+  );
+}
+
+/** A container that must restart is recorded even if it gets no new reference, so that the update cannot pass without it. */
+function recordContainers(
+  pod: Pod,
+  images: Images,
+  now: ContainerWrite[],
+  nowMs: number,
+): Record<string, RecordedContainer> {
+  // During its grace period BCS has written the state annotation, but no images.
+  const previous = isInBcsGracePeriod(pod) ? undefined : imagePatchOf(pod);
+  const restarting = now.filter(({ mustRestart }) => mustRestart).map(({ name }) => name);
+  const record = (name: string): RecordedContainer => ({
+    ...recordContainer(pod, name, previous, nowMs),
+    ...(restarting.includes(name) && {
+      mustRestart: containerStatusOf(pod, name)?.state?.running ? 'running' : 'down',
+    }),
+  });
+  return Object.fromEntries([...images.map(([name]) => name), ...restarting].map((name) => [name, record(name)]));
+}
+
+function buildImages(pod: Pod, now: ContainerWrite[], isLoadOnly: boolean): Pick<Step, 'images' | 'annotations'> {
+  const changed = now.flatMap(({ name, image }): Images => (image === undefined ? [] : [[name, image]]));
+  const restartsLoaded = now.some(({ name, mustRestart }) => mustRestart && name === loadedContainerOf(pod));
+  const { images, annotations = {} } = routeToLoader(pod, changed, isLoadOnly && !restartsLoaded);
+  const pins = now.flatMap(({ name, pin }): Images => (pin === undefined ? [] : [[name, pin]]));
+  if (pins.length === 0) return { images, annotations };
+  const [unpinned, written] = [new Map(images), new Map([...images, ...pins])];
+  const originals = runningContainers(pod.spec)
+    .map(({ name, image = '' }) => [written.get(name) ?? image, unpinned.get(name) ?? unpin(pod, image)])
+    .filter(([reference, original]) => reference !== original);
+  return {
+    images: [...written],
+    annotations: { ...annotations, [PINS_ANNOTATION]: JSON.stringify(Object.fromEntries(originals)) },
+  };
+}
+
+function describeRest(later: ContainerWrite[], { policy, mustBeEmpty }: Course): Partial<InPlaceState> {
+  if (later.length === 0) return {};
+  const restarts = later
+    .filter(({ mustRestart }) => mustRestart)
+    .map(({ name, image, pin }) => [name, (!image && pin) || '']);
+  return {
+    pending: later.map(({ name }) => name),
+    policy: policy === 'DisOrdered' ? undefined : policy,
+    restarts: restarts.length > 0 ? Object.fromEntries(restarts) : undefined,
+    mustBeEmpty,
+  };
+}
+
+/** Ordered policies patch one container at a time, in template order. */
+export function planNextStep(pod: Pod, change: ImageChange, nowMs: number): Step {
+  const { from, to, isHot = false, isLoadOnly = false } = change;
+  const unfinished = getPendingPatch(pod, nowMs);
+  const course = findCourse(change, unfinished, nowMs);
+  const { delivery, reloads, policy = 'DisOrdered' } = course;
+  const writes = listContainerWrites(pod, from, to.template, nowMs);
+  const now = isDelivering(delivery) ? [] : writes.slice(0, policy === 'DisOrdered' ? undefined : 1);
+  const { images, annotations } = buildImages(pod, now, isLoadOnly);
+  const podGeneration = (pod.metadata.generation ?? 0) + (images.length > 0 ? 1 : 0);
+  const state: InPlaceState = {
+    revision: to.name,
+    updateTimestamp: formatRfc3339(nowMs),
+    operation: course.operation ?? `${to.name}/${podGeneration}`,
+    lastContainerStatuses: { ...carryOverRecords(unfinished), ...recordContainers(pod, images, now, nowMs) },
+    podGeneration,
+    ...describeRest(writes.slice(now.length), course),
+    reloads,
+    delivery,
+  };
+  // A loader must restart, even on a kubelet that could replace its image without that.
+  const needsNewProcess = hasLoader(pod) || writes.some(({ mustRestart }) => mustRestart);
+  return { images, annotations, state, isLeftToKubelet: isHot && !needsNewProcess && delivery === undefined };
+}

@@ -1,0 +1,67 @@
+/** `spec.config` and `status.config`, which both workload kinds have. */
+import { z } from 'zod';
+import { count } from './primitives.ts';
+
+const MAX_CONFIG_MAPS = 16;
+
+const configMap = z
+  .string()
+  .max(253)
+  .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/)
+  .describe("Name of a ConfigMap in the workload's namespace, which the template uses.");
+
+const hash = z
+  .string()
+  .max(16)
+  .regex(/^[0-9a-f]{16}$/);
+
+const reload = z
+  .boolean()
+  .optional()
+  .describe(
+    'If true, an in-place update changes the mounted files under the running process. A container that gets ' +
+      'variables or `subPath` files from the ConfigMap still restarts. Defaults to false.',
+  );
+
+const sourceSchema = z.object({
+  configMap,
+  reload,
+  rollback: z
+    .object({
+      to: hash.describe('Hash of the earlier content.'),
+      from: hash.optional().describe("Hash of the ConfigMap's content at the rollback. Absent if it did not exist."),
+      generation: count.describe("The workload's generation before the rollback, which identifies it."),
+    })
+    .optional()
+    .describe('Written by `holdfast rollback`. Pods get an earlier content until the ConfigMap is edited again.'),
+});
+
+/** The list is atomic, so that the next apply of a manifest undoes a rollback here as it does in the template. */
+export const config = z
+  .array(sourceSchema)
+  .max(MAX_CONFIG_MAPS)
+  .optional()
+  .describe(
+    'ConfigMaps whose content belongs to the revision. An edit of one starts a rollout, and each pod gets a copy of ' +
+      "its revision's content. Adding or removing an entry needs new pods.",
+  );
+
+const contentSchema = z.object({
+  configMap,
+  reload,
+  hash: hash.optional().describe('Hash of the content that `updateRevision` gets. Absent if there is a problem.'),
+  bytes: count.optional().describe('Size of that content.'),
+  isRolledBack: z.boolean().optional().describe("True while that is an earlier content, and not the ConfigMap's."),
+  endedRollback: count.optional().describe('The `generation` of the rollback that an edit of the ConfigMap has ended.'),
+});
+
+export const configStatusSchema = z.object({
+  specHash: z.string().max(16).describe('Identifies the spec for which the ConfigMaps were read.'),
+  contents: z.array(contentSchema).max(MAX_CONFIG_MAPS).describe('One entry for each of `spec.config`.'),
+  problem: z.string().max(2048).optional().describe('Why a ConfigMap cannot be used.'),
+  isChanging: z.boolean().optional().describe('True while Holdfast waits for the rest of an apply.'),
+});
+
+export type ConfigSource = z.infer<typeof sourceSchema>;
+export type ContentStatus = z.infer<typeof contentSchema>;
+export type ConfigStatus = z.infer<typeof configStatusSchema>;

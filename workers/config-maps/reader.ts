@@ -1,0 +1,131 @@
+/**
+ * Keeps `status.config` up to date. Everything else derives the revision from that field, so all replicas and clients
+ * agree on it without reading a ConfigMap.
+ */
+import { readConfig, writeConfigStatus } from '../../activities/config-maps/status.ts';
+import {
+  listCachedWorkloads,
+  listCachedWorkloadsIn,
+  WORKLOAD_KINDS,
+  workloadStoreOf,
+} from '../../activities/workload/kinds.ts';
+import { readWorkload } from '../../activities/workload/sources.ts';
+import type { WorkloadKey } from '../../activities/workload/types.ts';
+import { hasConfig, hashConfigSpec, isConfigChanging } from '../../core/config-maps/template.ts';
+import { isTerminating } from '../../core/pods/predicates.ts';
+import { canonicalJson } from '../../core/util/canonical-json.ts';
+import type { ConfigStatus } from '../../crds/config.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
+import { retryOnConflict } from '../../kubernetes/retry-on-conflict.ts';
+import { type Requeue, startLoop } from '../reconcile-loop.ts';
+import { type ConfigPorts, NamespaceWatches } from './watches.ts';
+
+/** An apply writes its objects one by one. Argo CD waits 2 s between its waves. */
+export const QUIET_MS = 5_000;
+/** A ConfigMap that never stops changing must not hold up the template for good. */
+const MAX_WAIT_MS = 60_000;
+/** No event tells that a quota or a permission has been fixed. */
+const PROBLEM_RETRY_MS = 30_000;
+const RESYNC_MS = 5_000;
+
+interface Memory {
+  /** What the caches showed before the last read. */
+  signature?: string;
+  /** The last result, before any snapshot was refused. */
+  result?: string;
+  wait?: { sinceMs: number; untilMs: number };
+}
+
+const isConfigured = (workload: GameWorkload): boolean => hasConfig(workload) && !isTerminating(workload);
+
+const keyOf = ({ kind, metadata: { namespace = '', name } }: GameWorkload): WorkloadKey => ({ kind, namespace, name });
+
+class ConfigReader {
+  readonly watches: NamespaceWatches;
+  readonly #ports: ConfigPorts;
+  readonly #memory = new Map<string | undefined, Memory>();
+
+  constructor(ports: ConfigPorts) {
+    this.#ports = ports;
+    this.watches = new NamespaceWatches(ports);
+  }
+
+  /** Also forgets what is gone. */
+  listDue(): WorkloadKey[] {
+    const all = listCachedWorkloads(this.#ports.stores).filter(isConfigured);
+    const uids = new Set(all.map(({ metadata }) => metadata.uid));
+    for (const uid of this.#memory.keys()) if (!uids.has(uid)) this.#memory.delete(uid);
+    this.watches.keepOnly(new Set(all.map(({ metadata }) => metadata.namespace)));
+    return all.filter((workload) => this.isDue(workload) || isConfigChanging(workload)).map(keyOf);
+  }
+
+  isDue(workload: GameWorkload): boolean {
+    return isConfigured(workload) && this.#memory.get(workload.metadata.uid)?.signature !== this.#sign(workload);
+  }
+
+  async sync(key: WorkloadKey, signal: AbortSignal): Promise<Requeue> {
+    const workload = await readWorkload(this.#ports, key);
+    if (workload === undefined || !isConfigured(workload) || signal.aborted) return undefined;
+    const memory = this.#memory.get(workload.metadata.uid) ?? {};
+    this.#memory.set(workload.metadata.uid, memory);
+    memory.signature = this.#sign(workload);
+    const read = await readConfig(this.#ports, workload, signal);
+    const stored = workload.status?.config;
+    const afterMs = this.#findWaitMs(workload, memory, read.config);
+    const next = afterMs > 0 ? { specHash: '', contents: [], ...stored, isChanging: true } : await read.store();
+    if (canonicalJson(next) !== canonicalJson(stored ?? {}))
+      await writeConfigStatus(this.#ports, workload, next, signal);
+    if (afterMs > 0) return { afterMs };
+    delete memory.wait;
+    return next.problem === undefined ? undefined : { afterMs: PROBLEM_RETRY_MS };
+  }
+
+  #sign(workload: GameWorkload): string {
+    const { metadata, spec, status } = workload;
+    const versions = spec.config?.map(({ configMap }) => this.watches.versionOf(metadata.namespace ?? '', configMap));
+    // The size limit depends on the replicas and the update type.
+    return JSON.stringify([hashConfigSpec(workload), versions, status?.config?.problem && metadata.generation]);
+  }
+
+  /** Each new result starts the wait again. A new workload whose ConfigMaps exist has no earlier revision to wait with. */
+  #findWaitMs({ status }: GameWorkload, memory: Memory, config: ConfigStatus): number {
+    const nowMs = this.#ports.monotonicMs();
+    const result = canonicalJson(config);
+    if (result !== (memory.result ?? canonicalJson(status?.config ?? {}))) {
+      const { sinceMs = nowMs } = memory.wait ?? {};
+      memory.wait = { sinceMs, untilMs: Math.min(nowMs + QUIET_MS, sinceMs + MAX_WAIT_MS) };
+    }
+    memory.result = result;
+    const isFirst = !status?.config?.specHash && status?.updateRevision === undefined && config.problem === undefined;
+    return isFirst ? 0 : (memory.wait?.untilMs ?? 0) - nowMs;
+  }
+}
+
+/** Returns the function that stops it. */
+export function readConfigMaps(ports: ConfigPorts): () => void {
+  const { stores, log } = ports;
+  const reader = new ConfigReader(ports);
+  return startLoop<WorkloadKey>({
+    log,
+    failureMessage: 'failed to read the ConfigMaps of a workload',
+    concurrency: 8,
+    isUrgent: true,
+    resyncMs: RESYNC_MS,
+    isEnabled: () => !ports.isStandby(),
+    list: () => reader.listDue(),
+    watch({ add }) {
+      const addIfDue = (workload: GameWorkload): void => {
+        if (reader.isDue(workload)) add(keyOf(workload));
+      };
+      reader.watches.onChange = ({ metadata: { namespace, name } }) =>
+        listCachedWorkloadsIn(stores, namespace)
+          .filter(({ spec }) => spec?.config?.some(({ configMap }) => configMap === name))
+          .forEach(addIfDue);
+      return [
+        ...WORKLOAD_KINDS.map((kind) => workloadStoreOf(stores, kind).onChange(({ object }) => addIfDue(object))),
+        () => reader.watches.keepOnly(new Set()),
+      ];
+    },
+    reconcile: (key, signal) => retryOnConflict(() => reader.sync(key, signal)),
+  });
+}

@@ -1,0 +1,59 @@
+/** Watches ConfigMaps in the namespaces that use `spec.config`, and keeps none of their content. */
+import type { RecorderPorts } from '../../activities/ports.ts';
+import { COPY_LABEL } from '../../core/config-maps/copies.ts';
+import { formatErrorLine } from '../../core/errors.ts';
+import type { ConfigMap } from '../../crds/kubernetes.ts';
+import type { Selection } from '../../kubernetes/client.ts';
+import { configMaps } from '../../kubernetes/resource-types.ts';
+import { ObjectStore } from '../../kubernetes/store.ts';
+import { type Watch, WatchGroup } from '../../kubernetes/watch-group.ts';
+
+export interface ConfigPorts extends RecorderPorts {
+  isStandby(): boolean;
+}
+
+function withoutContent({ metadata }: ConfigMap): ConfigMap {
+  const { name, namespace, uid, resourceVersion, ownerReferences, deletionTimestamp } = metadata;
+  return { metadata: { name, namespace, uid, resourceVersion, ownerReferences, deletionTimestamp } };
+}
+
+export const watchConfigMaps = (group: WatchGroup, { log }: ConfigPorts, selection: Selection): Watch =>
+  group.add(configMaps, new ObjectStore({ trim: withoutContent }), {
+    ...selection,
+    onWatchError: (problem) =>
+      log.warn({ resource: configMaps.plural, problem: formatErrorLine(problem) }, 'watch failed; retrying'),
+  });
+
+/** A watch for each name would take a connection for each. */
+export class NamespaceWatches {
+  readonly #ports: ConfigPorts;
+  readonly #group: WatchGroup;
+  readonly #watches = new Map<string, Watch>();
+  onChange?: (changed: ConfigMap) => void;
+
+  constructor(ports: ConfigPorts) {
+    this.#ports = ports;
+    this.#group = new WatchGroup(ports.client);
+  }
+
+  /** Starts the namespace's watch if need be. */
+  versionOf(namespace: string, name: string): string | undefined {
+    const watch = this.#watches.get(namespace) ?? this.#start(namespace);
+    return watch.store.get({ namespace, name })?.metadata.resourceVersion;
+  }
+
+  keepOnly(namespaces: ReadonlySet<string | undefined>): void {
+    for (const [namespace, watch] of this.#watches) {
+      if (namespaces.has(namespace)) continue;
+      this.#watches.delete(namespace);
+      void watch.stop();
+    }
+  }
+
+  #start(namespace: string): Watch {
+    const watch = watchConfigMaps(this.#group, this.#ports, { namespace, labelSelector: `!${COPY_LABEL}` });
+    watch.store.onChange(({ object }) => this.onChange?.(object));
+    this.#watches.set(namespace, watch);
+    return watch;
+  }
+}
