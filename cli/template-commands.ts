@@ -4,7 +4,13 @@
  */
 import type { Command } from 'commander';
 import { exemptClaims } from '../client/claims/describe.ts';
-import { editTemplate, requestRestart, setImages, type TemplateEdit } from '../client/workload/template-edits.ts';
+import {
+  editTemplate,
+  requestInPlaceRestart,
+  requestRestart,
+  setImages,
+  type TemplateEdit,
+} from '../client/workload/template-edits.ts';
 import { formatWorkloadName, type WorkloadView } from '../client/workload/view.ts';
 import { UserFacingError } from '../core/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
@@ -24,7 +30,8 @@ Examples:
 
 const RESTART_EXAMPLES = `
 Examples:
-  holdfast restart gd/lobby && holdfast status gd/lobby`;
+  holdfast restart gd/lobby && holdfast status gd/lobby
+  holdfast restart gsts/arena --in-place`;
 
 export function addTemplateCommands(program: Command): void {
   const setImage = program
@@ -45,9 +52,12 @@ export function addTemplateCommands(program: Command): void {
     .description(
       'Recreates all pods in a rollout, with its canary steps, hooks and maxUnavailable. Skips claimed pods.',
     )
+    .option('--in-place', 'restart the containers, and keep each pod with its address and shared memory')
     .addHelpText('after', RESTART_EXAMPLES);
-  addEditOptions(restart).action((kind: string, name: string | undefined, flags: EditFlags) =>
-    runEdit(toTargetArgs(kind, name), flags, 'restarted', (workload) => requestRestart(workload, Date.now())),
+  addEditOptions(restart).action((kind: string, name: string | undefined, flags: EditFlags & { inPlace?: boolean }) =>
+    runEdit(toTargetArgs(kind, name), flags, 'restarted', (workload) =>
+      (flags.inPlace ? requestInPlaceRestart : requestRestart)(workload, Date.now()),
+    ),
   );
 }
 

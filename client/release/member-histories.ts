@@ -1,4 +1,5 @@
-/** Reads the members of a Release in one cluster with their revisions. The number of requests does not grow with them. */
+/** Reads the members of a Release in one cluster with their revisions. Only their ConfigMaps take a request each. */
+
 import { toMember } from '../../core/release/member.ts';
 import type { Member, MemberObject, ReleaseKey } from '../../core/release/types.ts';
 import { controllerOf } from '../../core/util/ownership.ts';
@@ -16,6 +17,8 @@ import {
   type ResourceType,
   replicaSets,
 } from '../../kubernetes/resource-types.ts';
+import { type LiveContents, readLiveContents, withLiveConfig } from '../config-maps/live.ts';
+import { createConfigMapReader } from '../config-maps/read.ts';
 import { toHistoryEntry } from '../workload/deployment.ts';
 import { ownedSets } from '../workload/deployment-sets.ts';
 import { countByRevision, toHistoryEntries } from '../workload/game-workload.ts';
@@ -27,6 +30,7 @@ export interface MemberHistory {
   member: Member;
   /** Empty for a VM. */
   entries: HistoryEntry[];
+  live: LiveContents;
 }
 
 /** `namespace` is that of the members. */
@@ -53,15 +57,19 @@ export async function readMemberHistories(
   const revisions = byOwner(games.length > 0 ? await list(controllerRevisions) : []);
   const gamePods = byOwner(games.length > 0 ? await list(pods, REVISION_LABEL) : []);
   const allSets = plain.length > 0 ? await list(replicaSets) : [];
-  return objects
+  const readConfigMap = createConfigMapReader(client, namespace);
+  const histories = objects
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .map((object) => {
+    .map(async (object) => {
       const { uid } = object.metadata;
       const sets = object.kind === 'Deployment' ? ownedSets(object, allSets) : [];
       const entries =
         object.kind === 'Deployment'
           ? sets.map(toHistoryEntry)
           : toHistoryEntries(revisions.get(uid) ?? [], countByRevision(gamePods.get(uid) ?? []));
-      return { client, object, member: toMember(cluster, { object, replicaSets: sets }), entries };
+      const member = toMember(cluster, { object, replicaSets: sets });
+      const live = await readLiveContents(readConfigMap, object, entries);
+      return { client, object: withLiveConfig(object, live, entries), member, entries, live };
     });
+  return await Promise.all(histories);
 }

@@ -1,4 +1,6 @@
 /** Decides what the rollback of a Release changes in each member. A member is edited, or named in a problem or a warning. */
+
+import { revisionTemplateOf } from '../../core/config-maps/template.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import { equalTemplates } from '../../core/pods/normalize-template.ts';
 import { clustersOf, inNameOrder, isInStage } from '../../core/release/draft.ts';
@@ -7,6 +9,8 @@ import { truncateList } from '../../core/util/truncate.ts';
 import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
 import type { Release } from '../../crds/release/release.ts';
+import { isConfigured, isUnsettled } from '../config-maps/live.ts';
+import { planRestoration, type Restoration, UNSETTLED } from '../config-maps/restore.ts';
 import { OperationError } from '../errors.ts';
 import { isHelmManaged } from '../plan/applier.ts';
 import { TRACKING_KEY } from '../plan/dry-run.ts';
@@ -20,7 +24,7 @@ export interface RollbackScope {
   isGitOpsSuspended: boolean;
 }
 
-interface Return {
+interface Return extends Partial<Restoration> {
   /** Absent if it has the right one. */
   template?: PodTemplateSpec;
   /** The pods that run another revision. A VM counts as one. */
@@ -112,7 +116,7 @@ function findWrongClusters(release: Release, histories: MemberHistory[], gone: s
 
 /** Returns a string if the member cannot go back. */
 function findReturn(
-  { object, member, entries }: MemberHistory,
+  { object, member, entries, live }: MemberHistory,
   { revisions, to, releasedAt }: VersionChoice,
 ): Return | string {
   // A member that was created later keeps what it runs, and drops any edit that still waits.
@@ -130,14 +134,17 @@ function findReturn(
   if (entry === undefined && member.template === revision) return { pods };
   if (entry === undefined)
     return `its revision of version ${to} was deleted (revisionHistoryLimit): restore its template and version annotation first`;
-  const template = equalTemplates(object.spec.template, entry.template) ? undefined : entry.template;
+  if (isUnsettled(object)) return UNSETTLED;
+  const current = isConfigured(object) ? revisionTemplateOf(object) : object.spec.template;
+  const template = equalTemplates(current, entry.template) ? undefined : entry.template;
   // The first record of a member takes its stable revision for the released one, which is wrong in mid-release.
   const releasedAtMs = Date.parse(releasedAt);
   const isLater = Date.parse(entry.createdAt) > releasedAtMs && member.createdAtMs <= releasedAtMs;
   const isRestoredByUser = template === undefined && member.version === to;
   if (isLater && !isRestoredByUser)
     return `its recorded revision is newer than version ${to}, as when Holdfast 0.3.0 has updated it`;
-  return { template, pods };
+  const restoration = template && planRestoration(object, template, live);
+  return typeof restoration === 'string' ? restoration : { template, pods, ...restoration };
 }
 
 export const needsEdit = ({ to }: VersionChoice, { template, member }: MemberReturn): boolean =>
@@ -167,6 +174,7 @@ function listWarnings(plan: RollbackPlan, gone: string[], excluded: string[]): s
     ({ member, template }) =>
       revisions.get(member.id) === undefined || (template === undefined && member.createdAtMs > Date.parse(releasedAt)),
   );
+  const notes = [...new Set(plan.members.flatMap((each) => each.notes ?? []))];
   const others = members.filter(({ version }) => version !== from && version !== to);
   return [
     ...warn(
@@ -177,6 +185,9 @@ function listWarnings(plan: RollbackPlan, gone: string[], excluded: string[]): s
       others.map(({ id }) => id),
       `not at version ${from}, and returned to ${to} as well`,
     ),
+    ...(notes.length > MAX_NAMED
+      ? [...notes.slice(0, MAX_NAMED), `and ${notes.length - MAX_NAMED} more ConfigMaps`]
+      : notes),
     ...warn(gone, 'deleted or no longer members, and not restored'),
     ...warn(excluded, `excluded, so their stages wait until you give them version ${to} or skip them`),
     ...warn(

@@ -108,7 +108,7 @@ function orderEdits(client: KubernetesClient, plan: RollbackPlan): Edit[][] {
     client: each.client,
     object: each.object,
     annotations: { [MEMBER_VERSION_ANNOTATION]: to },
-    operations: each.template ? [{ op: 'replace', path: '/spec/template', value: each.template }] : [],
+    operations: each.operations ?? [],
   });
   const version: Edit = {
     id: `release/${release.metadata.name}`,
@@ -142,8 +142,8 @@ async function writeAll(edits: Edit[], dryRun: boolean): Promise<{ problems: Pro
 /** What must be as the plan saw it. The generation would not do, because an autoscaler raises it. */
 function plannedFields(object: KubernetesObject): unknown[] {
   const { uid, labels, annotations } = object.metadata;
-  const { template, version } = fieldsOf(fieldsOf(object).spec);
-  return [uid, labels?.[RELEASE_LABEL], annotations?.[MEMBER_VERSION_ANNOTATION], template, version];
+  const { template, config, version } = fieldsOf(fieldsOf(object).spec);
+  return [uid, labels?.[RELEASE_LABEL], annotations?.[MEMBER_VERSION_ANNOTATION], template, config, version];
 }
 
 async function write({ client, object, ...edit }: Edit, dryRun: boolean): Promise<string[]> {

@@ -1,7 +1,11 @@
 /** Reads a workload's revisions with their pod counts and rollout results. Does not need Temporal. */
+
+import { revisionTemplateOf } from '../../core/config-maps/template.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import { findEqualRevision, getReferencedRevisionNames } from '../../core/revisions/revisions.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { isUnsettled, type LiveContents, readLiveContents, withLiveConfig } from '../config-maps/live.ts';
+import { createConfigMapReader } from '../config-maps/read.ts';
 import { readWorkload } from '../workload/adapters.ts';
 import { formatWorkloadName, type HistoryEntry, type WorkloadKey, type WorkloadView } from '../workload/view.ts';
 
@@ -11,7 +15,7 @@ export interface History {
   entries: HistoryEntry[];
   /** The revision that pods run unless a rollout updates them. Undefined if the status names none. */
   stable: HistoryEntry | undefined;
-  /** The revision that matches `spec.template`. Undefined if it is not recorded yet. */
+  /** The revision that matches the spec and its ConfigMaps. Undefined if it is not recorded yet. */
   update: HistoryEntry | undefined;
 }
 
@@ -21,13 +25,25 @@ export async function readHistory(client: KubernetesClient, key: WorkloadKey): P
   return toHistory(workload, await listRevisions());
 }
 
+/** Also covers an edit of a ConfigMap that the status does not show yet, if the user may read it. */
+export async function readLiveHistory(
+  client: KubernetesClient,
+  key: WorkloadKey,
+): Promise<History & { live: LiveContents }> {
+  const { workload, entries } = await readHistory(client, key);
+  const live = await readLiveContents(createConfigMapReader(client, key.namespace), workload, entries);
+  return { ...toHistory(withLiveConfig(workload, live, entries), entries), live };
+}
+
 export function toHistory(workload: WorkloadView, entries: HistoryEntry[]): History {
-  const { status = {}, spec } = workload;
+  const { status = {} } = workload;
   const findByName = (name: string | undefined) => entries.find((entry) => entry.name === name);
   const stable = findByName(status.canary?.revision) ?? findByName(status.currentRevision);
   const { currentRevision, updateRevision, canary } = status;
   const referenced = getReferencedRevisionNames({ currentRevision, updateRevision, canary });
-  const update = findEqualRevision(entries, spec.template, referenced) ?? undefined;
+  const update = isUnsettled(workload)
+    ? undefined
+    : (findEqualRevision(entries, revisionTemplateOf(workload), referenced) ?? undefined);
   return { workload, entries, stable, update };
 }
 

@@ -1,8 +1,10 @@
 /** Chooses the target revision of a rollback and describes the effect on pods. */
 
+import { listContentChanges } from '../../core/config-maps/keys.ts';
+import { revisionTemplateOf } from '../../core/config-maps/template.ts';
 import { UserFacingError } from '../../core/errors.ts';
 import { findContainer } from '../../core/pods/containers.ts';
-import { diffRevisions, resizeOf } from '../../core/pods/in-place/diff.ts';
+import { diffRevisions, type RevisionDiff, resizeOf } from '../../core/pods/in-place/diff.ts';
 import { equalTemplates } from '../../core/pods/normalize-template.ts';
 import { isAborted } from '../../core/reasons.ts';
 import { hasOpenRollout } from '../../core/rollout/release-gate.ts';
@@ -11,6 +13,7 @@ import { isSuspended } from '../../core/suspension.ts';
 import { SUSPEND_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { exemptClaims } from '../claims/describe.ts';
+import { findUnusable } from '../config-maps/restore.ts';
 import { OperationError } from '../errors.ts';
 import { describeAdmission } from '../release/membership.ts';
 import { pausedPathOf } from '../workload/adapters.ts';
@@ -32,11 +35,12 @@ export function chooseRollbackTarget(history: History, wanted: string | undefine
 }
 
 const matchesSpec = ({ workload }: History, { template }: HistoryEntry): boolean =>
-  equalTemplates(workload.spec.template, template);
+  equalTemplates(revisionTemplateOf(workload), template);
 
 function getDefaultTarget(history: History): HistoryEntry {
   const { stable, entries } = history;
-  if (stable !== undefined && !matchesSpec(history, stable)) return stable;
+  const isOther = (entry: HistoryEntry): boolean => !matchesSpec(history, entry) && !findUnusable(entry.template);
+  if (stable !== undefined && isOther(stable)) return stable;
   const name = formatWorkloadName(history.workload);
   // During a rollback, the previous revision is the one being abandoned. Choosing it would undo the rollback.
   if (stable !== undefined && isInProgress(history)) {
@@ -45,7 +49,7 @@ function getDefaultTarget(history: History): HistoryEntry {
       `${name} is already rolling back to revision ${formatHistoryEntry(history, stable)}`,
     );
   }
-  const earlier = entries.filter((entry) => entry.terminating === undefined && !matchesSpec(history, entry));
+  const earlier = entries.filter((entry) => entry.terminating === undefined && isOther(entry));
   // A revision that another controller rolled out has no outcome.
   const target =
     earlier.findLast((entry) => hasCompleted(history, entry)) ??
@@ -119,7 +123,7 @@ export function describeRollback(history: History, entry: HistoryEntry): string[
 function describeChange(history: History, entry: HistoryEntry): string {
   const [{ workload }, { template }] = [history, entry];
   const { type = 'RollingUpdate', inPlaceUpdateStrategy } = workload.spec.updateStrategy ?? {};
-  const from = workload.spec.template;
+  const from = revisionTemplateOf(workload);
   const diff = diffRevisions(from, template);
   const isInPlace = type === 'InplaceUpdate' || type === 'HotPatchUpdate';
   const replacement = switchesBack(history, entry) ? 'the newer pods are removed' : 'pods are recreated';
@@ -127,9 +131,7 @@ function describeChange(history: History, entry: HistoryEntry): string {
   const isResized = resizeOf(diff) !== undefined;
   switch (diff.kind) {
     case 'images':
-      return `Changes: ${Object.keys(diff.images)
-        .map((name) => formatImageChange(from, name, diff.images[name]))
-        .join(', ')}${isResized ? ', CPU or memory' : ''}; ${isInPlace ? 'pods are updated in place' : recreation}.`;
+      return `Changes: ${listInPlaceChanges(from, template, diff).join(', ')}; ${isInPlace ? 'pods are updated in place' : recreation}.`;
     case 'metadata':
     case 'none':
       if (isResized) return `Changes: CPU or memory; ${isInPlace ? 'pods are resized where possible' : recreation}.`;
@@ -138,13 +140,31 @@ function describeChange(history: History, entry: HistoryEntry): string {
       return `Changes: the restart timestamp; ${recreation}.`;
     case 'other': {
       const isKept = isInPlace && inPlaceUpdateStrategy?.fallback === 'Fail';
-      const changes = `Changes: fields other than images, starting at spec.template.${diff.where}`;
+      const changes = `Changes: fields other than images, starting at ${toWorkloadPath(diff.where)}`;
       return `${changes}; ${isKept ? 'pods of another revision are kept as they are (fallback: Fail)' : recreation}.`;
     }
   }
 }
 
-function formatImageChange({ spec }: PodTemplateSpec, name: string, image = ''): string {
+/** `where` can also be `spec.config`, or name what an init container reads. */
+const toWorkloadPath = (where: string): string =>
+  /^(spec|metadata)\b/.test(where) && where !== 'spec.config' ? `spec.template.${where}` : where;
+
+function listInPlaceChanges(
+  from: PodTemplateSpec,
+  to: PodTemplateSpec,
+  diff: RevisionDiff & { kind: 'images' },
+): string[] {
+  const changes = [
+    ...Object.entries(diff.images).map(([name, image]) => formatImageChange(from, name, image)),
+    ...listContentChanges(from, to).map(({ after }) => `ConfigMap ${after?.configMap}`),
+    ...Object.values(diff.restarts ?? {}),
+    ...(diff.resize ? ['CPU or memory'] : []),
+  ];
+  return [...new Set(changes)];
+}
+
+function formatImageChange({ spec }: PodTemplateSpec, name: string, image: string): string {
   const before = findContainer(spec, name)?.image ?? 'none';
   return `the image of ${name} (${before} → ${image})`;
 }

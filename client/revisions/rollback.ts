@@ -2,16 +2,19 @@
  * Copies the template of an earlier revision into the spec. The write uses the user's credentials, because the controller
  * never writes templates. The controller then rolls it out like any other edit.
  */
+
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
-import type { Patch } from '../../kubernetes/patches.ts';
+import type { JsonPatchOperation, Patch } from '../../kubernetes/patches.ts';
+import { isUnsettled } from '../config-maps/live.ts';
+import { planRestoration, UNSETTLED } from '../config-maps/restore.ts';
 import { adapterOf, readWorkload } from '../workload/adapters.ts';
 import { releaseFields } from '../workload/release-fields.ts';
 import { formatWorkloadName, type HistoryEntry, type WorkloadKey } from '../workload/view.ts';
 import { removeChangeCause } from './change-cause.ts';
-import { type History, readHistory } from './history.ts';
+import { type History, readLiveHistory } from './history.ts';
 import { chooseRollbackTarget, describeRollback, warnAboutTarget } from './rollback-choice.ts';
 
 export interface RollbackOptions {
@@ -37,11 +40,16 @@ export async function rollBack(
   key: WorkloadKey,
   { toRevision, dryRun, beforeWrite }: RollbackOptions,
 ): Promise<RollbackResult> {
-  const history = await readHistory(client, key);
+  const history = await readLiveHistory(client, key);
+  const refuse = (cause: string): Error =>
+    new UserFacingError(`${formatWorkloadName(history.workload)} was not rolled back: ${cause}`);
+  if (isUnsettled(history.workload)) throw refuse(UNSETTLED);
   const target = chooseRollbackTarget(history, toRevision);
-  const effects = describeRollback(history, target);
+  const restoration = planRestoration(history.workload, target.template, history.live);
+  if (typeof restoration === 'string') throw refuse(restoration);
+  const effects = [...describeRollback(history, target), ...restoration.notes];
   beforeWrite?.({ history, target, effects, warnings: warnAboutTarget(history, target) });
-  const after = await patchTemplate(client, key, history, target, dryRun);
+  const after = await patchTemplate(client, key, history, restoration.operations, dryRun);
   const conflicts = dryRun
     ? []
     : await releaseFields(client, adapterOf(key.kind).type, { before: history.workload, after });
@@ -53,7 +61,7 @@ async function patchTemplate(
   client: KubernetesClient,
   key: WorkloadKey,
   { workload }: History,
-  { template }: HistoryEntry,
+  operations: JsonPatchOperation[],
   dryRun: boolean,
 ): Promise<KubernetesObject> {
   const { uid, generation } = workload.metadata;
@@ -62,7 +70,7 @@ async function patchTemplate(
     operations: [
       { op: 'test', path: '/metadata/uid', value: uid },
       { op: 'test', path: '/metadata/generation', value: generation },
-      { op: 'replace', path: '/spec/template', value: template },
+      ...operations,
       ...removeChangeCause(workload),
     ],
   };

@@ -2,7 +2,7 @@
  * Computes the `managedFields` in which a command owns nothing. A patch takes each field that it changes from its owner,
  * and the next server-side apply, such as that of Helm 4, would fail with a conflict.
  */
-import { RESTARTED_AT } from '../../core/pods/in-place/diff.ts';
+import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../../core/pods/in-place/diff.ts';
 import { findSelectorApplier, isApplier, type ManagedFieldsEntry } from '../../core/util/managed-fields.ts';
 import { type Fields, fieldsOf } from '../../core/util/plain-json.ts';
 import { CLI_FIELD_MANAGER } from '../../core/well-known-keys.ts';
@@ -53,7 +53,7 @@ function chooseOwners(path: FieldPath, appliers: ManagedFieldsEntry[], ours: Man
   const previous = appliers.filter((entry) => owns(entry, path));
   if (previous.length > 0) return previous;
   // An apply that removed the restart timestamp would restart the pods again.
-  if (path.at(-1) === `f:${RESTARTED_AT}` || path.at(-1) === 'f:annotations') return [];
+  if ([RESTARTED_AT, RESTARTED_IN_PLACE_AT, 'annotations'].some((key) => path.at(-1) === `f:${key}`)) return [];
   const main = findSelectorApplier(appliers);
   if (main === undefined) return [];
   // An apply must not remove parts of a list item that another tool has added, such as the image of its sidecar.

@@ -1,6 +1,6 @@
 /** Edits the pod template with the user's credentials, which starts an ordinary rollout. */
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
-import { RESTARTED_AT } from '../../core/pods/in-place/diff.ts';
+import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../../core/pods/in-place/diff.ts';
 import { formatRfc3339, parseTimestampMs } from '../../core/util/timestamps.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { type JsonPatchOperation, mergePatch, type Patch } from '../../kubernetes/patches.ts';
@@ -94,9 +94,21 @@ export function setImages(workload: WorkloadView, images: ReadonlyMap<string, st
  * Only a later time requests a restart, so this also steps past a time from the same second or from a fast clock.
  * No manifest has the timestamp, so Flux and Argo CD leave it alone. They would restore a removed change cause, so that stays.
  */
-export function requestRestart({ metadata, spec }: WorkloadView, nowMs: number): TemplateEdit {
-  const previousMs = parseTimestampMs(spec.template.metadata?.annotations?.[RESTARTED_AT]) || 0;
+export function requestRestart({ metadata, spec }: WorkloadView, nowMs: number, key = RESTARTED_AT): TemplateEdit {
+  const previousMs = parseTimestampMs(spec.template.metadata?.annotations?.[key]) || 0;
   const time = formatRfc3339(Math.max(nowMs, previousMs + 1_000));
-  const template = { metadata: { annotations: { [RESTARTED_AT]: time } } };
-  return { patch: mergePatch({ uid: metadata.uid }, { spec: { template } }), changes: [`${RESTARTED_AT}: ${time}`] };
+  const template = { metadata: { annotations: { [key]: time } } };
+  return { patch: mergePatch({ uid: metadata.uid }, { spec: { template } }), changes: [`${key}: ${time}`] };
+}
+
+/** @throws UserFacingError if the workload would get new pods instead. */
+export function requestInPlaceRestart(workload: WorkloadView, nowMs: number): TemplateEdit {
+  const { type = 'RollingUpdate' } = workload.spec.updateStrategy ?? {};
+  if (type === 'InplaceUpdate' || type === 'HotPatchUpdate')
+    return requestRestart(workload, nowMs, RESTARTED_IN_PLACE_AT);
+  const cause =
+    workload.kind === 'Deployment'
+      ? 'a Deployment always recreates its pods'
+      : `spec.updateStrategy.type is ${type}, and must be InplaceUpdate or HotPatchUpdate`;
+  throw new UserFacingError(`${formatWorkloadName(workload)} cannot restart in place: ${cause}`);
 }

@@ -22,7 +22,7 @@ export interface WorkloadKey {
  */
 export interface WorkloadView extends KubernetesObject {
   kind: WorkloadKind;
-  spec: Pick<GameWorkload['spec'], 'replicas' | 'selector' | 'template' | 'updateStrategy' | 'players'>;
+  spec: Pick<GameWorkload['spec'], 'replicas' | 'selector' | 'template' | 'updateStrategy' | 'players' | 'config'>;
   status?: WorkloadStatusView;
 }
 
@@ -41,6 +41,7 @@ type StatusField =
   | 'waiting'
   | 'commands'
   | 'images'
+  | 'config'
   | 'moving';
 
 export interface WorkloadStatusView extends Pick<GameWorkloadStatus, StatusField> {
