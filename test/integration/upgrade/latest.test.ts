@@ -106,6 +106,9 @@ test.each(releasesWith('release'))('work that $version began ends in the same ru
     await exportHistories(release, installation.stack, { ...open, 'notification-delivered': delivered });
     const runIds = await runIdsOf(temporal, Object.values(open));
 
+    const listRevisions = () => installation.kubectl('get', 'controllerrevisions', '--output=name');
+    const revisions = await listRevisions();
+
     await installation.upgrade(OPT_IN_FLAGS);
 
     receiver.answers.length = 0;
@@ -124,5 +127,6 @@ test.each(releasesWith('release'))('work that $version began ends in the same ru
     expect(await resultOf(undelivered)).toBe('Delivered');
     for (const id of [ADMITTED_ID, GATED_ID]) await waitForStatus(temporal, id, 'COMPLETED');
     expect(await runIdsOf(temporal, Object.values(open))).toEqual(runIds);
+    expect(await listRevisions()).toBe(revisions);
   }),
 );

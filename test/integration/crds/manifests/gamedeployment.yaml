@@ -93,6 +93,12 @@ status:
       since: "2026-03-03T04:00:00Z"
       warning: The pause could not be written
   commands: { verbs: [pause, abort], revision: r2, step: 1, stage: test }
+  config:
+    specHash: b7x9k2m
+    contents:
+      - { configMap: rules, reload: true, hash: 0123456789abcdef, bytes: 12, isRolledBack: true, endedRollback: 2 }
+    problem: A ConfigMap does not exist
+    isChanging: true
   prewarm: { phase: Pulling, desired: 3, succeeded: 1, failed: 0 }
   observedGeneration: 3
   replicas: 20
@@ -144,6 +150,10 @@ metadata:
 spec:
   replicas: 2
   fleet: { maxPods: 10, claimSeconds: 600 }
+  config:
+    - configMap: rules
+      reload: true
+      rollback: { to: 0123456789abcdef, from: fedcba9876543210, generation: 3 }
   players: { protocol: HTTP, port: query, path: /status, jsonPath: "{.online}" }
   hostPorts:
     - { name: players, from: 7000, to: 7999, passthrough: true, with: [query] }

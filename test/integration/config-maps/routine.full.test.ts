@@ -1,0 +1,122 @@
+import { test } from 'vitest';
+import { COPY_LABEL } from '../../../core/config-maps/copies.ts';
+import { useOperator } from '../../support/operator.ts';
+import { aWorld, CANARY, IN_PLACE, uidsOf } from './world.ts';
+
+const cluster = useOperator({ nodes: 2 }, 'gamedeployments,gamestatefulsets,pods,configmaps');
+const inPlace = { updateStrategy: IN_PLACE };
+
+test.concurrent('a ConfigMap and a template are one revision, in either order', async ({ expect }) => {
+  const world = aWorld(cluster, 'order', inPlace);
+  await world.create();
+  await world.setRules('second');
+  await world.apply('game:2');
+  await world.holdfast('status');
+  await world.apply('game:3');
+  await world.setRules('third');
+  await world.holdfast('status');
+  expect(await world.rules()).toEqual(['third', 'third']);
+  expect(await world.restarts()).toEqual(['2,0', '2,0']);
+  expect((await world.get('controllerrevisions')).items).toHaveLength(3);
+});
+
+test.concurrent('a reload restarts nothing, and a return to earlier content reuses its revision', async ({
+  expect,
+}) => {
+  const spec = {
+    serviceName: 'reload',
+    updateStrategy: { type: 'InplaceUpdate' },
+    config: [{ configMap: 'reload', reload: true }],
+  };
+  const world = aWorld(cluster, 'reload', spec, { kind: 'GameStatefulSet' });
+  const before = await world.create();
+  for (const rules of ['new', 'old']) {
+    await world.setRules(rules);
+    await expect.poll(world.rules).toEqual([rules, rules]);
+    await world.until('AllPodsAvailable');
+  }
+  expect((await world.pods()).map(({ status }) => status)).toEqual(before.map(({ status }) => status));
+  expect((await world.get('controllerrevisions')).items).toHaveLength(2);
+});
+
+test.concurrent('recreated pods share a snapshot, which outlasts the ConfigMap', async ({ expect }) => {
+  const world = aWorld(cluster, 'gone', { updateStrategy: CANARY });
+  await world.create();
+  await world.setRules('new');
+  await world.until('PausedByCanaryPauseStep');
+  expect(await world.copies()).toHaveLength(2);
+  await world.kubectl('delete', 'configmap/gone');
+  expect((await world.until('InvalidTemplate')).message).toContain(
+    'spec.config[0].configMap: ConfigMap "gone" does not exist',
+  );
+  expect(await world.rules()).toEqual(['new', 'old']);
+  await world.holdfast('abort');
+  await expect.poll(world.rules).toEqual(['old', 'old']);
+  await world.kubectl('delete', 'pods', '--all');
+  await expect.poll(world.rules).toEqual(['old', 'old']);
+  await world.setRules('old');
+  await world.until('AllPodsAvailable');
+});
+
+test.concurrent('a new workload waits for its ConfigMap, and for one within the limit', async ({ expect }) => {
+  const world = aWorld(cluster, 'late', inPlace);
+  await cluster.kubectl('create', 'namespace', 'late');
+  await world.apply('game:1', { replicas: 100 });
+  await world.until('InvalidTemplate');
+  await world.setRules('x'.repeat(1_000_000));
+  await expect.poll(async () => (await world.until('InvalidTemplate')).message).toContain('would exceed 64 MiB');
+  expect([await world.pods(), await world.copies()]).toEqual([[], []]);
+  await world.apply('game:1', { replicas: 1 });
+  await world.until('AllPodsAvailable');
+});
+
+test.concurrent('copies come back if they are deleted in use, and go with their pods and workload', async ({
+  expect,
+}) => {
+  const world = aWorld(cluster, 'copies', inPlace);
+  await world.create();
+  await world.kubectl('delete', 'configmaps', `--selector=${COPY_LABEL}`, '--wait=false');
+  await expect.poll(world.rules).toEqual(['old', 'old']);
+  await world.kubectl('scale', world.target, '--replicas=1');
+  await expect.poll(world.copies).toHaveLength(2);
+  const before = await world.pods();
+  await world.kubectl('delete', world.target, '--cascade=orphan');
+  await world.apply('game:1', { replicas: 1 });
+  await world.until('AllPodsAvailable');
+  await world.setRules('new');
+  await expect.poll(world.restarts).toEqual(['1,0']);
+  expect(uidsOf(await world.pods())).toEqual(uidsOf(before));
+  await world.kubectl('delete', world.target);
+  await expect.poll(world.copies).toEqual([]);
+});
+
+test.concurrent('a claimed pod keeps its content, and the field can be removed again', async ({ expect }) => {
+  const world = aWorld(cluster, 'fleet', { ...inPlace, replicas: 1, fleet: { maxPods: 4 } });
+  await world.create();
+  await world.holdfast('claim');
+  await world.setRules('new');
+  await expect.poll(world.rules).toEqual(['new', 'old']);
+  await world.apply('game:1', { config: undefined });
+  await world.holdfast('status');
+  expect(await world.rules()).toEqual(['no copy', 'old']);
+  expect((await world.get(world.target)).status.config).toBeUndefined();
+});
+
+test.concurrent('a full quota is reported, and harms no pod', async ({ expect }) => {
+  const world = aWorld(cluster, 'quota', inPlace);
+  await world.create();
+  await world.kubectl('create', 'quota', 'full', '--hard=configmaps=1');
+  await world.kubectl(
+    'patch',
+    'quota/full',
+    '--subresource=status',
+    '--patch={"status":{"hard":{"configmaps":1},"used":{"configmaps":4}}}',
+  );
+  await world.kubectl('scale', world.target, '--replicas=3');
+  expect((await world.until('PodCreateFailed')).message).toContain('The copy of ConfigMap quota cannot be written');
+  await world.setRules('new');
+  expect((await world.until('InvalidTemplate')).message).toContain('exceeded quota');
+  expect(await world.rules()).toEqual(['old', 'old']);
+  await world.kubectl('delete', 'quota/full');
+  await expect.poll(world.rules).toEqual(['new', 'new', 'new']);
+});

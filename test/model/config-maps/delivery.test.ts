@@ -1,0 +1,164 @@
+/** Runs the planner and the real writes of in-place configuration updates, with workers that die or freeze at any request. */
+import { setImmediate } from 'node:timers/promises';
+import { expect, it } from 'vitest';
+import { type MoveContext, tryPerform } from '../../../activities/pods/perform-move.ts';
+import { buildCopy, snapshotName } from '../../../core/config-maps/copies.ts';
+import { withContents } from '../../../core/config-maps/template.ts';
+import { patchStageOf } from '../../../core/pods/in-place/state.ts';
+import { isReady, revisionOf } from '../../../core/pods/predicates.ts';
+import { planGameDeployment } from '../../../core/workload/plan/game-deployment/planner.ts';
+import type { Plan } from '../../../core/workload/plan/types.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { measureContent } from '../../../kubernetes/config-maps.ts';
+import { aWorkload, planInput } from '../../support/fixtures/pods.ts';
+import { seeds } from '../../support/tier.ts';
+import { Random } from '../random.ts';
+import { ConfigCluster } from './cluster.ts';
+
+/** The game's tag, the settings that both containers read at their start, and the rules that the game reloads. */
+const VERSIONS: Record<string, [string, string, string]> = {
+  r1: ['1', 'easy', 'duel'],
+  r2: ['1', 'hard', 'duel'],
+  r3: ['1', 'bad', 'duel'],
+  r4: ['1', 'easy', 'teams'],
+  r5: ['1', 'hard', 'teams'],
+  r6: ['2', 'hard', 'duel'],
+  r7: ['2', 'easy', 'duel'],
+};
+
+const holding = (value: string) => ({ metadata: { name: value }, data: { value } });
+
+const REVISIONS = Object.entries(VERSIONS).map(([name, [tag, settings, rules]], number) => {
+  const spec = {
+    terminationGracePeriodSeconds: 1,
+    volumes: ['settings', 'rules'].map((each) => ({ name: each, configMap: { name: each } })),
+    containers: [
+      { name: 'proxy', image: 'proxy:1', volumeMounts: [{ name: 'settings' }] },
+      { name: 'game', image: `game:${tag}`, volumeMounts: [{ name: 'settings' }, { name: 'rules' }] },
+    ],
+  };
+  const contents = [
+    { configMap: 'settings', ...measureContent(holding(settings)) },
+    { configMap: 'rules', reload: true, ...measureContent(holding(rules)) },
+  ];
+  return { name, number, template: withContents({ metadata: { labels: { app: 'lobby' } }, spec }, contents) };
+});
+
+class Rollouts {
+  readonly cluster: ConfigCluster;
+  readonly #random: Random;
+  readonly #workload;
+  /** The revisions that each pod has had. */
+  readonly #labels = new Map<string, Set<string>>();
+  readonly #firstDigests = new Map<string, string>();
+  #target = 'r1';
+
+  constructor(seed: number) {
+    const random = new Random(seed);
+    this.#random = random;
+    this.cluster = new ConfigCluster(random);
+    const policy = random.pick(['DisOrdered', 'OrderedReady', 'OrderedUpdated'] as const);
+    const inPlaceUpdateStrategy = { policy, gracePeriodSeconds: random.below(2) };
+    const updateStrategy = { type: 'InplaceUpdate', maxUnavailable: 1, maxSurge: 0, inPlaceUpdateStrategy } as const;
+    this.#workload = aWorkload({ replicas: 2, updateStrategy, disableReadinessGate: random.chance(0.3) });
+    for (const source of Object.values(VERSIONS).flat().map(holding))
+      this.cluster.create(buildCopy('snapshot', snapshotName(measureContent(source).hash), source, this.#workload));
+  }
+
+  async run(): Promise<void> {
+    await this.#converge();
+    const uids = this.cluster.pods.map(({ metadata }) => metadata.uid);
+    this.cluster.hasFaults = true;
+    for (let step = 0; step < 80; step += 1) {
+      if (this.#random.chance(0.12)) this.#target = this.#random.pick(['r1', ...Object.keys(VERSIONS)])!;
+      await this.#step();
+    }
+    this.cluster.hasFaults = false;
+    this.#target = this.#random.pick(['r1', 'r5'])!;
+    await this.#converge();
+    expect(this.cluster.pods.map(({ metadata }) => metadata.uid)).toEqual(uids);
+  }
+
+  async #converge(): Promise<void> {
+    for (let step = 0; step < 600; step += 1) if ((await this.#step()).reached) return;
+    throw new Error(`not converged to ${this.#target}: ${JSON.stringify(this.cluster.pods)}`);
+  }
+
+  async #step(): Promise<Plan> {
+    const { cluster } = this;
+    cluster.tick();
+    // Lets a frozen worker that has woken up finish.
+    await setImmediate();
+    for (const pod of cluster.pods) this.#check(pod);
+    const { pods, nowMs } = cluster;
+    const allowance = { revision: this.#target, partition: 0, paused: false };
+    const input = planInput({
+      workload: this.#workload,
+      revisions: REVISIONS,
+      updateRevision: this.#target,
+      allowance,
+      pods,
+      nowMs,
+    });
+    const plan = planGameDeployment(input);
+    const context = this.#buildContext(input);
+    for (const move of plan.moves)
+      await new Promise<unknown>((next) => {
+        cluster.onHang = () => next(undefined);
+        void tryPerform(move, context).then(next);
+      });
+    for (const pod of cluster.pods) this.#check(pod);
+    return plan;
+  }
+
+  /** The write fence stays open, so that only the preconditions stop a late write. */
+  #buildContext(input: ReturnType<typeof planInput>): MoveContext {
+    const { client } = this.cluster;
+    const pods = {
+      getByUid: (uid: string) => input.pods.find(({ metadata }) => metadata.uid === uid),
+      whenReached() {},
+    };
+    const log = { warn: ({ err }: { err: Error }) => expect.soft(err).toBeUndefined() };
+    return {
+      ports: { client, stores: { pods }, log, newSeed: () => String(this.#random.next()), monotonicMs: () => 0 },
+      tools: { client, fence: { isOpen: () => true }, nowMs: () => this.cluster.nowMs },
+      observed: { workload: input.workload, input },
+      results: { recordVersion() {} },
+    } as unknown as MoveContext;
+  }
+
+  #check(pod: Pod): void {
+    const { name } = pod.metadata;
+    const ensure = (holds: boolean, rule: string): void => {
+      if (!holds) throw new Error(`${rule}: ${JSON.stringify(pod)}`);
+    };
+    const labels = (this.#labels.get(name) ?? new Set<string>()).add(revisionOf(pod));
+    this.#labels.set(name, labels);
+    const copies = this.cluster.readCopies(pod);
+    const allowed = [...labels].flatMap((label) => VERSIONS[label]!);
+    ensure(
+      copies.every((value) => allowed.includes(value!)),
+      'a copy is ahead of its pod',
+    );
+    const { files, processes } = this.cluster.sandboxes.get(name) ?? {};
+    const [proxy, game] = [processes?.get('proxy'), processes?.get('game')];
+    if (proxy === undefined || game === undefined) return;
+    this.#firstDigests.set(name, this.#firstDigests.get(name) ?? proxy.digest);
+    ensure(this.#firstDigests.get(name) === proxy.digest, 'a restart has changed the image');
+    if (!isReady(pod) || patchStageOf(pod, this.cluster.nowMs).stage !== 'none') return;
+    const [tag, ...content] = VERSIONS[revisionOf(pod)]!;
+    ensure(String(copies) === String(content) && String(files) === String(content), 'an updated pod has other files');
+    ensure(game.read[0] === content[0] && proxy.read[0] === content[0], 'a process has read other settings');
+    ensure(game.digest.startsWith(`sha256:${tag}-`), 'the game has another image');
+  }
+}
+
+it("gives each pod its revision's content in place, whichever write is the last of its worker", async () => {
+  let interruptions = 0;
+  for (const seed of seeds(Number(process.env.N ?? 100))) {
+    const rollouts = new Rollouts(seed);
+    await rollouts.run().catch((error: Error) => expect.fail(`seed ${seed}: ${error.message}`));
+    interruptions += rollouts.cluster.interruptions;
+  }
+  expect(interruptions).toBeGreaterThan(0);
+});
