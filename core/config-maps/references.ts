@@ -23,6 +23,13 @@ export const listConfigMapNames = (spec: PodSpec): string[] => [
   ...new Set(allReferences(fieldsOf(spec)).map(({ name }) => String(name))),
 ];
 
+/** The keys without which no pod can start. */
+export const listRequiredKeys = (spec: PodSpec, configMap: string): string[] =>
+  allReferences(fieldsOf(spec))
+    .filter(({ name, optional }) => name === configMap && optional !== true)
+    .flatMap((reference) => [reference, ...objectsOf(reference.items)].map(({ key }) => key))
+    .filter((key) => typeof key === 'string');
+
 /** A name for which `rename` returns undefined stays. */
 export function renameConfigMaps(spec: PodSpec, rename: (name: string) => string | undefined): PodSpec {
   // Unlike structuredClone, this separates two references that are one object.

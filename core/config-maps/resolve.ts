@@ -2,11 +2,11 @@
 import type { ConfigSource, ConfigStatus, ContentStatus } from '../../crds/config.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import { countCopyBytes, MAX_COPY_BYTES, snapshotName } from './copies.ts';
-import { listConfigMapNames } from './references.ts';
+import { listConfigMapNames, listRequiredKeys } from './references.ts';
 import { hashConfigSpec } from './template.ts';
 
 /** What is known about one ConfigMap. Undefined if it does not exist. */
-export type Reading = { hash: string; bytes: number } | { error: string } | undefined;
+export type Reading = { hash: string; bytes: number; keys?: string[] } | { error: string } | undefined;
 
 export interface ConfigFacts {
   /** Has the names of `listNamesToRead`. */
@@ -50,14 +50,21 @@ function resolveSource(workload: GameWorkload, source: ConfigSource, index: numb
   });
   const problem = findSpecProblem(workload, source, index);
   if (problem !== undefined) return fail('configMap', problem);
-  if (rollback !== undefined && endedRollback === undefined) {
-    const earlier = facts.readings.get(snapshotName(rollback.to));
-    if (earlier && 'hash' in earlier && earlier.hash === rollback.to)
-      return { ...base, ...earlier, isRolledBack: true };
+  const isRolledBack = rollback !== undefined && endedRollback === undefined;
+  const content = isRolledBack ? facts.readings.get(snapshotName(rollback.to)) : live;
+  if (content !== undefined && 'error' in content) return fail('configMap', content.error.slice(0, 1000));
+  if (isRolledBack && content?.hash !== rollback.to)
     return fail('rollback', `the earlier content of ConfigMap "${configMap}" is no longer stored`);
-  }
-  if (live === undefined) return fail('configMap', `ConfigMap "${configMap}" does not exist`);
-  return 'error' in live ? fail('configMap', live.error.slice(0, 1000)) : { ...base, ...live };
+  if (content === undefined) return fail('configMap', `ConfigMap "${configMap}" does not exist`);
+  const { hash, bytes, keys } = content;
+  // The kubelet would keep the old files of a running pod, so the canary would pass.
+  const missing = keys && listRequiredKeys(workload.spec.template.spec, configMap).find((key) => !keys.includes(key));
+  if (missing)
+    return fail(
+      'configMap',
+      `ConfigMap "${configMap}" lacks the key "${missing.slice(0, 253)}", which spec.template needs`,
+    );
+  return { ...base, hash, bytes, ...(isRolledBack && { isRolledBack }) };
 }
 
 function enforceLimit(workload: GameWorkload, all: Resolved[], { recordedHashes }: ConfigFacts): Resolved[] {

@@ -93,7 +93,7 @@ test.concurrent('copies come back if they are deleted in use, and go with their 
 test.concurrent('a claimed pod keeps its content, and the field can be removed again', async ({ expect }) => {
   const world = aWorld(cluster, 'fleet', { ...inPlace, replicas: 1, fleet: { maxPods: 4 } });
   await world.create();
-  await world.holdfast('claim');
+  await world.holdfast('claim', '--id=match');
   await world.setRules('new');
   await expect.poll(world.rules).toEqual(['new', 'old']);
   await world.apply('game:1', { config: undefined });

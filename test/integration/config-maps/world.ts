@@ -51,7 +51,7 @@ export function aWorld(
   };
   return {
     ...{ target, kubectl, get, pods, copies, setRules, until, apply },
-    holdfast: (verb: string) => cluster.holdfast(verb, target, `--namespace=${namespace}`),
+    holdfast: (verb: string, ...args: string[]) => cluster.holdfast(verb, target, ...args, `--namespace=${namespace}`),
     async create(): Promise<Pod[]> {
       if (namespace === name) await cluster.kubectl('create', 'namespace', name);
       await setRules('old');

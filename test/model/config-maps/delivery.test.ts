@@ -155,7 +155,7 @@ class Rollouts {
 
 it("gives each pod its revision's content in place, whichever write is the last of its worker", async () => {
   let interruptions = 0;
-  for (const seed of seeds(Number(process.env.N ?? 100))) {
+  for (const seed of seeds(500, { atLeast: 20 })) {
     const rollouts = new Rollouts(seed);
     await rollouts.run().catch((error: Error) => expect.fail(`seed ${seed}: ${error.message}`));
     interruptions += rollouts.cluster.interruptions;

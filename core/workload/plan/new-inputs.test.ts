@@ -1,0 +1,138 @@
+import { describe, expect, it } from 'vitest';
+import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
+import type { Container, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import { plan } from '../../../test/support/fixtures/plans.ts';
+import { aPod, aWorkload, NOW } from '../../../test/support/fixtures/pods.ts';
+import { merge } from '../../../test/support/strategic-merge.ts';
+import { withContents } from '../../config-maps/template.ts';
+import { diffRevisions, RESTARTED_IN_PLACE_AT } from '../../pods/in-place/diff.ts';
+import { buildImagePatch } from '../../pods/in-place/patches.ts';
+import { inPlaceStageOf } from '../../pods/in-place/state.ts';
+import { newPod } from '../../pods/new-pod.ts';
+import { nextPin } from '../../pods/pinned-images.ts';
+
+const FILES = { volumeMounts: [{ name: 'rules', mountPath: '/rules' }] };
+const IN_PLACE = { type: 'InplaceUpdate', maxUnavailable: 1, maxSurge: 0 } as const;
+
+function configured(
+  hash: string,
+  { use = FILES as object, reload = false, name = 'rules', initContainers = [] as Container[] } = {},
+) {
+  const containers = [
+    { name: 'game', image: 'game:1', ...use },
+    { name: 'helper', image: 'helper:1' },
+  ];
+  const spec = {
+    containers,
+    initContainers,
+    volumes: [{ name: 'rules', projected: { sources: [{ configMap: { name } }] } }],
+  };
+  return withContents({ spec }, [{ configMap: name, hash, reload }]);
+}
+
+const annotated = (annotations: Record<string, string>, env: object[] = []): PodTemplateSpec => ({
+  metadata: { annotations },
+  spec: { containers: [{ name: 'game', image: 'game:1', env }] },
+});
+
+function podOf(template: PodTemplateSpec, { imageID = 'docker.io/library/game@sha256:1', hasCopies = true } = {}): Pod {
+  const { spec } = newPod(
+    aWorkload({ updateStrategy: IN_PLACE }),
+    { name: 'r1', number: 1, template },
+    'lobby-a',
+    hasCopies ? 'id' : undefined,
+  );
+  const pod = aPod('r1', 'lobby-a').build();
+  Object.assign(pod.spec, spec);
+  pod.status!.containerStatuses![0]!.imageID = imageID;
+  return pod;
+}
+
+function update(pod: Pod, templates: PodTemplateSpec[], spec: Partial<GameDeploymentSpec> = {}) {
+  const revisions = templates.map((template, index) => ({ name: `r${index + 1}`, number: index + 1, template }));
+  return plan({ pods: [pod], revisions, spec: { updateStrategy: IN_PLACE, ...spec } });
+}
+
+describe('what reaches a container', () => {
+  const restart = { kind: 'images', images: {}, slots: [0], restarts: { game: 'ConfigMap rules' } };
+
+  it.each([
+    [{}, restart],
+    [{ reload: true }, { kind: 'images', images: {}, slots: [0], reloads: ['game'] }],
+    [{ reload: true, use: { volumeMounts: [{ name: 'rules', subPath: 'mode' }] } }, restart],
+    [{ reload: true, use: { ...FILES, envFrom: [{ configMapRef: { name: 'rules' } }] } }, restart],
+    [
+      { reload: true, initContainers: [{ name: 'render', ...FILES }] },
+      { kind: 'other', where: 'ConfigMap rules of init container render' },
+    ],
+  ])('new content with %j', (options, expected) => {
+    expect(diffRevisions(configured('a', options), configured('b', options))).toEqual(expected);
+  });
+
+  it('a new name counts only with new content', () => {
+    const before = configured('a', { name: 'rules-1' });
+    expect(diffRevisions(before, configured('a'))).toEqual({ kind: 'metadata' });
+    expect(diffRevisions(before, configured('b'))).toEqual(restart);
+  });
+
+  it('an annotation counts only if a variable has it', () => {
+    const env = [{ name: 'MAP', valueFrom: { fieldRef: { fieldPath: "metadata.annotations['map']" } } }];
+    expect(diffRevisions(annotated({}, env), annotated({ checksum: '2' }, env))).toEqual({ kind: 'metadata' });
+    expect(diffRevisions(annotated({}, env), annotated({ map: 'dust' }, env))).toMatchObject({
+      restarts: { game: 'the variable MAP' },
+    });
+  });
+});
+
+describe('the plan', () => {
+  const templates = [configured('a'), configured('b')] as [PodTemplateSpec, PodTemplateSpec];
+
+  it.each([
+    [{}, 'close-gate'],
+    [{ imageID: 'docker-pullable://game@sha256:1' }, 'close-gate'],
+    [{ imageID: 'sha256:1' }, 'delete'],
+    [{ imageID: 'docker.io/library/import-2026@sha256:1' }, 'delete'],
+    [{ hasCopies: false }, 'delete'],
+  ])('for a pod with %j is %s', (options, act) => {
+    expect(update(podOf(templates[0], options), templates).moves).toMatchObject([{ act }]);
+  });
+
+  it('takes a pod out of service for a restart under HotPatchUpdate too', () => {
+    const updateStrategy = { ...IN_PLACE, type: 'HotPatchUpdate' } as const;
+    expect(update(podOf(templates[0]), templates, { updateStrategy }).moves).toMatchObject([{ act: 'close-gate' }]);
+  });
+
+  it('reloads without a hook before, and without a surge pod', () => {
+    const reloaded = ['a', 'b'].map((hash) => configured(hash, { reload: true }));
+    const spec = {
+      updateStrategy: { ...IN_PLACE, maxUnavailable: 0, maxSurge: 1 },
+      preDeleteUpdateStrategy: { hook: { templateName: 'drain' } },
+    };
+    expect(update(podOf(reloaded[0]!), reloaded, spec).moves).toMatchObject([{ act: 'patch-images', isReload: true }]);
+  });
+
+  it('asks for players before each later patch, and waits for one who has joined', () => {
+    const pod = podOf(templates[0]);
+    const change = { from: templates[0], to: { name: 'r2', template: templates[1] }, mustBeEmpty: true } as const;
+    const begun = merge(pod, buildImagePatch(pod, change, NOW)) as Pod;
+    expect(update(begun, templates).moves).toMatchObject([{ isFollowUp: true, mustBeEmpty: true }]);
+    const occupied = merge(begun, { metadata: { labels: { 'holdfast.dev/players': 'occupied' } } }) as Pod;
+    expect(update(occupied, templates)).toMatchObject({ moves: [], blockers: [{ reason: 'GateWaiting' }] });
+  });
+});
+
+describe('a restart', () => {
+  it.each([
+    ['game', 'game:latest-restart-1@sha256:1'],
+    ['registry:5000/game@sha256:1', 'registry:5000/game:latest-restart-1@sha256:1'],
+    ['game:7-restart-9@sha256:1', 'game:7-restart-10@sha256:1'],
+  ])('turns %s into %s', (image, pin) => expect(nextPin(image, 'sha256:1')).toBe(pin));
+
+  it('never counts as done if admission has undone the pin', () => {
+    const [from, template] = [annotated({}), annotated({ [RESTARTED_IN_PLACE_AT]: '2026-11-30T12:00:00Z' })];
+    const pod = podOf(from);
+    const patched = merge(pod, buildImagePatch(pod, { from, to: { name: 'r2', template } }, NOW)) as Pod;
+    expect(patched.spec.containers[0]?.image).toBe('game:1-restart-1@sha256:1');
+    expect(inPlaceStageOf({ ...patched, spec: pod.spec }, NOW + 3_600_000).stage).toBe('restarting');
+  });
+});

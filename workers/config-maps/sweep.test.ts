@@ -1,0 +1,48 @@
+import { expect, it, vi } from 'vitest';
+import { snapshotName, toCopyOwner } from '../../core/config-maps/copies.ts';
+import { withContents } from '../../core/config-maps/template.ts';
+import { newControllerRevision } from '../../core/revisions/revisions.ts';
+import type { KubernetesObject } from '../../crds/kubernetes.ts';
+import { aWorkload, templateOf } from '../../test/support/fixtures/pods.ts';
+import { CopySweeper, UNUSED_MS } from './sweep.ts';
+
+const workload = aWorkload({ template: withContents(templateOf('game:1'), [{ configMap: 'rules', hash: 'a' }]) });
+const revision = newControllerRevision(workload, 1, 'lobby-1');
+const snapshot = {
+  metadata: { namespace: 'default', name: snapshotName('a'), uid: '1', ownerReferences: [toCopyOwner(workload)] },
+};
+
+/** Returns the writes of one sweep at each of the times. */
+async function sweep(times: number[], { workloads = [workload], revisions = [revision], isFresh = true }) {
+  const storeOf = (items: KubernetesObject[]) => ({ list: () => items, get: () => items[0], isFresh: () => isFresh });
+  const stores = {
+    gameDeployments: storeOf(workloads),
+    gameStatefulSets: storeOf([]),
+    controllerRevisions: storeOf(revisions),
+    pods: storeOf([]),
+  };
+  const [client, monotonicMs] = [{ delete: vi.fn(), patch: vi.fn() }, vi.fn()];
+  const sweeper = new CopySweeper({ client, stores, monotonicMs } as never, storeOf([snapshot]) as never);
+  for (const time of times) {
+    monotonicMs.mockReturnValue(time);
+    for (const ref of sweeper.listDue()) await sweeper.sync(ref, new AbortController().signal);
+  }
+  return [
+    ...client.delete.mock.calls.map(() => 'delete'),
+    ...client.patch.mock.calls.map((call) => call[2].body.metadata.ownerReferences),
+  ];
+}
+
+it('deletes a snapshot a minute after its last revision', async () => {
+  expect(await sweep([0, UNUSED_MS], {})).toEqual([]);
+  expect(await sweep([0, UNUSED_MS - 1], { revisions: [] })).toEqual([]);
+  expect(await sweep([0, UNUSED_MS], { revisions: [] })).toEqual(['delete']);
+});
+
+it('deletes nothing on the word of a stale cache', async () => {
+  expect(await sweep([0, UNUSED_MS], { revisions: [], isFresh: false })).toEqual([]);
+});
+
+it('keeps the snapshot of an orphaned revision from the garbage collector', async () => {
+  expect(await sweep([0], { workloads: [] })).toEqual([[]]);
+});
