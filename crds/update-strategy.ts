@@ -22,7 +22,7 @@ const inPlaceUpdateStrategySchema = z.object({
     .optional()
     .describe(
       'Action if the template changes more than images, CPU, memory, labels and annotations, or if a pod ' +
-        'was created under `RollingUpdate` without the readiness gate. `Recreate` (the default) ' +
+        'cannot take a change in place, as without the readiness gate. `Recreate` (the default) ' +
         'recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.',
     ),
 });

@@ -31,7 +31,7 @@ export const lifecycleHookFields = {
     .optional()
     .describe(
       'Lifecycle hook that must succeed before a running pod is updated in place. It does not run for hot ' +
-        'patches or if only labels and annotations change. Defaults to the hook of `preDeleteUpdateStrategy`.',
+        'patches, or if no container restarts. Defaults to the hook of `preDeleteUpdateStrategy`.',
     ),
   postInplaceUpdateStrategy: podHookSchema
     .optional()

@@ -540,7 +540,7 @@ spec:
                             - OrderedReady
                             - OrderedUpdated
                         fallback:
-                          description: Action if the template changes more than images, CPU, memory, labels and annotations, or if a pod was created under `RollingUpdate` without the readiness gate. `Recreate` (the default) recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.
+                          description: Action if the template changes more than images, CPU, memory, labels and annotations, or if a pod cannot take a change in place, as without the readiness gate. `Recreate` (the default) recreates the pods, and `Fail` leaves them unchanged. Both report `InPlaceNotPossible`.
                           type: string
                           enum:
                             - Recreate
@@ -758,7 +758,7 @@ spec:
                       description: Changing this to true retries the failed runs of this hook once. The controller does not reset it. Defaults to false.
                       type: boolean
                 preInplaceUpdateStrategy:
-                  description: Lifecycle hook that must succeed before a running pod is updated in place. It does not run for hot patches or if only labels and annotations change. Defaults to the hook of `preDeleteUpdateStrategy`.
+                  description: Lifecycle hook that must succeed before a running pod is updated in place. It does not run for hot patches, or if no container restarts. Defaults to the hook of `preDeleteUpdateStrategy`.
                   type: object
                   properties:
                     hook:
