@@ -1,17 +1,19 @@
 /** Renders a workload's revision history as text and as structured data. */
 
 import type { AppliedCommand } from '../client/commands/applied.ts';
-import { diffLines } from '../client/revisions/diff.ts';
 import { formatHistoryEntry, getRevisionRoles, type History } from '../client/revisions/history.ts';
-import { summarizeRevision } from '../client/revisions/summary.ts';
+import { listContents, summarizeRevision } from '../client/revisions/summary.ts';
+import { type Comparison, formatTemplateDiff } from '../client/revisions/template-diff.ts';
 import { formatWorkloadName, type HistoryEntry } from '../client/workload/view.ts';
 import { toYaml } from '../client/yaml.ts';
+import type { ConfigChange } from '../core/config-maps/changes.ts';
+import { revisionTemplateOf, withoutContents } from '../core/config-maps/template.ts';
 import type { RolloutResult } from '../core/rollout/types.ts';
 import { renderAppliedCommands } from './applied-commands.ts';
 import { getCountColumns } from './claims-table.ts';
 import { formatRolloutColumn } from './lists.ts';
 import type { CliOutput } from './output.ts';
-import { getSummaryHeadings, SUMMARY_OVERFLOW, toSummaryCells } from './revision-columns.ts';
+import { getSummaryColumns, SUMMARY_OVERFLOW } from './revision-columns.ts';
 import { formatTable, formatTimeSince } from './table.ts';
 
 /** Renders one row per revision, newest last, like `kubectl rollout history`. */
@@ -25,23 +27,16 @@ export function renderHistory(
   // A ReplicaSet does not store who sent commands.
   const outcomeHeadings = workload.kind === 'Deployment' ? ['OUTCOME'] : ['OUTCOME', 'BY'];
   const summaries = entries.map((entry) => summarizeRevision(entries, entry));
+  const versions = getSummaryColumns(summaries);
   const counts = getCountColumns(entries);
   const rows = entries.map((entry, index) => [
     ...[String(entry.number), entry.name, formatTimeSince(entry.createdAt, nowMs)],
     ...counts.cellsOf(entry),
     getRevisionRoles(history, entry).join(', '),
     ...getOutcomeCells(history, entry).slice(0, outcomeHeadings.length),
-    ...toSummaryCells(summaries[index] ?? {}),
+    ...versions.cellsOf(summaries[index] ?? {}),
   ]);
-  const head = [
-    'REVISION',
-    'NAME',
-    'AGE',
-    ...counts.headings,
-    'ROLE',
-    ...outcomeHeadings,
-    ...getSummaryHeadings(summaries),
-  ];
+  const head = ['REVISION', 'NAME', 'AGE', ...counts.headings, 'ROLE', ...outcomeHeadings, ...versions.headings];
   const table = formatTable(head, rows, { width, overflow: SUMMARY_OVERFLOW });
   const text = rows.length === 0 ? `${formatWorkloadName(workload)} has no revision yet.` : table;
   const data = entries.map((entry) => ({
@@ -53,18 +48,30 @@ export function renderHistory(
 }
 
 /** Renders the template of one revision, or its diff to `spec.template`. */
-export function renderRevision(history: History, entry: HistoryEntry, isDiff: boolean): CliOutput {
-  const { template } = entry;
+export function renderRevision(
+  history: History,
+  entry: HistoryEntry,
+  isDiff: boolean,
+  changes?: ConfigChange[],
+): CliOutput {
+  const template = withoutContents(entry.template);
   const data = { ...toOutputData(history, entry), template };
   const head = `# revision ${formatHistoryEntry(history, entry)}`;
-  if (!isDiff) return { text: `${head}\n${toYaml(template).trimEnd()}`, data };
-  const difference = diffToSpec(entry, history);
+  const contents = listContents(entry.template).map((content) => `# ConfigMap ${content}`);
+  if (!isDiff) return { text: [head, ...contents, toYaml(template).trimEnd()].join('\n'), data };
+  const difference = formatTemplateDiff(compareWithSpec(entry, history), changes);
   const lines = difference === '' ? 'The spec has the same template.' : difference;
-  return { text: `${head}: -, spec.template: +\n${lines}`, data: { ...data, diff: difference } };
+  return {
+    text: `${head}: -, spec.template: +\n${lines}`,
+    data: { ...data, diff: difference, configChanges: changes?.length ? changes : undefined },
+  };
 }
 
-const diffToSpec = ({ template }: HistoryEntry, { workload }: History): string =>
-  diffLines(toYaml(template), toYaml(workload.spec.template));
+export const compareWithSpec = ({ template }: HistoryEntry, { workload }: History): Comparison => ({
+  workload,
+  from: template,
+  to: revisionTemplateOf(workload),
+});
 
 function toOutputData(history: History, entry: HistoryEntry): object {
   const {
@@ -79,10 +86,10 @@ function toOutputData(history: History, entry: HistoryEntry): object {
     result = null,
     changeCause = null,
   } = entry;
-  const { images } = summarizeRevision(history.entries, entry);
+  const { images, config } = summarizeRevision(history.entries, entry);
   const roles = getRevisionRoles(history, entry);
   const counts = { pods, ready, free, claimed };
-  return { revision: number, name, createdAt, ...counts, roles, outcome, rollout: result, images, changeCause };
+  return { revision: number, name, createdAt, ...counts, roles, outcome, rollout: result, images, config, changeCause };
 }
 
 /**

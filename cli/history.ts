@@ -1,15 +1,26 @@
 /** `holdfast history`: lists a workload's revisions or shows the template of one, or lists the versions and the log of a Release. */
+
 import type { Command } from 'commander';
 import { listAppliedCommands } from '../client/commands/applied.ts';
+import { isUnsettled } from '../client/config-maps/live.ts';
+import { UNSETTLED } from '../client/config-maps/restore.ts';
 import { toReleaseHistory } from '../client/release/history.ts';
 import { readReleaseOverview } from '../client/release/overview.ts';
-import { findEntry, readHistory } from '../client/revisions/history.ts';
+import { findEntry, readHistory, readLiveHistory } from '../client/revisions/history.ts';
+import { readChangedKeys } from '../client/revisions/template-diff.ts';
 import type { WorkloadKey } from '../client/workload/view.ts';
 import { UserFacingError } from '../core/errors.ts';
 import { type NamespaceFlags, withCluster } from './cluster.ts';
-import { renderHistory, renderRevision } from './history-page.ts';
+import { compareWithSpec, renderHistory, renderRevision } from './history-page.ts';
 import { addClusterOptions, addNamespaceOption, addWorkloadOrReleaseArguments, toTargetArgs } from './options.ts';
-import { addOutputOption, type CliOutput, formatOutput, type OutputFlags, readFormat } from './output.ts';
+import {
+  addOutputOption,
+  type CliOutput,
+  formatOutput,
+  type OutputFlags,
+  printWarnings,
+  readFormat,
+} from './output.ts';
 import { renderReleaseHistory } from './release/history-page.ts';
 import { parseWorkloadOrRelease } from './targets.ts';
 import { listWidth } from './terminal.ts';
@@ -28,6 +39,7 @@ Examples:
   holdfast history gd/lobby -o json              print JSON, including the step log of each rollout
   holdfast history release/shards                list the versions of a Release, and its log
 
+CONFIG names each ConfigMap of spec.config with the hash of its content.
 CHANGE-CAUSE is the workload's annotation kubernetes.io/change-cause. Set it with each edit of the template, or just after.
 The names under VERIFIED USER are those of Commands. BY repeats the step log, whose names anyone with access to Temporal can choose.
 A Deployment stores no step log, and no outcome of a rollout that Holdfast did not run.
@@ -39,7 +51,10 @@ export function addHistoryCommand(program: Command): void {
       'Lists the revisions of a workload with their rollout outcomes, or shows the pod template of one revision. For a Release, lists its versions and its log.',
     )
     .option('--revision <n>', 'show the pod template of this revision, given by number or name')
-    .option('--diff', 'with --revision, show the diff from that revision to the current spec.template')
+    .option(
+      '--diff',
+      'with --revision, show the diff from that revision to the current spec.template, and the changed keys of ConfigMaps',
+    )
     .addHelpText('after', EXAMPLES);
   addClusterOptions(addNamespaceOption(addOutputOption(command))).action(
     (kind: string, name: string | undefined, flags: HistoryFlags) => history(toTargetArgs(kind, name), flags),
@@ -58,10 +73,13 @@ function readRevisions(target: Omit<WorkloadKey, 'namespace'>, flags: HistoryFla
   if (diff && revision === undefined)
     throw new UserFacingError('--diff needs --revision: the revision to compare with spec.template', { exitCode: 2 });
   return withCluster(flags, async (client, namespace) => {
-    const found = await readHistory(client, { ...target, namespace });
-    return revision === undefined
-      ? renderHistory(found, Date.now(), await listAppliedCommands(client, found.workload), listWidth())
-      : renderRevision(found, findEntry(found, revision), diff);
+    const found = await (diff ? readLiveHistory : readHistory)(client, { ...target, namespace });
+    if (revision === undefined)
+      return renderHistory(found, Date.now(), await listAppliedCommands(client, found.workload), listWidth());
+    const entry = findEntry(found, revision);
+    if (!diff) return renderRevision(found, entry, false);
+    if (isUnsettled(found.workload)) printWarnings([UNSETTLED]);
+    return renderRevision(found, entry, true, await readChangedKeys(client, compareWithSpec(entry, found)));
   });
 }
 

@@ -1,11 +1,9 @@
 /** `holdfast rollback`: restores the template of an earlier revision, or the earlier version of a Release. */
 import type { Command } from 'commander';
-import { diffLines } from '../client/revisions/diff.ts';
 import { formatHistoryEntry } from '../client/revisions/history.ts';
 import { rollBack } from '../client/revisions/rollback.ts';
 import { warnAboutGitOps } from '../client/workload/gitops.ts';
 import { formatWorkloadName } from '../client/workload/view.ts';
-import { toYaml } from '../client/yaml.ts';
 import { UserFacingError } from '../core/errors.ts';
 import { withCluster } from './cluster.ts';
 import { addClusterOptions, addNamespaceOption, addWorkloadOrReleaseArguments, toTargetArgs } from './options.ts';
@@ -27,7 +25,9 @@ Examples:
 
 export function addRollbackCommand(program: Command): void {
   const command = addWorkloadOrReleaseArguments(program.command('rollback'))
-    .description('Restores the pod template of an earlier revision in a workload, or in all members of a Release.')
+    .description(
+      'Restores the pod template and the configuration of an earlier revision in a workload, or in all members of a Release.',
+    )
     .option(
       '--to-revision <n>',
       'revision to restore, by number or name (default: the stable revision during a rollout, otherwise the last one that completed before it)',
@@ -64,15 +64,15 @@ async function rollback(args: string[], { toRevision, dryRun = false, ...flags }
       { exitCode: 2 },
     );
   await withCluster(flags, async (client, namespace) => {
-    const { history, target, effects, warnings } = await rollBack(
+    const { history, target, effects, notes, diff, warnings } = await rollBack(
       client,
       { kind, name, namespace },
       { toRevision, dryRun },
     );
     const action = dryRun ? 'would roll back' : 'rolls back';
     const head = `${formatWorkloadName(history.workload)} ${action} to revision ${formatHistoryEntry(history, target)}.`;
-    const difference = dryRun ? ['', diffLines(toYaml(history.workload.spec.template), toYaml(target.template))] : [];
-    process.stdout.write([head, ...effects, ...difference, ''].join('\n'));
+    const difference = diff === undefined ? [] : ['', diff];
+    process.stdout.write([head, ...effects, ...notes, ...difference, ''].join('\n'));
     printWarnings([...warnings, ...warnAboutGitOps(history.workload)]);
   });
 }

@@ -1,6 +1,8 @@
 /** Renders a workload and its rollout for `holdfast get`. */
+
 import { describeClaims } from '../client/claims/describe.ts';
 import { printable } from '../client/compute-node/status-text.ts';
+import { describeConfig } from '../client/config-maps/describe.ts';
 import { NO_TEMPORAL_ADDRESS } from '../client/connections.ts';
 import { describeTrouble } from '../client/overview/verdict.ts';
 import { findMembership } from '../client/release/membership.ts';
@@ -25,7 +27,7 @@ import { renderAppliedCommands, SHOWN_COMMANDS } from './applied-commands.ts';
 import { getCountColumns, renderClaims } from './claims-table.ts';
 import { formatUpdatedReplicas } from './lists.ts';
 import { renderPlayers } from './players.ts';
-import { getSummaryHeadings, SUMMARY_OVERFLOW, toSummaryCells } from './revision-columns.ts';
+import { getSummaryColumns, SUMMARY_OVERFLOW } from './revision-columns.ts';
 import { renderSuggestions } from './rollout-suggestions.ts';
 import { formatTable, formatTimeSince } from './table.ts';
 import { formatProgressBar, wrapText } from './terminal.ts';
@@ -43,10 +45,16 @@ const isAboutRollout = (reason = ''): boolean =>
 
 /** Lines are at most `width` long, unless one name is longer. The result has no trailing newline. */
 export function renderRollout(overview: RolloutOverview, nowMs: number, width: number): string {
+  const config = describeConfig(overview.workload);
   const wrap = (...lines: string[]): string =>
     lines.map((line) => wrapText(printable(line), width, '', '  ')).join('\n');
   return [
-    wrap(...renderWorkloadHeader(overview), ...renderPlayers(overview), ...renderMembership(overview)),
+    wrap(
+      ...renderWorkloadHeader(overview),
+      ...renderPlayers(overview),
+      ...(config ? [`ConfigMaps: ${config}`] : []),
+      ...renderMembership(overview),
+    ),
     wrap(describeTrouble(overview.workload.status?.conditions)),
     wrap(overview.deprecation ?? ''),
     wrap(...renderRolloutHeader(overview, nowMs)),
@@ -222,9 +230,10 @@ function renderRevisions(overview: RolloutOverview, width: number): string {
   const bar = formatProgressBar({ desired: workload.spec.replicas ?? 1, updated, updatedReady });
   const all = revisionWithoutPods === undefined ? revisions : [...revisions, revisionWithoutPods];
   const listed = all.toSorted((left, right) => Number(left.name === target) - Number(right.name === target));
+  const versions = getSummaryColumns(listed);
   const counts = getCountColumns(listed);
-  const rows = listed.map((each) => [each.name, ...counts.cellsOf(each), role(each), ...toSummaryCells(each)]);
-  const headings = ['REVISION', ...counts.headings, 'ROLE', ...getSummaryHeadings(listed)];
+  const rows = listed.map((each) => [each.name, ...counts.cellsOf(each), role(each), ...versions.cellsOf(each)]);
+  const headings = ['REVISION', ...counts.headings, 'ROLE', ...versions.headings];
   return `${bar}\n${formatTable(headings, rows, { width, overflow: [...SUMMARY_OVERFLOW, 'ROLE'] })}`;
 }
 

@@ -1,10 +1,21 @@
 /** Reads the templates and field managers that say what a rollout changes. */
+
+import { readConfigChanges } from '../../core/config-maps/changes.ts';
+import { snapshotName } from '../../core/config-maps/copies.ts';
+import { revisionTemplateOf } from '../../core/config-maps/template.ts';
 import { withoutHash } from '../../core/deployment/replica-sets.ts';
 import { templateOf } from '../../core/revisions/revisions.ts';
 import { type Change, type ChangeSources, findChange, readChangeCause } from '../../core/rollout/change.ts';
+import { type ConfigEdit, withEditors } from '../../core/rollout/config-edits.ts';
 import type { ReplicaSet } from '../../crds/deployment.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { COMMAND_TARGETS, type ObjectRef, type ResourceType } from '../../kubernetes/resource-types.ts';
+import { measureContent } from '../../kubernetes/config-maps.ts';
+import {
+  COMMAND_TARGETS,
+  configMaps as configMapType,
+  type ObjectRef,
+  type ResourceType,
+} from '../../kubernetes/resource-types.ts';
 import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import type { Ports } from '../ports.ts';
 import type { RolloutKey } from './types.ts';
@@ -31,6 +42,23 @@ export const templatesOfReplicaSets =
     return set?.spec && { template: withoutHash(set.spec.template), cause: readChangeCause(set) };
   };
 
+/** A ConfigMap that cannot be read costs only its keys or its editors. */
+async function readConfigEdits(
+  client: Ports['client'],
+  namespace: string,
+  before: PodTemplateSpec,
+  after: PodTemplateSpec,
+): Promise<ConfigEdit[]> {
+  const signal = AbortSignal.timeout(READ_TIMEOUT_MS);
+  const read = (name: string) => client.get(configMapType, { namespace, name }, { signal }).catch(() => undefined);
+  const changes = await readConfigChanges(before, after, ({ hash = '' }) => read(snapshotName(hash)));
+  const edits = changes.map(async (change) => {
+    const source = change.after && (await read(change.after.configMap));
+    return source && measureContent(source).hash === change.after?.hash ? withEditors(change, source) : change;
+  });
+  return await Promise.all(edits);
+}
+
 export const createChangeReader =
   ({ client, log, nowMs }: Pick<Ports, 'client' | 'log' | 'nowMs'>, findTemplate: FindTemplate): ChangeReader =>
   async (key, beforeRevision, afterRevision) => {
@@ -40,8 +68,16 @@ export const createChangeReader =
       const { namespace } = key;
       const before = beforeRevision === afterRevision ? undefined : findTemplate({ namespace, name: beforeRevision });
       // A Deployment's rollout starts before its ReplicaSet exists.
-      const after = findTemplate({ namespace, name: afterRevision })?.template ?? live.spec.template;
-      return findChange({ live, before: before?.template, beforeCause: before?.cause, after, nowMs: nowMs() });
+      const after = findTemplate({ namespace, name: afterRevision })?.template ?? revisionTemplateOf(live);
+      const configMaps = before?.template && (await readConfigEdits(client, namespace, before.template, after));
+      return findChange({
+        live,
+        before: before?.template,
+        beforeCause: before?.cause,
+        after,
+        configMaps,
+        nowMs: nowMs(),
+      });
     } catch (err) {
       log.warn({ err, workload: key }, 'failed to read what the rollout changes');
       return undefined;

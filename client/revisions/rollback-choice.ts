@@ -43,7 +43,7 @@ function getDefaultTarget(history: History): HistoryEntry {
   if (stable !== undefined && isOther(stable)) return stable;
   const name = formatWorkloadName(history.workload);
   // During a rollback, the previous revision is the one being abandoned. Choosing it would undo the rollback.
-  if (stable !== undefined && isInProgress(history)) {
+  if (stable !== undefined && matchesSpec(history, stable) && isInProgress(history)) {
     throw new OperationError(
       'AlreadyRollingBack',
       `${name} is already rolling back to revision ${formatHistoryEntry(history, stable)}`,

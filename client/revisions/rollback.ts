@@ -3,6 +3,7 @@
  * never writes templates. The controller then rolls it out like any other edit.
  */
 
+import { revisionTemplateOf } from '../../core/config-maps/template.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -16,6 +17,7 @@ import { formatWorkloadName, type HistoryEntry, type WorkloadKey } from '../work
 import { removeChangeCause } from './change-cause.ts';
 import { type History, readLiveHistory } from './history.ts';
 import { chooseRollbackTarget, describeRollback, warnAboutTarget } from './rollback-choice.ts';
+import { readTemplateDiff } from './template-diff.ts';
 
 export interface RollbackOptions {
   /** A revision number or name. See `chooseRollbackTarget` for the default. */
@@ -31,6 +33,10 @@ export interface RollbackResult {
   target: HistoryEntry;
   /** What happens to the pods, one effect per line. */
   effects: string[];
+  /** What happens to the ConfigMaps. */
+  notes: string[];
+  /** Only for a dry run. */
+  diff?: string;
   warnings: string[];
 }
 
@@ -47,13 +53,16 @@ export async function rollBack(
   const target = chooseRollbackTarget(history, toRevision);
   const restoration = planRestoration(history.workload, target.template, history.live);
   if (typeof restoration === 'string') throw refuse(restoration);
-  const effects = [...describeRollback(history, target), ...restoration.notes];
-  beforeWrite?.({ history, target, effects, warnings: warnAboutTarget(history, target) });
-  const after = await patchTemplate(client, key, history, restoration.operations, dryRun);
+  const effects = describeRollback(history, target);
+  const { operations, notes } = restoration;
+  const comparison = { workload: history.workload, from: revisionTemplateOf(history.workload), to: target.template };
+  const diff = dryRun ? await readTemplateDiff(client, comparison) : undefined;
+  beforeWrite?.({ history, target, effects, notes, diff, warnings: warnAboutTarget(history, target) });
+  const after = await patchTemplate(client, key, history, operations, dryRun);
   const conflicts = dryRun
     ? []
     : await releaseFields(client, adapterOf(key.kind).type, { before: history.workload, after });
-  return { history, target, effects, warnings: [...warnAboutTarget(history, target), ...conflicts] };
+  return { history, target, effects, notes, diff, warnings: [...warnAboutTarget(history, target), ...conflicts] };
 }
 
 /** The patch tests the UID and generation that were read, so it cannot overwrite a concurrent edit. */

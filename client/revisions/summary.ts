@@ -1,17 +1,29 @@
 /** What tells a person which version a revision is. Its name is only a hash. */
+
+import { contentsOf } from '../../core/config-maps/template.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { printable } from '../compute-node/status-text.ts';
+import { formatContent } from '../config-maps/describe.ts';
 import type { HistoryEntry } from '../workload/view.ts';
 import { describeChangeCause } from './change-cause.ts';
 
 export interface RevisionSummary {
   images: string[];
+  /** Absent without `spec.config`. */
+  config?: string[];
   changeCause?: string;
 }
 
 export function summarizeRevision(entries: readonly HistoryEntry[], entry: HistoryEntry): RevisionSummary {
-  return { images: listTemplateImages(entry.template), changeCause: describeChangeCause(entries, entry) };
+  const config = listContents(entry.template);
+  return {
+    images: listTemplateImages(entry.template),
+    ...(config.length > 0 && { config }),
+    changeCause: describeChangeCause(entries, entry),
+  };
 }
+
+export const listContents = (template: PodTemplateSpec): string[] => contentsOf(template).map(formatContent);
 
 /** The distinct images, ready to print. Those of init containers come last. */
 export function listTemplateImages({ spec }: PodTemplateSpec): string[] {

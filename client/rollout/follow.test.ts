@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { RolloutOutcome } from '../../core/outcome/outcome.ts';
+import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
 import type { RolloutView } from '../../core/rollout/types.ts';
 import { ApiError } from '../../kubernetes/errors.ts';
 import { makeView, paused } from '../../test/support/fixtures/status.ts';
@@ -99,4 +99,15 @@ test.each([
 ])('follows a named revision that %s', async (_, revision, want) => {
   const later = { ...DONE, workload: { ...DONE.workload, status: { updateRevision: revision } } };
   expect(await follow({ 0: DONE, 9: later }, NO_TEMPORAL, revision)).toBe(want);
+});
+
+test('follows the first contents that the controller reports, until others replace them', async () => {
+  const at = (hash: string, { outcome }: RolloutObservation): RolloutObservation => {
+    const contents = [{ configMap: 'rules', hash }];
+    const workload = { spec: { template: {}, config: contents }, status: { config: { contents } } };
+    return { workload: workload as unknown as WorkloadView, outcome };
+  };
+  const start = { 0: at('a', { ...DONE, outcome: NOT_OBSERVED }), 5: at('b', MOVING) };
+  expect(await follow({ ...start, 9: at('b', DONE) })).toBe('completed AllPodsAvailable after 9 s');
+  expect(await follow({ ...start, 9: at('c', DONE) })).toBe('failed Superseded after 9 s');
 });

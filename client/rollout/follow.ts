@@ -1,9 +1,13 @@
 /** Polls a workload until its rollout has an outcome, or the time is up. */
 
+import { contentsOf, revisionTemplateOf } from '../../core/config-maps/template.ts';
 import { NOT_OBSERVED, type RolloutOutcome } from '../../core/outcome/outcome.ts';
 import { factsOf } from '../../core/reasons.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { NOTICE_MS, trackCatchUp } from '../config-maps/catch-up.ts';
+import { readLiveContents } from '../config-maps/live.ts';
+import { createConfigMapReader } from '../config-maps/read.ts';
 import type { WithTemporal } from '../connections.ts';
 import { type Clock, type Followed, follow, SYSTEM_CLOCK, unreadableOutcome } from '../follow.ts';
 import { findStaleness, readFreshness } from '../overview/freshness.ts';
@@ -42,6 +46,11 @@ export function waitForRollout(
   key: WorkloadKey,
   { timeoutMs, revision, onProgress }: { timeoutMs: number; revision?: string; onProgress: FollowPorts['onProgress'] },
 ): Promise<FollowResult> {
+  const noticedAtMs = SYSTEM_CLOCK.monotonicMs() + Math.min(NOTICE_MS, timeoutMs / 2);
+  const hasCaughtUp = trackCatchUp(
+    (workload) => readLiveContents(createConfigMapReader(client, key.namespace), workload, []),
+    () => SYSTEM_CLOCK.monotonicMs() >= noticedAtMs,
+  );
   const ports: FollowPorts = {
     async observe() {
       const [{ workload, judgeRollout }, freshness] = await Promise.all([
@@ -49,7 +58,8 @@ export function waitForRollout(
         readFreshness(client),
       ]);
       const stale = findStaleness(freshness, workload);
-      return { workload, outcome: explainWait(distrustCompletion(judgeRollout(), stale), stale) };
+      const outcome = (await hasCaughtUp(workload)) ? judgeRollout() : CONFIG_UNREAD;
+      return { workload, outcome: explainWait(distrustCompletion(outcome, stale), stale) };
     },
     listRevisions: async () => await (await readWorkload(client, key)).listRevisions(),
     readRollout: (workload) =>
@@ -67,6 +77,7 @@ export function waitForRollout(
 /** `revision` defaults to that of the current template. */
 export function followRollout(ports: FollowPorts, timeoutMs: number, revision?: string): Promise<FollowResult> {
   let firstTemplate: string | undefined;
+  const judgeContents = trackContents();
   let absent: { atMs: number; outcome: RolloutOutcome } | undefined;
   const followed: Followed<FollowResult> = {
     async read() {
@@ -81,7 +92,7 @@ export function followRollout(ports: FollowPorts, timeoutMs: number, revision?: 
       }
       const template = canonicalJson(workload.spec.template);
       firstTemplate ??= template;
-      return { workload, outcome: template === firstTemplate ? outcome : SUPERSEDED };
+      return { workload, outcome: template === firstTemplate ? judgeContents({ workload, outcome }) : SUPERSEDED };
     },
     whenUnreadable: ({ workload }, problem) => ({ workload, outcome: unreadableOutcome(problem) }),
     onProgress: ({ outcome }) => ports.onProgress(outcome),
@@ -101,6 +112,18 @@ export function followRollout(ports: FollowPorts, timeoutMs: number, revision?: 
   return follow(followed, timeoutMs, ports);
 }
 
+/** The rollout to follow has the first usable contents that the controller reports. */
+function trackContents(): (observation: RolloutObservation) => RolloutOutcome {
+  let first: string | undefined;
+  return ({ workload, outcome }) => {
+    if (outcome.reason === NOT_OBSERVED.reason || workload.status?.config?.problem !== undefined) return outcome;
+    const contents = canonicalJson(contentsOf(revisionTemplateOf(workload)));
+    first ??= contents;
+    if (contents === first) return outcome;
+    return { ...SUPERSEDED, message: 'The configuration was changed again before the rollout completed' };
+  };
+}
+
 /** A revert brings back a revision that has completed, so only one whose rollout was cut short counts as superseded. */
 function judgeAbsent(revision: string, history: HistoryEntry[]): RolloutOutcome {
   const { outcome = 'Completed' } = history.find(({ name }) => name === revision) ?? {};
@@ -113,6 +136,7 @@ const SUPERSEDED: RolloutOutcome = {
   message: 'spec.template was changed again before the rollout completed',
   isFromSpec: true,
 };
+const CONFIG_UNREAD: RolloutOutcome = { ...NOT_OBSERVED, message: 'Waiting for the controller to read the ConfigMaps' };
 const OUTDATED: RolloutOutcome = { ...NOT_OBSERVED, message: 'Waiting for the status to catch up with the rollout' };
 
 /** Undefined if the workflow's state is unknown. */

@@ -82,3 +82,13 @@ test('lists ten paths, and counts the others', () => {
   const change = changeOf(template({}), template(env(...Array.from({ length: 500 }, (_, index) => `V${index}`))));
   expect(describeStart({} as RolloutStart, change)).toContain('`spec.containers[game].env[V9]` and 490 more');
 });
+
+test('the details stay small with the most ConfigMaps and many long keys', () => {
+  const names = Array.from({ length: 100 }, () => 'k'.repeat(253));
+  const content = { configMap: 'rules', hash: 'a' };
+  const edit = { before: content, after: content, keys: { added: names, changed: names, removed: names } };
+  const change = changeOf(template({}), template({}), {}, { configMaps: Array.from({ length: 16 }, () => edit) });
+  const details = describeStart({} as RolloutStart, change);
+  expect(details).toContain('11 more ConfigMaps changed');
+  expect(details.length).toBeLessThan(6_000);
+});

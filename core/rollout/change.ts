@@ -1,13 +1,16 @@
 /** Describes the edit that started a rollout, for the summary and details of its run. They outlive the workload. */
+
 import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { describeEditors, type FieldPath, findEditors } from '../audit/editors.ts';
 import { findChangedFields, formatPath } from '../audit/field-changes.ts';
 import { quote, toSummary } from '../audit/text.ts';
+import { type Configured, revisionTemplateOf, withoutContents } from '../config-maps/template.ts';
 import { equalTemplates, withoutUnset } from '../pods/normalize-template.ts';
 import { managedFieldsOf } from '../util/managed-fields.ts';
 import { fieldsOf } from '../util/plain-json.ts';
 import { truncateList, truncateText } from '../util/truncate.ts';
 import { CHANGE_CAUSE_ANNOTATION, CLI_FIELD_MANAGER } from '../well-known-keys.ts';
+import { type ConfigEdit, describeConfigEdits } from './config-edits.ts';
 import { SKIP_REASONS } from './initial-state.ts';
 import type { RolloutStart } from './state.ts';
 
@@ -27,6 +30,7 @@ interface ImageChange {
 
 export interface Change {
   images: ImageChange[];
+  configMaps?: ConfigEdit[];
   /** Of the other changed fields, below `spec.template`. Absent if there is no earlier template. */
   paths?: string[];
   cause?: string;
@@ -37,10 +41,11 @@ export interface Change {
 
 export interface ChangeSources {
   /** From the API server, with its `managedFields`. */
-  live: KubernetesObject & { spec: { template: PodTemplateSpec } };
+  live: KubernetesObject & Configured;
   before: PodTemplateSpec | undefined;
   beforeCause?: string;
   after: PodTemplateSpec;
+  configMaps?: ConfigEdit[];
   nowMs: number;
 }
 
@@ -49,17 +54,20 @@ export function readChangeCause({ metadata }: KubernetesObject): string | undefi
   return cause ? truncateText(cause, MAX_CAUSE_LENGTH) : undefined;
 }
 
-export function findChange({ live, before, beforeCause, after, nowMs }: ChangeSources): Change {
-  const changed = before ? findChangedFields(withoutUnset(fieldsOf(before)), withoutUnset(fieldsOf(after))) : [[]];
+export function findChange(sources: ChangeSources): Change {
+  const { live, before, beforeCause, after, configMaps } = sources;
+  const toFields = (template: PodTemplateSpec) => withoutUnset(fieldsOf(withoutContents(template)));
+  const changed = before ? findChangedFields(toFields(before), toFields(after)) : [[]];
   const change = {
     images: findImageChanges(before, after),
+    configMaps,
     paths: before && changed.filter((path) => !isImage(path)).map(formatPath),
   };
   // The annotation and the field managers may already be those of the next edit.
-  if (!equalTemplates(live.spec.template, after)) return { ...change, editors: [] };
+  if (!equalTemplates(revisionTemplateOf(live), after)) return { ...change, editors: [] };
   const cause = readChangeCause(live);
   const isOldCause = cause !== undefined && cause === beforeCause;
-  return { ...change, cause, isOldCause, editors: findTemplateEditors(live, changed, nowMs) };
+  return { ...change, cause, isOldCause, editors: findTemplateEditors(sources, changed) };
 }
 
 const isImage = (path: FieldPath): boolean =>
@@ -76,12 +84,17 @@ function findImageChanges(before: PodTemplateSpec | undefined, after: PodTemplat
 }
 
 /** The CLI returns the fields of its edits to their earlier owners, and keeps only an entry with the time of the edit. */
-function findTemplateEditors(live: KubernetesObject, changed: FieldPath[], nowMs: number): string[] {
-  const paths = changed.map((path) => ['spec', 'template', ...path]);
+function findTemplateEditors({ live, configMaps = [], nowMs }: ChangeSources, changed: FieldPath[]): string[] {
+  const isConfigOnly = changed.length === 0;
+  const paths = isConfigOnly ? [['spec', 'config']] : changed.map((path) => ['spec', 'template', ...path]);
   const editors = findEditors(live, paths);
   const timeOf = (name: string): number =>
     Math.max(...managedFieldsOf(live).map(({ manager, time = '' }) => (manager === name && Date.parse(time)) || 0), 0);
   const othersMs = editors[0] === undefined ? nowMs - RECENT_MS : timeOf(editors[0]);
+  // Pods get another content after an edit of the ConfigMap, or one that begins or ends a rollback in spec.config.
+  const specMs = Math.max(othersMs, timeOf(CLI_FIELD_MANAGER));
+  const later = configMaps.filter((edit) => edit.editors?.length === 0 || (edit.editedAtMs ?? 0) >= specMs);
+  if (isConfigOnly && later.length > 0) return [...new Set(later.flatMap((edit) => edit.editors ?? []))];
   return timeOf(CLI_FIELD_MANAGER) >= Math.max(1, othersMs) ? [CLI_FIELD_MANAGER] : editors;
 }
 
@@ -104,7 +117,7 @@ export function describeStart(start: RolloutStart, change: Change | undefined): 
   return lines.flatMap((line) => (line ? `- ${line}` : [])).join('\n');
 }
 
-function describeChange({ images, paths, cause, isOldCause, editors }: Change): string[] {
+function describeChange({ images, configMaps = [], paths, cause, isOldCause, editors }: Change): string[] {
   const toImage = (image: string | undefined): string => (image === undefined ? 'none' : quote(image));
   const fields = truncateList(paths ?? [], MAX_PATHS, (path) => quote(path, MAX_PATH_LENGTH));
   return [
@@ -112,6 +125,7 @@ function describeChange({ images, paths, cause, isOldCause, editors }: Change): 
       .slice(0, MAX_IMAGES)
       .map(({ container, before, after }) => `Image of ${quote(container)}: ${toImage(before)} → ${toImage(after)}`),
     ...(images.length > MAX_IMAGES ? [`${images.length - MAX_IMAGES} more images changed`] : []),
+    ...describeConfigEdits(configMaps),
     paths === undefined
       ? 'There is no earlier template to compare with'
       : `Other changed fields of the template: ${fields || 'none'}`,

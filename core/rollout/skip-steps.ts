@@ -1,7 +1,7 @@
 /** Decides whether `rollbackWindow` or `skipStepsOnRestart` lets a new rollout skip its steps. */
 import type { Canary } from '../../crds/canary.ts';
 import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
-import { RESTARTED_AT } from '../pods/in-place/diff.ts';
+import { RESTARTED_AT, RESTARTED_IN_PLACE_AT } from '../pods/in-place/diff.ts';
 import type { SkipReason } from './types.ts';
 
 /** What each kind knows about the target of a rollout. */
@@ -22,6 +22,6 @@ export function findSkipReason(canary: Canary, evidence: SkipEvidence): SkipReas
 }
 
 function withoutRestart(template: PodTemplateSpec): PodTemplateSpec {
-  const { [RESTARTED_AT]: _, ...annotations } = template.metadata?.annotations ?? {};
+  const { [RESTARTED_AT]: _, [RESTARTED_IN_PLACE_AT]: _inPlace, ...annotations } = template.metadata?.annotations ?? {};
   return { ...template, metadata: { ...template.metadata, annotations } };
 }

@@ -29,6 +29,8 @@ export function commandsFor(stackEnv: Record<string, string | undefined>, namesp
     kubectl,
     get,
     apply: (object: object) => exec('kubectl', ['apply', '-f', '-'], object),
+    applyAs: (manager: string, object: object, ...flags: string[]) =>
+      exec('kubectl', ['apply', '--server-side', `--field-manager=${manager}`, ...flags, '-f', '-'], object),
     helm: (args: string[], values?: object) => exec('helm', values ? [...args, '--values=-'] : args, values),
     /** Returns a failure, instead of throwing it. */
     tryHoldfast: (...args: string[]) => runCli(args, env),

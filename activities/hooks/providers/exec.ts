@@ -25,7 +25,7 @@ export const measureExec: MeasureProvider<ExecProvider> = async (exec, context) 
   if (stdout !== '' || stderr !== '') await maskPodSecrets(pod.spec, context.secrets);
   const value = stdout.trim();
   if (exitCode === 0) return { value };
-  const tail = formatOutputTail(maskVariables(context.secrets.redact(stderr), pod.spec), false);
+  const tail = formatOutputTail(await maskVariables(context.secrets.redact(stderr), pod.spec, context), false);
   const message = `the command exited with code ${exitCode}${tail === '' ? '' : `; stderr: ${tail}`}`;
   return { phase: 'Failed', message, displayValue: value, exitCode };
 };

@@ -72,7 +72,10 @@ async function readTail(
     const log = await ports.client.readLog(pod, { container, tailLines: TAIL_LINES, limitBytes: LIMIT_BYTES, signal });
     // Measure before redacting, which changes the length.
     const isTruncated = Buffer.byteLength(log) >= LIMIT_BYTES;
-    const text = formatOutputTail(maskVariables(secrets.redact(log), job.spec.template.spec), isTruncated);
+    const text = formatOutputTail(
+      await maskVariables(secrets.redact(log), job.spec.template.spec, context),
+      isTruncated,
+    );
     if (text !== '') return `log: ${text}`;
     return isTruncated ? `the last line of pod ${pod.name} is too long to be shown` : `pod ${pod.name} wrote no log`;
   } catch (error) {

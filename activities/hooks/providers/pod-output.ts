@@ -1,7 +1,8 @@
 /** Prepares the output of a container for a measurement's message. */
+
 import { applyMasks, listForms, type Mask } from '../../../core/hooks/recorded-status.ts';
-import { fieldsOf } from '../../../core/util/plain-json.ts';
-import type { SecretValues } from './types.ts';
+import { readVariables } from './pod-variables.ts';
+import type { ProviderContext, SecretValues } from './types.ts';
 
 const MAX_LOG_LENGTH = 360;
 /** Deeper than any Secret reference in a pod spec. */
@@ -16,17 +17,14 @@ export function formatOutputTail(log: string, isTruncated: boolean): string {
   return text.length > MAX_LOG_LENGTH ? `…${text.slice(-MAX_LOG_LENGTH)}` : text;
 }
 
-/** Puts `$NAME` in place of the value of each variable in the pod's spec, because a message enters workflow histories. */
-export function maskVariables(output: string, podSpec: object): string {
-  const { containers, initContainers } = fieldsOf(podSpec);
-  const variables = [containers, initContainers].flat().flatMap((container) => fieldsOf(container).env);
-  const masks = variables
-    .map(fieldsOf)
-    .flatMap(({ name, value }) =>
-      typeof name === 'string' && typeof value === 'string'
-        ? listForms(value).map((form): Mask => [form, `$${name}`])
-        : [],
-    );
+/** Puts `$NAME` in place of the value of each of the pod's variables, because a message enters workflow histories. */
+export async function maskVariables(output: string, podSpec: object, context: ProviderContext): Promise<string> {
+  const variables = output === '' ? [] : await readVariables(podSpec, context);
+  const masks = variables.flatMap(({ name, value }) =>
+    typeof name === 'string' && typeof value === 'string'
+      ? listForms(value).map((form): Mask => [form, `$${name}`])
+      : [],
+  );
   return applyMasks(output, masks);
 }
 

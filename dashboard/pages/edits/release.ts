@@ -1,12 +1,13 @@
 /** `holdfast rollback release/<name>` for the page. What needs one of that command's flags is left to the CLI. */
+
+import { isConfigured } from '../../../client/config-maps/live.ts';
 import { OperationError } from '../../../client/errors.ts';
 import { applyRollback, prepareRollback } from '../../../client/release/rollback.ts';
-import { needsEdit, type RollbackPlan } from '../../../client/release/rollback-plan.ts';
-import { diffLines } from '../../../client/revisions/diff.ts';
-import { toYaml } from '../../../client/yaml.ts';
+import { type MemberReturn, needsEdit, type RollbackPlan } from '../../../client/release/rollback-plan.ts';
+import { type Comparison, readTemplateDiff } from '../../../client/revisions/template-diff.ts';
+import { revisionTemplateOf } from '../../../core/config-maps/template.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { holdfastCommand } from '../../../core/rollout/command-text.ts';
-import { fieldsOf } from '../../../core/util/plain-json.ts';
 import { truncateList } from '../../../core/util/truncate.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import type { TargetKey } from '../../protocol/pages.ts';
@@ -37,10 +38,10 @@ export async function rollBackRelease(
   const { release, from, to, warnings } = plan;
   const edits = plan.members
     .filter((each) => needsEdit(plan, each))
-    .map(({ member, object, template }) => ({ id: member.id, before: fieldsOf(object.spec).template, template }));
-  const example = edits.find(({ template }) => template !== undefined);
+    .map((each) => ({ id: each.member.id, change: toComparison(each) }));
+  const example = edits.find(({ change }) => change !== undefined);
   check(release, {
-    basis: [from, to, edits],
+    basis: [from, to, edits.map(({ id, change }) => [id, change?.from, change?.to])],
     now: `version ${release.spec.version}`,
     facts: [
       { label: 'From', value: `version ${from}` },
@@ -48,12 +49,21 @@ export async function rollBackRelease(
       ...(example ? [{ label: 'Diff of', value: example.id }] : []),
     ],
     effects: describeEffects(plan),
-    diff: example && diffLines(toYaml(example.before), toYaml(example.template)),
+    diff: example?.change && (await readTemplateDiff(client, example.change)),
     warnings,
     command: commandWith(),
   });
   const conflicts = dryRun ? [] : await applyRollback(client, plan);
   return toSentences(`The Release and its members are set back to version ${to}`, ...conflicts);
+}
+
+function toComparison({ object, template }: MemberReturn): Comparison | undefined {
+  if (template === undefined || object.kind === 'ComputeNode') return undefined;
+  return {
+    workload: object,
+    from: isConfigured(object) ? revisionTemplateOf(object) : object.spec.template,
+    to: template,
+  };
 }
 
 function describeEffects({ release: { spec, status }, members }: RollbackPlan): string[] {

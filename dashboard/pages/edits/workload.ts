@@ -1,12 +1,13 @@
 /** `holdfast rollback` and `holdfast restart` for the page. Each returns the message of its success. */
+
 import { exemptClaims } from '../../../client/claims/describe.ts';
+import { isUnsettled } from '../../../client/config-maps/live.ts';
 import { findMembership } from '../../../client/release/membership.ts';
-import { diffLines } from '../../../client/revisions/diff.ts';
 import { rollBack } from '../../../client/revisions/rollback.ts';
 import { warnAboutGitOps } from '../../../client/workload/gitops.ts';
 import { editTemplate, requestRestart, type TemplateEdit } from '../../../client/workload/template-edits.ts';
 import type { HistoryEntry, WorkloadKey, WorkloadView } from '../../../client/workload/view.ts';
-import { toYaml } from '../../../client/yaml.ts';
+import { hasConfig, revisionTemplateOf } from '../../../core/config-maps/template.ts';
 import { holdfastCommand } from '../../../core/rollout/command-text.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { describeRevision, describeSpec } from '../workload/spec-text.ts';
@@ -16,6 +17,12 @@ const ONLY_THE_SPEC = 'All pods already run this revision, so only the spec chan
 
 const runsOnly = (entries: HistoryEntry[], target: HistoryEntry): boolean =>
   target.pods > 0 && entries.every((each) => each === target || (each.pods === 0 && !each.claimed));
+
+/** A rollback reads the ConfigMaps itself, so it can be ahead of the status. */
+const describeOrigin = (workload: WorkloadView, update: HistoryEntry | undefined): string =>
+  describeSpec(
+    hasConfig(workload) ? { ...workload, status: { ...workload.status, updateRevision: update?.name } } : workload,
+  );
 
 function warnAboutRelease(workload: WorkloadView): string[] {
   const { name, deleted } = findMembership(workload) ?? {};
@@ -34,18 +41,18 @@ export async function rollBackWorkload(
   const { target, warnings } = await rollBack(client, key, {
     toRevision,
     dryRun,
-    beforeWrite: ({ history: { workload, stable, entries }, target, effects, warnings }) =>
+    beforeWrite: ({ history: { workload, stable, update, entries }, target, effects, notes, diff, warnings }) =>
       check(workload, {
         // Only a return to the stable revision goes without steps.
-        basis: [workload.spec.template, target.template, target.name === stable?.name],
-        now: describeSpec(workload),
+        basis: [revisionTemplateOf(workload), target.template, target.name === stable?.name],
+        now: describeOrigin(workload, update),
         facts: [
-          { label: 'From', value: describeSpec(workload) },
+          { label: 'From', value: describeOrigin(workload, update) },
           { label: 'To', value: describeRevision(`revision ${target.number}, ${target.name}`, target.template) },
           ...(target.changeCause ? [{ label: 'Change cause', value: target.changeCause }] : []),
         ],
-        effects: target.name === stable?.name && runsOnly(entries, target) ? [ONLY_THE_SPEC] : effects,
-        diff: diffLines(toYaml(workload.spec.template), toYaml(target.template)),
+        effects: [...(target.name === stable?.name && runsOnly(entries, target) ? [ONLY_THE_SPEC] : effects), ...notes],
+        diff,
         warnings: [...new Set([...warnAboutRelease(workload), ...warnings, ...warnAboutGitOps(workload)])],
         command: holdfastCommand('rollback', workload, `--to-revision ${target.name}`),
       }),
@@ -60,7 +67,7 @@ export async function restartWorkload(
 ): Promise<string> {
   const edit = (workload: WorkloadView): TemplateEdit => {
     check(workload, {
-      basis: workload.spec.template,
+      basis: [revisionTemplateOf(workload), isUnsettled(workload)],
       now: describeSpec(workload),
       facts: [{ label: 'Template', value: describeSpec(workload) }],
       effects: [

@@ -2,6 +2,7 @@
 
 import { describeClaims } from '../../../client/claims/describe.ts';
 import { filterApplied } from '../../../client/commands/applied.ts';
+import { describeConfig } from '../../../client/config-maps/describe.ts';
 import { describeDeprecation } from '../../../client/deployment/convert.ts';
 import { findPlayers } from '../../../client/overview/freshness.ts';
 import { fromDeployment, fromGameWorkload, type Rollout } from '../../../client/overview/rollout.ts';
@@ -111,7 +112,7 @@ export async function buildWorkloadPage(
     troubledPods: listTroubledPods(sources, itemsOf(ownPods)),
     pods: podSection,
     hooks: mapSection(runs, (all) => toHookCards(all, rollout.workload)),
-    revisions: mapSection(entries, (all) => toRevisions(rollout, all, itemsOf(applied))),
+    revisions: mapSection(entries, (all) => toRevisions(sources, rollout, all, itemsOf(applied))),
   };
 }
 
@@ -121,6 +122,7 @@ function listFacts({ rollout, entries, facts }: Loaded, podSection: Section<Pods
   return toFacts({
     Running: running && ([...new Set(running)].join(', ') || 'No container runs'),
     Template: listTemplateImages(spec.template).join(', '),
+    ConfigMaps: describeConfig(rollout.workload),
     'Change cause': itemsOf(entries).find(({ name }) => name === status.updateRevision)?.changeCause,
     Replicas: `${status.readyReplicas ?? 0} ready of ${spec.replicas ?? 1}`,
     Traffic: status.traffic && describeTraffic(status.traffic),

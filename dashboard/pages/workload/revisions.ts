@@ -1,17 +1,19 @@
 /** The earlier rollouts of a workload, and what the latest one changes. */
+
 import { printable } from '../../../client/compute-node/status-text.ts';
 import type { Rollout } from '../../../client/overview/rollout.ts';
-import { diffLines } from '../../../client/revisions/diff.ts';
 import { type History, toHistory } from '../../../client/revisions/history.ts';
 import { listTemplateImages } from '../../../client/revisions/summary.ts';
+import { type Comparison, formatTemplateDiff, readChangedKeys } from '../../../client/revisions/template-diff.ts';
 import type { HistoryEntry } from '../../../client/workload/view.ts';
-import { toYaml } from '../../../client/yaml.ts';
+import { listContentChanges } from '../../../core/config-maps/keys.ts';
 import type { StepLogEntry } from '../../../core/rollout/types.ts';
 import { isFields, itemsOf } from '../../../core/util/plain-json.ts';
 import type { Command } from '../../../crds/command.ts';
 import type { Activity, RevisionRole, RevisionRow, Revisions } from '../../protocol/pages.ts';
 import { badgeOf } from '../badges.ts';
 import { toActivity } from '../object-page.ts';
+import type { Sources } from '../sources.ts';
 
 export function findRole({ workload: { status = {} } }: Rollout, revision: string): RevisionRole {
   if (revision === status.currentRevision) return 'stable';
@@ -19,13 +21,18 @@ export function findRole({ workload: { status = {} } }: Rollout, revision: strin
 }
 
 /** `commands` are the applied ones, oldest first. */
-export function toRevisions(rollout: Rollout, entries: HistoryEntry[], commands: readonly Command[]): Revisions {
+export function toRevisions(
+  sources: Sources,
+  rollout: Rollout,
+  entries: HistoryEntry[],
+  commands: readonly Command[],
+): Revisions {
   const history = toHistory(rollout.workload, entries);
   return {
     history: entries
       .toReversed()
       .map((entry) => ({ ...toRow(rollout, entry, commands), isRestorable: entry !== history.update })),
-    diff: findDiff(history),
+    diff: findDiff(sources, history),
   };
 }
 
@@ -64,21 +71,29 @@ function fromLogEntry(entry: StepLogEntry, commands: readonly Command[]): Activi
 }
 
 /** What the open rollout changes, or else what the last one did. */
-function findDiff({ entries, stable, update }: History): Revisions['diff'] {
+function findDiff(sources: Sources, { workload, entries, stable, update }: History): Revisions['diff'] {
   if (update === undefined) return undefined;
   const replaced = entries.find(({ name }) => name === update.result?.fromRevision && name !== update.name);
   const from = stable !== undefined && stable !== update ? stable : (replaced ?? entries[entries.indexOf(update) - 1]);
-  return from && { from: from.name, to: update.name, text: diffTemplates(from.template, update.template) };
+  if (from === undefined) return undefined;
+  const text = diffTemplates(sources, { workload, from: from.template, to: update.template });
+  return text === undefined ? undefined : { from: from.name, to: update.name, text };
 }
 
 /** A page is built many times a second during a rollout. Cached objects keep their identity while they are unchanged. */
-const diffs = new WeakMap<object, { before: object; text: string }>();
+const diffs = new WeakMap<object, { inputs: unknown[]; text: string }>();
 
-function diffTemplates(before: HistoryEntry['template'], after: HistoryEntry['template']): string {
-  const [beforeKey, afterKey] = [before.spec ?? before, after.spec ?? after];
-  const known = diffs.get(afterKey);
-  if (known?.before === beforeKey) return known.text;
-  const text = diffLines(toYaml(before), toYaml(after));
-  diffs.set(afterKey, { before: beforeKey, text });
+/** Undefined while the keys are being read. */
+function diffTemplates(sources: Sources, comparison: Comparison): string | undefined {
+  const { workload, from, to } = comparison;
+  const contents = listContentChanges(from, to);
+  const changes =
+    contents.length > 0 ? sources.ask(JSON.stringify(contents), (client) => readChangedKeys(client, comparison)) : null;
+  if (changes === undefined) return undefined;
+  const inputs = [from.spec ?? from, changes, workload.spec.updateStrategy?.type];
+  const known = diffs.get(to.spec ?? to);
+  if (known?.inputs.every((input, index) => input === inputs[index])) return known.text;
+  const text = formatTemplateDiff(comparison, changes ?? []);
+  diffs.set(to.spec ?? to, { inputs, text });
   return text;
 }
