@@ -33,11 +33,27 @@ export function findMissingEvidence(draft: Draft, stage: StageDraft): string | u
   if (!hashImages(stage.members.filter(hasWorkingPod)).every((image) => known.has(image))) return undefined;
   const untested = new Set(listUntestedImages(draft, stage));
   if (untested.size === 0) return undefined;
-  const changing = listChanging(draft, stage.index);
+  // An idle member's own ConfigMap does not hold up its stage, because no other member could test it.
+  const missing =
+    describeUntestedImage(listChanging(draft, stage.index), untested) ??
+    describeUntestedContent(listChanging(draft, stage.index + 1), untested);
+  return missing && `${subject} ${missing}`;
+}
+
+function describeUntestedImage(changing: Member[], untested: Set<string>): string | undefined {
   const image = changing.flatMap(({ images }) => images).find((each) => untested.has(shortHash(each)));
   if (image === undefined) return undefined;
   const users = changing.filter(({ images }) => images.includes(image));
-  return `${subject} ${truncateText(image, 200)}, which is an image of ${listMembers(users, () => undefined)}`;
+  return `${truncateText(image, 200)}, which is an image of ${listMembers(users, () => undefined)}`;
+}
+
+function describeUntestedContent(changing: Member[], untested: Set<string>): string | undefined {
+  const content = changing
+    .flatMap(({ contents = [] }) => contents)
+    .find(({ hash = '' }) => untested.has(shortHash(hash)));
+  if (content === undefined) return undefined;
+  const users = changing.filter(({ contents }) => contents?.some(({ hash }) => hash === content.hash));
+  return `the content of ConfigMap ${content.configMap} that waits in ${listMembers(users, () => undefined)}`;
 }
 
 /** Images do not show a change of the environment that has come back under a new version, for later stages only. */

@@ -30,7 +30,8 @@ export function toMember(cluster: string, objects: MemberObjects): Member {
   const identity = { id, cluster, kind: object.kind, name, uid, generation, createdAtMs };
   const attention = readAttention(object.status?.conditions);
   const trouble = attention && isFailure(attention) ? { trouble: attention.message } : undefined;
-  return { ...identity, labels, version, images: listImages(object), lastCommand, ...trouble, ...judge(objects) };
+  const inputs = { images: listImages(object), contents: listContents(object) };
+  return { ...identity, labels, version, ...inputs, lastCommand, ...trouble, ...judge(objects) };
 }
 
 /** The part of a revision's name that `status.revisions` stores. */
@@ -43,6 +44,9 @@ function listImages(object: MemberObject): string[] {
   const images = [containers, initContainers].flat().map((container) => fieldsOf(container).image);
   return images.filter((image) => typeof image === 'string');
 }
+
+const listContents = (object: MemberObject): Member['contents'] =>
+  object.kind === 'ComputeNode' || object.kind === 'Deployment' ? undefined : object.status?.config?.contents;
 
 function judge({ object, replicaSets, lastCommand }: MemberObjects): Judgment {
   if (object.kind === 'ComputeNode') return judgeVm(object, lastCommand);
@@ -122,8 +126,16 @@ function judgeRollout(workload: GameWorkload | Deployment, rollout: Rollout): Ju
   const isServing = workload.spec.replicas !== 0 && !isDown;
   // The condition alone would accept a single pod that crashes, if `maxUnavailable` is 1.
   const isAvailable = workload.spec.replicas === 0 || (isTrue('Available') && !isDown);
-  if (outcome.reason === NOT_OBSERVED.reason)
-    return { state: 'Pending', isServing, isAvailable, isAborted: false, hadFailed: isTrue('Stalled') };
+  if (outcome.reason === NOT_OBSERVED.reason) {
+    const mayHideFailure = rollout.isOpen && conditions.some(({ reason }) => reason === 'ConfigChanging');
+    return {
+      state: 'Pending',
+      isServing,
+      isAvailable,
+      isAborted: false,
+      hadFailed: isTrue('Stalled') || mayHideFailure,
+    };
+  }
   const isAborted = outcome.reason === 'RolloutAborted';
   const [template, stable] = rollout.names.map((name) => (name ? hashOfRevision(name) : undefined));
   return { ...findState(rollout), gate, revision, template, stable, step, isServing, isAvailable, isAborted, isDown };

@@ -58,10 +58,12 @@ export function listAhead(draft: Draft): Member[] {
   return ahead.flatMap(({ allMembers }) => allMembers.filter(isAhead));
 }
 
+/** The content of a versioned ConfigMap needs the same evidence as an image, so it counts as one. */
 export function hashImages(members: Member[]): string[] {
   const distinct = new Set<string>();
   for (const { images } of members) for (const image of images) distinct.add(image);
-  return [...distinct].map(shortHash);
+  for (const { contents = [] } of members) for (const { hash } of contents) if (hash) distinct.add(hash);
+  return [...distinct].slice(0, MAX_STAGE_IMAGES).map(shortHash);
 }
 
 /** Call first in each plan. */
@@ -97,9 +99,11 @@ function recordReturn(draft: Draft, { reverted, revision }: MemberRecord, member
     updateRecord(draft, id, { reverted: { generation, ...reverted, sameVersion } });
     return;
   }
+  if (!reverted || template !== revision) return;
+  // An edit of a ConfigMap raises no generation.
+  const firstGeneration = reverted.generation + (member.contents ? 0 : 1);
   // An earlier generation comes from a cache that is behind, unless the member was created again.
-  if (reverted && template === revision && (generation > reverted.generation || generation === 1))
-    updateRecord(draft, id, { reverted: undefined });
+  if (generation >= firstGeneration || generation === 1) updateRecord(draft, id, { reverted: undefined });
 }
 
 /** No version has completed with it, and it has no revision of an earlier one. */

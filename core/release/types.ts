@@ -5,6 +5,7 @@ import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ReleaseGate } from '../../crds/workload-status.ts';
+import type { Content } from '../config-maps/template.ts';
 import type { ReleaseReason } from './reasons.ts';
 import type { Stray } from './strays.ts';
 
@@ -53,6 +54,8 @@ export interface Member extends Judgment {
   createdAtMs: number;
   /** Those of its pod template. */
   images: string[];
+  /** Those of its `spec.config`. */
+  contents?: Content[];
   labels: Record<string, string>;
   version: string | undefined;
   lastCommand?: Command;
@@ -74,7 +77,7 @@ export interface Judgment {
   /** It has the pods that it needs, which may be none. */
   isAvailable: boolean;
   isAborted: boolean;
-  /** For a `Pending` member: its last status showed a failure. */
+  /** For a `Pending` member: its last status showed a failure, or `ConfigChanging` may hide one. */
   hadFailed?: boolean;
   /** Why it has failed, is paused or is unmanaged, or the upgrade that a VM waits for. It changes only when that cause does. */
   cause?: string;
