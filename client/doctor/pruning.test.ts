@@ -29,10 +29,12 @@ const vm = (metadata: object, spec: object = {}) =>
   anObject('ComputeNode', 'default/db', { spec: { root: {}, deletionPolicy: 'Delete', ...spec } }, metadata);
 
 /** A workload and the ConfigMap that its pods use. */
-function configured(metadata: object, { name = GENERATED, steps = [{ pause: {} }] } = {}) {
+function configured(metadata: object, { name = GENERATED, steps = [{ pause: {} }], versioned = 'other' } = {}) {
   const template = { spec: { containers: [{ envFrom: [{ configMapRef: { name } }] }] } };
   return [
-    anObject('GameDeployment', 'default/lobby', { spec: { template, updateStrategy: { canary: { steps } } } }),
+    anObject('GameDeployment', 'default/lobby', {
+      spec: { template, config: [{ configMap: versioned }], updateStrategy: { canary: { steps } } },
+    }),
     anObject('ConfigMap', `default/${name}`, {}, metadata),
   ];
 }
@@ -63,6 +65,7 @@ test.each([
   ['a ConfigMap that Flux keeps', [...configured(byFlux('disabled')), kustomization(true)], OK],
   ['a ConfigMap with a fixed name', [...configured(byFlux(), { name: 'rules-production' }), kustomization(true)], []],
   ['a ConfigMap of a workload without steps', [...configured(byFlux(), { steps: [] }), kustomization(true)], []],
+  ['a ConfigMap in spec.config', [...configured(byFlux(), { versioned: GENERATED }), kustomization(true)], []],
   ['a ConfigMap that does not exist', configured({}).slice(0, 1), []],
 ])('%s', async (_, objects, patterns) => {
   expect(linesOf(await checkPruning(doctorContext(objects)))).toEqual(

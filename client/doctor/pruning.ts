@@ -2,7 +2,7 @@
 import type { Application } from '../../core/argocd/application.ts';
 import { usesExistingDisk } from '../../core/compute-node/disks/disk.ts';
 import { listNeeds } from '../../core/preview/needs.ts';
-import { fieldsOf } from '../../core/util/plain-json.ts';
+import { fieldsOf, itemsOf } from '../../core/util/plain-json.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
@@ -58,6 +58,10 @@ export const checkPruning = (context: DoctorContext): Promise<Finding[]> =>
     );
   });
 
+/** The pods then use copies, which no tool prunes. */
+const isVersioned = (workload: KubernetesObject, name: string): boolean =>
+  itemsOf(fieldsOf(fieldsOf(workload).spec).config).some((source) => fieldsOf(source).configMap === name);
+
 /** Secrets are left out, because their annotations cannot be read without their data. */
 async function readGeneratedConfigMaps(
   client: KubernetesClient,
@@ -67,7 +71,7 @@ async function readGeneratedConfigMaps(
     .filter((workload) => hasSteps(workload) || releaseOf(workload) !== undefined)
     .flatMap((workload) =>
       listNeeds(workload)
-        .filter(({ kind, name }) => kind === 'ConfigMap' && GENERATED_NAME.test(name))
+        .filter(({ kind, name }) => kind === 'ConfigMap' && GENERATED_NAME.test(name) && !isVersioned(workload, name))
         .map(({ name }) => ({ namespace: workload.metadata.namespace, name })),
     );
   const distinct = new Map(refs.map((ref) => [`${ref.namespace}/${ref.name}`, ref]));

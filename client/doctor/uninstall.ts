@@ -4,6 +4,7 @@ import { isDraining } from '../../core/admission/drains.ts';
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { isClaimed } from '../../core/claims/claim.ts';
 import { DELETE_PROTECTION_LABEL } from '../../core/compute-node/names.ts';
+import { hasConfig, isConfigChanging } from '../../core/config-maps/template.ts';
 import { hasCanaryAnnotation, isPausedForm } from '../../core/deployment/forms.ts';
 import { HASH_LABEL } from '../../core/deployment/replica-sets.ts';
 import { isCompleted, readRecord } from '../../core/deployment/rollout-record.ts';
@@ -93,7 +94,20 @@ async function findOpenRollouts({ client }: DoctorContext): Promise<Finding[]> {
     const finish = isAborted(workload.status) ? 'Run' : `Let it finish, or run \`${command}\` or`;
     return problem(`${target} has an open rollout`, `${finish} \`holdfast rollback ${target}\`.`);
   });
-  return orOk(findings, 'No rollout is open');
+  return [...orOk([...findings, ...findConfigChanges(games)], 'No rollout is open'), ...findConfigCopies(games)];
+}
+
+const findConfigChanges = (games: GameWorkload[]): Finding[] =>
+  games
+    .filter((workload) => isConfigChanging(workload) && !isRollingOut(workload))
+    .map(argsOf)
+    .map((target) => problem(`${target} may be about to start a rollout`, `Wait for \`holdfast status ${target}\`.`));
+
+function findConfigCopies(games: GameWorkload[]): Finding[] {
+  const names = games.filter(hasConfig).map(argsOf);
+  if (names.length === 0) return [];
+  const message = `Without Holdfast, no edit of a ConfigMap in spec.config reaches the pods of ${listSome(names)}`;
+  return [warning(message, 'If they are to keep running, remove spec.config first, which needs new pods.')];
 }
 
 async function findOpenReleases({ client }: DoctorContext): Promise<Finding[]> {
