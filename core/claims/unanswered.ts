@@ -1,3 +1,4 @@
+/** Explains why a pod stays claimed after its claim has expired: its node or its server does not answer. */
 import type { Pod } from '../../crds/kubernetes.ts';
 import { describeUnanswered } from '../hooks/unanswered.ts';
 import { getMoveMark } from '../pods/marks.ts';
