@@ -5,6 +5,7 @@ import { claimIdOf, hasOpenClaim } from '../../core/claims/end.ts';
 import { describeUnansweredClaim, findWhyUnanswered } from '../../core/claims/unanswered.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
+import { warnIfLasting } from '../repeated-scan.ts';
 import { readClaimContext } from './context.ts';
 
 type ScanPorts = Pick<RecorderPorts, 'stores' | 'recorder' | 'nowMs'>;
@@ -15,17 +16,13 @@ const SCANS_BEFORE_WARNING = 4;
 
 /** Returns the function that ends the leader's term. */
 export function reportUnansweredClaims(ports: ScanPorts): () => void {
-  /** For each expired claim, the scans in a row that found it unanswered. The count stops at the Warning. */
-  let scans = new Map<string, number>();
-  const timer = setInterval(() => {
-    scans = new Map(
-      listExpired(ports).map((pod) => {
-        const key = `${pod.metadata.uid}/${claimIdOf(pod)}`;
-        return [key, check(ports, pod, scans.get(key) ?? 0)];
-      }),
-    );
-  }, SCAN_MS).unref();
-  return () => clearInterval(timer);
+  return warnIfLasting({
+    everyMs: SCAN_MS,
+    scansBeforeWarning: SCANS_BEFORE_WARNING,
+    list: () => listExpired(ports),
+    keyOf: (pod) => `${pod.metadata.uid}/${claimIdOf(pod)}`,
+    check: (pod) => check(ports, pod),
+  });
 }
 
 function listExpired({ stores, nowMs }: ScanPorts): Pod[] {
@@ -36,13 +33,9 @@ function listExpired({ stores, nowMs }: ScanPorts): Pod[] {
   });
 }
 
-/** Returns the new count. */
-function check(ports: ScanPorts, pod: Pod, scans: number): number {
-  if (scans === SCANS_BEFORE_WARNING) return scans;
+function check(ports: ScanPorts, pod: Pod): (() => void) | undefined {
   const context = readClaimContext(ports, pod);
   const why = context && findWhyUnanswered(pod, context);
-  if (context === undefined || why === undefined) return 0;
-  if (scans + 1 === SCANS_BEFORE_WARNING)
-    recordWarning(ports.recorder, context.workload, 'Claim', describeUnansweredClaim(pod, why));
-  return scans + 1;
+  if (context === undefined || why === undefined) return undefined;
+  return () => recordWarning(ports.recorder, context.workload, 'Claim', describeUnansweredClaim(pod, why));
 }

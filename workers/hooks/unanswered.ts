@@ -7,6 +7,7 @@ import { describeUnanswered } from '../../core/hooks/unanswered.ts';
 import { POD_UID_LABEL } from '../../core/well-known-keys.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import { recordWarning } from '../../kubernetes/event-recorder.ts';
+import { warnIfLasting } from '../repeated-scan.ts';
 
 type ScanPorts = Pick<RecorderPorts, 'stores' | 'recorder'>;
 
@@ -16,25 +17,21 @@ const SCANS_BEFORE_WARNING = 5;
 
 /** Returns the function that ends the leader's term. */
 export function reportUnansweredHooks(ports: ScanPorts): () => void {
-  let scans = new Map<string | undefined, number>();
-  const timer = setInterval(() => {
-    const open = ports.stores.hookRuns.list().filter(({ status }) => !isTerminal(status?.phase));
-    scans = new Map(open.map((run) => [run.metadata.uid, check(ports, run, scans.get(run.metadata.uid) ?? 0)]));
-  }, SCAN_MS).unref();
-  return () => clearInterval(timer);
+  return warnIfLasting({
+    everyMs: SCAN_MS,
+    scansBeforeWarning: SCANS_BEFORE_WARNING,
+    list: () => ports.stores.hookRuns.list().filter(({ status }) => !isTerminal(status?.phase)),
+    keyOf: (run) => run.metadata.uid,
+    check: (run) => check(ports, run),
+  });
 }
 
-/** Returns the number of scans in a row without an answer, which stops at the Warning. */
-function check({ stores, recorder }: ScanPorts, run: HookRun, scans: number): number {
-  if (scans === SCANS_BEFORE_WARNING) return scans;
+function check({ stores, recorder }: ScanPorts, run: HookRun): (() => void) | undefined {
   const why = describeUnanswered(run);
   const pod = stores.pods.getByUid(run.metadata.labels?.[POD_UID_LABEL] ?? '');
   const workload = pod && getCachedOwner(stores, pod);
   // A claim has `ClaimUnanswered`.
-  if (why === undefined || pod === undefined || workload === undefined || isClaimed(pod)) return 0;
-  if (scans + 1 === SCANS_BEFORE_WARNING) {
-    const message = `Pod ${pod.metadata.name} may have players, and keeps waiting for a hook that gets no answer: ${why}.`;
-    recordWarning(recorder, workload, 'Hook', { reason: 'HookUnanswered', message });
-  }
-  return scans + 1;
+  if (why === undefined || pod === undefined || workload === undefined || isClaimed(pod)) return undefined;
+  const message = `Pod ${pod.metadata.name} may have players, and keeps waiting for a hook that gets no answer: ${why}.`;
+  return () => recordWarning(recorder, workload, 'Hook', { reason: 'HookUnanswered', message });
 }
