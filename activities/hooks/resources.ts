@@ -2,7 +2,6 @@
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { type Environment, ProxySettings } from '../../kubernetes/proxy.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
-import { createPlayerQuerier } from '../players/query.ts';
 import { AddressPolicy, type AddressRules } from './http/addresses.ts';
 import { HookAgents } from './http/agents.ts';
 import type { Endpoint } from './http/endpoints.ts';
@@ -27,7 +26,6 @@ export function createHookResources(client: KubernetesClient, access: HookAccess
   });
   return {
     agents,
-    players: createPlayerQuerier(agents.guard),
     kinds: new Map(kinds.map((type) => [`${type.group}/${type.version}/${type.kind}`, type])),
     secrets: new SecretReader(client, Date.now),
   };

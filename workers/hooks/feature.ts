@@ -17,10 +17,10 @@ export function setUpHooks({ config, ports, isFallbackDue, onStop }: FeatureCont
   const deniedEndpoints = expandEndpointRules(hooks.endpointRules, readTemporalOptions(config).address);
   const resources = createHookResources(ports.client, { ...hooks, deniedEndpoints, env: process.env });
   onStop(() => resources.agents.close());
-  onStop(() => resources.players.close());
   const hookPorts = {
     ...withRejectedStatusEvents(ports),
     ...resources,
+    players: { query: ports.queryPlayers },
     providerPolicy: hooks.providerPolicy,
     defaultDialect: hooks.defaultDialect,
   };

@@ -2,6 +2,7 @@
 import { DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
 import { createHookActivities } from '../../../activities/hooks/activities.ts';
 import { createHookResources } from '../../../activities/hooks/resources.ts';
+import { createPlayerQuerier } from '../../../activities/players/query.ts';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
 import { createEventRecorder } from '../../../kubernetes/event-recorder.ts';
 import { HOOK_QUEUE } from '../../../workflows/queues.ts';
@@ -18,11 +19,13 @@ const recorder = createEventRecorder({
 });
 const log = { warn: (fields: object, message: string) => console.warn(message, fields) };
 const connection = await NativeConnection.connect({ address: process.env.TEMPORAL_ADDRESS });
+const resources = createHookResources(client);
+const players = createPlayerQuerier(resources.agents.guard);
 const worker = await Worker.create({
   connection,
   identity: TEST_IDENTITY,
   taskQueue: HOOK_QUEUE,
-  activities: createHookActivities({ client, recorder, log, nowMs: Date.now, ...createHookResources(client) }, SLOTS),
+  activities: createHookActivities({ client, recorder, log, nowMs: Date.now, players, ...resources }, SLOTS),
   maxConcurrentActivityTaskExecutions: SLOTS,
 });
 const running = worker.run();

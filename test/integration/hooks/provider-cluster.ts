@@ -6,6 +6,7 @@ import { stringify } from 'yaml';
 import { type MeasurementInput, makeMeasurement } from '../../../activities/hooks/measurement.ts';
 import { deleteActiveJobs } from '../../../activities/hooks/providers/job.ts';
 import { createHookResources } from '../../../activities/hooks/resources.ts';
+import { createPlayerQuerier } from '../../../activities/players/query.ts';
 import type { FinishedMeasurement, RunningMeasurement } from '../../../core/hooks/metric-result.ts';
 import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 import type { Metric } from '../../../crds/metric.ts';
@@ -90,7 +91,8 @@ export class ProviderCluster {
       ...{ number, begunAt },
     };
     const log = { warn: (fields: object, message: string) => console.warn(message, fields) };
-    const ports = { client: this.#controller, nowMs: Date.now, log, ...this.#resources };
+    const players = createPlayerQuerier(this.#resources.agents.guard);
+    const ports = { client: this.#controller, nowMs: Date.now, log, players, ...this.#resources };
     return makeMeasurement({ name: 'm', provider, ...metric }, input, ports, new AbortController().signal);
   }
 }
