@@ -2,6 +2,8 @@
  * One activity attempt for a HookRun: resumes it, measures the metrics that are due and writes the status. Returns a
  * result or a retry delay. This file does not depend on Temporal, and the decision logic is in core/hooks.
  */
+
+import { findMetricResult } from '../../core/hooks/find-result.ts';
 import { describeInternalError, internalErrorLogFields } from '../../core/hooks/internal-error.ts';
 import { keptMeasurementsOf } from '../../core/hooks/kept-measurements.ts';
 import { describeMeasured } from '../../core/hooks/measured.ts';
@@ -9,7 +11,7 @@ import { countMeasurements, findRunningMeasurement } from '../../core/hooks/metr
 import { isTerminal } from '../../core/hooks/phases.ts';
 import { recordedMessage, recordedStatus } from '../../core/hooks/recorded-status.ts';
 import { addMeasurement, addRunningMeasurement, rejectHookRun, settleRun } from '../../core/hooks/run-status.ts';
-import { findMetricResult, planMeasurements } from '../../core/hooks/schedule.ts';
+import { planMeasurements } from '../../core/hooks/schedule.ts';
 import { summarize } from '../../core/hooks/summary.ts';
 import { argumentMap, describeProblems, validateHookRun } from '../../core/hooks/validation.ts';
 import { POD_UID_LABEL } from '../../core/well-known-keys.ts';

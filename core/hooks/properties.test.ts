@@ -4,6 +4,7 @@ import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRunSpec, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { Random } from '../../test/model/random.ts';
+import { findMetricResult } from './find-result.ts';
 import { applyMeasurement, type FinishedMeasurement } from './metric-result.ts';
 import { isTerminal } from './phases.ts';
 import {
@@ -14,7 +15,7 @@ import {
   settleRun,
   toHeartbeatStatus,
 } from './run-status.ts';
-import { findMetricResult, planMeasurements } from './schedule.ts';
+import { planMeasurements } from './schedule.ts';
 
 const START = Date.parse('2026-01-01T00:00:00Z');
 const PHASES = ['Successful', 'Failed', 'Error', 'Inconclusive'] as const;

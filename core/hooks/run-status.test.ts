@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRunSpec, HookRunStatus } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
+import { findMetricResult } from './find-result.ts';
 import type { FinishedMeasurement } from './metric-result.ts';
 import { runPhase } from './phases.ts';
 import {
@@ -12,7 +13,7 @@ import {
   settleRun,
   toHeartbeatStatus,
 } from './run-status.ts';
-import { findMetricResult, planMeasurements } from './schedule.ts';
+import { planMeasurements } from './schedule.ts';
 
 const START = Date.parse('2026-01-01T00:00:00Z');
 const LETTERS = { S: 'Successful', F: 'Failed', E: 'Error', I: 'Inconclusive' } as const;

@@ -4,6 +4,7 @@ import type { HookRunSpec, HookRunStatus, Measurement, MetricResult } from '../.
 import type { Metric } from '../../crds/metric.ts';
 import { truncateText } from '../util/truncate.ts';
 import { startsWithMetric } from './condition-text.ts';
+import { findMetricResult } from './find-result.ts';
 import { DEFAULT_KEPT_MEASUREMENTS } from './kept-measurements.ts';
 import {
   applyMeasurement,
@@ -16,7 +17,7 @@ import {
   trimMeasurements,
 } from './metric-result.ts';
 import { isFailurePhase, isTerminal, runPhase } from './phases.ts';
-import { deadlineMs, findMetricResult } from './schedule.ts';
+import { deadlineMs } from './schedule.ts';
 import { findPrimaryResult } from './summary.ts';
 
 /** Keeps messages readable in conditions. The API server's limit is much higher. */

@@ -3,6 +3,7 @@
 import type { HookRun, HookRunSpec, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
 import { expiresAtMs } from './expiry.ts';
+import { findMetricResult } from './find-result.ts';
 import { resolveMetricRules } from './metric-defaults.ts';
 import { isTerminal } from './phases.ts';
 
@@ -61,8 +62,4 @@ export function isHookRunUnattended(run: Pick<HookRun, 'metadata' | 'spec' | 'st
   const cutoffMs = nowMs - OVERDUE_MS;
   if (cutoffMs > deadlineMs(spec, Date.parse(status.startedAt))) return true;
   return planMeasurements(spec, status, cutoffMs).due.length > 0;
-}
-
-export function findMetricResult(status: HookRunStatus, metricName: string): MetricResult | undefined {
-  return status.metricResults?.find(({ name }) => name === metricName);
 }

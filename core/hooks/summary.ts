@@ -2,8 +2,9 @@
 
 import type { HookRunSpec, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
 import { truncateText } from '../util/truncate.ts';
+import { findMetricResult } from './find-result.ts';
 import { isFailurePhase, isTerminal } from './phases.ts';
-import { findMetricResult, planMeasurements } from './schedule.ts';
+import { planMeasurements } from './schedule.ts';
 
 /** Fits a table column. */
 const MAX_VALUE_LENGTH = 64;

@@ -3,9 +3,10 @@ import { describe, expect, it } from 'vitest';
 import type { HookPhase } from '../../crds/hook-phase.ts';
 import type { HookRunSpec, HookRunStatus } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
+import { findMetricResult } from './find-result.ts';
 import type { FinishedMeasurement } from './metric-result.ts';
 import { addMeasurement, beginRun, settleRun } from './run-status.ts';
-import { findMetricResult, planMeasurements } from './schedule.ts';
+import { planMeasurements } from './schedule.ts';
 import { validateHookRun } from './validation.ts';
 
 const START = Date.parse('2026-01-01T00:00:00Z');

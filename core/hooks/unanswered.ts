@@ -1,9 +1,9 @@
 /** Tells a hook that gets no answer from one whose answer is "not yet". */
 import type { HookRun, Measurement, MetricResult } from '../../crds/hook-run.ts';
 import type { Metric } from '../../crds/metric.ts';
+import { findMetricResult } from './find-result.ts';
 import { finishedMeasurements } from './metric-result.ts';
 import { isTerminal } from './phases.ts';
-import { findMetricResult } from './schedule.ts';
 
 /**
  * A refused connection, a timeout and an unexpected HTTP status are errors. A command's exit code is a failed measurement,

@@ -1,10 +1,11 @@
 /** The wait for players is one metric of a lifecycle hook. See docs/adr/0054-player-counts.md. */
 import { API_VERSION, HOOK_TEMPLATE } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
-import type { HookRun, HookRunStatus, MetricResult } from '../../crds/hook-run.ts';
+import type { HookRun } from '../../crds/hook-run.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { HookTemplate } from '../../crds/hook-template.ts';
 import type { Metric } from '../../crds/metric.ts';
+import { findMetricResult } from '../hooks/find-result.ts';
 
 const NAME = 'holdfast-players';
 export const PLAYERS_METRIC = NAME;
@@ -28,10 +29,6 @@ export const PLAYERS_TEMPLATE: HookTemplate = {
   spec: { metrics: [WAIT] },
 };
 
-/** Workflows import this file, so it must not pull in the scheduling of hooks. */
-const resultOf = ({ metricResults }: HookRunStatus, metric: string): MetricResult | undefined =>
-  metricResults?.find(({ name }) => name === metric);
-
 const countsPlayers = ({ provider }: Metric): boolean => provider.players !== undefined;
 
 /** Adding a hook, such as one that saves the world, must not end the protection. A hook that counts players sets its own terms. */
@@ -45,12 +42,12 @@ export function withPlayerWait(template: HookTemplate, { spec }: GameWorkload): 
 export function needsLastCheck({ spec, status }: HookRun, workload: GameWorkload): boolean {
   if (workload.spec.players === undefined || status?.phase !== 'Successful') return false;
   const last = spec.metrics.findLast(countsPlayers);
-  return last === undefined || resultOf(status, last.name)?.measurements?.at(-1)?.value === '0';
+  return last === undefined || findMetricResult(status, last.name)?.measurements?.at(-1)?.value === '0';
 }
 
 /** Whether people went on playing after the hook's own metrics, so that a save among those is out of date. It then runs again. */
 export const wasOutlastedByPlayers = ({ spec, status = {} }: HookRun): boolean =>
-  (resultOf(status, NAME)?.failed ?? 0) > 0 && spec.metrics.length > 1;
+  (findMetricResult(status, NAME)?.failed ?? 0) > 0 && spec.metrics.length > 1;
 
 /** Whether the template's runs get the wait that has no limit. */
 export const waitsUntilEmpty = (template: HookTemplate, workload: GameWorkload): boolean =>
