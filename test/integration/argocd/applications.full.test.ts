@@ -6,6 +6,7 @@ import { useOperator } from '../../support/operator.ts';
 import { describeWith } from '../../support/prerequisites.ts';
 import { listOf } from '../release/fixture.ts';
 import { testActions } from './actions.suite.ts';
+import { testConfig } from './config.suite.ts';
 import { testDrift } from './drift.suite.ts';
 import { COMPONENTS, readGuideObjects, startWatcher, useArgoCd } from './fixture.ts';
 import { testHealth } from './health.suite.ts';
@@ -26,6 +27,7 @@ describeWith(ARGO_CD_PREREQUISITES, 'Argo CD', () => {
 
   describe.concurrent('reverts', () => testReverts(argo));
   describe.concurrent('self-heal and pruning', () => testDrift(argo));
+  describe.concurrent('spec.config', () => testConfig(argo));
   describe.concurrent('health', () => testHealth(argo));
   describe.concurrent('actions', () => testActions(argo));
   describe.concurrent('traffic weights', () => testTraffic(argo));

@@ -10,6 +10,7 @@ import { createNodeAgent, runAgents } from '../compute-node/simulated-agents.ts'
 import { playGateway } from '../plan/traffic.ts';
 import { listOf } from '../release/fixture.ts';
 import { type Flux, startFlux } from './app.ts';
+import { testConfig } from './config.suite.ts';
 import { testEdits } from './edits.suite.ts';
 import { testHealth } from './health.suite.ts';
 import { testPruning } from './pruning.suite.ts';
@@ -56,5 +57,5 @@ afterAll(async () => {
   flux.git?.close();
 });
 
-const SUITES = [testCanaryReverts, testReverts, testHealth, testEdits, testPruning, testTraffic];
+const SUITES = [testCanaryReverts, testReverts, testHealth, testEdits, testPruning, testConfig, testTraffic];
 for (const defineTests of variants(SUITES)) defineTests(flux);
