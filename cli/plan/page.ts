@@ -52,6 +52,8 @@ export function formatPlan(result: ApplyPlan, width: number, hasDetails = false)
   const list = (label: string, some: Pick<ObjectPlan, 'kind' | 'name'>[]): string[] =>
     some.length === 0 ? [] : [`${label}: ${truncateList(some, style.maxNames, objectName)}.`];
   const lines = (label: string, texts: string[]): string[] => shorten(texts, style).map((each) => `${label}: ${each}`);
+  const causes = new Set(objects.flatMap(({ affectedBy = [] }) => affectedBy));
+  const ignored = skipped.filter((each) => !causes.has(objectName(each)));
   const footer = [
     ...lines(
       'Blocked',
@@ -59,7 +61,7 @@ export function formatPlan(result: ApplyPlan, width: number, hasDetails = false)
     ),
     ...lines('Note', notes),
     ...list('Unchanged', quiet),
-    ...list('Skipped', skipped),
+    ...list('Skipped', ignored),
     ...(isAlone ? [] : [summarize(result)]),
     ...(isSummary ? ['--details shows each object.'] : []),
   ].map((line) => wrapText(line, width, '', '  '));

@@ -3,7 +3,7 @@ import type { ObjectPlan } from '../../client/plan/types.ts';
 import { POD_ACTIONS, type PodAction } from '../../core/preview/types.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import { count, describeChecks, describeField, objectName, type Row } from './text.ts';
-import { describePlayerWaits, describeTotals } from './workload-section.ts';
+import { describeConfig, describePlayerWaits, describeTotals } from './workload-section.ts';
 
 const MAX_LINES = 3;
 const MAX_NAMES = 2;
@@ -51,9 +51,10 @@ export function summarizeEffects(plans: ObjectPlan[]): string[] {
 
 /** Metadata, such as the version annotation, changes with every release and would crowd out the rest. */
 export const summarizeEdits = (plans: ObjectPlan[]): string[] =>
-  tally(plans, 'edit', ({ fields }) => {
+  tally(plans, 'edit', ({ fields, workload }) => {
     const inSpec = fields.filter(({ path }) => !path.startsWith('metadata.'));
-    return (inSpec.length > 0 ? inSpec : fields).map(describeField);
+    const edits = [...inSpec.map(describeField), ...describeConfig(workload)];
+    return edits.length > 0 ? edits : fields.map(describeField);
   });
 
 export const summarizeFindings = (plans: ObjectPlan[]): Row[] => [

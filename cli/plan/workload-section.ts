@@ -15,6 +15,13 @@ import { count, describeAdmission, describeChecks, type Row, type Section, under
 type Workload = NonNullable<ObjectPlan['workload']>;
 
 const MAX_NAMED_PODS = 3;
+const MAX_NAMED_KEYS = 8;
+
+const HOOK_OCCASIONS: Partial<Record<PodAction, string>> = {
+  restart: 'restart',
+  reload: 'reload',
+  hotPatch: 'hot patch',
+};
 
 const PHRASES: Record<PodAction, (pods: string) => string> = {
   recreate: (pods) => `recreates ${pods}`,
@@ -22,6 +29,7 @@ const PHRASES: Record<PodAction, (pods: string) => string> = {
   scaleIn: (pods) => `deletes ${pods} to scale in`,
   restart: (pods) => `restarts ${pods} in place`,
   hotPatch: (pods) => `hot patches ${pods}`,
+  reload: (pods) => `reloads ${pods}`,
   resize: (pods) => `resizes ${pods}`,
   relabel: (pods) => `relabels ${pods}`,
   create: (pods) => `creates ${pods}`,
@@ -44,6 +52,7 @@ export function describeWorkload(plan: ObjectPlan, workload: Workload): Section 
     isUnchanged: plan.change === 'none' && effects.length === 0,
     headline: describeHeadline(plan, summary),
     rows: [
+      ...underLabel('config', describeConfig(workload)),
       ...underLabel('rollout', rollout === undefined ? [] : describeRollout(rollout)),
       ...(isObvious
         ? []
@@ -60,6 +69,14 @@ export function describeWorkload(plan: ObjectPlan, workload: Workload): Section 
   };
 }
 
+export const describeConfig = (workload: Workload | undefined): string[] =>
+  (workload?.config ?? []).map(({ configMap, renamedFrom, keys }) => {
+    const parts = Object.entries<string[]>(keys ?? {}).flatMap(([change, all]) =>
+      all.length === 0 ? [] : `${truncateList(all, MAX_NAMED_KEYS)} ${change}`,
+    );
+    return `configmap/${configMap}${renamedFrom ? ` (was ${renamedFrom})` : ''}: ${parts.join('; ') || 'content changed'}`;
+  });
+
 /** The groups that give their reason. An action with a single reason gives it once. */
 function chooseExplained(groups: PodGroup[]): PodGroup[] {
   const withReason = groups.filter(({ action, reason }) => reason !== undefined && action !== 'surgeDelete');
@@ -70,7 +87,7 @@ function chooseExplained(groups: PodGroup[]): PodGroup[] {
 
 function describePodHooks(groups: PodGroup[]): string[] {
   const nameOf = (hook: string): string => (hook === PLAYERS_HOOK.templateName ? 'a check for players' : hook);
-  const occasionOf = ({ action }: PodGroup): string => (action === 'restart' ? 'restart' : 'deletion');
+  const occasionOf = ({ action }: PodGroup): string => HOOK_OCCASIONS[action] ?? 'deletion';
   const describe = (field: 'hookBefore' | 'hookAfter', when: string): string[] =>
     [...Map.groupBy(groups, (group) => group[field])].flatMap(([hook, all]) =>
       hook === undefined ? [] : `${nameOf(hook)} ${when} each ${[...new Set(all.map(occasionOf))].join(' and ')}`,

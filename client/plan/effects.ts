@@ -1,7 +1,8 @@
 /**
  * Previews the objects of the input, and finds what the apply sets going without changing it: a rollout or a Release
- * that has lacked a HookTemplate, and the members that wait for a Release.
+ * that has lacked a HookTemplate, a workload that lists an edited ConfigMap, and the members that wait for a Release.
  */
+
 import { UserFacingError } from '../../core/errors.ts';
 import { countEarlierScaleIn } from '../../core/preview/baseline.ts';
 import { listDeploymentHooks } from '../../core/preview/deployment.ts';
@@ -19,12 +20,12 @@ import type { HookStep } from '../../crds/hook-step.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
+import type { PreviewContext } from './context.ts';
 import { type Draft, type DraftPlan, type Edit, forEach, isAffected, isChanged, keyOf, newPlan } from './drafts.ts';
 import {
   findRelease,
   isWaiting,
   judgeMember,
-  type PreviewContext,
   previewComputeNode,
   previewStages,
   previewWorkload,
@@ -33,6 +34,7 @@ import {
 import { addForecast, addMembership, forecastReleases } from './releases.ts';
 import { findStrays } from './strays.ts';
 import type { OtherBlocker } from './types.ts';
+import { findConfigUsers, listEditedSources } from './versioned-config.ts';
 
 const WORKLOAD_KINDS = ['GameDeployment', 'GameStatefulSet', 'Deployment'];
 const USERS_UNKNOWN = 'Workloads and Releases cannot be listed, so the plan misses those that wait for it.';
@@ -50,7 +52,7 @@ export async function addEffects(
       known.add(keyOf(live));
       return { live, applied: live, plan: newPlan(live, 'the cluster') };
     });
-  const users = toDrafts(await findHookUsers(given, context));
+  const users = toDrafts([...(await findHookUsers(given, context)), ...(await findConfigUsers(context))]);
   await forEach([...given, ...users], (draft) => addPreview(draft, context));
   const releases = [...given, ...users].filter(({ plan }) => plan.kind === 'Release');
   const moving = releases.filter(({ plan }) => isAffected(plan));
@@ -116,6 +118,7 @@ function takeFindings<T extends Findings>(plan: DraftPlan, preview: T): Omit<T, 
 const withoutInput = (context: PreviewContext): PreviewContext => ({
   ...context,
   inputs: new Map(),
+  others: [],
   deleted: new Map(),
 });
 
@@ -159,6 +162,7 @@ async function addPreview({ plan, live, applied }: Draft, context: PreviewContex
     return;
   }
   if (WORKLOAD_KINDS.includes(plan.kind)) {
+    await addConfigCauses(plan, edit as Edit<GameWorkload>, context);
     plan.workload = takeFindings(plan, await previewWorkload(context, edit));
     if (live !== undefined) await compareWithBaseline(plan, live, context);
   } else plan.vm = takeFindings(plan, previewComputeNode(context, edit as Edit<ComputeNode>));
@@ -166,6 +170,11 @@ async function addPreview({ plan, live, applied }: Draft, context: PreviewContex
     plan.blockers.push(...describeUnmanaged(await judgeMember(context, edit)).map(toFinding));
   const isHeld = plan.workload?.steps.some(({ waitsFor }) => waitsFor?.includes('Release'));
   if (isHeld || plan.vm?.machineChange?.appliesAt === 'release') await addAdmission(plan, edit, context);
+}
+
+async function addConfigCauses(plan: DraftPlan, edit: Edit<GameWorkload>, context: PreviewContext): Promise<void> {
+  if (edit.live === undefined) return;
+  for (const name of await listEditedSources(context, edit)) addCause(plan, `configmap/${name}`);
 }
 
 function addHookCauses(plan: DraftPlan, hooks: HookStep[]): void {

@@ -3,22 +3,30 @@
 import { isActive } from '../../core/pods/predicates.ts';
 import { describeNeed, listGeneratedSecrets, listKeys, listNeeds, type Need } from '../../core/preview/needs.ts';
 import { matchesLabelSelector } from '../../core/util/label-selector.ts';
-import { managedFieldsOf } from '../../core/util/managed-fields.ts';
-import { fieldsOf } from '../../core/util/plain-json.ts';
+import { fieldsOf, itemsOf } from '../../core/util/plain-json.ts';
 import { truncateList } from '../../core/util/truncate.ts';
 import type { Deployment } from '../../crds/deployment.ts';
 import type { KubernetesObject, Pod } from '../../crds/kubernetes.ts';
 import { pods as podType } from '../../kubernetes/resource-types.ts';
 import { FORBIDDEN } from './cluster-reader.ts';
+import { listDroppedKeys } from './config-maps.ts';
+import type { PreviewContext } from './context.ts';
 import { type Draft, type DraftPlan, forEach, isAffected, keyOf, mapLimited, refOf } from './drafts.ts';
 import { NEEDED_TYPES, WORKLOAD_TYPES } from './kinds.ts';
-import { listAfterApply, type PreviewContext } from './previews.ts';
+import { listAfterApply } from './previews.ts';
 import type { OtherBlocker } from './types.ts';
 
 const MAX_NAMED_USERS = 3;
 /** The API server refuses a pod that lacks one of these, so the dry run of a pod has named it already. */
 const ADMISSION_KINDS = ['ServiceAccount', 'PriorityClass', 'RuntimeClass'];
-const APPLYING_MANAGER = /^(?:kubectl$|kubectl-client-side-apply|helm|kustomize-controller|argocd)/;
+
+/** The preview checks that a ConfigMap of `spec.config` exists. After a rollback, pods do not get its keys either. */
+function listDirectNeeds(object: KubernetesObject): Need[] {
+  const sources = itemsOf(fieldsOf(fieldsOf(object).spec).config).map(fieldsOf);
+  const isVersioned = ({ kind, name, key }: Need): boolean =>
+    kind === 'ConfigMap' && sources.some(({ configMap, rollback }) => configMap === name && (!key || rollback));
+  return listNeeds(object).filter((need) => !isVersioned(need));
+}
 
 /** Adds what exists neither before nor after the apply to the plans of those that need it. */
 export async function addMissingNeeds(drafts: Draft[], context: PreviewContext): Promise<void> {
@@ -26,7 +34,7 @@ export async function addMissingNeeds(drafts: Draft[], context: PreviewContext):
     if (applied === undefined || !isAffected(plan)) return;
     const isRefused = plan.blockers.some(({ code }) => code === 'PodForbidden');
     const missing: Need[] = [];
-    for (const need of listNeeds(applied)) {
+    for (const need of listDirectNeeds(applied)) {
       const isNamed = missing.some(({ kind, name, key }) => kind === need.kind && name === need.name && !key);
       if (isNamed || (isRefused && ADMISSION_KINDS.includes(need.kind))) continue;
       if (await isMissing(need, plan.namespace, context)) missing.push(need);
@@ -71,7 +79,7 @@ export async function findRemovedNeeds(drafts: Draft[], context: PreviewContext)
     const pods = ((await context.reader.listPermitted([podType], namespace)) as Pod[]).filter(isActive);
     const uses = workloads.map((workload) => {
       const lasting = keepsOldPods(plans.get(keyOf(workload))) ? selectPods(workload, pods) : [];
-      const needs = [workload, ...lasting].flatMap(listNeeds).filter(({ isPullSecret }) => !isPullSecret);
+      const needs = [workload, ...lasting].flatMap(listDirectNeeds).filter(({ isPullSecret }) => !isPullSecret);
       return { workload, needs: new Set(needs.map(describeNeed)) };
     });
     for (const { key, ...ref } of removals) {
@@ -117,16 +125,7 @@ async function listRemovals(context: PreviewContext): Promise<Removal[]> {
     if ((kind !== 'ConfigMap' && kind !== 'Secret') || kept.length === 0 || 'stringData' in given) return [];
     const live = await reader.find(NEEDED_TYPES[kind], given.metadata);
     if (live === undefined || live === FORBIDDEN) return [];
-    const dropped = listKeys(live).filter((key) => !kept.includes(key) && wasApplied(live, key));
-    return dropped.map((key) => ({ ...toRemoval(given), key }));
+    return listDroppedKeys(given, live).map((key) => ({ ...toRemoval(given), key }));
   });
   return [...objects, ...keys.flat()];
 }
-
-/** An apply keeps the keys that others have added. */
-const wasApplied = (live: KubernetesObject, key: string): boolean =>
-  managedFieldsOf(live).some(
-    ({ manager, fieldsV1 }) =>
-      APPLYING_MANAGER.test(manager) &&
-      ['f:data', 'f:binaryData'].some((field) => `f:${key}` in fieldsOf(fieldsV1?.[field])),
-  );

@@ -12,8 +12,8 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Stage } from '../../crds/release/stage.ts';
 import { canaryOf } from './canaries.ts';
+import type { PreviewContext } from './context.ts';
 import { type Draft, type DraftPlan, forEach, isAffected } from './drafts.ts';
-import type { PreviewContext } from './previews.ts';
 import { listReleases } from './releases.ts';
 
 type Workload = NonNullable<DraftPlan['workload']>;

@@ -1,4 +1,5 @@
 /** Plans an apply of a set of manifests. It only reads and sends dry runs, and needs no Temporal. */
+
 import { UserFacingError } from '../../core/errors.ts';
 import { redact } from '../../core/preview/apply/redact.ts';
 import { toStoredForm } from '../../core/preview/apply/stored-template.ts';
@@ -16,6 +17,7 @@ import { type DryRunOptions, dryRunApply, MissingNamespaceError } from './dry-ru
 import { addEffects } from './effects.ts';
 import { addMissingNeeds, findRemovedNeeds } from './needs.ts';
 import { addPitfalls } from './pitfalls.ts';
+import { noteOtherConfigUsers } from './shared-config.ts';
 import { type ManifestDocument, type NamespaceChoice, selectTargets, type Target } from './targets.ts';
 import type { ApplyPlan, ObjectPlan } from './types.ts';
 
@@ -49,6 +51,7 @@ export async function planApply(client: KubernetesClient, request: PlanRequest):
   const { drafts: all, blockers } = await addEffects(drafts, context);
   await addMissingNeeds(all, context);
   await addPitfalls(all, context);
+  await noteOtherConfigUsers(all, context);
   blockers.push(...(await findRemovedNeeds(all, context)));
   const objects = all.map(withoutSecrets);
   return { objects, skipped, deletions: deletions.map(toDeletion), blockers, notes: reader.listNotes() };

@@ -13,6 +13,7 @@ import { describeUnmanaged, judgeAppliedMember, type MemberObject } from '../../
 import { type MemberState, previewRelease } from '../../core/preview/release.ts';
 import type { Findings, ReleasePreview, VmPreview, WorkloadPreview } from '../../core/preview/types.ts';
 import type { Member } from '../../core/release/types.ts';
+import { toRevisions } from '../../core/revisions/revisions.ts';
 import { canonicalJson } from '../../core/util/canonical-json.ts';
 import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import { readCanarySettings } from '../../crds/canary-annotation.ts';
@@ -24,25 +25,11 @@ import type { KubernetesObject, PodTemplateSpec } from '../../crds/kubernetes.ts
 import type { Release } from '../../crds/release/release.ts';
 import type { ResourceType } from '../../kubernetes/resource-types.ts';
 import { checkTemplate, dryRunDeploymentPod, dryRunPod } from './check-template.ts';
-import type { ClusterReader } from './cluster-reader.ts';
+import type { PreviewContext } from './context.ts';
 import { type Edit, keyOf } from './drafts.ts';
-import type { SkippedObject } from './targets.ts';
+import { warnAboutSharedConfig } from './shared-config.ts';
 import { findStall, listWarnings, TRAFFIC_TYPES } from './traffic.ts';
-
-export interface PreviewContext {
-  reader: ClusterReader;
-  /** The objects of the input as they would be stored, by namespace. */
-  inputs: ReadonlyMap<string | undefined, KubernetesObject[]>;
-  skipped: readonly SkippedObject[];
-  /** The manifests of `skipped`. */
-  others: readonly KubernetesObject[];
-  /** The objects that the apply deletes, by `keyOf`. */
-  deleted: ReadonlyMap<string, KubernetesObject>;
-  isClientDryRun: boolean;
-  /** Set for the objects of a Release that rolls back. It takes its members past their canary steps. */
-  isRollback?: boolean;
-  nowMs: number;
-}
+import { listConfigChanges, withResolvedConfig } from './versioned-config.ts';
 
 const NODES_UNKNOWN =
   'Nodes cannot be listed, so the plan takes them to be Ready and up to date, and may name other pods.';
@@ -100,16 +87,25 @@ async function previewGame(context: PreviewContext, edit: Edit<GameWorkload>): P
     isPodNew && !isClientDryRun ? dryRunPod(reader.client, applied, context.skipped) : NO_FINDINGS,
   ]);
   const nodes = listed ?? Object.fromEntries(dependents.pods.map(({ spec }) => [spec.nodeName ?? '', { ready: true }]));
+  const revisions = toRevisions(dependents.controllerRevisions);
+  const resolved = await withResolvedConfig(context, edit, revisions);
   const preview = previewGameWorkload({
     live,
-    applied: context.isRollback ? withoutCanary(applied) : applied,
+    applied: context.isRollback ? withoutCanary(resolved) : resolved,
     ...dependents,
     nodes,
     hookTemplates,
     nowMs,
   });
   const isGuess = listed === undefined && preview.untouched < dependents.pods.length;
-  return withFindings({ ...preview, warnings: [...preview.warnings, ...(isGuess ? [NODES_UNKNOWN] : [])] }, findings);
+  const { rollout } = preview;
+  const templateOf = (revision?: string) => revisions.find(({ name }) => name === revision)?.template;
+  const stable = templateOf(rollout?.fromRevision);
+  const replaced = rollout?.state === 'rollsBack' ? templateOf(rollout.supersedes) : stable;
+  const config = replaced && (await listConfigChanges(context, replaced, resolved));
+  const shared = live ? await warnAboutSharedConfig(context, resolved, { rollout, stable }) : [];
+  const warnings = [...preview.warnings, ...shared, ...(isGuess ? [NODES_UNKNOWN] : [])];
+  return withFindings({ ...preview, config, warnings }, findings);
 }
 
 const withoutCanary = ({ spec, ...workload }: GameWorkload): GameWorkload =>
@@ -132,6 +128,9 @@ async function previewPlainDeployment(context: PreviewContext, edit: Edit<Deploy
     previewDeployment({ live, applied, settings, replicaSets, hookTemplates, nowMs }),
     findings,
   );
+  const { rollout } = preview;
+  const stable = replicaSets.find(({ metadata }) => metadata.name === rollout?.fromRevision)?.spec.template;
+  if (live) preview.warnings.push(...(await warnAboutSharedConfig(context, applied, { rollout, stable })));
   if (typeof settings.applied !== 'object' || settings.applied.traffic === undefined) return preview;
   const { traffic, steps } = settings.applied;
   const objects = await listAfterApply(context, TRAFFIC_TYPES, applied.metadata.namespace ?? '');

@@ -12,8 +12,9 @@ import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { releases as releaseType } from '../../kubernetes/resource-types.ts';
+import type { PreviewContext } from './context.ts';
 import { type Draft, type DraftPlan, isAffected, keyOf, mapLimited, refOf } from './drafts.ts';
-import { judgeMember, listAfterApply, type PreviewContext, remaining } from './previews.ts';
+import { judgeMember, listAfterApply, remaining } from './previews.ts';
 import type { OtherBlocker } from './types.ts';
 
 export interface TouchedRelease {

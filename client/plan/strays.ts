@@ -5,9 +5,10 @@ import { RELEASE_LABEL } from '../../core/well-known-keys.ts';
 import type { KubernetesObject } from '../../crds/kubernetes.ts';
 import type { Release } from '../../crds/release/release.ts';
 import { jobs } from '../../kubernetes/resource-types.ts';
+import type { PreviewContext } from './context.ts';
 import { refOf } from './drafts.ts';
 import { MEMBER_TYPES, WORKLOAD_TYPES } from './kinds.ts';
-import { listAfterApply, type PreviewContext } from './previews.ts';
+import { listAfterApply } from './previews.ts';
 import { listReleases } from './releases.ts';
 import type { OtherBlocker } from './types.ts';
 

@@ -25,7 +25,7 @@ export interface ObjectPlan {
   admission?: { release: string; stage?: string };
   /** Present for every member, whether or not it waits. */
   member?: { release: string; stage?: string };
-  /** The Releases and HookTemplates whose change sets the object going, such as `release/eu`. */
+  /** The Releases, HookTemplates and ConfigMaps whose change sets the object going, such as `release/eu`. */
   affectedBy?: string[];
 }
 

@@ -1,8 +1,10 @@
 /** Says what a move of the planner means for its pod, and why the planner chose it. */
-import type { PodTemplateSpec } from '../../crds/kubernetes.ts';
+
+import type { Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
 import { isGameStatefulSet } from '../kinds.ts';
 import { hasLoader } from '../pods/hot-patch/loader-status.ts';
-import type { RevisionDiff } from '../pods/in-place/diff.ts';
+import { isReload, type RevisionDiff } from '../pods/in-place/diff.ts';
+import { imagePatchOf } from '../pods/in-place/state.ts';
 import { ordinalOf } from '../pods/ordinals.ts';
 import { getHookTypeForMark, getLifecycleHook } from '../workload/plan/hooks/pod-hooks.ts';
 import type { PodView } from '../workload/plan/pod-view.ts';
@@ -37,18 +39,23 @@ export function explainMove(move: Move, moved: MovedPod): PodChange | undefined 
   const change = classify(move, moved);
   if (change === undefined) return undefined;
   const { workload } = moved.snapshot.input;
-  const { mark, revision } = moved.view;
-  const isGuarded = mark !== undefined && (move.act === 'delete' || isRestartInPlace(move));
+  const { mark, revision, pod } = moved.view;
+  const isGuarded = mark !== undefined && (move.act === 'delete' || isRestartInPlace(move, pod));
   const before = isGuarded ? getLifecycleHook(workload, getHookTypeForMark(mark)) : undefined;
-  const after = isRestartInPlace(move) ? getLifecycleHook(workload, 'postinplace') : undefined;
+  const hasNewConfig = move.act === 'patch-images' && 'slots' in moved.diff;
+  const after = isRestartInPlace(move, pod) || hasNewConfig ? getLifecycleHook(workload, 'postinplace') : undefined;
   return { ...change, revision, hookBefore: before?.templateName, hookAfter: after?.templateName };
 }
 
-export const isRestartInPlace = (move: Move): boolean =>
-  move.act === 'close-gate' || (move.act === 'patch-images' && move.isHot !== true);
+/** The move goes on with a reload or a hot patch that has begun before the plan. */
+const continuesInService = (move: Move, pod: Pod): boolean =>
+  move.act === 'patch-images' && move.isFollowUp === true && imagePatchOf(pod)?.delivery?.staysInService === true;
+
+export const isRestartInPlace = (move: Move, pod: Pod): boolean =>
+  move.act === 'close-gate' || (move.act === 'patch-images' && move.isHot !== true && !continuesInService(move, pod));
 
 function classify(move: Move, moved: MovedPod): PodChange | undefined {
-  const { view, diff } = moved;
+  const { view } = moved;
   switch (move.act) {
     case 'delete':
       if (move.cause === 'stuck' && !view.isScheduled && !moved.isScalingIn)
@@ -56,10 +63,7 @@ function classify(move: Move, moved: MovedPod): PodChange | undefined {
       return move.cause === 'update' ? explainRecreation(moved) : explainDeletion(move.reason, moved);
     case 'close-gate':
     case 'patch-images':
-      if (isRestartInPlace(move)) return { action: 'restart', reason: describeImages(diff) };
-      return hasLoader(view.pod)
-        ? { action: 'hotPatch', reason: describeImages(diff) }
-        : { action: 'restart', reason: 'a hot patch without the loader restarts the container on a standard kubelet' };
+      return explainPatch(move, moved);
     case 'resize':
       return { action: 'resize', reason: 'CPU or memory changes' };
     case 'patch-metadata':
@@ -70,10 +74,28 @@ function classify(move: Move, moved: MovedPod): PodChange | undefined {
   }
 }
 
-function describeImages(diff: RevisionDiff): string {
-  const names = diff.kind === 'images' ? Object.keys(diff.images) : [];
-  if (names.length === 0) return 'its update has begun';
-  return names.length === 1 ? `the image of ${names[0]} changes` : `the images of ${names.join(', ')} change`;
+function explainPatch(move: Move, { view: { pod }, diff }: MovedPod): PodChange {
+  const reason = describeChanges(diff);
+  if (isRestartInPlace(move, pod)) return { action: 'restart', reason };
+  if (isReload(diff) || (continuesInService(move, pod) && !imagePatchOf(pod)?.pending))
+    return { action: 'reload', reason };
+  return hasLoader(pod)
+    ? { action: 'hotPatch', reason }
+    : { action: 'restart', reason: 'a hot patch without the loader restarts the container on a standard kubelet' };
+}
+
+function describeChanges(diff: RevisionDiff): string {
+  if (diff.kind !== 'images') return 'its update has begun';
+  const { images, restarts = {}, reloads } = diff;
+  const names = Object.keys(images);
+  const byCause = Map.groupBy(Object.keys(restarts), (name) => restarts[name]);
+  const parts = [
+    names.length === 1 && `the image of ${names[0]} changes`,
+    names.length > 1 && `the images of ${names.join(', ')} change`,
+    ...[...byCause].map(([cause, all]) => `${cause} changes for ${all.join(', ')}`),
+    reloads && `the files of ${reloads.join(', ')} change without a restart`,
+  ];
+  return parts.filter(Boolean).join(', and ') || 'a ConfigMap changes that no container mounts';
 }
 
 function explainRecreation({ snapshot, diff }: MovedPod): PodChange {
@@ -89,7 +111,7 @@ function explainRecreation({ snapshot, diff }: MovedPod): PodChange {
 /** `spec.containers[0].env` becomes `containers[game].env`. */
 const nameField = (where: string, template: PodTemplateSpec | undefined): string =>
   where
-    .replace(/^spec\./, '')
+    .replace(/^spec\.(?!config$)/, '')
     .replace(
       /^(containers|initContainers)\[(\d+)\]/,
       (_, list: 'containers', index: string) => `${list}[${template?.spec[list]?.[Number(index)]?.name ?? index}]`,

@@ -1,9 +1,11 @@
 /** Previews an apply of a GameDeployment or a GameStatefulSet. */
+
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookStep } from '../../crds/hook-step.ts';
 import type { ControllerRevision, Pod } from '../../crds/kubernetes.ts';
 import { isClaimed } from '../claims/claim.ts';
 import { OFFER_ANNOTATION } from '../claims/spent.ts';
+import { hasConfig, withRevisionTemplate } from '../config-maps/template.ts';
 import { UserFacingError } from '../errors.ts';
 import { isGameStatefulSet, resolveReplicas } from '../kinds.ts';
 import { PLAYERS_HOOK } from '../players/wait.ts';
@@ -33,12 +35,13 @@ import { findAwaitedServers, warnAboutPlayers, withPlayerLabels } from './player
 import { countActions, groupEvents, hasContent } from './pod-groups.ts';
 import { SIMULATED_NODE, withoutAnnotations } from './simulated-pods.ts';
 import { Simulation, type SimulationOptions } from './simulation.ts';
-import { type PreviewStep, toFinding, type WorkloadPreview } from './types.ts';
+import { type Finding, type PreviewStep, toFinding, type WorkloadPreview } from './types.ts';
 import { warnAboutVolumes } from './volumes.ts';
 
 export interface GameWorkloadState extends Pick<SimulationOptions, 'exactPodVisits'> {
   /** Absent for a new object. */
   live?: GameWorkload;
+  /** Of its status, only `config` counts. */
   applied: GameWorkload;
   /** The pods and revisions that the workload controls or would adopt. */
   pods: Pod[];
@@ -91,6 +94,7 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
     waitsForPlayers: findAwaitedServers(observed, steps),
     steps,
     blockers: [
+      ...listConfigBlockers(workload),
       ...checkHooks(filterUsedHooks(listHooks(workload), steps, rollout), state.hookTemplates),
       ...stall.map(toFinding),
       ...(typeof prewarm === 'string' ? [toFinding(prewarm)] : []),
@@ -105,15 +109,21 @@ export function previewGameWorkload(state: GameWorkloadState): WorkloadPreview {
   };
 }
 
+const listConfigBlockers = ({ status }: GameWorkload): Finding[] =>
+  status?.config?.problem === undefined ? [] : [toFinding(`${status.config.problem}.`)];
+
 /** Records the template as the controller would. Pods that are ending already are left out. */
 function buildInput({ live, applied, nodes, nowMs, ...state }: GameWorkloadState): Input {
   const movedHostPorts = live && isGameStatefulSet(live) ? live.status?.movedHostPorts : undefined;
-  const workload = restoreBarePauses({ ...applied, status: movedHostPorts && { movedHostPorts } } as GameWorkload);
-  const { template } = workload.spec;
+  const config = hasConfig(applied) ? applied.status?.config : undefined;
+  const status = (movedHostPorts ?? config) && { movedHostPorts, config };
+  const workload = restoreBarePauses({ ...applied, status } as GameWorkload);
+  const versioned = withRevisionTemplate(workload);
+  const { template } = versioned.spec;
   const recorded = state.controllerRevisions;
   const equal = findEqualRevision(toRevisions(recorded), template, getReferencedRevisionNames(live?.status));
   const name = equal?.name ?? revisionName(workload.metadata.name, template, live?.status?.collisionCount ?? 0);
-  const added = equal === null ? [newControllerRevision(workload, nextRevisionNumber(recorded), name)] : [];
+  const added = equal === null ? [newControllerRevision(versioned, nextRevisionNumber(recorded), name)] : [];
   const controllerRevisions = [...recorded, ...added];
   const revisions = toRevisions(controllerRevisions);
   // With the offer's annotation, the planner would judge a just released pod by the status, which a preview lacks.

@@ -1,9 +1,12 @@
 /** Judges a member as its Release will, once the controller has observed the apply. */
+
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { Deployment, ReplicaSet } from '../../crds/deployment.ts';
+import type { GameWorkload } from '../../crds/game-workload.ts';
 import { LOCAL_CLUSTER } from '../../crds/release/constants.ts';
 import { listChangedFields } from '../compute-node/machine-change.ts';
 import { applySpec } from '../compute-node/power.ts';
+import { hashConfigSpec } from '../config-maps/template.ts';
 import { hasCanaryAnnotation } from '../deployment/forms.ts';
 import { hashOfRevision, toMember } from '../release/member.ts';
 import type { Member, MemberObjects } from '../release/types.ts';
@@ -47,8 +50,13 @@ export function expectMember(member: Member, { rollout, power, isHeld, hasReplic
 
 function expectStatus(live: MemberObject, applied: MemberObject, nowMs: number): MemberObject['status'] {
   if (live.kind === 'ComputeNode') return expectVmStatus(live, applied as ComputeNode, nowMs);
+  if (live.kind !== 'Deployment') {
+    // Only a member whose ConfigMaps have been read counts as observed.
+    const config = { specHash: hashConfigSpec(applied as GameWorkload), contents: [] };
+    return live.status && { ...live.status, config };
+  }
   // Without the annotation, the controller has had no reason to take the Deployment over.
-  return live.kind === 'Deployment' && !hasCanaryAnnotation(live as Deployment) ? undefined : live.status;
+  return hasCanaryAnnotation(live as Deployment) ? live.status : undefined;
 }
 
 /** Leaves out the conditions that are about a change which the apply replaces or takes back. */

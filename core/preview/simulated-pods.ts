@@ -4,6 +4,8 @@ import { PLAYERS_LABEL } from '../../crds/api.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { HookRun } from '../../crds/hook-run.ts';
 import type { Container, ContainerStatus, Pod } from '../../crds/kubernetes.ts';
+import { getsOwnCopies } from '../config-maps/copies.ts';
+import { containerStatusOf, isSidecar } from '../pods/containers.ts';
 import { withHostPorts } from '../pods/host-ports.ts';
 import { hotPatchConfigOf } from '../pods/hot-patch/config.ts';
 import { withLoader } from '../pods/hot-patch/loader-pod.ts';
@@ -11,6 +13,7 @@ import { buildResizeRecord, RESIZE_ANNOTATION } from '../pods/in-place/resize.ts
 import { quantityOf, type ResourceValue, withValues } from '../pods/in-place/resources.ts';
 import { getMoveMark } from '../pods/marks.ts';
 import { newPod, type Revision } from '../pods/new-pod.ts';
+import { splitImage } from '../pods/pinned-images.ts';
 import { asStarting, mayBeOccupied, type PlayerState, playerStateOf } from '../pods/player-state.ts';
 import { withIndex } from '../pods/pod-index.ts';
 import { revisionOf } from '../pods/predicates.ts';
@@ -55,10 +58,11 @@ export const withoutPlayers = (pod: Pod): Pod => withPlayerState(pod, playerStat
 const withAnswer = (pod: Pod): Pod =>
   mayBeOccupied(playerStateOf(pod)) ? withPlayerState(pod, 'occupied') : withoutPlayers(pod);
 
-const runningStatus = ({ name, image = '' }: Container, resources: unknown): ContainerStatus => ({
+/** A restart in place needs the image's digest. A container that has not started yet is taken to report one. */
+const runningStatus = (pod: Pod, { name, image = '' }: Container, resources: unknown): ContainerStatus => ({
   name,
   image,
-  imageID: image,
+  imageID: containerStatusOf(pod, name)?.imageID || `${splitImage(image).name}@sha256:0`,
   ready: true,
   restartCount: 0,
   state: { running: {} },
@@ -71,13 +75,13 @@ export function toReadyPod(pod: Pod, nowMs: number): Pod {
   const conditions = ['Ready', READINESS_GATE].map((type) => ({ type, status: 'True' as const, lastTransitionTime }));
   // Only a kubelet that can resize reports resources. One that has not reported yet is taken to be able to.
   const canResize = status?.containerStatuses?.some(({ resources }) => resources !== undefined) ?? true;
-  const containerStatuses = spec.containers.map((each) =>
-    runningStatus(each, canResize ? (each.resources ?? {}) : undefined),
-  );
+  const toStatus = (each: Container) => runningStatus(pod, each, canResize ? (each.resources ?? {}) : undefined);
+  const containerStatuses = spec.containers.map(toStatus);
+  const initContainerStatuses = spec.initContainers?.filter(isSidecar).map(toStatus);
   return {
     ...withoutAnnotations(withAnswer(pod), UPDATE_STATE),
     spec: { ...spec, nodeName: spec.nodeName || SIMULATED_NODE },
-    status: { ...status, phase: 'Running', conditions, containerStatuses },
+    status: { ...status, phase: 'Running', conditions, containerStatuses, initContainerStatuses },
   };
 }
 
@@ -87,8 +91,9 @@ export function createPod(
   move: Extract<Move, { act: 'create' }>,
   nowMs: number,
 ): Pod {
+  const copyId = getsOwnCopies(workload, revision.template) ? 'new' : undefined;
   const plain = withHostPorts(
-    withIndex(newPod(workload, revision, move.pod), move),
+    withIndex(newPod(workload, revision, move.pod, copyId), move),
     move.hostPorts,
     workload.spec.hostPorts,
   );

@@ -179,7 +179,7 @@ function applyMove(move: PodMove, { view: { pod, revision }, diff }: MovedPod, n
       return undefined;
     case 'close-gate':
     case 'patch-images':
-      return toReadyPod(withRevision(isRestartInPlace(move) ? withoutPlayers(pod) : pod, move.revision), nowMs);
+      return toReadyPod(withRevision(isRestartInPlace(move, pod) ? withoutPlayers(pod) : pod, move.revision), nowMs);
     case 'patch-metadata':
       return withRevision(pod, move.revision);
     case 'resize':

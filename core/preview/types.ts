@@ -2,6 +2,7 @@
 
 import type { IntOrString } from '../../crds/kubernetes.ts';
 import type { ReleaseWindow } from '../../crds/release/stage.ts';
+import type { KeyChanges } from '../config-maps/keys.ts';
 import type { SkipReason, Step } from '../rollout/types.ts';
 
 /** In the order in which they happen within a step. `create` leaves out the pods that replace recreated ones. */
@@ -12,6 +13,7 @@ export const POD_ACTIONS = [
   'resize',
   'restart',
   'hotPatch',
+  'reload',
   'relabel',
   'surgeDelete',
 ] as const;
@@ -75,8 +77,17 @@ export interface Findings {
   warnings: string[];
 }
 
+export interface ConfigChange {
+  configMap: string;
+  renamedFrom?: string;
+  /** Absent if one of the two contents cannot be read. */
+  keys?: KeyChanges;
+}
+
 export interface WorkloadPreview extends Findings {
   rollout?: RolloutPreview;
+  /** The ConfigMaps of `spec.config` whose content the rollout changes. */
+  config?: ConfigChange[];
   /** The limits in pods. */
   pace: { maxUnavailable: number; maxSurge: number };
   /** How many pods run at the end of a rollout with traffic weights. */

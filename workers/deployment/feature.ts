@@ -15,6 +15,7 @@ import { isApiError } from '../../kubernetes/errors.ts';
 import { deployments, imageLoaders, replicaSets } from '../../kubernetes/resource-types.ts';
 import { rolloutId } from '../../workflows/ids.ts';
 import { DEPLOYMENT_QUEUE } from '../../workflows/queues.ts';
+import { warnAboutDeploymentConfig } from '../config-maps/warnings.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { PolicyCheck } from '../policy-check.ts';
 import { scanDeploymentRollouts } from '../rebuild/deployment-scan.ts';
@@ -74,7 +75,12 @@ export async function setUpDeployments(context: FeatureContext): Promise<Feature
   for (const policy of Object.values(policies)) policy.onChange(rescan);
   return {
     loops: [...traffic.loops, ...listLoops(context, ports, { native, policies, rescan })],
-    leaderTasks: [() => startPodCheck(ports), () => startTrafficGuard(ports), () => startTrafficWarnings(ports)],
+    leaderTasks: [
+      () => startPodCheck(ports),
+      () => startTrafficGuard(ports),
+      () => startTrafficWarnings(ports),
+      () => warnAboutDeploymentConfig(ports),
+    ],
     workers: ({ client }) => [
       {
         taskQueue: DEPLOYMENT_QUEUE,
