@@ -1,7 +1,7 @@
 /** One real node with the chart and the games' images. Each test gets a namespace, and a developer who may use only that. */
 import { afterAll, beforeAll, type TestContext } from 'vitest';
 import { ddnetImage, minetestImage, OPENARENA_IMAGE } from '../../../devstack/games/images.ts';
-import { publishCachedImages } from '../../../devstack/images/cached.ts';
+import { type CachedImage, publishCachedImages } from '../../../devstack/images/cached.ts';
 import { type Devstack, startDevstack } from '../../../devstack/stack.ts';
 import { type Commands, commandsFor } from '../../support/commands.ts';
 import { commandsWithToken } from '../../support/developer.ts';
@@ -23,12 +23,12 @@ export interface Games {
 }
 
 /** Call in a `describe` block. */
-export function useGames(): Games {
+export function useGames(images: readonly CachedImage[] = IMAGES): Games {
   const games = {} as Games;
   beforeAll(async () => {
     const stack = await startDevstack({ realNodes: 1, components: [] });
     Object.assign(games, { stack, admin: commandsFor(stack.env) });
-    await Promise.all([publishChartImages(stack), publishCachedImages(stack.env.DEVSTACK_REGISTRY, IMAGES)]);
+    await Promise.all([publishChartImages(stack), publishCachedImages(stack.env.DEVSTACK_REGISTRY, images)]);
     const values = { ...CHART_IMAGE_VALUES, execHooks: { enabled: true } };
     await games.admin.helm(['install', ...RELEASE, '--create-namespace'], values);
   });
