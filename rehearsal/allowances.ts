@@ -86,6 +86,7 @@ export const ALLOWANCES: Readonly<Record<string, Allowance>> = {
       reason: 'the shard gets the version that crashes, and the revert runs a hook that cannot reach it',
     },
   },
+  'bad-config': NOTHING,
   'leader-killed': NOTHING,
   'temporal-away': NOTHING,
   'temporal-moves': NOTHING,

@@ -6,18 +6,29 @@ import { publishShop } from '../devstack/gateway/shop.ts';
 import { publishCachedImages } from '../devstack/images/cached.ts';
 import { writeItemsChart } from '../test/support/developer.ts';
 import type { Cluster } from './cluster.ts';
-import { buildDdnet, buildFleet, buildShards, buildShop, DDNET, FLEET, RELEASE, SHOP } from './manifests.ts';
+import {
+  buildDdnet,
+  buildFleet,
+  buildShards,
+  buildShop,
+  DDNET,
+  FLEET,
+  RELEASE,
+  type Settings,
+  SHOP,
+} from './manifests.ts';
 
 /** The bad game server crashes when it starts. The bad shop passes its hook, and a person finds it wrong at the pause. */
 export const VERSIONS = { first: 1, good: 2, bad: 3, aborted: 4 } as const;
 
-type Build = (version: number) => object[] | Promise<object[]>;
+type Build = (version: number, settings?: Settings) => object[] | Promise<object[]>;
 
 export class Application {
   /** As `holdfast` names it. */
   readonly target: string;
   /** What the developer wants to run. */
   version: number = VERSIONS.first;
+  #settings: Settings | undefined;
   readonly #cluster: Cluster;
   readonly #name: string;
   readonly #build: Build;
@@ -32,7 +43,13 @@ export class Application {
   async deploy(version: number, ...flags: string[]): Promise<void> {
     this.version = version;
     const args = ['upgrade', '--install', this.#name, chartOf(this.#cluster), ...flags];
-    await this.#cluster.developer.helm(args, { items: await this.#build(version) });
+    await this.#cluster.developer.helm(args, { items: await this.#build(version, this.#settings) });
+  }
+
+  /** Later versions keep these settings. Only the fleet has any. */
+  configure(settings: Settings, ...flags: string[]): Promise<void> {
+    this.#settings = settings;
+    return this.deploy(this.version, ...flags);
   }
 }
 

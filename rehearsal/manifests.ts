@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { RELEASE_LABEL } from '../core/well-known-keys.ts';
 import { API_VERSION, COMPUTE_API_VERSION } from '../crds/api.ts';
+import type { GameDeployment } from '../crds/game-deployment.ts';
 import { DEPLOYMENT_LABEL } from '../crds/gateway.ts';
 import { GAME_PORTS } from '../devstack/arena/client.ts';
 import { gameImage } from '../devstack/arena/image.ts';
@@ -24,6 +25,9 @@ export const RELEASE = 'shards';
 export const SHARDS = ['shard-1', 'shard-2', 'shard-3'] as const;
 export const BACKED_UP = { tier: 'db' } as const;
 
+/** Environment variables, from a ConfigMap in `spec.config`. */
+export type Settings = Record<string, string>;
+
 type Manifest = { kind: string };
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
@@ -34,10 +38,22 @@ const readFirstExample = (page: string): Manifest[] =>
 export const readVmAuthorRole = (): object[] => readFirstExample('reference/permissions');
 
 /** Without the example's PodDisruptionBudget, which only a warning of the guide asks for. */
-export const buildFleet = (version: number): object[] =>
-  parse(read('examples/arena/fleet.yaml').replace(gameImage(1), gameImage(version))).filter(
-    ({ kind }) => kind !== 'PodDisruptionBudget',
-  );
+export function buildFleet(version: number, settings?: Settings): object[] {
+  const text = read('examples/arena/fleet.yaml').replace(gameImage(1), gameImage(version));
+  return parse(text)
+    .filter(({ kind }) => kind !== 'PodDisruptionBudget')
+    .flatMap((each) =>
+      settings && each.kind === 'GameDeployment' ? withSettings(each as GameDeployment, settings) : [each],
+    );
+}
+
+function withSettings(original: GameDeployment, data: Settings): object[] {
+  const workload = structuredClone(original);
+  const { name } = workload.metadata;
+  workload.spec.config = [{ configMap: name }];
+  for (const container of workload.spec.template.spec.containers) container.envFrom = [{ configMapRef: { name } }];
+  return [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data }, workload];
+}
 
 export function buildDdnet(version: number, hasPlayersField: boolean): object[] {
   const text = read('examples/ddnet/gamedeployment.yaml').replace(ddnetImage(1).name, ddnetImage(version).name);

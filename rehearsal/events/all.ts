@@ -1,4 +1,5 @@
 /** The events of a whole rehearsal, in their order. */
+import { badConfig } from './bad-config.ts';
 import { databaseRefuses } from './database-refuses.ts';
 import { databaseRestored } from './database-restored.ts';
 import type { RehearsalEvent } from './event.ts';
@@ -21,6 +22,7 @@ export const EVENTS: readonly RehearsalEvent[] = [
   optIn,
   goodVersion,
   badVersion,
+  badConfig,
   leaderKilled,
   temporalAway,
   temporalMoves,
