@@ -20,8 +20,10 @@ const EXCEPTIONS: Readonly<Record<string, string>> = {
   'GameDeployment.spec.hostPorts[].passthrough': 'examples/world shows the same field of a GameStatefulSet',
   'GameDeployment.spec.players.path': 'only for HTTP, which the game in examples/ddnet does not speak',
   'GameDeployment.spec.players.jsonPath': 'only for HTTP, like path',
+  'GameDeployment.spec.config[].rollback': 'written by holdfast rollback',
   'GameDeployment.status': 'written by Holdfast; test/integration/crds/manifests covers it',
   'GameStatefulSet.spec.players': 'examples/ddnet shows the same field of a GameDeployment',
+  'GameStatefulSet.spec.config': 'examples/settings shows the same field of a GameDeployment',
   'GameStatefulSet.status': 'written by Holdfast; test/integration/crds/manifests covers it',
 };
 

@@ -10,7 +10,7 @@ import type { KubernetesObject } from '../../../crds/kubernetes.ts';
 /** The repository root, where README commands run. */
 export const ROOT = join(import.meta.dirname, '..', '..', '..');
 
-/** Of the kinds used in the examples, only Secret has no spec. */
+/** Of the kinds used in the examples, only Secret and ConfigMap have no spec. */
 type WithSpec = KubernetesObject & { spec?: object };
 
 export interface Example {

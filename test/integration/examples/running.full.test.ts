@@ -8,7 +8,7 @@ import { eventually } from '../../support/eventually.ts';
 import { commandsOf, readExamples } from './read-examples.ts';
 import { shell } from './shell.ts';
 
-/** No game answers on a simulated node. test/e2e/game-demo runs the example that needs one. */
+/** No game answers on a simulated node. test/e2e runs the examples that need one. */
 const EXAMPLES = readExamples().filter(({ workloads }) => workloads.every(({ spec }) => spec.players === undefined));
 
 /** The devstack has no volume provisioner, so create a volume for each replica that has a claim. */
