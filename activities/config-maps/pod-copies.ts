@@ -1,6 +1,10 @@
 /** Creates and rewrites a pod's own copies of its ConfigMaps. See docs/write-protocol.md. */
+
+import { setTimeout } from 'node:timers/promises';
 import { buildCopy, COPY_LABEL, listOwnCopies, snapshotName } from '../../core/config-maps/copies.ts';
 import { contentsOf } from '../../core/config-maps/template.ts';
+import { DELIVERY_MS } from '../../core/pods/in-place/delivery.ts';
+import { shortHash } from '../../core/util/hash.ts';
 import { FENCE_ANNOTATION } from '../../core/well-known-keys.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { ConfigMap, Pod, PodTemplateSpec } from '../../crds/kubernetes.ts';
@@ -9,7 +13,8 @@ import { findObject } from '../../kubernetes/find-object.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
 import { configMaps, pods } from '../../kubernetes/resource-types.ts';
 import { classifyWriteError, type WriteOutcome } from '../pods/write-outcome.ts';
-import type { WriteTools } from '../pods/writes.ts';
+import { createPod, type PodPatch, patchPod, type WriteTools } from '../pods/writes.ts';
+import type { Ports } from '../ports.ts';
 import { findContent } from './snapshots.ts';
 
 /** The outcome of the pod's move, or undefined if that can go on. */
@@ -44,7 +49,7 @@ async function forEachCopy(
   return undefined;
 }
 
-export const createOwnCopies = (
+const createOwnCopies = (
   tools: WriteTools,
   pod: Pod,
   template: PodTemplateSpec,
@@ -56,11 +61,28 @@ export const createOwnCopies = (
   });
 
 /** For a pod that was not created. Left to the leader's sweep, the copies of repeated attempts could fill a quota. */
-export async function discardOwnCopies({ client }: WriteTools, pod: Pod): Promise<void> {
+async function discardOwnCopies({ client }: WriteTools, pod: Pod): Promise<void> {
   for (const name of listOwnCopies(pod).values())
     await client.delete(configMaps, { namespace: pod.metadata.namespace, name }).catch((error: unknown) => {
       if (!isApiError(error)) throw error;
     });
+}
+
+/** If a copy is refused, as by a quota, the pod uses the snapshots. That is better than no pod. */
+export async function createWithOwnCopies(
+  { tools, ports }: { tools: WriteTools; ports: Pick<Ports, 'newSeed' | 'log'> },
+  build: (copyId?: string) => Pod,
+  template: PodTemplateSpec,
+  owner: GameWorkload,
+): Promise<WriteOutcome> {
+  const pod = build(shortHash(ports.newSeed()));
+  const failure = await createOwnCopies(tools, pod, template, owner);
+  const outcome = failure ?? (await createPod(tools, pod));
+  if (outcome.result === 'refused') await discardOwnCopies(tools, pod);
+  if (failure?.result !== 'refused') return outcome;
+  const { namespace, name } = pod.metadata;
+  ports.log.warn({ namespace, pod: name, problem: failure.message }, 'creating a pod without its own ConfigMaps');
+  return await createPod(tools, build());
 }
 
 const replacing = (old: object = {}, values: object = {}): object => ({
@@ -72,12 +94,7 @@ const replacing = (old: object = {}, values: object = {}): object => ({
  * Writes the content of the pod's revision. The pod is read after the copy, and each update changes the copy's
  * resourceVersion even if the content stays. So a slow or delayed write cannot undo that of a later update.
  */
-export const rewriteOwnCopies = (
-  tools: WriteTools,
-  pod: Pod,
-  template: PodTemplateSpec,
-  slots: number[],
-): Promise<Failure> =>
+const rewriteOwnCopies = (tools: WriteTools, pod: Pod, template: PodTemplateSpec, slots: number[]): Promise<Failure> =>
   forEachCopy(tools, { pod, template, slots }, async (name, snapshot) => {
     const { client } = tools;
     const { namespace, resourceVersion } = pod.metadata;
@@ -94,3 +111,21 @@ export const rewriteOwnCopies = (
     await client.patch(configMaps, copy.metadata, patch);
     return undefined;
   });
+
+/** Up to this long, a patch leaves the kubelet enough of the wait that it has recorded. */
+const PROMPT_PATCH_MS = 300;
+
+/** Writes the copies, and then the patch that makes the kubelet read them. */
+export async function patchAfterCopies(
+  tools: WriteTools,
+  { pod, template, slots }: { pod: Pod; template: PodTemplateSpec; slots: number[] },
+  patch: PodPatch,
+): Promise<WriteOutcome> {
+  const failure = await rewriteOwnCopies(tools, pod, template, slots);
+  if (failure !== undefined) return failure;
+  const startedAt = performance.now();
+  const outcome = await patchPod(tools, pod, patch);
+  // The restart belongs to the next wave, so this makes up for a throttled request.
+  if (outcome.result === 'done' && performance.now() - startedAt > PROMPT_PATCH_MS) await setTimeout(DELIVERY_MS);
+  return outcome;
+}

@@ -1,5 +1,6 @@
 /** Asks a server for its players just before the write that would cut them off. */
 import { isGameRunning } from '../../core/players/game.ts';
+import { isDelivering } from '../../core/pods/in-place/delivery.ts';
 import { imagePatchOf } from '../../core/pods/in-place/state.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
@@ -31,8 +32,9 @@ export async function passesLastCheck(
 ): Promise<boolean> {
   const pod = ports.stores.pods.getByUid(uid);
   if (pod === undefined) return false;
-  // The hook is over, and a game may be silent until all of its containers are updated.
-  if (getMoveMark(pod) === undefined && imagePatchOf(pod)?.mustBeEmpty)
+  const { mustBeEmpty, delivery } = imagePatchOf(pod) ?? {};
+  // Once one of its containers has restarted, a game may be silent until all of them have.
+  if (mustBeEmpty && !isDelivering(delivery) && getMoveMark(pod) === undefined)
     return !(await countPlayers(ports, pod, observed.workload));
   if (await isEmptyNow(ports, pod, observed.workload)) return true;
   const run = findPodHookRun(getMoveMark(pod)?.hookRun ?? '', uid, observed.input.hookRuns);

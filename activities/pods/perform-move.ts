@@ -10,7 +10,6 @@ import { newPod } from '../../core/pods/new-pod.ts';
 import { asStarting } from '../../core/pods/player-state.ts';
 import { withIndex } from '../../core/pods/pod-index.ts';
 import { isNodeReady, isTerminating, revisionOf } from '../../core/pods/predicates.ts';
-import { shortHash } from '../../core/util/hash.ts';
 import { controllerOf, isControlledBy } from '../../core/util/ownership.ts';
 import { REVISION_LABEL } from '../../core/well-known-keys.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
@@ -19,7 +18,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../kubernetes/client.ts';
 import { isApiError } from '../../kubernetes/errors.ts';
 import { nodes, pods as podType } from '../../kubernetes/resource-types.ts';
-import { createOwnCopies, discardOwnCopies, rewriteOwnCopies } from '../config-maps/pod-copies.ts';
+import { createWithOwnCopies, patchAfterCopies } from '../config-maps/pod-copies.ts';
 import type { Ports } from '../ports.ts';
 import type { MoveSources } from '../workload/plan-input.ts';
 import { injectLoader } from './hot-patch/inject-loader.ts';
@@ -89,17 +88,17 @@ async function performCreate(item: Extract<Move, { act: 'create' }>, context: Mo
   const claimFailure =
     item.claims === undefined ? undefined : await createVolumeClaims(item.claims, item.pod, { ...context, workload });
   if (claimFailure !== undefined) return claimFailure;
-  const copyId = getsOwnCopies(workload, revision.template) ? shortHash(context.ports.newSeed()) : undefined;
-  const plain = withHostPorts(
-    withMovedPorts(withIndex(newPod(workload, revision, item.pod, copyId), item), item.insteadOfPorts),
-    item.hostPorts,
-    workload.spec.hostPorts,
-  );
-  const pod = injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports);
-  const copyFailure =
-    copyId === undefined ? undefined : await createOwnCopies(context.tools, pod, revision.template, workload);
-  const outcome = copyFailure ?? (await createPod(context.tools, asStarting(pod, workload)));
-  if (copyId !== undefined && outcome.result === 'refused') await discardOwnCopies(context.tools, pod);
+  const build = (copyId?: string): Pod => {
+    const plain = withHostPorts(
+      withMovedPorts(withIndex(newPod(workload, revision, item.pod, copyId), item), item.insteadOfPorts),
+      item.hostPorts,
+      workload.spec.hostPorts,
+    );
+    return asStarting(injectLoader(withAvoidedNodes(plain, item.avoidedNodes), revision, context.ports), workload);
+  };
+  const outcome = getsOwnCopies(workload, revision.template)
+    ? await createWithOwnCopies(context, build, revision.template, workload)
+    : await createPod(context.tools, build());
   if (outcome.result === 'done' && outcome.pod !== undefined) await finishCreate(outcome.pod, context);
   return outcome.result === 'taken' ? resolveNameConflict(workload, outcome.pod) : outcome;
 }
@@ -152,8 +151,8 @@ async function performPatch(item: PatchMove, context: PodPatchContext): Promise<
   const { tools, pod, patch, observed } = context;
   const slots = item.act === 'patch-images' ? listSlotsToWrite(pod, item.revision) : [];
   if (slots.length > 0) {
-    const failure = await rewriteOwnCopies(tools, pod, templateOf(observed.input.revisions, revisionOf(pod)), slots);
-    if (failure !== undefined) return failure;
+    const template = templateOf(observed.input.revisions, revisionOf(pod));
+    return await patchAfterCopies(tools, { pod, template, slots }, patch);
   }
   const outcome = item.act === 'mark' ? await markPod({ ...context, item }) : await patchPod(tools, pod, patch);
   if (outcome.result === 'done') await deleteConsumedHookRuns(context, pod, outcome.pod);

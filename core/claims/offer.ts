@@ -13,9 +13,10 @@ import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Container, Node, Pod } from '../../crds/kubernetes.ts';
 import { isPastStart, planAddress } from '../pods/address.ts';
 import { containerStatusOf } from '../pods/containers.ts';
+import { isDelivering } from '../pods/in-place/delivery.ts';
 import { preconditions } from '../pods/in-place/patches.ts';
 import { getResizeProgress, resizeRecordOf } from '../pods/in-place/resize.ts';
-import { inPlaceStageOf } from '../pods/in-place/state.ts';
+import { imagePatchOf, inPlaceStageOf } from '../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark } from '../pods/marks.ts';
 import { findLeavingTaints } from '../pods/node-taints.ts';
 import { mayBeOccupied, playerStateOf } from '../pods/player-state.ts';
@@ -96,6 +97,7 @@ function planClaimForPlayers(input: OfferInput): Changes | undefined {
   const { pod, node, nowMs } = input;
   if (!needsClaimForPlayers(input) || !isActive(pod) || node === undefined || !isNodeReady(node)) return undefined;
   if (getReadinessGateState(pod) === 'closed' || inPlaceStageOf(pod, nowMs).stage === 'next') return undefined;
+  if (isDelivering(imagePatchOf(pod)?.delivery)) return undefined;
   return {
     labels: { [STATE_LABEL]: 'claimed', [CLAIM_LABEL]: PLAYERS_CLAIM },
     annotations: {

@@ -23,12 +23,30 @@ export const listConfigMapNames = (spec: PodSpec): string[] => [
   ...new Set(allReferences(fieldsOf(spec)).map(({ name }) => String(name))),
 ];
 
-/** The keys without which no pod can start. */
-export const listRequiredKeys = (spec: PodSpec, configMap: string): string[] =>
-  allReferences(fieldsOf(spec))
-    .filter(({ name, optional }) => name === configMap && optional !== true)
-    .flatMap((reference) => [reference, ...objectsOf(reference.items)].map(({ key }) => key))
-    .filter((key) => typeof key === 'string');
+/** The kubelet mounts a new directory for a missing key, and that stays in the pod even if the key returns. */
+function listSubPaths(
+  { volumes, initContainers, containers }: PodSpec,
+  isWanted: (reference: Fields) => boolean,
+): unknown[] {
+  const whole = objectsOf(volumes).filter(
+    (volume) =>
+      itemsOf(fieldsOf(volume.projected).sources).length <= 1 &&
+      volumeReferences(volume).some((reference) => isWanted(reference) && itemsOf(reference.items).length === 0),
+  );
+  const mounts = [initContainers, containers].flatMap(objectsOf).flatMap(({ volumeMounts }) => objectsOf(volumeMounts));
+  return mounts.filter((mount) => whole.some(({ name }) => name === mount.name)).map(({ subPath }) => subPath);
+}
+
+/** The keys without which a pod does not start as its template says. */
+export function listRequiredKeys(spec: PodSpec, configMap: string): string[] {
+  const isWanted = ({ name, optional }: Fields): boolean => name === configMap && optional !== true;
+  const named = allReferences(spec)
+    .filter(isWanted)
+    .flatMap((reference) => [reference, ...objectsOf(reference.items)].map(({ key }) => key));
+  return [...named, ...listSubPaths(spec, isWanted)].filter(
+    (key): key is string => typeof key === 'string' && /^\.?[-\w][-.\w]*$/.test(key),
+  );
+}
 
 /** A name for which `rename` returns undefined stays. */
 export function renameConfigMaps(spec: PodSpec, rename: (name: string) => string | undefined): PodSpec {

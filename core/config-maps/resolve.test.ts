@@ -69,3 +69,9 @@ it('needs no new reading for a change of replicas', () => {
 it('records the very template of a workload without the field', () => {
   expect(revisionTemplateOf(aWorkload({ template, config: [] }))).toBe(template);
 });
+
+it('requires the key that a subPath mounts', () => {
+  const containers = [{ name: 'game', volumeMounts: [{ name: 'rules', subPath: 'server.cfg' }] }];
+  const spec = { containers, volumes: [{ name: 'rules', configMap: { name: 'rules' } }] };
+  expect(resolve({ template: { spec } }, content('new')).problem).toContain('lacks the key "server.cfg"');
+});

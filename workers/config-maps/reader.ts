@@ -28,9 +28,9 @@ const MAX_WAIT_MS = 60_000;
 const PROBLEM_RETRY_MS = 30_000;
 const RESYNC_MS = 5_000;
 
-interface Memory {
+interface ReadState {
   /** What the caches showed before the last read. */
-  signature?: string;
+  fingerprint?: string;
   /** The last result, before any snapshot was refused. */
   result?: string;
   wait?: { sinceMs: number; untilMs: number };
@@ -43,7 +43,7 @@ const keyOf = ({ kind, metadata: { namespace = '', name } }: GameWorkload): Work
 class ConfigReader {
   readonly watches: NamespaceWatches;
   readonly #ports: ConfigPorts;
-  readonly #memory = new Map<string | undefined, Memory>();
+  readonly #states = new Map<string | undefined, ReadState>();
 
   constructor(ports: ConfigPorts) {
     this.#ports = ports;
@@ -54,33 +54,35 @@ class ConfigReader {
   listDue(): WorkloadKey[] {
     const all = listCachedWorkloads(this.#ports.stores).filter(isConfigured);
     const uids = new Set(all.map(({ metadata }) => metadata.uid));
-    for (const uid of this.#memory.keys()) if (!uids.has(uid)) this.#memory.delete(uid);
+    for (const uid of this.#states.keys()) if (!uids.has(uid)) this.#states.delete(uid);
     this.watches.keepOnly(new Set(all.map(({ metadata }) => metadata.namespace)));
     return all.filter((workload) => this.isDue(workload) || isConfigChanging(workload)).map(keyOf);
   }
 
   isDue(workload: GameWorkload): boolean {
-    return isConfigured(workload) && this.#memory.get(workload.metadata.uid)?.signature !== this.#sign(workload);
+    return (
+      isConfigured(workload) && this.#states.get(workload.metadata.uid)?.fingerprint !== this.#fingerprint(workload)
+    );
   }
 
   async sync(key: WorkloadKey, signal: AbortSignal): Promise<Requeue> {
     const workload = await readWorkload(this.#ports, key);
     if (workload === undefined || !isConfigured(workload) || signal.aborted) return undefined;
-    const memory = this.#memory.get(workload.metadata.uid) ?? {};
-    this.#memory.set(workload.metadata.uid, memory);
-    memory.signature = this.#sign(workload);
+    const state = this.#states.get(workload.metadata.uid) ?? {};
+    this.#states.set(workload.metadata.uid, state);
+    state.fingerprint = this.#fingerprint(workload);
     const read = await readConfig(this.#ports, workload, signal);
     const stored = workload.status?.config;
-    const afterMs = this.#findWaitMs(workload, memory, read.config);
+    const afterMs = this.#findWaitMs(workload, state, read.config);
     const next = afterMs > 0 ? { specHash: '', contents: [], ...stored, isChanging: true } : await read.store();
     if (canonicalJson(next) !== canonicalJson(stored ?? {}))
       await writeConfigStatus(this.#ports, workload, next, signal);
     if (afterMs > 0) return { afterMs };
-    delete memory.wait;
+    delete state.wait;
     return next.problem === undefined ? undefined : { afterMs: PROBLEM_RETRY_MS };
   }
 
-  #sign(workload: GameWorkload): string {
+  #fingerprint(workload: GameWorkload): string {
     const { metadata, spec, status } = workload;
     const versions = spec.config?.map(({ configMap }) => this.watches.versionOf(metadata.namespace ?? '', configMap));
     // The size limit depends on the replicas and the update type.
@@ -88,16 +90,16 @@ class ConfigReader {
   }
 
   /** Each new result starts the wait again. A new workload whose ConfigMaps exist has no earlier revision to wait with. */
-  #findWaitMs({ status }: GameWorkload, memory: Memory, config: ConfigStatus): number {
+  #findWaitMs({ status }: GameWorkload, state: ReadState, config: ConfigStatus): number {
     const nowMs = this.#ports.monotonicMs();
     const result = canonicalJson(config);
-    if (result !== (memory.result ?? canonicalJson(status?.config ?? {}))) {
-      const { sinceMs = nowMs } = memory.wait ?? {};
-      memory.wait = { sinceMs, untilMs: Math.min(nowMs + QUIET_MS, sinceMs + MAX_WAIT_MS) };
+    if (result !== (state.result ?? canonicalJson(status?.config ?? {}))) {
+      const { sinceMs = nowMs } = state.wait ?? {};
+      state.wait = { sinceMs, untilMs: Math.min(nowMs + QUIET_MS, sinceMs + MAX_WAIT_MS) };
     }
-    memory.result = result;
+    state.result = result;
     const isFirst = !status?.config?.specHash && status?.updateRevision === undefined && config.problem === undefined;
-    return isFirst ? 0 : (memory.wait?.untilMs ?? 0) - nowMs;
+    return isFirst ? 0 : (state.wait?.untilMs ?? 0) - nowMs;
   }
 }
 

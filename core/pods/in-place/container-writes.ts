@@ -1,9 +1,9 @@
 /** Decides which image reference each container gets in an update: a new image, or a pin that only restarts it. */
-import type { Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import type { ContainerStatus, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { IN_PLACE_GRACE_ANNOTATION } from '../../well-known-keys.ts';
 import { containerStatusOf, findContainer, runningContainers } from '../containers.ts';
 import { withLoadedImage } from '../hot-patch/loader-status.ts';
-import { digestOf, sameImage } from '../images.ts';
+import { digestOf, IMAGE_FAILURE_REASONS, sameImage } from '../images.ts';
 import { nextPin, splitImage, withoutPins } from '../pinned-images.ts';
 import { appliedAtMs, type RecordedContainer } from './completion.ts';
 import { diffRevisions } from './diff.ts';
@@ -17,8 +17,8 @@ export interface ContainerWrite {
   mustRestart: boolean;
   /** Restarts the container if `image` does not. */
   pin?: string;
-  /** Why the container needs a pin and has none: an earlier image patch is under way, or the digest is unknown. */
-  obstacle?: 'busy' | 'noDigest';
+  /** Why the container needs a pin and has none: an earlier image patch is under way, or the digest is unknown or unusable. */
+  obstacle?: 'patchPending' | 'noDigest';
 }
 
 /** During a grace period started by a BCS operator, the pod has the new revision label but still the old images. */
@@ -53,9 +53,20 @@ function planRestart(pod: Pod, name: string, image: string | undefined, nowMs: n
     const mayBeMissed = unapplied?.specImage === image && unapplied.containerID === status?.containerID;
     return mayBeMissed && status?.state?.running ? pinTo(image, unapplied.imageID) : {};
   }
+  return pinRunningImage(current, status, unapplied);
+}
+
+function pinRunningImage(
+  current: string,
+  status?: ContainerStatus,
+  unapplied?: RecordedContainer,
+): Partial<ContainerWrite> {
+  // The registry may have dropped the digest, or admission has undone the last pin. Another one would fare no better.
+  const wasUndone = unapplied?.mustRestart && !unapplied.replacesPatch && unapplied.specImage === current;
+  if (wasUndone || IMAGE_FAILURE_REASONS.has(status?.state?.waiting?.reason ?? '')) return { obstacle: 'noDigest' };
   if (unapplied === undefined || digestOf(current) !== undefined) return pinTo(current, status?.imageID);
   // The status may still have the digest of the previous image.
-  return { obstacle: STARTING_REASONS.has(status?.state?.waiting?.reason) ? 'busy' : 'noDigest' };
+  return { obstacle: STARTING_REASONS.has(status?.state?.waiting?.reason) ? 'patchPending' : 'noDigest' };
 }
 
 /**
@@ -71,18 +82,19 @@ export function listContainerWrites(
   const diff = diffRevisions(from, to);
   const { images = {}, restarts = {} } = 'images' in diff ? diff : {};
   const unfinished = getPendingPatch(pod, nowMs);
-  const owed = new Map(Object.entries(unfinished?.restarts ?? {}));
+  const pendingRestarts = new Map(Object.entries(unfinished?.restarts ?? {}));
   const comparable = withLoadedImage(withoutPins(pod)).spec;
   return runningContainers(to.spec).flatMap(({ name, image: wanted }): ContainerWrite[] => {
     const current = findContainer(comparable, name);
     if (current === undefined) return [];
-    const isUnpatched = unfinished?.pending?.includes(name) && !owed.get(name);
+    const isUnpatched = unfinished?.pending?.includes(name) && !pendingRestarts.get(name);
     const mayDiffer = isInBcsGracePeriod(pod) || Object.hasOwn(images, name) || isUnpatched;
     const image = mayDiffer && current.image !== wanted ? wanted : undefined;
-    const isOwed = owed.has(name) || (image !== undefined && findUnapplied(pod, name, nowMs)?.mustRestart);
-    if (!Object.hasOwn(restarts, name) && !isOwed)
+    const hasPendingRestart =
+      pendingRestarts.has(name) || (image !== undefined && findUnapplied(pod, name, nowMs)?.mustRestart);
+    if (!Object.hasOwn(restarts, name) && !hasPendingRestart)
       return image === undefined ? [] : [{ name, image, mustRestart: false }];
-    const pin = image === undefined ? owed.get(name) : undefined;
+    const pin = image === undefined ? pendingRestarts.get(name) : undefined;
     return [{ name, image, mustRestart: true, ...(pin ? { pin } : planRestart(pod, name, image, nowMs)) }];
   });
 }

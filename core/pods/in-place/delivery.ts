@@ -11,9 +11,9 @@ export interface Delivery {
   /**
    * - `write`: the copies must be written. The patch that ends this step makes the kubelet read them.
    * - `deliver`: a container that restarted now could still find the old files.
-   * - `confirm`: the kubelet may have had the pod's change before the copy's, so another patch has made it read again.
+   * - `resync`: the kubelet may have had the pod's change before the copy's, so another patch has made it read again.
    */
-  step: 'write' | 'deliver' | 'confirm';
+  step: 'write' | 'deliver' | 'resync';
   slots: number[];
   /** When the step's wait ends, in epoch milliseconds. */
   untilMs: number;
@@ -23,14 +23,14 @@ export interface Delivery {
 
 export function parseDelivery(value: unknown): Delivery | undefined {
   const { step, slots, untilMs, staysInService } = fieldsOf(value);
-  if (step !== 'write' && step !== 'deliver' && step !== 'confirm') return undefined;
+  if (step !== 'write' && step !== 'deliver' && step !== 'resync') return undefined;
   const numbers = itemsOf(slots).filter((slot) => typeof slot === 'number');
   return { step, slots: numbers, untilMs: Number(untilMs) || 0, ...(staysInService === true && { staysInService }) };
 }
 
 /** Whether no container may be patched yet. */
 export const isDelivering = (delivery: Delivery | undefined): delivery is Delivery & { step: 'write' | 'deliver' } =>
-  delivery !== undefined && delivery.step !== 'confirm';
+  delivery !== undefined && delivery.step !== 'resync';
 
 /** Takes over the slots of an unfinished delivery, whose write may be missing or still on its way. */
 export function startDelivery(
@@ -51,5 +51,5 @@ export function advanceDelivery(
 ): Delivery | undefined {
   const untilMs = nowMs + DELIVERY_MS;
   if (delivery?.step === 'write') return { ...delivery, step: 'deliver', untilMs };
-  return delivery?.step === 'deliver' && hasReloads ? { ...delivery, step: 'confirm', untilMs } : undefined;
+  return delivery?.step === 'deliver' && hasReloads ? { ...delivery, step: 'resync', untilMs } : undefined;
 }

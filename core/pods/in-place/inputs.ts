@@ -40,9 +40,11 @@ export function diffInputs(from: PodTemplateSpec, to: PodTemplateSpec, request?:
   const running = runningContainers(to.spec);
   const useOf = (container: Container, { configMap }: Content) => findConfigUse(to.spec, container, configMap);
   const usedBy = (container: Container): Content[] => changed.filter((content) => useOf(container, content));
+  // Otherwise an abort would only reload what its rollout has restarted for.
+  const mayReload = (content: Content) => content.reload && before[after.indexOf(content)]?.reload;
   const findCause = (container: Container): string | undefined => {
     const atStart = usedBy(container).find(
-      (content) => !(content.reload && useOf(container, content) === 'files' && running.includes(container)),
+      (content) => !(mayReload(content) && useOf(container, content) === 'files' && running.includes(container)),
     );
     return atStart ? `ConfigMap ${atStart.configMap}` : findChangedVariable(from, to, container);
   };

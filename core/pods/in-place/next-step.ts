@@ -38,14 +38,14 @@ interface Step {
 }
 
 /** What all patches of one update have in common, as of this one. */
-type Course = Pick<InPlaceState, 'operation' | 'delivery' | 'reloads' | 'mustBeEmpty'> & { policy?: InPlacePolicy };
+type Progress = Pick<InPlaceState, 'operation' | 'delivery' | 'reloads' | 'mustBeEmpty'> & { policy?: InPlacePolicy };
 
-function startCourse(change: ImageChange, unfinished: ImagePatch | undefined): Course {
+function startProgress(change: ImageChange, unfinished: ImagePatch | undefined): Progress {
   const { from, to, isHot = false, policy, mustBeEmpty } = change;
   const diff = diffRevisions(from, to.template);
   const { slots = [], reloads = [] } = 'images' in diff ? diff : {};
-  const owesRestart = unfinished?.pending !== undefined && !unfinished.delivery?.staysInService;
-  const delivery = startDelivery(slots, unfinished?.delivery, isHot && !owesRestart);
+  const hasPendingRestart = unfinished?.pending !== undefined && !unfinished.delivery?.staysInService;
+  const delivery = startDelivery(slots, unfinished?.delivery, isHot && !hasPendingRestart);
   const all = [...new Set([...reloads, ...(unfinished?.reloads ?? [])])];
   return {
     delivery,
@@ -56,9 +56,9 @@ function startCourse(change: ImageChange, unfinished: ImagePatch | undefined): C
 }
 
 /** An update in progress keeps its policy. */
-function findCourse(change: ImageChange, unfinished: ImagePatch | undefined, nowMs: number): Course {
+function findProgress(change: ImageChange, unfinished: ImagePatch | undefined, nowMs: number): Progress {
   if (unfinished?.revision !== change.to.name || !(unfinished.pending ?? unfinished.delivery))
-    return startCourse(change, unfinished);
+    return startProgress(change, unfinished);
   return { ...unfinished, delivery: advanceDelivery(unfinished.delivery, unfinished.reloads !== undefined, nowMs) };
 }
 
@@ -106,7 +106,7 @@ function buildImages(pod: Pod, now: ContainerWrite[], isLoadOnly: boolean): Pick
   };
 }
 
-function describeRest(later: ContainerWrite[], { policy, mustBeEmpty }: Course): Partial<InPlaceState> {
+function describeRest(later: ContainerWrite[], { policy, mustBeEmpty }: Progress): Partial<InPlaceState> {
   if (later.length === 0) return {};
   const restarts = later
     .filter(({ mustRestart }) => mustRestart)
@@ -123,8 +123,8 @@ function describeRest(later: ContainerWrite[], { policy, mustBeEmpty }: Course):
 export function planNextStep(pod: Pod, change: ImageChange, nowMs: number): Step {
   const { from, to, isHot = false, isLoadOnly = false } = change;
   const unfinished = getPendingPatch(pod, nowMs);
-  const course = findCourse(change, unfinished, nowMs);
-  const { delivery, reloads, policy = 'DisOrdered' } = course;
+  const progress = findProgress(change, unfinished, nowMs);
+  const { delivery, reloads, policy = 'DisOrdered' } = progress;
   const writes = listContainerWrites(pod, from, to.template, nowMs);
   const now = isDelivering(delivery) ? [] : writes.slice(0, policy === 'DisOrdered' ? undefined : 1);
   const { images, annotations } = buildImages(pod, now, isLoadOnly);
@@ -132,10 +132,10 @@ export function planNextStep(pod: Pod, change: ImageChange, nowMs: number): Step
   const state: InPlaceState = {
     revision: to.name,
     updateTimestamp: formatRfc3339(nowMs),
-    operation: course.operation ?? `${to.name}/${podGeneration}`,
+    operation: progress.operation ?? `${to.name}/${podGeneration}`,
     lastContainerStatuses: { ...carryOverRecords(unfinished), ...recordContainers(pod, images, now, nowMs) },
     podGeneration,
-    ...describeRest(writes.slice(now.length), course),
+    ...describeRest(writes.slice(now.length), progress),
     reloads,
     delivery,
   };

@@ -3,6 +3,7 @@
  * a controller crash at any point.
  */
 import type { Condition, Pod } from '../../../crds/kubernetes.ts';
+import { CONFIG_ANNOTATION } from '../../config-maps/template.ts';
 import { fieldsOf, isFields, parseObject } from '../../util/plain-json.ts';
 import {
   GATE_CLOSED_REASON,
@@ -167,6 +168,10 @@ const stageOfDelivery = (revision: string, delivery: Delivery, nowMs: number): S
   delivery.untilMs > nowMs
     ? { stage: 'restarting', revision, untilMs: delivery.untilMs }
     : { stage: 'next', revision, delivery };
+
+/** A reload leaves the pod Ready, so `minReadySeconds` counts from this time too. 0 if the last update was none. */
+export const reloadedAtMs = (pod: Pod): number =>
+  pod.metadata.annotations?.[CONFIG_ANNOTATION] === undefined ? 0 : (imagePatchOf(pod)?.delivery?.untilMs ?? 0);
 
 /** The slots of the copies that must be written before the pod's next patch for `revision`. */
 export function listSlotsToWrite(pod: Pod, revision: string): number[] {

@@ -43,6 +43,7 @@ function describeUnavailability(view: PodView): string {
   if (error !== undefined) return `container ${error}`;
   if (!view.isNodeReady) return `its node ${pod.spec.nodeName} is not Ready`;
   if (view.stage.stage === 'grace') return 'it is in its grace period';
+  if (view.stage.stage === 'next' && view.stage.delivery) return 'it is getting its new configuration';
   if (view.stage.stage === 'restarting' || view.stage.stage === 'next')
     return describeCompletionWait(view) ?? 'its containers are restarting';
   if (view.isReady) return 'it is ready, but not yet for minReadySeconds';

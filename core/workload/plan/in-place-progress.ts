@@ -72,12 +72,15 @@ export const getAbandonedUpdateBlockers = (
       };
     });
 
-const isHeldByLatePlayer = ({ pod }: PodView): boolean =>
-  playerStateOf(pod) === 'occupied' && imagePatchOf(pod)?.mustBeEmpty === true;
+/** Once one of its containers has restarted, a game may be silent until all of them have. */
+function isHeldByLatePlayer({ pod, mayBeOccupied }: PodView): boolean {
+  const { mustBeEmpty = false, delivery } = imagePatchOf(pod) ?? {};
+  return mustBeEmpty && (isDelivering(delivery) ? mayBeOccupied : playerStateOf(pod) === 'occupied');
+}
 
 const describeLatePlayer = ({ name }: PodView): Blocker => ({
   reason: 'GateWaiting',
-  message: `Pod ${name} waits for a player who joined during its update; delete the pod to go on regardless.`,
+  message: `The update of pod ${name} waits, because a player may have joined since it began; delete the pod to go on regardless.`,
   pod: name,
 });
 

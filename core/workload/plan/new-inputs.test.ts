@@ -69,6 +69,10 @@ describe('what reaches a container', () => {
     expect(diffRevisions(configured('a', options), configured('b', options))).toEqual(expected);
   });
 
+  it('a return to a revision with reload restarts what its rollout has restarted', () => {
+    expect(diffRevisions(configured('b'), configured('a', { reload: true }))).toEqual(restart);
+  });
+
   it('a new name counts only with new content', () => {
     const before = configured('a', { name: 'rules-1' });
     expect(diffRevisions(before, configured('a'))).toEqual({ kind: 'metadata' });
@@ -111,14 +115,45 @@ describe('the plan', () => {
     expect(update(podOf(reloaded[0]!), reloaded, spec).moves).toMatchObject([{ act: 'patch-images', isReload: true }]);
   });
 
-  it('asks for players before each later patch, and waits for one who has joined', () => {
-    const pod = podOf(templates[0]);
-    const change = { from: templates[0], to: { name: 'r2', template: templates[1] }, mustBeEmpty: true } as const;
-    const begun = merge(pod, buildImagePatch(pod, change, NOW)) as Pod;
-    expect(update(begun, templates).moves).toMatchObject([{ isFollowUp: true, mustBeEmpty: true }]);
-    const occupied = merge(begun, { metadata: { labels: { 'holdfast.dev/players': 'occupied' } } }) as Pod;
-    expect(update(occupied, templates)).toMatchObject({ moves: [], blockers: [{ reason: 'GateWaiting' }] });
+  it('counts minReadySeconds from the end of a reload', () => {
+    const [from, template] = ['a', 'b'].map((hash) => configured(hash, { reload: true })) as typeof templates;
+    const change = { from, to: { name: 'r2', template }, isHot: true };
+    const pod = [-10_000, -10_000, -8_000].reduce(
+      (each, ms) => merge(each, buildImagePatch(each, change, NOW + ms)) as Pod,
+      podOf(from),
+    );
+    expect(update(pod, [from, template]).reached).toBe(true);
+    expect(update(pod, [from, template], { minReadySeconds: 30 })).toMatchObject({
+      reached: false,
+      lookAgainAtMs: NOW + 24_000,
+    });
   });
+
+  it('recreates a pod whose pin cannot be pulled', () => {
+    const pod = podOf(templates[0]);
+    pod.spec.containers[0]!.image = 'game:1-restart-1@sha256:1';
+    pod.status!.containerStatuses![0]!.state = { waiting: { reason: 'ImagePullBackOff' } };
+    expect(update(pod, templates).moves).toMatchObject([{ act: 'delete' }]);
+  });
+
+  it('takes a rollout no further while the next revision is unknown', () => {
+    const spec = { config: [{ configMap: 'rules' }], updateStrategy: { maxSurge: 1 } };
+    expect(update(podOf(templates[0]), templates, spec).moves).toEqual([]);
+    expect(update(aPod('r2').build(), templates, spec).reached).toBe(false);
+  });
+
+  it.each(['occupied', 'silent'])(
+    'asks for players before each later patch, and waits for a server that is %s',
+    (state) => {
+      const pod = podOf(templates[0]);
+      const change = { from: templates[0], to: { name: 'r2', template: templates[1] }, mustBeEmpty: true } as const;
+      const begun = merge(pod, buildImagePatch(pod, change, NOW)) as Pod;
+      expect(update(begun, templates).moves).toMatchObject([{ isFollowUp: true, mustBeEmpty: true }]);
+      const occupied = merge(begun, { metadata: { labels: { 'holdfast.dev/players': state } } }) as Pod;
+      const { moves, blockers } = update(occupied, templates);
+      expect([moves, blockers[0]?.reason]).toEqual([[], 'GateWaiting']);
+    },
+  );
 });
 
 describe('a restart', () => {

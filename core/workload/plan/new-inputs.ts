@@ -19,10 +19,10 @@ export function withInputRequirements(snapshot: PlanSnapshot, view: PodView, dif
   }
   const name = listWrites(snapshot, view, diff).find(({ obstacle }) => obstacle === 'noDigest')?.name;
   if (name === undefined) return diff;
-  const cause = `container ${name} reports no digest of its image, so a restart could start another one`;
+  const cause = `container ${name} reports no usable digest of its image, so a restart could start another one`;
   return { kind: 'other', where: diff.restarts?.[name] ?? 'its configuration', cause };
 }
 
 /** Which image a restart must keep is known only once the kubelet has applied the last patch. */
 export const isWaitingForDigest = (snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): boolean =>
-  listWrites(snapshot, view, diff).some(({ obstacle }) => obstacle === 'busy');
+  listWrites(snapshot, view, diff).some(({ obstacle }) => obstacle === 'patchPending');

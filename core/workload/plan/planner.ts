@@ -7,8 +7,9 @@
 
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
+import { isConfigChanging } from '../../config-maps/template.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
-import { completionDeadlineMs, patchStageOf } from '../../pods/in-place/state.ts';
+import { completionDeadlineMs, patchStageOf, reloadedAtMs } from '../../pods/in-place/state.ts';
 import { availableAtMs, BROKEN_AFTER_MS, readyConditionOf } from '../../pods/predicates.ts';
 import { hasOutageCondition } from '../outage/status.ts';
 import {
@@ -42,7 +43,7 @@ import type { PodView } from './pod-view.ts';
 import { getResizeDeadlinesMs } from './resize.ts';
 import { isRoutine, omitPodsAtRest } from './sample.ts';
 import { planScaleIn } from './scale-in.ts';
-import type { PlanSnapshot } from './snapshot.ts';
+import { mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
 import { findTrouble } from './trouble.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from './unresolved-writes.ts';
@@ -99,6 +100,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
   const hasPendingHooks = snapshot.marked.length > 0 || snapshot.awaitingPostUpdateHook.length > 0;
   const reached =
     !snapshot.prewarm.isHolding &&
+    !mayBeSuperseded(input, snapshot.target) &&
     !decision.moves.some(isAdoption) &&
     kind.isAllowanceReached(snapshot, decision.moves);
   const { trouble, recheckAtMs = 0 } = findTrouble(snapshot, decision.blockers, reached);
@@ -212,6 +214,13 @@ function decideFrozen(snapshot: PlanSnapshot): Decision {
 }
 
 /**
+ * Until the leader removes the outage condition, it may be creating the same pods. An apply that scales up from zero
+ * must start its own revision, and not the one before.
+ */
+const mustCreatesWait = ({ input: { workload }, active }: PlanSnapshot): boolean =>
+  hasOutageCondition(workload) || (active.length === 0 && isConfigChanging(workload));
+
+/**
  * Runs the planning stages. They draw on the same mutable `snapshot.budget`, so their order is their priority:
  * scale-in first, then partly updated pods, then new updates.
  */
@@ -222,10 +231,7 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   // budget that the earlier deletes need.
   const nextContainers = planNextContainers(snapshot, toDelete.now);
   const update = planUpdates(snapshot, (diffOf) => kind.choosePodsToUpdate(snapshot, toDelete.chosen, diffOf));
-  // Until the leader removes this condition, it may be creating the same pods.
-  const creates = hasOutageCondition(snapshot.input.workload)
-    ? EMPTY_DECISION
-    : kind.planCreates(snapshot, scaleIn.moves);
+  const creates = mustCreatesWait(snapshot) ? EMPTY_DECISION : kind.planCreates(snapshot, scaleIn.moves);
   const extras = kind.planExtras(snapshot);
   const replacements = planFailedPods(kind, snapshot, kind.chooseTerminalPods(snapshot));
 
@@ -268,7 +274,8 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
 function getPodDeadlinesMs(snapshot: PlanSnapshot, view: PodView): number[] {
   const { minReadySeconds } = snapshot.limits;
   if (view.stage.stage === 'grace') return [getGracePeriodEndMs(snapshot, view)];
-  if (view.isReady && !view.isAvailable) return [availableAtMs(view.pod, minReadySeconds) ?? 0];
+  if (view.isReady && !view.isAvailable)
+    return [availableAtMs(view.pod, minReadySeconds) ?? 0, reloadedAtMs(view.pod) + minReadySeconds * 1000];
   if (view.isReady || view.isBroken || view.revision === snapshot.target) return [];
   const unreadySinceMs = Date.parse(readyConditionOf(view.pod)?.lastTransitionTime ?? '');
   return Number.isNaN(unreadySinceMs) ? [] : [unreadySinceMs + BROKEN_AFTER_MS];

@@ -4,7 +4,7 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import { isClaimed, isClaimedForPlayers } from '../../claims/claim.ts';
 import { type ResizeRecord, resizeRecordOf } from '../../pods/in-place/resize.ts';
-import { type InPlaceStage, inPlaceStageOf } from '../../pods/in-place/state.ts';
+import { type InPlaceStage, inPlaceStageOf, reloadedAtMs } from '../../pods/in-place/state.ts';
 import { getMoveMark, getPostUpdateMark, type Mark } from '../../pods/marks.ts';
 import { mayBeOccupied, playerStateOf } from '../../pods/player-state.ts';
 import {
@@ -114,7 +114,9 @@ function buildPodView(
     isScheduled: isScheduled(pod),
     isPending: (pod.status?.phase ?? 'Pending') === 'Pending',
     isReady: readySince !== undefined,
-    isAvailable: meetsMinReadySeconds(servingSince, minReadySeconds, input.nowMs),
+    isAvailable:
+      meetsMinReadySeconds(servingSince, minReadySeconds, input.nowMs) &&
+      (minReadySeconds === 0 || meetsMinReadySeconds(reloadedAtMs(pod), minReadySeconds, input.nowMs)),
     isServing: servingSince !== undefined,
     isBroken: isBroken(pod, isNodeReady, input.nowMs, ready),
     isNodeReady,

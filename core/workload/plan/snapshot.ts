@@ -3,6 +3,7 @@
 import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { HookRun } from '../../../crds/hook-run.ts';
 import type { IntOrString, Pod } from '../../../crds/kubernetes.ts';
+import { isConfigChanging } from '../../config-maps/template.ts';
 import type { Revision } from '../../pods/new-pod.ts';
 import { isSuspended } from '../../suspension.ts';
 import { isPercent } from '../../util/int-or-percent.ts';
@@ -57,6 +58,10 @@ interface KindSettings {
   isSetAside?: (pod: Pod) => boolean;
 }
 
+/** An edit whose revision is not known yet may be the fix or the revert of the one that is rolling out. */
+export const mayBeSuperseded = ({ workload, stableRevision }: PlanInput<GameWorkload>, target: string): boolean =>
+  target !== stableRevision && isConfigChanging(workload);
+
 /** Returns the allowance's revision and whether updates to it are paused. */
 function resolveTarget(input: PlanInput<GameWorkload>): { target: string; isPaused: boolean } {
   const { allowance, stableRevision, updateRevision, workload } = input;
@@ -64,7 +69,7 @@ function resolveTarget(input: PlanInput<GameWorkload>): { target: string; isPaus
   // Without an allowance nothing is updated or rolled back, because existing canary pods may still be wanted.
   const isCurrent = allowance !== null && (target === stableRevision || target === updateRevision);
   const pausedByUser = workload.spec.updateStrategy?.paused === true;
-  const isBlocked = target === input.invalidRevision;
+  const isBlocked = target === input.invalidRevision || mayBeSuperseded(input, target);
   return { target, isPaused: pausedByUser || allowance?.paused === true || !isCurrent || isBlocked };
 }
 

@@ -1,7 +1,6 @@
 /** Plans how each old pod reaches the target revision: in place, by recreation or by a metadata patch. */
 
 import { fleetOf } from '../../claims/claim.ts';
-import { isConfigChanging } from '../../config-maps/template.ts';
 import { isHotPatchMisplaced } from '../../pods/hot-patch/config.ts';
 import { diffRevisions, type RevisionDiff, resizeOf, withoutRestart } from '../../pods/in-place/diff.ts';
 import { isPatchPending } from '../../pods/in-place/state.ts';
@@ -217,8 +216,6 @@ const NO_UPDATES: UpdatePlan = { moves: [], blockers: [], chosen: new Set(), idl
 /** Whether no update may start until the user intervenes or a failed post-update hook succeeds. */
 export const areUpdatesHalted = (snapshot: PlanSnapshot): boolean =>
   snapshot.isPaused ||
-  // The edit may be the revert of the revision that is rolling out.
-  (snapshot.target !== snapshot.stable && isConfigChanging(snapshot.input.workload)) ||
   isBlockedByPostUpdateHook(snapshot) ||
   getIgnoredPatchBlockers(snapshot).length > 0 ||
   // Ignoring the annotation would restart the containers that the user meant to keep running.

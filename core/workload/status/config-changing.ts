@@ -9,7 +9,7 @@ import { toCondition } from './conditions.ts';
 const CHANGING = {
   status: 'False',
   reason: 'ConfigChanging',
-  message: 'The workload or one of its ConfigMaps has changed, and Holdfast waits for the rest of the apply',
+  message: 'The workload or one of its ConfigMaps has changed, and the new revision is not recorded yet',
 } as const;
 
 export const withConfigChanging = (

@@ -113,10 +113,19 @@ test.concurrent('a full quota is reported, and harms no pod', async ({ expect })
     '--patch={"status":{"hard":{"configmaps":1},"used":{"configmaps":4}}}',
   );
   await world.kubectl('scale', world.target, '--replicas=3');
-  expect((await world.until('PodCreateFailed')).message).toContain('The copy of ConfigMap quota cannot be written');
+  await expect.poll(world.rules).toEqual(['old', 'old', 'old']);
   await world.setRules('new');
   expect((await world.until('InvalidTemplate')).message).toContain('exceeded quota');
-  expect(await world.rules()).toEqual(['old', 'old']);
+  expect(await world.rules()).toEqual(['old', 'old', 'old']);
   await world.kubectl('delete', 'quota/full');
   await expect.poll(world.rules).toEqual(['new', 'new', 'new']);
+});
+
+test.concurrent('a scale-up from zero starts the revision of its own apply', async ({ expect }) => {
+  const world = aWorld(cluster, 'zero', { replicas: 0, updateStrategy: { ...IN_PLACE, ...CANARY } });
+  await world.create();
+  await world.apply('game:2', { replicas: 2 });
+  await world.setRules('new');
+  await expect.poll(world.rules).toEqual(['new', 'new']);
+  expect(await world.restarts()).toEqual(['0,0', '0,0']);
 });

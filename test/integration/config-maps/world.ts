@@ -4,7 +4,7 @@ import { listConfigMapNames } from '../../../core/config-maps/references.ts';
 import { isActive, isReady } from '../../../core/pods/predicates.ts';
 import { findCondition } from '../../../core/util/conditions.ts';
 import { API_VERSION } from '../../../crds/api.ts';
-import type { ConfigMap, Pod } from '../../../crds/kubernetes.ts';
+import type { Condition, ConfigMap, Pod } from '../../../crds/kubernetes.ts';
 import type { Commands } from '../../support/commands.ts';
 import { eventually } from '../../support/eventually.ts';
 
@@ -32,7 +32,7 @@ export function aWorld(
     });
   const until = (reason: string) =>
     eventually(`${target} has the reason ${reason}`, async () => {
-      const ready = findCondition((await get(target)).status?.conditions, 'Ready');
+      const ready = findCondition<Condition>((await get(target)).status?.conditions, 'Ready');
       return ready?.reason === reason ? ready : undefined;
     });
   const apply = (image = 'game:1', changes = {}) => {
