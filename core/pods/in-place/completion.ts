@@ -208,6 +208,8 @@ function wasStartedFromSpec(evidence: Evidence): boolean {
   if (replacesPatch) return hasSpecContent(evidence);
   const exit = status.lastState?.terminated;
   if (recorded.mustRestart === 'down') return startedAtMs >= patchedAtMs;
+  // The kubelet may remove the old container before it has reported its end.
+  if (recorded.mustRestart && exit === undefined) return startedAtMs >= patchedAtMs && hasSpecContent(evidence);
   // A restart that keeps the image has no better evidence, and many games end with another code.
   const wasStopped = recorded.mustRestart !== undefined || GRACEFUL_EXIT_CODES.has(exit?.exitCode);
   return wasStopped && parseTimestampMs(exit?.finishedAt) >= patchedAtMs;

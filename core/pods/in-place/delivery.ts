@@ -34,12 +34,12 @@ export const isDelivering = (delivery: Delivery | undefined): delivery is Delive
 
 /** Takes over the slots of an unfinished delivery, whose write may be missing or still on its way. */
 export function startDelivery(
-  slots: number[],
+  slots: number[] | undefined,
   unfinished: Delivery | undefined,
   staysInService: boolean,
 ): Delivery | undefined {
-  const all = [...new Set([...slots, ...(unfinished?.slots ?? [])])];
-  return all.length === 0
+  const all = [...new Set([...(slots ?? []), ...(unfinished?.slots ?? [])])];
+  return slots === undefined && unfinished === undefined
     ? undefined
     : { step: 'write', slots: all, untilMs: 0, ...(staysInService && { staysInService }) };
 }

@@ -43,9 +43,11 @@ type Progress = Pick<InPlaceState, 'operation' | 'delivery' | 'reloads' | 'mustB
 function startProgress(change: ImageChange, unfinished: ImagePatch | undefined): Progress {
   const { from, to, isHot = false, policy, mustBeEmpty } = change;
   const diff = diffRevisions(from, to.template);
-  const { slots = [], reloads = [] } = 'images' in diff ? diff : {};
+  const { slots, restarts, reloads = [] } = 'images' in diff ? diff : {};
   const hasPendingRestart = unfinished?.pending !== undefined && !unfinished.delivery?.staysInService;
-  const delivery = startDelivery(slots, unfinished?.delivery, isHot && !hasPendingRestart);
+  // With no copy to write, a restart still waits for the kubelet to update the files of a rotated Secret.
+  const needsFiles = restarts !== undefined && to.template.spec.volumes !== undefined;
+  const delivery = startDelivery(slots ?? (needsFiles ? [] : undefined), unfinished?.delivery, isHot && !hasPendingRestart);
   const all = [...new Set([...reloads, ...(unfinished?.reloads ?? [])])];
   return {
     delivery,

@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest';
 import type { GameDeploymentSpec } from '../../../crds/game-deployment.ts';
 import type { Container, Pod, PodTemplateSpec } from '../../../crds/kubernetes.ts';
 import { plan } from '../../../test/support/fixtures/plans.ts';
-import { aPod, aWorkload, NOW } from '../../../test/support/fixtures/pods.ts';
+import { aPod, aWorkload, iso, NOW } from '../../../test/support/fixtures/pods.ts';
 import { merge } from '../../../test/support/strategic-merge.ts';
 import { withContents } from '../../config-maps/template.ts';
 import { diffRevisions, RESTARTED_IN_PLACE_AT } from '../../pods/in-place/diff.ts';
 import { buildImagePatch } from '../../pods/in-place/patches.ts';
-import { inPlaceStageOf } from '../../pods/in-place/state.ts';
+import { inPlaceStageOf, isPatchPending } from '../../pods/in-place/state.ts';
 import { newPod } from '../../pods/new-pod.ts';
 import { nextPin } from '../../pods/pinned-images.ts';
 
@@ -162,6 +162,28 @@ describe('a restart', () => {
     ['registry:5000/game@sha256:1', 'registry:5000/game:latest-restart-1@sha256:1'],
     ['game:7-restart-9@sha256:1', 'game:7-restart-10@sha256:1'],
   ])('turns %s into %s', (image, pin) => expect(nextPin(image, 'sha256:1')).toBe(pin));
+
+  function requestRestart(from: PodTemplateSpec): Pod {
+    const template = { ...from, metadata: { annotations: { [RESTARTED_IN_PLACE_AT]: iso(NOW) } } };
+    const pod = podOf(from);
+    return merge(pod, buildImagePatch(pod, { from, to: { name: 'r2', template } }, NOW)) as Pod;
+  }
+
+  it('waits for the files of a Secret', () => {
+    const volumes = [{ name: 'rcon', secret: { secretName: 'rcon' } }];
+    const pod = requestRestart({ spec: { ...annotated({}).spec, volumes } });
+    expect(pod.spec.containers[0]?.image).toBe('game:1');
+    expect(inPlaceStageOf(pod, NOW)).toMatchObject({ stage: 'next', delivery: { slots: [] } });
+  });
+
+  it('is done although the kubelet reports no last state', () => {
+    const pod = requestRestart(annotated({}));
+    Object.assign(pod.status!.containerStatuses![0]!, {
+      containerID: 'new',
+      state: { running: { startedAt: iso(NOW + 1_000) } },
+    });
+    expect(isPatchPending(pod, NOW + 2_000)).toBe(false);
+  });
 
   it('never counts as done if admission has undone the pin', () => {
     const [from, template] = [annotated({}), annotated({ [RESTARTED_IN_PLACE_AT]: '2026-11-30T12:00:00Z' })];
