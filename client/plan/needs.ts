@@ -20,12 +20,10 @@ const MAX_NAMED_USERS = 3;
 /** The API server refuses a pod that lacks one of these, so the dry run of a pod has named it already. */
 const ADMISSION_KINDS = ['ServiceAccount', 'PriorityClass', 'RuntimeClass'];
 
-/** The preview checks that a ConfigMap of `spec.config` exists. After a rollback, pods do not get its keys either. */
+/** The preview checks that a ConfigMap of `spec.config` exists and has its keys. */
 function listDirectNeeds(object: KubernetesObject): Need[] {
-  const sources = itemsOf(fieldsOf(fieldsOf(object).spec).config).map(fieldsOf);
-  const isVersioned = ({ kind, name, key }: Need): boolean =>
-    kind === 'ConfigMap' && sources.some(({ configMap, rollback }) => configMap === name && (!key || rollback));
-  return listNeeds(object).filter((need) => !isVersioned(need));
+  const versioned = itemsOf(fieldsOf(fieldsOf(object).spec).config).map((source) => fieldsOf(source).configMap);
+  return listNeeds(object).filter(({ kind, name }) => kind !== 'ConfigMap' || !versioned.includes(name));
 }
 
 /** Adds what exists neither before nor after the apply to the plans of those that need it. */

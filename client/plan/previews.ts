@@ -1,4 +1,5 @@
 /** Reads what the preview of each kind needs. The objects of the input count as applied. */
+import { hasConfig } from '../../core/config-maps/template.ts';
 import { withoutHash } from '../../core/deployment/replica-sets.ts';
 import { findSettingsError } from '../../core/deployment/settings.ts';
 import { UserFacingError } from '../../core/errors.ts';
@@ -165,9 +166,13 @@ export async function findRelease(context: PreviewContext, member: KubernetesObj
   return given ?? remaining(context, await context.reader.releases(member.metadata.namespace ?? '')).find(isNamed);
 }
 
-export async function judgeMember({ reader, nowMs }: PreviewContext, edit: Edit): Promise<Member> {
+export async function judgeMember(context: PreviewContext, edit: Edit): Promise<Member> {
+  const { reader, nowMs } = context;
   const replicaSets = edit.live?.kind === 'Deployment' ? await reader.replicaSets(edit.live as Deployment) : [];
-  return judgeAppliedMember(edit as Edit<MemberObject>, replicaSets, nowMs);
+  const member = judgeAppliedMember(edit as Edit<MemberObject>, replicaSets, nowMs);
+  const game = edit as Edit<GameWorkload>;
+  const resolved = hasConfig(game.applied) ? await withResolvedConfig(context, game, []) : undefined;
+  return { ...member, contents: resolved?.status?.config?.contents };
 }
 
 /** A VM has no gate. One that is `Pending`, as during a backup, may wait afterwards. */

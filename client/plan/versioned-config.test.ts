@@ -8,7 +8,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { measureContent } from '../../kubernetes/config-maps.ts';
 import { aWorkload, NOW, templateOf } from '../../test/support/fixtures/pods.ts';
 import { type ClusterReader, FORBIDDEN } from './cluster-reader.ts';
-import { previewWorkload } from './previews.ts';
+import { judgeMember, previewWorkload } from './previews.ts';
 
 const MOUNT = { volumeMounts: [{ name: 'rules', mountPath: '/rules' }] };
 const MODE = { env: [{ name: 'MODE', valueFrom: { fieldRef: { fieldPath: "metadata.annotations['mode']" } } }] };
@@ -35,7 +35,7 @@ interface Case {
   mapPod?: (pod: Pod) => Pod;
 }
 
-function preview({ spec, edit, data, reload, isForbidden, mapPod = (pod) => pod }: Case) {
+function buildApply({ spec, edit, data, reload, isForbidden, mapPod = (pod) => pod }: Case) {
   const base = aWorkload({
     replicas: 2,
     updateStrategy: { type: 'InplaceUpdate' },
@@ -66,8 +66,10 @@ function preview({ spec, edit, data, reload, isForbidden, mapPod = (pod) => pod 
     isClientDryRun: true,
     nowMs: NOW,
   };
-  return previewWorkload(context, { live, applied: { ...live, spec: { ...live.spec, ...edit } } as GameWorkload });
+  return [context, { live, applied: { ...live, spec: { ...live.spec, ...edit } } as GameWorkload }] as const;
 }
+
+const preview = (edit: Case) => previewWorkload(...buildApply(edit));
 
 const EDITED = { data: { a: '2' } };
 const INIT = { name: 'init', image: 'init:1', ...MOUNT };
@@ -114,6 +116,11 @@ test.for<[string, Case]>([
 ])('is blocked by: %s', async ([text, edit]) => {
   const blockers = [{ message: expect.stringContaining(text) }];
   expect(await preview(edit)).toMatchObject({ blockers, totals: { restart: 0, recreate: 0 } });
+});
+
+test("a Release's forecast gets the content after the apply", async () => {
+  const { contents } = await judgeMember(...buildApply(EDITED));
+  expect(contents).toMatchObject([{ hash: measureContent({ metadata: { name: 'rules' }, ...EDITED }).hash }]);
 });
 
 test('a user who may not read ConfigMaps sees the pods, but no keys', async () => {
