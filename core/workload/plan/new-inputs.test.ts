@@ -6,10 +6,11 @@ import { aPod, aWorkload, iso, NOW } from '../../../test/support/fixtures/pods.t
 import { merge } from '../../../test/support/strategic-merge.ts';
 import { withContents } from '../../config-maps/template.ts';
 import { diffRevisions, RESTARTED_IN_PLACE_AT } from '../../pods/in-place/diff.ts';
-import { buildImagePatch } from '../../pods/in-place/patches.ts';
+import { buildImagePatch, buildReadinessGateOffPatch } from '../../pods/in-place/patches.ts';
 import { inPlaceStageOf, isPatchPending } from '../../pods/in-place/state.ts';
 import { newPod } from '../../pods/new-pod.ts';
 import { nextPin } from '../../pods/pinned-images.ts';
+import { isMoveStillValid } from './revalidate.ts';
 
 const FILES = { volumeMounts: [{ name: 'rules', mountPath: '/rules' }] };
 const IN_PLACE = { type: 'InplaceUpdate', maxUnavailable: 1, maxSurge: 0 } as const;
@@ -127,6 +128,15 @@ describe('the plan', () => {
       reached: false,
       lookAgainAtMs: NOW + 24_000,
     });
+  });
+
+  it('never retries a patch on a version whose copies it has not written', () => {
+    const pod = podOf(templates[0]);
+    const closed = merge(pod, buildReadinessGateOffPatch(pod, 'r2', NOW)) as Pod;
+    const change = { from: templates[0], to: { name: 'r2', template: templates[1] } };
+    const begun = merge(closed, buildImagePatch(closed, change, NOW)) as Pod;
+    const [move] = update(begun, templates).moves;
+    expect([closed, begun].map((each) => isMoveStillValid(each, move!, NOW))).toEqual([true, false]);
   });
 
   it('recreates a pod whose pin cannot be pulled', () => {
