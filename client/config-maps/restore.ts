@@ -15,7 +15,7 @@ export interface Restoration {
 }
 
 export const UNSETTLED =
-  'Holdfast has yet to record the last edit, and you may not get its ConfigMaps: try again in a few seconds';
+  'Holdfast has yet to record the last edit, and you lack permission to read its ConfigMaps: try again in a few seconds';
 
 /** A revision that has such a ConfigMap is invalid. */
 export const findUnusable = (template: PodTemplateSpec): string | undefined =>
