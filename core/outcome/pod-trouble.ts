@@ -74,7 +74,8 @@ export function describeFailedPods({ status = {} }: Pod): Attention<Reason> {
   const exited = status.containerStatuses?.filter(({ state }) => state?.terminated !== undefined) ?? [];
   const container = exited.find(({ state }) => state?.terminated?.exitCode !== 0) ?? exited[0];
   const exit = container && `container ${container.name} exited with code ${container.state?.terminated?.exitCode}`;
-  const ending = status.phase === 'Running' ? 'before they are ready' : `as ${status.reason ?? status.phase}`;
+  const isUnfinished = status.phase === 'Running' || status.phase === 'Pending';
+  const ending = isUnfinished ? 'before they are ready' : `as ${status.reason ?? status.phase}`;
   return toTrouble({
     reason: 'PodsFailing',
     message: withDetail(`Pods keep ending ${ending}`, status.message ?? exit),
