@@ -33,7 +33,7 @@ const NAMESPACE = `string(${VM}.metadata.namespace)`;
 const OWN_KEY = `(${NAMESPACE} + "/" + ${NAME})`;
 const OWNER = `string(${VM}.?status.?placement.?owner.orValue(${OWN_KEY}))`;
 const NAMES_CLAIMS = `${VM}.?status.?placement.?claimName.hasValue() || ${VM}.?status.?placement.?machine.?dataDisks.hasValue()`;
-/** As `isCopy`. The deletion of such a VM leaves the disk to the original. */
+/** As `pointsAtAnotherVmsDisk`. The deletion of such a VM leaves the disk to the original. */
 const IS_COPY = `${OWNER} != ${OWN_KEY} && (!(${IS_ON_CLAIM}) || ((${NAMES_CLAIMS}) && ${OWNER}.startsWith(${NAMESPACE} + "/")))`;
 const DELETES_ROOT_DISK = [
   IS_UNMARKED,

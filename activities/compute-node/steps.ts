@@ -10,7 +10,7 @@ import { keepsDisk } from '../../core/compute-node/disks/release.ts';
 import { upcomingPlacement } from '../../core/compute-node/machine-change.ts';
 import { FINALIZER } from '../../core/compute-node/names.ts';
 import { type Instance, isPlaced, type PlacedVm, type Vm } from '../../core/compute-node/observation.ts';
-import { restoreTarget, type Step } from '../../core/compute-node/steps.ts';
+import { confirmedClusterUid, type Step } from '../../core/compute-node/steps.ts';
 import { formatRfc3339 } from '../../core/util/timestamps.ts';
 import type { Restore } from '../../crds/compute/restore.ts';
 import { mergePatch } from '../../kubernetes/patches.ts';
@@ -59,7 +59,7 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
         await checkInputs(ports, vm);
         await stopErasureOfNamedDisks(ports, vm);
       }
-      await oneAtATime(() => reserve(ports, vm, restoreTarget(vm, observation)));
+      await oneAtATime(() => reserve(ports, vm, confirmedClusterUid(vm, observation)));
     },
     reserveVmChange: withProvider(async (_provider, vm, { change }) => {
       if (change !== undefined && !('reason' in change)) await oneAtATime(() => reserveChange(ports, vm, change));

@@ -6,7 +6,7 @@ import { conditionOf, isTerminal, isTerminating } from '../pods/predicates.ts';
 import { findAttachmentProblem } from './attachment.ts';
 import { explainAwaitedBackup } from './backup/last-backup.ts';
 import { summarizeRestore } from './backup/restored-vm.ts';
-import { explainMissingClass, isCopy } from './disks/disk.ts';
+import { explainMissingClass, pointsAtAnotherVmsDisk } from './disks/disk.ts';
 import { isWarningPhase } from './event-actions.ts';
 import { agentExitedAtMs, findGuestProbe, findUnreadyCause } from './guest-readiness.ts';
 import { explainEvictedVm } from './migration/cordon.ts';
@@ -15,8 +15,8 @@ import { summarizeHandover } from './migration/summary.ts';
 import { ABANDON_ANNOTATION, AGENT_CONTAINER } from './names.ts';
 import { type Cause, type Instance, isPlaced, type Vm, type VmObservation } from './observation.ts';
 import { findContainerProblem } from './pod-problems.ts';
+import { awaitsRecovery } from './pod-replacement.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
-import { awaitsRecovery } from './recovery.ts';
 import { adviseUndo, isRestoringInPlace } from './restore/earlier-disks.ts';
 import { activeRestore } from './restore/record.ts';
 import { summarizeRecovery, withRecoveryAdvice } from './restore/recover.ts';
@@ -44,7 +44,7 @@ function summarizeState(vm: Vm, observation: VmObservation, nowMs: number): Summ
   const stuckPeer = observation.kind === 'instance' ? explainStuckPeer(vm, observation) : undefined;
   const awaited = observation.kind === 'instance' ? explainAwaitedBackup(vm, observation) : undefined;
   if (isTerminating(vm)) return summarizeDeletion(unreachable ?? stuckPeer, stepError ?? awaited);
-  if (isCopy(vm))
+  if (pointsAtAnotherVmsDisk(vm))
     return failed({
       reason: 'DiskLocked',
       message: `status.placement refers to the disk of ComputeNode ${vm.status.placement?.owner}`,

@@ -10,7 +10,7 @@ import { judgeAttention } from './attention.ts';
 import { recordActiveCopy } from './backup/active-copy.ts';
 import { backupToRestore } from './backup/restored-vm.ts';
 import { listConditions } from './conditions.ts';
-import { isCopy } from './disks/disk.ts';
+import { pointsAtAnotherVmsDisk } from './disks/disk.ts';
 import { importedSizeGiB } from './disks/growth.ts';
 import { recordChange } from './machine-change.ts';
 import { countsAsFailure } from './migration/abort.ts';
@@ -114,7 +114,7 @@ const addFailedNode = ({ failedNodes = [] }: InitializedStatus, node: string): s
   [...new Set([node, ...failedNodes])].slice(0, MAX_FAILED_NODES);
 
 function recordMigration(vm: Vm, observation: VmObservation, options: PlanOptions): InitializedStatus {
-  if (!isPlaced(vm) || isCopy(vm) || observation.kind !== 'instance') return vm.status;
+  if (!isPlaced(vm) || pointsAtAnotherVmsDisk(vm) || observation.kind !== 'instance') return vm.status;
   const { status } = vm;
   const migration = (isReattaching(vm) ? advanceReattachment : advanceMigration)(vm, observation, options);
   const hasFailed =

@@ -1,15 +1,15 @@
-/** Decides whether a VM's scheduled pod is deleted, so that a new one applies a change. */
+/** Decides when a VM's pod is replaced: to apply a change, or because it has ended or is lost. */
 
 import type { Pod } from '../../crds/kubernetes.ts';
 import { hasReleaseLabel } from '../release-label.ts';
-import { isHeldByCopy } from './backup/active-copy.ts';
+import { isHeldByBackup } from './backup/active-copy.ts';
 import { isNodeLocal } from './disks/disk.ts';
 import { findTerminatingVolumeClaim } from './disks/protection.ts';
 import { isPodOutdated, needsSameAddress } from './machine-change.ts';
-import { isReattaching } from './migration/record.ts';
-import { deliveredSequence, type Instance, isPoweredOff, type PlacedVm } from './observation.ts';
+import { isReplacingReceiver } from './migration/peer.ts';
+import { activeMigration, isReattaching } from './migration/record.ts';
+import { deliveredSequence, type Instance, isPoweredOff, type PlacedVm, type Vm } from './observation.ts';
 import { hasOutdatedAgent, hasOutdatedQemu } from './pod-updates.ts';
-import { awaitsRecovery } from './recovery.ts';
 import { wantedNodeOf } from './restore/overrides.ts';
 
 interface Situation {
@@ -31,7 +31,7 @@ const REPLACE_RULES: readonly ReplaceRule[] = [
     when: ({ vm, instance }) => findTerminatingVolumeClaim(vm, instance) !== undefined,
     replace: false,
   },
-  { name: 'a copy holds the pod', when: ({ vm, instance }) => isHeldByCopy(vm, instance), replace: false },
+  { name: 'a backup holds the pod', when: ({ vm, instance }) => isHeldByBackup(vm, instance), replace: false },
   {
     name: 'a stopped VM changes node',
     when: ({ vm, instance }) => isChangingNode(vm) && isOff(instance),
@@ -107,3 +107,22 @@ export const isChangingNode = (vm: PlacedVm): boolean =>
   !isNodeLocal(vm, vm.status.placement) &&
   vm.status.migration?.peer === undefined &&
   !isReattaching(vm);
+
+/** A pod that has ended is kept until this age, so that a kubelet that rejects every pod causes no hot loop. */
+const MIN_POD_AGE_MS = 20_000;
+
+export const isTooYoungToReplace = ({ metadata }: Pod, nowMs: number): boolean =>
+  nowMs - Date.parse(metadata.creationTimestamp ?? '') < MIN_POD_AGE_MS;
+
+/** With recovery policy Manual, a lost pod is replaced only for a request that it never saw. */
+export function awaitsRecovery(vm: Vm): boolean {
+  const { bootCount, power } = vm.status;
+  const isNeededForMigration =
+    isReplacingReceiver(vm) || isReattaching(vm) || (activeMigration(vm) !== undefined && power.state === 'Stopped');
+  return (
+    vm.spec.recoveryPolicy === 'Manual' &&
+    bootCount > 0 &&
+    power.observedSequence === power.sequence &&
+    !isNeededForMigration
+  );
+}

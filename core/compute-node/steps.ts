@@ -1,9 +1,9 @@
 /** Chooses the next step in a VM's life. Without a current observation of its cluster there is none. */
 
 import { isTerminating } from '../pods/predicates.ts';
-import { isHeldByCopy } from './backup/active-copy.ts';
+import { isHeldByBackup } from './backup/active-copy.ts';
 import { explainAwaitedBackup } from './backup/last-backup.ts';
-import { isCopy } from './disks/disk.ts';
+import { pointsAtAnotherVmsDisk } from './disks/disk.ts';
 import { volumeClaimExpansion } from './disks/growth.ts';
 import { listVolumeClaimPatches } from './disks/protection.ts';
 import { isPodOutdated, needsReservation } from './machine-change.ts';
@@ -21,10 +21,9 @@ import {
   type Vm,
   type VmObservation,
 } from './observation.ts';
-import { canCreatePod, isChangingNode, shouldReplacePod } from './pod-replacement.ts';
+import { canCreatePod, isChangingNode, isTooYoungToReplace, shouldReplacePod } from './pod-replacement.ts';
 import { imagePatch, metadataPatch } from './pod-updates.ts';
 import { cutsPower } from './power.ts';
-import { isTooYoungToReplace } from './recovery.ts';
 import { hasSpareRestorePod, nextRestoreStep, RESTORE_STEPS } from './restore/advance.ts';
 import { activeRestore, awaitsUserData } from './restore/record.ts';
 import { isLeavingPlacement, nextEarlierDisksStep, nextRecoveryStep, RECOVERY_STEPS } from './restore/recover.ts';
@@ -51,10 +50,11 @@ export type Step = (typeof STEPS)[number];
 export function nextStep(vm: Vm, observation: VmObservation, nowMs: number): Step | undefined {
   const hasFinalizer = vm.metadata.finalizers?.includes(FINALIZER) === true;
   if (!hasFinalizer) return isTerminating(vm) ? undefined : 'addVmFinalizer';
-  if (isTerminating(vm) && (!isPlaced(vm) || isAbandoned(vm) || isCopy(vm))) return 'removeVmFinalizer';
+  if (isTerminating(vm) && (!isPlaced(vm) || isAbandoned(vm) || pointsAtAnotherVmsDisk(vm))) return 'removeVmFinalizer';
   if (!isPlaced(vm)) return vm.status.power.state === 'Running' || activeRestore(vm) ? 'placeVm' : undefined;
-  if (isCopy(vm)) return undefined;
-  if (observation.kind !== 'instance') return restoreTarget(vm, observation) === undefined ? undefined : 'placeVm';
+  if (pointsAtAnotherVmsDisk(vm)) return undefined;
+  if (observation.kind !== 'instance')
+    return confirmedClusterUid(vm, observation) === undefined ? undefined : 'placeVm';
   if (hasSpareRestorePod(vm, observation)) return 'deleteVmRestorePod';
   if (vm.status.recovery?.previous !== undefined) return 'replaceVmObjects';
   return isLeavingPlacement(vm) ? nextRecoveryStep(observation) : nextInstanceStep(vm, observation, nowMs);
@@ -141,7 +141,7 @@ const RULES_WITH_POD: readonly SetupRule[] = [
   },
   {
     name: 'an upgrade is due',
-    when: (vm, instance) => !isHeldByCopy(vm, instance) && imagePatch(instance) !== undefined,
+    when: (vm, instance) => !isHeldByBackup(vm, instance) && imagePatch(instance) !== undefined,
     step: 'upgradeVmPod',
   },
   { name: 'an update is due', when: needsUpdate, step: 'updateVmPod' },
@@ -184,7 +184,7 @@ function nextUpkeepStep(vm: PlacedVm, instance: Instance, nowMs: number): Step |
 }
 
 /** The UID of the rebuilt cluster, once a user has confirmed it. The old cluster might still run the VM. */
-export function restoreTarget(vm: Vm, observation: VmObservation): string | undefined {
+export function confirmedClusterUid(vm: Vm, observation: VmObservation): string | undefined {
   const successorUid = observation.kind === 'unreachable' ? observation.successorUid : undefined;
   return !isTerminating(vm) && successorUid === vm.metadata.annotations?.[RESTORE_ANNOTATION]
     ? successorUid

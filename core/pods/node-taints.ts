@@ -21,5 +21,5 @@ export const findLeavingTaints = ({ spec }: Node): Taint[] => [
 ];
 
 /** Whether these taints keep the scheduler from giving their node to another such pod. */
-export const keepsAway = ({ tolerations }: PodSpec, taints: readonly Taint[] = []): boolean =>
+export const hasUntoleratedTaint = ({ tolerations }: PodSpec, taints: readonly Taint[] = []): boolean =>
   taints.some((taint) => !tolerates(tolerations, taint));

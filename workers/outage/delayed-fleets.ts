@@ -5,7 +5,7 @@
 import { CONTROLLER_INDEX, type Ports, type Stores } from '../../activities/ports.ts';
 import { fleetOf, isClaimed, isRetired } from '../../core/claims/claim.ts';
 import { resolveReplicas } from '../../core/kinds.ts';
-import { findLeavingTaints, keepsAway } from '../../core/pods/node-taints.ts';
+import { findLeavingTaints, hasUntoleratedTaint } from '../../core/pods/node-taints.ts';
 import { isActive, isNodeReady, isScheduled, isTerminating } from '../../core/pods/predicates.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
 import { DELAY_FINDING, findOutageCondition, hasOutageCondition } from '../../core/workload/outage/status.ts';
@@ -81,6 +81,6 @@ function isShort(fleet: GameWorkload, pods: readonly Pod[], nodes: Stores['nodes
 function isOnStayingNode(fleet: GameWorkload, pod: Pod, nodes: Stores['nodes']): boolean {
   const node = nodes.get({ name: pod.spec.nodeName ?? '' });
   if (node === undefined) return !isScheduled(pod) || !nodes.isFresh();
-  const isLeaving = !fleet.spec.template.spec.nodeName && keepsAway(pod.spec, findLeavingTaints(node));
+  const isLeaving = !fleet.spec.template.spec.nodeName && hasUntoleratedTaint(pod.spec, findLeavingTaints(node));
   return isNodeReady(node) && !isLeaving;
 }

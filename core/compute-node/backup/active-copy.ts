@@ -6,7 +6,7 @@ import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../../crds/compute/compute-node-backup.ts';
 import type { ActiveCopy } from '../../../crds/compute/compute-node-status.ts';
 import { isTerminating } from '../../pods/predicates.ts';
-import { isCopy } from '../disks/disk.ts';
+import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { hasMigrationBegun } from '../migration/record.ts';
 import { type Cause, deliveredSequence, type Instance, type Vm, type VmObservation } from '../observation.ts';
 import type { PowerRequest } from '../protocol.ts';
@@ -79,7 +79,7 @@ export function findCopyObstacle(
 
 /** A power request that is under way would end the copy. */
 function isSettled(vm: ComputeNode, { node, pod, agent }: Instance, role: ActiveCopy['role']): boolean {
-  if (node !== 'Ready' || pod === undefined || isTerminating(pod) || isCopy(vm)) return false;
+  if (node !== 'Ready' || pod === undefined || isTerminating(pod) || pointsAtAnotherVmsDisk(vm)) return false;
   if (agent === undefined || agent.sequence !== vm.status?.power?.sequence) return false;
   return role === 'Target' ? lacksDisk(agent) : agent.state === 'running' || agent.state === 'stopped';
 }
@@ -97,5 +97,5 @@ export function copyRequest(
 }
 
 /** True if upgrades and a new pod must wait. They do not once there is a new power request, which ends the copy. */
-export const isHeldByCopy = ({ status }: Vm, { pod }: Pick<Instance, 'pod'>): boolean =>
+export const isHeldByBackup = ({ status }: Vm, { pod }: Pick<Instance, 'pod'>): boolean =>
   status.activeCopy !== undefined && deliveredSequence(pod) === status.power.sequence;

@@ -84,7 +84,7 @@ export const isNodeLocal = (vm: ComputeNode, placement: Placement): boolean =>
   rootDiskOf(vm, placement).diskId !== undefined;
 
 /** True for a backup restored under another name, if its status points at a disk of the original. */
-export function isCopy(vm: ComputeNode): boolean {
+export function pointsAtAnotherVmsDisk(vm: ComputeNode): boolean {
   const placement = vm.status?.placement;
   if (placement?.owner === undefined || placement.owner === ownerOf(vm)) return false;
   const namesClaims = placement.claimName !== undefined || placement.machine?.dataDisks !== undefined;
@@ -126,10 +126,10 @@ export function indexHolders(vms: readonly ComputeNode[]): FindHolder {
   const holders = new Map<string, ComputeNode>();
   for (const vm of vms) {
     const { placement, proposedPlacement: proposal } = vm.status ?? {};
-    if (placement !== undefined && !isCopy(vm))
+    if (placement !== undefined && !pointsAtAnotherVmsDisk(vm))
       for (const disk of listDisksOf(vm)) holders.set(keyOf(placement.clusterUid, disk), vm);
     const peer = vm.status?.migration?.peer ?? vm.status?.migration?.standby;
-    if (peer !== undefined && !isCopy(vm))
+    if (peer !== undefined && !pointsAtAnotherVmsDisk(vm))
       for (const disk of [rootDiskOf(vm, peer), ...listDataDisks(vm, peer)])
         holders.set(keyOf(peer.clusterUid, disk), vm);
     if (proposal !== undefined)

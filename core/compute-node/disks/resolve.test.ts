@@ -10,7 +10,7 @@ import {
 import { onOwnNode, placeChange, withoutChange } from '../placement/change.ts';
 import { place } from '../placement/place.ts';
 import type { ClusterStorage, NodeInventory } from '../placement/types.ts';
-import { isCopy, type VolumeClaim } from './disk.ts';
+import { pointsAtAnotherVmsDisk, type VolumeClaim } from './disk.ts';
 
 const [OWN, FOREIGN, UNOWNED, COPIED] = [1, 2, 3, 4].map((digit) => `00000000-0000-4000-8000-00000000000${digit}`);
 const OWNER = { namespace: 'default', name: 'old', uuid: 'u' };
@@ -109,7 +109,7 @@ test("a change stays on the VM's node, and another VM holds the larger of its tw
 
 test('a backup under another name may use claims only in another namespace', () => {
   const restoredFrom = (owner: string) =>
-    isCopy(withPlacement(computeNode('vm'), { claimName: 'free', owner } as object));
+    pointsAtAnotherVmsDisk(withPlacement(computeNode('vm'), { claimName: 'free', owner } as object));
   expect(['default/vm', 'default/db', 'production/db'].map(restoredFrom)).toEqual([false, true, false]);
 });
 

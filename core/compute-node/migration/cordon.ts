@@ -2,7 +2,7 @@
 import type { Migration } from '../../../crds/compute/migration.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { truncateText } from '../../util/truncate.ts';
-import { isCopy } from '../disks/disk.ts';
+import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import type { Cause, Instance, PlacedVm, Vm } from '../observation.ts';
 import { heldEarlierDisks, isInPlacePending, isRestoringInPlace, onEarlierDisks } from '../restore/earlier-disks.ts';
 import { cordonPolicyOf, findLiveBlocker, findMigrationBlocker } from './eligibility.ts';
@@ -80,7 +80,7 @@ const staysOnCordonedNode = (vm: Vm, { isCordoned }: Instance): boolean =>
 export function explainDisksLeftOnNode(vm: PlacedVm, instance: Instance): Cause | undefined {
   if (isTerminating(vm)) return explainDisksOfBlockedDeletion(vm, instance);
   if (isBetweenPods(vm, instance)) return explainDisksOfRestore(vm, instance);
-  if (!staysOnCordonedNode(vm, instance) || mustLeave(vm, instance) || isCopy(vm)) return undefined;
+  if (!staysOnCordonedNode(vm, instance) || mustLeave(vm, instance) || pointsAtAnotherVmsDisk(vm)) return undefined;
   const holdsDrain = !isMeantToBeOff(vm, instance) && instance.pod?.spec.nodeName !== undefined;
   const disks = holdsDrain ? undefined : describeNodeDisks(vm, instance);
   if (disks === undefined) return undefined;

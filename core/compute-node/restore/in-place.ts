@@ -11,7 +11,7 @@ import type { RestoredDisk } from '../../../crds/compute/restore.ts';
 import { isTerminating } from '../../pods/predicates.ts';
 import { backupToRestore } from '../backup/restored-vm.ts';
 import type { RestoreCommand } from '../commands.ts';
-import { isCopy } from '../disks/disk.ts';
+import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { hasMigrationBegun } from '../migration/record.ts';
 import { type Instance, isPlaced, type PlacedVm, type RestoreSource, type StoredVm } from '../observation.ts';
 import { ROOT_FILE } from '../restic/record.ts';
@@ -43,7 +43,7 @@ export function applyRestoreCommand(
   const last = stored.status?.recovery;
   if (last !== undefined && command.atMs <= Date.parse(last.lastCommandAt)) return { recovery: last };
   if (isTerminating(stored)) return 'The ComputeNode is being deleted';
-  if (!isPlaced(stored) || stored.status.placement.state !== 'Bound' || isCopy(stored))
+  if (!isPlaced(stored) || stored.status.placement.state !== 'Bound' || pointsAtAnotherVmsDisk(stored))
     return 'The VM has no disk of its own on any node';
   // The write that places a VM also has its identity and its power request.
   const vm = stored as PlacedVm;

@@ -11,7 +11,7 @@ import type { Condition } from '../../../crds/kubernetes.ts';
 import { conditionOf, isTerminating } from '../../pods/predicates.ts';
 import { findCondition } from '../../util/conditions.ts';
 import type { RecoverCommand } from '../commands.ts';
-import { isCopy } from '../disks/disk.ts';
+import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import { hasMigrationBegun } from '../migration/record.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import {
@@ -44,7 +44,7 @@ export function applyRecoverCommand(
   const last = vm.status?.recovery;
   if (last !== undefined && command.atMs <= Date.parse(last.lastCommandAt)) return { recovery: last };
   if (isTerminating(vm)) return 'The ComputeNode is being deleted';
-  if (!isPlaced(vm) || vm.status.placement.state !== 'Bound' || isCopy(vm))
+  if (!isPlaced(vm) || vm.status.placement.state !== 'Bound' || pointsAtAnotherVmsDisk(vm))
     return 'The VM has no disk of its own on any node';
   if (instance === undefined) return `Cluster ${vm.status.placement.cluster} does not respond`;
   const { node, backup: name } = command;

@@ -254,7 +254,7 @@ function planMoves<W extends GameWorkload, S extends PlanSnapshot>(kind: KindPla
   });
   const withUnmarks = [...withProgress, ...unmarks];
   const postUpdate = planPostUpdateHooks(snapshot, uidsOf(withUnmarks));
-  const existingPodMoves = [...withUnmarks, ...postUpdate.moves, ...planReleases(snapshot.input)];
+  const existingPodMoves = [...withUnmarks, ...postUpdate.moves, ...planOrphaning(snapshot.input)];
   const fences = planFences(snapshot, uidsOf(existingPodMoves));
 
   const blockers = [scaleIn, update, progress, creates, extras, postUpdate, snapshot.prewarm].flatMap(
@@ -318,5 +318,5 @@ const buildMove = (act: 'adopt' | 'release', { metadata }: Pod, reason: string):
 const planAdoptions = ({ orphans = [] }: PlanInput<GameWorkload>): Move[] =>
   orphans.map((pod) => buildMove('adopt', pod, 'it has no controller and matches the selector'));
 
-const planReleases = ({ unselected = [] }: PlanInput<GameWorkload>): Move[] =>
+const planOrphaning = ({ unselected = [] }: PlanInput<GameWorkload>): Move[] =>
   unselected.map((pod) => buildMove('release', pod, 'it no longer matches the selector'));

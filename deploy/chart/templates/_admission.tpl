@@ -76,7 +76,7 @@ autoscalers run there.
 
 {{/* The Secret that the Job of setup.yaml creates. Empty if there is no such Job. */}}
 {{- define "holdfast.keptCertificate" -}}
-{{- if and (include "holdfast.admissionPlugins" .) (not ((.Values.admission).tls).secretName) (include "holdfast.isOffline" .) -}}
+{{- if and (include "holdfast.admissionPlugins" .) (not ((.Values.admission).tls).secretName) (include "holdfast.lacksLookup" .) -}}
 holdfast-admission-kept
 {{- end }}
 {{- end }}

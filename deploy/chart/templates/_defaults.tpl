@@ -5,7 +5,7 @@ setup.yaml decides, and pods read its answer from the ConfigMap holdfast-default
 {{- define "holdfast.safeDefaults" -}}
 {{- if kindIs "bool" .Values.safeDefaults -}}
   {{ .Values.safeDefaults }}
-{{- else if include "holdfast.isOffline" . -}}
+{{- else if include "holdfast.lacksLookup" . -}}
   stored
 {{- else -}}
   {{- with lookup "v1" "ConfigMap" .Release.Namespace "holdfast-defaults" | dig "data" "safeDefaults" "" -}}

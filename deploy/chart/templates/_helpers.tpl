@@ -127,6 +127,6 @@ securityContext: {{ toJson $context }}
 {{- end }}
 
 {{/* Not empty under Argo CD and `helm template`, where `lookup` finds nothing. */}}
-{{- define "holdfast.isOffline" -}}
+{{- define "holdfast.lacksLookup" -}}
 {{- if not (lookup "v1" "Namespace" "" "kube-system") }}true{{ end }}
 {{- end }}

@@ -23,7 +23,7 @@ restarts to get TLS, gains them. Without `lookup` that is unknown.
 {{- $pod := lookup "apps/v1" "StatefulSet" .Release.Namespace "holdfast-temporal" | dig "spec" "template" dict }}
 {{- $tls := include "holdfast.temporalTls" . }}
 {{- $gainsTls := and $tls (not (dig "metadata" "annotations" "holdfast.dev/config" "" $pod)) }}
-{{- if include "holdfast.isOffline" . }}
+{{- if include "holdfast.lacksLookup" . }}
 {{- else if or (not $pod) $gainsTls (contains "frontend.keepAliveTime" (toJson $pod)) }}true
 {{- end }}
 {{- end }}

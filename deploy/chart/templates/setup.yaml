@@ -2,7 +2,7 @@
 Under Argo CD and `helm template`, `lookup` finds nothing. This Job does in the cluster what the templates otherwise do:
 it decides on the safe defaults, and creates the first certificates.
 */}}
-{{- if and (include "holdfast.hasController" .) (include "holdfast.isOffline" .) }}
+{{- if and (include "holdfast.hasController" .) (include "holdfast.lacksLookup" .) }}
 {{- $name := "holdfast-setup" }}
 {{- $job := include "holdfast.setupJob" . }}
 {{- $kept := include "holdfast.keptCertificate" . }}

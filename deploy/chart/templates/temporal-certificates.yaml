@@ -19,7 +19,7 @@ subjects:
 The controller would create these two, but Temporal would then wait for it. They are hooks, because Helm does not
 manage those afterwards, and so never undoes a renewal.
 */}}
-{{- $isMissing := not (include "holdfast.isOffline" .) }}
+{{- $isMissing := not (include "holdfast.lacksLookup" .) }}
 {{- range list "ca" "server" }}
   {{- $isMissing = and $isMissing (not (lookup "v1" "Secret" $.Release.Namespace (printf "holdfast-temporal-%s" .))) }}
 {{- end }}

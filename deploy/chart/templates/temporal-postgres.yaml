@@ -98,7 +98,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: holdfast-temporal-schema{{ if include "holdfast.isOffline" . }}-{{ include "holdfast.inputsHash" . }}{{ end }}
+  name: holdfast-temporal-schema{{ if include "holdfast.lacksLookup" . }}-{{ include "holdfast.inputsHash" . }}{{ end }}
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -107,7 +107,7 @@ metadata:
   {{- include "holdfast.metadata" . | nindent 2 }}
 spec:
   # `kubectl apply` does not wait for the Job, so there it must go on trying while someone corrects the Secret.
-  backoffLimit: {{ if include "holdfast.isOffline" . }}6{{ else }}2{{ end }}
+  backoffLimit: {{ if include "holdfast.lacksLookup" . }}6{{ else }}2{{ end }}
   # A missing Secret or image would otherwise hold a sync of Argo CD forever.
   activeDeadlineSeconds: 600
   # For `kubectl apply`, which deletes nothing.

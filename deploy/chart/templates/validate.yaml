@@ -32,7 +32,7 @@
 {{- end }}
 
 {{- /* Otherwise the Job that creates the tables would wait without a message. */}}
-{{- if and (eq $temporalKind "postgres") (not (include "holdfast.isOffline" .)) }}
+{{- if and (eq $temporalKind "postgres") (not (include "holdfast.lacksLookup" .)) }}
   {{- $data := (lookup "v1" "Secret" .Release.Namespace $postgresSecret).data | default dict }}
   {{- range list "host" "dbname" "user" "password" }}
     {{- if not (hasKey $data .) }}

@@ -19,7 +19,7 @@ export interface FailedStart extends Failure {
    */
   state: 'ended' | 'unschedulable' | 'misnumbered' | 'stuck';
   /** How long the pod itself gets, unless its place is due for another revision. */
-  patienceEndsMs: number;
+  startDeadlineMs: number;
 }
 
 /**
@@ -37,7 +37,7 @@ export function hasServed(snapshot: PlanSnapshot, { pod }: PodView): boolean {
 const toEnded = (view: PodView, nowMs: number): FailedStart => ({
   view,
   state: 'ended',
-  patienceEndsMs: 0,
+  startDeadlineMs: 0,
   trouble: describeFailedPods(view.pod),
   troubleAtMs: nowMs + FAILING_AFTER_MS,
 });
@@ -78,8 +78,8 @@ function findUnreadyServers(snapshot: PlanSnapshot): FailedStart[] {
     const { dueAtMs, ...trouble } = examinePod(view.pod);
     const isSlow = trouble.reason !== 'PodsFailing' && !hasServed(snapshot, view);
     const endsMs = isSlow && dueAtMs <= input.nowMs ? getSlowStartEndMs(snapshot, view, dueAtMs) : dueAtMs;
-    const patienceEndsMs = known.has(view.revision) ? endsMs : Number.POSITIVE_INFINITY;
-    return { view, state: 'stuck', patienceEndsMs, trouble, troubleAtMs: dueAtMs };
+    const startDeadlineMs = known.has(view.revision) ? endsMs : Number.POSITIVE_INFINITY;
+    return { view, state: 'stuck', startDeadlineMs, trouble, troubleAtMs: dueAtMs };
   });
 }
 

@@ -13,14 +13,14 @@ const ORDINAL_PATIENCE_MS = 10_000;
 interface RefusedPod {
   view: PodView;
   state: 'unschedulable' | 'misnumbered';
-  patienceEndsMs: number;
+  startDeadlineMs: number;
 }
 
 interface PortRules {
   /** Whether a new pod of this name could get the place. */
   isCurrent(group: PortGroup, pod: string, place: number): boolean;
   hasAlternative(group: PortGroup, pod: string): boolean;
-  getPatienceEndMs(view: PodView): number;
+  getStartDeadlineMs(view: PodView): number;
 }
 
 function getRules(snapshot: PlanSnapshot, waiting: PodView[]): PortRules {
@@ -31,7 +31,7 @@ function getRules(snapshot: PlanSnapshot, waiting: PodView[]): PortRules {
       // A spare place that is refused too shows that the port was not the cause, so the pod goes back to wait at home.
       isCurrent: (group, pod, place) => place === ordinals.homeOf(group, pod),
       hasAlternative: (group, pod) => ordinals.hasSpare(group, pod),
-      getPatienceEndMs: ({ createdAtMs }) => createdAtMs + ORDINAL_PATIENCE_MS,
+      getStartDeadlineMs: ({ createdAtMs }) => createdAtMs + ORDINAL_PATIENCE_MS,
     };
   }
   // A GameDeployment tries any place that no pod is waiting with.
@@ -43,7 +43,7 @@ function getRules(snapshot: PlanSnapshot, waiting: PodView[]): PortRules {
   return {
     isCurrent: (group, _pod, place) => group.hasPlace(place),
     hasAlternative: ({ name, size }) => (counts.get(name) ?? 0) < size,
-    getPatienceEndMs: () => 0,
+    getStartDeadlineMs: () => 0,
   };
 }
 
@@ -63,10 +63,10 @@ export function findRefusedPods(snapshot: PlanSnapshot): RefusedPod[] {
     const ports = getHostPorts(view.pod);
     const groups = groupsOf(view.revision).filter(({ name }) => Object.hasOwn(ports, name));
     if (groups.some((group) => !rules.isCurrent(group, view.name, ports[group.name]!)))
-      return [{ view, state: mayRepeat ? 'unschedulable' : 'misnumbered', patienceEndsMs: 0 }];
-    const refused: RefusedPod = { view, state: 'unschedulable', patienceEndsMs: rules.getPatienceEndMs(view) };
+      return [{ view, state: mayRepeat ? 'unschedulable' : 'misnumbered', startDeadlineMs: 0 }];
+    const refused: RefusedPod = { view, state: 'unschedulable', startDeadlineMs: rules.getStartDeadlineMs(view) };
     // The pods of other workloads cause no plan, so this deadline is needed even while none of them has the number.
-    if (refused.patienceEndsMs > snapshot.input.nowMs) return [refused];
+    if (refused.startDeadlineMs > snapshot.input.nowMs) return [refused];
     const hasRemovedPort = Object.keys(ports).length > groups.flatMap(({ distances }) => distances).length;
     return hasRemovedPort || groups.some((group) => rules.hasAlternative(group, view.name)) ? [refused] : [];
   });

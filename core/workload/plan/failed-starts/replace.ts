@@ -1,7 +1,7 @@
 /** Decides when the pods that have failed to start are deleted, so that others take their places. They run no hook. */
 
 import { getHostPorts } from '../../../pods/host-ports.ts';
-import { keepsAway } from '../../../pods/node-taints.ts';
+import { hasUntoleratedTaint } from '../../../pods/node-taints.ts';
 import { formatRfc3339 } from '../../../util/timestamps.ts';
 import { buildMoveBase } from '../hooks/lifecycle-hooks.ts';
 import type { PartialPlan } from '../kind-planner.ts';
@@ -30,7 +30,7 @@ function isNodeOut({ input, revisions }: PlanSnapshot, { pod: { spec }, revision
   const isPinned = Boolean(revisions.get(revision)?.template.spec.nodeName);
   if (!spec.nodeName || isPinned || input.areNodesStale) return false;
   const node = input.nodes[spec.nodeName];
-  return node?.ready !== true || keepsAway(spec, node.leavingTaints);
+  return node?.ready !== true || hasUntoleratedTaint(spec, node.leavingTaints);
 }
 
 function buildDelete({ view, state }: FailedStart): Move {
@@ -94,7 +94,7 @@ export function planReplacements(
   // A canary that crashes during a pause must stay to be seen, although the stable revision would take its place.
   const givesWay = ({ view, trouble }: FailedStart): boolean =>
     view.revision !== snapshot.target && trouble.reason === 'PodsFailing';
-  const failed = found.filter((each) => each.patienceEndsMs <= input.nowMs || givesWay(each));
+  const failed = found.filter((each) => each.startDeadlineMs <= input.nowMs || givesWay(each));
   const repeats = failed.length === 0 ? new Set() : findRepeats(failed.map(({ view }) => view));
   // Only an attempt that is like the failed one has to wait.
   const isRepeat = ({ view, state }: FailedStart): boolean =>
@@ -102,11 +102,11 @@ export function planReplacements(
     state !== 'misnumbered' &&
     !isNodeOut(snapshot, view) &&
     !(state === 'ended' && hasServed(snapshot, view));
-  const due = failed.filter((each) => isRepeat(each) && each.patienceEndsMs <= input.nowMs);
+  const due = failed.filter((each) => isRepeat(each) && each.startDeadlineMs <= input.nowMs);
 
   const round: FailedStart[] = [];
   const blockers: Blocker[] = [];
-  const deadlinesMs = [...found.map(({ patienceEndsMs }) => patienceEndsMs), ...getSuccessDeadlinesMs(snapshot)];
+  const deadlinesMs = [...found.map(({ startDeadlineMs }) => startDeadlineMs), ...getSuccessDeadlinesMs(snapshot)];
   for (const [revision, pods] of Map.groupBy(due, ({ view }) => view.revision)) {
     const streak = findStreak(startFailures, revision);
     const untilMs = getNextRoundMs(

@@ -11,7 +11,7 @@ import { isBeingMoved } from '../../../claims/offer.ts';
 import { findAbortedRevision, findWhySpent } from '../../../claims/spent.ts';
 import { resolveReplicas } from '../../../kinds.ts';
 import { mayHaveVisitors } from '../../../players/game.ts';
-import { keepsAway, tolerates } from '../../../pods/node-taints.ts';
+import { hasUntoleratedTaint, tolerates } from '../../../pods/node-taints.ts';
 import { isActive, isScheduled, revisionOf } from '../../../pods/predicates.ts';
 import { buildMoveBase } from '../hooks/lifecycle-hooks.ts';
 import { getActivePartition, resolvePartition } from '../limits.ts';
@@ -56,7 +56,7 @@ function isLost(pod: Pod, { nodes, areNodesStale }: PlanInput): boolean {
 
 /** The replacement of a pod whose template has `nodeName` would get the same node, and be replaced in turn. */
 const isLeaving = ({ spec }: Pod, { nodes, workload }: PlanInput): boolean =>
-  !workload.spec.template.spec.nodeName && keepsAway(spec, nodes[spec.nodeName ?? '']?.leavingTaints);
+  !workload.spec.template.spec.nodeName && hasUntoleratedTaint(spec, nodes[spec.nodeName ?? '']?.leavingTaints);
 
 /** Whether the replacement of a lost pod could get the same node, so that only `maxPods` ends the creates. */
 const mayReturn = ({ spec }: Pod, { nodes, workload }: PlanInput): boolean =>
