@@ -146,6 +146,25 @@ test.each([
   expect(creates()).toHaveLength(1);
 });
 
+test.each(['the same', 'a new'])(
+  '%s leader goes on refilling a fleet for 30 s after Temporal is back',
+  async (leader) => {
+    edit({ spec: { ...workload().spec, fleet: { maxPods: 20 } } });
+    await pass(40);
+    downSinceMs = undefined;
+    if (leader === 'a new') {
+      endTerm();
+      endTerm = mode.lead({ followsRelease: true });
+    }
+    await pass(20);
+    fixture.cluster.remove('pods', 'a');
+    await pass(2);
+    expect(revisions()).toHaveLength(3);
+    await pass(10);
+    expect(hasOutageCondition(workload())).toBe(false);
+  },
+);
+
 describe('a fleet that lacks a pod while Temporal is healthy', () => {
   const setFleet = (maxPods: number) => edit({ spec: { ...workload().spec, fleet: { maxPods } } });
   const setStatus = (status: GameDeployment['status']) => edit({ status: { ...workload().status, ...status } });
