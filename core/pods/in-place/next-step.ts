@@ -47,7 +47,11 @@ function startProgress(change: ImageChange, unfinished: ImagePatch | undefined):
   const hasPendingRestart = unfinished?.pending !== undefined && !unfinished.delivery?.staysInService;
   // With no copy to write, a restart still waits for the kubelet to update the files of a rotated Secret.
   const needsFiles = restarts !== undefined && to.template.spec.volumes !== undefined;
-  const delivery = startDelivery(slots ?? (needsFiles ? [] : undefined), unfinished?.delivery, isHot && !hasPendingRestart);
+  const delivery = startDelivery(
+    slots ?? (needsFiles ? [] : undefined),
+    unfinished?.delivery,
+    isHot && !hasPendingRestart,
+  );
   const all = [...new Set([...reloads, ...(unfinished?.reloads ?? [])])];
   return {
     delivery,
