@@ -7,8 +7,14 @@ import { fleetOf, isClaimed, isRetired } from '../../core/claims/claim.ts';
 import { resolveReplicas } from '../../core/kinds.ts';
 import { findLeavingTaints, hasUntoleratedTaint } from '../../core/pods/node-taints.ts';
 import { isActive, isNodeReady, isScheduled, isTerminating } from '../../core/pods/predicates.ts';
+import { isSuspended } from '../../core/suspension.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
-import { DELAY_FINDING, findOutageCondition, hasOutageCondition } from '../../core/workload/outage/status.ts';
+import {
+  DELAY_FINDING,
+  findOutageCondition,
+  hasOutageCondition,
+  OUTAGE_FINDING,
+} from '../../core/workload/outage/status.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { DELAYED_FLEETS_AFTER_MS } from './fallbacks.ts';
@@ -41,6 +47,8 @@ export class DelayedFleets {
 
   #isHeld(fleet: GameWorkload): boolean {
     const { reason, lastTransitionTime } = findOutageCondition(fleet) ?? {};
+    // Just after an outage, its workflow may need a replay and lose its first tasks. Taking the fleet a second time is slow.
+    if (reason === OUTAGE_FINDING.reason) return expectsLeader(fleet);
     if (reason !== DELAY_FINDING.reason || !lastTransitionTime) return false;
     return this.#ports.nowMs() - parseTimestampMs(lastTransitionTime) < HOLD_MS;
   }
@@ -58,6 +66,10 @@ export class DelayedFleets {
     return false;
   }
 }
+
+/** The leader leaves any other workload alone, so that would keep its condition for good. */
+const expectsLeader = (fleet: GameWorkload): boolean =>
+  fleetOf(fleet) !== undefined && !isSuspended(fleet.metadata) && !isTerminating(fleet);
 
 const laterOf = (left: string, right: string): string => (left > right ? left : right);
 

@@ -147,7 +147,7 @@ test.each([
 });
 
 test.each(['the same', 'a new'])(
-  '%s leader goes on refilling a fleet for 30 s after Temporal is back',
+  '%s leader goes on refilling a fleet for a minute after Temporal is back',
   async (leader) => {
     edit({ spec: { ...workload().spec, fleet: { maxPods: 20 } } });
     await pass(40);
@@ -160,7 +160,8 @@ test.each(['the same', 'a new'])(
     fixture.cluster.remove('pods', 'a');
     await pass(2);
     expect(revisions()).toHaveLength(3);
-    await pass(10);
+    expect(findOutageCondition(workload())?.reason).toBe('WorkflowDelayed');
+    await pass(50);
     expect(hasOutageCondition(workload())).toBe(false);
   },
 );

@@ -20,11 +20,6 @@ import { HAND_OVER_MS, OutageReconciler } from './reconciler.ts';
 
 /** Temporal counts as available for three health check intervals after a successful check. */
 const AVAILABLE_FOR_MS = 15_000;
-/**
- * Nobody refills a fleet while it changes hands. Just after an outage or a change of leader, its workflow may need a replay
- * and lose its first tasks, and the leader would have to take the fleet a second time.
- */
-const KEEP_FLEETS_MS = 30_000;
 const TICK_MS = 1_000;
 /** Covers what has no pod or workload event, such as the end of a backoff. */
 const RECHECK_MS = 10_000;
@@ -41,9 +36,6 @@ interface Entry {
   isBusy: boolean;
 }
 
-const isFleetInOutageMode = (workload: GameWorkload): boolean =>
-  fleetOf(workload) !== undefined && hasOutageCondition(workload);
-
 export class OutageMode {
   readonly #ports: RecorderPorts;
   readonly #temporal: Temporal;
@@ -54,7 +46,6 @@ export class OutageMode {
   #outage: AbortController | undefined;
   #isActive = false;
   #busyCount = 0;
-  #keepsFleetsUntilMs = 0;
 
   constructor(ports: RecorderPorts, temporal: Temporal, isDue: IsFallbackDue) {
     this.#ports = ports;
@@ -73,7 +64,6 @@ export class OutageMode {
     const term = new AbortController();
     // A leader that lost the Lease for lack of Temporal may still be creating pods until its renew deadline.
     const releasesFromMs = monotonicMs() + (followsRelease ? 0 : RENEW_DEADLINE_MS + HAND_OVER_MS);
-    this.#keepsFleetsUntilMs = monotonicMs() + KEEP_FLEETS_MS;
     const delayedFleets = new DelayedFleets(this.#ports);
     const timer = setInterval(() => this.#tick(delayedFleets, releasesFromMs, term.signal), TICK_MS);
     const stopListening = stores.pods.onChange(({ object }) => {
@@ -96,14 +86,11 @@ export class OutageMode {
     this.#follow(this.#isDue);
     if (!Object.values(stores).every((store) => store.isSynced)) return;
     if (this.#outage !== undefined) {
-      this.#keepsFleetsUntilMs = nowMs + KEEP_FLEETS_MS;
       const workloads = listCachedWorkloads(stores).filter((each) => this.#isActive || fleetOf(each));
       this.#reconcileDue(this.#track(workloads), OUTAGE_FINDING, this.#outage.signal);
       return;
     }
-    const recovering =
-      nowMs < this.#keepsFleetsUntilMs ? stores.gameDeployments.list().filter(isFleetInOutageMode) : [];
-    const delayed = new Set([...delayedFleets.list(), ...recovering]);
+    const delayed = new Set(delayedFleets.list());
     const tracked = this.#track(
       listCachedWorkloads(stores).filter((each) => delayed.has(each) || hasOutageCondition(each)),
     );

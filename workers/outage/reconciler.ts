@@ -70,6 +70,9 @@ export class OutageReconciler {
       this.#lockedAtMs = undefined;
       await this.#writeStatus(workload, withOutageCondition(workload, this.#ports.nowMs(), finding), signal);
       this.#record(workload, [{ type: 'Warning', ...finding }]);
+    } else if (findOutageCondition(workload)?.reason !== finding.reason) {
+      await this.#writeStatus(workload, withOutageCondition(workload, this.#ports.nowMs(), finding), signal);
+      return true;
     }
     if (this.#lockedAtMs === undefined) {
       this.#lockedAtMs = this.#ports.monotonicMs();

@@ -37,7 +37,8 @@ export function withOutageCondition(
     ...finding,
     lastTransitionTime: formatRfc3339(nowMs),
   };
-  return { ...status, conditions: [...(status?.conditions ?? []), condition] };
+  const others = status?.conditions?.filter(({ type }) => type !== OUTAGE_CONDITION) ?? [];
+  return { ...status, conditions: [...others, condition] };
 }
 
 export const withoutOutageCondition = ({ status }: GameWorkload): GameWorkloadStatus => ({
