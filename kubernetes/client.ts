@@ -15,6 +15,7 @@ import { contentTypeOf, type Patch, serializePatch } from './patches.ts';
 import {
   apiVersionOf,
   collectionPath,
+  nodes,
   type ObjectRef,
   objectPath,
   pods,
@@ -131,6 +132,8 @@ export interface KubernetesClient {
   ): Promise<T | undefined>;
   /** Reads a container's log. Fails if the kubelet is unreachable. */
   readLog(pod: ObjectRef, options: LogOptions): Promise<string>;
+  /** Reads a kubelet's `/configz`, which needs `get` on `nodes/proxy`. Fails if the kubelet is unreachable. */
+  readKubeletConfig(node: string, options?: CallOptions): Promise<unknown>;
   /** Runs a command in a container. Fails if it cannot start or exceeds a limit, but not on a non-zero exit code. */
   exec(pod: ObjectRef, options: ExecOptions): Promise<ExecResult>;
   /** Starts an interactive command in a container. The session outlasts `close`. */
@@ -265,6 +268,10 @@ class HttpKubernetesClient implements KubernetesClient {
     const limits = { tailLines: String(tailLines), limitBytes: String(limitBytes) };
     const query = new URLSearchParams({ container, ...limits, ...(previous && { previous: 'true' }) });
     return this.#restClient.sendForText({ method: 'GET', path: objectPath(pods, pod, 'log'), query }, options);
+  }
+
+  readKubeletConfig(name: string, options: CallOptions = {}): Promise<unknown> {
+    return this.#send({ method: 'GET', path: `${objectPath(nodes, { name })}/proxy/configz` }, options);
   }
 
   exec(pod: ObjectRef, options: ExecOptions): Promise<ExecResult> {

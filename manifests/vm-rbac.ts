@@ -7,6 +7,7 @@ import {
   SYSTEM_NAMESPACE,
   USED_BY_LABEL,
   VM_PRIORITY_CLASS,
+  VM_PRIORITY_VALUE,
 } from '../core/compute-node/names.ts';
 import { RESTIC_REPORT_ANNOTATION } from '../core/compute-node/restic/protocol.ts';
 import {
@@ -72,7 +73,7 @@ export const VM_CONTROLLER_RULES: PolicyRule[] = [
 ];
 
 const VM_PRIORITY = {
-  value: 100_000_000,
+  value: VM_PRIORITY_VALUE,
   preemptionPolicy: 'Never',
   description: 'Keeps other pods from preempting a VM, which cannot move to another node.',
 };

@@ -11,6 +11,7 @@ import { checkDrains } from './drains.ts';
 import { type CheckResult, type Finding, runChecks, skipped } from './findings.ts';
 import { checkFlux } from './flux.ts';
 import { checkNodeAgents } from './node-agents.ts';
+import { checkNodeShutdown } from './node-shutdown.ts';
 import { checkNodes } from './nodes.ts';
 import { checkPermissions } from './permissions.ts';
 import { checkPolicies } from './policies.ts';
@@ -25,7 +26,10 @@ import { checkOwnNamespace, checkWebhookCall } from './webhook-call.ts';
 
 export async function diagnose(context: DoctorContext, withTemporal: WithTemporal): Promise<CheckResult[]> {
   const { isMember, isFullyKnown, features } = context.installation;
-  const vms = (isMember || features.vms) && { vms: () => checkNodeAgents(context) };
+  const vms = (isMember || features.vms) && {
+    vms: () => checkNodeAgents(context),
+    'node-shutdown': () => checkNodeShutdown(context),
+  };
   if (isMember) {
     const message = "This is a member cluster for VMs: run the other checks in the controller's cluster";
     return await runChecks({

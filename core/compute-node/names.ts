@@ -51,6 +51,7 @@ export const AGENT_ACCOUNT = 'holdfast-vm-agent';
  */
 export const RESTIC_ACCOUNT = 'holdfast-restic';
 export const VM_PRIORITY_CLASS = 'holdfast-vm';
+export const VM_PRIORITY_VALUE = 100_000_000;
 
 /** Containers with the agent image and the qemu image. VM pods and node agent pods have both. */
 export const AGENT_CONTAINER = 'agent';

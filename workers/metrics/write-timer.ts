@@ -41,6 +41,7 @@ export function withWriteTimer(client: KubernetesClient, listeners: ((write: Tim
     get: (type, ref, options) => client.get(type, ref, options),
     list: (type, options) => client.list(type, options),
     latestVersion: (type, options) => client.latestVersion(type, options),
+    readKubeletConfig: (node, options) => client.readKubeletConfig(node, options),
     readLog: (pod, options) => client.readLog(pod, options),
     exec: (pod, options) => client.exec(pod, options),
     openExec: (pod, options) => client.openExec(pod, options),
