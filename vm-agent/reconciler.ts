@@ -76,6 +76,7 @@ export class Reconciler {
   async #restore(definition: VmDefinition): Promise<PowerState> {
     const { power, status } = await this.#store.open(definition);
     this.#status = status;
+    this.#machine.launcher.removeCoreDumps();
     this.#transfer = { report: status?.transfer };
     if (hasTransferFiles(this.#setup.directories)) await this.#loadTransfers();
     if (status?.snapshot || existsSync(snapshotAttemptPath(this.#setup.directories))) await this.#loadSnapshots();
@@ -162,7 +163,7 @@ export class Reconciler {
   }
 
   #updateStatus({ state, reason, message }: Summary): PowerStatus {
-    const { restart, bootCount, crashCount, sequence } = this.#power ?? INITIAL_STATE;
+    const { restart, bootCount, crashCount, lastInterruption, sequence } = this.#power ?? INITIAL_STATE;
     const previous = this.#status;
     const { rootSizeGiB, growthError } = this.#machine.growth.status;
     this.#status = {
@@ -175,6 +176,7 @@ export class Reconciler {
       restart,
       bootCount,
       crashCount,
+      lastInterruption,
       configDriveSha256: this.#machine.configDriveSha256 ?? previous?.configDriveSha256,
       rootSizeGiB: rootSizeGiB ?? previous?.rootSizeGiB,
       growthError: growthError?.slice(0, MAX_MESSAGE_LENGTH),

@@ -1,6 +1,7 @@
 /** Writes a ComputeNode's status and its events. */
 import { hasOwnEvent } from '../../core/compute-node/attention.ts';
-import { FAIL_ACTION, isNewFailure, isWarningPhase } from '../../core/compute-node/event-actions.ts';
+import { FAIL_ACTION, isNewFailure } from '../../core/compute-node/event-actions.ts';
+import { deservesInterruptionEvent } from '../../core/compute-node/interruption.ts';
 import { TOO_MANY_MIGRATIONS } from '../../core/compute-node/migration/target.ts';
 import type { Cause } from '../../core/compute-node/observation.ts';
 import { DELETION_BLOCKED } from '../../core/compute-node/phase.ts';
@@ -24,6 +25,9 @@ export async function writeStatus<S extends ComputeNodeStatus>(
   if (canonicalJson(status) === canonicalJson(vm.status)) return { ...vm, status };
   const written = await ports.client.replaceStatus(computeNodes, { ...vm, status });
   recordChanges(ports, vm, status);
+  // An outdated CRD drops the field, and `status` would then repeat the event with each write.
+  const interruption = written.status?.lastInterruption;
+  if (interruption && deservesInterruptionEvent(vm, interruption)) recordVmEvent(ports, vm, 'Warning', interruption);
   ports.onStatusWritten(vm.status, status);
   return { ...written, status };
 }
@@ -33,11 +37,12 @@ function recordChanges(ports: VmPorts, vm: ComputeNode, status: ComputeNodeStatu
   const { phase = 'Pending', reason, message, power, stepError } = status;
   // A deletion that waits for one node can lose another.
   const hasNewBlocker = reason === DELETION_BLOCKED && message !== before.message;
+  const isFailure = isNewFailure(before, status);
   if (phase !== before.phase || reason !== before.reason || hasNewBlocker)
-    recordVmEvent(ports, vm, isWarningPhase(phase) ? 'Warning' : 'Normal', {
+    recordVmEvent(ports, vm, isFailure ? 'Warning' : 'Normal', {
       reason: reason ?? phase,
       message: message ?? `The VM is ${phase}`,
-      action: isNewFailure(before, status) ? FAIL_ACTION : undefined,
+      action: isFailure ? FAIL_ACTION : undefined,
     });
   const isWaitingForTurn = stepError?.reason === TOO_MANY_MIGRATIONS.reason;
   if (

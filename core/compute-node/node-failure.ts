@@ -2,6 +2,7 @@
 import type { Pod } from '../../crds/kubernetes.ts';
 import { isReady, isTerminating } from '../pods/predicates.ts';
 import { truncateText } from '../util/truncate.ts';
+import { describeKill } from './container-kill.ts';
 import type { NodeRuntime } from './protocol.ts';
 
 /** A node agent whose container has failed. Its qemu image can still delete disks. */
@@ -13,8 +14,8 @@ export interface FailedNodeAgent extends Pick<NodeRuntime, 'vmImage' | 'imagePul
 export const MAX_FAILURE_LENGTH = 240;
 
 /**
- * The last line of output of the container that failed. It stays the same while the kubelet repeats the container, so
- * it causes no further status writes.
+ * What killed the container that failed, or its last line of output. It stays the same while the kubelet repeats the
+ * container, so it causes no further status writes.
  */
 export function nodeAgentFailure(pod: Pod): string | undefined {
   if (isReady(pod) || isTerminating(pod)) return undefined;
@@ -22,7 +23,8 @@ export function nodeAgentFailure(pod: Pod): string | undefined {
   for (const { name, state, lastState } of [...initContainerStatuses, ...containerStatuses]) {
     const { exitCode = 0, message = '', reason } = state?.terminated ?? lastState?.terminated ?? {};
     if (exitCode === 0) continue;
-    return truncateText(message.trim().split('\n').at(-1) || `Container ${name} failed: ${reason}`, MAX_FAILURE_LENGTH);
+    const cause = describeKill(name, { exitCode, reason }) ?? message.trim().split('\n').at(-1);
+    return truncateText(cause || `Container ${name} failed: ${reason}`, MAX_FAILURE_LENGTH);
   }
   return undefined;
 }

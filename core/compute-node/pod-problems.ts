@@ -1,6 +1,7 @@
 /** Finds the container or node that keeps a pod from running. */
 import type { ContainerStatus, Pod } from '../../crds/kubernetes.ts';
 import { IMAGE_FAILURE_REASONS } from '../pods/images.ts';
+import { describeKill } from './container-kill.ts';
 import type { Cause } from './observation.ts';
 import { imageOf } from './pod-updates.ts';
 
@@ -40,6 +41,8 @@ const keepsFailing = ({ state, lastState }: ContainerStatus): boolean =>
 
 function describeFailure({ name, state, lastState }: ContainerStatus): string {
   const exit = state?.terminated ?? lastState?.terminated;
+  const kill = exit && describeKill(name, exit);
+  if (kill !== undefined) return kill;
   const detail = exit === undefined ? state?.waiting?.message : (exit.message ?? `exit code ${exit.exitCode}`);
   return `Container ${name} cannot start: ${detail?.trim()}`;
 }

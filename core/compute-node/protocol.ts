@@ -96,6 +96,8 @@ export interface PowerStatus {
   bootCount: number;
   /** Consecutive crashes. */
   crashCount: number;
+  /** Outlasts the next boot, which can begin before the controller sees any other state. Absent before 0.6. */
+  lastInterruption?: { time: string; reason: string; message: string };
   configDriveSha256?: string;
   /** Rounded up. This and `firmware` are absent until qemu has run. */
   rootSizeGiB?: number;

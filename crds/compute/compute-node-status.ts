@@ -63,6 +63,12 @@ export const stepErrorSchema = z.object({
   since: timestamp.optional().describe('Time of the first of these failures.'),
 });
 
+const interruptionSchema = z.object({
+  time: timestamp.describe('When it was noticed, which can be after the node has returned.'),
+  reason: name.describe('`PowerLost` or `OutOfMemory`.'),
+  message: message.describe('Human-readable cause.'),
+});
+
 const PHASES = [
   'Pending',
   'Provisioning',
@@ -100,6 +106,9 @@ export const computeNodeStatusSchema = z
     podName: name.optional().describe("Name of the pod, in the same namespace of the VM's cluster."),
     bootCount: count.optional().describe('Number of times that the VM has booted.'),
     crashCount: count.optional().describe('Number of consecutive crashes.'),
+    lastInterruption: interruptionSchema
+      .optional()
+      .describe('The latest time that a node ended the guest without a shutdown.'),
     rootSizeGiB: count.optional().describe('Size of the root disk, rounded up. Known once the VM has booted.'),
     firmware: z.enum(['BIOS', 'UEFI']).optional().describe('The firmware of the latest boot.'),
     configDriveSha256: name.optional().describe('SHA-256 of the config drive of the latest boot.'),
@@ -156,5 +165,6 @@ export type ComputeNodeStatus = z.infer<typeof computeNodeStatusSchema>;
 export type VmPhase = (typeof PHASES)[number];
 export type ActiveCopy = z.infer<typeof activeCopySchema>;
 export type Candidate = z.infer<typeof candidateSchema>;
+export type Interruption = z.infer<typeof interruptionSchema>;
 export type Power = z.infer<typeof powerSchema>;
 export type Restart = z.infer<typeof restartSchema>;

@@ -102,7 +102,7 @@ export const numaSchema = withRules(
     policy: z
       .enum(['None', 'SingleNode'])
       .default('None')
-      .describe("`SingleNode` binds the VM's threads and memory to one NUMA node."),
+      .describe("`SingleNode` binds qemu's threads and the guest's memory to one NUMA node."),
     pinCPUs: z
       .boolean()
       .default(false)

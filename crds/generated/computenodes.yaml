@@ -541,7 +541,7 @@ spec:
                   properties:
                     policy:
                       default: None
-                      description: "`SingleNode` binds the VM's threads and memory to one NUMA node."
+                      description: "`SingleNode` binds qemu's threads and the guest's memory to one NUMA node."
                       type: string
                       enum:
                         - None
@@ -933,6 +933,27 @@ spec:
                   minimum: 0
                   maximum: 2147483647
                   format: int32
+                lastInterruption:
+                  description: The latest time that a node ended the guest without a shutdown.
+                  type: object
+                  required:
+                    - time
+                    - reason
+                    - message
+                  properties:
+                    time:
+                      type: string
+                      maxLength: 64
+                      format: date-time
+                      description: When it was noticed, which can be after the node has returned.
+                    reason:
+                      type: string
+                      maxLength: 253
+                      description: "`PowerLost` or `OutOfMemory`."
+                    message:
+                      type: string
+                      maxLength: 4096
+                      description: Human-readable cause.
                 rootSizeGiB:
                   description: Size of the root disk, rounded up. Known once the VM has booted.
                   type: integer

@@ -186,3 +186,16 @@ test('crashes back off into CrashLoop, a request skips the delay, and ten stable
   expect(play([...steps, [660, {}, 'running']]).crashCount).toBe(6);
   expect(play([...steps, [661, {}, 'running']]).crashCount).toBe(0);
 });
+
+test('a power loss is kept past the next boot, unless the guest had not run or a hard stop asked for it', () => {
+  const interruption = { reason: 'PowerLost', message: 'lost' };
+  const loss: Change = { qemu: { state: 'exited', cause: { reason: 'ContainerStopped', interruption } } };
+  const relaunch: Step = [10, { ...otherPolicy, ...loss }, 'starting ContainerStopped launch'];
+  expect(play([...FIRST_BOOT, relaunch, ...boot(11)])).toMatchObject({
+    crashCount: 0,
+    lastInterruption: { ...interruption, time: '1970-01-01T00:00:10.000Z' },
+  });
+  expect(play([[0, start(1), 'starting launch'], relaunch]).lastInterruption).toBeUndefined();
+  const stopped = play([...FIRST_BOOT, [9, stop(2, 'Hard'), 'stopping quit'], [10, loss, 'stopped Requested']]);
+  expect(stopped.lastInterruption).toBeUndefined();
+});

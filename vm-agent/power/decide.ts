@@ -1,7 +1,7 @@
 /** The power state machine. It is pure: the agent saves the returned state, and then performs the action. */
 import type { PowerRequest } from '../../core/compute-node/protocol.ts';
-import { backoffMs, type Cause } from '../failure.ts';
-import type { Boot, Decision, PowerObservation, PowerState, Shutdown } from './types.ts';
+import { backoffMs } from '../failure.ts';
+import type { Boot, Decision, ExitCause, PowerObservation, PowerState, Shutdown } from './types.ts';
 
 /** A guest that is still booting misses the power button. */
 const PRESS_INTERVAL_MS = 2000;
@@ -123,9 +123,12 @@ function keepRunning(state: BootedState, { qemu, nowMs }: PowerObservation): Dec
 }
 
 /** What follows the end of a qemu process: policies, crash counting and backoff. */
-function recordExit(previous: PowerState, boot: Boot, cause: Cause, observation: PowerObservation): PowerState {
+function recordExit(previous: PowerState, boot: Boot, exit: ExitCause, observation: PowerObservation): PowerState {
   const { nowMs, policy } = observation;
+  const { interruption, ...cause } = exit;
   const state = { ...previous, boot: undefined, lastExit: cause };
+  if (interruption && boot.startedAtMs !== undefined && !boot.shutdown?.forced)
+    state.lastInterruption = { time: new Date(nowMs).toISOString(), ...interruption };
   if (boot.shutdown) return { ...state, lastExit: { reason: boot.shutdown.forced?.reason ?? 'Requested' } };
   if (cause.reason === 'ContainerStopped') return state;
   if (boot.startedAtMs === undefined) {

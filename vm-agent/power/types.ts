@@ -31,7 +31,8 @@ export interface Boot {
 }
 
 /** Stored with the disk. Other versions of the agent read it, so new fields must be optional. */
-export interface PowerState extends Pick<PowerStatus, 'sequence' | 'restart' | 'bootCount' | 'crashCount'> {
+export interface PowerState
+  extends Pick<PowerStatus, 'sequence' | 'restart' | 'bootCount' | 'crashCount' | 'lastInterruption'> {
   lastBootId: number;
   boot?: Boot;
   /** Why the previous qemu process ended. Cleared when a guest runs again. */
@@ -47,6 +48,11 @@ export interface PowerState extends Pick<PowerStatus, 'sequence' | 'restart' | '
 
 export const INITIAL_STATE: PowerState = { sequence: 0, bootCount: 0, crashCount: 0, lastBootId: 0, startFailures: 0 };
 
+export interface ExitCause extends Cause {
+  /** Set if the node ended qemu without a shutdown of the guest. */
+  interruption?: Required<Cause>;
+}
+
 /** The qemu process of `PowerState.boot`. */
 export type QemuObservation =
   /** The steps of a boot, in order. The actions `start`, `pin` and `resume` lead from each to the next. */
@@ -56,7 +62,7 @@ export type QemuObservation =
   /** The guest cannot continue, as after a KVM emulation failure. */
   | { state: 'broken' }
   | ({ state: 'paused' } & IoError)
-  | { state: 'exited'; cause: Cause };
+  | { state: 'exited'; cause: ExitCause };
 
 export type DiskObservation =
   | { state: 'ready' }

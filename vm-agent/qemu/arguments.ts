@@ -67,7 +67,8 @@ export function machineArguments(input: MachineInput): string[] {
   return [
     ['-nodefaults', '-no-user-config', '-display', 'none'],
     ['-name', 'guest,debug-threads=on'],
-    ['-machine', `${MACHINE_TYPE},memory-backend=ram,sata=off`],
+    // The launcher's limit on core dumps does not bind a node that pipes them to a program.
+    ['-machine', `${MACHINE_TYPE},memory-backend=ram,sata=off,dump-guest-core=off`],
     firmwareArguments(input.firmware),
     // Without `enforce`, qemu leaves out the features that the node lacks.
     ['-accel', options, '-cpu', cpuModel ? `${cpuModel},enforce` : defaultCpu],

@@ -28,3 +28,13 @@ test('a block device that qemu may not open is named, with advice', () => {
   const output = `qemu-system-x86_64: ${argument}: Could not open '/vm/disks/logs': Permission denied\nexit code 1\n`;
   expect(exitCause(output).message).toMatch(/^spec\.dataDisks\[logs\]: Could not open .*device_ownership/);
 });
+
+test.each([
+  ['PowerLost', shutdown('host-signal')],
+  ['PowerLost', `${shutdown('host-signal')}container stopped\n`],
+  ['OutOfMemory', 'Killed\nexit code 137\nout of memory\n'],
+  [undefined, 'Killed\nexit code 137\n'],
+  [undefined, `${shutdown('guest-shutdown')}container stopped\n`],
+])('output %# has the interruption %s', (reason, output) => {
+  expect(exitCause(output).interruption?.reason).toBe(reason);
+});

@@ -1,23 +1,35 @@
 /** Finds out why qemu exited, from the QMP events and error messages that the launcher kept. */
+import { OUT_OF_MEMORY, POWER_LOST } from '../../core/compute-node/interruption-causes.ts';
 import { diskField } from '../disk/data-disks.ts';
 import type { Cause } from '../failure.ts';
+import type { ExitCause } from '../power/types.ts';
 import { dataDiskOfNode } from './data-disks.ts';
 
 export const CONTAINER_STOPPED: Cause = { reason: 'ContainerStopped' };
+
+/** Only the pod's status tells whether memory was the cause, and some container runtimes miss it. */
+export const CONTAINER_KILLED: Cause = {
+  reason: 'Crashed',
+  message: 'qemu ended: its container was killed, which usually means that it ran out of memory',
+};
 
 const SHUTDOWN_CAUSES: ReadonlyMap<string, Cause> = new Map([
   ['guest-shutdown', { reason: 'GuestShutdown' }],
   ['guest-reset', { reason: 'GuestReboot' }],
   ['guest-panic', { reason: 'GuestPanicked', message: 'The guest kernel panicked.' }],
-  // When a node shuts down, its init system can send SIGTERM to qemu before the launcher gets one.
-  ['host-signal', CONTAINER_STOPPED],
 ]);
 
-export function exitCause(output: string): Cause {
+export function exitCause(output: string): ExitCause {
   const lines = output.split('\n').map((line) => line.trim());
-  if (lines.includes('container stopped')) return CONTAINER_STOPPED;
   const event = lines.find((line) => line.includes('"SHUTDOWN"')) ?? '';
-  const cause = SHUTDOWN_CAUSES.get(/"reason": *"([\w-]+)"/.exec(event)?.[1] ?? '');
+  const shutdownReason = /"reason": *"([\w-]+)"/.exec(event)?.[1] ?? '';
+  // The kubelet signals only the launcher. A signal to qemu comes from the init system of a node that shuts down.
+  if (shutdownReason === 'host-signal') return { ...CONTAINER_STOPPED, interruption: POWER_LOST };
+  if (lines.includes('container stopped')) return CONTAINER_STOPPED;
+  if (lines.includes('its container was killed')) return CONTAINER_KILLED;
+  if (lines.includes('out of memory'))
+    return { reason: 'Crashed', message: OUT_OF_MEMORY.message, interruption: OUT_OF_MEMORY };
+  const cause = SHUTDOWN_CAUSES.get(shutdownReason);
   if (cause) return cause;
   const errors = lines.filter((line) => line !== '' && !line.startsWith('{'));
   const details = errors.slice(-4).join('; ');

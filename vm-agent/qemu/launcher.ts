@@ -12,12 +12,12 @@
  */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Cause } from '../failure.ts';
+import { GRACE_PERIOD_EXCEEDED, POWER_LOST } from '../../core/compute-node/interruption-causes.ts';
 import { readShared, writeAtomically, writeToFifo } from '../files.ts';
-import type { PowerObservation } from '../power/types.ts';
-import { CONTAINER_STOPPED, exitCause } from './exit-cause.ts';
+import type { ExitCause, PowerObservation } from '../power/types.ts';
+import { CONTAINER_KILLED, CONTAINER_STOPPED, exitCause } from './exit-cause.ts';
 
-export type ProcessState = { state: 'queued' } | { state: 'started' } | { state: 'exited'; cause: Cause };
+export type ProcessState = { state: 'queued' } | { state: 'started' } | { state: 'exited'; cause: ExitCause };
 
 export class Launcher {
   readonly #directory: string;
@@ -48,10 +48,19 @@ export class Launcher {
     const isAlive = isStarted && this.observe() !== 'absent';
     const exit = this.#file(id, 'exit');
     if (existsSync(exit)) return { state: 'exited', cause: exitCause(String(readShared(exit))) };
-    if (isAlive) return { state: 'started' };
-    // On cgroup v2, an out-of-memory kill ends the launcher together with qemu. A node reboot leaves no files.
-    const wasKilled = isStarted && !existsSync(join(this.#directory, 'terminating'));
-    return { state: 'exited', cause: wasKilled ? exitCause('its container was killed') : CONTAINER_STOPPED };
+    return isAlive ? { state: 'started' } : { state: 'exited', cause: this.#explainUnrecordedExit(isStarted) };
+  }
+
+  /** Launchers before 0.6 allow core dumps, which take the pod's memory. The node's `core_pattern` names them. */
+  removeCoreDumps(): void {
+    for (const name of readdirSync(this.#directory))
+      if (/^core|\.core$/.test(name)) rmSync(join(this.#directory, name), { force: true, recursive: true });
+  }
+
+  /** Launchers before 0.6 test /dev/vhost-net only once, so only qemu's error shows that the container has lost it. */
+  forgetLostVhost(id: number): void {
+    if (readShared(this.#file(id, 'exit'))?.includes('open vhost char device failed'))
+      rmSync(join(this.#directory, 'has-vhost-net'), { force: true });
   }
 
   /** Removes the files of earlier processes, which must have exited. */
@@ -85,6 +94,15 @@ export class Launcher {
   pinResult(id: number): 'pinned' | 'failed' | undefined {
     if (existsSync(this.#file(id, 'pinned'))) return 'pinned';
     return existsSync(this.#file(id, 'pin-failed')) ? 'failed' : undefined;
+  }
+
+  #explainUnrecordedExit(isStarted: boolean): ExitCause {
+    // A node reboot leaves no files.
+    if (!isStarted) return { ...CONTAINER_STOPPED, interruption: POWER_LOST };
+    if (existsSync(join(this.#directory, 'terminating')))
+      return { ...CONTAINER_STOPPED, interruption: GRACE_PERIOD_EXCEEDED };
+    // On cgroup v2, an out-of-memory kill ends the launcher together with qemu.
+    return CONTAINER_KILLED;
   }
 
   #file(id: number, suffix: string): string {

@@ -81,6 +81,8 @@ export class Machine {
   async observe(bootId: number, definition: VmDefinition): Promise<QemuObservation> {
     const observed = this.launcher.observeProcess(bootId);
     if (observed.state === 'exited') {
+      this.launcher.removeCoreDumps();
+      this.launcher.forgetLostVhost(bootId);
       this.growth.reset();
       this.liveBlocker = undefined;
       return { ...observed, cause: this.#startFailure ?? observed.cause };

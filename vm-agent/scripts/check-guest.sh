@@ -4,9 +4,16 @@
 #   bridge.error       why Bridge mode does not work, for the node agent's report
 #   cpu.query          QMP commands that list the CPU models and features
 #   cpu.answer         qemu's output for them, for the node agent's report
+#   vhost-net          a copy of that device, if the node has it
 # A failure in User mode ends the container, so the pod does not get ready and the kubelet repeats the check.
 set -u
 cd "$(dirname "$0")" || exit 1
+# This directory is in memory, so a core dump would count against the pod's limit.
+ulimit -c 0
+
+# Opening the device loads its module. With runc 1.1.3 to 1.1.6, a container that was created before that loses the
+# device when systemd reloads.
+if [ -c vhost-net ]; then (: <>vhost-net) 2>/dev/null; fi
 
 TIMEOUT_SECONDS=30
 GOT_REPLY=33

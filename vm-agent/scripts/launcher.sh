@@ -3,6 +3,8 @@
 set -u
 umask 077
 cd "$1" || exit 1
+# This directory is in memory, so a core dump would count against the pod's limit.
+ulimit -c 0
 
 CONSOLE_LOG_BYTES=262144
 OVMF=/usr/share/OVMF
@@ -15,6 +17,23 @@ log_console() {
   done <>console.out
 }
 
+can_open_vhost() {
+  [ -c /dev/vhost-net ] && (: <>/dev/vhost-net) 2>/dev/null
+}
+
+# The files of cgroup v2 and v1.
+count_oom_kills() {
+  grep -hs '^oom_kill ' /sys/fs/cgroup/memory.events /sys/fs/cgroup/memory/memory.oom_control
+}
+
+# With runc 1.1.3 to 1.1.6, a reload of systemd can take the device from a running container.
+drop_lost_vhost() {
+  if grep -q '^tap,.*,vhost=on' "$boot.started" && ! can_open_vhost; then
+    echo 'This container can no longer open /dev/vhost-net, so qemu starts without it.' >&2
+    sed -i '/^tap,/s/,vhost=on/,vhost=off/' "$boot.started"
+  fi
+}
+
 # Each line of the file becomes one argument, and the shell expands nothing in it.
 exec_qemu() {
   set -- qemu-system-x86_64 -pidfile "$boot.pid"
@@ -25,10 +44,16 @@ exec_qemu() {
 
 # qemu has a QMP monitor on stdio. Its last events tell the agent why qemu exited, even if no agent was running then.
 run_qemu() {
+  # When a node shuts down, systemd sends SIGTERM to every process. qemu sets its own handler, and its exit must be recorded.
+  trap '' TERM
+  drop_lost_vhost
+  oom_kills=$(count_oom_kills)
   {
     echo '{"execute":"qmp_capabilities"}' >&0
     (exec_qemu)
-    echo "exit code $?"
+    code=$?
+    echo "exit code $code"
+    if [ $code -eq 137 ] && [ "$(count_oom_kills)" != "$oom_kills" ]; then echo 'out of memory'; fi
   } <>monitor 2>&1 | tail -n 50 >"$boot.output"
   if [ -e terminating ]; then echo 'container stopped' >>"$boot.output"; fi
   mv "$boot.output" "$boot.exit"
@@ -82,7 +107,7 @@ for fifo in control monitor console.in console.out; do [ -p $fifo ] || mkfifo $f
 log_console &
 
 # Only this container has the device, so the agent cannot test it.
-if [ -c /dev/vhost-net ] && (: <>/dev/vhost-net) 2>/dev/null; then : >has-vhost-net; else rm -f has-vhost-net; fi
+if can_open_vhost; then : >has-vhost-net; else rm -f has-vhost-net; fi
 
 # The agent is upgraded separately, so it learns from these files what this image has.
 if [ -e /usr/share/qemu/keymaps/en-us ]; then : >has-vnc; fi

@@ -58,6 +58,7 @@ const powerStatusSchema: z.ZodType<PowerStatus> = z.object({
   restart: z.object({ sequence: count, result: z.enum(['Completed', 'GuestIgnored']) }).optional(),
   bootCount: count,
   crashCount: count,
+  lastInterruption: z.object({ time: z.iso.datetime(), reason, message: shortText }).optional(),
   configDriveSha256: z.hash('sha256').optional(),
   rootSizeGiB: count.optional(),
   growthError: z.string().optional(),

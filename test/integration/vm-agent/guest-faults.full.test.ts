@@ -21,6 +21,7 @@ describeWith(HOST_POD_PREREQUISITES, 'guest faults', () => {
     const pod = await HostPod.boot({ onCrash: 'Stop' });
     await pod.stop('vm', 'SIGTERM');
     await pod.expectStatus({ state: 'starting', reason: 'ContainerStopped' });
+    expect(pod.statuses.at(-1)).not.toHaveProperty('lastInterruption');
     rmSync(join(pod.directories.run, 'console.log'));
     await pod.start();
     await waitForShell(pod, 1);

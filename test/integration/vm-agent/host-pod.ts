@@ -67,6 +67,8 @@ export class HostPod {
   sequence = 0;
   /** If set before `start`, the containers use the network namespace of this process, and the agent has no capabilities. */
   sandbox?: { pid: string; address: string };
+  /** The entrypoint of the vm container. */
+  launcher = ['busybox', 'sh', join(SCRIPTS, 'launcher.sh')];
   readonly #containers = new Map<ContainerName, ChildProcess>();
   #port = 0;
   #log = '';
@@ -136,7 +138,7 @@ export class HostPod {
   /** Starts the containers that are not running. */
   async start(): Promise<void> {
     if (!this.#containers.has('vm'))
-      this.#spawn('vm', 'busybox', ['sh', join(SCRIPTS, 'launcher.sh'), this.directories.run]);
+      this.#spawn('vm', this.launcher[0]!, [...this.launcher.slice(1), this.directories.run]);
     if (this.#containers.has('agent')) return;
     this.#port ||= this.sandbox ? AGENT_PORT : (await findPorts(['agent'])).agent;
     const options = JSON.stringify({ directories: this.directories, host: this.address, port: this.#port });
@@ -152,6 +154,12 @@ export class HostPod {
     if (!child) return;
     this.#containers.delete(name);
     if (child.kill(signal)) await once(child, 'close');
+  }
+
+  /** Like systemd on a node that shuts down, it sends SIGTERM to every process of the vm container. */
+  async terminateVmProcesses(): Promise<void> {
+    process.kill(-this.#containers.get('vm')!.pid!, 'SIGTERM');
+    await this.stop('vm', 'SIGTERM');
   }
 
   /** With SIGSTOP, the agent hangs while its qemu runs. */

@@ -1,5 +1,5 @@
 /** The first init container of the node agent's pod. It sets up what the second needs to run a test guest. */
-import { copyFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeReport } from '../../../core/compute-node/protocol.ts';
 import { messageOf } from '../../failure.ts';
@@ -26,7 +26,10 @@ export async function prepareCheck(args: string[]): Promise<void> {
   const accelerator = parseAccelerator(args);
   const devices = join(CHECK_DIRECTORY, CHECK_DEVICES);
   mkdirSync(devices, { recursive: true });
-  copyDevices(selectDevices(accelerator, HOST_DEV), HOST_DEV, devices);
+  const names = selectDevices(accelerator, HOST_DEV);
+  copyDevices(names, HOST_DEV, devices);
+  // An optional device cannot be mounted, and only root can enter `devices`.
+  if (names.includes('vhost-net')) renameSync(join(devices, 'vhost-net'), join(CHECK_DIRECTORY, 'vhost-net'));
   // A VM's pod mounts the device itself. On a node without it, such a mount would keep this container from saying so.
   mkdirSync('/dev/net', { recursive: true });
   rmSync('/dev/net/tun', { force: true });

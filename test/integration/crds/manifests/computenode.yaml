@@ -56,6 +56,7 @@ status:
   podName: vm-database-c4f1a2b3
   bootCount: 2
   crashCount: 0
+  lastInterruption: { time: "2026-01-01T00:00:00Z", reason: PowerLost, message: The guest lost its power }
   rootSizeGiB: 20
   firmware: UEFI
   configDriveSha256: abcdef0123456789abcdef0123456789abcdef0123456789abcdef0123456789
