@@ -10,6 +10,7 @@ import { keepsDisk } from '../../core/compute-node/disks/release.ts';
 import { upcomingPlacement } from '../../core/compute-node/machine-change.ts';
 import { FINALIZER } from '../../core/compute-node/names.ts';
 import { type Instance, isPlaced, type PlacedVm, type Vm } from '../../core/compute-node/observation.ts';
+import { restoreStateOf, staysOnNode } from '../../core/compute-node/restore/state.ts';
 import { confirmedClusterUid, type Step } from '../../core/compute-node/steps.ts';
 import { formatRfc3339 } from '../../core/util/timestamps.ts';
 import type { Restore } from '../../crds/compute/restore.ts';
@@ -83,7 +84,7 @@ export function createStepHandlers(ports: VmPorts): Record<Step, StepHandler> {
     deleteVmRestorePod: withRestore(deleteRestorePod),
     completeVmRestore: withRestore(completeRestore),
     recoverVm: withContext((context) =>
-      context.vm.status.recovery?.cause ? exchangeDisks(context) : oneAtATime(() => recover(context)),
+      staysOnNode(restoreStateOf(context.vm).cause) ? exchangeDisks(context) : oneAtATime(() => recover(context)),
     ),
     replaceVmObjects: withContext((context) =>
       context.vm.status.recovery?.previous ? replaceObjects(context) : releaseEarlierDisks(context),

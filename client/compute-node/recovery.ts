@@ -2,9 +2,9 @@
 import { isNodeLocal } from '../../core/compute-node/disks/disk.ts';
 import { isPlaced } from '../../core/compute-node/observation.ts';
 import { findNewestGoodBackup } from '../../core/compute-node/restic/listed.ts';
-import { isRestoringInPlace } from '../../core/compute-node/restore/earlier-disks.ts';
 import { listAncestors } from '../../core/compute-node/restore/lineage.ts';
 import { activeRestore } from '../../core/compute-node/restore/record.ts';
+import { restoreStateOf } from '../../core/compute-node/restore/state.ts';
 import { formatErrorLine, UserFacingError } from '../../core/errors.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
@@ -26,9 +26,11 @@ export interface Candidate {
 }
 
 /** Includes the VMs that have left the node, so that the command can be run again. */
-export const isOfNode = ({ status }: ComputeNode, node: string): boolean =>
-  status?.placement?.node === node ||
-  (status?.recovery?.node === node && status.recovery.phase !== 'Cancelled' && status.recovery.cause === undefined);
+export function isOfNode(vm: ComputeNode, node: string): boolean {
+  const { placement, recovery } = vm.status ?? {};
+  if (placement?.node === node) return true;
+  return restoreStateOf(vm).cause === 'nodeLost' && recovery?.node === node && recovery.phase !== 'Cancelled';
+}
 
 const isRecovered = (vm: ComputeNode, node: string): boolean =>
   vm.status?.placement?.node !== node && activeRestore(vm) === undefined;
@@ -121,18 +123,18 @@ export function recoveryOutcome(
 ): CommandOutcome {
   const { metadata, status = {} } = vm;
   const { recovery, phase, power, placement } = status;
+  const { cause, request, stage } = restoreStateOf(vm);
   if (metadata.uid !== uid || metadata.deletionTimestamp !== undefined) return { failure: 'it was deleted' };
   if (recovery === undefined) return { failure: 'its status has no field recovery. Upgrade the ComputeNode CRD' };
   if (recovery.sequence > sequence) return { failure: 'a later request replaced this one' };
   if (recovery.phase === 'Cancelled' && recovery.message !== undefined) return { failure: printable(recovery.message) };
-  if (recovery.phase === 'Cancelled' && recovery.cause === undefined && placement?.node === recovery.node)
+  if (recovery.phase === 'Cancelled' && cause === 'nodeLost' && placement?.node === recovery.node)
     return { failure: `node ${recovery.node} is no longer out of service, so the VM stays there` };
-  const hasNewPlacement =
-    recovery.cause === undefined ? placement?.node !== recovery.node : recovery.phase === 'Placed';
+  const hasNewPlacement = cause === 'nodeLost' ? placement?.node !== recovery.node : recovery.phase === 'Placed';
   const hasLostNewNode = status.reason === 'NodeUnreachable' && hasNewPlacement;
   if (phase === 'Failed' || phase === 'Lost' || hasLostNewNode) return { failure: `it is ${describePhase(status)}` };
   // A restore in place waits for a backup that is being taken, and the guest runs meanwhile.
-  if (recovery.phase === 'Pending' || isRestoringInPlace(vm)) return 'pending';
+  if (request !== 'none' || stage === 'copyingInPlace') return 'pending';
   const isSettled = power?.observedSequence === power?.sequence && (phase === 'Running' || phase === 'Stopped');
   return isSettled ? 'done' : 'pending';
 }

@@ -17,9 +17,10 @@ import { type Cause, type Instance, isPlaced, type Vm, type VmObservation } from
 import { findContainerProblem } from './pod-problems.ts';
 import { awaitsRecovery } from './pod-replacement.ts';
 import { DISK_MISSING, type PowerStatus } from './protocol.ts';
-import { adviseUndo, isRestoringInPlace } from './restore/earlier-disks.ts';
+import { adviseUndo } from './restore/earlier-disks.ts';
 import { activeRestore } from './restore/record.ts';
 import { summarizeRecovery, withRecoveryAdvice } from './restore/recover.ts';
+import { restoreStateOf } from './restore/state.ts';
 import { summarizeRepositoryRestore } from './restore/summary.ts';
 
 export interface Summary extends Partial<Cause> {
@@ -34,7 +35,7 @@ const AGENT_GRACE_MS = 60_000;
 export function summarize(vm: Vm, observation: VmObservation, nowMs: number): Summary {
   const summary = summarizeState(vm, observation, nowMs);
   const isStuck = isWarningPhase(summary.phase) || summary.reason === 'Unschedulable';
-  if (!isStuck || observation.kind === 'stale' || !isRestoringInPlace(vm)) return summary;
+  if (!isStuck || observation.kind === 'stale' || restoreStateOf(vm).stage !== 'copyingInPlace') return summary;
   return { ...summary, message: [summary.message?.replace(/\.$/, ''), adviseUndo(vm)].filter(Boolean).join('. ') };
 }
 

@@ -6,21 +6,21 @@ import { DISK_OWNER_ANNOTATION, instanceName } from '../../../core/compute-node/
 import { type Instance, isPlaced, type PlacedVm } from '../../../core/compute-node/observation.ts';
 import {
   describeEarlierDisks,
-  explainSecondRestore,
   formatUndoCommand,
   heldEarlierDisks,
-  isRestoringInPlace,
   onEarlierDisks,
   undoableDisks,
 } from '../../../core/compute-node/restore/earlier-disks.ts';
 import {
   cancel,
+  explainSecondRestore,
   findProblem,
   type InPlaceInput,
   listDisksIn,
   toRestoredStatus,
   toUndoneStatus,
 } from '../../../core/compute-node/restore/in-place.ts';
+import { restoreStateOf } from '../../../core/compute-node/restore/state.ts';
 import { findUndoProblem } from '../../../core/compute-node/restore/undo-check.ts';
 import { canonicalJson } from '../../../core/util/canonical-json.ts';
 import { parseObject } from '../../../core/util/plain-json.ts';
@@ -62,7 +62,7 @@ export async function findRefusedClaim(
   name: string | undefined,
 ): Promise<string | undefined> {
   const backup = findBackup(ports, vm, name);
-  if (backup === undefined || !isPlaced(vm) || isRestoringInPlace(vm)) return undefined;
+  if (backup === undefined || !isPlaced(vm) || restoreStateOf(vm).stage === 'copyingInPlace') return undefined;
   const access = ports.clusters.find(vm.status.placement);
   if (access.kind !== 'connected') return undefined;
   const { client } = access.connection;
@@ -89,7 +89,7 @@ export async function exchangeDisks(context: StepContext): Promise<void> {
   const { recovery } = vm.status;
   if (recovery === undefined) return;
   const input = readInPlaceInput(ports, vm, instance, recovery.backup);
-  const isUndo = recovery.cause === 'Undo';
+  const isUndo = restoreStateOf(vm).cause === 'undo';
   const problem = findProblem(vm, recovery, input) ?? (isUndo ? await keepEarlierRoot(context) : undefined);
   if (problem !== undefined) {
     await writeStatus(ports, vm, { ...vm.status, ...cancel(vm, recovery, problem) });

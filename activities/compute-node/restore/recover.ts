@@ -10,7 +10,6 @@ import { place } from '../../../core/compute-node/placement/place.ts';
 import { toMiB } from '../../../core/compute-node/placement/requests.ts';
 import type { PlacementInput } from '../../../core/compute-node/placement/types.ts';
 import { RESTORE_OF_ANNOTATION } from '../../../core/compute-node/restic/listed.ts';
-import { isInPlacePending } from '../../../core/compute-node/restore/earlier-disks.ts';
 import { findLostDisks } from '../../../core/compute-node/restore/lost-disks.ts';
 import { toRecoveredStatus, withoutLostDisks } from '../../../core/compute-node/restore/new-placement.ts';
 import {
@@ -19,6 +18,7 @@ import {
   listPendingDisks,
   listPlacedDisks,
 } from '../../../core/compute-node/restore/record.ts';
+import { restoreStateOf, staysOnNode } from '../../../core/compute-node/restore/state.ts';
 import { explainUnusedBackup } from '../../../core/compute-node/restore/summary.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
@@ -97,8 +97,9 @@ export async function replaceObjects(context: StepContext): Promise<void> {
   const isLocal = isNodeLocal(vm, recovery.previous);
   const isDiscarded = recovery.isPreviousUnused && instance.node === 'Ready' && instance.runtime !== undefined;
   const root = listPlacedDisks(previous)[0]!.volume;
+  const { cause } = restoreStateOf(vm);
   // A restore in place always creates a root disk, whereas a recovery may have kept the user's claim.
-  const isOwnRoot = isLocal || (recovery.cause !== undefined && !listVolumeClaimNames(vm).includes(root));
+  const isOwnRoot = isLocal || (staysOnNode(cause) && !listVolumeClaimNames(vm).includes(root));
   try {
     await connection.provider.destroy(previous, instance, { keepDisk: !(isDiscarded && isOwnRoot) });
   } catch (error) {
@@ -106,7 +107,7 @@ export async function replaceObjects(context: StepContext): Promise<void> {
     throw error;
   }
   if (isDiscarded) await deleteUnusedClaims(context, previous);
-  if (!isDiscarded && recovery.cause === undefined && root !== listPlacedDisks(vm)[0]?.volume)
+  if (!isDiscarded && cause === 'nodeLost' && root !== listPlacedDisks(vm)[0]?.volume)
     reportKeptDisk(ports, previous, 'DiskLeftBehind');
   await writeStatus(ports, vm, {
     ...vm.status,
@@ -122,7 +123,7 @@ async function createObjects(context: StepContext, previous: PlacedVm): Promise<
     await ensure(connection.client, secrets, renderSecret(vm, Buffer.from(userData, 'base64')));
   const restore = activeRestore(vm);
   // A claim that is refused must not hold up the command that gives this attempt up.
-  if (restore === undefined || isInPlacePending(vm)) return;
+  if (restore === undefined || restoreStateOf(vm).request === 'stopping') return;
   for (const disk of listPendingDisks(vm, restore))
     if (listVolumeClaimNames(vm).includes(disk.volume)) await createVolumeClaim(context, previous, restore, disk);
 }

@@ -4,7 +4,8 @@ import { isTerminating } from '../../pods/predicates.ts';
 import { truncateText } from '../../util/truncate.ts';
 import { pointsAtAnotherVmsDisk } from '../disks/disk.ts';
 import type { Cause, Instance, PlacedVm, Vm } from '../observation.ts';
-import { heldEarlierDisks, isInPlacePending, isRestoringInPlace, onEarlierDisks } from '../restore/earlier-disks.ts';
+import { heldEarlierDisks, onEarlierDisks } from '../restore/earlier-disks.ts';
+import { restoreStateOf, staysOnNode } from '../restore/state.ts';
 import { cordonPolicyOf, findLiveBlocker, findMigrationBlocker } from './eligibility.ts';
 import { describeNodeDisks, isMeantToBeOff } from './node-disks.ts';
 import { explainStuckPeer } from './peer.ts';
@@ -90,12 +91,14 @@ export function explainDisksLeftOnNode(vm: PlacedVm, instance: Instance): Cause 
   };
 }
 
-const isBetweenPods = (vm: PlacedVm, { pod }: Instance): boolean =>
-  isInPlacePending(vm) || isRestoringInPlace(vm) || (vm.status.recovery?.cause !== undefined && pod === undefined);
+function isBetweenPods(vm: PlacedVm, { pod }: Instance): boolean {
+  const { cause, request, stage } = restoreStateOf(vm);
+  return request === 'stopping' || stage === 'copyingInPlace' || (staysOnNode(cause) && pod === undefined);
+}
 
 /** A drain waits only for the pods that it found, and a restore in place or its undoing replaces the VM's pod. */
 function explainDisksOfRestore(vm: PlacedVm, instance: Instance): Cause | undefined {
-  const earlier = isRestoringInPlace(vm) ? heldEarlierDisks(vm) : undefined;
+  const earlier = restoreStateOf(vm).stage === 'copyingInPlace' ? heldEarlierDisks(vm) : undefined;
   const disks = instance.isCordoned && describeNodeDisks(earlier ? onEarlierDisks(vm, earlier) : vm, instance);
   if (!disks) return undefined;
   return {

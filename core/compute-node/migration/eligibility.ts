@@ -4,7 +4,8 @@ import { restartsSidecars } from '../../pods/kubelet-features.ts';
 import { hasNoDiskYet } from '../disks/disk.ts';
 import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { usesHostCpu } from '../placement/cpu.ts';
-import { adviseUndo, isRestoringInPlace } from '../restore/earlier-disks.ts';
+import { adviseUndo } from '../restore/earlier-disks.ts';
+import { restoreStateOf } from '../restore/state.ts';
 import { hasNodeDiskToCopy, isMeantToBeOff } from './node-disks.ts';
 import { isAlive } from './peer.ts';
 import { keepsVolumeClaim } from './record.ts';
@@ -74,7 +75,7 @@ export function findObstacle(vm: PlacedVm, instance: Instance): Obstacle | undef
       reason: 'WaitingForCopy',
       message: `The migration begins once the copy of ComputeNodeBackup ${activeCopy.backup} has ended`,
     };
-  if (isRestoringInPlace(vm))
+  if (restoreStateOf(vm).stage === 'copyingInPlace')
     return {
       reason: phase === 'Failed' ? 'GuestNotRunning' : 'WaitingForGuest',
       message: `The migration begins once the restore has ended. ${adviseUndo(vm)}`,

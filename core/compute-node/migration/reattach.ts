@@ -8,6 +8,7 @@ import { findTerminatingVolumeClaim } from '../disks/protection.ts';
 import { OUT_OF_SERVICE_TAINT } from '../names.ts';
 import { type Cause, type Instance, isPoweredOff, type PlacedVm, type Vm } from '../observation.ts';
 import { DISK_MISSING, type PowerStatus } from '../protocol.ts';
+import { restoreStateOf } from '../restore/state.ts';
 import { type Clock, DELETED, findSlowStart, findWithdrawal, nodeNotReady, TARGET_CORDONED } from './abort.ts';
 import { fail, withCause, withShortMessage } from './advance.ts';
 import { isAlive } from './peer.ts';
@@ -120,7 +121,7 @@ const mayHaveRunOnTarget = (migration: Migration | undefined): boolean =>
 export function needsNewTarget(vm: PlacedVm, instance: Instance, migration: Migration | undefined): boolean {
   if (migration?.phase !== 'Aborting' || !isOnTarget(vm) || hasWayBack(instance)) return false;
   // Every node would refuse the pod too, and a recovery waits for the migration to end.
-  if (migration.reason === 'PodRefused' || vm.status.recovery?.phase === 'Pending') return false;
+  if (migration.reason === 'PodRefused' || restoreStateOf(vm).request !== 'none') return false;
   return (
     !mayHaveRunOnTarget(migration) &&
     instance.pod?.spec.nodeName === undefined &&

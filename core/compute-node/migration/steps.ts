@@ -5,7 +5,7 @@ import { CORDON_TAINT } from '../../well-known-keys.ts';
 import type { Instance, PlacedVm } from '../observation.ts';
 import { awaitsRecovery, isTooYoungToReplace } from '../pod-replacement.ts';
 import { metadataPatch } from '../pod-updates.ts';
-import { isRestoringInPlace } from '../restore/earlier-disks.ts';
+import { restoreStateOf } from '../restore/state.ts';
 import { isAccepted } from './advance.ts';
 import { findObstacle } from './eligibility.ts';
 import { asPeer, isAlive, peerInstance } from './peer.ts';
@@ -85,4 +85,4 @@ export const bypassesScheduler = (vm: PlacedVm, { isBeingRemoved }: Instance): b
   isBeingRemoved === true &&
   vm.status.placement.state === 'Bound' &&
   needsPodDespiteCordon(vm) &&
-  !isRestoringInPlace(vm);
+  restoreStateOf(vm).stage !== 'copyingInPlace';

@@ -23,7 +23,7 @@ import {
   removesData,
   restorePodName,
 } from './record.ts';
-import { isRecoveryPending } from './recover.ts';
+import { restoreStateOf } from './state.ts';
 
 export const RESTORE_STEPS = [
   'restoreVmUserData',
@@ -66,7 +66,7 @@ function pinImage(vm: Vm, { source }: VmObservation): Restore | undefined {
 /** True if the pod writes to volumes that the VM gives up, or holds them on a node that it leaves. */
 function isWithdrawn(vm: PlacedVm, { restorePod }: Instance): boolean {
   const { placement, restore } = vm.status;
-  if (isTerminating(vm) || isRecoveryPending(vm) || placement.state === 'Releasing') return true;
+  if (isTerminating(vm) || restoreStateOf(vm).request !== 'none' || placement.state === 'Releasing') return true;
   if (restorePod !== undefined && targetNodeOf(restorePod.pod) !== placement.node) return true;
   return restore?.task?.disks?.some((disk) => !includesDisk(listPlacedDisks(vm), disk)) === true;
 }

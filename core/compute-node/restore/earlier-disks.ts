@@ -2,18 +2,11 @@
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
 import type { EarlierDisks } from '../../../crds/compute/recovery.ts';
 import { listDisksOf } from '../disks/disk.ts';
-import { isPlaced, type StoredVm } from '../observation.ts';
+import type { StoredVm } from '../observation.ts';
 
 /** The backup in a claim that a restore in place has yet to copy. As for a new VM, only a boot shows that it has arrived. */
 export const pendingRootCopy = ({ status }: ComputeNode): string | undefined =>
   status?.bootCount === status?.recovery?.earlierBoots ? status?.recovery?.rootCopy?.backup : undefined;
-
-/** True from the restore's new placement until it is complete. No guest has run on the new disks. */
-export function isRestoringInPlace(vm: ComputeNode): boolean {
-  const { restore, recovery } = vm.status ?? {};
-  if (restore === undefined) return pendingRootCopy(vm) !== undefined;
-  return restore.completedAt === undefined && restore.id === recovery?.earlier?.replacedBy;
-}
 
 /** While the VM holds them, no other VM can take them, and their claims cannot be deleted. */
 export const heldEarlierDisks = ({ status }: ComputeNode): EarlierDisks | undefined =>
@@ -38,18 +31,8 @@ export const describeEarlierDisks = (vm: ComputeNode, earlier: EarlierDisks): st
     )
     .join(', ');
 
-/** For a VM that is about to be restored in place again. */
-export function explainSecondRestore(vm: ComputeNode): string | undefined {
-  const earlier = undoableDisks(vm);
-  if (earlier === undefined || isRestoringInPlace(vm)) return undefined;
-  return `An undo no longer leads to the disks from before the restore of ${earlier.replacedAt}: ${describeEarlierDisks(vm, earlier)}. If they are still there, another VM can use them. See holdfast get disks`;
-}
-
 export const formatUndoCommand = ({ metadata }: ComputeNode): string =>
   `holdfast vm undo-restore ${metadata.name} -n ${metadata.namespace}`;
 
 export const adviseUndo = (vm: ComputeNode): string =>
   `To give up the restore, and return to the disks that the VM had, run ${formatUndoCommand(vm)}`;
-
-export const isInPlacePending = (vm: ComputeNode): boolean =>
-  isPlaced(vm) && vm.status.recovery?.phase === 'Pending' && vm.status.recovery.cause !== undefined;

@@ -16,11 +16,12 @@ import { hasMigrationBegun } from '../migration/record.ts';
 import { type Instance, isPlaced, type PlacedVm, type RestoreSource, type StoredVm } from '../observation.ts';
 import { ROOT_FILE } from '../restic/record.ts';
 import { findRestoreObstacle } from './advance.ts';
-import { isInPlacePending, isRestoringInPlace, undoableDisks } from './earlier-disks.ts';
+import { describeEarlierDisks, undoableDisks } from './earlier-disks.ts';
 import { checkBackup } from './lost-disks.ts';
 import { type Identity, nextPower, replaceClaims, toRecoveredStatus } from './new-placement.ts';
-import { activeRestore, beginRestore, bytesOf, listPlacedDisks } from './record.ts';
-import { describeShutdown, formatRecoverCommand, isRecoveryPending, RECOVERING } from './recover.ts';
+import { beginRestore, bytesOf, listPlacedDisks } from './record.ts';
+import { describeShutdown, formatRecoverCommand, RECOVERING } from './recover.ts';
+import { restoreStateOf } from './state.ts';
 
 /** What a command needs besides the VM. */
 export interface InPlaceInput {
@@ -53,7 +54,8 @@ export function applyRestoreCommand(
   const cause = command.name === 'restore' ? 'Restore' : 'Undo';
   const sequence = (last?.sequence ?? 0) + 1;
   if (last !== undefined && isUnderWay(vm, cause, backup)) return { recovery: { ...last, lastCommandAt } };
-  if (last !== undefined && cause === 'Undo' && isInPlacePending(vm) && !isRestoringInPlace(vm))
+  const state = restoreStateOf(vm);
+  if (last !== undefined && cause === 'Undo' && state.request === 'stopping' && state.stage !== 'copyingInPlace')
     return cancel(vm, { ...last, sequence, cause, lastCommandAt });
   const { node } = vm.status.placement;
   const request = { sequence, cause, node, backup, phase: 'Pending', lastCommandAt, message: undefined } as const;
@@ -67,7 +69,8 @@ export function applyRestoreCommand(
 function isUnderWay(vm: PlacedVm, cause: Recovery['cause'], backup: string | undefined): boolean {
   const { recovery, restore } = vm.status;
   if (recovery === undefined || recovery.cause !== cause || recovery.backup !== backup) return false;
-  return isRecoveryPending(vm) || (isRestoringInPlace(vm) && recovery.phase === 'Placed' && !restore?.failure);
+  const { request, stage } = restoreStateOf(vm);
+  return request !== 'none' || (stage === 'copyingInPlace' && recovery.phase === 'Placed' && !restore?.failure);
 }
 
 function findRefusal(
@@ -76,7 +79,8 @@ function findRefusal(
   isUndo: boolean,
 ): string | undefined {
   const { placement, recovery } = vm.status;
-  const isUnfinished = isRestoringInPlace(vm);
+  const { request, stage } = restoreStateOf(vm);
+  const isUnfinished = stage === 'copyingInPlace';
   // A recovery can then reattach the earlier claims, and chooses among their backups.
   if (node !== 'Ready' && isUndo && isUnfinished) return undefined;
   if (node !== 'Ready')
@@ -92,8 +96,8 @@ function findRefusal(
     return `Node ${placement.node} is cordoned or marked for removal, and a drain would pass over the VM's disks. ${advice}`;
   }
   if (isUnfinished) return undefined;
-  const hasDisks = activeRestore(vm) === undefined && backupToRestore(vm) === undefined;
-  if (hasDisks && (isInPlacePending(vm) || !isRecoveryPending(vm))) return undefined;
+  const hasDisks = stage !== 'copying' && backupToRestore(vm) === undefined;
+  if (hasDisks && request !== 'leavingNode') return undefined;
   return recovery === undefined
     ? 'The VM is still getting its first disks. To use another backup, delete it, and restore that'
     : `The VM is being recovered. To use another backup, see ${formatRecoverCommand(vm, recovery.node)}`;
@@ -104,7 +108,7 @@ export function findProblem(vm: PlacedVm, { cause, backup }: Recovery, input: In
   if (cause === 'Undo') {
     const earlier = undoableDisks(vm);
     if (earlier === undefined) return 'The VM has no restore in place to undo';
-    return isRestoringInPlace(vm) ? undefined : input.findUndoProblem(earlier);
+    return restoreStateOf(vm).stage === 'copyingInPlace' ? undefined : input.findUndoProblem(earlier);
   }
   const { instance, source } = input;
   if (source.backup !== undefined && source.backup.spec.repository === undefined)
@@ -131,6 +135,13 @@ function findCopyProblem(vm: PlacedVm, backup: ComputeNodeBackup): string | unde
     : `${subject} is in a claim, which only a VM that is to run can receive. Start the VM first`;
 }
 
+/** For a VM that is about to be restored in place again. */
+export function explainSecondRestore(vm: ComputeNode): string | undefined {
+  const earlier = undoableDisks(vm);
+  if (earlier === undefined || restoreStateOf(vm).stage === 'copyingInPlace') return undefined;
+  return `An undo no longer leads to the disks from before the restore of ${earlier.replacedAt}: ${describeEarlierDisks(vm, earlier)}. If they are still there, another VM can use them. See holdfast get disks`;
+}
+
 /** The pod may be gone by now, so the VM needs a new power request. */
 export const cancel = (vm: PlacedVm, recovery: Recovery, message?: string): Change => ({
   recovery: { ...recovery, phase: 'Cancelled', message, powerSequence: nextPower(vm).sequence },
@@ -146,7 +157,8 @@ export function listDisksIn(vm: StoredVm, { status }: ComputeNodeBackup): Restor
 /** Gives the VM new volumes for all disks that the backup has. */
 export function toRestoredStatus(vm: PlacedVm, backup: ComputeNodeBackup, identity: Identity): Status {
   // A second attempt replaces the same disks as the first, whose volumes are discarded.
-  const base = isRestoringInPlace(vm) ? { ...vm, status: toUndoneStatus(vm, identity.placedAt) } : vm;
+  const base =
+    restoreStateOf(vm).stage === 'copyingInPlace' ? { ...vm, status: toUndoneStatus(vm, identity.placedAt) } : vm;
   const { placement, migration, recovery } = base.status;
   const isInClaim = backup.spec.repository === undefined;
   const lost = listDisksIn(base, backup);
@@ -207,14 +219,14 @@ export function toUndoneStatus(vm: PlacedVm, at: string): Status {
       rootCopy,
       earlierBoots: status.bootCount - boots,
       replacedClaims: replaceClaims(vm, given, disks),
-      earlier: isRestoringInPlace(vm) ? undefined : recordDisks(vm, given, at),
+      earlier: restoreStateOf(vm).stage === 'copyingInPlace' ? undefined : recordDisks(vm, given, at),
     },
   };
 }
 
 const toPrevious = (vm: PlacedVm): Pick<Recovery, 'previous' | 'isPreviousUnused'> => ({
   previous: vm.status.placement,
-  isPreviousUnused: isRestoringInPlace(vm) || undefined,
+  isPreviousUnused: restoreStateOf(vm).stage === 'copyingInPlace' || undefined,
 });
 
 function recordDisks({ status }: PlacedVm, disks: readonly RestoredDisk[], replacedAt: string): EarlierDisks {

@@ -23,16 +23,14 @@ import {
   type Vm,
   type VmObservation,
 } from '../observation.ts';
-import { heldEarlierDisks, isInPlacePending, isRestoringInPlace } from './earlier-disks.ts';
 import { findLostDisks } from './lost-disks.ts';
 import { listReplacedVolumeClaims } from './overrides.ts';
 import { activeRestore } from './record.ts';
+import { restoreStateOf, staysOnNode } from './state.ts';
 
 export const RECOVERY_STEPS = ['recoverVm', 'replaceVmObjects'] as const;
 
 export const RECOVERING = { phase: 'Provisioning', reason: 'Recovering' } as const;
-
-export const isRecoveryPending = ({ status }: ComputeNode): boolean => status?.recovery?.phase === 'Pending';
 
 /** Returns the change of the status, or why the command is refused. Applying a command again changes nothing. */
 export function applyRecoverCommand(
@@ -49,7 +47,7 @@ export function applyRecoverCommand(
   if (instance === undefined) return `Cluster ${vm.status.placement.cluster} does not respond`;
   const { node, backup: name } = command;
   const lastCommandAt = new Date(command.atMs).toISOString();
-  const isRepeated = last?.node === node && last.cause === undefined && activeRestore(vm) !== undefined;
+  const isRepeated = last?.node === node && restoreStateOf(vm).cause === 'nodeLost' && activeRestore(vm) !== undefined;
   if (isRepeated && last.phase === 'Placed' && last.backup === name && !isStuck(vm, instance))
     return { recovery: { ...last, lastCommandAt } };
   const refusal = isRepeated ? undefined : findRefusal(vm, instance, command);
@@ -83,13 +81,14 @@ function isStuck({ status }: StoredVm, { pod, node, restorePod }: Instance): boo
 }
 
 function findRefusal(vm: StoredVm, instance: Instance, { node, force }: RecoverCommand): string | undefined {
-  const { placement, recovery } = vm.status;
+  const { placement } = vm.status;
   if (placement.node !== node) return `node: the VM is on node ${placement.node}, not on ${node}`;
   if (instance.node === 'Missing' && !force)
     return `force: Node ${node} is deleted, but that does not stop its guests. Make sure that the machine is off, and then use --force`;
   if (!instance.isFenced)
     return `node: ${node} may still be running the VM. Power it off, wait until it is not ready, and have an administrator run: kubectl taint node ${node} ${OUT_OF_SERVICE_TAINT}=nodeshutdown:NoExecute`;
-  return recovery === undefined && activeRestore(vm)
+  const { cause, stage } = restoreStateOf(vm);
+  return cause === 'newVm' && stage === 'copying'
     ? 'The VM has never booted. Delete it, and restore its backup again'
     : undefined;
 }
@@ -109,29 +108,35 @@ export function advanceRecovery(vm: Vm, observation: VmObservation): Recovery | 
 }
 
 function advanceRequest(vm: Vm, recovery: Recovery, observation: VmObservation): Partial<Recovery> | undefined {
+  const { request, stage } = restoreStateOf(vm);
   // The deletion policy is meant for the disks with the VM's data, and not for a restore's unused volumes.
-  if (isTerminating(vm) && isRestoringInPlace(vm)) return { cause: 'Undo', backup: undefined, phase: 'Pending' };
-  if (!isRecoveryPending(vm)) return undefined;
+  if (isTerminating(vm) && stage === 'copyingInPlace') return { cause: 'Undo', backup: undefined, phase: 'Pending' };
+  if (request === 'none') return undefined;
   const isStillFenced =
     vm.status.placement?.node === recovery.node && (observation.kind !== 'instance' || observation.isFenced);
-  const isWanted = recovery.cause !== undefined || isStillFenced || activeRestore(vm) !== undefined;
+  const isWanted = request === 'stopping' || isStillFenced || activeRestore(vm) !== undefined;
   return isWanted && !isTerminating(vm) ? undefined : { phase: 'Cancelled' };
 }
 
 /** The target of a migration may have the newest data, so the migration's own steps go first until its other side is gone. */
-export const isLeavingPlacement = (vm: PlacedVm): boolean =>
-  isRecoveryPending(vm) &&
-  (vm.status.migration?.peer ?? vm.status.migration?.standby) === undefined &&
-  !(isInPlacePending(vm) && isBusy(vm));
+export function isLeavingPlacement(vm: PlacedVm): boolean {
+  if ((vm.status.migration?.peer ?? vm.status.migration?.standby) !== undefined) return false;
+  switch (restoreStateOf(vm).request) {
+    case 'none':
+      return false;
+    case 'leavingNode':
+      return true;
+    case 'stopping':
+      return !isBusy(vm);
+  }
+}
 
 /** On a node that works, a backup or a migration can end properly. */
 const isBusy = (vm: Vm): boolean => vm.status.activeCopy?.role === 'Source' || hasMigrationBegun(vm);
 
 /** This has no step of its own, because after a downgrade 0.4.0 would retry an unknown activity for ever. */
 export const nextEarlierDisksStep = (vm: PlacedVm, { node, runtime }: Instance): 'replaceVmObjects' | undefined =>
-  heldEarlierDisks(vm) && !activeRestore(vm) && !isRestoringInPlace(vm) && node === 'Ready' && runtime
-    ? 'replaceVmObjects'
-    : undefined;
+  restoreStateOf(vm).stage === 'releasingOldDisks' && node === 'Ready' && runtime ? 'replaceVmObjects' : undefined;
 
 /** Kubernetes removes a terminating pod from a fenced node. A kubelet that returns then has no pod to run. */
 export function nextRecoveryStep({ pod, restorePod }: Instance): 'deleteVmPod' | 'recoverVm' | undefined {
@@ -143,11 +148,12 @@ export function summarizeRecovery(
   vm: Vm,
   observation: VmObservation,
 ): (Cause & { phase: 'Provisioning' | 'Failed' }) | undefined {
-  if (!isRecoveryPending(vm) || observation.kind !== 'instance') return undefined;
+  const { request } = restoreStateOf(vm);
+  if (request === 'none' || observation.kind !== 'instance') return undefined;
   const { stepError, migration, placement, recovery } = vm.status;
-  if (recovery?.cause !== undefined && (observation.node !== 'Ready' || isBusy(vm))) return undefined;
+  if (request === 'stopping' && (observation.node !== 'Ready' || isBusy(vm))) return undefined;
   if (stepError !== undefined) return { phase: 'Failed', reason: stepError.reason, message: stepError.message };
-  if (recovery?.cause !== undefined) return { ...RECOVERING, message: describeShutdown(recovery) };
+  if (request === 'stopping') return { ...RECOVERING, message: describeShutdown(recovery!) };
   if (migration?.peer !== undefined) {
     const message = `Waiting for node ${migration.peer.node} to end a migration. If it is dead too, give it the taint ${OUT_OF_SERVICE_TAINT}, and run holdfast vm migrate --abort --force`;
     return { ...RECOVERING, message };
@@ -200,7 +206,7 @@ export function explainReplacedVolumeClaims(vm: Vm): Cause | undefined {
   const pairs = listReplacedVolumeClaims(vm).map(({ name, replacement }) => `${replacement} instead of ${name}`);
   if (pairs.length === 0) return undefined;
   return {
-    reason: vm.status.recovery?.cause === undefined ? 'NodeLost' : 'Restored',
+    reason: staysOnNode(restoreStateOf(vm).cause) ? 'Restored' : 'NodeLost',
     message: `Since a backup was restored, the VM uses PersistentVolumeClaim ${pairs.join(', ')}. This VM needs no edit, and spec.root.claimName is immutable. Use the new name when you next create the VM`,
   };
 }

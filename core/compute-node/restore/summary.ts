@@ -5,9 +5,9 @@ import { outcomeOf } from '../restic/outcome.ts';
 import { DAMAGED } from '../restic/protocol.ts';
 import { UEFI_FILE } from '../restic/record.ts';
 import { findRestoreObstacle, hasPreparedVolumes } from './advance.ts';
-import { isRestoringInPlace } from './earlier-disks.ts';
 import { activeRestore, awaitsUserData, fieldOf, fileOf } from './record.ts';
 import { formatRecoverCommand } from './recover.ts';
+import { restoreStateOf } from './state.ts';
 
 type Summary = Cause & { phase: 'Provisioning' | 'Failed' };
 
@@ -24,7 +24,7 @@ export function summarizeRepositoryRestore(vm: Vm, observation: VmObservation, n
 
 function adviseOtherBackup(vm: Vm, reason: string): string | undefined {
   if (reason !== DAMAGED && reason !== 'SnapshotMissing') return undefined;
-  if (isRestoringInPlace(vm)) return 'You can restore another backup in place';
+  if (restoreStateOf(vm).stage === 'copyingInPlace') return 'You can restore another backup in place';
   return vm.status.recovery === undefined
     ? 'Create the VM again with another spec.image.backup'
     : `To use an older backup, run ${formatRecoverCommand(vm, vm.status.recovery.node)} again`;

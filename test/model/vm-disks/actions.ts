@@ -5,7 +5,7 @@ import { applyRestore, planRestore } from '../../../client/compute-node/restore.
 import * as names from '../../../core/compute-node/names.ts';
 import { erasePodRef, isGated } from '../../../core/compute-node/pod/cleanup-pod.ts';
 import { TAKE_OVER_ANNOTATION } from '../../../core/compute-node/restic/owner.ts';
-import { isRestoringInPlace } from '../../../core/compute-node/restore/earlier-disks.ts';
+import { restoreStateOf } from '../../../core/compute-node/restore/state.ts';
 import { UserFacingError } from '../../../core/errors.ts';
 import { isTerminating } from '../../../core/pods/predicates.ts';
 import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
@@ -120,7 +120,7 @@ async function restoreInPlace(cluster: Cluster, vm: ComputeNode) {
   if (!snapshot || !(await controller.send(vm, { name: 'restore', backup: backup?.metadata.name }))) return false;
   if (world.random.chance(0.25)) snapshot.isDamaged = true;
   guest.returnsTo.add(snapshot.data);
-  if (!isRestoringInPlace(vm)) guest.replaced = cluster.volumeOf(vm);
+  if (restoreStateOf(vm).stage !== 'copyingInPlace') guest.replaced = cluster.volumeOf(vm);
   guest.promised = undefined;
   return true;
 }
