@@ -123,6 +123,8 @@ export class Controller {
 
   /** Resolves to whether the command was accepted. */
   async send({ metadata: { namespace = '', name } }: KubernetesObject, command: object) {
+    // A command with the time of the last one counts as its retry, and would get the same refusal.
+    vi.advanceTimersByTime(1);
     const stamped = { ...command, atMs: Date.now() } as VmCommand;
     return (await this.#call(() => this.#activities.recordVmCommand({ namespace, name }, stamped)))?.accepted === true;
   }
