@@ -21,6 +21,7 @@ import { checkTemporal } from './temporal.ts';
 import { checkTemporalAuth } from './temporal-auth.ts';
 import { checkTemporalCertificates } from './temporal-certificates.ts';
 import { checkTemporalPods, findTemporalServer } from './temporal-pods.ts';
+import { checkVmDrains } from './vm-drains.ts';
 import { checkCertificate, checkWebhook, readConfiguration } from './webhook.ts';
 import { checkOwnNamespace, checkWebhookCall } from './webhook-call.ts';
 
@@ -73,6 +74,7 @@ export async function diagnose(context: DoctorContext, withTemporal: WithTempora
     ...vms,
     'temporal-auth': () => checkTemporalAuth(context),
     drains: () => checkDrains(context, configuration),
+    'vm-drains': () => checkVmDrains(context),
     backups: () => checkBackups(context),
     'argo-cd': () => checkArgoCd(context),
     'argo-cd-sync': () => checkArgoCdSync(context),

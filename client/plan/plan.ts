@@ -20,6 +20,7 @@ import { addPitfalls } from './pitfalls.ts';
 import { noteOtherConfigUsers } from './shared-config.ts';
 import { type ManifestDocument, type NamespaceChoice, selectTargets, type Target } from './targets.ts';
 import type { ApplyPlan, ObjectPlan } from './types.ts';
+import { addDrainWarnings } from './vm-drains.ts';
 
 export interface PlanRequest extends DryRunOptions, NamespaceChoice {
   documents: readonly ManifestDocument[];
@@ -53,8 +54,10 @@ export async function planApply(client: KubernetesClient, request: PlanRequest):
   await addPitfalls(all, context);
   await noteOtherConfigUsers(all, context);
   blockers.push(...(await findRemovedNeeds(all, context)));
+  const drainNotes = addDrainWarnings(all, request.nowMs);
+  const notes = [...reader.listNotes(), ...drainNotes];
   const objects = all.map(withoutSecrets);
-  return { objects, skipped, deletions: deletions.map(toDeletion), blockers, notes: reader.listNotes() };
+  return { objects, skipped, deletions: deletions.map(toDeletion), blockers, notes };
 }
 
 function newDraft(target: Target): InputDraft {

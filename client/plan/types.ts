@@ -50,6 +50,6 @@ export interface ApplyPlan {
   skipped: SkippedObject[];
   deletions: Deletion[];
   blockers: OtherBlocker[];
-  /** What the plan could not check. */
+  /** What the plan could not check, and what it found in objects that the apply leaves alone. */
   notes: string[];
 }

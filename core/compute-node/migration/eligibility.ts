@@ -1,4 +1,5 @@
 /** Why a VM cannot migrate at all, cannot migrate live, or cannot migrate yet. */
+import type { ComputeNode, ComputeNodeSpec } from '../../../crds/compute/compute-node.ts';
 import type { CordonPolicy } from '../../../crds/compute/migration.ts';
 import { restartsSidecars } from '../../pods/kubelet-features.ts';
 import { hasNoDiskYet } from '../disks/disk.ts';
@@ -27,20 +28,34 @@ export function findMigrationBlocker(vm: Vm): Cause | undefined {
   return undefined;
 }
 
-export function findLiveBlocker(vm: PlacedVm, instance: Instance): Cause | undefined {
+/** What rules out a live migration to any node. The running guest can have another mode and other disks than the spec. */
+export function findMachineBlocker(
+  vm: ComputeNode,
+  networkMode: ComputeNodeSpec['network']['mode'],
+  hasDataDisks: boolean,
+): Cause | undefined {
   const { network } = vm.spec;
-  const { machine, node } = vm.status.placement;
   if (keepsVolumeClaim(vm))
     return { reason: 'ExistingClaim', message: 'Two pods cannot both have the claim of spec.root.claimName' };
-  if ((machine?.networkMode ?? network.mode) === 'Bridge')
+  if (networkMode === 'Bridge')
     return {
       reason: 'NetworkMode',
       message: `In spec.network.mode Bridge the guest would keep its old pod's address${network.addressing === 'DHCP' ? '. Change to Nat, and restart' : ''}`,
     };
   if (network.podAnnotations !== undefined)
     return { reason: 'FixedAddress', message: 'Two pods cannot both have the address of spec.network.podAnnotations' };
-  if (machine?.dataDisks !== undefined)
-    return { reason: 'DataDisks', message: 'Two pods cannot both have the claims of spec.dataDisks' };
+  if (hasDataDisks) return { reason: 'DataDisks', message: 'Two pods cannot both have the claims of spec.dataDisks' };
+  return undefined;
+}
+
+export function findLiveBlocker(vm: PlacedVm, instance: Instance): Cause | undefined {
+  const { machine, node } = vm.status.placement;
+  const blocker = findMachineBlocker(
+    vm,
+    machine?.networkMode ?? vm.spec.network.mode,
+    machine?.dataDisks !== undefined,
+  );
+  if (blocker !== undefined) return blocker;
   if (instance.hasUniqueCpu && usesHostCpu(machine?.cpuModel))
     return {
       reason: 'HostCpu',

@@ -33,6 +33,12 @@ describe.for(['server', 'client'])('a %s dry run', (mode) => {
     expect(skipped).toContainEqual({ kind: 'Service', name: 'first-vm' });
   });
 
+  test('warns of a VM that would block a drain, and does not fail for it', async () => {
+    const result = await plan(aVm('stays'), dryRun, '--fail-on=blocked,restart');
+    expect(result).toMatchObject({ code: 0, stdout: expect.stringContaining('would block a drain') });
+    expect((await plan('', dryRun, '-fexamples/first-vm')).stdout).not.toContain('warning');
+  });
+
   test('names the document and the field of each refused edit, without its values', async () => {
     const selector = { selector: { matchLabels: { app: 'moved', tier: 'a' } } };
     const stored = [aManifest('moved'), aManifest('moved', { kind: 'Deployment' }), aVm('image'), aVm('disk')];

@@ -1,0 +1,75 @@
+import { expect, test } from 'vitest';
+import { readFirstVmSettings } from '../../../test/support/first-vm.ts';
+import { computeNode } from '../../../test/support/fixtures/compute-nodes.ts';
+import { scenario } from '../../../test/support/fixtures/vm-scenario.ts';
+import { PROTECTED_LABEL } from '../names.ts';
+import { metadataPatch } from '../pod-updates.ts';
+import { applySpec } from '../power.ts';
+import { followCordon } from './cordon.ts';
+import { forecastDrain } from './drain-forecast.ts';
+
+const NAT = { network: { mode: 'Nat' } };
+const PORTABLE = { ...NAT, cpuModel: 'Westmere' };
+const LIVE = { migration: { onCordon: 'Live' } };
+const PINNED = { placement: { nodeName: 'n' } };
+
+/** A VM that has the machine and the power state of its spec, on a cordoned node whose CPU no other has. */
+function settled(spec: object) {
+  const { resources, cpuModel, network, dataDisks, powerState } = computeNode('db', spec).spec;
+  const placement = { machine: { ...resources, cpuModel, networkMode: network.mode, dataDisks } };
+  const result = scenario({ spec, placement, instance: { isCordoned: true, hasUniqueCpu: true } });
+  const power = applySpec(result.vm, 0);
+  result.vm.status.power = power;
+  Object.assign(result.instance.agent!, { state: powerState.toLowerCase(), sequence: power.sequence });
+  return result;
+}
+
+const textOf = (...args: Parameters<typeof forecastDrain>) =>
+  forecastDrain(...args)
+    .map(({ problem, fix }) => `${problem}. ${fix}`)
+    .join('\n');
+
+test.each([
+  {},
+  NAT,
+  PORTABLE,
+  { ...PORTABLE, root: { claimName: 'own' } },
+  { ...PORTABLE, dataDisks: [{ name: 'data', claimName: 'data' }] },
+  { ...PORTABLE, network: { mode: 'Nat', podAnnotations: { address: 'fixed' } } },
+])('names a VM with %j exactly if the controller neither moves it nor allows its eviction', (machine) => {
+  for (const onCordon of [undefined, 'Stay', 'Live', 'LiveOrRestart'])
+    for (const powerState of ['Running', 'Stopped']) {
+      const spec = { ...machine, powerState, migration: onCordon && { onCordon } };
+      const { vm, instance } = settled(spec);
+      const isEvictable = metadataPatch(vm, instance)?.metadata?.labels?.[PROTECTED_LABEL] === null;
+      const blocks = !isEvictable && followCordon(vm, instance, 0) === undefined;
+      expect(forecastDrain(vm, 0).length > 0, `${onCordon}, ${powerState}`).toBe(blocks);
+      expect(forecastDrain(computeNode('new', spec), 0)).toEqual(forecastDrain(vm, 0));
+    }
+});
+
+test("the guide's first VM leaves by itself, and needs no reboot for another CPU", () => {
+  for (const policy of [{}, LIVE]) expect(textOf(settled({ ...readFirstVmSettings(), ...policy }).vm, 0)).toBe('');
+});
+
+test.each<[object, RegExp]>([
+  [{}, /unset or Stay.*LiveOrRestart.*reboots.*Change to Nat/],
+  [PORTABLE, /unset or Stay.*LiveOrRestart\.$/],
+  [{ ...NAT, ...LIVE }, /another CPU.*spec.cpuModel/],
+  [PINNED, /unset or Stay.*\n.*nodeName/],
+  [{ ...PINNED, powerState: 'Stopped' }, /^.*nodeName.*$/],
+  [{ ...PINNED, powerState: 'Stopped', migration: { onCordon: 'Stay' } }, /^$/],
+  [{ ...PORTABLE, ...LIVE, placement: { nodeName: 'other' } }, /^$/],
+])('the forecast for %j matches %s', (spec, pattern) => {
+  expect(textOf(settled(spec).vm, 0)).toMatch(pattern);
+});
+
+test.each([
+  ['RestartRequired', /cannot migrate live.*from the agent/],
+  ['AgentOutdated', /Holdfast 0.2/],
+  ['NetworkMode', /^$/],
+])('of LiveMigratable with the reason %s, it takes only what the spec does not tell', (reason, pattern) => {
+  const { vm } = settled({ ...PORTABLE, ...LIVE });
+  vm.status.conditions = [{ type: 'LiveMigratable', status: 'False', reason, message: 'from the agent' }];
+  expect(textOf(vm, 0)).toMatch(pattern);
+});

@@ -1,0 +1,78 @@
+/** Tells from a ComputeNode alone whether it would hold up a drain until a person acts. It knows no nodes or volumes. */
+import type { ComputeNode } from '../../../crds/compute/compute-node.ts';
+import { isTerminating } from '../../pods/predicates.ts';
+import { findCondition } from '../../util/conditions.ts';
+import { isPlaced, type Vm } from '../observation.ts';
+import { withoutChange } from '../placement/change.ts';
+import { usesHostCpu } from '../placement/cpu.ts';
+import { applySpec } from '../power.ts';
+import { wantedNodeOf } from '../restore/overrides.ts';
+import { cordonPolicyOf, findMachineBlocker, findMigrationBlocker } from './eligibility.ts';
+import { isMeantToBeOff } from './node-disks.ts';
+
+/** Neither text names the VM, so that VMs can be grouped by them. */
+export interface DrainBlocker {
+  /** Continues a sentence whose subject is one or more VMs. */
+  problem: string;
+  fix: string;
+}
+
+const ALLOW_MOVE = 'Set spec.migration.onCordon: LiveOrRestart';
+
+const PINNED: DrainBlocker = {
+  problem: 'would block a drain, because spec.placement.nodeName allows no other node',
+  fix: 'Remove that field, or select several nodes with spec.placement.nodeSelector.',
+};
+
+const OLD_AGENT: DrainBlocker = {
+  problem: 'would block a drain, because the agent of Holdfast 0.2 cannot migrate',
+  fix: 'Upgrade the VM images, and follow the condition RestartRequired if the VM has it.',
+};
+
+const HOST_CPU: DrainBlocker = {
+  problem: "would block a drain to nodes with another CPU, because the guest uses its node's CPU",
+  fix: `${ALLOW_MOVE}, which allows a reboot. Or set spec.cpuModel to a model that all nodes support, and restart the VM.`,
+};
+
+/** With `isBooting`, the guest is about to get the machine of its spec. */
+export function forecastDrain(stored: ComputeNode, nowMs: number, isBooting = false): DrainBlocker[] {
+  const vm = { ...stored, status: { ...stored.status, power: applySpec(stored, nowMs) } } as Vm;
+  const policy = isPlaced(vm) ? cordonPolicyOf(vm, {}) : (vm.spec.migration?.onCordon ?? 'Stay');
+  const isOff = isMeantToBeOff(vm, {});
+  const isEvictable = isOff && (policy === 'Stay' || findMigrationBlocker(vm) !== undefined);
+  if (isEvictable || isTerminating(vm)) return [];
+  const reported = findCondition(vm.status.conditions, 'LiveMigratable', 'False');
+  const running = isBooting ? vm : withoutChange(vm);
+  // Only the agent knows this cause. The condition's others may be those of an earlier spec.
+  const ofAgent = !isBooting && reported?.reason === 'RestartRequired' ? reported.message : undefined;
+  const whyNotLive = explainMachine(running) ?? ofAgent;
+  return [
+    ...(policy === 'Stay' ? [stays(whyNotLive)] : []),
+    ...(policy === 'Live' && !isOff ? listLiveBlockers(running, whyNotLive) : []),
+    ...(isPinned(vm) ? [PINNED] : []),
+    ...(reported?.reason === 'AgentOutdated' ? [OLD_AGENT] : []),
+  ];
+}
+
+function explainMachine(vm: ComputeNode): string | undefined {
+  const { network, dataDisks = [] } = vm.spec;
+  return findMachineBlocker(vm, network.mode, dataDisks.length > 0)?.message;
+}
+
+const stays = (whyNotLive: string | undefined): DrainBlocker => ({
+  problem: 'would block a drain, because spec.migration.onCordon is unset or Stay',
+  fix: `${ALLOW_MOVE}.${whyNotLive === undefined ? '' : ` A drain then reboots the VM, because it cannot migrate live: ${whyNotLive}.`}`,
+});
+
+function listLiveBlockers({ spec }: ComputeNode, whyNotLive: string | undefined): DrainBlocker[] {
+  // A node with the same CPU does not help if the whole pool is replaced.
+  if (whyNotLive === undefined) return usesHostCpu(spec.cpuModel) ? [HOST_CPU] : [];
+  const problem = 'would block a drain, because spec.migration.onCordon is Live and the guest cannot migrate live';
+  return [{ problem, fix: `${ALLOW_MOVE}, which allows a reboot. Or remove the cause: ${whyNotLive}.` }];
+}
+
+/** A VM that names another node than its own can still go there. */
+function isPinned(vm: Vm): boolean {
+  const wanted = wantedNodeOf(vm);
+  return wanted !== undefined && wanted === (vm.status.placement?.node ?? wanted);
+}
