@@ -8,3 +8,9 @@ spec:
   resources:
     vcpus: 1
     memoryMiB: 1024
+  # With these three fields, a drain moves the VM while it runs.
+  cpuModel: Westmere # for production, the newest model that all your nodes have
+  network:
+    mode: Nat
+  migration:
+    onCordon: LiveOrRestart

@@ -7,6 +7,7 @@ import { GUEST_PORTS } from '../../../../devstack/vm/guest.ts';
 import { GuestVm } from '../../../../devstack/vm/guest-vm.ts';
 import { EchoConnection } from '../../../integration/vm-network/lan.ts';
 import { eventually } from '../../../support/eventually.ts';
+import { readFirstVmSettings } from '../../../support/first-vm.ts';
 import { findDisk } from '../disk-scenarios.ts';
 import { expectDataToSurvive, expectServiceToReach, type VmFixture } from '../fixture.ts';
 import { NAT } from '../transfers.ts';
@@ -53,8 +54,8 @@ export function testMigrations(fixture: VmFixture): void {
     expect((await there.writer.verify(() => vm.endpoint())).lost).toEqual([]);
   });
 
-  test('lets kubectl drain finish without a reboot or a lost write, and a Service reaches the guest', async () => {
-    const vm = await createVm('drained', { ...NAT, migration: { onCordon: 'Live' } });
+  test("drains the guide's first VM without a reboot or a lost write, and a Service reaches the guest", async () => {
+    const vm = await createVm('drained', readFirstVmSettings());
     const move = await Move.prepare(fixture, vm);
     await move.drain();
     expect(await move.expectOutcome(MOVES)).toMatchObject({ cause: 'Cordon', mode: 'Live' });
