@@ -44,14 +44,18 @@ const LEADER_TAKEOVER = 10;
 const NODE_NOTICED = 50 + 5;
 /** Kubernetes looks for the pods of a deleted node every 20 s, and deletes them 40 s later. */
 const POD_GARBAGE_COLLECTION = 20 + 40;
+/** The source resumes a guest that has been paused for 5 s, and a drain tries three live migrations. */
+const MIGRATION_PAUSES = 3 * 5;
+/** Three readiness probes of a VM's pod. */
+const READINESS = 3;
+/** The writer replaces a silent connection after 4 s, and its next one can still go to the source. */
+const RECONNECTS = 2 * 4;
 
 // Budgets for work that has no timer, in seconds. They assume two cores for all nodes, and an emulated guest.
 
 /** From the deletion of a pod until its replacement serves, with an image pull. */
 const POD_START = 30;
 const HELM_UPGRADE = 15;
-/** The guest obeys the power button, so the move must not use up its grace period of 60 s. */
-const SHUTDOWN_AND_HANDOVER = 20;
 const BOOT = 30;
 /** A pod starts, and reads the disk from the bucket. */
 const RESTORE = POD_START + 30;
@@ -64,7 +68,13 @@ const SHARD_IN_DRAIN: Allowance['shardDowntime'] = {
   reason: 'the shard restarts once, and the same drain may take Temporal and the leader',
 };
 
-const REBOOT_TO_MOVE: Limit = { atMost: 1, reason: 'a VM in the default network mode cannot migrate live' };
+const DRAIN: Allowance = {
+  shardDowntime: SHARD_IN_DRAIN,
+  vmDowntime: {
+    atMost: MIGRATION_PAUSES + READINESS + RECONNECTS,
+    reason: 'a live migration pauses the guest, and its client must connect to the new pod',
+  },
+};
 
 /** Running pods and VMs depend neither on Holdfast nor on the servers that it uses. */
 const NOTHING: Allowance = {};
@@ -95,12 +105,7 @@ export const ALLOWANCES: Readonly<Record<string, Allowance>> = {
   'api-server-restarts': NOTHING,
   'bucket-away': NOTHING,
   'broken-upgrade': NOTHING,
-  'node-pool': {
-    shardDowntime: SHARD_IN_DRAIN,
-    vmReboots: REBOOT_TO_MOVE,
-    vmDowntime: { atMost: SHUTDOWN_AND_HANDOVER + BOOT, reason: 'the VM runs while its disk is copied, then reboots' },
-    help: { 'migrate db': 'without `onCordon`, a running VM blocks a drain' },
-  },
+  'node-pool': DRAIN,
   'node-dies': {
     shardDowntime: {
       shards: 'on a removed node',
@@ -117,12 +122,5 @@ export const ALLOWANCES: Readonly<Record<string, Allowance>> = {
       'recreate archive': 'it has no backup, and may have been on the same node',
     },
   },
-  autoscaler: {
-    shardDowntime: SHARD_IN_DRAIN,
-    vmReboots: REBOOT_TO_MOVE,
-    vmDowntime: {
-      atMost: SHUTDOWN_AND_HANDOVER + BOOT + POD_START + LEADER_TAKEOVER,
-      reason: 'the VM reboots during the drain, which may take Temporal and the leader',
-    },
-  },
+  autoscaler: DRAIN,
 };

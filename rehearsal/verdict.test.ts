@@ -76,8 +76,8 @@ describe('the downtime of shards', () => {
 });
 
 describe.each(['node-pool', 'node-dies', 'autoscaler'])('the VM in %s', (name) => {
-  test('may reboot once', () => {
-    expect(findFaults(name, [{ counter: 'reboots' }])).toEqual([]);
+  test('may reboot only if its node has died, and then once', () => {
+    expect(findFaults(name, [{ counter: 'reboots' }])).toHaveLength(name === 'node-dies' ? 0 : 1);
     expect(findFaults(name, [{ counter: 'reboots' }, { counter: 'reboots' }])).toHaveLength(1);
   });
 
@@ -91,8 +91,8 @@ describe.each(['node-pool', 'node-dies', 'autoscaler'])('the VM in %s', (name) =
 });
 
 test.each<[string, PlayedEvent['help'], number]>([
-  ['node-pool', ['migrate db'], 0],
-  ['node-pool', ['migrate db', 'migrate db'], 1],
+  ['node-pool', ['migrate db'], 1],
+  ['node-dies', ['recover db', 'recover db'], 1],
   ['node-pool', ['migrate archive', 'repeat a drain'], 2],
   ['autoscaler', ['migrate db'], 1],
   ['bad-version', ['force a revert'], 1],

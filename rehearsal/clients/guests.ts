@@ -3,14 +3,19 @@ import { randomUUID } from 'node:crypto';
 import { ABANDON_ANNOTATION, NAME_LABEL } from '../../core/compute-node/names.ts';
 import { findCondition } from '../../core/util/conditions.ts';
 import type { ComputeNodeBackup } from '../../crds/compute/compute-node-backup.ts';
-import { GuestVm, guestManifest } from '../../devstack/vm/guest-vm.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import type { Devstack } from '../../devstack/stack.ts';
+import type { GuestEndpoint } from '../../devstack/vm/guest.ts';
+import { clusterEndpoint, GuestVm, guestManifest } from '../../devstack/vm/guest-vm.ts';
 import { GuestWriter } from '../../devstack/vm/guest-writer.ts';
+import { readFirstVmSettings } from '../../test/support/first-vm.ts';
 import type { Help } from '../allowances.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Ledger } from '../harm.ts';
 import { WRITE_INTERVAL_MS } from '../load.ts';
 import { BACKED_UP, BACKUP_MINUTES } from '../manifests.ts';
 import type { Client, Problems } from './client.ts';
+import { findServingAddress } from './serving-pod.ts';
 import { Uptime } from './uptime.ts';
 
 const BOOT_ID_TIMEOUT_SECONDS = 30;
@@ -20,6 +25,20 @@ const MARKER = '/data/marker';
 /** A file on the VM's disk tells whether the disk is still the one that it began with. */
 class MarkedVm extends GuestVm {
   readonly #marker = randomUUID();
+  readonly #stack: Devstack;
+
+  constructor(stack: Devstack, name: string) {
+    super(stack, name);
+    this.#stack = stack;
+  }
+
+  /** A migration can end while Holdfast is down, and `status.address` is then still the source's. */
+  override async endpoint(): Promise<GuestEndpoint> {
+    const selector = encodeURIComponent(`${NAME_LABEL}=${this.name}`);
+    const { status, body } = await this.#stack.api('GET', `/api/v1/namespaces/default/pods?labelSelector=${selector}`);
+    const address = status === 200 ? findServingAddress((body as { items: Pod[] }).items) : undefined;
+    return address === undefined ? super.endpoint() : clusterEndpoint(this.#stack, address);
+  }
 
   async mark(): Promise<void> {
     await this.waitForBoot();
@@ -70,9 +89,10 @@ export class Guests implements Client {
     this.#uptime = new Uptime(guest, await this.db.waitForBoot(), this.#ledger);
   }
 
+  /** `archive` has the defaults, with which a stopped VM must leave a drained node too. */
   async create({ name }: GuestVm): Promise<void> {
-    const labels = name === this.db.name ? BACKED_UP : {};
-    await this.#cluster.developer.apply({ ...guestManifest(name), metadata: { name, labels } });
+    const [labels, spec] = name === this.db.name ? [BACKED_UP, readFirstVmSettings()] : [{}, {}];
+    await this.#cluster.developer.apply({ ...guestManifest(name, spec), metadata: { name, labels } });
   }
 
   observe(): Problems {

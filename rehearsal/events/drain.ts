@@ -1,12 +1,10 @@
 /** Drains and deletes nodes, while a long match runs on one of them. */
-import { setTimeout as delay } from 'node:timers/promises';
+import { activeMigration } from '../../core/compute-node/migration/record.ts';
 import { formatErrorLine } from '../../core/errors.ts';
 import type { HeldMatch } from '../clients/matches.ts';
 import { LONG_MATCH_MS } from '../load.ts';
 import type { EventContext } from './event.ts';
 
-/** Several times as long as a migration. */
-const VM_PATIENCE_MS = 90_000;
 /** Above the length of a match, as the guide asks. Managed clusters wait for 15 minutes or more. */
 const DRAIN_TIMEOUT_MS = LONG_MATCH_MS + 60_000;
 const FLAGS = ['--force', '--ignore-daemonsets', '--delete-emptydir-data', `--timeout=${DRAIN_TIMEOUT_MS}ms`];
@@ -29,25 +27,26 @@ export async function drainAndDelete(context: EventContext, nodes: readonly stri
     throw new Error(`the drain of ${match.node} waited only ${Math.round(waitedMs / 1000)} s for the long match`);
 }
 
-/** A drain that times out stops the upgrade, as on EKS and AKS, until a person repeats it. */
+/**
+ * A drain that times out stops the upgrade, as on EKS and AKS, until a person repeats it. Nobody helps earlier:
+ * a migration waits for as long as the same drain keeps Temporal away.
+ */
 async function drain(context: EventContext, node: string): Promise<void> {
   const { admin, log, recordHelp } = context;
-  const draining = admin.kubectl('drain', node, ...FLAGS).then(
-    () => undefined,
-    (error: unknown) => formatErrorLine(error),
-  );
-  const isSlow = await Promise.race([draining.then(() => false), delay(VM_PATIENCE_MS, true, { ref: false })]);
-  if (isSlow) await migrateVms(context, node);
-  const error = await draining;
-  if (error === undefined) return;
-  log(`the drain of ${node} has stopped: ${error}`);
-  recordHelp('repeat a drain');
-  await admin.kubectl('drain', node, ...FLAGS);
+  try {
+    await admin.kubectl('drain', node, ...FLAGS);
+  } catch (error) {
+    log(`the drain of ${node} has stopped: ${formatErrorLine(error)}`);
+    await migrateVms(context, node);
+    recordHelp('repeat a drain');
+    await admin.kubectl('drain', node, ...FLAGS);
+  }
 }
 
 async function migrateVms({ developer, guests, recordHelp }: EventContext, node: string): Promise<void> {
   for (const name of ['db', 'archive'] as const) {
     if ((await guests[name].pod().catch(() => undefined))?.spec?.nodeName !== node) continue;
+    if (activeMigration(await developer.get(`computenode/${name}`)) !== undefined) continue;
     recordHelp(`migrate ${name}`);
     await developer.holdfast('vm', 'migrate', name, '--restart', '--timeout=300');
   }
