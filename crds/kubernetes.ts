@@ -177,7 +177,12 @@ export interface NodeSelectorTerm {
 }
 
 export interface PersistentVolume extends KubernetesObject {
-  spec?: { nodeAffinity?: { required?: { nodeSelectorTerms: NodeSelectorTerm[] } } };
+  spec?: {
+    nodeAffinity?: { required?: { nodeSelectorTerms: NodeSelectorTerm[] } };
+    persistentVolumeReclaimPolicy?: 'Retain' | 'Delete' | 'Recycle';
+    claimRef?: { name?: string };
+  };
+  status?: { phase?: string };
 }
 
 export interface ConfigMap extends KubernetesObject {

@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { dataDiskPath } from '../../core/compute-node/pod/layout.ts';
 import { DAMAGED, type RestoreTask } from '../../core/compute-node/restic/protocol.ts';
 import { dataDiskFile, ROOT_FILE, type SnapshotRecord, UEFI_FILE } from '../../core/compute-node/restic/record.ts';
+import { DOWNLOAD_PREFIX } from '../../core/compute-node/restic/stage.ts';
 import { diskField } from '../disk/data-disks.ts';
 import { inspectImage } from '../disk/inspect.ts';
 import { claimDisk, findRootDisk, rootDisk } from '../disk/root-disk.ts';
@@ -33,7 +34,6 @@ interface Target {
   device?: string;
 }
 
-const TEMPORARY_PREFIX = '.holdfast-restore-';
 /** Says which restore has written the disk next to it. */
 const MARKER_FILE = 'restored-by';
 /** restic writes up to 8 MiB at once. */
@@ -82,7 +82,7 @@ function listTargets(task: RestoreTask, record: SnapshotRecord, { directories }:
       files: hasVariables ? [file, UEFI_FILE] : [file],
       virtualBytes: record.files.find(({ name }) => name === file)?.virtualBytes ?? 0,
       directory,
-      temporary: join(directory, TEMPORARY_PREFIX + task.id),
+      temporary: join(directory, DOWNLOAD_PREFIX + task.id),
       device,
     };
   };
@@ -103,7 +103,7 @@ async function sortTargets(task: RestoreTask, targets: Target[]): Promise<{ pend
   for (const target of targets) {
     const { directory, device, file } = target;
     for (const name of await readdir(directory))
-      if (name.startsWith(TEMPORARY_PREFIX)) await removeTree(join(directory, name));
+      if (name.startsWith(DOWNLOAD_PREFIX)) await removeTree(join(directory, name));
     if (device !== undefined || !(await hasDisk(directory))) pending.push(target);
     else if (String(readShared(join(directory, MARKER_FILE))) !== markerOf(task)) kept.push(file);
     else {

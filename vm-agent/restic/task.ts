@@ -11,6 +11,7 @@ import {
   TASK_FILE,
   type UserDataTask,
 } from '../../core/compute-node/restic/protocol.ts';
+import { STAGED_FILES } from '../../core/compute-node/restic/stage.ts';
 import { causeOf, hasCode, VmError } from '../failure.ts';
 import { log } from '../log.ts';
 import { backUp, type StageDisks } from './backup.ts';
@@ -22,6 +23,7 @@ import { Reporter } from './reporter.ts';
 import { openRepository, shortId } from './repository.ts';
 import { parseJson, Restic } from './restic.ts';
 import { restore } from './restore.ts';
+import { eraseStage } from './stage.ts';
 import { TIME_LIMITS, type TimeLimits } from './stall.ts';
 
 export interface TaskOptions {
@@ -42,9 +44,10 @@ export async function runTask(options: TaskOptions): Promise<ResticReport> {
   const { directories, signal = new AbortController().signal, program = 'restic', limits = TIME_LIMITS } = options;
   const reporter = new Reporter(options.publish);
   let report: ResticReport;
+  let task: ResticTask | undefined;
   try {
     // The error of JSON.parse would quote the file, which can hold user data.
-    const task = parseJson<ResticTask>(readFileSync(join(directories.secret, TASK_FILE), 'utf8'));
+    task = parseJson<ResticTask>(readFileSync(join(directories.secret, TASK_FILE), 'utf8'));
     if (task === undefined) throw new VmError('InvalidTask', `${TASK_FILE} is not JSON`);
     const { url, virtualHostedStyle, workloadIdentity } = task;
     const credentials = readCredentials(directories.secret, workloadIdentity, options.environment ?? {});
@@ -60,9 +63,19 @@ export async function runTask(options: TaskOptions): Promise<ResticReport> {
     report = { state: 'failed', ...cause };
   }
   if (reporter.latest.hasMetDamage) report.hasMetDamage = true;
+  // The controller deletes the pod as soon as it has the report.
+  const staged = listStaged(task, reporter.latest);
+  if (staged !== undefined) report.isStageErased = await eraseStage(directories.stage, staged);
   log(`the task has ${report.state}`, { reason: report.reason, error: report.message });
   await reporter.finish(report, signal);
   return report;
+}
+
+/** Undefined if the task has not used a stage. */
+function listStaged(task: ResticTask | undefined, { state }: ResticReport): string[] | undefined {
+  if (task?.kind === 'Backup') return state === 'waiting' ? undefined : STAGED_FILES.Backup;
+  const hasDevice = task?.kind === 'Restore' && task.dataDisks.some(({ volumeMode }) => volumeMode === 'Block');
+  return hasDevice ? STAGED_FILES.Restore : undefined;
 }
 
 async function perform(

@@ -25,6 +25,7 @@ import type { StoreReader } from '../../kubernetes/store-reader.ts';
 import type { Feature, FeatureContext } from '../feature.ts';
 import { waitUntilInstalled } from '../optional-resource.ts';
 import { startLoop } from '../reconcile-loop.ts';
+import { eraseDiscardedClaims } from './discarded-claims.ts';
 import { type DiskExpiryPorts, expireDisks } from './disk-expiry.ts';
 
 const INTERVAL_MS = 2_000;
@@ -49,7 +50,11 @@ export function setUpComputeDisks(
   };
   return {
     loops: [(signal) => waitUntilInstalled(shared, computeDisks, signal).then(fillStores, () => undefined)],
-    leaderTasks: [() => syncComputeDisks({ ...vmPorts, ...stores }), () => expireDisks({ ...vmPorts, ...stores })],
+    leaderTasks: [
+      () => syncComputeDisks({ ...vmPorts, ...stores }),
+      () => expireDisks({ ...vmPorts, ...stores }),
+      () => eraseDiscardedClaims(vmPorts),
+    ],
   };
 }
 

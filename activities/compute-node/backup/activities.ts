@@ -40,7 +40,7 @@ const HANDLERS: Record<BackupStep, (snapshot: BackupSnapshot, ports: VmPorts) =>
   },
   async deleteBackupClaim({ backup, observation, connection }) {
     for (const name of listUnwantedVolumeClaims(backup, observation))
-      await connection?.backups.deleteClaim({ namespace: backup.metadata.namespace, name });
+      await connection?.backups.deleteClaim(backup, name);
   },
   removeBackupFinalizer: ({ backup }, ports) => setFinalizers(ports, backup, []),
 };

@@ -31,6 +31,7 @@ import { mergePatch, strategicPatch } from '../../../kubernetes/patches.ts';
 import { type ObjectRef, persistentVolumeClaims, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import type { ClusterCache } from '../clusters/cache.ts';
 import { StepError } from '../provider.ts';
+import { discardClaim } from '../qemu/discard-claim.ts';
 import { withLimitRanges } from '../qemu/limit-ranges.ts';
 import { instanceMetadata } from '../qemu/objects.ts';
 import { parseAnnotation, readPowerStatus } from '../qemu/reports.ts';
@@ -140,8 +141,13 @@ export class ClusterBackups {
     return remove(this.#client, pods, metadata, { uid: metadata.uid });
   }
 
-  deleteClaim(ref: ObjectRef): Promise<void> {
-    return remove(this.#client, persistentVolumeClaims, ref);
+  /** What an unfinished copy has left is erased first. The reclaim policy alone decides about a complete backup. */
+  async deleteClaim(backup: Backup, name: string): Promise<void> {
+    const ref = { namespace: backup.metadata.namespace, name };
+    const isBackupItself = isComplete(backup) && name === backup.status.claimName;
+    const claim = isBackupItself ? undefined : await findObject(this.#client, persistentVolumeClaims, ref);
+    if (claim !== undefined && (await discardClaim(this.#client, claim))) return;
+    await remove(this.#client, persistentVolumeClaims, ref);
   }
 }
 

@@ -1,5 +1,6 @@
 /** The claims, volumes and node-local disks of one cluster that runs VMs. */
 import { BACKUP_LABEL, RECORD_ANNOTATION } from '../../../core/compute-node/backup/names.ts';
+import { isDiscarded } from '../../../core/compute-node/disks/discarded-claim.ts';
 import { type Disk, type DiskRef, diskKey, type VolumeClaim } from '../../../core/compute-node/disks/disk.ts';
 import {
   DISK_OWNER_ANNOTATION,
@@ -40,6 +41,7 @@ export class StorageCache implements ClusterStorage {
       usedBy: ({ metadata }) => [metadata.labels?.[USED_BY_LABEL] ?? []].flat(),
       backup: ({ metadata: { namespace, labels } }) =>
         labels?.[BACKUP_LABEL] ? [`${namespace}/${labels[BACKUP_LABEL]}`] : [],
+      discarded: (claim) => (isDiscarded(claim) ? ['true'] : []),
       diskName: (claim) => namedDisksOf(claim).flatMap(namesOf),
       diskOwner: (claim) => ownerKeys(managedDisksOf(claim)),
     },
@@ -198,5 +200,5 @@ function trimClaim({ metadata, spec, status }: PersistentVolumeClaim): Persisten
 
 const trimVolume = ({ metadata: { name, uid, resourceVersion }, spec }: PersistentVolume): PersistentVolume => ({
   metadata: { name, uid, resourceVersion },
-  spec: { nodeAffinity: spec?.nodeAffinity },
+  spec: { nodeAffinity: spec?.nodeAffinity, persistentVolumeReclaimPolicy: spec?.persistentVolumeReclaimPolicy },
 });

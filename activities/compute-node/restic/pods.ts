@@ -13,14 +13,16 @@ import {
   secretKeysOf,
   TASK_FILE,
 } from '../../../core/compute-node/restic/protocol.ts';
+import { mayHaveStagedData, stageOf } from '../../../core/compute-node/restic/stage.ts';
 import type { ComputeBackupRepository } from '../../../crds/compute/compute-backup-repository.ts';
 import type { Pod } from '../../../crds/kubernetes.ts';
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { isApiError } from '../../../kubernetes/errors.ts';
 import { findObject } from '../../../kubernetes/find-object.ts';
-import { type ObjectRef, pods, secrets } from '../../../kubernetes/resource-types.ts';
+import { type ObjectRef, persistentVolumeClaims, pods, secrets } from '../../../kubernetes/resource-types.ts';
 import type { ClusterCache } from '../clusters/cache.ts';
 import { StepError } from '../provider.ts';
+import { discardClaim } from '../qemu/discard-claim.ts';
 import { withLimitRanges } from '../qemu/limit-ranges.ts';
 import { prepareNamespace } from '../qemu/namespace.ts';
 import { ensure, remove, whenCached } from '../qemu/writes.ts';
@@ -137,7 +139,13 @@ export class ResticPods {
     await whenCached(this.#cache.pods, pod);
   }
 
-  delete({ metadata }: Pod): Promise<void> {
-    return remove(this.#client, pods, metadata, { uid: metadata.uid });
+  /** A stage that the pod has not erased stays for the leader to erase. A retry always gets a new one. */
+  async delete(pod: Pod): Promise<void> {
+    const { metadata } = pod;
+    const stage = mayHaveStagedData(pod, readResticReport(pod)) ? stageOf(pod) : undefined;
+    const claim = stage && (await findObject(this.#client, persistentVolumeClaims, stage));
+    if (claim?.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid))
+      await discardClaim(this.#client, claim);
+    await remove(this.#client, pods, metadata, { uid: metadata.uid });
   }
 }

@@ -52,6 +52,7 @@ const reportSchema: z.ZodType<ResticReport> = z.object({
   progress: transferProgressSchema.pick({ diskBytes: true, diskTotalBytes: true }).optional().catch(undefined),
   readerKey: z.string().max(128).optional(),
   hasMetDamage: z.boolean().optional(),
+  isStageErased: z.boolean().optional(),
   snapshot: z.object({ id: resticId, record: recordSchema }).optional(),
   kept: z.array(z.string().max(63)).max(16).optional(),
   sealedUserData: z.base64().optional(),

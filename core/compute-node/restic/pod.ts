@@ -28,6 +28,7 @@ import {
   SNAPSHOT_SOURCE_ANNOTATION,
   SOURCE_FILE,
 } from './protocol.ts';
+import { STAGE_VOLUME } from './stage.ts';
 
 export interface ResticPodInput {
   repository: ComputeBackupRepository;
@@ -46,7 +47,7 @@ export interface ResticPodInput {
   dataDisks?: AttachedDisk[];
 }
 
-const STAGE = { name: 'stage', mountPath: RESTIC_DIRECTORIES.stage };
+const STAGE = { name: STAGE_VOLUME, mountPath: RESTIC_DIRECTORIES.stage };
 const TEMPORARY = { name: 'temporary', mountPath: RESTIC_DIRECTORIES.temporary };
 
 /** restic holds the index of the whole repository in memory. */

@@ -177,6 +177,8 @@ export interface ResticReport {
   readerKey?: string;
   /** Only a `Backup`: true once it has failed to read data back, even if it has repaired that. */
   hasMetDamage?: boolean;
+  /** True once the task has removed what it wrote to its stage. Absent for the agents of 0.5 and before. */
+  isStageErased?: boolean;
   /** The result of a `Backup`. */
   snapshot?: ListedSnapshot;
   /** The result of a `Restore`: the files of the snapshot whose disks existed, and were not written. */

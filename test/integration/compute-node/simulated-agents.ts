@@ -1,4 +1,6 @@
 /** Stands in for the node agents, the VM agents and the cleanup pods on kwok's nodes, where no container runs. */
+
+import { DISCARDED_LABEL } from '../../../core/compute-node/disks/discarded-claim.ts';
 import * as names from '../../../core/compute-node/names.ts';
 import {
   DISK_MISSING,
@@ -70,13 +72,15 @@ export async function runAgents(
   { labelSelector, intervalMs = 250, runCleanup = () => true }: AgentOptions = {},
 ) {
   const bootCounts = new Map<string, number>();
+  // The pod that erases a claim has no files here.
+  const succeeds = (pod: Pod) => pod.metadata.labels?.[DISCARDED_LABEL] !== undefined || runCleanup(pod);
   while (!signal.aborted) {
     try {
       for (const pod of (await client.list(pods, { signal, labelSelector, fieldSelector: 'status.phase=Running' }))
         .items) {
         if (pod.spec.restartPolicy !== 'Never') await acknowledge(client, pod, bootCounts);
         // The tests write the reports of restic pods themselves.
-        else if (pod.metadata.labels?.[REPOSITORY_LABEL] === undefined && runCleanup(pod))
+        else if (pod.metadata.labels?.[REPOSITORY_LABEL] === undefined && succeeds(pod))
           await client.patch(pods, pod.metadata, mergePatch({}, { status: { phase: 'Succeeded' } }), {
             subresource: 'status',
           });

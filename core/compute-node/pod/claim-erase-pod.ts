@@ -1,0 +1,73 @@
+/** The pod that removes a guest's data from a discarded claim. It runs in the claim's namespace, without privileges. */
+import type { PersistentVolumeClaim, Pod } from '../../../crds/kubernetes.ts';
+import type { LimitRange } from '../../../crds/limit-range.ts';
+import { parseTimestampMs } from '../../util/timestamps.ts';
+import { DISCARDED_LABEL } from '../disks/discarded-claim.ts';
+import { STAGED_FILES } from '../restic/stage.ts';
+import type { CleanupImage } from './cleanup-pod.ts';
+import { CONTAINER_DEFAULTS, restrictedContext } from './container-defaults.ts';
+import { boundsOf } from './limit-ranges.ts';
+import { MESH_OPT_OUT, userContext } from './vm-pod.ts';
+
+const MOUNT = { name: 'claim', mountPath: '/claim' };
+const CLOCK_SKEW_MS = 60_000;
+/** The first matches the complete or partial disk of a backup in a claim. */
+const GLOBS = ['root.*', ...STAGED_FILES.Backup, ...STAGED_FILES.Restore];
+
+/** A file from before the time $1 came with a reused volume, and could be someone's backup. It stays, and the pod fails. */
+const SCRIPT = `cd "$2" || exit 1
+code=0
+for file in ${GLOBS.join(' ')}; do
+  [ -e "$file" ] || continue
+  [ "$(stat -c %Y "$file")" -ge "$1" ] && rm -rf "$file" || code=1
+done
+sync . && exit $code`;
+
+export const claimErasePodRef = ({ metadata }: PersistentVolumeClaim): { namespace?: string; name: string } => ({
+  namespace: metadata.namespace,
+  name: `claim-erase-${metadata.uid}`,
+});
+
+export function renderClaimErasePod(
+  claim: PersistentVolumeClaim,
+  image: CleanupImage,
+  limitRanges: readonly LimitRange[],
+): Pod {
+  const { name, uid = '', creationTimestamp } = claim.metadata;
+  const sinceSeconds = Math.floor((parseTimestampMs(creationTimestamp) - CLOCK_SKEW_MS) / 1000);
+  const amounts = {
+    cpu: `${Math.max(100, boundsOf(limitRanges, 'cpu').minRequest)}m`,
+    memory: `${Math.max(64, boundsOf(limitRanges, 'memory').minRequest)}Mi`,
+  };
+  return {
+    metadata: {
+      ...claimErasePodRef(claim),
+      labels: { ...MESH_OPT_OUT.labels, [DISCARDED_LABEL]: uid },
+      annotations: MESH_OPT_OUT.annotations,
+      ownerReferences: [{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', name, uid }],
+    },
+    spec: {
+      nodeSelector: { 'kubernetes.io/os': 'linux', 'kubernetes.io/arch': 'amd64' },
+      // The volume can be on a node that is being drained. A dead node also has a NoExecute taint.
+      tolerations: [{ operator: 'Exists', effect: 'NoSchedule' }],
+      restartPolicy: 'Never',
+      terminationGracePeriodSeconds: 1,
+      automountServiceAccountToken: false,
+      enableServiceLinks: false,
+      imagePullSecrets: image.imagePullSecrets.map((secret) => ({ name: secret })),
+      securityContext: userContext(undefined),
+      containers: [
+        {
+          ...CONTAINER_DEFAULTS,
+          name: 'erase',
+          image: image.vmImage,
+          command: ['sh', '-c', SCRIPT, 'sh', String(sinceSeconds), MOUNT.mountPath],
+          resources: { requests: amounts, limits: amounts },
+          securityContext: restrictedContext(),
+          volumeMounts: [MOUNT],
+        },
+      ],
+      volumes: [{ name: MOUNT.name, persistentVolumeClaim: { claimName: name } }],
+    },
+  };
+}

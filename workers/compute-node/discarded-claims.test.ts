@@ -1,0 +1,102 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { ClusterBackups } from '../../activities/compute-node/backup/objects.ts';
+import { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
+import { ResticPods } from '../../activities/compute-node/restic/pods.ts';
+import { BACKUP_LABEL, RECORD_ANNOTATION } from '../../core/compute-node/backup/names.ts';
+import { REPOSITORY_LABEL, RESTIC_REPORT_ANNOTATION, RESTORES_LABEL } from '../../core/compute-node/restic/protocol.ts';
+import type { Pod } from '../../crds/kubernetes.ts';
+import { FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
+import { useTestClock } from '../../test/support/test-clock.ts';
+import { eraseDiscardedClaims } from './discarded-claims.ts';
+
+useTestClock('manual');
+
+const CLAIMS = 'persistentvolumeclaims';
+const CLAIM = 'restic-stage';
+const ERASE_POD = 'claim-erase-claim';
+const WARNING = expect.stringMatching(/^Warning: PersistentVolume pv-1 in cluster west .* default\/restic-stage/);
+
+async function setUp({ policy = 'Retain', isStageErased = false, claimMetadata = {} } = {}) {
+  const [client, cache] = [new FakeCluster(), new ClusterCache()];
+  cache.isFresh = () => true;
+  cache.runtimeOf = () => ({ vmImage: 'vm', imagePullSecrets: [] }) as never;
+  const pod = client.put<Pod>('pods', {
+    metadata: {
+      namespace: 'default',
+      name: 'restic',
+      labels: { [REPOSITORY_LABEL]: 'offsite', [RESTORES_LABEL]: 'db' },
+      annotations: { [RESTIC_REPORT_ANNOTATION]: JSON.stringify({ state: 'failed', isStageErased }) },
+    },
+    spec: { nodeName: 'node-1', containers: [], volumes: [{ name: 'stage' }] },
+  });
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'restic', uid: pod.metadata.uid! }];
+  const metadata = { namespace: 'default', name: CLAIM, uid: 'claim', ownerReferences, ...claimMetadata };
+  client.put(CLAIMS, { metadata, spec: { volumeName: 'pv-1' } });
+  client.put('persistentvolumes', { metadata: { name: 'pv-1' }, spec: { persistentVolumeReclaimPolicy: policy } });
+  cache.storage.volumes.replace(client.all('persistentvolumes'), '1');
+  cache.storage.claims.replace(client.all(CLAIMS), '1');
+  cache.pods.replace([pod], '1');
+  const typeOf = (kind: string) => (kind === 'deleted' ? 'DELETED' : 'MODIFIED');
+  client.stores.pods.onChange(({ kind, object }) => cache.pods.apply(typeOf(kind), structuredClone(object)));
+  client.stores.persistentVolumeClaims.onChange(({ kind, object }) => cache.storage.claims.apply(typeOf(kind), object));
+  const events: string[] = [];
+  const recorder = { record: ({ type, note }: { type: string; note: string }) => events.push(`${type}: ${note}`) };
+  const clusters = { list: () => [{ name: 'west', connection: { client, cache } }] };
+  onTestFinished(eraseDiscardedClaims({ log: { info() {}, warn() {} }, recorder, clusters } as never));
+  await reconcile();
+  return { client, cache, events, deletePod: () => new ResticPods(client, cache).delete(pod) };
+}
+
+const reconcile = () => vi.advanceTimersByTimeAsync(5000);
+
+test.for([
+  ['Succeeded', []],
+  ['Failed', [WARNING]],
+] as const)('a stage is erased after its pod has gone, and deleted once that has %s', async ([phase, expected]) => {
+  const { client, events, deletePod } = await setUp();
+  await deletePod();
+  await reconcile();
+  expect(client.pod(ERASE_POD)).toBeUndefined();
+  client.remove('pods', 'restic');
+  await reconcile();
+  expect(client.all(CLAIMS).map(({ metadata }) => metadata.ownerReferences)).toEqual([undefined]);
+  client.touch(ERASE_POD, (pod) => Object.assign(pod, { status: { phase } }));
+  await reconcile();
+  expect([client.all(CLAIMS), events]).toEqual([[], expected]);
+});
+
+test('a stage whose pod stays on a dead node is deleted with a Warning', async () => {
+  const { client, events, deletePod } = await setUp();
+  await deletePod();
+  await vi.advanceTimersByTimeAsync(310_000);
+  expect([client.all(CLAIMS), events]).toEqual([[], [WARNING]]);
+});
+
+test('a stage that goes with its namespace causes a Warning', async () => {
+  const { client, events } = await setUp();
+  client.remove('pods', 'restic');
+  client.remove(CLAIMS, CLAIM);
+  expect(events).toEqual([WARNING]);
+});
+
+test.for([{ isStageErased: true }, { policy: 'Delete' }])('with %o, the stage goes with its pod', async (options) => {
+  const { client, events, deletePod } = await setUp(options);
+  await deletePod();
+  expect(client.all(CLAIMS)[0]?.metadata.ownerReferences).toHaveLength(1);
+  client.remove(CLAIMS, CLAIM);
+  expect(events).toEqual([]);
+});
+
+test.for([
+  ['an unfinished backup is erased', {}, {}, true],
+  ['a complete backup is only reported', { completedAt: 'monday' }, {}, false],
+  ['a complete backup that has lost its status is only reported', {}, { [RECORD_ANNOTATION]: '{}' }, false],
+] as const)('the claim of %s', async ([, status, annotations, isErased]) => {
+  const claimMetadata = { labels: { [BACKUP_LABEL]: 'monday' }, annotations };
+  const { client, cache, events } = await setUp({ isStageErased: true, claimMetadata });
+  client.remove('pods', 'restic');
+  const backup = { metadata: { namespace: 'default' }, status: { claimName: CLAIM, ...status } };
+  await new ClusterBackups(client, cache).deleteClaim(backup as never, CLAIM);
+  await reconcile();
+  expect([client.pod(ERASE_POD) !== undefined, events]).toEqual([isErased, isErased ? [] : [WARNING]]);
+});

@@ -1,0 +1,114 @@
+/** The leader erases and deletes discarded claims, and watches for claims that go without an erasure. */
+import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
+import type { VmPorts } from '../../activities/compute-node/ports.ts';
+import { withLimitRanges } from '../../activities/compute-node/qemu/limit-ranges.ts';
+import { ensure, remove } from '../../activities/compute-node/qemu/writes.ts';
+import { ERASED_LABEL, isDiscarded, nextDiscardStep } from '../../core/compute-node/disks/discarded-claim.ts';
+import { claimErasePodRef, renderClaimErasePod } from '../../core/compute-node/pod/claim-erase-pod.ts';
+import { STAGE_VOLUME, stageOf } from '../../core/compute-node/restic/stage.ts';
+import { isTerminal, isTerminating } from '../../core/pods/predicates.ts';
+import type { PersistentVolumeClaim } from '../../crds/kubernetes.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import { findObject } from '../../kubernetes/find-object.ts';
+import type { Unsubscribe } from '../../kubernetes/listeners.ts';
+import { mergePatch } from '../../kubernetes/patches.ts';
+import { persistentVolumeClaims, pods } from '../../kubernetes/resource-types.ts';
+import { type Key, startLoop } from '../reconcile-loop.ts';
+import { type WatchedCluster, warnOfVolume, watchDeletedClaims } from './retained-volumes.ts';
+
+const INTERVAL_MS = 2_000;
+
+type Ports = Pick<VmPorts, 'log' | 'recorder'> & { clusters: Pick<VmPorts['clusters'], 'list'> };
+type Cluster = WatchedCluster & { client: KubernetesClient };
+
+interface Work {
+  cluster: Cluster;
+  key: Key;
+  /** When this leader first saw the claim, so that an outage does not use up the time for the erasure. */
+  sinceMs: number;
+}
+
+/** Returns the function that stops it. */
+export function eraseDiscardedClaims(ports: Ports): () => void {
+  let planned = new Map<string | undefined, Work>();
+  const watches = new Map<ClusterCache, Unsubscribe>();
+  const watchOnly = (clusters: Cluster[]): void => {
+    for (const [cache, stop] of watches) {
+      if (clusters.some((cluster) => cluster.cache === cache)) continue;
+      stop();
+      watches.delete(cache);
+    }
+    for (const cluster of clusters)
+      if (!watches.has(cluster.cache)) watches.set(cluster.cache, watchDeletedClaims(ports, cluster));
+  };
+  const listWork = (cluster: Cluster): Work[] =>
+    cluster.cache.storage.claims
+      .byIndex('discarded', 'true')
+      .map(({ metadata: key }) => ({ cluster, key, sinceMs: planned.get(key.uid)?.sinceMs ?? performance.now() }));
+  const stopLoop = startLoop({
+    log: ports.log,
+    failureMessage: 'failed to erase a temporary claim',
+    concurrency: 4,
+    resyncMs: INTERVAL_MS,
+    list() {
+      const clusters = listClusters(ports);
+      watchOnly(clusters);
+      const work = clusters.filter(({ cache }) => cache.isFresh()).flatMap(listWork);
+      planned = new Map(work.map((each) => [each.key.uid, each]));
+      return work.map(({ key }) => key);
+    },
+    async reconcile({ uid }, signal) {
+      const work = planned.get(uid);
+      if (work !== undefined) await advance(ports, work, signal);
+    },
+  });
+  return () => {
+    stopLoop();
+    watchOnly([]);
+  };
+}
+
+const listClusters = ({ clusters }: Ports): Cluster[] =>
+  clusters
+    .list()
+    .flatMap(({ name, connection }) =>
+      connection ? { name, cache: connection.cache, client: connection.client } : [],
+    );
+
+async function advance(ports: Ports, { cluster, key, sinceMs }: Work, signal: AbortSignal): Promise<void> {
+  const { client, cache } = cluster;
+  // A pod mounts a claim by name, and the stage of the next attempt has the same one.
+  const claim = await findObject(client, persistentVolumeClaims, key, { signal });
+  if (claim === undefined || !isDiscarded(claim)) return;
+  const { metadata } = claim;
+  const erasePod = await findObject(client, pods, claimErasePodRef(claim), { signal });
+  const waitedMs = performance.now() - sinceMs;
+  const step = nextDiscardStep({ claim, erasePod, isMounted: isMounted(cache, claim), waitedMs });
+  signal.throwIfAborted();
+  if (step.verb === 'wait') return;
+  if (step.verb === 'erase') return createErasePod(cluster, claim);
+  if (step.verb === 'giveUp') warnOfVolume(ports, cluster, claim, step.cause);
+  if (step.verb !== 'delete') {
+    const labels = { [ERASED_LABEL]: String(step.verb === 'markErased') };
+    await client.patch(persistentVolumeClaims, metadata, mergePatch(metadata, { metadata: { labels } }));
+  }
+  if (erasePod !== undefined && !isTerminating(erasePod)) await remove(client, pods, erasePod.metadata);
+  if (!isTerminating(claim)) await remove(client, persistentVolumeClaims, metadata, { uid: metadata.uid });
+}
+
+function isMounted(cache: ClusterCache, { metadata: { namespace = '', name } }: PersistentVolumeClaim): boolean {
+  const resticPod = cache.pods.get({ namespace, name: name.slice(0, -`-${STAGE_VOLUME}`.length) });
+  if (resticPod !== undefined && stageOf(resticPod)?.name === name && !isTerminal(resticPod)) return true;
+  return cache.storage.podsUsing({ namespace, claimName: name }).length > 0;
+}
+
+async function createErasePod({ client, cache }: Cluster, claim: PersistentVolumeClaim): Promise<void> {
+  const image = cache.runtimeOf(cache.pods.indexKeys('runtime')[0] ?? '');
+  if (image === undefined) return;
+  await withLimitRanges(
+    client,
+    claim.metadata.namespace ?? '',
+    (limitRanges) => ensure(client, pods, renderClaimErasePod(claim, image, limitRanges)),
+    'The pod that erases the claim',
+  );
+}

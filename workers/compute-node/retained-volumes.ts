@@ -1,0 +1,63 @@
+/** Warns when one of Holdfast's claims goes, and its volume stays with a guest's data. */
+import type { ClusterCache } from '../../activities/compute-node/clusters/cache.ts';
+import type { VmPorts } from '../../activities/compute-node/ports.ts';
+import { readResticReport } from '../../activities/compute-node/restic/report.ts';
+import { BACKUP_LABEL } from '../../core/compute-node/backup/names.ts';
+import { DISCARDED_LABEL, ERASED_LABEL, outlivesClaim } from '../../core/compute-node/disks/discarded-claim.ts';
+import { DISK_OWNER_ANNOTATION, INSTANCE_LABEL } from '../../core/compute-node/names.ts';
+import { mayHaveStagedData, stageOf } from '../../core/compute-node/restic/stage.ts';
+import type { PersistentVolumeClaim, Pod } from '../../crds/kubernetes.ts';
+import { recordWarning } from '../../kubernetes/event-recorder.ts';
+import type { Unsubscribe } from '../../kubernetes/listeners.ts';
+
+type Ports = Pick<VmPorts, 'log' | 'recorder'>;
+
+export interface WatchedCluster {
+  name: string;
+  cache: ClusterCache;
+}
+
+/** The event is about the volume, because the claim's namespace may be gone. Also logs, because events expire. */
+export function warnOfVolume(
+  { log, recorder }: Ports,
+  { name: cluster, cache }: WatchedCluster,
+  { metadata, spec }: PersistentVolumeClaim,
+  cause: string,
+): void {
+  const [claim, name] = [`${metadata.namespace}/${metadata.name}`, spec?.volumeName ?? ''];
+  const volume = cache.storage.volumes.get({ name })?.metadata ?? { name };
+  log.info({ cluster, volume: name, claim, cause }, "a retained volume may still have a guest's data");
+  recordWarning(recorder, { apiVersion: 'v1', kind: 'PersistentVolume', metadata: volume }, 'Erase', {
+    reason: 'VolumeNotErased',
+    message: `PersistentVolume ${name} in cluster ${cluster} may still have a guest's data from claim ${claim}, because ${cause}. If nobody needs that data, erase the volume's storage`,
+  });
+}
+
+const isDiskOrBackup = ({ metadata: { labels = {}, annotations = {} } }: PersistentVolumeClaim): boolean =>
+  [BACKUP_LABEL, DISCARDED_LABEL, INSTANCE_LABEL].some((key) => key in labels) || DISK_OWNER_ANNOTATION in annotations;
+
+export function watchDeletedClaims(ports: Ports, cluster: WatchedCluster): Unsubscribe {
+  const { pods, storage } = cluster.cache;
+  // UIDs of claims. Only the pod says whether its stage is erased, and it goes first.
+  const stagesWithData = new Set<string | undefined>();
+  const noteStage = (pod: Pod): void => {
+    const stage = stageOf(pod);
+    const claim = stage && storage.claims.get(stage);
+    if (claim === undefined) return;
+    if (mayHaveStagedData(pod, readResticReport(pod))) stagesWithData.add(claim.metadata.uid);
+    else stagesWithData.delete(claim.metadata.uid);
+  };
+  for (const pod of pods.list()) noteStage(pod);
+  const stopPods = pods.onChange(({ object }) => noteStage(object));
+  const stopClaims = storage.claims.onChange(({ kind, object: claim }) => {
+    if (kind !== 'deleted') return;
+    const hasData = stagesWithData.delete(claim.metadata.uid) || isDiskOrBackup(claim);
+    if (!hasData || claim.metadata.labels?.[ERASED_LABEL] !== undefined) return;
+    if (outlivesClaim(storage.volumes.get({ name: claim.spec?.volumeName ?? '' })))
+      warnOfVolume(ports, cluster, claim, 'the claim was deleted and the reclaim policy is Retain');
+  });
+  return () => {
+    stopPods();
+    stopClaims();
+  };
+}
