@@ -58,5 +58,5 @@ function judgeFileSystems(agents: readonly Pod[]): Finding[] {
 
 const listNodes = (agents: readonly Pod[]): string => listSome(agents.map(({ spec }) => spec.nodeName ?? ''));
 
-const reportOf = ({ metadata }: Pod): Partial<NodeReport> =>
+export const reportOf = ({ metadata }: Pod): Partial<NodeReport> =>
   JSON.parse(metadata.annotations?.[NODE_REPORT_ANNOTATION] ?? '{}');

@@ -41,6 +41,7 @@ import {
 } from '../../kubernetes/resource-types.ts';
 import type { DoctorContext } from './context.ts';
 import { type CheckResult, type Finding, listSome, orOk, problem, runChecks, warning } from './findings.ts';
+import { findLeftoverDisks } from './leftover-disks.ts';
 import { argsOf, ignoreForbidden, listAll, typeOf } from './resources.ts';
 import { evictionWebhookOf, readConfiguration } from './webhook.ts';
 
@@ -68,6 +69,7 @@ export const checkBeforeUninstall = (context: DoctorContext): Promise<CheckResul
     services: () => findManagedServices(context),
     budgets: () => findNarrowedBudgets(context),
     vms: () => findVms(context),
+    disks: () => findLeftoverDisks(context),
     drains: () => findWaitingDrains(context),
     leftovers: () => findLeftovers(context),
   });

@@ -1,0 +1,69 @@
+/** The guests' data that no ComputeNode holds. After an uninstall, nothing lists or erases it. */
+import { isDiscarded, outlivesClaim } from '../../core/compute-node/disks/discarded-claim.ts';
+import { NODE_AGENT_LABEL, SYSTEM_NAMESPACE } from '../../core/compute-node/names.ts';
+import { nodeDirectory } from '../../core/compute-node/pod/layout.ts';
+import type { ComputeDiskSpec } from '../../crds/compute/compute-disk.ts';
+import type { KubernetesClient } from '../../kubernetes/client.ts';
+import {
+  computeDisks,
+  computeNodes,
+  persistentVolumeClaims,
+  persistentVolumes,
+  pods,
+} from '../../kubernetes/resource-types.ts';
+import type { DoctorContext } from './context.ts';
+import { type Finding, orOk, problem, warning } from './findings.ts';
+import { reportOf } from './node-agents.ts';
+import { argsOf, ignoreForbidden, listAll } from './resources.ts';
+
+/** A released volume keeps only the name of its claim. These are the names of disks, backups and stages. */
+const CLAIM_NAME = /^(vm|backup|restore)-.+-([0-9a-f]{8}(-.+)?|stage)$/;
+
+export async function findLeftoverDisks({ client, installation }: DoctorContext): Promise<Finding[]> {
+  const listed = (await listAll(client, computeDisks)).map(({ spec }) => spec);
+  // A member cluster cannot tell which of its disks belong to a VM.
+  const reported = installation.isMember ? [] : ((await listReported(client).catch(ignoreForbidden)) ?? []);
+  const unlisted = reported.filter(
+    (disk) => !listed.some(({ node, path }) => node === disk.node && path === disk.path),
+  );
+  const volumes = (await findVolumes(client).catch(ignoreForbidden)) ?? [];
+  return orOk([...[...listed, ...unlisted].map(describeDisk), ...volumes], 'No disk of a deleted VM is left');
+}
+
+/** A ComputeDisk appears only some seconds after its VM has gone, and only while the controller runs. */
+async function listReported(client: KubernetesClient): Promise<ComputeDiskSpec[]> {
+  const hasVms = (await listAll(client, computeNodes)).length > 0;
+  const agents = await client.list(pods, { namespace: SYSTEM_NAMESPACE, labelSelector: NODE_AGENT_LABEL });
+  return (hasVms ? [] : agents.items).flatMap((agent) =>
+    (reportOf(agent).disks ?? []).map(({ id, owner, expiresAt }): ComputeDiskSpec => {
+      const location = { cluster: 'local', node: agent.spec.nodeName, path: nodeDirectory(id) };
+      return { state: 'Retained', storage: 'NodeLocal', ...location, lastUsedBy: owner, expiresAt };
+    }),
+  );
+}
+
+function describeDisk(disk: ComputeDiskSpec): Finding {
+  const { lastUsedBy: vm, cluster, node, path, claimName, expiresAt } = disk;
+  const subject = vm === undefined ? 'A disk without an owner' : `A disk of VM ${vm.namespace}/${vm.name}`;
+  const place = claimName === undefined ? `${path} on node ${node}` : `PersistentVolumeClaim ${claimName}`;
+  const message = `${subject} would stay in ${place} of cluster ${cluster}`;
+  if (disk.state === 'Lost') return warning(message, 'The node was deleted. If its storage still exists, erase that.');
+  if (disk.reason === 'UsedByPod') return warning(message, disk.message ?? 'A pod still uses it.');
+  if (claimName !== undefined)
+    return warning(message, `If nobody needs it, run \`kubectl delete pvc ${claimName} -n ${vm?.namespace}\` there.`);
+  if (expiresAt === undefined) return warning(message, 'If nobody needs it, remove that directory on the node.');
+  return problem(message, `Wait until Holdfast erases it at ${expiresAt}, or remove that directory on the node.`);
+}
+
+async function findVolumes(client: KubernetesClient): Promise<Finding[]> {
+  const erasing = (await listAll(client, persistentVolumeClaims))
+    .filter(isDiscarded)
+    .map((claim) => problem(`Holdfast has yet to erase and delete ${argsOf(claim)}`, 'Wait until it is gone.'));
+  const released = (await listAll(client, persistentVolumes))
+    .filter((volume) => volume.status?.phase === 'Released' && outlivesClaim(volume))
+    .filter(({ spec }) => CLAIM_NAME.test(spec?.claimRef?.name ?? ''))
+    .map(({ metadata }) => metadata.name);
+  if (released.length === 0) return erasing;
+  const message = `These retained PersistentVolumes have held a VM's disk or backup, and may still: ${released.join(', ')}`;
+  return [...erasing, warning(message, 'If nobody needs them, erase their storage and delete them.')];
+}
