@@ -36,7 +36,9 @@ const HANDLERS: Record<BackupStep, (snapshot: BackupSnapshot, ports: VmPorts) =>
   },
   async deleteBackupPod(snapshot) {
     const pod = podOf(snapshot);
-    if (pod !== undefined) await snapshot.connection?.backups.deletePod(pod);
+    if (pod === undefined) return;
+    if (snapshot.backup.spec.repository === undefined) await snapshot.connection?.backups.deletePod(pod);
+    else await snapshot.connection?.restic.delete(pod);
   },
   async deleteBackupClaim({ backup, observation, connection }) {
     for (const name of listUnwantedVolumeClaims(backup, observation))
