@@ -1,8 +1,7 @@
 /** The environment variables that locate a stack's servers, and the shell file that exports them. */
 import { renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { ComponentName, ServerContext } from './servers.ts';
-import { auditLogPath, temporalConfigPath } from './servers.ts';
+import { auditLogPath, type ComponentName, hasKubelets, type ServerContext, temporalConfigPath } from './servers.ts';
 
 export type Environment = Record<string, string>;
 
@@ -20,7 +19,7 @@ export function describeEnvironment(context: ServerContext): Environment {
       TEMPORAL_CONFIG_FILE: temporalConfigPath(dir),
       ...(!context.postgres && { TEMPORAL_UI: `http://127.0.0.1:${ports.temporalUi}` }),
     }),
-    ...(context.realNodes > 0 && { DEVSTACK_REGISTRY: `127.0.0.1:${ports.registry}` }),
+    ...(hasKubelets(context) && { DEVSTACK_REGISTRY: `127.0.0.1:${ports.registry}` }),
     ...(runs('prometheus') && { PROMETHEUS_URL: `http://127.0.0.1:${ports.prometheus}` }),
   };
 }

@@ -11,8 +11,9 @@ const HELP = `Usage: npm run devstack -- [options]
 
 Builds missing programs, starts real servers on free ports and prints their environment. Ctrl-C stops them.
 
-  --nodes N          fake nodes to create (default 3, or 0 with --real-nodes)
+  --nodes N          fake nodes to create (default 3, or 0 with --real-nodes or --kvm-nodes)
   --real-nodes N     nodes with a real kubelet and containerd, plus a registry, DNS and volumes; needs root
+  --kvm-nodes N      the same, but each is a virtual machine with systemd, cgroup v2 and /dev/kvm
   --kubernetes V     ${KUBERNETES_VERSIONS.join(', ')} (default: 1.34 with micromamba on x86-64, else 1.36 built from source)
   --components A,B   only these servers and their dependencies: ${COMPONENT_NAMES.join(', ')}
   --without-deployment-controller
@@ -27,6 +28,7 @@ Builds missing programs, starts real servers on free ports and prints their envi
 interface Arguments {
   nodes: number | undefined;
   realNodes: number | undefined;
+  kvmNodes: number | undefined;
   kubernetes: KubernetesVersion | undefined;
   components: readonly ComponentName[];
   withoutDeploymentController: boolean;
@@ -44,6 +46,7 @@ export function readArguments(args: readonly string[]): Arguments {
     options: {
       nodes: { type: 'string' },
       'real-nodes': { type: 'string' },
+      'kvm-nodes': { type: 'string' },
       kubernetes: { type: 'string' },
       components: { type: 'string' },
       'without-deployment-controller': { type: 'boolean', default: false },
@@ -57,6 +60,7 @@ export function readArguments(args: readonly string[]): Arguments {
   return {
     nodes: readCount('--nodes', values.nodes, 9999),
     realNodes: readCount('--real-nodes', values['real-nodes'], MAX_REAL_NODES),
+    kvmNodes: readCount('--kvm-nodes', values['kvm-nodes'], MAX_REAL_NODES),
     kubernetes: values.kubernetes === undefined ? undefined : parseKubernetesVersion(values.kubernetes, '--kubernetes'),
     components: readComponents(values.components),
     withoutDeploymentController: values['without-deployment-controller'],

@@ -98,3 +98,13 @@ export async function waitForNode(api: ApiCall, name: string, wanted: string): P
   };
   await waitFor(check, { what: `Ready=${wanted} of ${name}` });
 }
+
+/** Waits until the node is Ready in the boot `bootId`. At first its status can be that of the previous boot. */
+export async function waitForBootedNode(api: ApiCall, name: string, bootId: string): Promise<void> {
+  const isReported = async (): Promise<boolean> => {
+    const { body } = await api('GET', `/api/v1/nodes/${name}`);
+    return (body as { status?: { nodeInfo?: { bootID: string } } }).status?.nodeInfo?.bootID === bootId;
+  };
+  await waitFor(isReported, { what: `the first status of ${name}`, timeoutMs: 600_000 });
+  await waitForNode(api, name, 'True');
+}

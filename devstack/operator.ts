@@ -44,6 +44,7 @@ export interface OperatorOptions
     | 'components'
     | 'nodes'
     | 'realNodes'
+    | 'kvmNodes'
     | 'kubernetes'
     | 'audit'
     | 'withoutDeploymentController'

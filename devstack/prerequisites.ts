@@ -19,6 +19,12 @@ const isX86 = (): boolean => process.arch === 'x64';
 
 export const x86 = (neededFor: string): Prerequisite => ({ name: 'an x86-64 machine', neededFor, isMet: isX86 });
 
+export const debianOnX86 = (neededFor: string): Prerequisite => ({
+  name: 'Debian on x86-64',
+  neededFor,
+  isMet: () => isX86() && spawnSync('grep', ['-qx', 'ID=debian', '/etc/os-release']).status === 0,
+});
+
 /** conda-forge does not build these for arm64 Linux. */
 const X86_ONLY_PACKAGES = ['kubernetes-client', 'kubernetes-server', 'etcd', 'prometheus', 'coredns', 'argocd-cli'];
 

@@ -17,6 +17,8 @@ export interface ProcessSpec {
   env?: Record<string, string>;
   /** Polled until it returns true. An error counts as not ready. */
   isReady: () => Promise<boolean>;
+  /** Replaces the default limit of that wait. */
+  startTimeoutMs?: number;
   /** Runs before every start. */
   beforeStart?: () => Promise<void>;
   /** Runs after every start except the first. */
@@ -63,7 +65,7 @@ export class ServerProcess {
     await this.spec.beforeStart?.();
     this.#launch();
     try {
-      await waitFor(() => this.#checkReady(), { what: `start of ${this.name}` });
+      await waitFor(() => this.#checkReady(), { what: `start of ${this.name}`, timeoutMs: this.spec.startTimeoutMs });
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       throw new Error(`${reason}\n--- last lines of ${this.spec.logPath}\n${this.tail()}`);

@@ -64,11 +64,16 @@ export interface ServerContext {
   audit: AuditDetail;
   components: readonly ComponentName[];
   realNodes: number;
+  kvmNodes: number;
   kubernetes: KubernetesVersion;
   withoutDeploymentController?: boolean;
   withoutReplicaSetController?: boolean;
   postgres?: boolean;
 }
+
+/** Such a stack has a private network, a registry and DNS. */
+export const hasKubelets = ({ realNodes = 0, kvmNodes = 0 }: { realNodes?: number; kvmNodes?: number }): boolean =>
+  realNodes + kvmNodes > 0;
 
 export interface ServerCommand {
   args: string[];
@@ -118,13 +123,13 @@ function describeApiserver({
   audit,
   components,
   realNodes,
+  kvmNodes,
   kubernetes,
 }: ServerContext): ServerCommand {
   // With real nodes it runs in a private network namespace. Otherwise it is on loopback, which is not a valid endpoint.
-  const network =
-    realNodes > 0
-      ? ['--bind-address=0.0.0.0', `--advertise-address=${CONTROL_PLANE_IP}`]
-      : ['--bind-address=127.0.0.1', '--endpoint-reconciler-type=none'];
+  const network = hasKubelets({ realNodes, kvmNodes })
+    ? ['--bind-address=0.0.0.0', `--advertise-address=${CONTROL_PLANE_IP}`]
+    : ['--bind-address=127.0.0.1', '--endpoint-reconciler-type=none'];
   const args = [
     `--etcd-servers=http://127.0.0.1:${ports.etcd}`,
     ...network,
@@ -138,7 +143,7 @@ function describeApiserver({
     `--service-cluster-ip-range=${SERVICE_CIDR}`,
     '--allow-privileged',
     // kwok's nodes have only a made-up InternalIP, which a request for a log must not be sent to.
-    `--kubelet-preferred-address-types=${realNodes > 0 ? 'InternalIP' : 'ExternalIP'}`,
+    `--kubelet-preferred-address-types=${hasKubelets({ realNodes, kvmNodes }) ? 'InternalIP' : 'ExternalIP'}`,
     `--audit-policy-file=${auditPolicyPath(dir)}`,
     `--audit-log-path=${auditLogPath(dir)}`,
     // Disable rotation, so that readers tailing the file miss no events.

@@ -13,6 +13,8 @@ import { type BinaryName, defaultKubernetesVersion, type KubernetesVersion } fro
 import { type Binaries, buildBinaries, type Log } from './build.ts';
 import { writeCredentials } from './credentials.ts';
 import { describeEnvironment, type Environment } from './environment.ts';
+import { buildNodeDisk } from './kvm-nodes/disk.ts';
+import { KVM_NODE_PREREQUISITES } from './kvm-nodes/prerequisites.ts';
 import { createNodes } from './nodes.ts';
 import { findPorts } from './ports.ts';
 import { type CrashListener, type ProcessSpec, ServerProcess } from './process.ts';
@@ -23,6 +25,7 @@ import {
   COMPONENT_NAMES,
   type ComponentName,
   describeServer,
+  hasKubelets,
   PORT_NAMES,
   type Ports,
   type ServerContext,
@@ -37,6 +40,8 @@ export interface DevstackOptions {
   nodes?: number;
   /** Nodes with a real kubelet and containerd. Needs root. */
   realNodes?: number;
+  /** Nodes that are virtual machines, with systemd, cgroup v2 and /dev/kvm. Needs root. */
+  kvmNodes?: number;
   kubernetes?: KubernetesVersion;
   /** Turns off the native Deployment controller, for `--deployments=replace`. */
   withoutDeploymentController?: boolean;
@@ -83,7 +88,7 @@ export interface Devstack {
   /** The real nodes, with their network and registry. @throws Error if the stack has none. */
   realCluster(): Pick<
     RealCluster,
-    'network' | 'sockets' | 'registry' | 'node' | 'addNode' | 'poweredNodes' | 'powerOff' | 'powerOn'
+    'network' | 'sockets' | 'registry' | 'node' | 'kvmNode' | 'addNode' | 'poweredNodes' | 'powerOff' | 'powerOn'
   >;
   /** Stops every server and removes the temporary directory. */
   stop(): Promise<void>;
@@ -94,17 +99,18 @@ export interface Devstack {
  * log.
  */
 export async function startDevstack(options: DevstackOptions = {}): Promise<Devstack> {
-  const { realNodes = 0, kubernetes = defaultKubernetesVersion(), log = () => {}, onCrash = () => {} } = options;
+  const { realNodes = 0, kvmNodes = 0, kubernetes = defaultKubernetesVersion() } = options;
+  const { log = () => {}, onCrash = () => {} } = options;
   const components = resolveComponents(options);
   const cached = await buildStack(options);
   const dir = resolve(options.dir ?? mkdtempSync(join(tmpdir(), 'holdfast-devstack-')));
   const binaries = linkBinaries(cached, join(dir, 'bin'));
   const ports = await findPorts(PORT_NAMES);
   // An API server that listens on all addresses has "localhost" in its certificate instead of 127.0.0.1.
-  const credentials = writeCredentials(dir, ports.apiserver, realNodes > 0 ? 'localhost' : '127.0.0.1');
+  const credentials = writeCredentials(dir, ports.apiserver, hasKubelets(options) ? 'localhost' : '127.0.0.1');
   const api = connectApi(credentials);
   const context: ServerContext = {
-    ...{ dir, ports, binaries, credentials, api: api.call, components, realNodes, kubernetes },
+    ...{ dir, ports, binaries, credentials, api: api.call, components, realNodes, kvmNodes, kubernetes },
     withoutDeploymentController: options.withoutDeploymentController,
     withoutReplicaSetController: options.withoutReplicaSetController,
     postgres: options.postgres,
@@ -112,7 +118,7 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
   };
   writeConfigurations(dir, ports, context.audit);
   const watchdog = startWatchdog(options.dir === undefined ? dir : undefined);
-  const cluster = realNodes
+  const cluster = hasKubelets(options)
     ? new RealCluster(context, (spec) => new ServerProcess(spec, watchdog, onCrash))
     : undefined;
   const processes = await makeProcesses(context, watchdog, onCrash, cluster);
@@ -162,23 +168,26 @@ export async function startDevstack(options: DevstackOptions = {}): Promise<Devs
 }
 
 /** Fake nodes would attract the pods that are meant for real ones. */
-export const getFakeNodeCount = ({ nodes, realNodes }: DevstackOptions): number => nodes ?? (realNodes ? 0 : 3);
+export const getFakeNodeCount = (options: DevstackOptions): number => options.nodes ?? (hasKubelets(options) ? 0 : 3);
 
 function resolveComponents(options: DevstackOptions): ComponentName[] {
-  const { realNodes, postgres } = options;
+  const { postgres } = options;
   const components = [...(options.components ?? COMPONENT_NAMES), ...(postgres ? (['temporal'] as const) : [])];
-  if (!realNodes) return withDependencies(components);
+  if (!hasKubelets(options)) return withDependencies(components);
   const wanted = components.filter((name) => name !== 'kwok' || getFakeNodeCount(options) > 0);
   return withDependencies([...wanted, 'kube-controller-manager', 'kube-scheduler']);
 }
 
 /** Checks the prerequisites of a stack and builds the programs that it needs. */
-export function buildStack(options: DevstackOptions): Promise<Binaries> {
-  const { realNodes, kubernetes, signal, log = () => {} } = options;
-  const wanted: BinaryName[] = [...resolveComponents(options), ...(realNodes ? REAL_NODE_BINARIES : [])];
+export async function buildStack(options: DevstackOptions): Promise<Binaries> {
+  const { realNodes, kvmNodes, kubernetes, signal, log = () => {} } = options;
+  const wanted: BinaryName[] = [...resolveComponents(options), ...(hasKubelets(options) ? REAL_NODE_BINARIES : [])];
   if (wanted.includes('kube-apiserver')) wanted.push('kubectl');
   if (options.postgres) wanted.push(...POSTGRES_BINARIES);
-  return buildBinaries(wanted, log, { kubernetes, signal, prerequisites: realNodes ? REAL_NODE_PREREQUISITES : [] });
+  const prerequisites = [...(realNodes ? REAL_NODE_PREREQUISITES : []), ...(kvmNodes ? KVM_NODE_PREREQUISITES : [])];
+  const binaries = await buildBinaries(wanted, log, { kubernetes, signal, prerequisites });
+  if (kvmNodes) await buildNodeDisk(log, signal);
+  return binaries;
 }
 
 /** Links the cached programs under their plain names, in a folder that can be put on PATH. */

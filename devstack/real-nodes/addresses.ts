@@ -22,9 +22,16 @@ export const nodeAddresses = (number: number): NodeAddresses => ({
   podCidr: `10.201.${number}.0/24`,
 });
 
+export const kvmNodeAddresses = (number: number): NodeAddresses => ({
+  name: `kvm-${number}`,
+  ip: `10.200.0.${100 + number}`,
+  podCidr: `10.201.${100 + number}.0/24`,
+});
+
 /** The name of the node that has this address, or whose pod has it. */
 export function findNodeOf(ip: string): string | undefined {
   const podCidr = ip.replace(/\.\d+$/, '.0/24');
-  const nodes = Array.from({ length: MAX_REAL_NODES }, (_, index) => nodeAddresses(index + 1));
+  const numbers = Array.from({ length: MAX_REAL_NODES }, (_, index) => index + 1);
+  const nodes = [...numbers.map(nodeAddresses), ...numbers.map(kvmNodeAddresses)];
   return nodes.find((node) => node.ip === ip || node.podCidr === podCidr)?.name;
 }

@@ -5,13 +5,17 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Log } from '../build.ts';
-import { waitForNode } from '../nodes.ts';
+import { chooseAccelerator } from '../kvm-nodes/accelerator.ts';
+import { buildNodeDisk } from '../kvm-nodes/disk.ts';
+import { KvmNode } from '../kvm-nodes/node.ts';
+import { waitForBootedNode } from '../nodes.ts';
 import type { ProcessSpec, ServerProcess } from '../process.ts';
 import { run } from '../run.ts';
 import { respondsOk, type ServerContext } from '../servers.ts';
-import { waitFor } from '../wait.ts';
 import {
   CONTROL_PLANE_IP,
+  findNodeOf,
+  kvmNodeAddresses,
   MAX_REAL_NODES,
   type NodeAddresses,
   nodeAddresses,
@@ -39,6 +43,7 @@ export class RealCluster {
   readonly #servers: ServerProcess[] = [];
   readonly #machines: Namespaces[] = [];
   readonly #nodes = new Map<string, { addresses: NodeAddresses; machine: Namespaces }>();
+  readonly #kvmNodes = new Map<string, KvmNode>();
   readonly #poweredOff = new Set<string>();
   readonly #stopped = new AbortController();
 
@@ -47,8 +52,7 @@ export class RealCluster {
     this.#createProcess = createProcess;
     this.network = this.#addMachine('in-cluster');
     this.sockets = new NamespaceSockets(this.network);
-    const nodeNameOf = (ip: string): string => [...this.#nodes].find(([, node]) => node.addresses.ip === ip)?.[0] ?? ip;
-    this.registry = new RegistryProxy(context.ports.registry, nodeNameOf);
+    this.registry = new RegistryProxy(context.ports.registry, (ip) => findNodeOf(ip) ?? ip);
   }
 
   /** Call before etcd and the API server start. */
@@ -67,8 +71,14 @@ export class RealCluster {
   /** Call when the API server is ready. Returns when all nodes are Ready. */
   async startNodes(log: Log): Promise<void> {
     const nodes = Array.from({ length: this.#context.realNodes }, (_, index) => nodeAddresses(index + 1));
-    await Promise.all([this.#startRegistry(), this.#startDns(), ...nodes.map((node) => this.#startNode(node))]);
-    log(`real nodes are ready: ${nodes.map(({ name }) => name).join(', ')}`);
+    const kvmNodes = Array.from({ length: this.#context.kvmNodes }, (_, index) => kvmNodeAddresses(index + 1));
+    await Promise.all([
+      this.#startRegistry(),
+      this.#startDns(),
+      ...nodes.map((node) => this.#startNode(node)),
+      ...kvmNodes.map((node) => this.#startKvmNode(node, log)),
+    ]);
+    log(`real nodes are ready: ${[...nodes, ...kvmNodes].map(({ name }) => name).join(', ')}`);
   }
 
   /** Starts one more node, and returns its name when it is Ready. */
@@ -97,8 +107,7 @@ export class RealCluster {
   async powerOff(name: string): Promise<void> {
     const { machine } = this.node(name);
     this.#poweredOff.add(name);
-    const [other] = this.poweredNodes();
-    if (other !== undefined) await this.#routeServicesVia(this.node(other).addresses.ip);
+    await this.#rerouteServices();
     // The kernel removes the links of an ended namespace some time later, and the name is needed at once.
     await this.network.shell('ip link delete "$1"', name);
     const servers = this.#servers.filter((server) => server.name.startsWith(`${name}-`));
@@ -120,6 +129,12 @@ export class RealCluster {
     return node;
   }
 
+  kvmNode(name: string): KvmNode {
+    const node = this.#kvmNodes.get(name);
+    if (node === undefined) throw new Error(`there is no KVM node ${name}`);
+    return node;
+  }
+
   async stop(): Promise<void> {
     this.#stopped.abort();
     await Promise.all(this.#servers.map((server) => server.kill()));
@@ -129,6 +144,14 @@ export class RealCluster {
   /** The control plane has no kube-proxy, so it uses that of a node. */
   async #routeServicesVia(ip: string): Promise<void> {
     await this.network.shell(`ip route replace ${SERVICE_CIDR} via ${ip}`);
+  }
+
+  async #rerouteServices(): Promise<void> {
+    const [powered] = [
+      ...this.poweredNodes().map((name) => this.node(name).addresses),
+      ...[...this.#kvmNodes.values()].filter(({ isPowered }) => isPowered).map(({ machine }) => machine),
+    ];
+    if (powered !== undefined) await this.#routeServicesVia(powered.ip);
   }
 
   async #startRegistry(): Promise<void> {
@@ -179,18 +202,23 @@ export class RealCluster {
     await this.#start(machine, `${name}-kubelet`, kubelet, listensOn(machine, PORTS.kubelet));
     await this.#start(machine, `${name}-kube-proxy`, kubeProxy, listensOn(machine, PORTS.kubeProxy));
     await createVolumes(api, volumesOf(node));
-    await this.#waitForBootId(name, machine);
-    await waitForNode(api, name, 'True');
+    await waitForBootedNode(api, name, (await machine.shell('cat /proc/sys/kernel/random/boot_id')).trim());
   }
 
-  /** Until then, the Node's status can be that of the previous boot. */
-  async #waitForBootId(name: string, machine: Namespaces): Promise<void> {
-    const bootId = (await machine.shell('cat /proc/sys/kernel/random/boot_id')).trim();
-    const isReported = async (): Promise<boolean> => {
-      const { body } = await this.#context.api('GET', `/api/v1/nodes/${name}`);
-      return (body as { status?: { nodeInfo?: { bootID: string } } }).status?.nodeInfo?.bootID === bootId;
-    };
-    await waitFor(isReported, { what: `the first status of ${name}` });
+  async #startKvmNode(addresses: NodeAddresses, log: Log): Promise<void> {
+    const { name } = addresses;
+    const accelerator = chooseAccelerator();
+    const system = await buildNodeDisk(log, this.#stopped.signal);
+    const machine = { ...addresses, accelerator, system, dir: join(this.#context.dir, 'nodes', name) };
+    const node = new KvmNode(machine, {
+      context: this.#context,
+      network: this.network,
+      createProcess: (spec) => this.#addServer(spec),
+      onPowerChange: () => this.#rerouteServices(),
+    });
+    this.#kvmNodes.set(name, node);
+    log(`booting ${name} ${accelerator === 'kvm' ? "on the host's KVM" : 'under emulation, which takes minutes'}`);
+    await node.create();
   }
 
   async #connect(machine: Namespaces, { name, ip, podCidr }: NodeAddresses): Promise<void> {
@@ -233,11 +261,14 @@ export class RealCluster {
     [command = '', ...args]: string[],
     isReady: ProcessSpec['isReady'],
   ): Promise<void> {
-    this.#stopped.signal.throwIfAborted();
     const logPath = join(this.#context.dir, 'logs', `${name}.log`);
-    const server = this.#createProcess(machine.wrap({ name, command, args, logPath, isReady }));
+    await this.#addServer(machine.wrap({ name, command, args, logPath, isReady })).start();
+  }
+
+  #addServer(spec: ProcessSpec): ServerProcess {
+    const server = this.#createProcess({ ...spec, beforeStart: async () => this.#stopped.signal.throwIfAborted() });
     this.#servers.push(server);
-    await server.start();
+    return server;
   }
 }
 

@@ -1,4 +1,4 @@
-/** The configuration files of one real node. */
+/** The configuration files of one real node, and the part of them that KVM nodes share. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { renderKubeconfig } from '../credentials.ts';
@@ -15,37 +15,47 @@ export const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
 /** The pod sandbox image. It also serves as a small image with a shell. */
 export const BUSYBOX_IMAGE = 'devstack/busybox:latest';
 
-export function writeNodeConfig(node: NodeSettings, { ports, credentials }: ServerContext): void {
-  const files = {
-    kubeconfig: renderKubeconfig(
-      `https://${CONTROL_PLANE_IP}:${ports.apiserver}`,
-      credentials.caFile,
-      credentials.token,
-    ),
-    'containerd.toml': containerdConfig(node),
-    // Whatever registry an image names, it is pulled from the local one.
-    'registries/_default/hosts.toml': `server = "http://${CONTROL_PLANE_IP}:${REGISTRY_PROXY_PORT}"\n[host]\n`,
-    'cni/pods.conflist': JSON.stringify(cniConfig(node)),
+export function writeNodeConfig(node: NodeSettings, context: ServerContext): void {
+  writeFiles(node.dir, {
+    ...commonNodeFiles(node, context, context.credentials.caFile),
+    'containerd.toml': containerdConfig(node.dir, CRI_ON_SHARED_KERNEL),
     'kubelet.json': JSON.stringify(kubeletConfig(node)),
-    'kube-proxy.json': JSON.stringify(kubeProxyConfig(node)),
-  };
+  });
+}
+
+/** `dir` and `caFile` are paths as the node sees them. */
+export const commonNodeFiles = (
+  { dir, podCidr }: Pick<NodeSettings, 'dir' | 'podCidr'>,
+  { ports, credentials }: ServerContext,
+  caFile: string,
+): Record<string, string> => ({
+  kubeconfig: renderKubeconfig(`https://${CONTROL_PLANE_IP}:${ports.apiserver}`, caFile, credentials.token),
+  // Whatever registry an image names, it is pulled from the local one.
+  'registries/_default/hosts.toml': `server = "http://${CONTROL_PLANE_IP}:${REGISTRY_PROXY_PORT}"\n[host]\n`,
+  'cni/pods.conflist': JSON.stringify(cniConfig(podCidr)),
+  'kube-proxy.json': JSON.stringify(kubeProxyConfig(dir)),
+});
+
+export function writeFiles(dir: string, files: Record<string, string>): void {
   for (const [name, content] of Object.entries(files)) {
-    const path = join(node.dir, name);
+    const path = join(dir, name);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, content, { mode: 0o600 });
   }
 }
 
-const containerdConfig = ({ dir }: NodeSettings): string => `version = 2
+const CRI_ON_SHARED_KERNEL = `# Without CAP_SYS_RESOURCE, runc fails when it lowers the OOM score.
+restrict_oom_score_adj = true
+# A loaded AppArmor profile would outlive the node.
+disable_apparmor = true`;
+
+export const containerdConfig = (dir: string, criSettings: string): string => `version = 2
 # This plugin would create /opt/containerd on the host.
 disabled_plugins = ["io.containerd.internal.v1.opt"]
 
 [plugins."io.containerd.grpc.v1.cri"]
 sandbox_image = "${BUSYBOX_IMAGE}"
-# Without CAP_SYS_RESOURCE, runc fails when it lowers the OOM score.
-restrict_oom_score_adj = true
-# A loaded AppArmor profile would outlive the node.
-disable_apparmor = true
+${criSettings}
 
 [plugins."io.containerd.grpc.v1.cri".cni]
 bin_dir = "${CNI_PLUGINS}"
@@ -55,7 +65,7 @@ conf_dir = ${JSON.stringify(join(dir, 'cni'))}
 config_path = ${JSON.stringify(join(dir, 'registries'))}
 `;
 
-const cniConfig = ({ podCidr }: NodeSettings): object => ({
+const cniConfig = (podCidr: string): object => ({
   cniVersion: '0.4.0',
   name: 'pods',
   plugins: [
@@ -64,13 +74,20 @@ const cniConfig = ({ podCidr }: NodeSettings): object => ({
   ],
 });
 
-const kubeletConfig = ({ cgroup }: NodeSettings): object => ({
+export const COMMON_KUBELET_CONFIG: object = {
   apiVersion: 'kubelet.config.k8s.io/v1beta1',
   kind: 'KubeletConfiguration',
   containerRuntimeEndpoint: `unix://${CONTAINERD_SOCKET}`,
   // The kubelet's port exists only in the cluster's private network.
   authentication: { anonymous: { enabled: true }, webhook: { enabled: false } },
   authorization: { mode: 'AlwaysAllow' },
+  clusterDNS: [CONTROL_PLANE_IP],
+  clusterDomain: 'cluster.local',
+  resolvConf: '',
+};
+
+const kubeletConfig = ({ cgroup }: NodeSettings): object => ({
+  ...COMMON_KUBELET_CONFIG,
   // Kubelets that share a cgroup root kill each other's pods as orphans.
   cgroupRoot: `/${cgroup}`,
   cgroupDriver: 'cgroupfs',
@@ -82,13 +99,10 @@ const kubeletConfig = ({ cgroup }: NodeSettings): object => ({
   evictionHard: { 'memory.available': '1Mi' },
   imageGCHighThresholdPercent: 100,
   serializeImagePulls: false,
-  clusterDNS: [CONTROL_PLANE_IP],
-  clusterDomain: 'cluster.local',
-  resolvConf: '',
   volumePluginDir: '/var/lib/kubelet/volume-plugins',
 });
 
-const kubeProxyConfig = ({ dir }: NodeSettings): object => ({
+const kubeProxyConfig = (dir: string): object => ({
   apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',
   kind: 'KubeProxyConfiguration',
   clientConnection: { kubeconfig: join(dir, 'kubeconfig') },

@@ -1,5 +1,5 @@
 /** A default StorageClass with a fixed number of local volumes on each real node. A released volume is not reused. */
-import { mkdirSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ApiCall, createIfAbsent } from '../api.ts';
 import type { NodeSettings } from './node-config.ts';
@@ -19,7 +19,7 @@ export interface VolumeSet {
   nodeLabel: { key: string; value: string };
 }
 
-export const volumesOf = ({ name, dir }: NodeSettings): VolumeSet => ({
+export const volumesOf = ({ name, dir }: Pick<NodeSettings, 'name' | 'dir'>): VolumeSet => ({
   storageClass: STORAGE_CLASS,
   namePrefix: name,
   count: VOLUMES_PER_NODE,
@@ -27,7 +27,10 @@ export const volumesOf = ({ name, dir }: NodeSettings): VolumeSet => ({
   nodeLabel: { key: 'kubernetes.io/hostname', value: name },
 });
 
-export async function createVolumes(api: ApiCall, volumes: VolumeSet): Promise<void> {
+const makeOnHost = (paths: string[]): Promise<unknown> =>
+  Promise.all(paths.map((path) => mkdir(path, { recursive: true })));
+
+export async function createVolumes(api: ApiCall, volumes: VolumeSet, makeFolders = makeOnHost): Promise<void> {
   const { storageClass, namePrefix, count, folder, nodeLabel } = volumes;
   await createIfAbsent(api, '/apis/storage.k8s.io/v1/storageclasses', {
     metadata: { name: storageClass, annotations: { [DEFAULT_CLASS_ANNOTATION]: 'true' } },
@@ -35,11 +38,11 @@ export async function createVolumes(api: ApiCall, volumes: VolumeSet): Promise<v
     volumeBindingMode: 'WaitForFirstConsumer',
   });
   const matchExpressions = [{ key: nodeLabel.key, operator: 'In', values: [nodeLabel.value] }];
-  for (let number = 1; number <= count; number++) {
-    const path = join(folder, String(number));
-    mkdirSync(path, { recursive: true });
+  const paths = Array.from({ length: count }, (_, index) => join(folder, String(index + 1)));
+  await makeFolders(paths);
+  for (const [index, path] of paths.entries()) {
     await createIfAbsent(api, '/api/v1/persistentvolumes', {
-      metadata: { name: `${namePrefix}-${number}` },
+      metadata: { name: `${namePrefix}-${index + 1}` },
       spec: {
         storageClassName: storageClass,
         capacity: { storage: '100Gi' },

@@ -21,7 +21,8 @@ import { GUEST_MEMORY_MIB, type GuestEndpoint, runInGuest } from './guest.ts';
 import { VM_IMAGES } from './images.ts';
 
 const COLLECTION = `/apis/${COMPUTE_API_VERSION}/namespaces/default/${COMPUTE_NODE.plural}`;
-const WAIT = { intervalMs: 250 };
+/** The limit leaves room for an emulated node. */
+const WAIT = { intervalMs: 250, timeoutMs: 600_000 };
 
 /** The fields of `spec` replace those of a minimal VM. */
 export const guestManifest = (name: string, spec: object = {}): object => ({

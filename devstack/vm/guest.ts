@@ -10,11 +10,10 @@
  * - The power button appends the boot ID to `/data/clean-shutdowns` and powers off, unless `/run/ignore-acpi` exists.
  * - `poweroff -f` and `reboot -f` work, and `echo c >/proc/sysrq-trigger` causes a panic that pvpanic reports.
  */
-import { spawnSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ImageDefinition } from '../images/build.ts';
-import { onPath, type Prerequisite } from '../prerequisites.ts';
+import { debianOnX86, onPath, type Prerequisite } from '../prerequisites.ts';
 import { run } from '../run.ts';
 import { cachedBuild, fingerprintSources } from './cached-build.ts';
 import { writeGuestDisk } from './guest-disk.ts';
@@ -26,11 +25,7 @@ export const GUEST_PORTS = { http: 7080, echo: 7007 } as const;
 const neededFor = 'the VM guest';
 
 export const GUEST_PREREQUISITES: readonly Prerequisite[] = [
-  {
-    name: 'Debian on x86-64',
-    neededFor,
-    isMet: () => process.arch === 'x64' && spawnSync('grep', ['-qx', 'ID=debian', '/etc/os-release']).status === 0,
-  },
+  debianOnX86(neededFor),
   onPath('qemu-img', neededFor, 'Debian package qemu-utils'),
   onPath('mcopy', neededFor, 'Debian package mtools'),
   onPath('curl', neededFor, 'Debian package curl'),
