@@ -13,6 +13,7 @@ describeWith([...VM_PREREQUISITES, ...KVM_NODE_PREREQUISITES], 'on two KVM nodes
   const fixture = useVmFixture({ kvmNodes: 2 });
   let vm: GuestVm;
   const currentNode = async () => fixture.stack.realCluster().kvmNode((await vm.status()).placement!.node);
+  const cleanShutdowns = () => vm.run('cat /data/clean-shutdowns || true');
 
   async function expectAcceleration(): Promise<void> {
     const command = await (await currentNode()).run(`xargs -0 </proc/${QEMU_PID}/cmdline`);
@@ -30,5 +31,16 @@ describeWith([...VM_PREREQUISITES, ...KVM_NODE_PREREQUISITES], 'on two KVM nodes
     const status = await node.run(`cd /proc/${QEMU_PID} && cat status cgroup attr/current`);
     for (const line of [/^Uid:\t1000\t/m, /^CapEff:\t0+$/m, /^Seccomp:\t2$/m, /^0::\/kubepods\.slice/m, /\(enforce\)/])
       expect(status).toMatch(line);
+  });
+
+  test('a guest stops cleanly, and starts with vhost-net after systemd has reloaded its units', async () => {
+    const bootId = await vm.waitForBoot();
+    await vm.patchSpec({ powerState: 'Stopped' });
+    await vm.waitForPhase('Stopped');
+    await (await currentNode()).run('systemctl daemon-reload');
+    await vm.patchSpec({ powerState: 'Running' });
+    await vm.waitForBoot(bootId);
+    expect(await cleanShutdowns()).toContain(bootId);
+    await expectAcceleration();
   });
 });
