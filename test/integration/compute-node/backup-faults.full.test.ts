@@ -8,6 +8,7 @@ import {
   REQUIRED_KEYS,
   RESTIC_REPORT_ANNOTATION,
   type ResticReport,
+  SNAPSHOT_SOURCE_ANNOTATION,
   TASK_FILE,
 } from '../../../core/compute-node/restic/protocol.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
@@ -103,6 +104,17 @@ test('a VM names a StorageClass for as long as it does not exist', async () => {
   await plane.apply({ apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: 'late' }, provisioner });
   await plane.whenStatus('web', { reason: 'Unschedulable', message: containing('unbound immediate') });
   await plane.deleteVms('web');
+});
+
+test('the stage of a deleted backup outlives its pod until another pod has erased it', async () => {
+  await startStaging('sunday', 'node-2');
+  await expect
+    .poll(async () => (await plane.get('pod', backupPodName('sunday'))).metadata.annotations)
+    .toHaveProperty([SNAPSHOT_SOURCE_ANNOTATION]);
+  await plane.kubectl('delete', 'computenodebackup/sunday');
+  await expect.poll(async () => (await plane.get('pvc')).items).toEqual([]);
+  await expect.poll(() => plane.kubectl('get', 'events')).toContain('pod/claim-erase-');
+  expect(await plane.kubectl('get', 'events')).not.toContain('VolumeNotErased');
 });
 
 test("a backup names the restic pod's node if that dies", async () => {
