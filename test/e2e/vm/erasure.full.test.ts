@@ -54,6 +54,8 @@ describeWith([...VM_PREREQUISITES, ...S3_PREREQUISITES], "a guest's data", () =>
     process.kill(findContainerProcess(pod, 'restic', /node$/).pid, 'SIGKILL');
     await whenClaimsAreGone();
     expect(listFiles('volumes/*/*')).toEqual([]);
+    // A backup that has just failed would make the VM's deletion keep its disk.
+    await fixture.kubectl('delete', 'computenodebackup/killed');
   });
 
   test('stays on the volume of a deleted backup in a claim, which gets the only Warning', async () => {
