@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Mark } from '../../core/pods/marks.ts';
+import { SAMPLE_SIZE } from '../../core/workload/plan/sample.ts';
 import type { Node, Pod } from '../../crds/kubernetes.ts';
 import { aMarkedPod, aRunOf, aTemplate } from '../../test/support/fixtures/hooked-pods.ts';
 import { PodActivityFixture } from '../../test/support/fixtures/pod-activities.ts';
@@ -9,6 +10,8 @@ import { PodSampler } from './pod-sampler.ts';
 import type { PlanContext } from './types.ts';
 
 const REPLICAS = 200;
+/** Leaves room for the margin, and for the pods that move. */
+const MAX_SAMPLE = 1.5 * SAMPLE_SIZE;
 
 function planWithSampler(fixture: PodActivityFixture, context: Partial<PlanContext> = {}) {
   const sampler = new PodSampler(fixture.ports.stores);
@@ -42,7 +45,8 @@ async function startSampling() {
 describe('PodSampler', () => {
   it('gives the moves and counts of all pods from a few of them', async () => {
     const { all, sample } = await startSampling();
-    expect([all.names.length, sample.names.length]).toEqual([REPLICAS, 35]);
+    expect(all.names).toHaveLength(REPLICAS);
+    expect(sample.names.length).toBeLessThan(MAX_SAMPLE);
     expect(all.moves).toHaveLength(1);
     expect([sample.moves, sample.counts]).toEqual([all.moves, all.counts]);
   });
@@ -51,7 +55,8 @@ describe('PodSampler', () => {
     const { fixture, plan, omitted } = await startSampling();
     fixture.cluster.remove('pods', omitted);
     const { moves, counts, names } = await plan();
-    expect([moves.map(({ act }) => act), counts.available, names.length]).toEqual([['create'], REPLICAS - 1, 35]);
+    expect([moves.map(({ act }) => act), counts.available]).toEqual([['create'], REPLICAS - 1]);
+    expect(names.length).toBeLessThan(MAX_SAMPLE);
   });
 
   it('moves an omitted pod first once it is broken', async () => {
@@ -74,7 +79,8 @@ describe('PodSampler', () => {
     }
     const plan = planWithSampler(fixture, { stableRevision: 'r2', allowance: null });
     const [all, sample] = [await plan(), await plan()];
-    expect([all.names.length, sample.names.length]).toEqual([REPLICAS + 50, 34 + 50]);
+    expect(all.names).toHaveLength(REPLICAS + 50);
+    expect(sample.names.length).toBeLessThan(MAX_SAMPLE + 50);
     expect([sample.counts.waiting, sample.counts]).toEqual([50, all.counts]);
   });
 
@@ -84,7 +90,7 @@ describe('PodSampler', () => {
     const putNode = (status: string) =>
       fixture.cluster.put('nodes', { ...node, status: { conditions: [{ type: 'Ready', status }] } } as Node);
     putNode('True');
-    expect((await plan()).names).toHaveLength(35);
+    expect((await plan()).names.length).toBeLessThan(MAX_SAMPLE);
     putNode('Unknown');
     const { names, moves } = await plan();
     expect([names.length, moves]).toEqual([REPLICAS, []]);

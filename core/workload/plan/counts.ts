@@ -4,49 +4,29 @@ import type { Counts } from '../../rollout/messages.ts';
 import { getDeletedPodHookFailures } from './hooks/deleted-pods.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
+import { countByRevision, countTotal } from './totals.ts';
 import type { Move } from './types.ts';
 
-interface Tally {
-  pods: number;
-  ready: number;
-  available: number;
-}
-
-/** Uses a single pass, because every plan counts all pods of a workload. */
-function tallyByRevision({ active, input }: PlanSnapshot): Map<string, Tally> {
-  const tallies = new Map<string, Tally>();
-  for (const { revision, size, isClaimed } of input.omitted?.groups ?? []) {
-    const pods = (tallies.get(revision)?.pods ?? 0) + (isClaimed ? 0 : size);
-    if (pods > 0) tallies.set(revision, { pods, ready: pods, available: pods });
-  }
-  for (const { revision, isReady, isAvailable } of active) {
-    const tally = tallies.get(revision) ?? { pods: 0, ready: 0, available: 0 };
-    if (tally.pods === 0) tallies.set(revision, tally);
-    tally.pods += 1;
-    tally.ready += Number(isReady);
-    tally.available += Number(isAvailable);
-  }
-  return tallies;
-}
-
 export function countPods(snapshot: PlanSnapshot): Counts {
-  const { input, allReplicas, marked, updating, terminal } = snapshot;
-  const tallies = tallyByRevision(snapshot);
-  const updated = tallies.get(input.updateRevision);
-  const sum = (of: keyof Tally) => [...tallies.values()].reduce((total, tally) => total + tally[of], 0);
-  const available = sum('available');
+  const { input, allReplicas, active, unavailable, marked, updating, terminal } = snapshot;
+  const perRevision = countByRevision(input, 'unclaimed', active);
+  const replicas = countTotal(input, 'unclaimed', active);
+  const available = replicas - unavailable.length;
+  const updated = perRevision.get(input.updateRevision) ?? 0;
+  const unready = unavailable.filter(({ isReady }) => !isReady);
+  const isUpdated = ({ revision }: PodView): boolean => revision === input.updateRevision;
   return {
-    replicas: sum('pods'),
-    ready: sum('ready'),
+    replicas,
+    ready: replicas - unready.length,
     available,
-    updated: updated?.pods ?? 0,
-    updatedReady: updated?.ready ?? 0,
-    updatedAvailable: updated?.available ?? 0,
+    updated,
+    updatedReady: updated - unready.filter(isUpdated).length,
+    updatedAvailable: updated - unavailable.filter(isUpdated).length,
     waiting: marked.length,
     updating: updating.length,
     unavailable: Math.max(0, allReplicas - available),
     ...(terminal.length === 0 ? {} : { failed: terminal.length }),
-    perRevision: Object.fromEntries([...tallies].map(([revision, { pods }]) => [revision, pods])),
+    perRevision: Object.fromEntries(perRevision),
   };
 }
 

@@ -6,7 +6,6 @@ import type { GameWorkload } from '../../../crds/game-workload.ts';
 import type { IntOrString } from '../../../crds/kubernetes.ts';
 import { isGameStatefulSet, resolveReplicas } from '../../kinds.ts';
 import { resolveIntOrPercent } from '../../util/int-or-percent.ts';
-import type { OmittedPods } from './omitted-pods.ts';
 import type { PlanInput } from './types.ts';
 
 export interface WorkloadLimits {
@@ -70,16 +69,4 @@ export function resolveDeploymentLimits(spec: GameDeploymentSpec, partition: Int
     minReadySeconds: spec.minReadySeconds ?? 0,
     gracePeriodSeconds: strategy.inPlaceUpdateStrategy?.gracePeriodSeconds ?? 0,
   };
-}
-
-/**
- * Returns the limits of a workload that has only the other pods. The budget, the missing pods and the old pods beyond the
- * partition are all differences between a limit and a count, so they stay the same. An omitted surplus pod is one more that
- * the budget can spare.
- */
-export function lowerLimits(limits: WorkloadLimits, omitted: OmittedPods | undefined): WorkloadLimits {
-  if (omitted === undefined) return limits;
-  const partition = Math.max(0, limits.partition - omitted.count(({ fillsPartition }) => fillsPartition));
-  const maxUnavailable = limits.maxUnavailable + omitted.surplus;
-  return { ...limits, replicas: limits.replicas - omitted.replicas, partition, maxUnavailable };
 }

@@ -24,6 +24,16 @@ export interface GroupTraits {
   fillsPartition?: boolean;
 }
 
+const ROLES = {
+  any: () => true,
+  claimed: ({ isClaimed }) => isClaimed,
+  unclaimed: ({ isClaimed }) => !isClaimed,
+  replica: ({ isClaimed, isSurplus }) => !isClaimed && !isSurplus,
+  surplus: ({ isSurplus }) => isSurplus,
+  inPartition: ({ fillsPartition }) => fillsPartition,
+} satisfies Record<string, (group: GroupTraits) => boolean | undefined>;
+export type Role = keyof typeof ROLES;
+
 /**
  * Pods of one revision that every rule treats alike. The first ones that moves would reach stay in the plan. While a plan
  * leaves enough of those alone, it would not reach the omitted ones either.
@@ -81,16 +91,12 @@ export class OmittedPods {
     return this.#pods.size;
   }
 
-  get replicas(): number {
-    return this.count(({ isClaimed, isSurplus }) => !isClaimed && !isSurplus);
+  groupsIn(role: Role): OmittedGroup[] {
+    return this.groups.filter((group) => group.size > 0 && ROLES[role](group));
   }
 
-  get surplus(): number {
-    return this.count(({ isSurplus }) => isSurplus);
-  }
-
-  count(matches: (group: OmittedGroup) => boolean | undefined): number {
-    return this.groups.reduce((total, group) => total + (matches(group) ? group.size : 0), 0);
+  count(role: Role): number {
+    return this.groupsIn(role).reduce((total, { size }) => total + size, 0);
   }
 
   add(traits: Omit<OmittedGroup, 'size'>, pods: OmittedPod[]): void {

@@ -41,9 +41,10 @@ import { type Extras, type KindPlanner, NO_EXTRAS, type PartialPlan } from './ki
 import { countPodsInFlight } from './pace.ts';
 import type { PodView } from './pod-view.ts';
 import { getResizeDeadlinesMs } from './resize.ts';
-import { isRoutine, omitPodsAtRest } from './sample.ts';
+import { getSampleEndMs, markIfRoutine } from './sample.ts';
 import { planScaleIn } from './scale-in.ts';
-import { mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
+import { getResolvedLimits, mayBeSuperseded, type PlanSnapshot } from './snapshot.ts';
+import { countTotal } from './totals.ts';
 import { findTrouble } from './trouble.ts';
 import type { Move, Plan, PlanInput } from './types.ts';
 import { pruneIssuedPods, pruneUnresolvedWrites } from './unresolved-writes.ts';
@@ -110,7 +111,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
     moves: addAvoidedNodes(snapshot, addHostPorts(snapshot, addPostUpdateMarks(snapshot, decision.moves))),
     retired: decision.retired,
     counts: countPods(snapshot),
-    podCount: snapshot.views.length + (input.omitted?.size ?? 0),
+    podCount: countTotal(input, 'any', snapshot.views),
     podsInFlight: countPodsInFlight(snapshot.views, input.nowMs),
     resolved: getResolvedLimits(snapshot),
     reached,
@@ -131,7 +132,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
     ...(!isEmpty(failures) && { startFailures: failures }),
     lookAgainAtMs: getNextDeadlineMs(snapshot, [
       recheckAtMs,
-      input.omitted?.untilMs ?? 0,
+      getSampleEndMs(snapshot),
       ...decision.extras.deadlinesMs,
       ...deadlinesMs,
       ...failingNodes.deadlinesMs,
@@ -143,28 +144,7 @@ function planOnce<W extends GameWorkload, S extends PlanSnapshot>(
       ...(snapshot.isFrozen ? [] : snapshot.prewarm.deadlinesMs),
     ]),
   };
-  return markIfRoutine(kind, snapshot, decision, kind.finish?.(snapshot, plan) ?? plan);
-}
-
-function getResolvedLimits({ limits, allReplicas, omittedPartition, input }: PlanSnapshot): Plan['resolved'] {
-  const { partition, maxSurge } = limits;
-  const maxUnavailable = limits.maxUnavailable - (input.omitted?.surplus ?? 0);
-  return { replicas: allReplicas, partition: partition + omittedPartition, maxUnavailable, maxSurge };
-}
-
-function markIfRoutine<W extends GameWorkload, S extends PlanSnapshot>(
-  kind: KindPlanner<W, S>,
-  snapshot: S,
-  { toDelete }: Decision,
-  plan: Plan,
-): Plan {
-  const { omitted } = snapshot.input;
-  if (omitted === undefined || toDelete === undefined) return plan;
-  // The order of moves changes with each server that empties.
-  if (snapshot.input.workload.spec.players && snapshot.old.length + toDelete.length > 0) return plan;
-  if (!kind.canOmitPods(snapshot, toDelete) || !isRoutine(snapshot, plan, omitted)) return plan;
-  const omitPods = (sampleSize: number) => omitPodsAtRest(snapshot, plan, kind.groupPods(snapshot), sampleSize);
-  return { ...plan, routine: { omitPods } };
+  return markIfRoutine(kind, snapshot, decision.toDelete, kind.finish?.(snapshot, plan) ?? plan);
 }
 
 /** Suspension overrides everything else. Adoption comes next, because the pod count is uncertain until it is done. */

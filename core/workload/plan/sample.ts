@@ -3,6 +3,7 @@
  * updated or scaled in a few at a time. See docs/adr/0046-plan-a-sample.md.
  */
 
+import type { GameWorkload } from '../../../crds/game-workload.ts';
 import { claimedAtMs } from '../../claims/claim.ts';
 import { isGameStatefulSet } from '../../kinds.ts';
 import { readAttention } from '../../outcome/attention.ts';
@@ -11,7 +12,7 @@ import { ordinalOf } from '../../pods/ordinals.ts';
 import { getPodIndex, isUnnumbered } from '../../pods/pod-index.ts';
 import { getBatchLimit } from './create-batch.ts';
 import { findUnschedulable } from './host-ports.ts';
-import type { PodGroup } from './kind-planner.ts';
+import type { KindPlanner, PodGroup } from './kind-planner.ts';
 import { type OmittedPod, OmittedPods } from './omitted-pods.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
@@ -61,7 +62,7 @@ const hasSeveralOldRevisions = ({ old }: PlanSnapshot): boolean =>
   old.some(({ revision }) => revision !== old[0]?.revision);
 
 /** Whether the plan is what it would be with the omitted pods. For a plan of all pods, whether the next can omit some. */
-export function isRoutine(snapshot: PlanSnapshot, plan: Plan, omitted: OmittedPods): boolean {
+function isRoutine(snapshot: PlanSnapshot, plan: Plan, omitted: OmittedPods): boolean {
   const { nowMs } = snapshot.input;
   if (hasTrouble(snapshot, plan) || hasSeveralOldRevisions(snapshot)) return false;
   if (nowMs < omitted.sinceMs || nowMs >= omitted.untilMs) return false;
@@ -71,8 +72,25 @@ export function isRoutine(snapshot: PlanSnapshot, plan: Plan, omitted: OmittedPo
   );
 }
 
+export const getSampleEndMs = ({ input }: PlanSnapshot): number => input.omitted?.untilMs ?? 0;
+
+export function markIfRoutine<W extends GameWorkload, S extends PlanSnapshot>(
+  kind: KindPlanner<W, S>,
+  snapshot: S,
+  toDelete: PodView[] | undefined,
+  plan: Plan,
+): Plan {
+  const { omitted } = snapshot.input;
+  if (omitted === undefined || toDelete === undefined) return plan;
+  // The order of moves changes with each server that empties.
+  if (snapshot.input.workload.spec.players && snapshot.old.length + toDelete.length > 0) return plan;
+  if (!kind.canOmitPods(snapshot, toDelete) || !isRoutine(snapshot, plan, omitted)) return plan;
+  const omitPods = (sampleSize: number) => omitPodsAtRest(snapshot, plan, kind.groupPods(snapshot), sampleSize);
+  return { ...plan, routine: { omitPods } };
+}
+
 /** `groups` may have pods in any state and of several revisions. `untilMs` is the first deadline of any of them. */
-export function omitPodsAtRest(
+function omitPodsAtRest(
   snapshot: PlanSnapshot,
   plan: Plan,
   { groups, untilMs }: { groups: PodGroup[]; untilMs?: number },

@@ -1,8 +1,8 @@
 /** The order in which a GameDeployment deletes pods on scale-in. A GameStatefulSet deletes from the highest ordinal down. */
 import { getNodeCost, getPodCost } from './deletion-cost.ts';
-import type { OmittedPods } from './omitted-pods.ts';
 import { isNotReady, isPending, isUnscheduled, longestReadyLast, scoreByCriteria } from './pod-comparators.ts';
 import { isAwaitingPostUpdateHook, type PodView } from './pod-view.ts';
+import { countByDomain } from './totals.ts';
 import type { PlanInput } from './types.ts';
 
 interface SortKeys {
@@ -20,7 +20,8 @@ const compareKeys = (a: SortKeys, b: SortKeys): number =>
   a.podCost - b.podCost ||
   Number(a.view.isAvailable) - Number(b.view.isAvailable);
 
-interface ScaleInContext extends Pick<PlanInput, 'workload' | 'nodes' | 'omitted'> {
+interface ScaleInContext {
+  input: PlanInput;
   /** The active pods that are not already chosen, including the candidates. */
   remaining: readonly PodView[];
   /** Set for a fleet. */
@@ -44,7 +45,7 @@ export function sortForScaleIn(
   getPriority: (view: PodView) => number,
   context: ScaleInContext,
 ): PodView[] {
-  const { workload, nodes, remaining, claimed } = context;
+  const { input, remaining, claimed } = context;
   const unhealthyCriteria = [isUnscheduled, isPending, isNotReady, isAwaitingPostUpdateHook];
   // Compute the sort keys once per pod, not once per comparison: a workload can have thousands of pods.
   const keyed = views.map(
@@ -52,8 +53,8 @@ export function sortForScaleIn(
       view,
       priority: getPriority(view),
       unhealthyScore: scoreByCriteria(view, unhealthyCriteria),
-      nodeCost: getNodeCost(nodes[view.pod.spec.nodeName ?? '']),
-      podCost: getPodCost(view, workload),
+      nodeCost: getNodeCost(input.nodes[view.pod.spec.nodeName ?? '']),
+      podCost: getPodCost(view, input.workload),
     }),
   );
   keyed.sort((a, b) => compareKeys(a, b) || longestReadyLast(a.view, b.view));
@@ -84,38 +85,26 @@ function orderToEmptyNodes(
   );
 }
 
-/** Counts the remaining pods in each zone, or on each node. */
-class DomainCounts {
-  readonly #counts = new Map<string, number>();
-  readonly #domainOf: (view: PodView) => string;
-
-  constructor(views: readonly PodView[], domainOf: (view: PodView) => string, omitted?: OmittedPods['nodes']) {
-    this.#domainOf = domainOf;
-    for (const domain of views.map(domainOf))
-      this.#counts.set(domain, (this.#counts.get(domain) ?? omitted?.count(domain) ?? 0) + 1);
-  }
-
-  /**
-   * Removes the pods from the counts, and returns them so that each comes from the fullest domain at its turn. Ties
-   * keep their order.
-   */
-  takeFullestFirst(views: readonly PodView[]): PodView[] {
+/** Returns a function that takes pods away, each from the fullest node or zone at its turn. Ties keep their order. */
+function fullestFirst({ input, remaining }: ScaleInContext, kind: 'nodes' | 'zones'): (views: PodView[]) => PodView[] {
+  const domainOf = kind === 'nodes' ? nodeOf : (view: PodView) => input.nodes[nodeOf(view)]?.zone ?? '';
+  const counts = countByDomain(input, kind, remaining.map(domainOf));
+  return (views) => {
     const ranked = views.map((view) => {
-      const domain = this.#domainOf(view);
-      const count = this.#counts.get(domain) ?? 0;
-      this.#counts.set(domain, count - 1);
+      const domain = domainOf(view);
+      const count = counts.get(domain) ?? 0;
+      counts.set(domain, count - 1);
       return { view, count };
     });
     return ranked.sort((a, b) => b.count - a.count).map(({ view }) => view);
-  }
+  };
 }
 
 /**
  * Orders equal scale-in candidates so that the pods that stay are spread over zones, and then over nodes. `groups` are
  * in deletion order, and only the order within each changes. `remaining` includes their pods.
  */
-function orderBySpread(groups: readonly PodView[][], { remaining, nodes, omitted }: ScaleInContext): PodView[] {
-  const byNode = new DomainCounts(remaining, nodeOf, omitted?.nodes);
-  const byZone = new DomainCounts(remaining, (view) => nodes[nodeOf(view)]?.zone ?? '', omitted?.zones);
-  return groups.flatMap((group) => byZone.takeFullestFirst(byNode.takeFullestFirst(group)));
+function orderBySpread(groups: readonly PodView[][], context: ScaleInContext): PodView[] {
+  const [byNode, byZone] = [fullestFirst(context, 'nodes'), fullestFirst(context, 'zones')];
+  return groups.flatMap((group) => byZone(byNode(group)));
 }

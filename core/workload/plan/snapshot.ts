@@ -11,10 +11,10 @@ import { POD_UID_LABEL } from '../../well-known-keys.ts';
 import { Budget } from './budget.ts';
 import { readFailures } from './failed-starts/history.ts';
 import type { StartFailures } from './failed-starts/types.ts';
-import { lowerLimits, type WorkloadLimits } from './limits.ts';
+import type { WorkloadLimits } from './limits.ts';
 import { buildPodViews, type PodView } from './pod-view.ts';
 import { assessPrewarm, type PrewarmHold } from './prewarm-hold.ts';
-import type { PlanInput } from './types.ts';
+import type { Plan, PlanInput } from './types.ts';
 
 export interface PlanSnapshot extends PodGroups {
   input: PlanInput<GameWorkload>;
@@ -73,11 +73,29 @@ function resolveTarget(input: PlanInput<GameWorkload>): { target: string; isPaus
   return { target, isPaused: pausedByUser || allowance?.paused === true || !isCurrent || isBlocked };
 }
 
+/**
+ * Returns the limits of a workload that has only the other pods. The budget, the missing pods and the old pods beyond the
+ * partition are all differences between a limit and a count, so they stay the same. An omitted surplus pod is one more that
+ * the budget can spare.
+ */
+function lowerLimits(limits: WorkloadLimits, { omitted }: PlanInput<GameWorkload>): WorkloadLimits {
+  if (omitted === undefined) return limits;
+  const partition = Math.max(0, limits.partition - omitted.count('inPartition'));
+  const maxUnavailable = limits.maxUnavailable + omitted.count('surplus');
+  return { ...limits, replicas: limits.replicas - omitted.count('replica'), partition, maxUnavailable };
+}
+
+export function getResolvedLimits({ limits, allReplicas, omittedPartition, input }: PlanSnapshot): Plan['resolved'] {
+  const { partition, maxSurge } = limits;
+  const maxUnavailable = limits.maxUnavailable - (input.omitted?.count('surplus') ?? 0);
+  return { replicas: allReplicas, partition: partition + omittedPartition, maxUnavailable, maxSurge };
+}
+
 export function buildPlanSnapshot(
   input: PlanInput<GameWorkload>,
   { limits: ofAllPods, partition, isSetAside }: KindSettings,
 ): PlanSnapshot {
-  const limits = lowerLimits(ofAllPods, input.omitted);
+  const limits = lowerLimits(ofAllPods, input);
   const views = buildPodViews(input, limits.minReadySeconds);
   const groups = groupPodsByState(views, isSetAside);
   const { active } = groups;

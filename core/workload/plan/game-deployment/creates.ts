@@ -13,6 +13,7 @@ import { type Extras, NO_EXTRAS, type PartialPlan } from '../kind-planner.ts';
 import { generatePodNames } from '../pod-names.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
+import { getTakenNames } from '../totals.ts';
 import type { Move } from '../types.ts';
 import { isContained } from './fleet.ts';
 import { allocateIndexes, getIndexAssignment } from './indexes.ts';
@@ -82,21 +83,14 @@ function planCreateRetries(snapshot: DeploymentSnapshot): Move[] {
   });
 }
 
-/** Includes `podsToDelete`: the controller never clears that list, so a new pod with such a name would be deleted. */
-function getTakenNames({ input }: DeploymentSnapshot): Pick<Set<string>, 'has'> {
-  const { pods, issued, workload, omitted } = input;
-  const listed = workload.spec.scaleStrategy?.podsToDelete ?? [];
-  const names = new Set([...pods.map(({ metadata }) => metadata.name), ...issued.map(({ pod }) => pod), ...listed]);
-  return { has: (name) => names.has(name) || omitted?.names.has(name) === true };
-}
-
 const describeMissing = (missing: number): string =>
   missing === 1 ? '1 pod is missing' : `${missing} pods are missing`;
 
 function planNewCreates(snapshot: DeploymentSnapshot, missing: number): Move[] {
   if (missing === 0) return [];
   const { input, target, stable } = snapshot;
-  const taken = getTakenNames(snapshot);
+  // The controller never clears `podsToDelete`, so a new pod with such a name would be deleted.
+  const taken = getTakenNames(input, input.workload.spec.scaleStrategy?.podsToDelete);
   const wanted = Math.min(missing, getCreateLimit(input));
   const atStable = countStableCreates(snapshot, wanted);
   const allocation = allocateIndexes(snapshot, wanted);

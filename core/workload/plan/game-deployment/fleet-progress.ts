@@ -19,6 +19,7 @@ import {
 import { summarizeBlockers } from '../blockers.ts';
 import { isAllowanceReached } from '../counts.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
+import { countByRevision, countTotal } from '../totals.ts';
 import type { Blocker, Move, Plan } from '../types.ts';
 import { claimedViewsOf, isServingMatch, isWithdrawnByMove } from './fleet.ts';
 import type { DeploymentSnapshot } from './types.ts';
@@ -30,8 +31,7 @@ const NEXT_CLAIM_WAIT_MS = 15_000;
 export function isFleetAllowanceReached(snapshot: DeploymentSnapshot, moves: Move[]): boolean {
   const { active, old, limits, asked, target, setAside, aside, input } = snapshot;
   const counted = active.filter(({ pod }) => isOffered(pod));
-  const omitted = input.omitted?.count((group) => group.isClaimed && group.revision === target) ?? 0;
-  const claimed = omitted + setAside.filter((view) => view.revision === target && isServingMatch(view)).length;
+  const claimed = countByRevision(input, 'claimed', setAside.filter(isServingMatch)).get(target) ?? 0;
   // A full fleet has no room for the new revision, which must not pass without having run.
   const hasRun = claimed > 0 || counted.some(({ revision, isAvailable }) => revision === target && isAvailable);
   if (!hasRun && asked.partition < asked.replicas) return false;
@@ -44,19 +44,14 @@ export function isFleetAllowanceReached(snapshot: DeploymentSnapshot, moves: Mov
 }
 
 function countClaims({ active, setAside, input }: DeploymentSnapshot): FleetStatus {
-  const pods = [...active, ...setAside]
-    .filter(({ pod }) => isFree(pod) || isClaimed(pod))
-    .map(({ pod, revision }) => ({ revision, isClaimed: isClaimed(pod), size: 1 }));
-  const groups = [...pods, ...(input.omitted?.groups ?? [])];
-  const count = (some: typeof groups) => {
-    const total = { free: 0, claimed: 0 };
-    for (const group of some) total[group.isClaimed ? 'claimed' : 'free'] += group.size;
-    return total;
-  };
-  const revisions = [...Map.groupBy(groups, ({ revision }) => revision)]
-    .map(([name, some]) => ({ name, ...count(some) }))
-    .sort((a, b) => (a.name < b.name ? -1 : 1));
-  return { ...count(groups), ...(revisions.length > 0 && { revisions }) };
+  const views = [...active, ...setAside];
+  const [free, claimed] = [views.filter(({ pod }) => isFree(pod)), views.filter(({ pod }) => isClaimed(pod))];
+  const [freeAt, claimedAt] = [countByRevision(input, 'unclaimed', free), countByRevision(input, 'claimed', claimed)];
+  const revisions = [...new Set([...freeAt.keys(), ...claimedAt.keys()])]
+    .sort()
+    .map((name) => ({ name, free: freeAt.get(name) ?? 0, claimed: claimedAt.get(name) ?? 0 }));
+  const totals = { free: countTotal(input, 'unclaimed', free), claimed: countTotal(input, 'claimed', claimed) };
+  return { ...totals, ...(revisions.length > 0 && { revisions }) };
 }
 
 const isStarting = (view: PodView): boolean =>

@@ -82,13 +82,13 @@ export function isContained(snapshot: PlanSnapshot): boolean {
 }
 
 /** Returns when the newest pod that has served was created. */
-const getNewestServedMs = (snapshot: PlanSnapshot): number =>
+export const getNewestServedMs = (snapshot: PlanSnapshot): number =>
   [...snapshot.active, ...claimedViewsOf(snapshot)]
     .filter(isAvailableOrClaimed)
     .reduce((newest, { createdAtMs }) => Math.max(newest, createdAtMs), 0);
 
 /** Counts the places in the buffer whose pod is missing or starting. */
-function countUnfilled({ active, limits }: PlanSnapshot): number {
+export function countUnfilled({ active, limits }: PlanSnapshot): number {
   const starting = active.filter((view) => !view.isAvailable && view.stage.stage === 'none' && !isOffered(view.pod));
   return starting.length + Math.max(0, limits.replicas - active.length);
 }
@@ -103,10 +103,6 @@ function countOpenClaims(snapshot: PlanSnapshot): number {
     claimedAtMs(pod) >= newestMs + TIMESTAMP_RESOLUTION_MS && claimedAtMs(pod) <= snapshot.input.nowMs;
   return Math.min(claimedViewsOf(snapshot).filter(isOpen).length, countUnfilled(snapshot));
 }
-
-/** Whether `countOpenClaims` is the same with the omitted pods: none of them is the newest pod, or an open claim. */
-export const canCountOpenClaims = (snapshot: PlanSnapshot): boolean =>
-  countUnfilled(snapshot) === 0 || (snapshot.input.omitted?.lastStartMs ?? 0) <= getNewestServedMs(snapshot);
 
 /** Whether a move has withdrawn the pod's offer. */
 export const isWithdrawnByMove = ({ mark, postUpdateMark, resize, stage }: PodView): boolean =>

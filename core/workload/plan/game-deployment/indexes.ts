@@ -4,12 +4,11 @@
 
 import { getPodIndex, type IndexAssignment, type IndexRange, isUnnumbered } from '../../../pods/pod-index.ts';
 import { isOnUnreachableNode, type PodView } from '../pod-view.ts';
+import { getTakenIndexes, type Taken } from '../totals.ts';
 import type { DeploymentSnapshot } from './types.ts';
 
 type PartialSnapshot = Omit<DeploymentSnapshot, 'misnumbered'>;
 type IndexedPods = Pick<DeploymentSnapshot, 'active' | 'indexing' | 'listed'>;
-
-type UsedIndexes = Pick<ReadonlySet<number>, 'has'>;
 
 interface IndexAllocation {
   /** In ascending order. Shorter than requested if the range is exhausted. */
@@ -20,16 +19,10 @@ interface IndexAllocation {
   leaving?: PodView;
 }
 
-function findFreeIndexes({ start, end }: IndexRange, used: UsedIndexes, count: number): number[] {
+function findFreeIndexes({ start, end }: IndexRange, used: Taken<number>, count: number): number[] {
   const free: number[] = [];
   for (let index = start; index < end && free.length < count; index += 1) if (!used.has(index)) free.push(index);
   return free;
-}
-
-/** An issued name holds its index even before its pod is observed. */
-function getUsedIndexes({ input: { pods, issued, omitted } }: DeploymentSnapshot): UsedIndexes {
-  const used = new Set([...pods.map(getPodIndex), ...issued.map(({ index }) => index)]);
-  return { has: (index) => used.has(index) || omitted?.indexes.has(index) === true };
 }
 
 /** Allocates indexes for `missing` new pods. Returns null if the workload has no valid index range. */
@@ -37,7 +30,7 @@ export function allocateIndexes(snapshot: DeploymentSnapshot, missing: number): 
   const { indexing, views, finished } = snapshot;
   if (indexing.kind !== 'range') return null;
   const { range } = indexing;
-  const indexes = findFreeIndexes(range, getUsedIndexes(snapshot), missing);
+  const indexes = findFreeIndexes(range, getTakenIndexes(snapshot.input), missing);
   const isInRange = (index = -1) => index >= range.start && index < range.end;
   const leaving = [...views.filter(({ isTerminating }) => isTerminating), ...finished].filter(({ pod }) =>
     isInRange(getPodIndex(pod)),

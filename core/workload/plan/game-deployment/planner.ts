@@ -11,7 +11,7 @@ import type { PodView } from '../pod-view.ts';
 import type { Plan, PlanInput } from '../types.ts';
 import { sortForUpdate } from '../update-order.ts';
 import { findRepeats, getRetiredNames, planCreates, reportIndexWait } from './creates.ts';
-import { canCountOpenClaims, claimedViewsOf, isServingMatch } from './fleet.ts';
+import { claimedViewsOf, countUnfilled, getNewestServedMs, isServingMatch } from './fleet.ts';
 import { isFleetAllowanceReached, withClaims } from './fleet-progress.ts';
 import { choosePodsToDelete, describeDeletion } from './scale-in.ts';
 import { planCleanup } from './set-aside.ts';
@@ -54,8 +54,9 @@ function canOmitPods(snapshot: DeploymentSnapshot, toDelete: readonly PodView[])
   // The scale-in order compares all pods, but those that are marked already come first.
   if (aside === undefined) return toDelete.every(({ mark }) => mark?.kind === 'scale-in' && old.length === 0);
   if (input.workload.spec.fleet === undefined || !toDelete.every((view) => toRemove.has(view))) return false;
-  // Open claims add to the budget, which only updates use.
-  return old.length + updating.length === 0 || canCountOpenClaims(snapshot);
+  // Open claims add to the budget, which only updates use. No omitted pod may then be such a claim, or the newest pod.
+  if (old.length + updating.length === 0 || countUnfilled(snapshot) === 0) return true;
+  return (input.omitted?.lastStartMs ?? 0) <= getNewestServedMs(snapshot);
 }
 
 function groupPods(snapshot: DeploymentSnapshot): { groups: PodGroup[]; untilMs: number } {

@@ -94,7 +94,7 @@ function splitSurplus(snapshot: DeploymentSnapshot, candidates: Candidates): { f
  */
 function choose(snapshot: DeploymentSnapshot, candidates: PodView[], count: number, earlier: PodView[]): PodView[] {
   if (count === 0) return [];
-  const { workload, nodes, omitted } = snapshot.input;
+  const { input } = snapshot;
   const withoutIndex = findPodsWithoutUniqueIndex(snapshot);
   const earlierChoiceRank = ({ mark, isChosenByBcs }: PodView) =>
     mark?.kind === 'scale-in' ? 4 : isChosenByBcs ? 2 : 0;
@@ -102,8 +102,8 @@ function choose(snapshot: DeploymentSnapshot, candidates: PodView[], count: numb
     8 * Number(goesFirst(view)) + earlierChoiceRank(view) + Number(withoutIndex.has(view));
   const leaving = new Set(earlier);
   const remaining = snapshot.active.filter((view) => !leaving.has(view));
-  const claimed = workload.spec.fleet && claimedViewsOf(snapshot);
-  return sortForScaleIn(candidates, rank, { workload, nodes, omitted, remaining, claimed }).slice(0, count);
+  const claimed = input.workload.spec.fleet && claimedViewsOf(snapshot);
+  return sortForScaleIn(candidates, rank, { input, remaining, claimed }).slice(0, count);
 }
 
 /** Chooses the pods in `podsToDelete`, misnumbered pods, surplus pods and broken pods of superseded revisions. */

@@ -17,6 +17,7 @@ import { buildMoveBase } from '../hooks/lifecycle-hooks.ts';
 import { getActivePartition, resolvePartition } from '../limits.ts';
 import type { PodView } from '../pod-view.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
+import { countTotal } from '../totals.ts';
 import type { Move, PlanInput } from '../types.ts';
 
 /** The active pods that do not count as replicas. Each is in one group. */
@@ -36,9 +37,9 @@ export const isSetAside = (pod: Pod, { spent, dead, leaving, lost }: SetAside): 
   isClaimed(pod) || spent.has(pod) || dead.has(pod) || leaving.has(pod) || lost.has(pod);
 
 /** The room below `maxPods` that the claims leave. */
-export function countUnclaimedRoom({ workload, omitted }: PlanInput, { claimed }: SetAside): number {
-  const { maxPods = Number.POSITIVE_INFINITY } = workload.spec.fleet ?? {};
-  return Math.max(0, maxPods - claimed.length - (omitted?.count(({ isClaimed }) => isClaimed) ?? 0));
+export function countUnclaimedRoom(input: PlanInput, { claimed }: SetAside): number {
+  const { maxPods = Number.POSITIVE_INFINITY } = input.workload.spec.fleet ?? {};
+  return Math.max(0, maxPods - countTotal(input, 'claimed', claimed));
 }
 
 /** An abort gives the stable revision as the allowance. In outage mode other states do so too, and the status tells. */
@@ -108,7 +109,7 @@ function findOutdated(input: PlanInput, aside: SetAside): Pod | undefined {
   const idle = pods.filter((pod) => isActive(pod) && !isClaimed(pod));
   const isRestDone =
     issued.length === 0 && idle.every((pod) => isFree(pod) && (aside.leaving.has(pod) || isUpdated(pod)));
-  const isFull = idle.length + (input.omitted?.replicas ?? 0) === countUnclaimedRoom(input, aside);
+  const isFull = countTotal(input, 'replica', idle) === countUnclaimedRoom(input, aside);
   const outdated = [...aside.leaving].filter((pod) => !isUpdated(pod)).sort(byName);
   const partition = resolvePartition(getActivePartition(input), resolveReplicas(workload.spec));
   return isRestDone && isFull && outdated.length > partition ? outdated[0] : undefined;
@@ -121,8 +122,8 @@ function findOutdated(input: PlanInput, aside: SetAside): Pod | undefined {
 function giveUpSurplus(input: PlanInput, aside: SetAside): void {
   const capacity = countUnclaimedRoom(input, aside);
   const wanted = Math.min(resolveReplicas(input.workload.spec), capacity);
-  const staying = input.pods.filter((pod) => isFree(pod) && !isSetAside(pod, aside)).length;
-  let short = wanted - staying - (input.omitted?.replicas ?? 0);
+  const staying = input.pods.filter((pod) => isFree(pod) && !isSetAside(pod, aside));
+  let short = wanted - countTotal(input, 'replica', staying);
   let room = capacity - wanted;
   const outdated = room === 0 ? findOutdated(input, aside) : undefined;
   const leaving = [...aside.leaving].sort((a, b) => Number(isFree(b)) - Number(isFree(a)) || byName(a, b));

@@ -8,7 +8,7 @@ import { describeRevert, isBrokenSupersededPod } from '../superseded-pods.ts';
 import { createDiffLookup, isInGracePeriodFor, isRecreated, isRestartedOrRecreated, isUpdatable } from '../updates.ts';
 import { chooseCondemnedPods } from './scale-in.ts';
 import type { Slot } from './slots.ts';
-import { countOmittedBeyondPartition, getSlotsToUpdate, isSettled, type StatefulSetSnapshot } from './snapshot.ts';
+import { countUnlistedBeyondPartition, getSlotsToUpdate, isSettled, type StatefulSetSnapshot } from './snapshot.ts';
 
 /** Finds the broken pods that the update is about to restart or recreate. */
 function findPodsBeingRepaired(snapshot: StatefulSetSnapshot): ReadonlySet<PodView> {
@@ -161,7 +161,7 @@ function chooseOneAtATime(snapshot: StatefulSetSnapshot, movable: PodView[]): Po
   const areSlotsSettled = snapshot.slots
     .filter(({ isBeyondPartition }) => isBeyondPartition)
     .every((slot) => isSettled(snapshot, slot) || oldPods.has(slot.view!));
-  const isComplete = countOmittedBeyondPartition(snapshot, snapshot.slots) === 0;
+  const isComplete = countUnlistedBeyondPartition(snapshot, snapshot.slots) === 0;
   const canProceed = areSlotsSettled && isComplete && broken.every(yieldsToEmptyPods) && started.length === 0;
   const chosen = [...new Set([...started, ...broken, ...next])];
   return { chosen, now: canProceed ? [...new Set([...next, ...broken])] : broken };

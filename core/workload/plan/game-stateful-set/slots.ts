@@ -38,7 +38,7 @@ export function getMembers(unfiltered: PlanInput<GameStatefulSet>): Members {
 
 /**
  * Returns the replica and surge slots in ascending order: all that have a pod or an issued name, and the lowest
- * `MAX_CREATES` others. No plan can fill more than those, so the remaining empty slots are omitted.
+ * `MAX_CREATES` others. No plan can fill more than those, so the remaining empty slots are not listed.
  */
 export function buildSlots({ limits, views }: PlanSnapshot, { input, ordinals }: Members): Slot[] {
   const { metadata, spec } = input.workload;

@@ -16,6 +16,7 @@ import {
   type PodView,
 } from '../pod-view.ts';
 import { buildPlanSnapshot, type PlanSnapshot } from '../snapshot.ts';
+import { countTotal } from '../totals.ts';
 import type { PlanInput } from '../types.ts';
 import { filterDisruptedByUpdate } from '../updates.ts';
 import { isOrdered, resolveStatefulSetLimits } from './limits.ts';
@@ -25,7 +26,7 @@ export interface StatefulSetSnapshot extends PlanSnapshot {
   input: PlanInput<GameStatefulSet>;
   /** Whether `podManagementPolicy` is OrderedReady. */
   isOrdered: boolean;
-  /** One per replica, in ascending order. If more than 1,000 are empty, the higher empty ones are omitted. */
+  /** One per replica, in ascending order. If more than 1,000 are empty, the higher empty ones are not listed. */
   slots: Slot[];
   /** The extra slots that the update may use now. */
   surgeSlots: Slot[];
@@ -59,8 +60,8 @@ const hasActivePod = ({ view }: Slot): boolean => view?.isActive === true;
 /** A slot is unusable while its pod is inactive or on an unreachable node. */
 const isUnusable = ({ view }: Slot): boolean => view !== undefined && (!view.isActive || isOnUnreachableNode(view));
 
-/** Counts the empty replica slots beyond the partition that `slots` omits. */
-export const countOmittedBeyondPartition = ({ limits }: PlanSnapshot, slots: readonly Slot[]): number =>
+/** Counts the empty replica slots beyond the partition that `slots` does not list. */
+export const countUnlistedBeyondPartition = ({ limits }: PlanSnapshot, slots: readonly Slot[]): number =>
   limits.replicas - limits.partition - slots.filter(({ isBeyondPartition }) => isBeyondPartition).length;
 
 /** Counts the slots that the update has yet to settle, and reports whether any of them still needs a pod updated. */
@@ -79,7 +80,7 @@ function countUnsettled(snapshot: PlanSnapshot, slots: Slot[]): { count: number;
   const isKept = (slot: Slot) => slot.isBeyondPartition && isOld(snapshot, slot) && !moving.has(slot.view!);
   const staying = Math.min(old, Math.max(0, slots.filter(isNewBelow).length - slots.filter(isKept).length));
   const unsettled = toSettle.filter((slot) => !isSettled(snapshot, slot)).length;
-  const count = unsettled + countOmittedBeyondPartition(snapshot, slots) - staying;
+  const count = unsettled + countUnlistedBeyondPartition(snapshot, slots) - staying;
   return { count, hasOld: old > staying || toSettle.some(isPartlyUpdated) };
 }
 
@@ -114,7 +115,7 @@ function getSurgeSlots(snapshot: PlanSnapshot, slots: Slot[], extra: Slot[]): Sl
 function relaxPartitionDuringCreation(snapshot: PlanSnapshot, slots: Slot[]): { slots: Slot[]; partition: number } {
   const input = snapshot.input as PlanInput<GameStatefulSet>;
   const { spec } = input.workload;
-  const replicas = snapshot.active.length + (input.omitted?.size ?? 0);
+  const replicas = countTotal(input, 'any', snapshot.active);
   const isIncomplete = isOrdered(spec) && !isCreatedInFull(input, { replicas });
   if (snapshot.isPaused || !isIncomplete) return { slots, partition: snapshot.limits.partition };
   const mayServe = (slot: Slot) => isOld(snapshot, slot) && !isDown(slot.view!);

@@ -14,6 +14,7 @@ import {
   WORKLOAD_REVISION_LABEL,
 } from '../../../well-known-keys.ts';
 import type { PlanSnapshot } from '../snapshot.ts';
+import { hasPod } from '../totals.ts';
 import type { Blocker, PlanInput } from '../types.ts';
 import {
   describeHookFailure,
@@ -89,8 +90,7 @@ export function getDeletedPodHookFailures(snapshot: PlanSnapshot): Blocker[] {
   const { input, target, stable, active } = snapshot;
   if (target === stable || getLifecycleHook(input.workload, 'postinplace') === undefined) return [];
   const activeUids = new Set(active.map(({ uid }) => uid));
-  const isActive = (uid: string): boolean => activeUids.has(uid) || input.omitted?.has(uid) === true;
   return input.hookRuns
-    .filter((run) => belongsToDeletedPod(target, isActive, run))
+    .filter((run) => belongsToDeletedPod(target, (uid) => hasPod(input, uid, activeUids), run))
     .flatMap((run) => getFailureBlockers(snapshot, run));
 }
