@@ -2,7 +2,10 @@
 
 import { expect, test } from 'vitest';
 import { planByKind } from '../../activities/workload/kinds.ts';
+import { ownCopyName } from '../../core/config-maps/copies.ts';
+import { withContents } from '../../core/config-maps/template.ts';
 import type { Mark } from '../../core/pods/marks.ts';
+import type { Revision } from '../../core/pods/new-pod.ts';
 import { revisionOf } from '../../core/pods/predicates.ts';
 import { MOVE_ANNOTATION, POD_DELETION_COST_ANNOTATION } from '../../core/well-known-keys.ts';
 import { OmittedPods } from '../../core/workload/plan/omitted-pods.ts';
@@ -198,4 +201,24 @@ test("so does that of a fleet's rollout", () => {
   // Only open claims let the budget take a pod from a buffer that is this short.
   const short = plans.filter(({ counts, resolved }) => counts.unavailable > resolved.maxUnavailable);
   expect(countWithDelete(short)).toBeGreaterThan(SEEDS.length / 100);
+});
+
+function aReloadedRevision(name: string, number: number): Revision {
+  const containers = [{ name: 'game', image: 'game:r1', volumeMounts: [{ name: 'rules', mountPath: '/rules' }] }];
+  const spec = { containers, volumes: [{ name: 'rules', configMap: { name: 'rules' } }] };
+  return { name, number, template: withContents({ spec }, [{ configMap: 'rules', hash: name, reload: true }]) };
+}
+
+test.each(KINDS)('so does that of a reload that must recreate the pods without their own copy: %s', (kind) => {
+  const revisions = [aReloadedRevision('r1', 1), aReloadedRevision('r2', 3)];
+  const plans = comparePlans((random) => {
+    const input = { ...anInput(random, kind), revisions };
+    input.workload.spec.updateStrategy!.type = 'InplaceUpdate';
+    const share = random.pick([0, 0.1, 0.1])!;
+    for (const { metadata, spec } of input.pods)
+      if (!random.chance(share))
+        spec.volumes = [{ name: 'rules', configMap: { name: ownCopyName(metadata.name, 'id', 0) } }];
+    return { input, change: (pod) => (random.chance(0.8) ? pod : []) };
+  });
+  expect(plans.length).toBeGreaterThan(SEEDS.length / 10);
 });

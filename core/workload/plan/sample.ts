@@ -17,6 +17,7 @@ import { type OmittedPod, OmittedPods } from './omitted-pods.ts';
 import type { PodView } from './pod-view.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Plan } from './types.ts';
+import { filterDisruptedByUpdate } from './updates.ts';
 
 /** A plan of all pods is needed again after this many pods have moved. */
 export const SAMPLE_SIZE = 32;
@@ -104,6 +105,9 @@ function omitPodsAtRest(
   const leadingCount = sampleSize + getMargin(snapshot);
   for (const { views, ...traits } of groups) {
     for (const [revision, alike] of Map.groupBy(views.filter(canOmit), (view) => view.revision)) {
+      // The surge depends on how many pods the update disrupts. If only some, the leading ones cannot stand for the others.
+      const disrupted = filterDisruptedByUpdate(snapshot, alike).length;
+      if (disrupted > 0 && disrupted < alike.length) continue;
       const leading = new Set(alike.slice(0, leadingCount).map(({ uid }) => uid));
       const others = alike.slice(leadingCount).map((view) => toOmittedPod(view, snapshot));
       if (others.length > 0) omitted.add({ ...traits, revision, leading }, others);
