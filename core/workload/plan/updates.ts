@@ -202,13 +202,14 @@ const isKept = (snapshot: PlanSnapshot, view: PodView, diffOf: DiffLookup): bool
 export function filterDisruptedByUpdate(snapshot: PlanSnapshot, old: PodView[]): PodView[] {
   const diffOf = createDiffLookup(snapshot);
   const isFleet = fleetOf(snapshot.input.workload) !== undefined;
-  const isDisrupted = (view: PodView) =>
-    view.stage.stage !== 'none' ||
-    isRestartedOrRecreated(snapshot, diffOf(view)) ||
-    (isFleet && resizeOf(diffOf(view)) !== undefined);
-  return old.filter(
-    (view) => isDisrupted(view) && !isKept(snapshot, view, diffOf) && !staysInService(snapshot, view, diffOf(view)),
-  );
+  return old.filter((view) => {
+    const diff = diffOf(view);
+    const isDisrupted =
+      view.stage.stage !== 'none' ||
+      isRestartedOrRecreated(snapshot, diff) ||
+      (isFleet && resizeOf(diff) !== undefined);
+    return isDisrupted && !isKept(snapshot, view, diffOf) && !staysInService(snapshot, view, diff);
+  });
 }
 
 const NO_UPDATES: UpdatePlan = { moves: [], blockers: [], chosen: new Set(), idle: new Set() };

@@ -72,10 +72,8 @@ export function buildDeploymentSnapshot(input: PlanInput): DeploymentSnapshot {
     : parseIndexRequest(input.workload, snapshot.asked.replicas);
   const leaving = new Set([...listed, ...findPodsToRenumber({ active: snapshot.active, indexing, listed })]);
   const staying = leaving.size === 0 ? snapshot.old : snapshot.old.filter((view) => !leaving.has(view));
-  const beyond = Math.min(
-    countBeyondPartition({ ...snapshot, old: staying }),
-    filterDisruptedByUpdate(snapshot, staying).length,
-  );
+  const disrupted = limits.maxSurge === 0 ? [] : filterDisruptedByUpdate(snapshot, staying);
+  const beyond = Math.min(countBeyondPartition({ ...snapshot, old: staying }), disrupted.length);
   const partlyUpdated = snapshot.updating.filter(
     (view) => view.revision === snapshot.target && isServingMidUpdate(view),
   );
