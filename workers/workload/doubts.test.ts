@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { buildRemovalRun } from '../../core/admission/removal-run.ts';
 import { STATE_LABEL } from '../../crds/api.ts';
 import type { GameDeploymentStatus } from '../../crds/game-deployment.ts';
@@ -35,6 +35,28 @@ test.each<[string, GameDeploymentStatus, Pod | undefined, boolean]>([
   const { fixture, reasons } = setUp(status);
   if (pod !== undefined) fixture.adopt(pod);
   expect(reasons()).toEqual(isContradicted ? ['Contradicted'] : []);
+});
+
+test.each<[string, (fixture: PodActivityFixture) => unknown]>([
+  ['its pod is deleted', ({ cluster }) => cluster.remove('pods', 'lobby-a')],
+  ['its pod is orphaned', ({ cluster }) => cluster.touch('lobby-a', (pod) => delete pod.metadata.ownerReferences)],
+  [
+    'its node fails',
+    ({ cluster, ports }) => cluster.put('nodes', { ...ports.stores.nodes.get({ name: 'node-1' })!, status: {} }),
+  ],
+  [
+    'its status changes',
+    ({ cluster, workload }) => cluster.put('gamedeployments', { ...workload, status: { readyReplicas: 2 } }),
+  ],
+])('the pods of a workload are not read again until %s', (_, change) => {
+  const { fixture, reasons } = setUp(ONE);
+  fixture.adopt(ready().build());
+  expect(reasons()).toEqual([]);
+  fixture.cluster.put('pods', aPod('r1', 'other').build());
+  const byIndex = vi.spyOn(fixture.ports.stores.pods, 'byIndex');
+  expect([reasons(), byIndex.mock.calls]).toEqual([[], []]);
+  change(fixture);
+  expect(reasons()).toEqual(['Contradicted']);
 });
 
 test("a workload drains from the start of an eviction's hook until a minute after its end", () => {

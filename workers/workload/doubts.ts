@@ -11,11 +11,12 @@ import { controllerOf } from '../../core/util/ownership.ts';
 import { parseTimestampMs } from '../../core/util/timestamps.ts';
 import type { GameDeploymentStatus } from '../../crds/game-deployment.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
+import { hasChanged } from '../dispatch/predicates.ts';
 
 /** A drain repeats its eviction within seconds of the hook's end. After this long, it has been given up. */
 const EVICTION_FOLLOWS_MS = 60_000;
 
-/** Returns the function that finds the doubts. At rest, it looks at no pod. */
+/** Returns the function that finds the doubts. It reads the pods of a workload again only after a change. */
 export function watchWorkloadDoubts({ stores, nowMs }: Pick<Ports, 'stores' | 'nowMs'>): () => Doubt[] {
   const sources = [stores.gameDeployments, stores.gameStatefulSets, stores.pods, stores.nodes, stores.hookRuns];
   let isSettled = false;
@@ -23,19 +24,33 @@ export function watchWorkloadDoubts({ stores, nowMs }: Pick<Ports, 'stores' | 'n
     store.onChange(() => {
       isSettled = false;
     });
+  /** The UIDs of the workloads whose status was right, and for which nothing has changed since. */
+  const confirmed = new Set<string | undefined>();
+  for (const store of [stores.gameDeployments, stores.gameStatefulSets])
+    store.onChange(({ object }) => confirmed.delete(object.metadata.uid));
+  stores.pods.onChange((change) => {
+    confirmed.delete(controllerOf(change.object)?.uid);
+    if (change.kind === 'modified') confirmed.delete(controllerOf(change.previous)?.uid);
+  });
+  stores.nodes.onChange((change) => {
+    if (hasChanged(change, isNodeReady)) confirmed.clear();
+  });
   return () => {
     if (isSettled || !sources.every(({ isSynced }) => isSynced)) return [];
-    const doubts = [...findContradicted(stores), ...findDraining(stores, nowMs())];
+    const doubts = [...findContradicted(stores, confirmed), ...findDraining(stores, nowMs())];
     isSettled = doubts.length === 0;
     return doubts;
   };
 }
 
-function findContradicted(stores: Stores): Doubt[] {
+function findContradicted(stores: Stores, confirmed: Set<string | undefined>): Doubt[] {
   const readyNodes = new Set(stores.nodes.list().flatMap((node) => (isNodeReady(node) ? node.metadata.name : [])));
-  return listCachedWorkloads(stores)
-    .filter((workload) => isContradicted(stores, workload, readyNodes))
-    .map((object) => ({ reason: 'Contradicted', object }));
+  const doubts: Doubt[] = [];
+  for (const object of listCachedWorkloads(stores).filter(({ metadata }) => !confirmed.has(metadata.uid))) {
+    if (isContradicted(stores, object, readyNodes)) doubts.push({ reason: 'Contradicted', object });
+    else confirmed.add(object.metadata.uid);
+  }
+  return doubts;
 }
 
 function isContradicted({ pods }: Stores, workload: GameWorkload, readyNodes: ReadonlySet<string>): boolean {
