@@ -36,6 +36,7 @@ export const PARTS = [
   'migration',
   'backup',
   'downtime',
+  'real-nodes',
 ] as const;
 export type Part = (typeof PARTS)[number];
 
@@ -82,6 +83,8 @@ export interface BenchArguments extends SpeedOptions {
   backupMiB: number;
   /** How often the `downtime` part repeats each update. */
   downtimeRounds: number;
+  /** Number of game servers in the `real-nodes` part. */
+  servers: number;
   /** How often the parts run under both the latest release and this checkout. With 0, they run once, under this checkout. */
   pairs: number;
   json: boolean;
@@ -117,9 +120,10 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
                        migration  a VM migration against bare qemu; needs root too          3 minutes
                        backup     a backup of a VM against bare restic                      3 minutes
                        downtime   downtime per pod of each update method; needs root too    5 minutes
+                       real-nodes  a real game's rollouts, against native; needs root      10 minutes
   --contenders A,B   speed, growth: native, rolling, in-place, argo-rollouts
                      (default: all for speed, the first two for growth)
-  --rounds N         speed, deployments, capacity, replicas, backup: rounds; the report has their median and range (default 3)
+  --rounds N         speed, deployments, capacity, replicas, backup, real-nodes: rounds; the report has their median and range (default 3)
   --rows A,B         speed: what to measure (default: all)
                        create     create one large workload
                        roll       roll one large workload
@@ -169,6 +173,7 @@ Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another ver
   --backup-mib N     backup: MiB of data on the disk, up to 2048 (default 1024)
   --downtime-rounds N
                      downtime: repetitions of each update (default 3)
+  --servers N        real-nodes: number of game servers, up to 100 (default 30)
   --pairs N          run the parts N times under the latest release and under this checkout, in alternating order;
                      only for parts on simulated nodes, and needs a clone with its history
   --json             print JSON, with the CPU time of every process in every round; tables go to standard error
@@ -215,6 +220,7 @@ const OPTIONS = {
   'migration-rounds': { type: 'string', default: '3' },
   'backup-mib': { type: 'string', default: '1024' },
   'downtime-rounds': { type: 'string', default: '3' },
+  servers: { type: 'string', default: '30' },
   pairs: { type: 'string', default: '0' },
   json: { type: 'boolean', default: false },
   help: { type: 'boolean', default: false },
@@ -269,6 +275,7 @@ export function readBenchArguments(args: readonly string[]): BenchArguments {
     migrationRounds: readCount('--migration-rounds', values['migration-rounds'], 1),
     backupMiB: readCount('--backup-mib', values['backup-mib'], 1, 2048),
     downtimeRounds: readCount('--downtime-rounds', values['downtime-rounds'], 1),
+    servers: readCount('--servers', values.servers, 1, 100),
     pairs: readCount('--pairs', values.pairs, 0),
     json: values.json,
     help: values.help,

@@ -11,7 +11,7 @@ import { sum } from './statistics.ts';
 export type CpuTime = Record<string, number>;
 
 /** /proc reports CPU time in ticks of 1/100 s (USER_HZ). */
-const TICK_MS = 10;
+export const TICK_MS = 10;
 
 /** Returns the cumulative CPU time of each running process. */
 export async function readCpuTime({ stack, controller }: Operator): Promise<CpuTime> {

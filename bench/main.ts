@@ -37,6 +37,8 @@ import { measurePairs } from './pairs.ts';
 import { formatPlacementTime, measurePlacement } from './placement.ts';
 import { measurePlanner } from './planner.ts';
 import { formatPlayerLoad, measurePlayers } from './players/measure.ts';
+import { measureRealNodes } from './real-nodes/measure.ts';
+import { formatRealNodesReport } from './real-nodes/report.ts';
 import { measureRelease } from './release/measure.ts';
 import { formatReleaseReport } from './release/report.ts';
 import { measureReplicas } from './replicas/measure.ts';
@@ -149,7 +151,11 @@ async function runPartsWithRealProcesses(options: BenchArguments, run: RunOption
   if (backup) print(formatBackupReport(backup));
   const downtime = await runDowntimePart(options, run);
   if (downtime) print(formatDowntimeReport(downtime));
-  return { vm, migration, backup, downtime };
+  const realNodes = shouldRun('real-nodes', REAL_NODE_PREREQUISITES, options)
+    ? await measureRealNodes(options.servers, options.rounds, run)
+    : undefined;
+  if (realNodes) print(formatRealNodesReport(realNodes));
+  return { vm, migration, backup, downtime, realNodes };
 }
 
 /** Text is printed as it becomes available, so that a later failure does not lose it. */

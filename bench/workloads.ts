@@ -108,14 +108,14 @@ export async function waitForReady(
 ): Promise<void> {
   const check = async () => {
     const workload = await cluster.get(resourceOf(kind), { namespace: NAMESPACE, name });
-    if (isReady(workload)) return true;
+    if (isWorkloadReady(workload)) return true;
     const { readyReplicas, updatedReadyReplicas, observedGeneration } = workload.status ?? {};
     throw new Error(JSON.stringify({ readyReplicas, updatedReadyReplicas, observedGeneration }));
   };
   await waitFor(check, { what: `readiness of ${name}`, timeoutMs, intervalMs: POLL_INTERVAL_MS });
 }
 
-function isReady({ metadata, status }: GameWorkload): boolean {
+export function isWorkloadReady({ metadata, status }: GameWorkload): boolean {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   return status?.observedGeneration === metadata.generation && ready?.status === 'True';
 }

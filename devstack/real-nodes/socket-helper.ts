@@ -1,4 +1,5 @@
 /** The child process of sockets.ts, which runs inside the network namespace. */
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
@@ -6,7 +7,7 @@ import { pipeline } from 'node:stream';
 export interface SocketRequest {
   id: number;
   /** `accept` comes with a server of the host, and forwards its connections to the address. */
-  action: 'connect' | 'listen' | 'accept';
+  action: 'connect' | 'listen' | 'bind' | 'accept';
   host: string;
   port: number;
 }
@@ -39,6 +40,10 @@ async function serve({ id, action, host, port }: SocketRequest, hostServer: Serv
     const server = createServer().listen(port, host);
     await once(server, 'listening');
     process.send?.({ id }, server, {}, () => server.close());
+  } else if (action === 'bind') {
+    const socket = createSocket('udp4').bind(port, host);
+    await once(socket, 'listening');
+    process.send?.({ id }, socket, {}, () => socket.close());
   } else {
     forwardConnections(hostServer, host, port);
     process.send?.({ id });

@@ -3,6 +3,7 @@
  * namespace that created it, so sockets are passed to and from a child process inside (socket-helper.ts).
  */
 import { type ChildProcess, spawn } from 'node:child_process';
+import type { Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
@@ -22,6 +23,11 @@ export class NamespaceSockets {
   /** Opens a TCP connection from inside. */
   async connect(host: string, port: number): Promise<Socket> {
     return (await this.#request({ action: 'connect', host, port })) as Socket;
+  }
+
+  /** Opens a UDP socket inside, on a free port. */
+  async bindUdp(): Promise<UdpSocket> {
+    return (await this.#request({ action: 'bind', host: '0.0.0.0', port: 0 })) as UdpSocket;
   }
 
   /** Listens on all addresses inside, until the namespaces end. */
