@@ -21,6 +21,8 @@ export interface CallOptions {
   retryAfterMs?: number;
   /** Sends the request on the watch connections instead of the default pool. */
   pool?: 'watches';
+  /** Rewrites the JSON of a successful response before it is parsed. */
+  trimBody?: (json: string) => string;
   /** Called with each warning of the API server, even if the request fails. */
   onWarning?: (text: string) => void;
   /** Called with the time of the response by the server's clock, in whole seconds, as epoch milliseconds. */
@@ -52,7 +54,8 @@ export class RestClient {
 
   /** Returns the parsed JSON body. @throws ApiError unless the response is 2xx. */
   async send(request: HttpRequest, options: CallOptions): Promise<unknown> {
-    return parseBody(request, await this.sendForText(request, options));
+    const body = await this.sendForText(request, options);
+    return parseBody(request, options.trimBody?.(body) ?? body);
   }
 
   /** Returns the raw body. @throws ApiError unless the response is 2xx. */

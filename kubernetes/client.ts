@@ -8,6 +8,7 @@ import { FIELD_MANAGER } from '../crds/api.ts';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { type CallOptions, RestClient, type ThrottleListener } from './calls.ts';
 import type { KubeconfigSource } from './credentials.ts';
+import { errorFromInvalidBody } from './error-classification.ts';
 import type { ExecOptions, ExecResult } from './exec.ts';
 import type { ExecSession, ExecSessionOptions } from './exec-session.ts';
 import { stringifyLikeGo } from './json-text.ts';
@@ -69,6 +70,22 @@ interface ObjectList<T> {
   resourceVersion: string;
 }
 
+export interface ObjectPage<T> extends ObjectList<T> {
+  /** The continue token, unless this is the last page. */
+  next?: string;
+}
+
+export interface PageOptions extends Omit<ListOptions<never>, 'mapItem'> {
+  limit?: number;
+  /** From the previous page. */
+  next?: string;
+}
+
+export interface NameListOptions extends CallOptions, Selection {
+  /** A resourceVersion. With it, every API server answers from its watch cache. */
+  notOlderThan: string;
+}
+
 export interface LatestOptions {
   namespace?: string;
   signal?: AbortSignal;
@@ -110,6 +127,10 @@ export interface KubernetesClient {
   get<T extends KubernetesObject>(type: ResourceType<T>, ref: ObjectRef, options?: CallOptions): Promise<T>;
   /** A consistent read of all pages. Fills in the apiVersion and kind that the server omits from items. */
   list<T extends KubernetesObject>(type: ResourceType<T>, options?: ListOptions<T>): Promise<ObjectList<T>>;
+  /** One page of `list`. All pages of a list show the same resourceVersion. */
+  listPage<T extends KubernetesObject>(type: ResourceType<T>, options: PageOptions): Promise<ObjectPage<T>>;
+  /** Reads the table that `kubectl get` prints, which spares the API server from encoding the objects. */
+  listNames<T extends KubernetesObject>(type: ResourceType<T>, options: NameListOptions): Promise<string[]>;
   /** Returns the collection's current resourceVersion, from a consistent read on the watch connections. */
   latestVersion<T extends KubernetesObject>(type: ResourceType<T>, options?: LatestOptions): Promise<string>;
   create<T extends KubernetesObject>(type: ResourceType<T>, object: T, options?: WriteOptions): Promise<T>;
@@ -146,7 +167,8 @@ export interface KubernetesClient {
   close(): Promise<void>;
 }
 
-const PAGE_SIZE = '500';
+const PAGE_SIZE = 500;
+const AS_TABLE = 'application/json;as=Table;g=meta.k8s.io;v=v1';
 const OPEN_WATCH_TIMEOUT_MS = 15_000;
 /**
  * A healthy watch can be silent until the server ends it, because the server sends no bookmark while its cache of the
@@ -184,27 +206,46 @@ class HttpKubernetesClient implements KubernetesClient {
   }
 
   async list<T extends KubernetesObject>(type: ResourceType<T>, options: ListOptions<T> = {}): Promise<ObjectList<T>> {
-    const query = new URLSearchParams({ limit: PAGE_SIZE, ...selectors(options) });
-    if (options.mayBeStale) query.set('resourceVersion', '0');
-    const path = collectionPath(type, options.namespace);
     const { mapItem = (object) => object } = options;
     const items: T[] = [];
     const what = `the list of ${type.plural}`;
     let bytes = 0;
+    let next: string | undefined;
     this.#watched.delete(collectionKey(type, options));
     for (let pages = 1; ; pages += 1) {
-      const page = await this.#send<ListPage<T>>({ method: 'GET', path, query }, options);
+      const page = await this.listPage(type, { ...options, next });
       if (this.#limits !== undefined) {
         if (pages > this.#limits.pages) throw tooLarge(what, `${this.#limits.pages} pages`);
-        for (const item of page.items ?? []) bytes += sizeOf(item);
+        for (const item of page.items) bytes += sizeOf(item);
         checkSize(what, bytes, this.#limits.collectionBytes);
       }
-      for (const item of page.items ?? [])
-        items.push(mapItem({ apiVersion: apiVersionOf(type), kind: type.kind, ...item }));
-      if (!page.metadata.continue) return { items, resourceVersion: page.metadata.resourceVersion };
-      query.delete('resourceVersion');
-      query.set('continue', page.metadata.continue);
+      for (const item of page.items) items.push(mapItem(item));
+      if (page.next === undefined) return { items, resourceVersion: page.resourceVersion };
+      next = page.next;
     }
+  }
+
+  async listPage<T extends KubernetesObject>(type: ResourceType<T>, options: PageOptions): Promise<ObjectPage<T>> {
+    const query = new URLSearchParams({ limit: String(options.limit ?? PAGE_SIZE), ...selectors(options) });
+    if (options.next !== undefined) query.set('continue', options.next);
+    else if (options.mayBeStale) query.set('resourceVersion', '0');
+    const path = collectionPath(type, options.namespace);
+    const { items, metadata } = await this.#send<ListPage<T>>({ method: 'GET', path, query }, options);
+    return {
+      items: (items ?? []).map((item) => ({ apiVersion: apiVersionOf(type), kind: type.kind, ...item })),
+      resourceVersion: metadata.resourceVersion,
+      next: metadata.continue || undefined,
+    };
+  }
+
+  async listNames<T extends KubernetesObject>(type: ResourceType<T>, options: NameListOptions): Promise<string[]> {
+    const version = { resourceVersion: options.notOlderThan, resourceVersionMatch: 'NotOlderThan' };
+    const query = new URLSearchParams({ includeObject: 'None', ...version, ...selectors(options) });
+    const request = { method: 'GET', path: collectionPath(type, options.namespace), query, accept: AS_TABLE } as const;
+    const { columnDefinitions, rows } = await this.#send<Table>(request, options);
+    const column = columnDefinitions?.findIndex(({ format }) => format === 'name') ?? -1;
+    if (column === -1) throw errorFromInvalidBody(undefined, `GET ${request.path}`);
+    return (rows ?? []).map(({ cells }) => String(cells[column]));
   }
 
   async latestVersion<T extends KubernetesObject>(
@@ -322,6 +363,11 @@ class HttpKubernetesClient implements KubernetesClient {
 interface ListPage<T> {
   items?: T[];
   metadata: { continue?: string; resourceVersion: string };
+}
+
+interface Table {
+  columnDefinitions?: { format: string }[];
+  rows?: { cells: unknown[] }[];
 }
 
 const collectionKey = (type: ResourceType, { namespace, labelSelector, fieldSelector }: Selection): string =>

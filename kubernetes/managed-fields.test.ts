@@ -8,7 +8,8 @@ test.each(TRICKY)('removes only the managed fields if a manager, a key and an an
   const managedFields = [{ manager: text, fieldsV1: { [`k:${JSON.stringify({ name: text })}`]: {} }, more: [[]] }];
   const spec = { containers: [{ args: [text] }] };
   const json = JSON.stringify({ metadata: { ...metadata, managedFields, later: [1] }, spec });
-  expect(JSON.parse(omitManagedFields(json))).toEqual({ metadata: { ...metadata, later: [1] }, spec });
+  const expected = { metadata: { ...metadata, later: [1] }, spec };
+  expect(JSON.parse(omitManagedFields(`[${json},${json}]`))).toEqual([expected, expected]);
 });
 
 test.each(['{"metadata":{"name":"a"}}', '{"metadata":{"name":"a","managedFields":[{"manager":"]'])(

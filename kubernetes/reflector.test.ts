@@ -1,9 +1,10 @@
 /** Cases that a real API server cannot produce on demand. See also test/integration/kubernetes/reflector.test.ts. */
-import { beforeEach, describe, expect, test, vi } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Pod } from '../crds/kubernetes.ts';
 import type { KubernetesClient, WatchOptions } from './client.ts';
 import { ApiError } from './errors.ts';
 import { type ReflectorOptions, startReflector } from './reflector.ts';
+import { startRelist } from './relist.ts';
 import { pods } from './resource-types.ts';
 import { ApiServerProber } from './server-health.ts';
 import { ObjectStore } from './store.ts';
@@ -148,6 +149,57 @@ describe('initial sync', () => {
     await advance(1_000);
     expect([names(store), store.isFresh()]).toEqual([['a'], false]);
     await reflector.stop();
+  });
+});
+
+describe('a list beside the watch', () => {
+  const errorOf = (reason: ApiError['reason'], status: number) => new ApiError(reason, { reason, status, sent: true });
+
+  /** The watch expires. By then `lost` is gone, and `kept` is on the second page. */
+  async function expireWatch(secondPage: () => Promise<unknown>, listNames = async () => ['kept']) {
+    const client = {
+      listNames,
+      get: () => Promise.reject(errorOf('notFound', 404)),
+      async listPage(_type: unknown, { next }: { next?: string }) {
+        if (next === undefined) return { items: [], resourceVersion: '20', next: 'second' };
+        await secondPage();
+        return { items: [pod('kept', '1')], resourceVersion: '20' };
+      },
+    } as unknown as KubernetesClient;
+    const options = { client, type: pods, selection: {}, urgentSelectionOf: () => ({}), onError: () => undefined };
+    const scripts = [
+      ending(2_000, added('kept', '1'), added('lost', '2'), initialEventsEnd('9')),
+      failing('expired', 410),
+      sending(added('new', '21')),
+      sending(added('streamed', '30'), initialEventsEnd('30')),
+    ];
+    const fixture: ReturnType<typeof setUp> = setUp(scripts, {
+      relist: (signal) => startRelist({ ...options, store: fixture.store }, signal),
+    });
+    onTestFinished(() => fixture.reflector.stop());
+    await advance(10_000);
+    return fixture;
+  }
+
+  test('shows new and urgent changes before its last page', async () => {
+    const page = Promise.withResolvers<void>();
+    const { store, opened } = await expireWatch(() => page.promise);
+    expect(opened[2]).toMatchObject({ resourceVersion: '20', sendInitialEvents: false });
+    expect([names(store), store.isWatching(), store.isFresh()]).toEqual([['kept', 'new'], true, false]);
+    page.resolve();
+    await advance(0);
+    expect([names(store), store.isFresh()]).toEqual([['kept', 'new'], true]);
+  });
+
+  test('outlasts the failure of a page, and of the list of names', async () => {
+    const page = vi.fn(async () => undefined).mockRejectedValueOnce(errorOf('unavailable', 503));
+    const { store } = await expireWatch(page, () => Promise.reject(errorOf('other', 406)));
+    expect([names(store), store.isFresh()]).toEqual([['kept', 'new'], true]);
+  });
+
+  test('gives way to a watch-list if its pages expire', async () => {
+    const { store } = await expireWatch(() => Promise.reject(errorOf('expired', 410)));
+    expect([names(store), store.isFresh()]).toEqual([['streamed'], true]);
   });
 });
 

@@ -8,6 +8,7 @@ import type { KubernetesClient, Selection } from './client.ts';
 import { pause } from './deadline.ts';
 import { ApiError, isApiError } from './errors.ts';
 import { omitManagedFields } from './managed-fields.ts';
+import type { Relist } from './relist.ts';
 import { pods, type ResourceType } from './resource-types.ts';
 import { compareResourceVersions } from './resource-versions.ts';
 import type { ApiServerProber, ProbeResult } from './server-health.ts';
@@ -28,6 +29,8 @@ export interface ReflectorOptions<T extends KubernetesObject> extends Selection 
   streamSeconds?: number;
   /** `list` disables watch-list. The reflector falls back to it if the server lacks watch-list support. */
   start?: 'watch-list' | 'list';
+  /** Makes each list after the first run beside the watch. The store's readers must then allow for its `refill`. */
+  relist?: (signal: AbortSignal) => Promise<Relist>;
 }
 
 export interface Reflector {
@@ -89,6 +92,10 @@ class ReflectorLoop<T extends KubernetesObject> {
   /** The next watch resumes from this version. Undefined forces a relist. */
   #lastSyncVersion: string | undefined;
   #stream: Stream<T> | undefined;
+  /** Ends the list that runs beside the watch. */
+  #relisting: AbortController | undefined;
+  /** The next list then comes before the watch. A watch-list does not expire as pages do. */
+  #hasRelistFailed = false;
   /** When a watch was last found to be missing a known change. */
   #lastOverdueAt = Number.NEGATIVE_INFINITY;
   /** When a watch last delivered a change. */
@@ -103,6 +110,7 @@ class ReflectorLoop<T extends KubernetesObject> {
 
   stop(): void {
     this.#stopped.abort();
+    this.#relisting?.abort();
     this.#stream?.abort.abort();
   }
 
@@ -124,7 +132,7 @@ class ReflectorLoop<T extends KubernetesObject> {
   async #listAndWatch(): Promise<ApiError | undefined> {
     try {
       await this.#detectEtcdRestore();
-      if (this.#lastSyncVersion === undefined && this.#start === 'list') await this.#list();
+      if (this.#lastSyncVersion === undefined || this.#hasRelistFailed) await this.#startOver();
       if (!this.#stopped.signal.aborted) await this.#watch();
       return undefined;
     } catch (error) {
@@ -145,6 +153,29 @@ class ReflectorLoop<T extends KubernetesObject> {
     const { client, type, namespace } = this.#options;
     const latest = await client.latestVersion(type, { namespace, signal: this.#stopped.signal });
     if (compareResourceVersions(latest, this.#lastSyncVersion) < 0) this.#lastSyncVersion = undefined;
+  }
+
+  /** Leaves a watch-list to `#watch`. */
+  async #startOver(): Promise<void> {
+    const relist = this.#store.isSynced && !this.#hasRelistFailed ? this.#options.relist : undefined;
+    this.#relisting?.abort();
+    this.#lastSyncVersion = undefined;
+    this.#hasRelistFailed = false;
+    if (this.#stopped.signal.aborted) return;
+    if (relist !== undefined) await this.#startRelist(relist);
+    else if (this.#start === 'list') await this.#list();
+  }
+
+  async #startRelist(relist: (signal: AbortSignal) => Promise<Relist>): Promise<void> {
+    this.#relisting = new AbortController();
+    const { signal } = this.#relisting;
+    const { version, done } = await relist(signal);
+    this.#lastSyncVersion = version;
+    done.catch((error: unknown) => {
+      if (signal.aborted) return;
+      this.#reportError(toApiError(error, undefined));
+      this.#hasRelistFailed = true;
+    });
   }
 
   async #list(): Promise<void> {
@@ -238,7 +269,7 @@ class ReflectorLoop<T extends KubernetesObject> {
     } else if (health.isConnected && health.isOverdue()) {
       this.#recordOverdue();
       abortWatch(stream, 'the watch has not delivered a known change');
-    } else if (idleMs > REOPEN_SILENT_AFTER_MS) {
+    } else if (idleMs > REOPEN_SILENT_AFTER_MS || this.#hasRelistFailed) {
       stream.abort.abort();
     }
   }
@@ -250,17 +281,18 @@ class ReflectorLoop<T extends KubernetesObject> {
   #recordOverdue(): void {
     const isRepeated = performance.now() - this.#lastOverdueAt < STABLE_AFTER_MS;
     this.#lastOverdueAt = isRepeated ? Number.NEGATIVE_INFINITY : performance.now();
-    if (isRepeated) this.#lastSyncVersion = undefined;
+    // The load of a refill can delay the watch, so starting it again might never end.
+    if (isRepeated && this.#store.refill === undefined) this.#lastSyncVersion = undefined;
   }
 
   #handleWatchError(error: unknown): ApiError | undefined {
-    // An abort without a reason comes from `stop`, or reopens a silent watch.
+    // An abort without a reason comes from `stop`, or ends a watch that has not failed.
     if (this.#stream?.abort.signal.aborted && this.#stream.abortReason === undefined) return undefined;
     const watchError = toApiError(error, this.#stream?.abortReason);
     const hasResponse = watchError.status !== undefined;
     if (isApiError(watchError, 'gone', 'expired', 'tooLarge')) this.#lastSyncVersion = undefined;
     // A list works on every server.
-    else if (this.#lastSyncVersion === undefined && hasResponse) this.#start = 'list';
+    else if (this.#stream?.initial !== undefined && hasResponse) this.#start = 'list';
     // If the server is really failing, the list that follows reports it.
     const lacksWatchList = this.#stream?.initial !== undefined && NO_WATCH_LIST_STATUSES.has(watchError.status);
     return lacksWatchList ? undefined : watchError;

@@ -1,6 +1,7 @@
 /** The read-only interface of a store. Returned objects are shared and must not be mutated. */
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import type { Unsubscribe } from './listeners.ts';
+import type { RefillReader } from './refill.ts';
 
 export type StoreChange<T> =
   | { kind: 'added'; object: T }
@@ -26,11 +27,15 @@ export interface StoreReader<T extends KubernetesObject> {
    * versions are excluded: they can be newer than every object, so a fence based on one would block on an idle watch.
    */
   readonly highestResourceVersion: bigint;
-  /** Returns true if the store reflects all changes up to this resourceVersion. */
+  /** Returns true if the store reflects all changes up to this resourceVersion, except those that a refill lacks. */
   hasReached(resourceVersion: string | bigint): boolean;
   /** Returns true if the store observed the deletion of this UID. False for an unknown UID. */
   isGone(uid: string): boolean;
   /** Returns true if the watch is synced, connected, responsive and not overdue. See WatchHealth. */
+  isWatching(): boolean;
+  /** Set while the store may lack changes from before its current watch. */
+  readonly refill: RefillReader<T> | undefined;
+  /** Returns true if the store is watching and has no refill. */
   isFresh(): boolean;
   /** Returns the known watch lag, or 0 if no awaited version is missing. */
   behindMs(): number;

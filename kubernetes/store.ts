@@ -5,7 +5,9 @@
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { AwaitedVersions } from './awaited-versions.ts';
 import { Listeners, type Unsubscribe } from './listeners.ts';
+import { isSameVersion, keyOf, versionOf } from './object-identity.ts';
 import { ObjectIndex } from './object-index.ts';
+import { Refill, type RefillReader } from './refill.ts';
 import { parseResourceVersion } from './resource-versions.ts';
 import { shareEqualParts } from './share-parts.ts';
 import type { StoreChange, StoreReader, WaitOptions } from './store-reader.ts';
@@ -48,6 +50,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   #listStartedAtMs = Number.NEGATIVE_INFINITY;
   #isSynced = false;
   #listedCount = 0;
+  #refill: Refill<T> | undefined;
 
   constructor(options: StoreOptions<T> = {}) {
     const onError = options.onError ?? (() => undefined);
@@ -100,7 +103,15 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
   }
 
   isFresh(): boolean {
+    return this.isWatching() && this.refill === undefined;
+  }
+
+  isWatching(): boolean {
     return this.health.isFresh();
+  }
+
+  get refill(): RefillReader<T> | undefined {
+    return this.#refill?.isOpen ? this.#refill : undefined;
   }
 
   behindMs(): number {
@@ -160,7 +171,9 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     const version = this.#observeVersion(object);
     const cached = this.#objects.get(keyOf(object.metadata));
     if (type === 'DELETED') this.#tombstones.add(object.metadata.uid);
-    const isStale = cached !== undefined && version < versionOf(cached);
+    // After an etcd restore, an object from before the gap can have the higher version.
+    const isStale = cached !== undefined && version < versionOf(cached) && !this.#refill?.isUnconfirmed(cached);
+    this.#refill?.markDelivered(object);
     if (!isStale) this.#change(type === 'DELETED' ? undefined : this.#share(this.#transform(object)), cached, object);
     this.#notifyProgress();
   }
@@ -187,9 +200,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
 
   /** Reflector only. Replaces the contents with a full list. Objects missing from it are reported as deleted. */
   replace(objects: Iterable<T>, listVersion: string): void {
-    const version = parseResourceVersion(listVersion);
-    // A resourceVersion that moves backward means that etcd was restored. Earlier fences are invalid.
-    if (version < this.#highestVersion) this.#highestVersion = 0n;
+    const version = this.#beginAt(listVersion);
     const gone = new Map(this.#objects);
     for (const object of objects) {
       this.#observeVersion(object);
@@ -200,6 +211,40 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     }
     for (const object of gone.values()) this.#change(undefined, object, object);
     this.#staged.clear();
+    this.#markSyncedAt(version);
+  }
+
+  /** Reflector only. Takes the place of `replace` for a list that arrives while a watch from its version is running. */
+  beginRefill(listVersion: string): Refill<T> {
+    const version = this.#beginAt(listVersion);
+    const put = (object: T): void => {
+      this.#observeVersion(object);
+      const cached = this.get(object.metadata);
+      if (cached === undefined || !isSameVersion(cached, object))
+        this.#change(this.#share(this.#transform(object)), cached, object);
+    };
+    const remove = (key: string): void => {
+      const cached = this.#objects.get(key);
+      if (cached !== undefined) this.#remove(cached, cached);
+    };
+    const onFinished = (): void => this.#notifyProgress();
+    this.#refill = new Refill(
+      { put, remove, onFinished, list: () => this.list(), hasReached: (at) => this.hasReached(at) },
+      version,
+    );
+    this.#markSyncedAt(version);
+    return this.#refill;
+  }
+
+  #beginAt(listVersion: string): bigint {
+    const version = parseResourceVersion(listVersion);
+    // A resourceVersion that moves backward means that etcd was restored. Earlier fences are invalid.
+    if (version < this.#highestVersion) this.#highestVersion = 0n;
+    this.#refill?.close();
+    return version;
+  }
+
+  #markSyncedAt(version: bigint): void {
     this.#syncedVersion = version;
     this.#awaited.forgetBefore(this.#listStartedAtMs);
     this.#isSynced = true;
@@ -293,20 +338,6 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
     if (index === undefined) throw new Error(`the store has no index "${name}"`);
     return index;
   }
-}
-
-/** Returns `namespace/name`, or just the name for cluster-scoped objects. */
-function keyOf(ref: { namespace?: string; name: string }): string {
-  return ref.namespace === undefined ? ref.name : `${ref.namespace}/${ref.name}`;
-}
-
-function versionOf(object: KubernetesObject): bigint {
-  return parseResourceVersion(object.metadata.resourceVersion ?? '0');
-}
-
-function isSameVersion(left: KubernetesObject, right: KubernetesObject): boolean {
-  const { uid, resourceVersion } = left.metadata;
-  return uid === right.metadata.uid && resourceVersion === right.metadata.resourceVersion;
 }
 
 function toBigInt(resourceVersion: string | bigint): bigint {

@@ -27,6 +27,7 @@ export interface HttpRequest {
   query?: URLSearchParams;
   body?: string;
   contentType?: string;
+  accept?: string;
   /** The longest silence within the body of the response. */
   idleTimeoutMs?: number;
 }
@@ -163,7 +164,7 @@ export class Transport {
       path: `${config.basePath}${request.path}${query ? `?${query}` : ''}`,
       method: request.method,
       headers: {
-        accept: 'application/json',
+        accept: request.accept ?? 'application/json',
         'user-agent': this.#userAgent,
         ...(request.body === undefined ? {} : { 'content-type': request.contentType ?? 'application/json' }),
         ...config.headers,

@@ -8,12 +8,15 @@ import {
   type Stores,
   workloadIndexes,
 } from '../activities/ports.ts';
+import { isClaimed } from '../core/claims/claim.ts';
 import { formatErrorLine, UserFacingError } from '../core/errors.ts';
 import { restoreBarePauses } from '../core/rollout/bare-pauses.ts';
 import { REVISION_LABEL } from '../core/well-known-keys.ts';
+import { STATE_LABEL } from '../crds/api.ts';
 import type { GameWorkload } from '../crds/game-workload.ts';
-import type { KubernetesObject } from '../crds/kubernetes.ts';
-import type { KubernetesClient } from '../kubernetes/client.ts';
+import type { KubernetesObject, Pod } from '../crds/kubernetes.ts';
+import type { KubernetesClient, Selection } from '../kubernetes/client.ts';
+import { type RelistOptions, startRelist } from '../kubernetes/relist.ts';
 import {
   controllerRevisions,
   gameDeployments,
@@ -37,6 +40,12 @@ export interface CachePorts {
   metrics: { watchFailed(resource: string): void };
 }
 
+interface FillOptions<T extends KubernetesObject> {
+  labelSelector?: string;
+  /** With this, the store is watched while it is listed again. */
+  urgentSelectionOf?: RelistOptions<T>['urgentSelectionOf'];
+}
+
 /** A group of caches that sync and stop together. */
 export class Caches {
   readonly #ports: CachePorts;
@@ -54,10 +63,10 @@ export class Caches {
   /** Creates a store and keeps it current. */
   watch<T extends KubernetesObject>(
     type: ResourceType<T>,
-    options: StoreOptions<T> & { labelSelector?: string } = {},
+    options: StoreOptions<T> & FillOptions<T> = {},
   ): ObjectStore<T> {
     const store = this.createStore(options);
-    this.fill(type, store, options.labelSelector);
+    this.fill(type, store, options);
     return store;
   }
 
@@ -66,13 +75,29 @@ export class Caches {
     return new ObjectStore<T>({ ...options, onError: this.#onError });
   }
 
-  fill<T extends KubernetesObject>(type: ResourceType<T>, store: ObjectStore<T>, labelSelector?: string): void {
-    const { log, metrics } = this.#ports;
+  fill<T extends KubernetesObject>(
+    type: ResourceType<T>,
+    store: ObjectStore<T>,
+    { labelSelector, urgentSelectionOf }: FillOptions<T> = {},
+  ): void {
+    const { client, log, metrics } = this.#ports;
     const onWatchError = (problem: Error): void => {
       metrics.watchFailed(type.plural);
       log.warn({ resource: type.plural, problem: formatErrorLine(problem) }, 'watch failed; retrying');
     };
-    this.#watches.add(type, store, { labelSelector, onWatchError });
+    const relist = urgentSelectionOf && {
+      client,
+      type,
+      store,
+      selection: { labelSelector },
+      urgentSelectionOf,
+      onError: onWatchError,
+    };
+    this.#watches.add(type, store, {
+      labelSelector,
+      onWatchError,
+      relist: relist && ((signal) => startRelist(relist, signal)),
+    });
   }
 
   /** @throws UserFacingError that names `subject` if the sync stalls. @throws the signal's reason. */
@@ -93,6 +118,17 @@ export class Caches {
 
 const trimWorkload = <W extends GameWorkload>(workload: W): W => noteBareSelector(restoreBarePauses(workload));
 
+/** A pod leaves this selection when it is removed, ends, or is claimed or released. Each can call for another pod. */
+export function selectLikePod(pod: Pod): Selection | undefined {
+  // The cache has no status of other controllers' pods.
+  if (pod.status?.phase !== 'Running' && pod.status?.phase !== 'Pending') return undefined;
+  return {
+    namespace: pod.metadata.namespace,
+    labelSelector: `${REVISION_LABEL},${STATE_LABEL}${isClaimed(pod) ? '=' : '!='}claimed`,
+    fieldSelector: 'status.phase!=Failed,status.phase!=Succeeded',
+  };
+}
+
 /**
  * The stores that several features read. The readiness probe covers only these. Pods are filtered by the revision label,
  * because Holdfast cannot manage a pod without it.
@@ -106,6 +142,7 @@ export function watchSharedStores(caches: Caches): Stores {
       trim: trimPod,
       similarityKey: podSimilarityKey,
       labelSelector: REVISION_LABEL,
+      urgentSelectionOf: selectLikePod,
     }),
     controllerRevisions: caches.watch(controllerRevisions, {
       indexes: ownerIndexes,

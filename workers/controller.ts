@@ -189,7 +189,7 @@ interface HealthState {
 function createHealthSource(state: HealthState, { registry }: Metrics): HealthSource {
   const unsynced = () =>
     Object.entries(state.stores ?? {})
-      .filter(([, store]) => !store.isSynced || !store.isFresh())
+      .filter(([, store]) => !store.isWatching())
       .map(([name]) => `the ${name} cache is not up to date`);
   const isRunning = () => state.workers?.areUsable() === true;
   const problems = () =>

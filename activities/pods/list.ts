@@ -1,13 +1,14 @@
 /** Consistent reads of a workload's pods. */
-import { formatLabelSelector } from '../../core/util/label-selector.ts';
+import { formatLabelSelector, matchesLabelSelector } from '../../core/util/label-selector.ts';
 import { REVISION_LABEL } from '../../core/well-known-keys.ts';
 import { validateSelector } from '../../core/workload/selector-validation.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { findObject } from '../../kubernetes/find-object.ts';
+import { omitManagedFields } from '../../kubernetes/managed-fields.ts';
 import { pods } from '../../kubernetes/resource-types.ts';
 import { listShared } from '../../kubernetes/shared-list.ts';
-import { CONTROLLER_INDEX, type Ports } from '../ports.ts';
+import { CONTROLLER_INDEX, ORPHAN_INDEX, type Ports, type Stores } from '../ports.ts';
 
 /** With more pods to read by name, one list of the namespace is cheaper. */
 const MAX_READS_BY_NAME = 20;
@@ -25,12 +26,34 @@ export async function listPods(
   const { namespace, uid = '' } = workload.metadata;
   const listNamespace = () => listShared(client, pods, { namespace, labelSelector: REVISION_LABEL, signal });
   // With an invalid selector, pods that do not match are not released and still count.
-  if (validateSelector(workload) !== undefined || !stores.pods.isFresh()) return await listNamespace();
+  if (validateSelector(workload) !== undefined) return await listNamespace();
+  const { refill } = stores.pods;
   const labelSelector = [REVISION_LABEL, formatLabelSelector(workload.spec.selector)].filter(Boolean).join(',');
-  const { items: selected } = await client.list(pods, { namespace, labelSelector, signal });
+  const { items: selected } = await client.list(pods, {
+    namespace,
+    labelSelector,
+    signal,
+    trimBody: omitManagedFields,
+  });
   const names = new Set(selected.map(({ metadata }) => metadata.name));
   const missing = stores.pods.byIndex(CONTROLLER_INDEX, uid).filter(({ metadata }) => !names.has(metadata.name));
-  if (missing.length > MAX_READS_BY_NAME) return await listNamespace();
-  const read = await Promise.all(missing.map(({ metadata }) => findObject(client, pods, metadata, { signal })));
-  return [...selected, ...read.flatMap((pod) => (pod?.metadata.labels?.[REVISION_LABEL] === undefined ? [] : [pod]))];
+  const areMany = missing.length > MAX_READS_BY_NAME;
+  // A stale store has most likely missed deletions, and a list of a large namespace would delay their replacement.
+  // Pods that have stopped matching do not count, so their release can wait until the store is fresh.
+  if (areMany && stores.pods.isFresh()) return await listNamespace();
+  const read = areMany
+    ? []
+    : await Promise.all(missing.map(({ metadata }) => findObject(client, pods, metadata, { signal })));
+  const found = [
+    ...selected,
+    ...read.flatMap((pod) => (pod?.metadata.labels?.[REVISION_LABEL] === undefined ? [] : [pod])),
+  ];
+  refill?.repair(uid, getCachedPods(stores, workload), found);
+  return found;
+}
+
+/** The cached pods that `listPods` returns if they have not changed. */
+function getCachedPods({ pods: store }: Stores, { metadata: { namespace = '', uid = '' }, spec }: GameWorkload): Pod[] {
+  const isSelected = ({ metadata }: Pod): boolean => matchesLabelSelector(spec.selector, metadata.labels);
+  return [...store.byIndex(CONTROLLER_INDEX, uid), ...store.byIndex(ORPHAN_INDEX, namespace).filter(isSelected)];
 }

@@ -225,11 +225,23 @@ describe('deletePods', () => {
     const fixture = new PodActivityFixture();
     const { health } = fixture.cluster.stores.pods;
     health.markDisconnected();
-    const isFresh = vi.spyOn(fixture.cluster.stores.pods, 'isFresh');
+    const isWatching = vi.spyOn(fixture.cluster.stores.pods, 'isWatching');
     const running = run(fixture, [deletion(fixture, { spends: true })]);
-    await eventually('the attempt is waiting', () => isFresh.mock.calls.length > 1);
+    await eventually('the attempt is waiting', () => isWatching.mock.calls.length > 1);
     health.markConnected();
     expect(summaryOf(await running)).toEqual({ done: 1, moved: 0, unresolved: [] });
+  });
+
+  it('lets a lagging watch catch up, instead of planning again and again', async () => {
+    const fixture = new PodActivityFixture();
+    let [hasCaughtUp, plans] = [false, 0];
+    setTimeout(() => (hasCaughtUp = true));
+    vi.spyOn(fixture.cluster.stores.pods, 'behindMs').mockImplementation(() =>
+      hasCaughtUp || ++plans > 100 ? 0 : 4_800,
+    );
+    const request = fixture.moveRequest([create], { asOfMs: fixture.nowMs - 4_800 });
+    expect((await runMoves(fixture.ports, request, anAttempt())).done).toBe(1);
+    expect(plans).toBe(1);
   });
 
   it('sends nothing after cancellation and reports the move as skipped', async () => {

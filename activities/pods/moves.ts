@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { isUnsafeWhenStale } from '../../core/workload/plan/disruption.ts';
 import type { Move } from '../../core/workload/plan/types.ts';
 import { type Attempt, withHeartbeat } from '../attempt.ts';
@@ -13,6 +14,7 @@ import type { WriteTools } from './writes.ts';
 
 /** Running or queued moves per attempt. Lower than the process-wide limit, to leave slots for other attempts. */
 const CONCURRENCY = 12;
+const REPLAN_PAUSE_MS = 100;
 
 /**
  * Runs one attempt. A failed move never makes it throw. A canceled attempt returns the outcomes of the moves it
@@ -24,7 +26,7 @@ export async function runMoves(ports: Ports, request: MoveRequest, attempt: Atte
   const fence = new WriteFence({
     attempt,
     monotonicMs: ports.monotonicMs,
-    isPodWatchFresh: () => ports.stores.pods.isFresh(),
+    isPodWatchFresh: () => ports.stores.pods.isWatching(),
     planAgeMs: () => Math.abs(ports.nowMs() - plannedAtMs),
   });
   try {
@@ -78,6 +80,9 @@ async function runRounds(shared: AttemptContext, request: MoveRequest, control: 
     if (started === undefined) break;
     round = nextRound(request, started.queue, await started.deferred, results.result());
     if (shouldStop()) break;
+    // A plan from a lagging store is stale at once. Planning again without a pause would keep the watch from being read.
+    if (isLaterRound && round.items.length > 0 && round.items.length === started.queue.items.length)
+      await delay(REPLAN_PAUSE_MS);
   }
   for (const item of round.items) results.add(item, { result: 'moved' });
 }

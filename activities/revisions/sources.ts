@@ -53,7 +53,7 @@ async function readSources(
 /** The first revision may have a predecessor to adopt, and adoption needs a consistent read (docs/write-protocol.md). */
 function getCachedSources(stores: Stores, { key, uid, fence }: RecordRevisionRequest): RevisionSources | undefined {
   const workload = workloadStoreOf(stores, key.kind).get(key);
-  if (!isLiveWorkload(workload, uid) || !isFenceReached(stores, key.kind, fence)) return undefined;
+  if (!isLiveWorkload(workload, uid) || !isFenceReached(stores, key.kind, fence, uid)) return undefined;
   const cached = [...stores.controllerRevisions.byIndex(CONTROLLER_INDEX, uid)];
   const mayAdopt = cached.length === 0 || stores.controllerRevisions.byIndex(ORPHAN_INDEX, key.namespace).length > 0;
   return mayAdopt ? undefined : { workload, cached };

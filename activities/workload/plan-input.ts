@@ -103,7 +103,7 @@ async function readUnchecked(
   ...[ports, request, signal, fromStores]: Parameters<typeof readObservedState>
 ): Promise<ObservedStateResult> {
   const { key, uid, fence } = request;
-  const isReached = !request.quorum && (await waitForFence(ports.stores, key.kind, fence, signal));
+  const isReached = !request.quorum && (await waitForFence(ports.stores, request, signal));
   const cached = isReached ? workloadStoreOf(ports.stores, key.kind).get(key) : undefined;
   const isFromStores = isReached && !isBehind(cached, request);
   const isCached = cached !== undefined && isSameUid(cached, uid) && isFromStores;
@@ -115,9 +115,10 @@ async function readUnchecked(
     return { state: 'inactive', workload, asOfMs };
   }
   if (isFromStores) {
-    // The stores already reflect the deletions in `gone`, so their versions replace that list.
+    // The stores already reflect the deletions in `gone`, so their versions replace that list. A refill can show one
+    // before the store has its version.
     const storeFence = joinFences(
-      { ...fence, gone: [] },
+      { ...fence, gone: ports.stores.pods.refill === undefined ? [] : fence.gone },
       { written: getStoreVersions(ports.stores, key.kind), gone: [] },
     );
     const read = (sample?: PodSample): ObservedState => {

@@ -23,7 +23,7 @@ export const FENCE_WAIT_MS = 10_000;
 /** Checking a store is cheap, so the interval can be short. */
 const POLL_INTERVAL_MS = 50;
 
-type AnyStore = Pick<StoreReader<never>, 'hasReached' | 'highestResourceVersion' | 'isFresh' | 'whenReached'>;
+type AnyStore = Pick<StoreReader<never>, 'hasReached' | 'highestResourceVersion' | 'isWatching' | 'whenReached'>;
 
 /** The stores that planning reads for this kind, keyed like `Fence.written`. Other watches may fail without effect. */
 function storesByPlural(stores: Stores, kind: WorkloadKind): Record<string, AnyStore> {
@@ -48,22 +48,29 @@ export function getStoreVersions(stores: Stores, kind: WorkloadKind): Record<str
   );
 }
 
-/** Whether every store is fresh, has reached its fence version and reflects the deletions in `fence.gone`. */
-export function isFenceReached(stores: Stores, kind: WorkloadKind, fence: Fence): boolean {
+/** During a refill, the store may lack changes to a workload's pods until `listPods` has read them once. */
+const needsRepair = ({ pods: { refill } }: Stores, uid = ''): boolean =>
+  refill !== undefined && !refill.isRepaired(uid);
+
+/**
+ * Whether every store is fresh for the workload with this UID, has reached its fence version and reflects the deletions
+ * in `fence.gone`.
+ */
+export function isFenceReached(stores: Stores, kind: WorkloadKind, fence: Fence, uid?: string): boolean {
   const byPlural = storesByPlural(stores, kind);
-  if (!Object.values(byPlural).every((store) => store.isFresh())) return false;
+  if (needsRepair(stores, uid) || !Object.values(byPlural).every((store) => store.isWatching())) return false;
   const isCurrent = Object.entries(fence.written).every(([plural, rv]) => byPlural[plural]?.hasReached(rv) ?? true);
-  return isCurrent && fence.gone.every((uid) => isGone(stores, uid));
+  return isCurrent && fence.gone.every((podUid) => isGone(stores, podUid));
 }
 
-/** Returns false if the stores do not reach the fence within 10 s. @throws the signal's reason. */
+/** Returns false if the stores do not reach the fence within 10 s, or if only a read can repair them. @throws the signal's reason. */
 export async function waitForFence(
   stores: Stores,
-  kind: WorkloadKind,
-  fence: Fence,
+  { key: { kind }, uid, fence }: { key: WorkloadKey; uid?: string; fence: Fence },
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (isFenceReached(stores, kind, fence)) return true;
+  const isReached = (): boolean => isFenceReached(stores, kind, fence, uid);
+  if (isReached()) return true;
   const endsAt = performance.now() + FENCE_WAIT_MS;
   const byPlural = storesByPlural(stores, kind);
   // Registering the expected versions lets the stores detect a watch that drops events.
@@ -71,9 +78,9 @@ export async function waitForFence(
     byPlural[plural]?.whenReached(rv, { timeoutMs: FENCE_WAIT_MS, signal }),
   );
   await Promise.all(reached);
-  while (!isFenceReached(stores, kind, fence)) {
-    if (performance.now() >= endsAt) return false;
-    await stores.pods.waitFor(() => isFenceReached(stores, kind, fence), { timeoutMs: POLL_INTERVAL_MS, signal });
+  while (!isReached()) {
+    if (performance.now() >= endsAt || needsRepair(stores, uid)) return false;
+    await stores.pods.waitFor(isReached, { timeoutMs: POLL_INTERVAL_MS, signal });
   }
   return true;
 }
@@ -84,7 +91,7 @@ export async function waitForFence(
 const POD_WATCH_WAIT_MS = 10_000;
 
 /**
- * Returns a function that waits until the pod store is fresh or `shouldStop` is true. All its calls share one 10 s
+ * Returns a function that waits until the pod watch is healthy or `shouldStop` is true. All its calls share one 10 s
  * budget.
  */
 export function createPodWatchWaiter(
@@ -92,7 +99,7 @@ export function createPodWatchWaiter(
   shouldStop: () => boolean,
 ): () => Promise<void> {
   let remainingMs = POD_WATCH_WAIT_MS;
-  const isWaiting = () => !stores.pods.isFresh() && remainingMs > 0 && !shouldStop();
+  const isWaiting = () => !stores.pods.isWatching() && remainingMs > 0 && !shouldStop();
   const wait = async () => {
     while (isWaiting()) {
       const since = monotonicMs();

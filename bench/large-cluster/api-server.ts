@@ -31,6 +31,7 @@ export interface SimulatedApiServer {
 }
 
 const PATH = /^\/(?:api\/v1|apis\/apps\/v1)(?:\/namespaces\/(?<namespace>[^/]+))?\/(?<plural>[^/]+)(?<rest>.*)$/;
+const NOT_FOUND = JSON.stringify({ kind: 'Status', status: 'Failure', reason: 'NotFound', code: 404 });
 const JSON_CONTENT = { 'content-type': 'application/json' };
 
 export async function startSimulatedApiServer(stack: Devstack, simulation: Simulation): Promise<SimulatedApiServer> {
@@ -43,7 +44,7 @@ export async function startSimulatedApiServer(stack: Devstack, simulation: Simul
     const url = new URL(request.url, origin);
     const closed = new AbortController();
     response.once('close', () => closed.abort());
-    const { namespace, plural = '', rest } = PATH.exec(url.pathname)?.groups ?? {};
+    const { namespace, plural = '', rest = '' } = PATH.exec(url.pathname)?.groups ?? {};
     const collection = simulation.collections[plural];
     const filter = parseFilter(namespace, url.searchParams.get('labelSelector'));
     if (collection === undefined) {
@@ -54,6 +55,9 @@ export async function startSimulatedApiServer(stack: Devstack, simulation: Simul
         leaseWrites.push({ atMs: performance.now(), isRelease: JSON.parse(body ?? '').spec.holderIdentity === '' });
     } else if (request.method === 'GET' && rest === '' && filter !== undefined) {
       await read(collection, { filter, query: url.searchParams, signal: closed.signal }, simulation, response);
+    } else if (request.method === 'GET' && rest !== '') {
+      const found = collection.find(rest.slice(1));
+      response.writeHead(found === undefined ? 404 : 200, JSON_CONTENT).end(found ?? NOT_FOUND);
     } else if (request.method === 'POST' && plural === 'pods' && rest === '' && !url.searchParams.has('dryRun')) {
       const created = simulation.createPod(JSON.parse(await text(request)) as Pod);
       response.writeHead(201, JSON_CONTENT).end(created);
@@ -85,7 +89,10 @@ async function read(
   response: Http2ServerResponse,
 ): Promise<void> {
   const isWatchList = query.has('sendInitialEvents');
-  if (!query.has('watch')) {
+  if (query.get('includeObject') === 'None') {
+    // No simulated pod ends, so the field selector selects them all.
+    response.writeHead(200, JSON_CONTENT).end(collection.listTable(filter));
+  } else if (!query.has('watch')) {
     const page = collection.listPage(filter, Number(query.get('limit') ?? Infinity), query.get('continue'));
     response.writeHead(200, JSON_CONTENT).end(page);
   } else if (isWatchList && !hasWatchList) {

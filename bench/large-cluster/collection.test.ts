@@ -18,7 +18,8 @@ test.each([
   ['other', null, false],
   [undefined, 'app=b', false],
   [undefined, 'app in (a)', undefined],
-  [undefined, 'app!=b', undefined],
+  [undefined, 'app!=b,other!=a', true],
+  [undefined, 'app!=a', false],
 ])('the namespace %s and the selector %s give %s', (namespace, selector, expected) => {
   expect(parseFilter(namespace, selector)?.(objectOf('a', { app: 'a' }))).toBe(expected);
 });

@@ -26,13 +26,17 @@ const EXPIRED = JSON.stringify({ kind: 'Status', status: 'Failure', reason: 'Exp
 
 const formatEvent = (type: string, json: string): string => `{"type":"${type}","object":${json}}\n`;
 
-/** Undefined unless each term of the selector is `key` or `key=value`. */
+const TERM = /^(?<key>[\w./-]+)(?:(?<operator>!?=)(?<value>[\w./-]+))?$/;
+
+/** Undefined unless each term of the selector is `key`, `key=value` or `key!=value`. */
 export function parseFilter(namespace: string | undefined, labelSelector: string | null): Filter | undefined {
-  const terms = (labelSelector ? labelSelector.split(',') : []).map((term) => term.split('='));
-  if (!terms.every((term) => term.length <= 2 && term.every((word) => /^[\w./-]+$/.test(word)))) return undefined;
-  return (object) =>
-    (namespace === undefined || object.namespace === namespace) &&
-    terms.every(([key = '', value]) => (value === undefined ? key in object.labels : object.labels[key] === value));
+  const terms = (labelSelector ? labelSelector.split(',') : []).map((term) => TERM.exec(term)?.groups);
+  if (!terms.every((term) => term !== undefined)) return undefined;
+  return ({ namespace: own, labels }) =>
+    (namespace === undefined || own === namespace) &&
+    terms.every(({ key = '', operator, value }) =>
+      operator === undefined ? key in labels : (labels[key] === value) === (operator === '='),
+    );
 }
 
 export class Collection {
@@ -66,6 +70,28 @@ export class Collection {
 
   has({ name }: SimulatedObject): boolean {
     return this.#objects.has(name);
+  }
+
+  /** Returns the JSON of the object. */
+  find(name: string): string | undefined {
+    const stored = this.#objects.get(name);
+    return stored?.object.toJson(stored.version);
+  }
+
+  /** Returns the JSON of a Table without objects, with rows as long as those of pods. */
+  listTable(filter: Filter): string {
+    const others = [
+      '3/3',
+      'Running',
+      '0',
+      '12d',
+      '192.0.2.2',
+      'node-1000.eu-west-1.compute.internal',
+      '<none>',
+      '<none>',
+    ];
+    const rows = this.#select(filter).map(({ object }) => ({ cells: [object.name, ...others], object: null }));
+    return JSON.stringify({ columnDefinitions: [{ format: 'name' }], rows });
   }
 
   delete(object: SimulatedObject): void {

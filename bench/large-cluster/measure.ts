@@ -2,13 +2,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Operator, OperatorFlags } from '../../devstack/operator.ts';
+import { metricsAddressOf, type Operator, type OperatorFlags } from '../../devstack/operator.ts';
 import type { ServerProcess } from '../../devstack/process.ts';
 import { sampleDuring, waitFor } from '../../devstack/wait.ts';
 import { withSimulatedCluster } from '../cluster.ts';
 import type { RunOptions } from '../contenders.ts';
 import { readCpuTime, readMemoryMb } from '../cpu-time.ts';
 import { PROBE_FLAGS, readCollectedMemory } from '../heap.ts';
+import { scrape } from '../prometheus-text.ts';
 import { median } from '../statistics.ts';
 import { type SimulatedApiServer, startSimulatedApiServer } from './api-server.ts';
 import { createSamplePod } from './pods.ts';
@@ -35,7 +36,8 @@ export interface LargeClusterResult extends LargeClusterOptions {
   steady: { residentMb: number; cores: number; replacementMs: number };
   /** After a garbage collection. `emptyMb` is with the workloads, but without nodes and pods. */
   heap: { emptyMb: number; fullMb: number; kbPerOwnPod: number };
-  relist: { seconds: number; peakMb: number };
+  /** `seconds` is for a pod that is lost before the new watch begins, and `laterSeconds` for those lost during the list. */
+  relist: { seconds: number; laterSeconds: number[]; listSeconds: number; peakMb: number };
   /** From the start to the end of the relist. */
   longest: { probeMs: number; leaseRenewalMs: number };
   /** How often the leader gave up its Lease, as it does when its caches stay stale. */
@@ -71,7 +73,8 @@ export function measureLargeCluster(options: LargeClusterOptions, run: RunOption
     const stopChanges = cluster.startChanges();
     try {
       let losses = 0;
-      const nextWorkload = (): string => workloads[losses++ % count]!.metadata.name;
+      // From the end, where a list arrives last.
+      const nextWorkload = (): string => workloads[count - 1 - (losses++ % count)]!.metadata.name;
       const { fullMb, ...phases } = await measurePhases({ operator, cluster, nextWorkload }, server, options, run);
       const ownPods = count * PODS_PER_WORKLOAD;
       const heap = { emptyMb, fullMb, kbPerOwnPod: ((fullMb - emptyMb) * 1000) / ownPods };
@@ -153,14 +156,33 @@ async function measureSteadyState(
   return { residentMb: median(resident), cores, replacementMs: median(replacements) };
 }
 
-/** Timed until the controller has replaced a pod that was lost while it had no watch. */
+/** One pod is lost while the controller has no watch, and then one each second, until the lists end. */
 async function measureRelist({ operator, cluster, nextWorkload }: Scenario): Promise<LargeClusterResult['relist']> {
+  const timeReplacement = async (): Promise<number> => {
+    const lostAt = performance.now();
+    await cluster.losePod(nextWorkload());
+    return (performance.now() - lostAt) / 1000;
+  };
   const startedAt = performance.now();
   for (const collection of Object.values(cluster.collections)) collection.expireWatches();
-  await cluster.losePod(nextWorkload());
-  const seconds = (performance.now() - startedAt) / 1000;
-  await waitUntilListed(cluster);
-  return { seconds, peakMb: await readMemoryMb([operator.controller], 'VmHWM') };
+  const first = timeReplacement();
+  const later: Promise<number>[] = [];
+  const losses = setInterval(() => later.push(timeReplacement()), 1_000);
+  try {
+    await first;
+    await waitFor(() => areCachesFresh(operator), { what: 'fresh caches', timeoutMs: TIMEOUT_MS, intervalMs: 5_000 });
+    await waitUntilListed(cluster);
+  } finally {
+    clearInterval(losses);
+  }
+  const listSeconds = (performance.now() - startedAt) / 1000;
+  const [seconds, ...laterSeconds] = await Promise.all([first, ...later]);
+  return { seconds, laterSeconds, listSeconds, peakMb: await readMemoryMb([operator.controller], 'VmHWM') };
+}
+
+async function areCachesFresh({ controller }: Operator): Promise<boolean> {
+  const samples = await scrape(metricsAddressOf(controller));
+  return samples.every(({ name, value }) => name !== 'holdfast_store_fresh' || value === 1);
 }
 
 /** Readiness does not cover the caches of VMs. */

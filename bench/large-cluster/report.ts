@@ -1,5 +1,6 @@
 /** Formats the `large-cluster` part. */
 import { formatTable } from '../../cli/table.ts';
+import { formatSpread } from '../statistics.ts';
 import type { LargeClusterResult } from './measure.ts';
 import { POD_CHANGES_PER_SECOND } from './simulation.ts';
 
@@ -13,7 +14,9 @@ export function formatLargeClusterReport(result: LargeClusterResult): string {
     ['steady: resident memory, MB', steady.residentMb.toFixed(0)],
     ['steady: CPU cores', steady.cores.toFixed(2)],
     ['steady: until a lost pod is replaced, ms', steady.replacementMs.toFixed(0)],
-    ['relist: until a lost pod is replaced, s', relist.seconds.toFixed(1)],
+    ['relist: until a pod that no watch saw go is replaced, s', relist.seconds.toFixed(1)],
+    ['relist: until a later one is replaced, s', formatSpread(relist.laterSeconds, 1)],
+    ['relist: until the lists end, s', relist.listSeconds.toFixed(1)],
     ['relist: peak resident memory, MB', relist.peakMb.toFixed(0)],
     ['heap without nodes and pods, MB', heap.emptyMb.toFixed(0)],
     ['heap, MB', heap.fullMb.toFixed(0)],

@@ -91,7 +91,7 @@ interface TrafficCaches {
 export async function watchTraffic({ ports, caches, signal }: FeatureContext): Promise<TrafficCaches> {
   const loops: TrafficCaches['loops'] = [];
   const watch = async <T extends KubernetesObject>(type: ResourceType<T>, store: ObjectStore<T>, selector?: string) => {
-    const fill = (): void => caches.fill(type, store, selector);
+    const fill = (): void => caches.fill(type, store, { labelSelector: selector });
     if (await isMissing(ports.client, type, signal))
       loops.push((stop) => waitUntilInstalled(ports, type, stop).then(fill, () => undefined));
     else fill();

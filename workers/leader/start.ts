@@ -21,8 +21,9 @@ interface Dependencies {
   countPlayers: () => PlayerTotal[];
 }
 
+/** A refill does not count, because the leader works during it. */
 const areWorkloadStoresFresh = ({ gameDeployments, gameStatefulSets, pods }: Stores): boolean =>
-  [gameDeployments, gameStatefulSets, pods].every((store) => store.isFresh());
+  [gameDeployments, gameStatefulSets, pods].every((store) => store.isWatching());
 
 /** `client` must not be shared, or renewals would queue behind the writes of a large rollout. */
 export function startLeaderElection(

@@ -40,6 +40,8 @@ export function withWriteTimer(client: KubernetesClient, listeners: ((write: Tim
   return {
     get: (type, ref, options) => client.get(type, ref, options),
     list: (type, options) => client.list(type, options),
+    listPage: (type, options) => client.listPage(type, options),
+    listNames: (type, options) => client.listNames(type, options),
     latestVersion: (type, options) => client.latestVersion(type, options),
     readKubeletConfig: (node, options) => client.readKubeletConfig(node, options),
     readLog: (pod, options) => client.readLog(pod, options),

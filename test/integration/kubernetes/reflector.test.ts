@@ -69,3 +69,10 @@ test('stopping the reflector keeps the contents of the store and marks it stale'
   expect(store.size).toBe(1);
   expect(rejections).toEqual([]);
 });
+
+test('a list of names has the pods of a selection', async () => {
+  await createPod('other');
+  const notOlderThan = (await createPod('wanted')).metadata.resourceVersion!;
+  const list = (labelSelector: string) => client.listNames(pods, { namespace, labelSelector, notOlderThan });
+  expect([await list('app!=other'), await list('app=none')]).toEqual([['wanted'], []]);
+});

@@ -49,6 +49,7 @@ const MAIN_PATHS = [
 /** Each has the only test on real servers of a bug that was fixed. If a cheaper test can show the bug, write that instead. */
 const PAST_BUGS = [
   'chaos/refused-writes',
+  'chaos/relist',
   'chaos/silent-replica',
   'chaos/worker-connection',
   'e2e/helm',
