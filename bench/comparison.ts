@@ -48,6 +48,9 @@ export interface OperationAims {
   clusterCpu?: string;
 }
 
+/** With the API server, they make up the cluster. */
+const OTHER_PROCESSES = ['etcd', 'kube-controller-manager', 'kube-scheduler', 'kwok'];
+
 /** The speed, CPU time and writes of one timed operation. */
 export function operationLines<T>(
   name: string,
@@ -71,8 +74,12 @@ export function operationLines<T>(
     { ...cpuLine('both', ({ controller, temporal }) => controller + temporal), ofNative: { aim: aims.contenderCpu } },
     { ...cpuLine('cluster', ({ cluster }) => cluster), ofNative: { aim: aims.clusterCpu } },
     cpuLine('API server alone', ({ apiServer }) => apiServer),
+    ...OTHER_PROCESSES.map((process) =>
+      line(`CPU s, ${process} alone`, ({ cpuMs }) => cpuMs[process] && cpuMs[process] / 1000),
+    ),
     line('writes a pod', ({ writes, pods }) => countWrites(writes) / pods),
     line('writes a pod, controller alone', ({ writes, pods }) => countContenderWrites(writes) / pods),
+    line('writes a pod, kwok alone', ({ writes, pods }) => countWrites(writes, ['kwok']) / pods),
     { ...line('conflicts a pod', ({ writes, pods }) => countConflicts(writes) / pods), digits: 2 },
     {
       ...line('conflicts a pod, controller alone', ({ writes, pods }) => countContenderConflicts(writes) / pods),

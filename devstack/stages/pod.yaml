@@ -160,6 +160,11 @@ spec:
       - jq: { key: "@include step.jq", operator: In, values: [observe] }
   delay:
     durationMilliseconds: 100
+    # A kubelet reports the start of an in-place update once. A busy kwok would answer the closed gate before it has
+    # read the image patch that follows, get a conflict, and write again.
+    durationFrom:
+      jq:
+        expression: 'if any(.status.conditions[]?; .type == "Ready" and .status == "True") then "500ms" else "100ms" end'
   steps:
     - patch:
         subresource: status
@@ -216,5 +221,11 @@ spec:
     matchExpressions:
       - jq: { key: .metadata.deletionTimestamp, operator: Exists }
       - jq: { key: "@include step.jq", operator: In, values: [remove] }
+  delay:
+    durationMilliseconds: 0
+    # The delete first sets the grace period to 0. Without this wait, that change would cause a second delete.
+    durationFrom:
+      jq:
+        expression: 'if .metadata.deletionGracePeriodSeconds == 0 then "2s" else "0s" end'
   steps:
     - delete: true

@@ -1,4 +1,5 @@
-{{- /* The status a kubelet would report after $step. The patch includes resourceVersion, so a stale write is rejected. */}}
+{{- /* The status a kubelet would report after $step. Unlike a kubelet, kwok keeps no state. Without the
+resourceVersion in the patch, it would repeat steps that it has already taken. */}}
 
 {{- /* Takes a container status and a spec image, and sets image and imageID as containerd reports them. */}}
 {{- define "setImage" }}
