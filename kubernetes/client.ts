@@ -81,11 +81,6 @@ export interface PageOptions extends Omit<ListOptions<never>, 'mapItem'> {
   next?: string;
 }
 
-export interface NameListOptions extends CallOptions, Selection {
-  /** A resourceVersion. With it, every API server answers from its watch cache. */
-  notOlderThan: string;
-}
-
 export interface LatestOptions {
   namespace?: string;
   signal?: AbortSignal;
@@ -129,8 +124,8 @@ export interface KubernetesClient {
   list<T extends KubernetesObject>(type: ResourceType<T>, options?: ListOptions<T>): Promise<ObjectList<T>>;
   /** One page of `list`. All pages of a list show the same resourceVersion. */
   listPage<T extends KubernetesObject>(type: ResourceType<T>, options: PageOptions): Promise<ObjectPage<T>>;
-  /** Reads the table that `kubectl get` prints, which spares the API server from encoding the objects. */
-  listNames<T extends KubernetesObject>(type: ResourceType<T>, options: NameListOptions): Promise<string[]>;
+  /** Reads the table that `kubectl get` prints, which spares the API server from encoding the objects. It may lag. */
+  listNames<T extends KubernetesObject>(type: ResourceType<T>, options: CallOptions & Selection): Promise<string[]>;
   /** Returns the collection's current resourceVersion, from a consistent read on the watch connections. */
   latestVersion<T extends KubernetesObject>(type: ResourceType<T>, options?: LatestOptions): Promise<string>;
   create<T extends KubernetesObject>(type: ResourceType<T>, object: T, options?: WriteOptions): Promise<T>;
@@ -238,9 +233,11 @@ class HttpKubernetesClient implements KubernetesClient {
     };
   }
 
-  async listNames<T extends KubernetesObject>(type: ResourceType<T>, options: NameListOptions): Promise<string[]> {
-    const version = { resourceVersion: options.notOlderThan, resourceVersionMatch: 'NotOlderThan' };
-    const query = new URLSearchParams({ includeObject: 'None', ...version, ...selectors(options) });
+  async listNames<T extends KubernetesObject>(
+    type: ResourceType<T>,
+    options: CallOptions & Selection,
+  ): Promise<string[]> {
+    const query = new URLSearchParams({ includeObject: 'None', resourceVersion: '0', ...selectors(options) });
     const request = { method: 'GET', path: collectionPath(type, options.namespace), query, accept: AS_TABLE } as const;
     const { columnDefinitions, rows } = await this.#send<Table>(request, options);
     const column = columnDefinitions?.findIndex(({ format }) => format === 'name') ?? -1;

@@ -9,8 +9,10 @@ import { keyOf, versionOf } from './object-identity.ts';
 export interface RefillReader<T extends KubernetesObject> {
   /** Corrects a part from a consistent read that was sent during this refill. `cached` is what the store has of it. */
   repair(part: string, cached: readonly T[], read: readonly T[]): void;
-  /** Whether the store lacks no change of this part. It may show a deletion before the watch has delivered it. */
+  /** Whether the store has every change of this part. It may show a deletion before the watch has delivered it. */
   isRepaired(part: string): boolean;
+  /** Whether the list or the watch has delivered this object, so that its absence from the store is final. */
+  hasDelivered(uid: string): boolean;
 }
 
 interface RefilledStore<T> {
@@ -24,7 +26,7 @@ interface RefilledStore<T> {
 export class Refill<T extends KubernetesObject> implements RefillReader<T> {
   readonly #store: RefilledStore<T>;
   readonly #version: bigint;
-  /** The keys that the list or the watch has delivered. */
+  /** The keys and UIDs that the list or the watch has delivered. */
   readonly #delivered = new Set<string>();
   /** By part, the newest version in its read. Until the watch has reached that, the store may have an object from before the gap. */
   readonly #repairs = new Map<string, bigint>();
@@ -49,7 +51,11 @@ export class Refill<T extends KubernetesObject> implements RefillReader<T> {
   }
 
   markDelivered({ metadata }: T): void {
-    if (this.#isOpen) this.#delivered.add(keyOf(metadata));
+    if (this.#isOpen) this.#delivered.add(keyOf(metadata)).add(metadata.uid ?? '');
+  }
+
+  hasDelivered(uid: string): boolean {
+    return this.#delivered.has(uid);
   }
 
   addPage(objects: readonly T[]): void {
@@ -59,7 +65,7 @@ export class Refill<T extends KubernetesObject> implements RefillReader<T> {
     }
   }
 
-  /** Like `repair`, for single objects. It confirms nothing, so the list and the watch have the last word. */
+  /** Like `repair`, for single objects. It confirms nothing, so the list and the watch can overwrite it. */
   correct(cached: readonly T[], read: readonly T[]): void {
     const found = new Set(read.map(({ metadata }) => keyOf(metadata)));
     for (const object of cached) {

@@ -1,4 +1,5 @@
 /** Lists a large collection again, in pages, while its reflector already watches (docs/adr/0056). */
+import { performance } from 'node:perf_hooks';
 import type { KubernetesObject } from '../crds/kubernetes.ts';
 import { Backoff } from './backoff.ts';
 import type { KubernetesClient, ObjectPage, Selection } from './client.ts';
@@ -35,7 +36,7 @@ export interface Relist {
 const URGENT_CHECK_MS = 10_000;
 /** The watch is not read while a page is parsed. */
 const PAGE_SIZE = 100;
-const MAX_PAGE_ATTEMPTS = 8;
+const CONCURRENT_READS = 8;
 
 /** Returns after the first page. @throws ApiError if that fails. */
 export async function startRelist<T extends KubernetesObject>(
@@ -43,12 +44,11 @@ export async function startRelist<T extends KubernetesObject>(
   signal: AbortSignal,
 ): Promise<Relist> {
   const { store } = options;
-  store.markListStarted();
   const { items, resourceVersion: version, next: second } = await readPage(options, undefined, signal);
   const refill = store.beginRefill(version);
   refill.addPage(items);
   const listTheRest = async (): Promise<void> => {
-    if (second !== undefined) await correctUrgentChanges(options, refill, version, signal);
+    if (second !== undefined) await correctUrgentChanges(options, refill, signal);
     for (let next = second; next !== undefined; ) {
       const before = performance.eventLoopUtilization();
       const page = await readPageWithRetries(options, next, signal);
@@ -67,7 +67,6 @@ export async function startRelist<T extends KubernetesObject>(
 async function correctUrgentChanges<T extends KubernetesObject>(
   options: RelistOptions<T>,
   refill: Refill<T>,
-  notOlderThan: string,
   stopped: AbortSignal,
 ): Promise<void> {
   const { client, type } = options;
@@ -77,11 +76,15 @@ async function correctUrgentChanges<T extends KubernetesObject>(
     for (const objects of groups.values()) {
       const selection = options.urgentSelectionOf(objects[0]!);
       if (selection === undefined) continue;
-      const names = new Set(await client.listNames(type, { ...selection, notOlderThan, signal }));
-      for (const cached of objects) {
-        if (names.has(cached.metadata.name) || !refill.isUnconfirmed(cached)) continue;
-        const read = await findObject(client, type, cached.metadata, { signal });
-        refill.correct([cached], read === undefined ? [] : [read]);
+      const names = new Set(await client.listNames(type, { ...selection, signal }));
+      const changed = objects.filter((object) => !names.has(object.metadata.name) && refill.isUnconfirmed(object));
+      while (changed.length > 0) {
+        const cached = changed.splice(0, CONCURRENT_READS);
+        const read = await Promise.all(cached.map(({ metadata }) => findObject(client, type, metadata, { signal })));
+        refill.correct(
+          cached,
+          read.filter((object) => object !== undefined),
+        );
       }
     }
   } catch (error) {
@@ -98,18 +101,18 @@ function readPage<T extends KubernetesObject>(
   return client.listPage(type, { ...selection, limit: PAGE_SIZE, next, signal, trimBody: omitManagedFields });
 }
 
-/** Retries, because a busy API server would seldom answer hundreds of pages without a failure. */
+/** Retries for as long as the continue token is valid, which outlasts a restart of the API server. */
 async function readPageWithRetries<T extends KubernetesObject>(
   options: RelistOptions<T>,
   next: string,
   signal: AbortSignal,
 ): Promise<ObjectPage<T>> {
   const backoff = new Backoff({ firstMs: 250, maxMs: 5_000 });
-  for (let attempt = 1; ; attempt += 1) {
+  for (;;) {
     try {
       return await readPage(options, next, signal);
     } catch (error) {
-      const isFinal = signal.aborted || attempt === MAX_PAGE_ATTEMPTS || isApiError(error, 'gone', 'expired');
+      const isFinal = signal.aborted || isApiError(error, 'gone', 'expired', 'badRequest');
       if (isFinal || !isApiError(error)) throw error;
       options.onError(error);
       await pause(backoff.next(), signal);

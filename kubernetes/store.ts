@@ -216,6 +216,7 @@ export class ObjectStore<T extends KubernetesObject> implements StoreReader<T> {
 
   /** Reflector only. Takes the place of `replace` for a list that arrives while a watch from its version is running. */
   beginRefill(listVersion: string): Refill<T> {
+    this.markListStarted();
     const version = this.#beginAt(listVersion);
     const put = (object: T): void => {
       this.#observeVersion(object);

@@ -5,6 +5,7 @@ import { imagePatchOf } from '../../core/pods/in-place/state.ts';
 import { getMoveMark } from '../../core/pods/marks.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
+import { pods } from '../../kubernetes/resource-types.ts';
 import { askPod } from '../players/ask-pod.ts';
 import type { Ports } from '../ports.ts';
 import type { MoveSources } from '../workload/plan-input.ts';
@@ -27,11 +28,15 @@ export const isEmptyNow = async (...question: Parameters<typeof countPlayers>): 
 
 /** If the server is not empty, its HookRun is deleted. The next plan then runs the hook again (docs/adr/0016). */
 export async function passesLastCheck(
-  { uid }: { uid: string },
+  { uid, pod: name, resourceVersion }: { uid: string; pod: string; resourceVersion: string },
   { ports, tools, observed }: { ports: Ports; tools: WriteTools; observed: MoveSources },
 ): Promise<boolean> {
-  const pod = ports.stores.pods.getByUid(uid);
-  if (pod === undefined) return false;
+  const { namespace = '' } = observed.workload.metadata;
+  const cached = ports.stores.pods.getByUid(uid);
+  // An older copy may show a game that has not started, which would pass without a query.
+  const isCurrent = cached?.metadata.resourceVersion === resourceVersion;
+  const pod = isCurrent ? cached : await ports.client.get(pods, { namespace, name }).catch(() => undefined);
+  if (pod?.metadata.uid !== uid) return false;
   const { mustBeEmpty, delivery } = imagePatchOf(pod) ?? {};
   // Once one of its containers has restarted, a game may be silent until all of them have.
   if (mustBeEmpty && !isDelivering(delivery) && getMoveMark(pod) === undefined)
@@ -39,9 +44,9 @@ export async function passesLastCheck(
   if (await isEmptyNow(ports, pod, observed.workload)) return true;
   const run = findPodHookRun(getMoveMark(pod)?.hookRun ?? '', uid, observed.input.hookRuns);
   if (run?.status?.phase !== 'Successful') return false;
-  const { namespace = '', name, uid: runUid = '' } = run.metadata;
-  await terminateAndDeleteHookRun(tools, { namespace, name, uid: runUid, isFinished: true }, (err) =>
-    ports.log.warn({ err, hookRun: name }, 'failed to delete HookRun'),
+  const { name: runName, uid: runUid = '' } = run.metadata;
+  await terminateAndDeleteHookRun(tools, { namespace, name: runName, uid: runUid, isFinished: true }, (err) =>
+    ports.log.warn({ err, hookRun: runName }, 'failed to delete HookRun'),
   );
   return false;
 }

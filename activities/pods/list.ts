@@ -37,13 +37,10 @@ export async function listPods(
   });
   const names = new Set(selected.map(({ metadata }) => metadata.name));
   const missing = stores.pods.byIndex(CONTROLLER_INDEX, uid).filter(({ metadata }) => !names.has(metadata.name));
-  const areMany = missing.length > MAX_READS_BY_NAME;
   // A stale store has most likely missed deletions, and a list of a large namespace would delay their replacement.
   // Pods that have stopped matching do not count, so their release can wait until the store is fresh.
-  if (areMany && stores.pods.isFresh()) return await listNamespace();
-  const read = areMany
-    ? []
-    : await Promise.all(missing.map(({ metadata }) => findObject(client, pods, metadata, { signal })));
+  if (missing.length > MAX_READS_BY_NAME) return stores.pods.isFresh() ? await listNamespace() : selected;
+  const read = await Promise.all(missing.map(({ metadata }) => findObject(client, pods, metadata, { signal })));
   const found = [
     ...selected,
     ...read.flatMap((pod) => (pod?.metadata.labels?.[REVISION_LABEL] === undefined ? [] : [pod])),

@@ -26,7 +26,7 @@ export async function runMoves(ports: Ports, request: MoveRequest, attempt: Atte
   const fence = new WriteFence({
     attempt,
     monotonicMs: ports.monotonicMs,
-    isPodWatchFresh: () => ports.stores.pods.isWatching(),
+    isPodWatchHealthy: () => ports.stores.pods.isWatching(),
     planAgeMs: () => Math.abs(ports.nowMs() - plannedAtMs),
   });
   try {

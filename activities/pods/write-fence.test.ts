@@ -45,7 +45,7 @@ describe('WriteFence', () => {
   it.each(cases)('$title', ({ at, isCanceled, isWatchFresh = true, isPlanFresh = true, isDisruptive, want }) => {
     const attempt = anAttempt();
     let now = 0;
-    const age = { isPodWatchFresh: () => isWatchFresh, planAgeMs: () => (isPlanFresh ? 4_500 : 4_501) };
+    const age = { isPodWatchHealthy: () => isWatchFresh, planAgeMs: () => (isPlanFresh ? 4_500 : 4_501) };
     const options = { attempt, monotonicMs: () => now, ...age };
     const fence = new WriteFence(options);
     if (isCanceled) attempt.cancel();
@@ -60,7 +60,12 @@ describe('WriteFence', () => {
     ['expires a disruptive write immediately if its plan is stale', true, 5_000, -500],
     ['expires other writes after 40 s', false, 5_000, 40_000],
   ])('%s', (_title, isDisruptive, ageMs, want) => {
-    const options = { attempt: anAttempt(), monotonicMs: () => 0, isPodWatchFresh: () => true, planAgeMs: () => ageMs };
+    const options = {
+      attempt: anAttempt(),
+      monotonicMs: () => 0,
+      isPodWatchHealthy: () => true,
+      planAgeMs: () => ageMs,
+    };
     const fence = new WriteFence(options);
     fence.close();
     expect(fence.notAfter(isDisruptive)).toBe(want);

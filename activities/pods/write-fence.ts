@@ -28,7 +28,7 @@ export interface WriteFenceOptions {
   attempt: Attempt;
   monotonicMs: () => number;
   /** Whether this process's pod watch is connected and responsive. */
-  isPodWatchFresh: () => boolean;
+  isPodWatchHealthy: () => boolean;
   /** Age of the observed state behind the current plan. */
   planAgeMs: () => number;
 }
@@ -57,9 +57,9 @@ export class WriteFence implements SendPermit {
   /** Call right before each write. A disruptive write also requires a fresh pod watch and a fresh plan. */
   isOpen(isDisruptive: boolean): boolean {
     this.#tick();
-    const { attempt, monotonicMs, isPodWatchFresh } = this.#options;
+    const { attempt, monotonicMs, isPodWatchHealthy } = this.#options;
     if (attempt.signal.aborted || this.#wasFrozen || monotonicMs() > this.notAfter(false)) return false;
-    return !isDisruptive || (isPodWatchFresh() && !this.isPlanStale());
+    return !isDisruptive || (isPodWatchHealthy() && !this.isPlanStale());
   }
 
   /** Whether the plan is too old for disruptive writes, so that the remaining moves must be replanned. */

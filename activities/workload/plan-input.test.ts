@@ -3,9 +3,12 @@ import { anAttempt, PodActivityFixture } from '../../test/support/fixtures/pod-a
 import { aPod } from '../../test/support/fixtures/pods.ts';
 import { readObservedState } from './plan-input.ts';
 
-it.each([1, 30])(
-  'reads a workload once during a refill that has missed %i deletions, and then uses the store',
-  async (count) => {
+it.each([
+  [1, 1],
+  [30, 2],
+])(
+  'during a refill that has missed %i deletions, two plans see the right pods after %i lists',
+  async (count, lists) => {
     const fixture = new PodActivityFixture();
     const { cluster, ports } = fixture;
     const lost = Array.from({ length: count }, (_, index) => `lobby-${index}`);
@@ -20,6 +23,6 @@ it.each([1, 30])(
     const expected = { observed: { input: { pods }, fence: { gone: ['uid-lobby-0'] } } };
     expect(await readObservedState(ports, request, anAttempt().signal)).toMatchObject(expected);
     expect(await readObservedState(ports, request, anAttempt().signal)).toMatchObject(expected);
-    expect(cluster.requests.filter((each) => each.startsWith('list pods'))).toHaveLength(1);
+    expect(cluster.requests.filter((each) => each.startsWith('list pods'))).toHaveLength(lists);
   },
 );

@@ -118,7 +118,7 @@ async function readUnchecked(
     // The stores already reflect the deletions in `gone`, so their versions replace that list. A refill can show one
     // before the store has its version.
     const storeFence = joinFences(
-      { ...fence, gone: ports.stores.pods.refill === undefined ? [] : fence.gone },
+      { ...fence, gone: fence.gone.filter((podUid) => ports.stores.pods.refill?.hasDelivered(podUid) === false) },
       { written: getStoreVersions(ports.stores, key.kind), gone: [] },
     );
     const read = (sample?: PodSample): ObservedState => {

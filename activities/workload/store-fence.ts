@@ -71,6 +71,7 @@ export async function waitForFence(
 ): Promise<boolean> {
   const isReached = (): boolean => isFenceReached(stores, kind, fence, uid);
   if (isReached()) return true;
+  if (needsRepair(stores, uid)) return false;
   const endsAt = performance.now() + FENCE_WAIT_MS;
   const byPlural = storesByPlural(stores, kind);
   // Registering the expected versions lets the stores detect a watch that drops events.

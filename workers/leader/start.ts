@@ -22,7 +22,7 @@ interface Dependencies {
 }
 
 /** A refill does not count, because the leader works during it. */
-const areWorkloadStoresFresh = ({ gameDeployments, gameStatefulSets, pods }: Stores): boolean =>
+const areWorkloadsWatched = ({ gameDeployments, gameStatefulSets, pods }: Stores): boolean =>
   [gameDeployments, gameStatefulSets, pods].every((store) => store.isWatching());
 
 /** `client` must not be shared, or renewals would queue behind the writes of a large rollout. */
@@ -36,7 +36,7 @@ export function startLeaderElection(
     // Two processes may have been given the same identity.
     holder: `${identity}_${randomBytes(4).toString('hex')}`,
     temporal: temporalHealth,
-    areStoresFresh: () => areWorkloadStoresFresh(stores),
+    areStoresFresh: () => areWorkloadsWatched(stores),
     findOtherReplicas: () => findOtherReplicas(client, leaderElectionNamespace, podRevision),
     onLeaderChange(isLeader) {
       metrics.setLeader(isLeader);

@@ -137,7 +137,7 @@ function exposeStores(registry: Registry, stores: Record<string, StoreReader<Kub
     });
   gauge(
     'holdfast_store_fresh',
-    '1 if the in-memory cache of a resource is synced and its watch is healthy; otherwise 0.',
+    '1 if the in-memory cache of a resource is complete and its watch is healthy; otherwise 0.',
     (store) => (store.isFresh() ? 1 : 0),
   );
   gauge('holdfast_store_objects', 'Number of objects in the in-memory cache of a resource.', ({ size }) => size);

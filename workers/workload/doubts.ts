@@ -38,7 +38,7 @@ export function watchWorkloadDoubts({ stores, nowMs }: Pick<Ports, 'stores' | 'n
   return () => {
     if (isSettled || !sources.every(({ isSynced }) => isSynced)) return [];
     const doubts = [...findContradicted(stores, confirmed), ...findDraining(stores, nowMs())];
-    isSettled = doubts.length === 0;
+    isSettled = doubts.length === 0 && stores.pods.refill === undefined;
     return doubts;
   };
 }
@@ -47,6 +47,8 @@ function findContradicted(stores: Stores, confirmed: Set<string | undefined>): D
   const readyNodes = new Set(stores.nodes.list().flatMap((node) => (isNodeReady(node) ? node.metadata.name : [])));
   const doubts: Doubt[] = [];
   for (const object of listCachedWorkloads(stores).filter(({ metadata }) => !confirmed.has(metadata.uid))) {
+    // Another replica may have replaced pods that this one has not listed yet.
+    if (stores.pods.refill?.isRepaired(object.metadata.uid ?? '') === false) continue;
     if (isContradicted(stores, object, readyNodes)) doubts.push({ reason: 'Contradicted', object });
     else confirmed.add(object.metadata.uid);
   }

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { KubernetesClient } from '../../../kubernetes/client.ts';
 import { mergePatch } from '../../../kubernetes/patches.ts';
 import { pods } from '../../../kubernetes/resource-types.ts';
+import { eventually } from '../../support/eventually.ts';
 import { NAMESPACE } from '../../support/test-cluster.ts';
 import { type ApiServer, startApiServer } from './api-server.ts';
 import { createNamespace, makePod } from './objects.ts';
@@ -72,7 +73,8 @@ test('stopping the reflector keeps the contents of the store and marks it stale'
 
 test('a list of names has the pods of a selection', async () => {
   await createPod('other');
-  const notOlderThan = (await createPod('wanted')).metadata.resourceVersion!;
-  const list = (labelSelector: string) => client.listNames(pods, { namespace, labelSelector, notOlderThan });
+  await createPod('wanted');
+  const list = (labelSelector: string) => client.listNames(pods, { namespace, labelSelector });
+  await eventually('the server has cached both pods', async () => (await list('app')).length === 2);
   expect([await list('app!=other'), await list('app=none')]).toEqual([['wanted'], []]);
 });
