@@ -5,6 +5,7 @@ import { publishCachedImages } from '../../devstack/images/cached.ts';
 import { type Operator, withOperator } from '../../devstack/operator.ts';
 import { waitFor } from '../../devstack/wait.ts';
 import { deployments, gameDeployments, pods } from '../../kubernetes/resource-types.ts';
+import { compileController } from '../compile.ts';
 import type { RunOptions } from '../contenders.ts';
 import { NATIVE_CONTROLLERS, startNativeControllers } from '../native-controllers.ts';
 import { PodWatch } from '../pod-watch.ts';
@@ -34,8 +35,9 @@ export interface RealNodesResult {
 }
 
 /** All turns share one cluster, and each creates its own servers. */
-export function measureRealNodes(servers: number, rounds: number, run: RunOptions): Promise<RealNodesResult> {
-  return withOperator({ ...SETUP, ...run }, async (operator) => {
+export async function measureRealNodes(servers: number, rounds: number, run: RunOptions): Promise<RealNodesResult> {
+  const controllerEntry = await compileController(run.log, run.signal, run.checkout);
+  return withOperator({ ...SETUP, ...run, controllerEntry }, async (operator) => {
     const { stack, cluster } = operator;
     await startNativeControllers(stack, NATIVE_CONTROLLERS);
     await publishCachedImages(stack.env.DEVSTACK_REGISTRY, IMAGES, run);
