@@ -11,7 +11,10 @@ import { createNamespace, makePod } from '../integration/kubernetes/objects.ts';
 import { eventually } from '../support/eventually.ts';
 import { setUpChaos } from './fixture.ts';
 
-const context = setUpChaos({ HOLDFAST_LOG_LEVEL: 'info' }, { components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] });
+const context = setUpChaos(
+  { HOLDFAST_LOG_LEVEL: 'info' },
+  { components: ['kube-controller-manager', 'kube-scheduler', 'kwok', 'temporal'] },
+);
 
 /** Lists are sorted by namespace. */
 async function fillFirstPage(client: KubernetesClient) {

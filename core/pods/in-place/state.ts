@@ -17,6 +17,7 @@ import { getLoadFailure, LOADER_CONTAINER } from '../hot-patch/loader-status.ts'
 import { conditionOf, getReadinessGateState, revisionOf } from '../predicates.ts';
 import { APPLIED, appliedAtMs, NOT_APPLIED, type RecordedContainer } from './completion.ts';
 import { type Delivery, isDelivering, parseDelivery } from './delivery.ts';
+import { readinessTrustedAtMs } from './startup-probe.ts';
 
 /** The JSON value of the `inplace-update-state` and `hotpatch-update-state` annotations. */
 export interface InPlaceState {
@@ -187,13 +188,18 @@ const hasNextContainer = ({ pending = [] }: ImagePatch): boolean => pending.leng
 /** The time from which all containers patched so far count as updated. */
 function completesAtMs(pod: Pod, patch: ImagePatch): number {
   const mustBeReady = !hasNextContainer(patch) || patch.policy !== 'OrderedUpdated';
-  const times = Object.keys(patch.lastContainerStatuses).map((name) => {
+  const names = Object.keys(patch.lastContainerStatuses);
+  const times = names.map((name) => {
     // Its record is from an earlier update, which may have broken it.
     if (patch.pending?.includes(name)) return APPLIED;
     if (name === LOADER_CONTAINER && getLoadFailure(pod) !== undefined) return NOT_APPLIED;
     const status = containerStatusOf(pod, name);
     const isUp = status?.state?.running !== undefined && (status.ready || !mustBeReady);
-    return isUp ? appliedAtMs(pod, name, patch) : NOT_APPLIED;
+    if (!isUp) return NOT_APPLIED;
+    return Math.max(
+      appliedAtMs(pod, name, patch),
+      mustBeReady && !patch.isHot ? readinessTrustedAtMs(pod, name, names) : APPLIED,
+    );
   });
   return Math.max(patch.delivery?.untilMs ?? APPLIED, ...times);
 }
