@@ -1,5 +1,7 @@
 /** In-place updates whose container status is ambiguous, on real kubelets with and without observedGeneration. */
 import { beforeAll, expect, test } from 'vitest';
+import { conditionOf } from '../../core/pods/predicates.ts';
+import { READINESS_GATE } from '../../core/well-known-keys.ts';
 import { publishGameServer } from '../../devstack/arena/image.ts';
 import { gameDeployment } from '../integration/workers/installation.ts';
 import { eventually } from '../support/eventually.ts';
@@ -18,14 +20,16 @@ export function testAmbiguousStatus(cluster: RealNodes): void {
   });
 
   /** Creates a workload and waits until its single pod is ready. */
-  async function startGame(name: string, image: string) {
+  async function startGame(name: string, image: string, container: object = {}) {
     const workload = `gamedeployment/${name}`;
     const manifest = gameDeployment(name, image);
+    Object.assign(manifest.spec.template.spec.containers[0]!, container);
     await cluster.apply({ ...manifest, spec: { ...manifest.spec, replicas: 1 } });
     await cluster.waitFor(workload, 'Ready');
     const pod = async () => (await cluster.get('pods', `--selector=app=${name}`)).items[0];
     const { metadata } = await pod();
     return {
+      pod,
       container: async () => (await pod()).status.containerStatuses[0],
       setImage: (next: string) => cluster.setImage(workload, next),
       /** Waits for the update, and returns the version that the original pod then runs. */
@@ -48,6 +52,14 @@ export function testAmbiguousStatus(cluster: RealNodes): void {
     expect(await game.update(digests[23]!)).toBe(23);
     expect(await game.update(digests[22]!)).toBe(22);
     expect(await game.container()).toMatchObject({ restartCount: 2, image: expect.stringMatching(/^sha256:/) });
+  });
+
+  test.concurrent('opens the readiness gate only after the startup probe of the new container', async () => {
+    const startupProbe = { tcpSocket: { port: 8080 }, initialDelaySeconds: 8, periodSeconds: 5 };
+    const game = await startGame('probed', digests[22]!, { startupProbe });
+    expect(await game.update(digests[23]!)).toBe(23);
+    const openedAtMs = Date.parse(conditionOf(await game.pod(), READINESS_GATE)!.lastTransitionTime!);
+    expect(openedAtMs - Date.parse((await game.container()).state.running.startedAt)).toBeGreaterThanOrEqual(8_000);
   });
 
   test.concurrent.each(['crashing', 'missing'])('completes a rollback from a %s image to a digest', async (tag) => {

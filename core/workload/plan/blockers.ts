@@ -21,7 +21,7 @@ function describeCompletionWait({ stage, pod }: PodView): string | undefined {
     return 'the kubelet is fetching its new configuration';
   const deadline = new Date(completionDeadlineMs(stage) ?? Number.NaN);
   if (Number.isNaN(deadline.getTime())) return undefined;
-  return `waiting until ${deadline.toISOString().replace('.000Z', 'Z')} in case the kubelet still restarts a container`;
+  return `waiting until ${deadline.toISOString().replace('.000Z', 'Z')} in case the kubelet still restarts a container or reports it as unready`;
 }
 
 /** A hot-patched pod, or one without a readiness gate, stays available while the rollout waits for its completion deadline. */
