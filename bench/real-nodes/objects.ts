@@ -1,4 +1,4 @@
-/** The DDNet servers of the `real-nodes` part. Both contenders have the same pod spec and budget. */
+/** The DDNet servers of the `real-nodes` part. Both contenders have the same budget, and wait until a game answers. */
 import { API_VERSION } from '../../crds/api.ts';
 import { ddnetImage } from '../../devstack/games/images.ts';
 import type { Contender } from '../contenders.ts';
@@ -17,15 +17,18 @@ export const serverNameOf = ({ settings }: Version): string => `settings-${setti
 
 export const budgetOf = (servers: number): number => Math.max(1, Math.floor(servers / 4));
 
-function buildPodSpec({ image }: Version, configMap: string): object {
+/** A readiness probe with this period would keep starting processes in every pod. */
+const QUERY_PROBE = { exec: { command: ['players'] }, periodSeconds: 1, timeoutSeconds: 10, failureThreshold: 60 };
+
+function buildPodSpec(contender: Contender, { image }: Version, configMap: string): object {
   const game = {
     name: 'game',
     image: ddnetImage(image).name,
     command: ['DDNet-Server', '-f', '/settings/server.cfg', `sv_register 0; sv_port ${GAME_PORT}`],
     ports: [{ name: 'game', containerPort: GAME_PORT, protocol: 'UDP' }],
     volumeMounts: [{ name: 'settings', mountPath: '/settings' }],
-    // A readiness probe with this period would keep starting processes in every pod.
-    startupProbe: { exec: { command: ['players'] }, periodSeconds: 1, timeoutSeconds: 10, failureThreshold: 60 },
+    // With `spec.players`, Holdfast sends that query itself.
+    ...(contender === 'native' && { startupProbe: QUERY_PROBE }),
   };
   return { containers: [game], volumes: [{ name: 'settings', configMap: { name: configMap } }] };
 }
@@ -35,7 +38,7 @@ export function buildManifests(contender: Contender, servers: number, version: V
   const configMap = contender === 'native' ? `${NAME}-${version.settings}` : NAME;
   const data = { 'server.cfg': `sv_name ${serverNameOf(version)}\n` };
   const labels = { app: NAME };
-  const template = { metadata: { labels }, spec: buildPodSpec(version, configMap) };
+  const template = { metadata: { labels }, spec: buildPodSpec(contender, version, configMap) };
   const common = { replicas: servers, selector: { matchLabels: labels }, template };
   const budget = { maxUnavailable: budgetOf(servers), maxSurge: 0 };
   const inPlace = {
