@@ -1,8 +1,9 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { PlayerAnswer } from '../../activities/players/types.ts';
 import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
+import { conditionOf } from '../../core/pods/predicates.ts';
 import { controllerReferenceTo } from '../../core/util/ownership.ts';
-import { IN_PLACE_STATE_ANNOTATION } from '../../core/well-known-keys.ts';
+import { IN_PLACE_STATE_ANNOTATION, READINESS_GATE } from '../../core/well-known-keys.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { FakeCluster } from '../../test/support/fixtures/fake-cluster.ts';
 import { aGamePod, PLAYERS } from '../../test/support/fixtures/game-pods.ts';
@@ -81,6 +82,19 @@ test('the answer of a process that an update is about to stop does not count', a
   expect(await after(5, 0)).toBe('starting');
   cluster.touch('lobby-0', restart);
   expect(await after(60, 0)).toBe('empty');
+});
+
+test.each([
+  [0, 'starting', 'empty'],
+  [1, 'occupied', 'occupied'],
+])('a restarted server with %i players is %s until its gate opens, and then %s', async (players, before, then) => {
+  const { cluster, after } = start('starting');
+  const setGate = (status: string) =>
+    cluster.touch('lobby-0', (pod) => Object.assign(conditionOf(pod, READINESS_GATE)!, { status }));
+  setGate('False');
+  expect(await after(2.5, players)).toBe(before);
+  setGate('True');
+  expect(await after(0, players)).toBe(then);
 });
 
 test('the label goes with the field, and with the owner', async () => {

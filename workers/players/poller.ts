@@ -11,9 +11,9 @@ import type { PlayerTotal } from '../../core/outcome/player-totals.ts';
 import { STUCK_AFTER_MS } from '../../core/outcome/pod-trouble.ts';
 import { listGameProcesses } from '../../core/players/game.ts';
 import { buildPlayerStatePatch, nextPlayerState } from '../../core/players/label.ts';
-import { isPatchPending } from '../../core/pods/in-place/state.ts';
+import { inPlaceStageOf, isPatchPending } from '../../core/pods/in-place/state.ts';
 import { type PlayerState, playerStateOf } from '../../core/pods/player-state.ts';
-import { isActive } from '../../core/pods/predicates.ts';
+import { getReadinessGateState, isActive } from '../../core/pods/predicates.ts';
 import { hasController, isControlledBy } from '../../core/util/ownership.ts';
 import type { GameWorkload } from '../../crds/game-workload.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
@@ -52,7 +52,7 @@ interface Server {
 /** The changes of a pod that must not wait for its next query. */
 const podProjection = (pod: Pod): string =>
   JSON.stringify([
-    playerStateOf(pod) === 'starting',
+    playerStateOf(pod) === 'starting' && getReadinessGateState(pod),
     pod.metadata.ownerReferences,
     pod.status?.containerStatuses?.map(({ containerID, state }) => state?.running && containerID),
   ]);
@@ -153,6 +153,9 @@ export class PlayerPoller {
     const answer = await askPod(queryPlayers, pod, workload);
     const unansweredMs = recordAnswer(server, answer, nowMs());
     const state = nextPlayerState(current, { ...answer, hasStopped: server.isRestarted, unansweredMs });
+    // The kubelet takes up one change of a pod each second. A label that came before the open gate would delay Ready by that time.
+    if (current === 'starting' && state === 'empty' && inPlaceStageOf(pod, nowMs()).stage === 'restarted')
+      return { afterMs: STARTING_INTERVAL_MS };
     await this.#label(pod, state, signal);
     const isOverdue = state === 'silent' || unansweredMs >= STUCK_AFTER_MS;
     if ('problem' in answer && isOverdue && !signal.aborted) this.#warn(pod, workload, answer.problem);
