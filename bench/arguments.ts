@@ -98,14 +98,14 @@ Progress, with the figures of each step, goes to standard error.
 Kubernetes is ${NEWEST_KUBERNETES}, unless DEVSTACK_KUBERNETES names another version.
 
   --parts A,B        parts to run, or "all" (default: speed); rough times are for 2 otherwise idle CPUs
-                       speed      throughput, CPU, memory and latency, against native      40 minutes
+                       speed      throughput, CPU, memory and latency, against native      50 minutes
                        slow       history size of a rollout whose pods restart slowly       8 minutes
                        hooks      poll delay and cost of HookRuns that poll every second    3 minutes
                        large      time, CPU and memory per pod, as one workload grows      45 minutes
                        many       the same as the number of workloads grows; idle cost     70 minutes
                        growth     large and many
                        budget     CPU per pod, one pod at a time, and per claim, by size   25 minutes
-                       large-cluster  start, memory and CPU among 150,000 pods             3 minutes
+                       large-cluster  start, memory and CPU among 150,000 pods             5 minutes
                        deployments  a bulk edit of Deployments, against native             15 minutes
                        capacity   Temporal's load from each operation and idle object      30 minutes
                        replicas   how two controller replicas share a bulk edit             8 minutes
