@@ -29,7 +29,7 @@ export interface ReflectorOptions<T extends KubernetesObject> extends Selection 
   streamSeconds?: number;
   /** `list` disables watch-list. The reflector falls back to it if the server lacks watch-list support. */
   start?: 'watch-list' | 'list';
-  /** Makes each list after the first run beside the watch. The store's readers must then allow for its `refill`. */
+  /** With this, a relist runs while the new watch is open. The store's readers must then allow for its `refill`. */
   relist?: (signal: AbortSignal) => Promise<Relist>;
 }
 

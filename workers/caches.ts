@@ -119,7 +119,7 @@ export class Caches {
 const trimWorkload = <W extends GameWorkload>(workload: W): W => noteBareSelector(restoreBarePauses(workload));
 
 /** A pod leaves this selection when it is removed, ends, or is claimed or released. Each can call for another pod. */
-export function selectLikePod(pod: Pod): Selection | undefined {
+function selectPodsInSameState(pod: Pod): Selection | undefined {
   // The cache has no status of other controllers' pods.
   if (pod.status?.phase !== 'Running' && pod.status?.phase !== 'Pending') return undefined;
   return {
@@ -142,7 +142,7 @@ export function watchSharedStores(caches: Caches): Stores {
       trim: trimPod,
       similarityKey: podSimilarityKey,
       labelSelector: REVISION_LABEL,
-      urgentSelectionOf: selectLikePod,
+      urgentSelectionOf: selectPodsInSameState,
     }),
     controllerRevisions: caches.watch(controllerRevisions, {
       indexes: ownerIndexes,

@@ -49,7 +49,7 @@ export function getStoreVersions(stores: Stores, kind: WorkloadKind): Record<str
 }
 
 /** During a refill, the store may lack changes to a workload's pods until `listPods` has read them once. */
-const needsRepair = ({ pods: { refill } }: Stores, uid = ''): boolean =>
+export const needsRepair = ({ pods: { refill } }: Stores, uid = ''): boolean =>
   refill !== undefined && !refill.isRepaired(uid);
 
 /**

@@ -1,6 +1,7 @@
 /** Compares the statuses of game workloads with the cached pods, nodes and HookRuns. */
 import { CONTROLLER_INDEX, type Ports, type Stores } from '../../activities/ports.ts';
 import { getCachedOwner, listCachedWorkloads } from '../../activities/workload/kinds.ts';
+import { needsRepair } from '../../activities/workload/store-fence.ts';
 import { isRemovalRun } from '../../core/admission/removal-run.ts';
 import { isClaimed, isOffered } from '../../core/claims/claim.ts';
 import { isTerminal } from '../../core/hooks/phases.ts';
@@ -48,7 +49,7 @@ function findContradicted(stores: Stores, confirmed: Set<string | undefined>): D
   const doubts: Doubt[] = [];
   for (const object of listCachedWorkloads(stores).filter(({ metadata }) => !confirmed.has(metadata.uid))) {
     // Another replica may have replaced pods that this one has not listed yet.
-    if (stores.pods.refill?.isRepaired(object.metadata.uid ?? '') === false) continue;
+    if (needsRepair(stores, object.metadata.uid)) continue;
     if (isContradicted(stores, object, readyNodes)) doubts.push({ reason: 'Contradicted', object });
     else confirmed.add(object.metadata.uid);
   }
