@@ -1,4 +1,4 @@
-/** Formats text for the summaries and details that Temporal's UI shows. Both are Markdown. */
+/** Formats text for the summaries and details that Temporal's UI shows. Both are Markdown, but the UI cuts tables off. */
 import { utf8ByteLength } from '../util/status-message.ts';
 import { truncateText } from '../util/truncate.ts';
 
@@ -18,7 +18,7 @@ const toOneLine = (text: string): string => text.replace(/[\p{Cc}\p{Cf}\s]+/gu, 
 
 /**
  * Puts a user's text in a code span, where Markdown makes no link, image or HTML of it. The text cannot end the span,
- * so it cannot pass for Holdfast's own words either. In a table cell, also escape `|`.
+ * so it cannot pass for Holdfast's own words either.
  */
 export const quote = (text: string, maxLength = MAX_QUOTED_LENGTH): string =>
   `\`${truncateText(toOneLine(text).replaceAll('`', "'"), maxLength) || ' '}\``;

@@ -1,4 +1,4 @@
-/** Renders the rollout's "current details" in the Temporal UI as Markdown. It uses lists, because the UI cuts tables off. */
+/** Renders the rollout's "current details" in the Temporal UI as Markdown. */
 
 import { quote } from '../audit/text.ts';
 import { rolloutSignal } from './command-text.ts';

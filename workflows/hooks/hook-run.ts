@@ -209,7 +209,7 @@ async function signalFinished(workload: ObjectKey, message: Finished): Promise<v
 function describeMeasuring({ namespace, name }: HookRunInput, metrics: readonly MetricProgress[] = []): string {
   return [
     `Measuring HookRun \`${namespace}/${name}\`. Its values: \`kubectl get hookrun -n ${namespace} ${name} -o yaml\``,
-    ...tableOf(metrics),
+    ...listMetrics(metrics),
     `To terminate it: \`kubectl patch hookrun -n ${namespace} ${name} --type merge -p '{"spec":{"terminate":true}}'\``,
   ].join('\n\n');
 }
@@ -218,7 +218,7 @@ function describeResult({ namespace, name }: HookRunInput, result: FinishedHookR
   const { phase, message, metrics = [], deleteAt } = result;
   return [
     `HookRun \`${namespace}/${name}\`: **${phase}**${message === '' ? '' : `, ${quote(message, 1024)}`}`,
-    ...tableOf(metrics),
+    ...listMetrics(metrics),
     ...(deleteAt === undefined ? [] : [`The object will be deleted at ${deleteAt}, unless it is still in use.`]),
   ].join('\n\n');
 }
@@ -227,21 +227,15 @@ function describeGone({ namespace, name }: HookRunInput): string {
   return `HookRun \`${namespace}/${name}\` was deleted.`;
 }
 
-function tableOf(metrics: readonly MetricProgress[]): string[] {
+function listMetrics(metrics: readonly MetricProgress[]): string[] {
   if (metrics.length === 0) return [];
-  const rows = metrics.map(({ name, phase, measured, last }) => {
-    const cells = [
-      quote(name),
-      phase,
-      String(measured),
-      last?.phase ?? '',
-      last?.at ?? '',
-      last?.message ? quote(last.message) : '',
+  const items = metrics.map(({ name, phase, measured, last }) => {
+    const latest = [
+      last && `, the last ${last.phase}`,
+      last?.at && ` at ${last.at}`,
+      last?.message && `: ${quote(last.message)}`,
     ];
-    return `| ${cells.map(escapeCell).join(' | ')} |`;
+    return `- ${quote(name)}: ${phase}, ${measured} measured${latest.join('')}`;
   });
-  return [['| metric | phase | measured | last | at | |', '| --- | --- | --- | --- | --- | --- |', ...rows].join('\n')];
+  return [items.join('\n')];
 }
-
-/** A pipe or a line break would end the table cell. */
-const escapeCell = (text: string): string => text.replace(/\s+/g, ' ').replaceAll('|', '\\|');

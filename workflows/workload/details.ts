@@ -6,9 +6,9 @@ import { formatBlockedSince, withFirstSeenTime } from '../../core/workload/statu
 
 const MAX_MESSAGE_LENGTH = 1_024;
 
-const revisionRows = (counts: WorkloadObservation['counts']): string =>
+const listRevisions = (counts: WorkloadObservation['counts']): string =>
   Object.entries(counts.perRevision)
-    .map(([revision, count]) => `| ${revision} | ${count} |`)
+    .map(([revision, count]) => `- ${revision}: ${count}`)
     .join('\n');
 
 export function renderWorkloadDetails(
@@ -19,7 +19,7 @@ export function renderWorkloadDetails(
   const { counts, blockers, asOfMs } = observation;
   const lines = [
     `**${key.kind} ${key.namespace}/${key.name}**: ${counts.available} of ${counts.replicas} pods available`,
-    `| revision | pods |\n|---|---|\n${revisionRows(counts)}`,
+    `Pods by revision:\n${listRevisions(counts)}`,
     ...(state.rollout?.view == null ? [] : [quote(state.rollout.view.message, MAX_MESSAGE_LENGTH)]),
     ...blockers.map(
       (blocker) =>

@@ -136,7 +136,7 @@ describe('user actions', () => {
     );
     expect(described).toContain('webtest is 12, must be above 30; measured once so far');
     expect(await fixture.temporal('workflow', 'metadata', '-w', handle.workflowId)).toContain(
-      '| `webtest` | Running | 1 |',
+      '- `webtest`: Running, 1 measured',
     );
     const line = /hour\s+Running\s+webtest\s+12\s+(\S+)/.exec(await fixture.kubectl('get', 'hookruns', 'hour'));
     expect(Date.parse(line?.[1] ?? '')).toBeGreaterThan(Date.parse(status?.startedAt ?? '') + 3_000_000);
