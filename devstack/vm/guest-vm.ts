@@ -7,6 +7,7 @@ import type {
   PowerCommandResult,
 } from '../../core/compute-node/commands.ts';
 import { AGENT_CONTAINER, VM_CONTAINER } from '../../core/compute-node/names.ts';
+import { CONSOLE_LOG_EXEC } from '../../core/compute-node/pod/console.ts';
 import { COMPUTE_API_VERSION, COMPUTE_NODE } from '../../crds/api.ts';
 import type { ComputeNode } from '../../crds/compute/compute-node.ts';
 import type { ComputeNodeStatus, VmPhase } from '../../crds/compute/compute-node-status.ts';
@@ -15,6 +16,7 @@ import type { Pod } from '../../crds/kubernetes.ts';
 import { computeNodeId } from '../../workflows/ids.ts';
 import type { ApiCall } from '../api.ts';
 import { type ContainerProcess, findContainerProcess } from '../real-nodes/processes.ts';
+import { run } from '../run.ts';
 import type { Devstack } from '../stack.ts';
 import { StopWaitingError, waitFor } from '../wait.ts';
 import { GUEST_MEMORY_MIB, type GuestEndpoint, runInGuest } from './guest.ts';
@@ -23,6 +25,7 @@ import { VM_IMAGES } from './images.ts';
 const COLLECTION = `/apis/${COMPUTE_API_VERSION}/namespaces/default/${COMPUTE_NODE.plural}`;
 /** The limit leaves room for an emulated node. */
 const WAIT = { intervalMs: 250, timeoutMs: 600_000 };
+const CONSOLE_CHARACTERS = 4_000;
 
 /** The fields of `spec` replace those of a minimal VM. */
 export const guestManifest = (name: string, spec: object = {}): object => ({
@@ -117,7 +120,11 @@ export class GuestVm {
       const bootId = await this.bootId(15);
       return bootId !== previous && bootId;
     };
-    return waitFor(check, { what: `a boot of ${this.name}`, ...WAIT });
+    return waitFor(check, { what: `a boot of ${this.name}`, ...WAIT }).catch(async (cause: Error) => {
+      // Only the console tells a guest that hangs from one whose network is broken.
+      const output = await this.#readConsole().catch(String);
+      throw new Error(`${cause.message}\nThe end of its console:\n${output.slice(-CONSOLE_CHARACTERS)}`, { cause });
+    });
   }
 
   /** Sends the update `migrate`, and returns the sequence of the move. @throws Error if it is refused. */
@@ -147,6 +154,13 @@ export class GuestVm {
     const result = await workflow.executeUpdate<PowerCommandResult, [MigrationCommandInput]>(name, { args: [input] });
     if (!result.accepted) throw new Error(result.message);
     return result.sequence;
+  }
+
+  async #readConsole(): Promise<string> {
+    const { dir, kubeconfig } = this.#stack;
+    const { container, command } = CONSOLE_LOG_EXEC;
+    const exec = ['exec', (await this.pod()).metadata.name, '--namespace=default', `--container=${container}`];
+    return run(join(dir, 'bin', 'kubectl'), [`--kubeconfig=${kubeconfig}`, ...exec, '--', ...command]);
   }
 
   async #requirePhase(phase: VmPhase): Promise<ComputeNodeStatus> {
