@@ -109,6 +109,7 @@ describe('the chart', () => {
         services: /^problem: service\/web -n default selects only one.*service\/web-canary -n default gets its/s,
         budgets: /^problem: poddisruptionbudget\/web -n default selects only one/,
         vms: /^problem: computebackuprepository\/offsite -n default exists.*computenode\/vm -n default exists/s,
+        disks: /^ok/,
         drains: /^problem: The removal of pod\/lobby-a waits for hookrun\/players/,
         leftovers: /^warning: helm uninstall leaves CustomResourceDefinition.*Policy holdfast-replica-sets/s,
       }),
@@ -179,8 +180,9 @@ describe('holdfast install', () => {
     const kubeconfig = join(installation.stack.dir, 'developer.kubeconfig');
     writeFileSync(kubeconfig, stringify(config));
     for (const flags of [[], ['--before-uninstall']]) {
-      const findings = Object.values(await doctor('--kubeconfig', kubeconfig, ...flags));
-      expect(new Set(findings.map((text) => text.split(':')[0]))).toEqual(new Set(['skipped']));
+      const findings = Object.entries(await doctor('--kubeconfig', kubeconfig, ...flags));
+      expect(findings).not.toEqual([]);
+      expect(findings.filter(([, text]) => !text.startsWith('skipped'))).toEqual([]);
     }
   });
 });

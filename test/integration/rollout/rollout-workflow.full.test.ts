@@ -31,7 +31,7 @@ const start = async (...args: Parameters<RolloutFixture['start']>): Promise<Test
 };
 
 describe('the Temporal UI', () => {
-  test('shows a short history with one timer per step', async () => {
+  test('shows a short history with one timer per step and note', async () => {
     const rollout = await start('timeline', CANARY.slice(0, 4));
     await rollout.waitForStep(1);
     await rollout.handle.signal(commandSignal('resume'));
@@ -41,9 +41,11 @@ describe('the Temporal UI', () => {
     expect(timerSummaries(history)).toEqual([
       'step 0: partition 3',
       'step 1: paused until resumed',
+      'resume by an unnamed sender (not verified)',
       'step 2: partition 1',
       'step 3: pause 1 s',
       'all pods',
+      'ended as Completed: all pods are at timeline-new',
     ]);
     expect(countHistoryEvents(history)).toBeLessThan(110);
   });
