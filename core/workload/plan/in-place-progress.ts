@@ -16,6 +16,7 @@ import type { PodView } from './pod-view.ts';
 import { planResizeReverts } from './resize.ts';
 import type { PlanSnapshot } from './snapshot.ts';
 import type { Blocker, Move } from './types.ts';
+import { hasExitedBeforePatch } from './updates.ts';
 
 /**
  * Whether to finish updating a pod in its grace period: the revision must still be wanted and the partition must allow
@@ -132,8 +133,9 @@ function advanceUpdate(snapshot: PlanSnapshot, view: PodView, chosen: Set<string
   switch (stage.stage) {
     case 'grace':
       if (!shouldFinishUpdate(snapshot, view, chosen)) return cancel(`${stage.revision} is no longer wanted`);
-      if (stage.revision !== view.revision && mustReturnToService(snapshot, view)) return cancel('it may have players');
-      return planImagePatch(snapshot, view);
+      if (stage.revision === view.revision) return planImagePatch(snapshot, view);
+      if (hasExitedBeforePatch(snapshot, view)) return {};
+      return mustReturnToService(snapshot, view) ? cancel('it may have players') : planImagePatch(snapshot, view);
     case 'next':
       return isHeldByLatePlayer(view)
         ? { blocker: describeLatePlayer(view) }

@@ -22,7 +22,7 @@ import {
   type MarkPurpose,
   type PodDecision,
 } from './hooks/lifecycle-hooks.ts';
-import { getPreUpdateHookType } from './hooks/pod-hooks.ts';
+import { getContainersToModify, getPreUpdateHookType } from './hooks/pod-hooks.ts';
 import { isBlockedByPostUpdateHook } from './hooks/post-update.ts';
 import { isHotPatch, planHotPatch, staysInService } from './hot-patch.ts';
 import type { DiffLookup, PartialPlan, PodSelection } from './kind-planner.ts';
@@ -62,8 +62,14 @@ export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
     return diff;
   };
   return (view) => {
-    const diff = withInputRequirements(snapshot, view, withSidecarRequirement(snapshot, view, compare(view.revision)));
-    return withGateRequirement(snapshot, view, withResizeOutcome(snapshot, view, withRunningRequirement(view, diff)));
+    const edit = compare(view.revision);
+    const partial = withInputRequirements(snapshot, view, withSidecarRequirement(snapshot, view, edit));
+    const diff = withGateRequirement(
+      snapshot,
+      view,
+      withResizeOutcome(snapshot, view, withRunningRequirement(view, partial)),
+    );
+    return diff.kind === 'other' && listPatchedContainers(edit).length > 0 ? { ...diff, replacesRestart: true } : diff;
   };
 }
 
@@ -78,6 +84,10 @@ function withRunningRequirement({ pod }: PodView, diff: RevisionDiff): RevisionD
     cause: 'it has exited, and its restartPolicy keeps it stopped',
   };
 }
+
+/** A drained game may exit during its grace period. Its update then goes on as a recreation. */
+export const hasExitedBeforePatch = ({ target, input }: PlanSnapshot, { pod }: PodView): boolean =>
+  findExitedContainers(pod).some(({ name }) => getContainersToModify(pod, target, input.revisions).includes(name));
 
 /** A pod that cannot be taken out of service for a restart needs a new pod. A hot patch never uses the gate. */
 function withGateRequirement(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): RevisionDiff {
@@ -145,9 +155,11 @@ function isWaitingForHook(snapshot: PlanSnapshot, view: PodView, diff: RevisionD
   return state !== 'exempt' && state !== 'passed';
 }
 
+const isRestartedInPlace = (snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): boolean =>
+  isInPlaceStrategy(snapshot) && diff.kind === 'images' && !isHotPatch(snapshot, view, diff);
+
 /** Without a pre-delete hook, the pre-update hook drains the pod, as it would have for the restart. */
-function deleteInsteadOfRestart(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): PodDecision | undefined {
-  if (!isInPlaceStrategy(snapshot) || diff.kind !== 'images' || isHotPatch(snapshot, view, diff)) return undefined;
+function deleteInsteadOfRestart(snapshot: PlanSnapshot, view: PodView): PodDecision {
   const { input, target: revision } = snapshot;
   const purpose: MarkPurpose = input.workload.spec.preDeleteUpdateStrategy?.hook
     ? { kind: 'update', revision }
@@ -182,7 +194,10 @@ function updatePod(snapshot: PlanSnapshot, view: PodView, diff: RevisionDiff): P
       return recreate();
     case 'other':
       // A blocker from the hook is more urgent and overrides this one.
-      return { blocker: buildNotInPlaceBlocker(snapshot, view, diff), ...recreate() };
+      return {
+        blocker: buildNotInPlaceBlocker(snapshot, view, diff),
+        ...(diff.replacesRestart ? deleteInsteadOfRestart(snapshot, view) : recreate()),
+      };
   }
 }
 
@@ -256,11 +271,11 @@ export function planUpdates(
   const chosen = new Set(candidates.chosen.map(({ uid }) => uid));
   if (areUpdatesHalted(snapshot)) return { moves: [], blockers: [], chosen, idle: chosen };
   const decisions = candidates.now
-    .filter((view) => !isInGracePeriodFor(view, snapshot.target))
+    .filter((view) => !isInGracePeriodFor(view, snapshot.target) || hasExitedBeforePatch(snapshot, view))
     .map((view) => {
       const diff = diffOf(view);
-      const deletion = candidates.surplus?.has(view) ? deleteInsteadOfRestart(snapshot, view, diff) : undefined;
-      return deletion ?? updatePod(snapshot, view, diff);
+      const isSurplus = candidates.surplus?.has(view) && isRestartedInPlace(snapshot, view, diff);
+      return isSurplus ? deleteInsteadOfRestart(snapshot, view) : updatePod(snapshot, view, diff);
     });
   const { moves, blockers } = collectDecisions(decisions);
   return {
