@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isClaimed } from '../../core/claims/claim.ts';
 import { isActive } from '../../core/pods/predicates.ts';
+import { DELAY_FINDING, OUTAGE_FINDING } from '../../core/workload/outage/status.ts';
 import type { Pod } from '../../crds/kubernetes.ts';
 import { gameImage } from '../../devstack/arena/image.ts';
 import { shopImage } from '../../devstack/gateway/shop.ts';
@@ -96,7 +97,10 @@ async function watchForRelapse(world: World, stable: number, action: () => Promi
   if (relapses.size > 0) throw new Error(`after the restore, ${[...relapses].join(', ')}`);
 }
 
-/** Returns when the controller uses Temporal again. */
+/** Either hides an abort in `holdfast get`. A fleet has the second for a minute after Temporal is back. */
+const OUTAGE_REASONS = new Set<string | undefined>([OUTAGE_FINDING.reason, DELAY_FINDING.reason]);
+
+/** Returns when the workflows are in charge again. */
 async function waitUntilCurrent({ observer }: World): Promise<void> {
   const since = Date.now();
   const isCurrent = async (): Promise<boolean> => {
@@ -104,7 +108,7 @@ async function waitUntilCurrent({ observer }: World): Promise<void> {
     return (
       at > since &&
       rows !== undefined &&
-      Object.values(rows).every(({ stale, reason }) => !stale && reason !== 'TemporalUnavailable')
+      Object.values(rows).every(({ stale, reason }) => !stale && !OUTAGE_REASONS.has(reason))
     );
   };
   await waitFor(isCurrent, { what: 'the end of the outage', ...POLL });
