@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { withExited } from '../../../test/support/fixtures/claims.ts';
+import { aRunOf, DRAINED, HOOKED_KINDS, planWithHooks } from '../../../test/support/fixtures/hooked-pods.ts';
 import { plan } from '../../../test/support/fixtures/plans.ts';
 import { aPod, iso, NOW } from '../../../test/support/fixtures/pods.ts';
-import { MOVE_ANNOTATION, GATE_CLOSED_REASON, READINESS_GATE } from '../../well-known-keys.ts';
-import { aRunOf, DRAINED, HOOKED_KINDS, planWithHooks } from '../../../test/support/fixtures/hooked-pods.ts';
 import { aStatefulPod } from '../../../test/support/fixtures/stateful-sets.ts';
+import { GATE_CLOSED_REASON, MOVE_ANNOTATION, READINESS_GATE } from '../../well-known-keys.ts';
 
 describe('under InplaceUpdate, a pod with a container that has exited for good', () => {
   const updateStrategy = { type: 'InplaceUpdate' } as const;
