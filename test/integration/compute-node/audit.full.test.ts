@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { POWER_STATUS_ANNOTATION } from '../../../core/compute-node/names.ts';
 import { CHROMIUM, launchChromium } from '../../../devstack/chromium.ts';
 import { openPage } from '../../support/browser.ts';
+import { forceContinueAsNew } from '../../support/continue-as-new.ts';
 import { NodeDisks } from '../../support/node-disks.ts';
 import { readNotes } from '../../support/notes.ts';
 import { describeWith } from '../../support/prerequisites.ts';
@@ -134,10 +135,8 @@ test('a lost pod, a guest that shuts down, a bad signal and a new run are noted'
   await plane.workflow('web').signal('stop', { mode: 'Gentle', by: 'ana' });
   await expectNotes('invalid signal `stop` by `ana` (not verified)', like('mode must be Soft or Hard'));
 
-  // Each signal adds an event, and a run continues as new after 2,000.
   const { runId } = await plane.workflow('web').describe();
-  while ((await plane.workflow('web').describe()).runId === runId)
-    await Promise.all(Array.from({ length: 50 }, () => plane.workflow('web').signal('wake', {})));
+  await forceContinueAsNew(plane.workflow('web'));
   await edit('web', { powerState: 'Stopped' });
   await followNotes('web')(
     like(`Continues run ${runId}: the VM is Stopped`),

@@ -4,6 +4,7 @@ import type { WorkflowExecutionInfo } from '@temporalio/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { CHROMIUM, launchChromium } from '../../../devstack/chromium.ts';
 import { openPage } from '../../support/browser.ts';
+import { forceContinueAsNew } from '../../support/continue-as-new.ts';
 import { eventually } from '../../support/eventually.ts';
 import { listenForTest } from '../../support/loopback-server.ts';
 import { readNotes } from '../../support/notes.ts';
@@ -66,10 +67,8 @@ test('a Release notes its commands, and neither loses nor repeats a note when it
   await cluster.apply(manifests('2', 1, ARGUMENT));
   await untilRelease(cluster, 'shards', 'HookFailed');
 
-  // Each signal adds an event, and a run continues as new after 2,000.
   const first = await release().describe();
-  while ((await release().describe()).runId === first.runId)
-    await Promise.all(Array.from({ length: 100 }, () => release().signal('wake', {})));
+  await forceContinueAsNew(release());
   await release().signal('promote', { step: 'one' });
   await expect(release().executeUpdate('resume', { args: [{ version: '7', by: 'ana' }] })).rejects.toThrow();
   await cluster.holdfast('skip', 'release/shards', '--reason=see [the ticket](http://example.com)');
