@@ -97,7 +97,7 @@ async function watchForRelapse(world: World, stable: number, action: () => Promi
   if (relapses.size > 0) throw new Error(`after the restore, ${[...relapses].join(', ')}`);
 }
 
-/** Either hides an abort in `holdfast get`. A fleet has the second for a minute after Temporal is back. */
+/** `holdfast get` shows these instead of an abort. A fleet stays `WorkflowDelayed` for a minute after an outage. */
 const OUTAGE_REASONS = new Set<string | undefined>([OUTAGE_FINDING.reason, DELAY_FINDING.reason]);
 
 /** Returns when the workflows are in charge again. */

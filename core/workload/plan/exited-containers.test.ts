@@ -6,6 +6,8 @@ import { aPod, iso, NOW } from '../../../test/support/fixtures/pods.ts';
 import { aStatefulPod } from '../../../test/support/fixtures/stateful-sets.ts';
 import { GATE_CLOSED_REASON, MOVE_ANNOTATION, READINESS_GATE } from '../../well-known-keys.ts';
 
+const CLOSED_GATE = { type: READINESS_GATE, status: 'False', reason: GATE_CLOSED_REASON, message: 'r2' } as const;
+
 describe('under InplaceUpdate, a pod with a container that has exited for good', () => {
   const updateStrategy = { type: 'InplaceUpdate' } as const;
 
@@ -26,8 +28,7 @@ describe('under InplaceUpdate, a pod with a container that has exited for good',
   });
 
   it('is replaced in a fleet, even if its update has begun', () => {
-    const closed = { type: READINESS_GATE, status: 'False', reason: GATE_CLOSED_REASON, message: 'r2' } as const;
-    const updating = aPod('r1').condition({ ...closed, lastTransitionTime: iso(NOW) });
+    const updating = aPod('r1').condition({ ...CLOSED_GATE, lastTransitionTime: iso(NOW) });
     const pods = [withExited(updating.notReady(0).build(), 'game')];
     const { moves } = plan({ spec: { replicas: 1, updateStrategy, fleet: { maxPods: 1 } }, pods });
     expect(moves).toMatchObject([{ act: 'delete', cause: 'failed' }]);
@@ -36,8 +37,7 @@ describe('under InplaceUpdate, a pod with a container that has exited for good',
 
 describe.each(HOOKED_KINDS)('%s: the recreation of such a pod', (kind) => {
   const inGracePeriod = (mark: object) => {
-    const closed = { type: READINESS_GATE, status: 'False', reason: GATE_CLOSED_REASON, message: 'r2' } as const;
-    const pod = aStatefulPod(0, 'r1').condition({ ...closed, lastTransitionTime: iso(NOW - 60_000) });
+    const pod = aStatefulPod(0, 'r1').condition({ ...CLOSED_GATE, lastTransitionTime: iso(NOW - 60_000) });
     return withExited(
       pod
         .annotated({ [MOVE_ANNOTATION]: JSON.stringify(mark) })

@@ -61,20 +61,23 @@ export function createDiffLookup(snapshot: PlanSnapshot): DiffLookup {
     cache.set(revision, diff);
     return diff;
   };
+  const podRules = [
+    withSidecarRequirement,
+    withInputRequirements,
+    withRunningRequirement,
+    withResizeOutcome,
+    withGateRequirement,
+  ];
   return (view) => {
     const edit = compare(view.revision);
-    const partial = withInputRequirements(snapshot, view, withSidecarRequirement(snapshot, view, edit));
-    const diff = withGateRequirement(
-      snapshot,
-      view,
-      withResizeOutcome(snapshot, view, withRunningRequirement(view, partial)),
-    );
+    let diff = edit;
+    for (const applyRule of podRules) diff = applyRule(snapshot, view, diff);
     return diff.kind === 'other' && listPatchedContainers(edit).length > 0 ? { ...diff, replacesRestart: true } : diff;
   };
 }
 
 /** The kubelet does not start a container that has exited for good, not even for a new image. */
-function withRunningRequirement({ pod }: PodView, diff: RevisionDiff): RevisionDiff {
+function withRunningRequirement(_: PlanSnapshot, { pod }: PodView, diff: RevisionDiff): RevisionDiff {
   if (diff.kind !== 'images') return diff;
   const exited = findExitedContainers(pod).find(({ name }) => listPatchedContainers(diff).includes(name));
   if (exited === undefined) return diff;
