@@ -93,7 +93,7 @@ export class PlayerPoller {
           }),
         ),
       ],
-      reconcile: ({ uid = '' }, signal) => this.#reconcile(uid, signal),
+      reconcile: ({ uid = '' }, signal) => this.reconcile(uid, signal),
     });
     return () => {
       stop();
@@ -132,7 +132,8 @@ export class PlayerPoller {
     return isActive(pod) && (playerStateOf(pod) ?? this.#ownerOf(pod)?.spec?.players) !== undefined;
   }
 
-  async #reconcile(uid: string, signal: AbortSignal): Promise<Requeue> {
+  /** Queries and labels one pod. */
+  async reconcile(uid: string, signal: AbortSignal): Promise<Requeue> {
     const pod = this.#ports.stores.pods.getByUid(uid);
     if (pod === undefined || !isActive(pod)) return undefined;
     const workload = this.#ownerOf(pod);

@@ -1,0 +1,66 @@
+/** What a seed draws, and which pairs of those the seeds must cover. A new feature or fault is one more entry here. */
+import type { Random } from '../random.ts';
+
+/** `timed` saves within a time limit, `kick` sends the players away, and `deadline` waits for them and gives up. */
+const HOOKS = ['none', 'timed', 'kick', 'deadline'] as const;
+
+const FEATURES = {
+  kind: ['GameDeployment', 'GameStatefulSet', 'fleet'],
+  strategy: ['RollingUpdate', 'InplaceUpdate', 'HotPatchUpdate'],
+  policy: ['DisOrdered', 'OrderedReady', 'OrderedUpdated'],
+  gate: ['plain', 'grace', 'disabled'],
+  surge: [0, 1],
+  config: ['none', 'restart', 'reload'],
+  preDelete: HOOKS,
+  preUpdate: HOOKS,
+  postUpdate: [false, true],
+  sidecar: ['none', 'first', 'last'],
+  /** A `relay` sidecar has the host port, and an `exporter` answers the query. `internal` has no host port. */
+  ports: ['game', 'relay', 'exporter', 'internal'],
+  /** `named` sets `spec.players.containers`. */
+  players: ['none', 'all', 'named'],
+} as const;
+
+const FAULTS = [
+  'sidecarCrash',
+  'sidecarPull',
+  'sidecarExit',
+  'gameCrash',
+  'silence',
+  'hookFailure',
+  'temporalOutage',
+  'controllerOutage',
+  'kubeletOutage',
+] as const;
+
+export type Fault = (typeof FAULTS)[number];
+export type Features = { [Name in keyof typeof FEATURES]: (typeof FEATURES)[Name][number] };
+/** Narrows features to the values under which a promise applies. */
+export type Scope = { [Name in keyof Features]?: readonly Features[Name][] };
+
+export interface Draw extends Features {
+  faults: Fault[];
+}
+
+const pairsOf = <T>(items: readonly T[]) => items.flatMap((a, index) => items.slice(index + 1).map((b) => [a, b]));
+const FAULT_SETS = [...pairsOf(FAULTS), ...FAULTS.map((fault) => [fault])];
+const listChoices = (scope: Scope) => Object.entries<readonly unknown[]>({ ...FEATURES, ...scope });
+
+/** The faults take turns, because chance would need many more seeds to reach each pair of them. */
+export function drawFor(seed: number, random: Random, scope: Scope): Draw {
+  const features = Object.fromEntries(listChoices(scope).map(([name, values]) => [name, random.pick(values)]));
+  return { ...(features as Features), faults: FAULT_SETS[seed % FAULT_SETS.length]! };
+}
+
+export const listPairs = ({ faults, ...features }: Draw): string[] =>
+  pairsOf([...Object.entries(features).map((entry) => entry.join('=')), ...faults]).map(String);
+
+export function listPossiblePairs(scope: Scope): string[] {
+  const groups = [
+    ...listChoices(scope).map(([name, values]) => values.map((value) => `${name}=${String(value)}`)),
+    ...FAULTS.map((fault) => [fault]),
+  ];
+  return pairsOf(groups)
+    .flatMap(([first, second]) => first!.flatMap((a) => second!.map((b) => `${a},${b}`)))
+    .filter((pair) => !pair.startsWith('sidecar=none,sidecar'));
+}

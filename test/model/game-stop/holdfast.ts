@@ -1,0 +1,154 @@
+/** The product's planner, writes, poller, offers and admission plugin, wired to the world. */
+import { type MoveContext, tryPerform } from '../../../activities/pods/perform-move.ts';
+import { planByKind } from '../../../activities/workload/kinds.ts';
+import { isRemovalRun } from '../../../core/admission/removal-run.ts';
+import { planOffer } from '../../../core/claims/offer.ts';
+import { buildCopy, snapshotName } from '../../../core/config-maps/copies.ts';
+import { isTerminal } from '../../../core/hooks/phases.ts';
+import { playerStateOf } from '../../../core/pods/player-state.ts';
+import { POD_UID_LABEL } from '../../../core/well-known-keys.ts';
+import type { HookCommandState, Move, Plan } from '../../../core/workload/plan/types.ts';
+import { LEASE_NAME, WITHOUT_TEMPORAL_ANNOTATION } from '../../../crds/api.ts';
+import type { GameDeployment } from '../../../crds/game-deployment.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { HookRun } from '../../../crds/hook-run.ts';
+import type { Node, Pod } from '../../../crds/kubernetes.ts';
+import { measureContent } from '../../../kubernetes/config-maps.ts';
+import { createPodRemovalPlugin, type PodRemovalPorts } from '../../../workers/admission/pod-removal.ts';
+import { PlayerPoller, type PollerPorts } from '../../../workers/players/poller.ts';
+import { iso, planInput } from '../../support/fixtures/pods.ts';
+import { advanceRun } from './hooks.ts';
+import { buildRevisions, buildWorkload, HOOK_TEMPLATES, SETTINGS } from './manifests.ts';
+import type { World } from './world.ts';
+
+const { signal } = new AbortController();
+
+export class Holdfast {
+  readonly revisions;
+  readonly commands: Required<Pick<HookCommandState, 'pods'>> = { pods: {} };
+  workload: GameWorkload;
+  target = 'r1';
+  plan?: Plan;
+  /** What is being carried out. */
+  acting?: Move | 'eviction';
+  #stable = 'r1';
+  #poller?: PlayerPoller;
+  readonly #world: World;
+  readonly #ports;
+
+  constructor(world: World) {
+    const { api, draw, random, queryPlayers } = world;
+    this.#world = world;
+    this.revisions = buildRevisions(draw);
+    this.workload = api.update(buildWorkload(draw));
+    for (const each of [{ metadata: { name: 'default' } }, ...Object.values(HOOK_TEMPLATES)]) api.update(each);
+    for (const source of SETTINGS)
+      api.update(buildCopy('snapshot', snapshotName(measureContent(source).hash), source, this.workload));
+    const workloads = { get: () => this.workload, getByUid: () => this.workload };
+    const pods = {
+      getByUid: (uid?: string) => api.pods.find(({ metadata }) => metadata.uid === uid),
+      whenReached() {},
+    };
+    const warn = (fields: { err?: Error }, message: string) => {
+      throw fields.err ?? new Error(`${message}: ${JSON.stringify(fields)}`);
+    };
+    this.#ports = {
+      client: api.client,
+      stores: { pods, gameDeployments: workloads, gameStatefulSets: workloads },
+      log: { warn },
+      recorder: { record() {} },
+      nowMs: () => api.nowMs,
+      monotonicMs: () => 0,
+      newSeed: () => String(random.next()),
+      queryPlayers,
+    };
+  }
+
+  async step(): Promise<void> {
+    const world = this.#world;
+    const conditions = [{ type: 'Ready', status: world.has('kubeletOutage') ? 'Unknown' : 'True' }];
+    const node = { metadata: { name: 'node-1' }, status: { conditions } } as Node;
+    // Only the admission server sees the cordon, or no pod could be replaced.
+    world.api.update(node, { spec: { unschedulable: true } });
+    const [isDown, isOutage] = [world.has('controllerOutage'), world.has('temporalOutage')];
+    world.api.update(
+      { metadata: { name: LEASE_NAME, annotations: { [WITHOUT_TEMPORAL_ANNOTATION]: String(isOutage) } } },
+      { spec: { renewTime: iso(isDown ? 0 : world.api.nowMs) } },
+    );
+    if (isDown) {
+      this.#poller = undefined;
+      return;
+    }
+    await this.#lead(node);
+    for (const run of world.api.list<HookRun>('HookRun')) {
+      const pod = this.#ports.stores.pods.getByUid(run.metadata.labels?.[POD_UID_LABEL]);
+      if (pod === undefined) world.api.objects.delete(run.metadata.name);
+      else if (!isTerminal(run.status?.phase) && (!isOutage || isRemovalRun(run)))
+        await advanceRun(world, run, pod, this.workload);
+    }
+    await this.#applyWave(isOutage);
+  }
+
+  async evict(pod: Pod): Promise<void> {
+    const settings = { isEnforcing: true, removalScope: 'drains', resultValidMs: 60_000 };
+    const review = createPodRemovalPlugin({ ...this.#ports, ...settings } as unknown as PodRemovalPorts);
+    const request = { uid: '', operation: 'CREATE', subResource: 'eviction', namespace: 'default' } as const;
+    this.#begin('eviction');
+    const verdict = await review({ ...request, object: { metadata: pod.metadata } }, signal);
+    this.#world.log(`evict ${pod.metadata.name}: ${JSON.stringify(verdict)}`);
+    if (verdict.allowed) await this.#ports.client.delete(undefined, pod.metadata);
+  }
+
+  /** Labels and offers lag. */
+  async #lead(node: Node): Promise<void> {
+    const { api, random } = this.#world;
+    this.#poller ??= new PlayerPoller(this.#ports as unknown as PollerPorts);
+    for (const pod of api.pods)
+      if (random.chance(playerStateOf(pod) === 'starting' ? 0.8 : 0.25))
+        await this.#poller.reconcile(pod.metadata.uid!, signal);
+    for (const pod of api.pods.filter(() => random.chance(0.7))) {
+      const patch = planOffer({ pod, workload: this.workload, node, nowMs: api.nowMs });
+      if (patch !== undefined) api.update(pod, patch);
+    }
+  }
+
+  async #applyWave(isOutage: boolean): Promise<void> {
+    const { api } = this.#world;
+    const status = { currentRevision: this.#stable, updateRevision: this.target };
+    this.workload = api.update(this.workload, { status });
+    const input = planInput({
+      workload: this.workload as GameDeployment,
+      revisions: this.revisions,
+      updateRevision: this.target,
+      stableRevision: this.#stable,
+      allowance: { revision: this.target, partition: 0, paused: false },
+      pods: api.pods,
+      nodes: { 'node-1': { ready: !this.#world.has('kubeletOutage') } },
+      hookRuns: api.list<HookRun>('HookRun').filter((run) => !isRemovalRun(run)),
+      hookTemplates: HOOK_TEMPLATES,
+      gates: this.commands,
+      nowMs: api.nowMs,
+      seed: String(api.nowMs),
+      ...(isOutage && { isOutage }),
+    });
+    this.plan = planByKind(input);
+    if (this.plan.reached) this.#stable = this.target;
+    const context = {
+      ports: this.#ports,
+      namespace: 'default',
+      tools: { ...this.#ports, fence: { isOpen: () => true } },
+      observed: { workload: this.workload, input },
+      results: { recordVersion() {} },
+    } as unknown as MoveContext;
+    for (const move of this.plan.moves) {
+      this.#begin(move);
+      const { outcome } = await tryPerform(move, context);
+      this.#world.log(`${move.act} ${move.pod}, because ${move.reason}: ${outcome.result}`);
+    }
+  }
+
+  #begin(acting: Move | 'eviction'): void {
+    this.acting = acting;
+    for (const pod of this.#world.api.pods) this.#world.serverOf(pod).lastCheck = undefined;
+  }
+}

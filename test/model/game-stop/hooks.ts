@@ -1,0 +1,46 @@
+/** Measures HookRuns against the world, with the product's schedule and limits. */
+import { askPod } from '../../../activities/players/ask-pod.ts';
+import { findMetricResult } from '../../../core/hooks/find-result.ts';
+import { getLifecycleHookType } from '../../../core/hooks/new-hook-run.ts';
+import { addMeasurement, beginRun, settleRun } from '../../../core/hooks/run-status.ts';
+import { planMeasurements } from '../../../core/hooks/schedule.ts';
+import { controllerOf } from '../../../core/util/ownership.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { HookRun } from '../../../crds/hook-run.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import type { Metric } from '../../../crds/metric.ts';
+import { iso } from '../../support/fixtures/pods.ts';
+import { isUp, type World } from './world.ts';
+
+export const hookKeyOf = (run: HookRun) => `${controllerOf(run)?.kind}/${getLifecycleHookType(run)}`;
+
+async function measure(world: World, pod: Pod, workload: GameWorkload, { name, provider }: Metric) {
+  if (provider.players) {
+    const answer = await askPod(world.queryPlayers, pod, workload);
+    if ('problem' in answer) return { phase: 'Error' } as const;
+    return { phase: answer.players === 0 ? 'Successful' : 'Failed', value: String(answer.players) } as const;
+  }
+  if (!isUp(pod, 'game')) return { phase: 'Error' } as const;
+  if (world.has('hookFailure', pod)) return { phase: 'Failed' } as const;
+  if (name === 'kick') world.serverOf(pod).players = [];
+  return { phase: 'Successful' } as const;
+}
+
+export async function advanceRun(world: World, run: HookRun, pod: Pod, workload: GameWorkload): Promise<void> {
+  const { nowMs } = world.api;
+  const server = world.serverOf(pod);
+  const key = hookKeyOf(run);
+  let status = settleRun(run.spec, run.status ?? beginRun(undefined, nowMs), nowMs);
+  for (const metric of planMeasurements(run.spec, status, nowMs).due) {
+    const result = await measure(world, pod, workload, metric);
+    status = addMeasurement(status, metric, { ...result, startedAt: iso(nowMs), finishedAt: iso(nowMs) });
+    world.log(`${run.metadata.name}: ${metric.name} is ${result.phase}`);
+    const hasGivenUp = result.phase !== 'Successful' && findMetricResult(status, metric.name)?.phase === 'Successful';
+    if (hasGivenUp) server.isWaived = true;
+    if (!metric.provider.players)
+      server.hooks.set(key, metric.name === 'save' && result.phase === 'Successful' ? 'done' : 'started');
+    // People have played since the save.
+    else if (result.phase === 'Failed' && server.hooks.get(key) === 'done') server.hooks.set(key, 'started');
+  }
+  world.api.update({ ...run, status: settleRun(run.spec, status, nowMs) });
+}

@@ -1,0 +1,101 @@
+/** The workload, revisions and HookTemplates of a draw. */
+import { withContents } from '../../../core/config-maps/template.ts';
+import type { GameWorkload } from '../../../crds/game-workload.ts';
+import type { HookTemplate } from '../../../crds/hook-template.ts';
+import type { PodTemplateSpec } from '../../../crds/kubernetes.ts';
+import { measureContent } from '../../../kubernetes/config-maps.ts';
+import { aWorkload } from '../../support/fixtures/pods.ts';
+import type { Draw } from './draw.ts';
+
+const action = (name: string) => ({ name, provider: { exec: { command: [name] } } });
+const DEADLINE = {
+  name: 'deadline',
+  interval: '4s',
+  count: 5,
+  successfulLimit: 1,
+  exhaustedResult: 'Successful',
+  successCondition: 'result == 0',
+  provider: { players: {} },
+};
+
+export const HOOK_TEMPLATES = Object.fromEntries(
+  Object.entries({
+    timed: { activeDeadlineSeconds: 20, metrics: [action('save')] },
+    kick: { policy: 'Ordered', metrics: [action('kick'), action('save')] },
+    deadline: { policy: 'Ordered', metrics: [action('announce'), DEADLINE, action('save')] },
+    reopen: { metrics: [action('reopen')] },
+  }).map(([name, spec]) => [name, { kind: 'HookTemplate', metadata: { name }, spec } as HookTemplate]),
+);
+
+export const SETTINGS = ['easy', 'hard'].map((value) => ({ metadata: { name: value }, data: { value } }));
+
+/** What each revision changes. A new variable needs a new pod. */
+const EDITS: Record<string, { game?: number; side?: number; settings?: number; variable?: string }> = {
+  r1: {},
+  r2: { game: 2 },
+  r3: { side: 2 },
+  r4: { game: 3, side: 3 },
+  r5: { settings: 1 },
+  r6: { variable: 'new' },
+};
+
+/** The containers that have the host port, and that answer the query. */
+export const rolesOf = ({ sidecar, ports }: Draw) => ({
+  exposed: sidecar !== 'none' && ports === 'relay' ? 'side' : 'game',
+  queried: sidecar !== 'none' && ports === 'exporter' ? 'side' : 'game',
+});
+
+function buildTemplate(draw: Draw, { game = 1, side = 1, settings = 0, variable = '' }): PodTemplateSpec {
+  const { exposed, queried } = rolesOf(draw);
+  const portsOf = (name: string) => [
+    ...(name === exposed ? [{ name: 'play', containerPort: 7000 }] : []),
+    ...(name === queried ? [{ name: 'query', containerPort: 7001 }] : []),
+  ];
+  const main = {
+    name: 'game',
+    image: `game:${game}`,
+    ports: portsOf('game'),
+    env: [{ name: 'MODE', value: variable }],
+    volumeMounts: [{ name: 'settings' }],
+  };
+  const restartPolicy = draw.faults.includes('sidecarExit') ? 'Never' : undefined;
+  const helper = { name: 'side', image: `side:${side}`, ports: portsOf('side'), restartPolicy };
+  const containers = { none: [main], first: [helper, main], last: [main, helper] }[draw.sidecar];
+  const volumes = [{ name: 'settings', configMap: { name: 'settings' } }];
+  const spec = { terminationGracePeriodSeconds: 1, containers, volumes };
+  const template = { metadata: { labels: { app: 'lobby' } }, spec };
+  const content = { configMap: 'settings', reload: draw.config === 'reload', ...measureContent(SETTINGS[settings]!) };
+  return draw.config === 'none' ? template : withContents(template, [content]);
+}
+
+export const buildRevisions = (draw: Draw) =>
+  Object.entries(EDITS).map(([name, edit], number) => ({ name, number, template: buildTemplate(draw, edit) }));
+
+export function buildWorkload(draw: Draw): GameWorkload {
+  const hookOf = (templateName: string) => (templateName === 'none' ? undefined : { hook: { templateName } });
+  const budget = { maxUnavailable: 2 - draw.surge, maxSurge: draw.surge };
+  const players = {
+    protocol: draw.ports === 'game' ? 'A2S' : 'HTTP',
+    port: 'query',
+    ...(draw.players === 'named' && { containers: ['game'] }),
+  };
+  const isSet = draw.kind === 'GameStatefulSet';
+  const spec: object = {
+    replicas: 3,
+    template: buildTemplate(draw, {}),
+    updateStrategy: {
+      type: draw.strategy,
+      inPlaceUpdateStrategy: { policy: draw.policy, gracePeriodSeconds: draw.gate === 'grace' ? 4 : 0 },
+      ...(isSet ? { rollingUpdate: budget } : budget),
+    },
+    disableReadinessGate: draw.gate === 'disabled',
+    preDeleteUpdateStrategy: hookOf(draw.preDelete),
+    preInplaceUpdateStrategy: hookOf(draw.preUpdate),
+    postInplaceUpdateStrategy: hookOf(draw.postUpdate ? 'reopen' : 'none'),
+    ...(draw.players !== 'none' && { players }),
+    ...(draw.ports !== 'internal' && { hostPorts: [{ name: 'play', from: 7000, to: 7099 }] }),
+    ...(draw.kind === 'fleet' && { fleet: { maxPods: 6 } }),
+    ...(isSet && { serviceName: 'lobby', podManagementPolicy: draw.surge ? 'Parallel' : 'OrderedReady' }),
+  };
+  return { ...aWorkload(spec), kind: isSet ? 'GameStatefulSet' : 'GameDeployment' } as GameWorkload;
+}

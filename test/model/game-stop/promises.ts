@@ -1,0 +1,66 @@
+/** The invariants. They judge each write by what it does to the world, and share no rule with the decision under test. */
+import { isPatchPending } from '../../../core/pods/in-place/state.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { rolesOf } from './manifests.ts';
+import { isUp, type World } from './world.ts';
+
+/** A write that stops a running game, or a running container that its players depend on. */
+export interface Stop {
+  pod: Pod;
+  cause: 'restart' | 'recreate' | 'scaleIn' | 'eviction';
+  isHotPatch: boolean;
+}
+
+const isOverridden = ({ pod, cause }: Stop) =>
+  cause === 'eviction' && pod.metadata.annotations?.['holdfast.dev/allow-removal'] === 'true';
+
+/** From outside, a relay with the only host port looks like the game. */
+const looksDown = ({ draw }: World, pod: Pod) => draw.players !== 'named' && !isUp(pod, rolesOf(draw).exposed);
+
+function checkPlayers(world: World, stop: Stop): string | undefined {
+  const { pod } = stop;
+  const { players, lastCheck, isWaived } = world.serverOf(pod);
+  if (world.draw.players === 'none' || isWaived || isOverridden(stop) || lastCheck === 0) return undefined;
+  if (typeof lastCheck === 'number') return 'the last query found players';
+  if (lastCheck === undefined && isUp(pod, rolesOf(world.draw).queried)) return 'the server was not queried';
+  // Nothing tells this from a node that has died.
+  if (world.has('kubeletOutage')) return undefined;
+  if (players.some(({ isCounted }) => isCounted)) return 'a counted player was cut off';
+  // Only these explain a silence. They excuse whoever has joined since the last answer.
+  return isPatchPending(pod, world.api.nowMs) || looksDown(world, pod) ? undefined : 'silence was taken for empty';
+}
+
+function checkClaim(world: World, stop: Stop): string | undefined {
+  if (!world.serverOf(stop.pod).hasMatch || isOverridden(stop)) return undefined;
+  if (stop.cause === 'eviction' && world.has('kubeletOutage')) return undefined;
+  // By the manual, a match ends when the container with its host port exits for good.
+  const hasExited = stop.pod.status?.containerStatuses?.some(({ state }) => state?.terminated);
+  return hasExited && looksDown(world, stop.pod) ? undefined : 'a match was ended';
+}
+
+function findDueHook({ draw }: World, { cause, isHotPatch }: Stop): string | undefined {
+  const preDelete = draw.preDelete === 'none' ? undefined : 'predelete';
+  const preUpdate = draw.preUpdate === 'none' ? undefined : 'preinplace';
+  if (cause === 'restart') return isHotPatch && draw.players === 'none' ? undefined : (preUpdate ?? preDelete);
+  return cause === 'recreate' ? (preDelete ?? preUpdate) : preDelete;
+}
+
+function checkHook(world: World, stop: Stop): string | undefined {
+  const { pod, cause } = stop;
+  const { draw, api } = world;
+  const { hooks, isWaived } = world.serverOf(pod);
+  const hook = findDueHook(world, stop);
+  if (hook === undefined || isOverridden(stop) || isWaived || looksDown(world, pod)) return undefined;
+  // The hook has preceded the first patch of this update.
+  if (cause === 'restart' && isPatchPending(pod, api.nowMs)) return undefined;
+  if (cause === 'eviction' && (world.has('controllerOutage') || world.has('kubeletOutage'))) return undefined;
+  const isUnready = pod.status?.containerStatuses?.some(({ ready }) => !ready) || world.has('kubeletOutage');
+  if (draw.kind === 'fleet' && cause === 'scaleIn' && isUnready) return undefined;
+  // Without a host port or an answer, a first container that has never started may be the game.
+  if (pod.status?.phase === 'Pending' && draw.ports === 'internal' && draw.sidecar === 'first') return undefined;
+  const hasRun = [...hooks].some(([key, state]) => key.endsWith(hook) && state !== 'started');
+  return hasRun ? undefined : `the ${hook} hook has not run`;
+}
+
+export const findBrokenPromises = (world: World, stop: Stop): string[] =>
+  [checkPlayers, checkClaim, checkHook].flatMap((check) => check(world, stop) ?? []);

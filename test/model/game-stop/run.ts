@@ -1,0 +1,159 @@
+/** One seed: people edit, scale, drain and claim while faults come and go. Then all is quiet, and the rollout must end. */
+import {
+  buildClaimPatch,
+  buildUnclaimPatch,
+  isClaimed,
+  isClaimedForPlayers,
+  isFree,
+} from '../../../core/claims/claim.ts';
+import { findExitedContainers } from '../../../core/claims/exit.ts';
+import { findMetricResult } from '../../../core/hooks/find-result.ts';
+import { isPatchPending } from '../../../core/pods/in-place/state.ts';
+import { getMarkedHookRunNames, getMoveMark } from '../../../core/pods/marks.ts';
+import { hasFailed } from '../../../core/workload/plan/hooks/unused-runs.ts';
+import type { HookCommandTimes } from '../../../core/workload/plan/types.ts';
+import type { HookRun } from '../../../crds/hook-run.ts';
+import type { Pod } from '../../../crds/kubernetes.ts';
+import { Random } from '../random.ts';
+import { type Draw, drawFor, type Scope } from './draw.ts';
+import { Holdfast } from './holdfast.ts';
+import { hookKeyOf } from './hooks.ts';
+import { findBrokenPromises, type Stop } from './promises.ts';
+import { isUp, World } from './world.ts';
+
+const BUSY_STEPS = 70;
+const MAX_QUIET_STEPS = 200;
+
+export class Run {
+  readonly world: World;
+  readonly violations: string[] = [];
+  #stops = 0;
+  readonly #holdfast: Holdfast;
+  /** The UIDs of the pods that a drain keeps evicting. */
+  readonly #draining = new Set<string | undefined>();
+
+  constructor(seed: number, scope: Scope) {
+    const random = new Random(seed);
+    this.world = new World(drawFor(seed, random, scope), random);
+    this.#holdfast = new Holdfast(this.world);
+    this.world.api.onPodWrite = (before, after) => this.#judge(before, after);
+  }
+
+  /** Returns the draw with only the faults that had an effect, or undefined if no running game was ever stopped. */
+  async play(): Promise<Draw | undefined> {
+    const { world } = this;
+    await this.#settle();
+    world.isOpen = true;
+    for (let step = 0; step < BUSY_STEPS; step += 1) {
+      this.#disturb(step === 3);
+      await this.#step();
+    }
+    world.isOpen = false;
+    world.faults.clear();
+    await this.#settle();
+    const faults = world.draw.faults.filter((fault) => world.struck.has(fault));
+    return this.#stops === 0 ? undefined : { ...world.draw, faults };
+  }
+
+  async #settle(): Promise<void> {
+    const { api } = this.world;
+    for (let step = 0; step < MAX_QUIET_STEPS; step += 1) {
+      // Outside a fleet, only a person replaces such a pod.
+      for (const pod of api.pods) if (findExitedContainers(pod).length > 0) api.objects.delete(pod.metadata.name);
+      await this.#step();
+      if (this.#holdfast.plan?.reached && !api.pods.some(({ metadata }) => this.#draining.has(metadata.uid))) return;
+    }
+    this.violations.push(`the rollout or a drain does not end: ${JSON.stringify(this.#holdfast.plan?.blockers)}`);
+  }
+
+  async #step(): Promise<void> {
+    const { api, random } = this.world;
+    this.world.tick();
+    await this.#holdfast.step();
+    for (const pod of api.pods) {
+      this.#forgetFinishedStop(pod);
+      this.#sendCommands(pod);
+      this.#makeMatch(pod);
+      if (this.#draining.has(pod.metadata.uid) && random.chance(0.5)) await this.#holdfast.evict(pod);
+    }
+  }
+
+  #disturb(mustEdit: boolean): void {
+    const { api, random, draw, faults } = this.world;
+    const holdfast = this.#holdfast;
+    for (const fault of draw.faults.filter(() => random.chance(0.05))) {
+      if (!faults.delete(fault)) faults.add(fault);
+      this.world.log(`the faults are ${[...faults].join()}`);
+    }
+    if (mustEdit || random.chance(0.05)) holdfast.target = random.pick(holdfast.revisions)!.name;
+    if (random.chance(0.03))
+      holdfast.workload = api.update(holdfast.workload, { spec: { replicas: 1 + random.below(4) } });
+    const pod = random.chance(0.03) ? random.pick(api.pods) : undefined;
+    this.#draining.add(pod?.metadata.uid);
+    if (pod && random.chance(0.1))
+      api.update(pod, { metadata: { annotations: { 'holdfast.dev/allow-removal': 'true' } } });
+  }
+
+  /** People skip failed hooks without a thought for the players. They abort a wait only to cut the players off. */
+  #sendCommands(pod: Pod): void {
+    const { api, random, isOpen } = this.world;
+    const { pods } = this.#holdfast.commands;
+    const server = this.world.serverOf(pod);
+    const send = (command: keyof HookCommandTimes) => {
+      pods[pod.metadata.name] = { ...pods[pod.metadata.name], [command]: api.nowMs };
+      this.world.log(`${command} ${pod.metadata.name}`);
+    };
+    const runs = getMarkedHookRunNames(pod).flatMap((name) => (api.objects.get(name) as HookRun | undefined) ?? []);
+    const isWaiting = ({ spec, status = {} }: HookRun) =>
+      spec.metrics.some(
+        ({ name, provider }) => provider.players && findMetricResult(status, name)?.phase === 'Running',
+      );
+    if (isOpen && runs.some(isWaiting) && random.chance(0.02)) send('abortedAtMs');
+    const failed = runs.filter(hasFailed);
+    if (failed.length === 0 || !random.chance(0.3)) return;
+    if (random.chance(0.3)) send('retriedAtMs');
+    else {
+      send('skippedAtMs');
+      for (const run of failed) server.hooks.set(hookKeyOf(run), 'skipped');
+      if (failed.some(({ spec }) => spec.terminate)) server.isWaived = true;
+    }
+  }
+
+  #makeMatch(pod: Pod): void {
+    const { api, random, isOpen } = this.world;
+    const server = this.world.serverOf(pod);
+    if (isOpen && isFree(pod) && random.chance(0.05)) {
+      api.update(pod, buildClaimPatch(pod, 'match', api.nowMs));
+      server.hasMatch = true;
+    } else if (isClaimed(pod) && !isClaimedForPlayers(pod) && random.chance(isOpen ? 0.04 : 1)) {
+      api.update(pod, buildUnclaimPatch(pod));
+      server.hasMatch = false;
+    }
+  }
+
+  /** A waiver and a hook's result hold for one stop. */
+  #forgetFinishedStop(pod: Pod): void {
+    if (getMoveMark(pod) || isPatchPending(pod, this.world.api.nowMs) || this.#draining.has(pod.metadata.uid)) return;
+    if (pod.status?.conditions?.some(({ type, status }) => type === 'InPlaceUpdateReady' && status === 'False')) return;
+    Object.assign(this.world.serverOf(pod), { isWaived: false, hooks: new Map() });
+  }
+
+  #judge(pod: Pod, after?: Pod): void {
+    const needed = this.world.draw.players === 'named' ? ['game'] : ['game', 'side'];
+    if (!isUp(pod, 'game') || !needed.some((name) => isUp(pod, name) && !(after && isUp(after, name)))) return;
+    const stop = this.#describe(pod);
+    this.#stops += 1;
+    for (const broken of findBrokenPromises(this.world, stop)) {
+      this.violations.push(`${stop.cause}: ${broken}`);
+      this.world.log(`BROKEN: ${broken}: ${JSON.stringify(pod)}`);
+    }
+    this.world.serverOf(pod).players = [];
+  }
+
+  #describe(pod: Pod): Stop {
+    const acting = this.#holdfast.acting!;
+    if (acting === 'eviction') return { pod, cause: acting, isHotPatch: false };
+    if (acting.act !== 'delete') return { pod, cause: 'restart', isHotPatch: 'isHot' in acting };
+    return { pod, cause: acting.cause === 'update' ? 'recreate' : 'scaleIn', isHotPatch: false };
+  }
+}
