@@ -9,6 +9,20 @@ export interface Release {
   workflowTypes: readonly string[];
 }
 
+const TYPES_SINCE_0_4 = [
+  'computeBackupRepository',
+  'computeBackupSchedule',
+  'computeNode',
+  'computeNodeBackup',
+  'deployment',
+  'hookRun',
+  'notification',
+  'prewarm',
+  'release',
+  'rollout',
+  'workload',
+];
+
 /** Oldest first. */
 export const RELEASES: readonly Release[] = [
   { version: '0.1.0', commit: 'f85da0c', workflowTypes: ['hookRun', 'rollout', 'workload'] },
@@ -32,40 +46,9 @@ export const RELEASES: readonly Release[] = [
       'workload',
     ],
   },
-  {
-    version: '0.4.0',
-    commit: 'b25b3122',
-    workflowTypes: [
-      'computeBackupRepository',
-      'computeBackupSchedule',
-      'computeNode',
-      'computeNodeBackup',
-      'deployment',
-      'hookRun',
-      'notification',
-      'prewarm',
-      'release',
-      'rollout',
-      'workload',
-    ],
-  },
-  {
-    version: '0.5.0',
-    commit: 'c18d3351',
-    workflowTypes: [
-      'computeBackupRepository',
-      'computeBackupSchedule',
-      'computeNode',
-      'computeNodeBackup',
-      'deployment',
-      'hookRun',
-      'notification',
-      'prewarm',
-      'release',
-      'rollout',
-      'workload',
-    ],
-  },
+  { version: '0.4.0', commit: 'b25b3122', workflowTypes: TYPES_SINCE_0_4 },
+  { version: '0.5.0', commit: 'c18d3351', workflowTypes: TYPES_SINCE_0_4 },
+  { version: '0.6.0', commit: '9ad00a51', workflowTypes: TYPES_SINCE_0_4 },
 ];
 
 export const LATEST_RELEASE = RELEASES.at(-1)!;

@@ -1,7 +1,7 @@
-/** Compares histories with those of the latest release, and upgrades under a rollout that it has started. */
+/** Compares histories with those of the last release without notes, and upgrades under a rollout that it has started. */
 import { expect, onTestFinished, test } from 'vitest';
 import { createKubernetesClient } from '../../../kubernetes/client.ts';
-import { LATEST_RELEASE } from '../../replay/releases.ts';
+import { releaseOf } from '../../replay/releases.ts';
 import { type ControlPlane, startControlPlane } from '../compute-node/fixture.ts';
 import { Canary, KINDS } from '../restore/canary.ts';
 import { timerSummaries } from '../rollout/rollout-history.ts';
@@ -40,7 +40,7 @@ test('notes cost a plain rollout no call and under 4 KB, and an open rollout has
       costs.push(await measurePlainRollout(plane, new Canary(client, kind, 'default', label, [])));
     return costs;
   };
-  const { controller } = await switchToRelease(plane, LATEST_RELEASE, OPT_IN_FLAGS);
+  const { controller } = await switchToRelease(plane, releaseOf('0.5.0'), OPT_IN_FLAGS);
   const before = await measureAll('old');
   const open = new Canary(client, 'GameDeployment', 'default', 'open', [{ partition: 1 }, { pause: {} }]);
   await open.create();
